@@ -1,7 +1,7 @@
 /**
  * Back-pressure: every actor that keeps requests until it can answer them has one limit on their number, which is a setting.
  *
- * The queue of messages between actors is empty after every turn, so it needs no limit. Identity, the intent resolver and holds keep no
+ * The queue of messages between actors is empty after every turn, so it needs no limit. Locks, identity, the intent resolver and holds keep no
  * requests beyond those that other actors have accepted.
  */
 

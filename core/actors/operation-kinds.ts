@@ -1,14 +1,20 @@
 /** What kind of operation it is, as far as that decides which actor executes it and how. */
 
+import type { LeaseOwner } from '../messages/to-consensus.js';
 import type { Operation, SpecialReadMode } from '../partition/command.js';
 import type { TransactionLockOperation, TransactionWrite } from '../partition/transaction-command.js';
+
+/** The actor that executes an operation on the leader. Reservations go to the sequences actor instead. */
+export function actorFor(operation: Operation): LeaseOwner {
+  return 'resource' in operation ? 'locks' : 'key-values';
+}
 
 /** Only the leader has ephemeral keys and locks. */
 export function isEphemeral(operation: Operation): boolean {
   return 'ephemeral' in operation && operation.ephemeral === true;
 }
 
-export function isLockOperation(operation: Operation): operation is TransactionLockOperation {
+export function isTransactionLocking(operation: Operation): operation is TransactionLockOperation {
   return operation.type === 'AcquireTransactionLocks' || operation.type === 'ReleaseTransactionLocks';
 }
 

@@ -73,11 +73,12 @@ export interface GroupView {
 export interface StoredView extends GroupView {
   /** See `reach.ts`. */
   readonly silenceCountsFrom: MonotonicMs | undefined;
-  readonly keyValues: KeyValuesView | undefined;
+  readonly keyValues: LeaderView | undefined;
+  readonly locks: LeaderView | undefined;
 }
 
 /** What a leader keeps in its memory alone. */
-export interface KeyValuesView {
+export interface LeaderView {
   readonly ephemeral: { readonly state: PartitionState };
 }
 

@@ -8,6 +8,7 @@ import type { ToHolds } from './to-holds.js';
 import type { ToIdentity } from './to-identity.js';
 import type { ToIntentResolver } from './to-intent-resolver.js';
 import type { ToKeyValues } from './to-key-values.js';
+import type { ToLocks } from './to-locks.js';
 import type { ToMembership } from './to-membership.js';
 import type { ToScripts } from './to-scripts.js';
 import type { ToSequences } from './to-sequences.js';
@@ -16,6 +17,7 @@ export type ActorMessage =
   | ToGateway
   | ToConsensus
   | ToKeyValues
+  | ToLocks
   | ToSequences
   | ToIntentResolver
   | ToHolds

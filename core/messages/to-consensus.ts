@@ -18,6 +18,9 @@ import type { Roster } from './roster.js';
 /** What a leader adds to an operation when it makes a command of it. */
 export type Addition = Pick<Command, 'lapsed' | 'take' | 'trim'>;
 
+/** The actors that know when leases end. */
+export type LeaseOwner = 'key-values' | 'locks';
+
 export type ToConsensus = FromNetwork | Proposals | FromMembership | FromBackgroundWriter | Other;
 
 type FromNetwork =
@@ -85,10 +88,11 @@ type Proposals =
       readonly execution: Execution;
       readonly take: NonNullable<Command['take']>;
     }
-  /** Append a command of the leader itself. The key-values actor gets `Proposed`. */
+  /** Append a command of the leader itself. The sender gets `Proposed`. */
   | {
       readonly to: 'consensus';
       readonly type: 'ProposeOwn';
+      readonly from: LeaseOwner;
       readonly group: GroupId;
       /** The beginning of the command's request id. */
       readonly purpose: string;
@@ -168,8 +172,10 @@ type FromBackgroundWriter =
 
 /** What the leader of a group looks at from time to time. */
 export type LeaderWork =
-  /** Are there keys, locks or holds that have expired, or revisions that are no longer retained? */
+  /** Are there keys or holds that have expired, or revisions that are no longer retained? */
   | { readonly to: 'key-values'; readonly type: 'Sweep'; readonly group: GroupId }
+  /** Are there locks that have expired? */
+  | { readonly to: 'locks'; readonly type: 'Sweep'; readonly group: GroupId }
   /** Are there transactions that nobody has finished? */
   | { readonly to: 'intent-resolver'; readonly type: 'Resolve'; readonly group: GroupId };
 

@@ -94,9 +94,10 @@ function closeGroup(closing: Closing, opened: OpenGroup): void {
   const before = opened.before as GroupState;
   const actors = opened.actors as PartitionActors | undefined;
   const keyValues = actors === undefined ? before.keyValues : actors.keyValues.state;
+  const locks = actors === undefined ? before.locks : actors.locks.state;
   const resolver = actors === undefined ? before.resolver : actors.resolver.state;
   const deadline = earlierOf(
-    earlierOf(nextDeadline(raft), keyValues?.sweepAt),
+    earlierOf(nextDeadline(raft), earlierOf(keyValues?.sweepAt, locks?.sweepAt)),
     earlierOf(resolver?.unresolved?.wakeAt, keyValues?.trimming?.at),
   );
   setGroupAlarm(consensus, opened, deadline);
@@ -113,6 +114,7 @@ function closeGroup(closing: Closing, opened: OpenGroup): void {
     silenceCountsFrom: opened.silenceCountsFrom,
     journal,
     keyValues,
+    locks,
     sequences: actors === undefined ? before.sequences : actors.sequences.blocks,
     resolver,
   });

@@ -10,6 +10,7 @@ import { receive as holds } from '../actors/holds/holds.js';
 import { receive as identity } from '../actors/identity/identifying.js';
 import { receive as intentResolver } from '../actors/intent-resolver/resolver.js';
 import { receive as keyValues } from '../actors/key-values/key-values.js';
+import { receive as locks } from '../actors/locks/locks.js';
 import { receive as membership } from '../actors/membership/membership.js';
 import { receive as scripts } from '../actors/scripts/scripts.js';
 import { receive as sequences } from '../actors/sequences/sequences.js';
@@ -67,6 +68,8 @@ function deliver(turn: NodeTurn, message: ActorMessage): void {
       return consensus(turn, turn.consensus, message);
     case 'key-values':
       return keyValues(turn, actorsOf(turn, groupOf(message)).keyValues, message);
+    case 'locks':
+      return locks(turn, actorsOf(turn, groupOf(message)).locks, message);
     case 'sequences':
       return sequences(turn, actorsOf(turn, groupOf(message)).sequences, message);
     case 'intent-resolver':

@@ -70,6 +70,7 @@ export function restoreNode(options: NodeOptions, boot: Boot<Stored>): NodeState
       silenceCountsFrom: monotonicMs(boot.now.monotonic + 2 * options.electionTimeoutMs),
       journal: known?.journal ?? emptyJournal(id),
       keyValues: undefined,
+      locks: undefined,
       sequences: undefined,
       resolver: undefined,
     });

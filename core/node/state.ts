@@ -21,6 +21,7 @@ import type { Acquired, Floors } from '../actors/holds/holds.js';
 import type { Identity } from '../actors/identity/state.js';
 import type { ResolverState } from '../actors/intent-resolver/resolver.js';
 import type { KeyValuesState } from '../actors/key-values/state.js';
+import type { LeaderState } from '../actors/leader-state.js';
 import type { Membership } from '../actors/membership/state.js';
 import type { Addressed } from '../actors/outbox.js';
 import type { ScriptsState } from '../actors/scripts/state.js';
@@ -96,6 +97,7 @@ export interface GroupState extends ConsensusGroup {
   readonly journal: Journal;
   /** What follows is there only while this node leads the group. */
   readonly keyValues: KeyValuesState | undefined;
+  readonly locks: LeaderState | undefined;
   readonly sequences: OrderedMap<SequenceBlocks> | undefined;
   readonly resolver: ResolverState | undefined;
 }

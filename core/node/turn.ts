@@ -16,6 +16,7 @@ import type { Holds } from '../actors/holds/holds.js';
 import type { IdentityActor } from '../actors/identity/state.js';
 import type { IntentResolver } from '../actors/intent-resolver/resolver.js';
 import type { KeyValues } from '../actors/key-values/state.js';
+import type { LeaderActor } from '../actors/leader-state.js';
 import type { MembershipActor } from '../actors/membership/state.js';
 import { openScripts, type Scripts } from '../actors/scripts/state.js';
 import type { Sequences } from '../actors/sequences/sequences.js';
@@ -49,6 +50,7 @@ export interface NodeTurn extends Turn {
 /** The other actors of a partition, opened for the turn. */
 export interface PartitionActors {
   readonly keyValues: KeyValues;
+  readonly locks: LeaderActor;
   readonly sequences: Sequences;
   readonly resolver: IntentResolver;
 }
@@ -94,6 +96,7 @@ function openActors(group: OpenGroup): PartitionActors {
   const keyValues: KeyValues = { group, state: before.keyValues };
   const actors: PartitionActors = {
     keyValues,
+    locks: { group, state: before.locks },
     sequences: { group, blocks: before.sequences },
     resolver: { group, keyValues, state: before.resolver },
   };

@@ -19,51 +19,48 @@ const ROUNDING_US = 2_000;
 export function createLeadRules(trustsClocks: boolean, nowUs: () => number): LeadRules {
   /** By leadership, space, name and the change that armed it: when it was first seen armed. */
   const armedAtUs = new Map<string, number>();
-  return {
-    check(before, { raft, keyValues: lead, sequences }) {
-      if (sequences !== undefined && sequences !== before?.sequences) checkLine(raft, sequences);
-      if (lead === undefined || lead === before?.keyValues) return;
-      if (raft.role !== 'leader' || raft.term !== lead.term) {
-        broken(
-          'only leaders keep things to themselves',
-          raft,
-          `it keeps what it had as the leader of term ${lead.term}`,
-        );
+  const checkState = (raft: Raft, was: GroupState['locks'], lead: GroupState['locks']): void => {
+    if (lead === undefined || lead === was) return;
+    if (raft.role !== 'leader' || raft.term !== lead.term) {
+      broken(
+        'only leaders keep things to themselves',
+        raft,
+        `it keeps what it had as the leader of term ${lead.term}`,
+      );
+    }
+    const known = was?.term === lead.term ? was.ephemeral.state : undefined;
+    const { state } = lead.ephemeral;
+    if (known === state) return;
+    const placeOf = (space: string, name: string, armedAt: number): string =>
+      `${raft.self}/${raft.group}/${raft.term}/${space}/${armedAt}/${name}`;
+    const look = (space: string, name: string, now: Armed, old: Armed | undefined, isOver: boolean): void => {
+      if (now.armedAt !== 0 && now.armedAt !== old?.armedAt) {
+        armedAtUs.set(placeOf(space, name, now.armedAt), nowUs());
       }
-      const was = before?.keyValues;
-      const known = was?.term === lead.term ? was.ephemeral.state : undefined;
-      const { state } = lead.ephemeral;
-      if (known === state) return;
-      const placeOf = (space: string, name: string, armedAt: number): string =>
-        `${raft.self}/${raft.group}/${raft.term}/${space}/${armedAt}/${name}`;
-      const look = (
-        space: string,
-        name: string,
-        now: Armed,
-        old: Armed | undefined,
-        isOver: boolean,
-      ): void => {
-        if (now.armedAt !== 0 && now.armedAt !== old?.armedAt) {
-          armedAtUs.set(placeOf(space, name, now.armedAt), nowUs());
-        }
-        if (!isOver || old === undefined || old.armedAt === 0 || !trustsClocks) return;
-        const livedUs = nowUs() - (armedAtUs.get(placeOf(space, name, old.armedAt)) ?? 0);
-        if (livedUs >= old.expiresMs * 1_000 - ROUNDING_US) return;
-        const detail = `the ephemeral ${space} ${name} ended ${livedUs} µs after it was given ${old.expiresMs} ms`;
-        broken('nothing ends before its time', raft, detail);
-      };
-      mapForEach(state.locks, (name, lock) => {
-        const old = known && mapGet(known.locks, name);
-        if (old !== undefined && lock.fencingToken < old.fencingToken) {
-          const detail = `the token of the ephemeral lock ${name} went from ${old.fencingToken} to ${lock.fencingToken}`;
-          broken('tokens never go back', raft, detail);
-        }
-        look('lock', name, lock, old, lock.lapsed && lock.fencingToken === old?.fencingToken);
-      });
-      mapForEach(state.keys, (name, key) => {
-        const old = known && mapGet(known.keys, name);
-        look('key', name, key, old, key.lapsedAt.node !== 0 && key.revision === old?.revision);
-      });
+      if (!isOver || old === undefined || old.armedAt === 0 || !trustsClocks) return;
+      const livedUs = nowUs() - (armedAtUs.get(placeOf(space, name, old.armedAt)) ?? 0);
+      if (livedUs >= old.expiresMs * 1_000 - ROUNDING_US) return;
+      const detail = `the ephemeral ${space} ${name} ended ${livedUs} µs after it was given ${old.expiresMs} ms`;
+      broken('nothing ends before its time', raft, detail);
+    };
+    mapForEach(state.locks, (name, lock) => {
+      const old = known && mapGet(known.locks, name);
+      if (old !== undefined && lock.fencingToken < old.fencingToken) {
+        const detail = `the token of the ephemeral lock ${name} went from ${old.fencingToken} to ${lock.fencingToken}`;
+        broken('tokens never go back', raft, detail);
+      }
+      look('lock', name, lock, old, lock.lapsed && lock.fencingToken === old?.fencingToken);
+    });
+    mapForEach(state.keys, (name, key) => {
+      const old = known && mapGet(known.keys, name);
+      look('key', name, key, old, key.lapsedAt.node !== 0 && key.revision === old?.revision);
+    });
+  };
+  return {
+    check(before, { raft, keyValues, locks, sequences }) {
+      if (sequences !== undefined && sequences !== before?.sequences) checkLine(raft, sequences);
+      checkState(raft, before?.keyValues, keyValues);
+      checkState(raft, before?.locks, locks);
     },
   };
 }

@@ -18,7 +18,7 @@ import { entryAt } from '../../raft/log.js';
 import { decodeCommand } from '../../wire/index.js';
 import { encodeVersions } from '../../wire/past.js';
 import { executed, tryAgain } from '../answer.js';
-import { isTransactionWrite } from '../operation-kinds.js';
+import { actorFor, isTransactionWrite } from '../operation-kinds.js';
 import { send, type Turn } from '../turn.js';
 import { answerApplied } from './proposals.js';
 import { isLeading, type OpenGroup, type Waiter } from './state.js';
@@ -96,7 +96,7 @@ function tellActors(
   const { group } = opened.raft;
   const after = opened.partition;
   const { operation } = command;
-  send(turn, { to: 'key-values', type: 'Applied', group, command, before, after, index, outcome });
+  send(turn, { to: actorFor(operation), type: 'Applied', group, command, before, after, index, outcome });
   if (isTransactionWrite(operation)) return;
   if (after.sequences === before.sequences && operation.type !== 'ReserveSequence') return;
   const isOwn = term === opened.ledIn;

@@ -69,9 +69,9 @@ export function receive(turn: Turn, own: Consensus, message: ToConsensus): void 
       return send(turn, { to: 'sequences', type: 'Proposed', execution, take, index });
     }
     case 'ProposeOwn': {
-      const { group, purpose, operation, addition } = message;
+      const { from, group, purpose, operation, addition } = message;
       const index = proposeOwn(turn, openGroup(turn, own, group), purpose, operation, addition);
-      return send(turn, { to: 'key-values', type: 'Proposed', group, addition, index });
+      return send(turn, { to: from, type: 'Proposed', group, addition, index });
     }
     case 'Reconcile':
       return reconcile(turn, openGroup(turn, own, message.group), message.roster);

@@ -3,7 +3,7 @@
  *
  * A write is proposed (`proposals.ts`) and answered when it is applied (`applying.ts`). A read is answered when it is confirmed that its
  * point in the history is the newest. What only the leader keeps is executed in the same way. Consensus decides who may execute an
- * operation; the key-values and sequences actors decide whether it may be executed now.
+ * operation; the key-values, locks and sequences actors decide whether it may be executed now.
  */
 
 import { EMPTY_LIST } from '../../collections/list.js';
@@ -20,7 +20,7 @@ import { requestRead } from '../../raft/read-index.js';
 import { answer, executed, overloaded, tryAgain } from '../answer.js';
 import { whyFull } from '../mailbox.js';
 import { addsData } from '../disk-space.js';
-import { isEphemeral, isLockOperation, modeOf } from '../operation-kinds.js';
+import { actorFor, isEphemeral, isTransactionLocking, modeOf } from '../operation-kinds.js';
 import { send, type Turn } from '../turn.js';
 import { groupView } from '../views.js';
 import { noticeLeadership, wakeToLead } from './leadership.js';
@@ -41,7 +41,7 @@ export function submit(turn: Turn, own: Consensus, execution: Execution): void {
     return answer(turn, execution, tryAgain(opened, 'this node does not lead the partition'));
   }
   noticeLeadership(turn, opened);
-  const isForMemory = isEphemeral(operation) || isLockOperation(operation);
+  const isForMemory = isEphemeral(operation) || isTransactionLocking(operation);
   if (isRead(operation) || isForMemory) confirm(turn, own, execution);
   else if (operation.type === 'ReserveSequence') reserve(turn, opened, execution, false);
   else write(turn, own, opened, execution);
@@ -100,7 +100,7 @@ export function reserve(turn: Turn, opened: OpenGroup, execution: Execution, con
   send(turn, { to: 'sequences', type: 'Reserve', execution, confirmed });
 }
 
-/** Has the key-values actor execute a write, unless it is a repetition, or refused here. */
+/** Has the key-values or locks actor execute a write, unless it is a repetition, or refused here. */
 export function write(turn: Turn, own: Consensus, opened: OpenGroup, execution: Execution): void {
   if (isRepetition(turn, opened, execution)) return;
   const { operation } = execution;
@@ -117,7 +117,7 @@ export function write(turn: Turn, own: Consensus, opened: OpenGroup, execution: 
   if (operation.type === 'SetFloor' && knowsFloor(partition, operation.position)) {
     return answer(turn, execution, executed(setFloor(partition, operation), partition.applied));
   }
-  send(turn, { to: 'key-values', type: 'Execute', execution, term: raft.term, confirmed: false });
+  send(turn, { to: actorFor(operation), type: 'Execute', execution, term: raft.term, confirmed: false });
 }
 
 /** Why a write cannot be taken now; undefined when it can. The cluster's own writes always can. */
@@ -186,7 +186,7 @@ function serveConfirmed(turn: Turn, opened: OpenGroup, { execution, term }: Pend
   }
   if (operation.type === 'ReserveSequence') return reserve(turn, opened, execution, true);
   send(turn, {
-    to: 'key-values',
+    to: actorFor(operation),
     type: 'Execute',
     execution,
     term: opened.raft.term,

@@ -20,6 +20,7 @@ export function noticeLeadership(turn: Turn, opened: OpenGroup): void {
   send(turn, { to: 'intent-resolver', type: 'LeadershipChanged', group, term: ledIn });
   send(turn, { to: 'sequences', type: 'LeadershipChanged', group, isLeading: ledIn !== undefined });
   send(turn, { to: 'key-values', type: 'LeadershipChanged', group, term: ledIn, applied });
+  send(turn, { to: 'locks', type: 'LeadershipChanged', group, term: ledIn, applied });
 }
 
 /**

@@ -59,6 +59,7 @@ function settleGroup(turn: Turn, own: Consensus, opened: OpenGroup): void {
   announceLeader(turn, opened);
   if (opened.ledIn !== undefined) {
     send(turn, { to: 'key-values', type: 'Sweep', group });
+    send(turn, { to: 'locks', type: 'Sweep', group });
     send(turn, { to: 'intent-resolver', type: 'Resolve', group });
   }
   const hasChanged = opened.partition !== opened.before.partition;

@@ -34,7 +34,8 @@ import {
   type TransactionId,
 } from '../../partition/transaction-command.js';
 import { forEachUnfinished } from '../../partition/transaction-records.js';
-import { send, type GroupView, type KeyValuesView, type Turn } from '../turn.js';
+import { leadingState } from '../leader-state.js';
+import { send, type GroupView, type LeaderView, type Turn } from '../turn.js';
 import {
   dueItems,
   itemName,
@@ -51,7 +52,7 @@ import {
 export interface IntentResolver {
   readonly group: GroupView;
   /** What the key-values actor of the partition publishes. */
-  readonly keyValues: { readonly state: KeyValuesView | undefined };
+  readonly keyValues: { readonly state: LeaderView | undefined };
   /** Undefined while this node does not lead the group. */
   state: ResolverState | undefined;
 }
@@ -92,12 +93,6 @@ export function receive(turn: Turn, own: IntentResolver, message: ToIntentResolv
     default:
       return unreachable(message);
   }
-}
-
-/** The state, if this node still leads the group. */
-function leadingState({ group, state }: IntentResolver): ResolverState | undefined {
-  const { role, term } = group.raft;
-  return state !== undefined && role === 'leader' && term === state.term ? state : undefined;
 }
 
 /** Looks at what is due in a group that this node leads. */

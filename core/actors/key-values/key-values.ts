@@ -1,16 +1,15 @@
 /**
- * The key-values actor: on the leader of a partition it decides when operations on keys and locks may be executed.
+ * The key-values actor: on the leader of a partition it decides when operations on keys may be executed.
  *
- * It knows what the replicated state does not have: when leases end, the ephemeral keys and locks, the locks of transactions, and the
- * operations that wait for prepared transactions. Consensus sends it every operation that this node may execute as the leader, and every
- * command that was applied.
+ * It knows what the replicated state does not have: when leases end, the ephemeral keys, the locks of transactions, and the
+ * operations that wait for prepared transactions. Consensus sends it the operations that this node may execute as the leader, and the
+ * commands that were applied.
  */
 
 import { radixForEach } from '../../collections/radix-array.js';
 import { unreachable } from '../../machine/assert.js';
 import type { Execution } from '../../messages/execution.js';
 import type { ForwardResult } from '../../messages/node-message.js';
-import type { Addition } from '../../messages/to-consensus.js';
 import type { ToKeyValues } from '../../messages/to-key-values.js';
 import { intentsIn, isAhead } from '../../partition/blocking.js';
 import type { Operation, ReadOperation } from '../../partition/command.js';
@@ -19,15 +18,16 @@ import { isRead, refusalOf } from '../../partition/operation.js';
 import { answerRead } from '../../partition/partition.js';
 import type { TransactionId } from '../../partition/transaction-command.js';
 import { answer, executed, tryAgain } from '../answer.js';
-import { isEphemeral, isLockOperation, isTransactionWrite } from '../operation-kinds.js';
+import { isEphemeral, isTransactionLocking, isTransactionWrite } from '../operation-kinds.js';
+import { leadingState, presentState } from '../leader-state.js';
 import { send, type Turn } from '../turn.js';
-import { executeEphemeral } from './ephemeral.js';
-import { lapsesFor, leasesAfter } from './expiry.js';
+import { executeEphemeral } from '../ephemeral.js';
+import { lapsesFor, leasesAfter } from '../expiry.js';
 import { executeLocking, refusedByLock, releaseAfter } from './locking.js';
 import { refusedByBound } from './prepared-bound.js';
 import { trimIfDue, trimProposed } from './retention.js';
-import { leadingState, newKeyValues, presentState, type KeyValues } from './state.js';
-import { sweepIfDue } from './sweep.js';
+import { newKeyValues, type KeyValues } from './state.js';
+import { sweepIfDue, sweepProposed } from '../sweep.js';
 import { resolveBlocker, takeWaiting, wait } from './waiting.js';
 
 export function receive(turn: Turn, own: KeyValues, message: ToKeyValues): void {
@@ -47,10 +47,14 @@ export function receive(turn: Turn, own: KeyValues, message: ToKeyValues): void 
     case 'Applied':
       return applied(turn, own, message);
     case 'Sweep':
-      sweepIfDue(turn, own);
+      sweepIfDue(turn, own, 'key-values');
       return trimIfDue(turn, own);
-    case 'Proposed':
-      return proposed(turn, own, message.addition, message.index);
+    case 'Proposed': {
+      const { addition, index } = message;
+      return addition.trim === undefined
+        ? sweepProposed(own, index)
+        : trimProposed(turn, own, addition.trim, index);
+    }
     default:
       return unreachable(message);
   }
@@ -110,7 +114,7 @@ function executeConfirmed(
   }
   const { applied: index } = own.group.partition;
   if (isRead(operation) && !isEphemeral(operation)) return read(turn, own, execution, operation);
-  if (isLockOperation(operation)) {
+  if (isTransactionLocking(operation)) {
     return answer(turn, execution, executed(executeLocking(turn, own, operation), index));
   }
   const refused = isAhead(state.ephemeral.state, operation)
@@ -204,12 +208,3 @@ function tellResolver(
   const { group } = own.group.raft;
   send(turn, { to: 'intent-resolver', type: 'TransactionChanged', group, space, transaction });
 }
-
-/** A command of the leader itself is in the log, or was refused. */
-function proposed(turn: Turn, own: KeyValues, { trim }: Addition, index: KeyValuesIndex): void {
-  if (trim !== undefined) return trimProposed(turn, own, trim, index);
-  const state = leadingState(own);
-  if (state !== undefined && index !== undefined) own.state = { ...state, sweep: index };
-}
-
-type KeyValuesIndex = Extract<ToKeyValues, { readonly type: 'Proposed' }>['index'];

@@ -22,10 +22,11 @@ import {
   type TransactionLockOperation,
   type TransactionWrite,
 } from '../../partition/transaction-command.js';
+import { presentState } from '../leader-state.js';
 import type { Turn } from '../turn.js';
-import { ephemeralLapsesFor, lapsesFor } from './expiry.js';
+import { ephemeralLapsesFor, lapsesFor } from '../expiry.js';
 import { intervalOfKey, intervalWithin, NO_LOCKS, type HeldLock, type LockTable } from './lock-table.js';
-import { presentState, type KeyValues, type KeyValuesState, type TransactionLocks } from './state.js';
+import type { KeyValues, KeyValuesState, TransactionLocks } from './state.js';
 import {
   acquireLocks,
   lockAgainstRead,

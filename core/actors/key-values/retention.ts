@@ -12,8 +12,9 @@ import type { Command } from '../../partition/command.js';
 import type { PartitionState } from '../../partition/partition.js';
 import type { PastPage } from '../../partition/past.js';
 import { isTrimmed, type Retained } from '../../partition/trim.js';
+import { leadingState } from '../leader-state.js';
 import { send, type Turn } from '../turn.js';
-import { leadingState, type KeyValues, type KeyValuesState, type Trimming } from './state.js';
+import type { KeyValues, KeyValuesState, Trimming } from './state.js';
 
 /** Pages that a leader looks at in one turn. */
 const LOOKED_AT_ONCE = 1_000;
@@ -47,6 +48,7 @@ export function trimIfDue(turn: Turn, own: KeyValues): void {
   send(turn, {
     to: 'consensus',
     type: 'ProposeOwn',
+    from: 'key-values',
     group,
     purpose: 'trim',
     operation: { type: 'Exists', key: first.key },

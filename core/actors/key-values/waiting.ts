@@ -12,6 +12,7 @@ import type { TransactionId } from '../../partition/transaction-command.js';
 import { answer, overloaded } from '../answer.js';
 import { whyFull } from '../mailbox.js';
 import { isEphemeral } from '../operation-kinds.js';
+import { presentState } from '../leader-state.js';
 import { send, type Turn } from '../turn.js';
 import {
   isWaiting,
@@ -20,7 +21,7 @@ import {
   withWaiting,
   type WaitingOperation,
 } from './blocked-operations.js';
-import { presentState, type KeyValues } from './state.js';
+import type { KeyValues } from './state.js';
 
 /** Has an operation wait until that transaction is settled, and has the transaction resolved; or refuses it where too many wait. */
 export function wait(turn: Turn, own: KeyValues, operation: WaitingOperation): void {

@@ -186,8 +186,8 @@ export function reconciled(turn: Turn, own: MembershipActor, group: GroupId, isS
 
 /** Whether anything would be lost with this leadership: too much to pay for nothing but an even distribution. */
 function hasEphemeral({ published }: Turn, group: GroupId): boolean {
-  const state = radixGet(published.consensus.groups, group)?.keyValues?.ephemeral.state;
-  return state !== undefined && (state.keys.size > 0 || state.locks.size > 0);
+  const { keyValues, locks } = radixGet(published.consensus.groups, group) ?? {};
+  return (keyValues?.ephemeral.state.keys.size ?? 0) > 0 || (locks?.ephemeral.state.locks.size ?? 0) > 0;
 }
 
 export function leaderMoved({ now }: Turn, own: MembershipActor, group: GroupId, isStarted: boolean): void {

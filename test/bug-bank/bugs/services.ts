@@ -7,7 +7,7 @@ const HISTORY = 'core/partition/key-history.ts';
 const LOCKS = 'core/partition/locks.ts';
 const LAPSE = 'core/partition/lapse.ts';
 const LEASES = 'core/leases/leases.ts';
-const EXPIRY = 'core/actors/key-values/expiry.ts';
+const EXPIRY = 'core/actors/expiry.ts';
 const GROUP = 'core/actors/consensus/execute.ts';
 const SCAN = 'core/partition/scan.ts';
 const RECORDS = 'core/wire/state-records.ts';
@@ -130,9 +130,9 @@ export const SERVICES: readonly Bug[] = [
       'const entry = space === "key" ? undefined : contents.locks;\n    if (entry !== undefined && known !== undefined && known.armedAt === armedAt) return turn.now.wall > (mapGet(contents.locks, name)?.expires.wall ?? 0);\n    if (known !== undefined && known.armedAt === armedAt) return now > known.endsAt;',
     ),
     edit(
-      'core/actors/key-values/expiry.ts',
-      "import { lapsesIn } from '../../partition/lapse.js';",
-      "import { mapGet } from '../../collections/ordered-map.js';\nimport { lapsesIn } from '../../partition/lapse.js';",
+      EXPIRY,
+      "import { lapsesIn } from '../partition/lapse.js';",
+      "import { mapGet } from '../collections/ordered-map.js';\nimport { lapsesIn } from '../partition/lapse.js';",
     ),
     edit(EXPIRY, 'if (unseen === undefined && !isAnyOver(leases, now)) return undefined;\n', ''),
   ),
@@ -159,9 +159,9 @@ export const SERVICES: readonly Bug[] = [
     'end-told-before-it-is-agreed',
     'a read that finds a lease over is answered at once, and the end is written down later or never',
     edit(
-      'core/actors/key-values/key-values.ts',
-      '  if (lapsed !== undefined || ahead) {\n',
-      "  if (lapsed !== undefined && operation.type === 'GetLock') {\n    return answer(turn, execution, executed({ outcome: { family: 'lock', code: 102, fencingToken: 0, owner: null, expires: { node: 0, wall: 0, counter: 0 } } }, partition.applied));\n  }\n  if (lapsed !== undefined || ahead) {\n",
+      'core/actors/locks/locks.ts',
+      "send(turn, { to: 'consensus', type: 'ProposeRead', execution, lapsed })",
+      "answer(turn, execution, executed({ outcome: { family: 'lock', code: 102, fencingToken: 0, owner: null, expires: { node: 0, wall: 0, counter: 0 } } }, partition.applied))",
     ),
   ),
   bug(
@@ -297,7 +297,7 @@ export const SERVICES: readonly Bug[] = [
     edit(
       'core/actors/consensus/execute.ts',
       '  if (isRead(operation) || isForMemory) confirm(turn, own, execution);',
-      "  if (isEphemeral(operation) && opened.raft.role === 'leader') send(turn, { to: 'key-values', type: 'Execute', execution, term: opened.raft.term, confirmed: true });\n  else if (isRead(operation) || isForMemory) confirm(turn, own, execution);",
+      "  if (isEphemeral(operation) && opened.raft.role === 'leader') send(turn, { to: actorFor(operation), type: 'Execute', execution, term: opened.raft.term, confirmed: true });\n  else if (isRead(operation) || isForMemory) confirm(turn, own, execution);",
     ),
   ),
   bug(
@@ -305,8 +305,8 @@ export const SERVICES: readonly Bug[] = [
     'an ephemeral write goes into the log',
     edit(
       GROUP,
-      'const isForMemory = isEphemeral(operation) || isLockOperation(operation);',
-      'const isForMemory = isLockOperation(operation);',
+      'const isForMemory = isEphemeral(operation) || isTransactionLocking(operation);',
+      'const isForMemory = isTransactionLocking(operation);',
     ),
   ),
   bug(
@@ -319,10 +319,19 @@ export const SERVICES: readonly Bug[] = [
     ),
   ),
   bug(
+    'locks-outlive-leadership',
+    'a node keeps its ephemeral locks when it no longer leads',
+    edit(
+      'core/actors/locks/locks.ts',
+      'term === undefined ? undefined :',
+      'term === undefined ? own.state :',
+    ),
+  ),
+  bug(
     'ephemeral-ends-at-once',
     'an ephemeral lease is over as soon as anything is',
     edit(
-      'core/actors/key-values/ephemeral.ts',
+      'core/actors/ephemeral.ts',
       'const lapsed = ephemeralLapsesFor(turn, state, operation);',
       "const lapsed = 'resource' in operation && turn.now.monotonic % 4 === 0 ? ephemeralLapsesFor(turn, { ...state, ephemeral: { ...state.ephemeral, leases: { ...state.ephemeral.leases, nextEnd: 0 } } }, operation) : ephemeralLapsesFor(turn, state, operation);",
     ),

@@ -38,9 +38,9 @@ function ask(node: TestNode, token: number, request: ClientCall): number | undef
 }
 
 function armedIn(node: TestNode): number {
-  const { keyValues: lead } = groupOf(node.state, groupId(1));
-  expect(lead?.leases.byEnd.size).toBe(lead?.leases.armed.size);
-  return lead?.leases.armed.size ?? -1;
+  const { keyValues, locks } = groupOf(node.state, groupId(1));
+  for (const lead of [keyValues, locks]) expect(lead?.leases.byEnd.size).toBe(lead?.leases.armed.size);
+  return (keyValues?.leases.armed.size ?? NaN) + (locks?.leases.armed.size ?? NaN);
 }
 
 describe('a lease', () => {

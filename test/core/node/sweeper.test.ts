@@ -58,6 +58,7 @@ describe('a leader', () => {
     expect(early).toBe(applied);
     expect(lapsesOf(commandsAfter(node, applied))).toEqual(['key k', 'lock r']);
     expect(leadOf(node).leases.armed.size).toBe(0);
+    expect(groupOf(node.state, groupId(1)).locks?.leases.armed.size).toBe(0);
   });
 
   it('says no more than a hundred ends in one command, and the others after it is applied', () => {
@@ -172,6 +173,23 @@ describe('a group', () => {
 
     expect(leader.group().asleep).toBe(true);
     expect(leadOf(leader)).toMatchObject({ sweepAt: undefined, unseen: undefined });
+  });
+
+  it('wakes for the end of a lock that an earlier leader granted', () => {
+    const cluster = startReadyCluster(3, OPTIONS);
+    const first = cluster.leader().id;
+    cluster.ask(first, 1, acquire('a'));
+    cluster.settle();
+    cluster.ask(first, 2, extendLock('a', 8_000));
+    cluster.pass(200);
+    cluster.pass(6_000, away(first));
+    const next = cluster.leader();
+    const { applied, asleep } = next.group();
+
+    cluster.pass(6_000, away(first));
+
+    expect([next.id === first, asleep]).toEqual([false, true]);
+    expect(lapsesOf(commandsAfter(next, applied))).toEqual(['lock r']);
   });
 
   it('sleeps until the first end, and again after it', () => {

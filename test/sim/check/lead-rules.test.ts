@@ -35,8 +35,7 @@ const HELD: LockEntry = {
 function holding(lock: LockEntry | undefined, ofTerm = 1, state = leader(1, [1], { term: 1 })): GroupState {
   const locks = lock === undefined ? EMPTY_PARTITION.locks : mapSet(EMPTY_PARTITION.locks, 'l', lock);
   const ephemeral = { state: { ...EMPTY_PARTITION, locks } };
-  const keyValues = { term: term(ofTerm), ephemeral };
-  return { raft: state, keyValues } as unknown as GroupState;
+  return { raft: state, locks: { term: term(ofTerm), ephemeral } } as unknown as GroupState;
 }
 
 /** A group whose leader has so many in line for a block of a sequence, which comes with this index. */

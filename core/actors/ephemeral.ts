@@ -6,21 +6,21 @@
  * its number. A repeated request finds its outcome there, for as long as the leadership lasts and for `retryWindow` further changes.
  */
 
-import { logIndex } from '../../machine/units.js';
-import { isAhead } from '../../partition/blocking.js';
-import type { Lapse, Operation, RequestId } from '../../partition/command.js';
-import type { Answer } from '../../partition/contents.js';
-import { isRead } from '../../partition/operation.js';
-import { answerRead, applyCommand } from '../../partition/partition.js';
-import { newTimestamp } from '../outbox.js';
-import type { Turn } from '../turn.js';
+import { logIndex } from '../machine/units.js';
+import { isAhead } from '../partition/blocking.js';
+import type { Lapse, Operation, RequestId } from '../partition/command.js';
+import type { Answer } from '../partition/contents.js';
+import { isRead } from '../partition/operation.js';
+import { answerRead, applyCommand } from '../partition/partition.js';
+import { newTimestamp } from './outbox.js';
+import type { Turn } from './turn.js';
 import { ephemeralLapsesFor, leasesAfter } from './expiry.js';
-import { presentState, type KeyValues } from './state.js';
+import { presentState, type LeaderActor } from './leader-state.js';
 
 /** Executes an operation now. Must be called only where it is confirmed that this node leads. */
 export function executeEphemeral(
   turn: Turn,
-  own: KeyValues,
+  own: LeaderActor,
   requestId: RequestId,
   operation: Operation,
 ): Answer {
@@ -35,7 +35,7 @@ export function executeEphemeral(
 /** Executes an operation that ends something, or writes. */
 export function changeEphemeral(
   turn: Turn,
-  own: KeyValues,
+  own: LeaderActor,
   requestId: RequestId,
   operation: Operation,
   lapsed: readonly Lapse[] | undefined,

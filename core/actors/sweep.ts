@@ -6,19 +6,21 @@
  * entries at a time.
  */
 
-import { mapForEach } from '../../collections/ordered-map.js';
-import { endedLeases, lastMomentOf, leaseIn, withLease, type Leases } from '../../leases/leases.js';
-import { monotonicMs, type MonotonicMs } from '../../machine/units.js';
-import {
-  OWN_REQUEST_ID_PREFIX,
-  type Lapse,
-  type Operation,
-  type RequestId,
-} from '../../partition/command.js';
-import { liveHolds } from '../../partition/holds.js';
-import { send, type Turn } from '../turn.js';
+import { mapForEach } from '../collections/ordered-map.js';
+import { endedLeases, lastMomentOf, leaseIn, withLease, type Leases } from '../leases/leases.js';
+import { monotonicMs, type LogIndex, type MonotonicMs } from '../machine/units.js';
+import type { LeaseOwner } from '../messages/to-consensus.js';
+import { OWN_REQUEST_ID_PREFIX, type Lapse, type Operation, type RequestId } from '../partition/command.js';
+import { liveHolds } from '../partition/holds.js';
+import { send, type Turn } from './turn.js';
 import { changeEphemeral } from './ephemeral.js';
-import { leadingState, presentState, type KeyValues, type KeyValuesState, type Unseen } from './state.js';
+import {
+  leadingState,
+  presentState,
+  type LeaderActor,
+  type LeaderState,
+  type Unseen,
+} from './leader-state.js';
 
 /** Entries that a leader looks at in one turn for leases of earlier leaders. */
 const LOOKED_AT_ONCE = 1_024;
@@ -27,7 +29,7 @@ const LOOKED_AT_ONCE = 1_024;
 const SWEPT_AT_ONCE = 100;
 
 /** Ends what has expired, when it is time, and sets the time for the next sweep. */
-export function sweepIfDue(turn: Turn, own: KeyValues): void {
+export function sweepIfDue(turn: Turn, own: LeaderActor, actor: LeaseOwner): void {
   const { expirySweepMs } = turn.options;
   const { raft, partition } = own.group;
   // A new leader has not applied all that its predecessors armed.
@@ -38,25 +40,31 @@ export function sweepIfDue(turn: Turn, own: KeyValues): void {
   if (isDue(known, now)) {
     const { group } = raft;
     if (raft.rest.asleep) {
-      const then = { to: 'key-values', type: 'Sweep', group } as const;
+      const then = { to: actor, type: 'Sweep', group } as const;
       return send(turn, { to: 'consensus', type: 'Wake', then });
     }
     own.state = { ...known, sweepFrom: monotonicMs(now + expirySweepMs) };
     lookForUnseen(turn, own);
     sweepEphemeral(turn, own);
-    sweepPersistent(turn, own);
+    sweepPersistent(turn, own, actor);
   }
   const state = presentState(own);
   const sweepAt = nextSweep(state);
   if (sweepAt !== state.sweepAt) own.state = { ...state, sweepAt };
 }
 
-function isDue({ unseen, sweepFrom, sweepAt }: KeyValuesState, now: MonotonicMs): boolean {
+/** The command of a sweep is in the log at this index; undefined when it was refused. */
+export function sweepProposed(own: LeaderActor, index: LogIndex | undefined): void {
+  const state = leadingState(own);
+  if (state !== undefined && index !== undefined) own.state = { ...state, sweep: index };
+}
+
+function isDue({ unseen, sweepFrom, sweepAt }: LeaderState, now: MonotonicMs): boolean {
   return unseen === undefined ? sweepAt !== undefined && now >= sweepAt : now >= sweepFrom;
 }
 
 /** When the first lease has ended, but not too soon after the last sweep. */
-function nextSweep({ leases, ephemeral, unseen, sweepFrom }: KeyValuesState): MonotonicMs | undefined {
+function nextSweep({ leases, ephemeral, unseen, sweepFrom }: LeaderState): MonotonicMs | undefined {
   if (unseen !== undefined) return sweepFrom;
   const first = Math.min(leases.nextEnd ?? NEVER, ephemeral.leases.nextEnd ?? NEVER);
   return first === NEVER ? undefined : monotonicMs(Math.max(first + 1, sweepFrom));
@@ -64,7 +72,7 @@ function nextSweep({ leases, ephemeral, unseen, sweepFrom }: KeyValuesState): Mo
 
 const NEVER = Number.POSITIVE_INFINITY;
 
-function sweepPersistent(turn: Turn, own: KeyValues): void {
+function sweepPersistent(turn: Turn, own: LeaderActor, actor: LeaseOwner): void {
   const { raft, partition } = own.group;
   const { sweep, leases } = presentState(own);
   // What the last command ends is still armed here until it is applied.
@@ -75,6 +83,7 @@ function sweepPersistent(turn: Turn, own: KeyValues): void {
   send(turn, {
     to: 'consensus',
     type: 'ProposeOwn',
+    from: actor,
     group: raft.group,
     purpose: 'sweep',
     operation: harmlessRead(first),
@@ -83,7 +92,7 @@ function sweepPersistent(turn: Turn, own: KeyValues): void {
 }
 
 /** Only this leader knows the ephemeral part, so nobody has to agree. */
-function sweepEphemeral(turn: Turn, own: KeyValues): void {
+function sweepEphemeral(turn: Turn, own: LeaderActor): void {
   const { state, leases } = presentState(own).ephemeral;
   const lapsed = endedLeases(leases, turn.now.monotonic, SWEPT_AT_ONCE);
   const [first] = lapsed;
@@ -105,7 +114,7 @@ function harmlessRead({ space, name }: Lapse): Operation {
 }
 
 /** Continues, some entries at a time, through all that there was when this leadership began. */
-function lookForUnseen(turn: Turn, own: KeyValues): void {
+function lookForUnseen(turn: Turn, own: LeaderActor): void {
   let room = LOOKED_AT_ONCE;
   for (let state = presentState(own); state.unseen !== undefined && room > 0;) {
     const { leases, lookedAt, next } = lookFrom(turn, own, state, state.unseen, room);
@@ -117,8 +126,8 @@ function lookForUnseen(turn: Turn, own: KeyValues): void {
 
 function lookFrom(
   turn: Turn,
-  { group: { partition } }: KeyValues,
-  state: KeyValuesState,
+  { group: { partition } }: LeaderActor,
+  state: LeaderState,
   { space, from }: Unseen,
   room: number,
 ): { readonly leases: Leases; readonly lookedAt: number; readonly next: Unseen | undefined } {
@@ -148,6 +157,5 @@ function lookFrom(
 }
 
 function spaceAfter(space: Lapse['space'], hasHolds: boolean): Unseen | undefined {
-  if (space === 'key') return { space: 'lock', from: '' };
-  return space === 'lock' && hasHolds ? { space: 'hold', from: '' } : undefined;
+  return space === 'key' && hasHolds ? { space: 'hold', from: '' } : undefined;
 }

@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest';
 import { serveReads } from '../../../core/actors/consensus/execute.js';
 import { noticeLeadership } from '../../../core/actors/consensus/leadership.js';
 import { openGroup } from '../../../core/actors/consensus/state.js';
-import { leadingState } from '../../../core/actors/key-values/state.js';
+import { leadingState } from '../../../core/actors/leader-state.js';
 import { groupId, logIndex, monotonicMs, term, wallMs } from '../../../core/machine/units.js';
 import { deliverAll } from '../../../core/node/delivery.js';
 import { openNode } from '../../../core/node/open.js';

@@ -19,21 +19,21 @@ import {
   withoutLease,
   type Leases,
   type Space,
-} from '../../leases/leases.js';
-import { assert } from '../../machine/assert.js';
-import type { LogIndex } from '../../machine/units.js';
-import type { Command, Lapse, Operation } from '../../partition/command.js';
-import type { Contents } from '../../partition/contents.js';
-import { holdIdOf } from '../../partition/holds.js';
-import { lapsesIn } from '../../partition/lapse.js';
-import type { Turn } from '../turn.js';
-import { writtenBy } from '../written-keys.js';
-import type { KeyValuesState } from './state.js';
+} from '../leases/leases.js';
+import { assert } from '../machine/assert.js';
+import type { LogIndex } from '../machine/units.js';
+import type { Command, Lapse, Operation } from '../partition/command.js';
+import type { Contents } from '../partition/contents.js';
+import { holdIdOf } from '../partition/holds.js';
+import { lapsesIn } from '../partition/lapse.js';
+import type { Turn } from './turn.js';
+import { writtenBy } from './written-keys.js';
+import type { LeaderState } from './leader-state.js';
 
 /** What has expired of all that a persistent operation looks at; undefined for nothing. */
 export function lapsesFor(
   turn: Turn,
-  { leases, unseen, since, inherited }: KeyValuesState,
+  { leases, unseen, since, inherited }: LeaderState,
   contents: Contents,
   operation: Operation,
 ): readonly Lapse[] | undefined {
@@ -55,7 +55,7 @@ export function lapsesFor(
 /** What has expired among the ephemeral keys and locks. */
 export function ephemeralLapsesFor(
   turn: Turn,
-  { ephemeral }: KeyValuesState,
+  { ephemeral }: LeaderState,
   operation: Operation,
 ): readonly Lapse[] | undefined {
   const { state, leases } = ephemeral;

@@ -1,0 +1,84 @@
+/**
+ * The locks actor: on the leader of a partition it knows when the leases of distributed locks end, and has the ephemeral locks.
+ *
+ * Who gets a lock, and with which fencing token, is decided when the command is applied (`partition/locks.ts`). This actor adds to a command
+ * that the lease has expired. It keeps no requests: a lock that is taken is refused at once. The locks of transactions are another thing, and
+ * belong to the key-values actor.
+ */
+
+import { unreachable } from '../../machine/assert.js';
+import type { Execution } from '../../messages/execution.js';
+import type { ToLocks } from '../../messages/to-locks.js';
+import { answerRead } from '../../partition/partition.js';
+import { answer, executed, tryAgain } from '../answer.js';
+import { executeEphemeral } from '../ephemeral.js';
+import { lapsesFor, leasesAfter } from '../expiry.js';
+import { leadingState, newLeaderState, type LeaderActor } from '../leader-state.js';
+import { isEphemeral } from '../operation-kinds.js';
+import { sweepIfDue, sweepProposed } from '../sweep.js';
+import { send, type Turn } from '../turn.js';
+
+export function receive(turn: Turn, own: LeaderActor, message: ToLocks): void {
+  switch (message.type) {
+    case 'LeadershipChanged': {
+      const { term, applied: inherited } = message;
+      own.state =
+        term === undefined ? undefined : newLeaderState('lock', term, turn.now.monotonic, inherited);
+      return;
+    }
+    case 'Execute':
+      return message.confirmed ? executeConfirmed(turn, own, message) : propose(turn, own, message.execution);
+    case 'Applied':
+      return applied(turn, own, message);
+    case 'Sweep':
+      return sweepIfDue(turn, own, 'locks');
+    case 'Proposed':
+      return sweepProposed(own, message.index);
+    default:
+      return unreachable(message);
+  }
+}
+
+function propose(turn: Turn, own: LeaderActor, execution: Execution): void {
+  const state = leadingState(own);
+  const lapsed = state && lapsesFor(turn, state, own.group.partition, execution.operation);
+  send(turn, { to: 'consensus', type: 'Propose', execution, lapsed });
+}
+
+/** Executes a read, or an operation on an ephemeral lock, after it was confirmed that this node leads in that term. */
+function executeConfirmed(
+  turn: Turn,
+  own: LeaderActor,
+  { execution, term }: Extract<ToLocks, { readonly type: 'Execute' }>,
+): void {
+  const { requestId, operation } = execution;
+  const { partition } = own.group;
+  const state = leadingState(own);
+  if (state?.term !== term) {
+    return answer(
+      turn,
+      execution,
+      tryAgain(own.group, 'leadership was lost before the operation was executed'),
+    );
+  }
+  if (operation.type !== 'GetLock' || isEphemeral(operation)) {
+    const given = executeEphemeral(turn, own, requestId, operation);
+    return answer(turn, execution, executed(given, partition.applied));
+  }
+  const lapsed = lapsesFor(turn, state, partition, operation);
+  // The leader appends the expiry to the log before it answers.
+  if (lapsed !== undefined) return send(turn, { to: 'consensus', type: 'ProposeRead', execution, lapsed });
+  answer(turn, execution, executed(answerRead(partition, operation), partition.applied));
+}
+
+/** A command was applied: a lease may begin or end. */
+function applied(
+  turn: Turn,
+  own: LeaderActor,
+  { command, before, after, index }: Extract<ToLocks, { readonly type: 'Applied' }>,
+): void {
+  const state = leadingState(own);
+  if (state === undefined) return;
+  const leases = leasesAfter(turn, state.leases, before, after, index, command);
+  if (leases !== state.leases) own.state = { ...state, leases };
+}

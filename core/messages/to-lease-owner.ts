@@ -1,0 +1,45 @@
+/** Messages that consensus sends to both actors that own leases: key-values and locks. */
+
+import type { GroupId, LogIndex, Term } from '../machine/units.js';
+import type { Command, Outcome } from '../partition/command.js';
+import type { PartitionState } from '../partition/partition.js';
+import type { Execution } from './execution.js';
+import type { Addition, LeaderWork, LeaseOwner } from './to-consensus.js';
+
+export type ToLeaseOwner<Owner extends LeaseOwner> =
+  | Extract<LeaderWork, { readonly to: Owner }>
+  /** This node leads the group in that term, or leads it no longer. So much was applied by then. */
+  | {
+      readonly to: Owner;
+      readonly type: 'LeadershipChanged';
+      readonly group: GroupId;
+      readonly term: Term | undefined;
+      readonly applied: LogIndex;
+    }
+  /** Execute an operation. `confirmed`: this node was seen to lead in that term after the operation came. */
+  | {
+      readonly to: Owner;
+      readonly type: 'Execute';
+      readonly execution: Execution;
+      readonly term: Term;
+      readonly confirmed: boolean;
+    }
+  /** A command was applied, and changed the partition's state from `before` to `after`. */
+  | {
+      readonly to: Owner;
+      readonly type: 'Applied';
+      readonly group: GroupId;
+      readonly command: Command;
+      readonly before: PartitionState;
+      readonly after: PartitionState;
+      readonly index: LogIndex;
+      readonly outcome: Outcome;
+    }
+  /** The answer to `ProposeOwn`: where the command is in the log; undefined when it was refused. */
+  | {
+      readonly to: Owner;
+      readonly type: 'Proposed';
+      readonly group: GroupId;
+      readonly addition: Addition;
+      readonly index: LogIndex | undefined;
+    };

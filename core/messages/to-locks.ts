@@ -1,0 +1,5 @@
+/** Messages to the locks actor, which has the leases of distributed locks, and ephemeral locks. */
+
+import type { ToLeaseOwner } from './to-lease-owner.js';
+
+export type ToLocks = ToLeaseOwner<'locks'>;
