@@ -324,8 +324,8 @@ function followRoster(
   setPeers: (peers: ReadonlyMap<NodeId, Address>) => void,
 ): (state: NodeState) => void {
   let followed: Roster | undefined;
-  return ({ membership: { roster, lastKnown } }) => {
-    const newest = roster !== undefined && roster.version >= (lastKnown?.version ?? 0) ? roster : lastKnown;
+  return ({ membership: { roster, book } }) => {
+    const newest = roster !== undefined && roster.version >= (book?.version ?? 0) ? roster : book;
     if (newest === undefined || newest === followed) return;
     followed = newest;
     const addresses = new Map<number, Address>();

@@ -4,7 +4,14 @@
 
 import type { NodeId } from '../machine/units.js';
 import { FIRST_REJOINED_ID } from '../messages/member-id.js';
-import { DEFAULT_TUNING, problemWithTunable, TUNABLE_NAMES, type NodeTuning } from './tuning.js';
+import {
+  DEFAULT_TUNING,
+  OPTIONAL_TUNABLES,
+  problemWithTunable,
+  TUNABLE_NAMES,
+  type FullTuning,
+  type NodeTuning,
+} from './tuning.js';
 
 /** Who a node is, and its timeouts and limits (`tuning.ts`). */
 export interface NodeOptions extends NodeTuning {
@@ -19,7 +26,7 @@ export interface NodeOptions extends NodeTuning {
   /** The id of each voter's data folder, in their order; absent where nobody checks them. The node sees to it itself. */
   readonly storages?: readonly (string | undefined)[];
   /**
-   * Whether the node makes sure that its storage has forgotten nothing before it takes part (`identity.ts`). The same on
+   * Whether the node makes sure that its storage has forgotten nothing before it takes part (`identity/`). The same on
    * every node. Needs `meta`.
    */
   readonly checksIdentity?: boolean;
@@ -37,14 +44,24 @@ export interface NodeOptions extends NodeTuning {
   readonly partitions: number;
 }
 
-export const DEFAULT_NODE_OPTIONS: Omit<NodeOptions, 'node' | 'voters' | 'addresses'> = {
+/** Options that have every setting. */
+export type FullNodeOptions = NodeOptions & FullTuning;
+
+export const DEFAULT_NODE_OPTIONS: Omit<FullNodeOptions, 'node' | 'voters' | 'addresses'> = {
   partitions: 8,
   meta: true,
   ...DEFAULT_TUNING,
 };
 
+/** Adds the default of every optional setting that is absent. */
+export function withDefaultTuning(options: NodeOptions): FullNodeOptions {
+  const optional = OPTIONAL_TUNABLES.map((name) => [name, options[name] ?? DEFAULT_TUNING[name]]);
+  return { ...options, ...Object.fromEntries(optional) } as FullNodeOptions;
+}
+
 /** What is wrong with these options, in words; empty when nothing is. */
-export function checkNodeOptions(options: NodeOptions): readonly string[] {
+export function checkNodeOptions(given: NodeOptions): readonly string[] {
+  const options = withDefaultTuning(given);
   const problems: string[] = [];
   for (const name of ['node', 'partitions'] as const) {
     const value = options[name];

@@ -298,15 +298,29 @@ export const NODE_TUNING = {
 
 export type TunableName = keyof typeof NODE_TUNING;
 
-/** A value for each of them. */
-export type NodeTuning = { readonly [Name in TunableName]: number };
+/** Settings that the first release did not have. Options and scenarios may leave them out, and get the default. A new setting belongs here. */
+export const OPTIONAL_TUNABLES = [
+  'maxClockErrorMs',
+  'minFreeDiskBytes',
+  'maxRequests',
+  'maxAdminRequests',
+  'maxSessions',
+  'maxScripts',
+] as const satisfies readonly TunableName[];
+type OptionalTunable = (typeof OPTIONAL_TUNABLES)[number];
+
+/** A value for each setting. */
+export type FullTuning = { readonly [Name in TunableName]: number };
+
+/** The settings as a program gives them. */
+export type NodeTuning = Omit<FullTuning, OptionalTunable> & Partial<Pick<FullTuning, OptionalTunable>>;
 
 /** In the order of the table. */
 export const TUNABLE_NAMES = Object.keys(NODE_TUNING) as readonly TunableName[];
 
 export const DEFAULT_TUNING = Object.fromEntries(
   TUNABLE_NAMES.map((name) => [name, NODE_TUNING[name].default]),
-) as NodeTuning;
+) as FullTuning;
 
 /** What is wrong with a value by itself, in words; undefined when nothing is. */
 export function problemWithTunable(name: TunableName, value: number): string | undefined {

@@ -14,11 +14,11 @@ import type { Tally } from '../messages/node-message.js';
 import type { Roster } from '../messages/roster.js';
 import type { PartitionState } from '../partition/partition.js';
 import type { RaftState } from '../raft/state.js';
-import type { NodeOptions } from './options.js';
+import type { FullNodeOptions } from './options.js';
 import type { HybridClock, Outbox } from './outbox.js';
 
 export interface Turn {
-  readonly options: NodeOptions;
+  readonly options: FullNodeOptions;
   /** The name of this run of the node. */
   readonly incarnation: string;
   /** The node takes no part in Raft, because it does not know yet which member it is. The same from the beginning to the end of the turn. */
@@ -86,7 +86,7 @@ export interface MembershipView {
   /** The newest roster that this node knows to be agreed; undefined as long as the members never changed. */
   readonly roster: Roster | undefined;
   /** The newest roster that was in the log when the node started, agreed or not: where the others may be found. */
-  readonly lastKnown: Roster | undefined;
+  readonly book: Roster | undefined;
 }
 
 export interface IdentityView {

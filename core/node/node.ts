@@ -19,7 +19,12 @@ import {
   recoverIdentity,
   type Identity,
 } from '../actors/identity/state.js';
-import { checkNodeOptions, type NodeOptions } from '../actors/options.js';
+import {
+  checkNodeOptions,
+  withDefaultTuning,
+  type FullNodeOptions,
+  type NodeOptions,
+} from '../actors/options.js';
 import { uniqueId } from '../actors/unique-id.js';
 import type { Stored } from '../messages/disk.js';
 import { nextDeadline, restartRaft } from '../raft/state.js';
@@ -37,7 +42,8 @@ import type { NodeTurn } from './turn.js';
  *
  * @throws ImpossibleState when the options are not valid; `checkNodeOptions` says so beforehand, in words.
  */
-export function createNode(options: NodeOptions): NodeMachine {
+export function createNode(given: NodeOptions): NodeMachine {
+  const options = withDefaultTuning(given);
   const problems = checkNodeOptions(options);
   assert(problems.length === 0, () => `node options: ${problems.join('; ')}`);
   if (options.checksIdentity !== true) {
@@ -51,8 +57,8 @@ export function createNode(options: NodeOptions): NodeMachine {
   }
   // The options of a member depend on its identity alone, which seldom changes.
   let known:
-    { readonly member: NodeId; readonly founders: object; readonly options: NodeOptions } | undefined;
-  const optionsOf = (identity: Identity): NodeOptions => {
+    { readonly member: NodeId; readonly founders: object; readonly options: FullNodeOptions } | undefined;
+  const optionsOf = (identity: Identity): FullNodeOptions => {
     const { member, founders } = identity;
     if (known?.member !== member || known.founders !== founders) {
       known = { member, founders, options: optionsOfMember(options, identity) };
@@ -69,11 +75,11 @@ export function createNode(options: NodeOptions): NodeMachine {
   };
 }
 
-type OptionsOf = (identity: Identity) => NodeOptions;
+type OptionsOf = (identity: Identity) => FullNodeOptions;
 
 /** A node that checks its identity starts: it takes part at once only if it can tell by itself who it is. */
 function startMember(
-  options: NodeOptions,
+  options: FullNodeOptions,
   optionsOf: OptionsOf,
   boot: Boot<Stored>,
 ): Step<NodeState, NodeEffect> {
@@ -144,7 +150,7 @@ function enter(
 }
 
 function stepNode(
-  options: NodeOptions,
+  options: FullNodeOptions,
   state: NodeState,
   input: Turn<NodeEvent>,
 ): Step<NodeState, NodeEffect> {

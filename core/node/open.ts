@@ -9,7 +9,7 @@ import type { BackgroundWriter } from '../actors/background-writer/state.js';
 import type { Consensus } from '../actors/consensus/state.js';
 import { isMuted, type IdentityActor } from '../actors/identity/state.js';
 import type { MembershipActor } from '../actors/membership/state.js';
-import type { NodeOptions } from '../actors/options.js';
+import type { FullNodeOptions } from '../actors/options.js';
 import type { NodeState } from './state.js';
 import { timeOfTurn, type NodeTurn } from './turn.js';
 
@@ -21,7 +21,7 @@ function nextBeatAt(now: MonotonicMs, heartbeatIntervalMs: number): MonotonicMs 
 }
 
 export function openNode(
-  options: NodeOptions,
+  options: FullNodeOptions,
   state: NodeState,
   now: Clocks,
   entropy: number,

@@ -122,8 +122,8 @@ function restoreMembership(
 ): Membership {
   const partition = radixGet(groups, META_GROUP)?.partition ?? EMPTY_PARTITION;
   const roster = meta ? rosterIn(partition) : undefined;
-  const lastKnown = meta ? (rosterInLog(entries) ?? roster) : undefined;
+  const book = meta ? (rosterInLog(entries) ?? roster) : undefined;
   // By then a leader of group 0 has sent something, or is asked for: this node may have been removed while it was away.
   const choresAt = meta ? monotonicMs(now.monotonic + electionTimeoutMs) : undefined;
-  return { ...emptyMembership(lastKnown, isReluctant(false, lastKnown, node)), roster, choresAt };
+  return { ...emptyMembership(book, isReluctant(false, book, node)), roster, choresAt };
 }

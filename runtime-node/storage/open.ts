@@ -39,7 +39,7 @@ export interface Storage<Stored> extends StoragePort<Stored> {
   /** What the folder was given at its first start. */
   readonly identity: DataIdentity;
   /** The format that the folder had before this start brought it up to date; undefined where it was. */
-  readonly upgradedFrom: number | undefined;
+  readonly upgradedFrom?: number | undefined;
   /**
    * All records but the cold ones, in ascending order of keys.
    *

@@ -4,6 +4,7 @@ import {
   checkNodeOptions,
   NODE_TUNING,
   nodeId,
+  OPTIONAL_TUNABLES,
   TUNABLE_NAMES,
   type Tunable,
   type TunableName,
@@ -42,7 +43,12 @@ function shapeOf(name: TunableName): Shape {
 
 const fields: Readonly<Record<keyof KeyValueSettings, Shape>> = {
   partitions: count('Data partitions, each a Raft group of its own; numbered from 1.', 1, 1_000),
-  node: { type: 'record', about: 'What every node is told.', fields: node, optional: ['checksIdentity'] },
+  node: {
+    type: 'record',
+    about: 'What every node is told.',
+    fields: node,
+    optional: ['checksIdentity', ...OPTIONAL_TUNABLES],
+  },
   keys: count('How many keys the clients share.', 1, 100_000),
   readPercent: count('Of every hundred operations, so many are reads.', 0, 100),
   specialReadPercent: count('Of every hundred reads, so many are by lease, at a follower or stale.', 0, 100),

@@ -17,6 +17,7 @@ import {
   type NodeId,
   type NodeMachine,
   type NodeMessage,
+  type FullNodeOptions,
   type NodeOptions,
   type NodeRequest,
   type NodeState,
@@ -89,7 +90,7 @@ export function recordRun(
 }
 
 /** What the node of this number is told in a run. */
-export function nodeOptionsOf({ nodes, settings }: KeyValueScenario, node: NodeId): NodeOptions {
+export function nodeOptionsOf({ nodes, settings }: KeyValueScenario, node: NodeId): FullNodeOptions {
   // A spare knows of nobody: it is told of the others by those who take it in.
   const voters = node > nodes ? [] : foundersOf(nodes);
   // Scenarios that are older than a setting say nothing of it.
@@ -135,7 +136,7 @@ export function keyValueSystem(
             ? undefined
             : {
                 voters: scenario.nodes,
-                maxClockErrorMs: (settings.node as Partial<NodeOptions>).maxClockErrorMs,
+                maxClockErrorMs: settings.node.maxClockErrorMs,
                 slackMs: clockSlackOf(scenario),
               },
           isDiskLow: space.isLow,

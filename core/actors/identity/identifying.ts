@@ -145,8 +145,8 @@ function rosterChanged(turn: Turn, own: IdentityActor): void {
 
 /** Every node that may know something: those named at the start, those in any roster, and those that spoke to this one. */
 function othersOf(turn: Turn, { node, named, met, answers }: Identity): readonly NodeId[] {
-  const { lastKnown } = turn.published.membership.state;
-  const rosters = [rosterOf(turn), lastKnown, ...answers.map(({ answer }) => answer.roster)];
+  const { book } = turn.published.membership.state;
+  const rosters = [rosterOf(turn), book, ...answers.map(({ answer }) => answer.roster)];
   const members = rosters
     .flatMap((roster) => roster?.members ?? [])
     .map((member) => nodeOfMember(member.node));

@@ -19,7 +19,7 @@ import type { StoredRecord } from '../../machine/machine.js';
 import { monotonicMs, NO_NODE, type GroupId, type MonotonicMs, type NodeId } from '../../machine/units.js';
 import type { Founder, IdentityAnswer, MemberProgress, StoredIdentity } from '../../messages/identity.js';
 import type { RaftState } from '../../raft/state.js';
-import type { NodeOptions } from '../options.js';
+import type { FullNodeOptions, NodeOptions } from '../options.js';
 import type { Stored } from '../../messages/disk.js';
 
 /** Where the record lies in a node's storage. */
@@ -133,7 +133,7 @@ export function storedIdentity(identity: Identity): StoredIdentity {
 }
 
 /** What a node is told, with what its identity says about the member that it is. */
-export function optionsOfMember(options: NodeOptions, identity: Identity): NodeOptions {
+export function optionsOfMember(options: FullNodeOptions, identity: Identity): FullNodeOptions {
   const { member, founders } = identity;
   const addressOf = (node: NodeId): string => options.addresses?.[options.voters.indexOf(node)] ?? '';
   return {

@@ -87,11 +87,11 @@ function tellOfDraining(turn: Turn, own: MembershipActor): void {
 function askForNews(turn: Turn, own: MembershipActor): void {
   const { options, now } = turn;
   if (!options.meta || leaderOf(turn, META_GROUP) !== NO_NODE) return;
-  const { roster, lastKnown, work, draining } = own.state;
+  const { roster, book, work, draining } = own.state;
   // Removed for good. A node that was started again and knows no agreed roster may have been removed, too, and lead a group;
   // and one that does lead a group may have been added since, and removed again, by rosters that it never saw agreed.
   if (roster !== undefined && !isMemberHere(turn) && !isBusy(work)) return;
-  const members = [...(lastKnown?.members ?? []), ...rosterOf(turn).members].map((member) => member.node);
+  const members = [...(book?.members ?? []), ...rosterOf(turn).members].map((member) => member.node);
   const known = [...new Set(members)].toSorted((a, b) => a - b);
   const others = (known.length > 0 ? known : companions(turn)).filter((other) => other !== options.node);
   if (others.length === 0) return;
@@ -145,7 +145,7 @@ function lookAtGroup(turn: Turn, own: MembershipActor, group: GroupId): void {
   const { raft } = groupView(turn, group);
   if (raft.role !== 'leader') return forget(own, group);
   const roster = rosterOf(turn);
-  const { draining, lastKnown } = own.state;
+  const { draining, book } = own.state;
   const soon = monotonicMs(now.monotonic + options.heartbeatIntervalMs);
   if (raft.transfer !== undefined) return maintainAt(own, soon);
   if (draining) {
@@ -154,7 +154,7 @@ function lookAtGroup(turn: Turn, own: MembershipActor, group: GroupId): void {
     return send(turn, { to: 'consensus', type: 'HandOver', group, roster, leaving });
   }
   // A newer roster is in this node's log, agreed or not: with the older one a group might return to members that are gone.
-  if ((lastKnown?.version ?? 0) > roster.version) return maintainAt(own, soon);
+  if ((book?.version ?? 0) > roster.version) return maintainAt(own, soon);
   send(turn, { to: 'consensus', type: 'Reconcile', group, roster });
 }
 

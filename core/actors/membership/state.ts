@@ -18,10 +18,10 @@ export interface Membership {
    */
   readonly roster: Roster | undefined;
   /**
-   * The newest roster that was in the log at the start, agreed or not: where the others may be found, and nothing more. With it a restarted
+   * The address book, or last known members: the newest roster that was in the log at the start, agreed or not: where the others may be found, and nothing more. With it a restarted
    * node finds a cluster whose members have changed since its command line was written.
    */
-  readonly lastKnown: Roster | undefined;
+  readonly book: Roster | undefined;
   /** Groups that this node leads and that are not as the roster says: they have other members, or should have another leader. */
   readonly work: RadixArray<GroupWork>;
   readonly tasks: readonly AdminTask[];
@@ -90,10 +90,10 @@ export interface MemberSurvey {
   readonly isMuted: boolean;
 }
 
-export function emptyMembership(lastKnown: Roster | undefined, reluctant: boolean): Membership {
+export function emptyMembership(book: Roster | undefined, reluctant: boolean): Membership {
   return {
     roster: undefined,
-    lastKnown,
+    book,
     work: emptyRadixArray(),
     tasks: EMPTY_LIST,
     nextTask: 0,

@@ -254,8 +254,8 @@ export const MEMBERSHIP: readonly Bug[] = [
     'a leader leads its group towards an agreed roster although a newer one is in its log',
     edit(
       'core/actors/membership/maintenance.ts',
-      'if ((lastKnown?.version ?? 0) > roster.version) return',
-      'if ((lastKnown?.version ?? 0) < 0) return',
+      'if ((book?.version ?? 0) > roster.version) return',
+      'if ((book?.version ?? 0) < 0) return',
     ),
   ),
   membership(
@@ -263,8 +263,8 @@ export const MEMBERSHIP: readonly Bug[] = [
     'who knows an agreed roster and a newer one in its log asks the members of the agreed one alone',
     edit(
       'core/actors/membership/maintenance.ts',
-      '[...(lastKnown?.members ?? []), ...rosterOf(turn).members]',
-      '[...(roster === undefined ? (lastKnown?.members ?? []) : []), ...rosterOf(turn).members]',
+      '[...(book?.members ?? []), ...rosterOf(turn).members]',
+      '[...(roster === undefined ? (book?.members ?? []) : []), ...rosterOf(turn).members]',
     ),
   ),
   membership(

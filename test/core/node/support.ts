@@ -22,7 +22,7 @@ import {
 import type { NodeEffect, NodeEvent } from '../../../core/node/host.js';
 import { createNode } from '../../../core/node/node.js';
 import { describeNode } from '../../../core/node/status.js';
-import { DEFAULT_NODE_OPTIONS, type NodeOptions } from '../../../core/actors/options.js';
+import { DEFAULT_NODE_OPTIONS, type FullNodeOptions } from '../../../core/actors/options.js';
 import type { NodeMessage } from '../../../core/messages/node-message.js';
 import type { Stored } from '../../../core/messages/disk.js';
 import { radixGet } from '../../../core/collections/radix-array.js';
@@ -37,7 +37,7 @@ import type {
 import type { TransactionAnswer } from '../../../core/transactions/calls.js';
 import { deepFreeze, pureStep } from '../support/pure.js';
 
-export const OPTIONS: Omit<NodeOptions, 'node' | 'voters'> = {
+export const OPTIONS: Omit<FullNodeOptions, 'node' | 'voters'> = {
   ...DEFAULT_NODE_OPTIONS,
   maxClockDriftPercent: 5,
   partitions: 1,
@@ -54,7 +54,7 @@ export type Effect<Type extends NodeEffect['type']> = Extract<NodeEffect, { read
 export interface TestNode {
   readonly id: number;
   readonly state: NodeState;
-  readonly options: NodeOptions;
+  readonly options: FullNodeOptions;
   /** Everything on the disk, in order of keys. */
   readonly stored: readonly StoredRecord<Stored>[];
   /** Writes that are under way. */
@@ -81,7 +81,7 @@ export interface TestNode {
 export interface NodeSetup {
   readonly id?: number;
   readonly voters?: readonly number[];
-  readonly options?: Partial<NodeOptions>;
+  readonly options?: Partial<FullNodeOptions>;
   readonly stored?: readonly StoredRecord<Stored>[];
   readonly incarnation?: string;
   readonly now?: number;
@@ -102,7 +102,7 @@ export function effectsOf<Type extends NodeEffect['type']>(
 
 export function startNode(setup: NodeSetup = {}): TestNode {
   const id = setup.id ?? 1;
-  const options: NodeOptions = {
+  const options: FullNodeOptions = {
     ...OPTIONS,
     ...setup.options,
     node: nodeId(id),
@@ -254,7 +254,7 @@ export interface TestCluster {
 /** @param joiners run beside the cluster, and know nobody. */
 export function startCluster(
   size: number,
-  options: Partial<NodeOptions> = {},
+  options: Partial<FullNodeOptions> = {},
   joiners: readonly number[] = [],
 ): TestCluster {
   const voters = Array.from({ length: size }, (_, i) => i + 1);
@@ -337,14 +337,14 @@ export function startCluster(
 }
 
 /** A cluster whose leaders are elected, and which is at rest. */
-export function startReadyCluster(size: number, options: Partial<NodeOptions> = {}): TestCluster {
+export function startReadyCluster(size: number, options: Partial<FullNodeOptions> = {}): TestCluster {
   const cluster = startCluster(size, options);
   cluster.pass(3000);
   return cluster;
 }
 
 /** A single node that leads all its groups, with nothing under way. */
-export function startReadyNode(options: Partial<NodeOptions> = {}): TestNode {
+export function startReadyNode(options: Partial<FullNodeOptions> = {}): TestNode {
   const node = startNode({ options });
   node.now += 2000;
   node.turn({ type: 'TimerFired' });
