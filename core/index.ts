@@ -34,26 +34,31 @@ export * from './actors/tuning.js';
 export type * from './node/state.js';
 export type * from './actors/background-writer/values.js';
 export { generationKey, valueKey } from './actors/background-writer/value-records.js';
-export * from './partition/command.js';
-export * from './partition/hold-command.js';
-export * from './partition/key-value-command.js';
-export { floorOf } from './partition/retention.js';
-export type * from './partition/retention.js';
-export { holdIdOf, liveHolds, lowestHeld } from './partition/holds.js';
-export * from './partition/lock-command.js';
+export * from './operations/command.js';
+export * from './operations/hold-command.js';
+export * from './operations/key-value-command.js';
+export { floorOf } from './partition/mvcc/retention.js';
+export type * from './partition/mvcc/retention.js';
+export { holdIdOf, liveHolds, lowestHeld } from './partition/mvcc/holds.js';
+export * from './operations/lock-command.js';
 export type * from './partition/lock-entry.js';
-export * from './partition/sequence-command.js';
-export * from './partition/transaction-command.js';
-export type * from './partition/prepared.js';
-export { forEachPrepared, intentOn, NO_TRANSACTIONS, preparedIn } from './partition/prepared.js';
-export { forEachUnfinished } from './partition/transaction-records.js';
-export { intentsIn, isAhead } from './partition/blocking.js';
-export * from './partition/validate-transaction.js';
+export * from './operations/sequence-command.js';
+export * from './operations/transaction-command.js';
+export type * from './partition/transactions/write-intents.js';
+export {
+  forEachPrepared,
+  intentOn,
+  NO_TRANSACTIONS,
+  preparedIn,
+} from './partition/transactions/write-intents.js';
+export { forEachUnfinished } from './partition/transactions/transaction-records.js';
+export { intentsIn, isAhead } from './partition/transactions/blocking.js';
+export * from './operations/validate-transaction.js';
 export * from './partition/sequence-block.js';
 export type * from './partition/sequence-entry.js';
 export type * from './partition/contents.js';
 export * from './partition/key-entry.js';
-export { forEachReference, isLive } from './partition/key-history.js';
+export { forEachReference, isLive } from './partition/mvcc/key-history.js';
 export {
   forEachOfPage,
   forEachPageOf,
@@ -61,15 +66,15 @@ export {
   type AtHand,
   type Past,
   type PastPage,
-} from './partition/past.js';
+} from './partition/mvcc/archived-revisions.js';
 export * from './partition/value-reference.js';
-export * from './partition/lapse.js';
-export * from './partition/operation.js';
+export * from './partition/expired.js';
+export * from './operations/operation.js';
 export * from './partition/partition.js';
 export * from './partition/retry-table.js';
 export { keysLookedAt, MAX_PAGE_BYTES, MAX_PAGE_ITEMS } from './partition/scan.js';
-export * from './partition/validate.js';
-export * from './partition/validate-sequence.js';
+export * from './operations/validate.js';
+export * from './operations/validate-sequence.js';
 export * from './placement/partition-of-key.js';
 export * from './placement/xxhash32.js';
 export * from './raft/configuration.js';

@@ -5,7 +5,7 @@
  * transactions, changes of members, and checkpoints, after which the log is cut. A follower accepts what its leader sends.
  */
 
-import { KeyValueCode, type Operation, type Outcome } from '../partition/command.js';
+import { KeyValueCode, type Operation, type Outcome } from '../operations/command.js';
 
 export function addsData(operation: Operation): boolean {
   switch (operation.type) {

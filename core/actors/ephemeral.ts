@@ -7,10 +7,10 @@
  */
 
 import { logIndex } from '../machine/units.js';
-import { isAhead } from '../partition/blocking.js';
-import type { Lapse, Operation, RequestId } from '../partition/command.js';
+import { isAhead } from '../partition/transactions/blocking.js';
+import type { Lapse, Operation, RequestId } from '../operations/command.js';
 import type { Answer } from '../partition/contents.js';
-import { isRead } from '../partition/operation.js';
+import { isRead } from '../operations/operation.js';
 import { answerRead, applyCommand } from '../partition/partition.js';
 import { newTimestamp } from './outbox.js';
 import type { Turn } from './turn.js';

@@ -22,10 +22,10 @@ import {
 } from '../leases/leases.js';
 import { assert } from '../machine/assert.js';
 import type { LogIndex } from '../machine/units.js';
-import type { Command, Lapse, Operation } from '../partition/command.js';
+import type { Command, Lapse, Operation } from '../operations/command.js';
 import type { Contents } from '../partition/contents.js';
-import { holdIdOf } from '../partition/holds.js';
-import { lapsesIn } from '../partition/lapse.js';
+import { holdIdOf } from '../partition/mvcc/holds.js';
+import { lapsesIn } from '../partition/expired.js';
 import type { Turn } from './turn.js';
 import { writtenBy } from './written-keys.js';
 import type { LeaderState } from './leader-state.js';

@@ -1,8 +1,8 @@
 /** What kind of operation it is, as far as that decides which actor executes it and how. */
 
 import type { LeaseOwner } from '../messages/to-consensus.js';
-import type { Operation, SpecialReadMode } from '../partition/command.js';
-import type { TransactionLockOperation, TransactionWrite } from '../partition/transaction-command.js';
+import type { Operation, SpecialReadMode } from '../operations/command.js';
+import type { TransactionLockOperation, TransactionWrite } from '../operations/transaction-command.js';
 
 /** The actor that executes an operation on the leader. Reservations go to the sequences actor instead. */
 export function actorFor(operation: Operation): LeaseOwner {

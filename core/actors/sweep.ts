@@ -10,8 +10,8 @@ import { mapForEach } from '../collections/ordered-map.js';
 import { endedLeases, lastMomentOf, leaseIn, withLease, type Leases } from '../leases/leases.js';
 import { monotonicMs, type LogIndex, type MonotonicMs } from '../machine/units.js';
 import type { LeaseOwner } from '../messages/to-consensus.js';
-import { OWN_REQUEST_ID_PREFIX, type Lapse, type Operation, type RequestId } from '../partition/command.js';
-import { liveHolds } from '../partition/holds.js';
+import { OWN_REQUEST_ID_PREFIX, type Lapse, type Operation, type RequestId } from '../operations/command.js';
+import { liveHolds } from '../partition/mvcc/holds.js';
 import { send, type Turn } from './turn.js';
 import { changeEphemeral } from './ephemeral.js';
 import {

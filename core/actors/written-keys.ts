@@ -1,12 +1,12 @@
 /** The keys that a transaction writes in a partition. */
 
 import type { Contents } from '../partition/contents.js';
-import { preparedIn } from '../partition/prepared.js';
+import { preparedIn } from '../partition/transactions/write-intents.js';
 import type {
   CommitAtOnceOperation,
   SettleOperation,
   StagedWrite,
-} from '../partition/transaction-command.js';
+} from '../operations/transaction-command.js';
 
 /** What a transaction wrote here by this operation, given the state before it. */
 export function writtenBy(

@@ -14,9 +14,9 @@ import {
   type OrderedMap,
 } from '../collections/ordered-map.js';
 import { monotonicMs, type LogIndex, type MonotonicMs } from '../machine/units.js';
-import type { Lapse } from '../partition/command.js';
+import type { Lapse } from '../operations/command.js';
 import type { Contents } from '../partition/contents.js';
-import { liveHolds } from '../partition/holds.js';
+import { liveHolds } from '../partition/mvcc/holds.js';
 
 export interface Leases {
   /** By space and name. */

@@ -4,7 +4,7 @@
  */
 
 import type { GroupId, LogIndex, NodeId, Term } from '../machine/units.js';
-import type { ClientAnswer, ClientCall } from '../partition/command.js';
+import type { ClientAnswer, ClientCall } from '../operations/command.js';
 import type { TransactionAnswer, TransactionRequest } from '../transactions/calls.js';
 import type { Member, Roster } from './roster.js';
 

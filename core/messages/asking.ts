@@ -1,8 +1,8 @@
 /** Requests that actors of a node make to partitions, as clients of their own gateway. */
 
 import type { GroupId, Term } from '../machine/units.js';
-import type { ClientAnswer, Operation, RequestId } from '../partition/command.js';
-import type { TransactionId } from '../partition/transaction-command.js';
+import type { ClientAnswer, Operation, RequestId } from '../operations/command.js';
+import type { TransactionId } from '../operations/transaction-command.js';
 import type { CallSite } from './call-site.js';
 
 /** The actor that asked, and what it needs to find the request among its own. */

@@ -1,8 +1,8 @@
 /** An operation on its way through a node, and where its result goes. */
 
 import type { GroupId, LogIndex, NodeId } from '../machine/units.js';
-import type { Operation, RequestId } from '../partition/command.js';
-import type { TransactionId } from '../partition/transaction-command.js';
+import type { Operation, RequestId } from '../operations/command.js';
+import type { TransactionId } from '../operations/transaction-command.js';
 
 /** An operation for a partition that this node may lead, or whose state it may read. */
 export interface Execution {

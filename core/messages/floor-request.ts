@@ -1,7 +1,7 @@
 /** The request ids under which the leader of group 0 sends floors to partitions: their answers are recognized by them. */
 
 import type { GroupId, LogIndex } from '../machine/units.js';
-import { OWN_REQUEST_ID_PREFIX, type RequestId } from '../partition/command.js';
+import { OWN_REQUEST_ID_PREFIX, type RequestId } from '../operations/command.js';
 
 const FLOOR_REQUEST = `${OWN_REQUEST_ID_PREFIX}floor-`;
 

@@ -1,9 +1,9 @@
 /** What nodes say to each other. The codecs in `core/wire` cover exactly these messages and the records in `disk.ts`. */
 
 import type { ClockReading } from '../clock/cluster-time.js';
-import type { Operation, Outcome, RequestId } from '../partition/command.js';
+import type { Operation, Outcome, RequestId } from '../operations/command.js';
 import type { PartitionState } from '../partition/partition.js';
-import type { TransactionId } from '../partition/transaction-command.js';
+import type { TransactionId } from '../operations/transaction-command.js';
 import type { Configuration } from '../raft/configuration.js';
 import type { Heartbeat, HeartbeatAnswer, InstallSnapshot, RaftMessage } from '../raft/messages.js';
 import type { GroupId, LogIndex, NodeId, Term } from '../machine/units.js';
@@ -89,7 +89,7 @@ export interface SnapshotChunk {
   readonly config: Configuration;
   /** Its place among the chunks, from 0. */
   readonly number: number;
-  /** See `core/wire/snapshot-chunk.ts`. None at all: only asks how much of the snapshot has arrived. */
+  /** See `core/wire/records/snapshot-chunk.ts`. None at all: only asks how much of the snapshot has arrived. */
   readonly bytes: Uint8Array;
   /** Over the bytes of this chunk and of all before it; so that of the last one is over the whole snapshot. */
   readonly digest: number;

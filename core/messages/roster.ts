@@ -6,7 +6,7 @@
  * members never changed has none; then the voters that every node was started with are the members.
  */
 
-import { RESERVED_KEY_PREFIX } from '../partition/command.js';
+import { RESERVED_KEY_PREFIX } from '../operations/command.js';
 import type { GroupId, NodeId } from '../machine/units.js';
 import { nodeOfMember } from './member-id.js';
 

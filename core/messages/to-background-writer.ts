@@ -1,9 +1,9 @@
 /** Messages to the background writer, which has the log on the disk, checkpoints, snapshots on their way, and separated values. */
 
 import type { GroupId, LogIndex, NodeId, WriteNumber } from '../machine/units.js';
-import type { Operation, ReadOperation } from '../partition/command.js';
+import type { Operation, ReadOperation } from '../operations/command.js';
 import type { PartitionState } from '../partition/partition.js';
-import type { PastChange } from '../partition/past.js';
+import type { PastChange } from '../partition/mvcc/archived-revisions.js';
 import type { Stored } from './disk.js';
 import type { ReplyAddress } from './execution.js';
 import type { SnapshotAnswer, SnapshotChunk } from './node-message.js';

@@ -1,7 +1,7 @@
 /** Messages to consensus, which has the Raft state and the replicated state of every partition of this node. */
 
 import type { GroupId, LogIndex, NodeId, Term, WriteNumber } from '../machine/units.js';
-import type { Command, Lapse, Operation } from '../partition/command.js';
+import type { Command, Lapse, Operation } from '../operations/command.js';
 import type { PartitionState } from '../partition/partition.js';
 import type { Snapshot } from '../raft/messages.js';
 import type { Execution } from './execution.js';

@@ -1,7 +1,7 @@
 /** Messages to the gateway, which keeps the requests of clients and of this node's own actors until they are answered. */
 
 import type { GroupId, NodeId } from '../machine/units.js';
-import type { ClientCall } from '../partition/command.js';
+import type { ClientCall } from '../operations/command.js';
 import type { Ask } from './asking.js';
 import type { ForwardAnswer, ForwardResult } from './node-message.js';
 

@@ -1,7 +1,7 @@
 /** Messages to the intent resolver, which finishes transactions that their coordinators have left unfinished. */
 
 import type { GroupId, Term } from '../machine/units.js';
-import type { TransactionId } from '../partition/transaction-command.js';
+import type { TransactionId } from '../operations/transaction-command.js';
 import type { AskerAnswer } from './asking.js';
 import type { LeaderWork } from './to-consensus.js';
 

@@ -1,6 +1,6 @@
 /** Messages to the key-values actor, which has what the leader of a partition adds to the replicated keys. */
 
-import type { TransactionId } from '../partition/transaction-command.js';
+import type { TransactionId } from '../operations/transaction-command.js';
 import type { Execution } from './execution.js';
 import type { ToLeaseOwner } from './to-lease-owner.js';
 

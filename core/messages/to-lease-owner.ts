@@ -1,7 +1,7 @@
 /** Messages that consensus sends to both actors that own leases: key-values and locks. */
 
 import type { GroupId, LogIndex, Term } from '../machine/units.js';
-import type { Command, Outcome } from '../partition/command.js';
+import type { Command, Outcome } from '../operations/command.js';
 import type { PartitionState } from '../partition/partition.js';
 import type { Execution } from './execution.js';
 import type { Addition, LeaderWork, LeaseOwner } from './to-consensus.js';

@@ -1,7 +1,7 @@
 /** Messages to the sequences actor, which hands out the values of sequences on the leader of a partition. */
 
 import type { GroupId, LogIndex } from '../machine/units.js';
-import type { Command, Operation, Outcome } from '../partition/command.js';
+import type { Command, Operation, Outcome } from '../operations/command.js';
 import type { PartitionState } from '../partition/partition.js';
 import type { Execution } from './execution.js';
 

@@ -3,13 +3,13 @@
 import type { Timestamp } from '../clock/hybrid-clock.js';
 import { mixBytes, mixNumber, mixText } from '../collections/digest.js';
 import type { LogIndex } from '../machine/units.js';
-import type { HoldOutcome } from './hold-command.js';
-import type { Command, Operation, Outcome } from './command.js';
-import { SetFlag, type KeyValueOutcome } from './key-value-command.js';
-import type { LockOutcome } from './lock-command.js';
-import { nameIn } from './operation.js';
-import type { SequenceOutcome } from './sequence-command.js';
-import type { StagedWrite, TransactionOutcome } from './transaction-command.js';
+import type { HoldOutcome } from '../operations/hold-command.js';
+import type { Command, Operation, Outcome } from '../operations/command.js';
+import { SetFlag, type KeyValueOutcome } from '../operations/key-value-command.js';
+import type { LockOutcome } from '../operations/lock-command.js';
+import { nameIn } from '../operations/operation.js';
+import type { SequenceOutcome } from '../operations/sequence-command.js';
+import type { StagedWrite, TransactionOutcome } from '../operations/transaction-command.js';
 
 export function mixCommand(digest: number, index: LogIndex, command: Command, outcome: Outcome): number {
   let mixed = mixNumber(digest, index);

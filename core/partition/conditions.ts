@@ -1,6 +1,6 @@
 /** The conditions of a set (key/value specification, section 4). They apply to a single set and within a transaction. */
 
-import { SetFlag, type SetOperation } from './key-value-command.js';
+import { SetFlag, type SetOperation } from '../operations/key-value-command.js';
 import { keptEquals, type KeptValue } from './value-reference.js';
 
 /** The state of a key before a set. */

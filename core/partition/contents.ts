@@ -3,12 +3,12 @@
 import { compareTimestamps, nextTimestamp, type Timestamp } from '../clock/hybrid-clock.js';
 import type { OrderedMap } from '../collections/ordered-map.js';
 import { wallMs } from '../machine/units.js';
-import type { Outcome } from './command.js';
+import type { Outcome } from '../operations/command.js';
 import type { KeyEntry } from './key-entry.js';
 import type { LockEntry } from './lock-entry.js';
-import type { EncodeVersions, Past, PastChange } from './past.js';
-import type { Transactions } from './prepared.js';
-import type { Retention } from './retention.js';
+import type { EncodeVersions, Past, PastChange } from './mvcc/archived-revisions.js';
+import type { Transactions } from './transactions/write-intents.js';
+import type { Retention } from './mvcc/retention.js';
 import type { SequenceEntry } from './sequence-entry.js';
 
 export interface Contents {
@@ -31,7 +31,7 @@ export interface Contents {
 export interface KeptApart {
   /** Values of at least this many bytes are separated (`value-reference.ts`). */
   readonly separateFrom: number;
-  /** Encodes pages of archived revisions (`past.ts`). If absent, versions that do not fit into an entry are dropped. */
+  /** Encodes pages of archived revisions (`partition/mvcc/archived-revisions.ts`). If absent, versions that do not fit into an entry are dropped. */
   readonly encodeVersions?: EncodeVersions;
 }
 

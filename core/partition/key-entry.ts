@@ -2,7 +2,7 @@
 
 import type { Timestamp } from '../clock/hybrid-clock.js';
 import { revision, type LogIndex, type Revision } from '../machine/units.js';
-import { MAX_VALUE_BYTES } from './key-value-command.js';
+import { MAX_VALUE_BYTES } from '../operations/key-value-command.js';
 import type { KeptValue } from './value-reference.js';
 
 export interface KeyEntry extends KeyVersion {
@@ -41,7 +41,7 @@ export interface KeyVersion {
 export const MAX_HISTORY = 16;
 
 /**
- * The same limit where older versions are archived in pages (`past.ts`). When it is exceeded, all but the newest
+ * The same limit where older versions are archived in pages (`partition/mvcc/archived-revisions.ts`). When it is exceeded, all but the newest
  * `MAX_HISTORY` versions are archived at once.
  */
 export const MAX_UNPAGED_HISTORY = 31;

@@ -9,7 +9,7 @@ import { ZERO_TIMESTAMP, type Timestamp } from '../clock/hybrid-clock.js';
 import { mapGet, mapSet } from '../collections/ordered-map.js';
 import { assert } from '../machine/assert.js';
 import { logIndex, revision, type LogIndex } from '../machine/units.js';
-import type { Command, Lapse } from './command.js';
+import type { Command, Lapse } from '../operations/command.js';
 import {
   KeyValueCode,
   SetFlag,
@@ -21,7 +21,7 @@ import {
   type KeyValueRead,
   type KeyValueWrite,
   type SetOperation,
-} from './key-value-command.js';
+} from '../operations/key-value-command.js';
 import { conditionsHold, type Found } from './conditions.js';
 import {
   endOfLease,
@@ -42,10 +42,10 @@ import {
   versionOf,
   wasLive,
   type Kept,
-} from './key-history.js';
-import { refusal } from './operation.js';
-import { newPage, withPage, type AtHand, type Past, type WrittenPage } from './past.js';
-import { intentOn } from './prepared.js';
+} from './mvcc/key-history.js';
+import { refusal } from '../operations/operation.js';
+import { newPage, withPage, type AtHand, type Past, type WrittenPage } from './mvcc/archived-revisions.js';
+import { intentOn } from './transactions/write-intents.js';
 import { withRetention } from './contents.js';
 import { readPage } from './scan.js';
 import { keptValue, shownValue } from './value-reference.js';

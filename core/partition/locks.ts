@@ -8,7 +8,7 @@
 import { ZERO_TIMESTAMP, type Timestamp } from '../clock/hybrid-clock.js';
 import { mapGet, mapSet } from '../collections/ordered-map.js';
 import { logIndex, type LogIndex } from '../machine/units.js';
-import type { Command, Lapse } from './command.js';
+import type { Command, Lapse } from '../operations/command.js';
 import { endOfLease, nextStamp, type Answer, type Change, type Contents } from './contents.js';
 import { valuesEqual } from './value-reference.js';
 import {
@@ -19,7 +19,7 @@ import {
   type LockOutcome,
   type LockWrite,
   type ReleaseLockOperation,
-} from './lock-command.js';
+} from '../operations/lock-command.js';
 import type { LockEntry } from './lock-entry.js';
 import { withRetention } from './contents.js';
 

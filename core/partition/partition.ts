@@ -12,17 +12,17 @@ import { mixNumber } from '../collections/digest.js';
 import { emptyOrderedMap } from '../collections/ordered-map.js';
 import { unreachable } from '../machine/assert.js';
 import { logIndex, type LogIndex } from '../machine/units.js';
-import { comeTo, intentsIn } from './blocking.js';
-import type { Command, Operation, Outcome, ReadOperation } from './command.js';
-import { KeyValueCode } from './key-value-command.js';
+import { comeTo, intentsIn } from './transactions/blocking.js';
+import type { Command, Operation, Outcome, ReadOperation } from '../operations/command.js';
+import { KeyValueCode } from '../operations/key-value-command.js';
 import { mixCommand } from './command-digest.js';
 import { NOTHING_KEPT_APART, type Answer, type Change, type Contents, type KeptApart } from './contents.js';
-import { endHold, readFloor, setFloor, writeHold } from './holds.js';
+import { endHold, readFloor, setFloor, writeHold } from './mvcc/holds.js';
 import { endKey, readKeys, writeKey } from './keys.js';
 import { endLock, readLock, writeLock } from './locks.js';
-import { describeOperation, isRead, nameIn, refusalOf } from './operation.js';
-import { NOTHING_AT_HAND, type AtHand, type PastChange } from './past.js';
-import { NO_TRANSACTIONS } from './prepared.js';
+import { describeOperation, isRead, nameIn, refusalOf } from '../operations/operation.js';
+import { NOTHING_AT_HAND, type AtHand, type PastChange } from './mvcc/archived-revisions.js';
+import { NO_TRANSACTIONS } from './transactions/write-intents.js';
 import { withRetention } from './contents.js';
 import {
   EMPTY_RETRY_TABLE,
@@ -32,9 +32,9 @@ import {
   type RetryTable,
 } from './retry-table.js';
 import { readSequence, writeSequence } from './sequences.js';
-import { forgetRecords } from './transaction-records.js';
-import { trimPast } from './trim.js';
-import { readTransaction, writeTransaction, type Moment } from './transactions.js';
+import { forgetRecords } from './transactions/transaction-records.js';
+import { trimPast } from './mvcc/trim.js';
+import { readTransaction, writeTransaction, type Moment } from './transactions/two-phase-commit.js';
 
 export interface PartitionState extends Contents {
   readonly retries: RetryTable;

@@ -28,7 +28,7 @@ import {
   type RadixArray,
 } from '../collections/radix-array.js';
 import { logIndex, type LogIndex } from '../machine/units.js';
-import type { Outcome, RequestId } from './command.js';
+import type { Outcome, RequestId } from '../operations/command.js';
 
 /** For how many further log entries of its partition a request is recorded. The same on every node. */
 export const RETRY_WINDOW = 32_768;

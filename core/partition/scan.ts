@@ -6,13 +6,18 @@
  */
 
 import type { Timestamp } from '../clock/hybrid-clock.js';
-import { KeyValueCode, RESERVED_KEY_PREFIX, type PageItem, type ScanOperation } from './key-value-command.js';
+import {
+  KeyValueCode,
+  RESERVED_KEY_PREFIX,
+  type PageItem,
+  type ScanOperation,
+} from '../operations/key-value-command.js';
 import type { Answer, Contents } from './contents.js';
 import type { KeyEntry, KeyVersion } from './key-entry.js';
-import { isLive, versionAt, wasLive, type Found, type KnownKey } from './key-history.js';
+import { isLive, versionAt, wasLive, type Found, type KnownKey } from './mvcc/key-history.js';
 import { forEachWithin } from './key-range.js';
-import { refusalOf } from './operation.js';
-import type { AtHand, VersionsOf } from './past.js';
+import { refusalOf } from '../operations/operation.js';
+import type { AtHand, VersionsOf } from './mvcc/archived-revisions.js';
 import { shownValue, sizeOf } from './value-reference.js';
 
 /** The highest number of keys on a page, whatever limit was requested. */

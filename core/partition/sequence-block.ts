@@ -8,7 +8,7 @@
  */
 
 import type { SequenceEntry } from './sequence-entry.js';
-import type { SequenceAllocation, SequenceRecord } from './sequence-command.js';
+import type { SequenceAllocation, SequenceRecord } from '../operations/sequence-command.js';
 
 /** The number of allocations that are kept for a replay. */
 export const MAX_KEYED_ALLOCATIONS = 256;

@@ -1,7 +1,7 @@
 /** What a partition stores of a sequence. */
 
 import type { Timestamp } from '../clock/hybrid-clock.js';
-import type { SequenceAllocation, SequenceRecord } from './sequence-command.js';
+import type { SequenceAllocation, SequenceRecord } from '../operations/sequence-command.js';
 
 export interface SequenceEntry {
   readonly record: SequenceRecord;

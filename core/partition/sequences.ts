@@ -10,7 +10,7 @@
 import { compareTimestamps, type Timestamp } from '../clock/hybrid-clock.js';
 import { mapDelete, mapGet, mapSet } from '../collections/ordered-map.js';
 import type { LogIndex } from '../machine/units.js';
-import type { Command, SequenceTake } from './command.js';
+import type { Command, SequenceTake } from '../operations/command.js';
 import { nextStamp, type Answer, type Change, type Contents } from './contents.js';
 import { withRetention } from './contents.js';
 import {
@@ -30,7 +30,7 @@ import {
   type SequenceRecord,
   type SequenceWrite,
   type UpdateSequenceOperation,
-} from './sequence-command.js';
+} from '../operations/sequence-command.js';
 import type { KeyedAllocation, SequenceEntry } from './sequence-entry.js';
 
 export function writeSequence(

@@ -9,12 +9,12 @@
 import { sha256 } from '../collections/sha256.js';
 import { ImpossibleState } from '../machine/assert.js';
 import type { LogIndex } from '../machine/units.js';
-import type { Value } from './key-value-command.js';
+import type { Value } from '../operations/key-value-command.js';
 
 export interface ValueReference {
   /**
    * The entry that wrote the value; identifies it, because an entry writes at most one value. Pages of archived
-   * revisions have other numbers (`past.ts`).
+   * revisions have other numbers (`partition/mvcc/archived-revisions.ts`).
    */
   readonly index: LogIndex;
   /** The length of the value. */

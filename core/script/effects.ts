@@ -1,13 +1,13 @@
 /**
  * What a script asks of the world, and what it is told: data, in both directions.
  *
- * The operations have the field names of the key/value store's own (`../partition/command.ts`), so that whoever runs them can hand
+ * The operations have the field names of the key/value store's own (`../operations/command.ts`), so that whoever runs them can hand
  * most of them on as they are. They differ where the language does: a revision of -1 is "the newest that is committed", an instant is a
  * number of milliseconds, an expiry of 0 is "never", and a value of null does not occur: null is stored as zero bytes.
  */
 
 import type { Timestamp } from '../clock/hybrid-clock.js';
-import { KeyValueCode } from '../partition/key-value-command.js';
+import { KeyValueCode } from '../operations/key-value-command.js';
 
 /** How operations, and whole scripts, end: the store's codes and two more. */
 export const ScriptCode = { ...KeyValueCode, aborted: 102, admissionRefused: 108 } as const;

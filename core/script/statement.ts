@@ -3,7 +3,7 @@
  */
 
 import { mapGet, type OrderedMap } from '../collections/ordered-map.js';
-import { SetFlag } from '../partition/key-value-command.js';
+import { SetFlag } from '../operations/key-value-command.js';
 import { ScriptCode, type Answer, type Entry, type ScriptSet, type StoreOperation } from './effects.js';
 import { evaluate, type Scope } from './expression.js';
 import { failed, type Failure } from './failure.js';

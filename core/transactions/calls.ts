@@ -7,8 +7,8 @@
  */
 
 import type { Timestamp } from '../clock/hybrid-clock.js';
-import type { KeyValueOperation, KeyValueOutcome, PageOutcome } from '../partition/key-value-command.js';
-import type { LockNeed } from '../partition/transaction-command.js';
+import type { KeyValueOperation, KeyValueOutcome, PageOutcome } from '../operations/key-value-command.js';
+import type { LockNeed } from '../operations/transaction-command.js';
 import type { Entry, ScriptCode } from '../script/effects.js';
 import type { Parameter } from '../script/step.js';
 

@@ -10,7 +10,7 @@ import {
   type TransactionId,
   type TransactionOperation,
   type TransactionOutcome,
-} from '../partition/transaction-command.js';
+} from '../operations/transaction-command.js';
 import { announce, conclude, endSession, withoutLocks } from './verdict.js';
 import { releaseAll } from './locks.js';
 import { timestampOf } from './names.js';

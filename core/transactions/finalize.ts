@@ -1,14 +1,14 @@
 /**
  * How a session ends: by commit, rollback or timeout, with the same result for all callers.
  *
- * Two-phase commit with one canonical record (`partition/transaction-command.ts`). It is serializable because all
+ * Two-phase commit with one canonical record (`operations/transaction-command.ts`). It is serializable because all
  * write intents are placed before the first observation is validated: of two transactions that each write what the
  * other has read, at least one sees the other's write intent. It is atomic because only the record decides.
  */
 
 import { mapForEach } from '../collections/ordered-map.js';
 import type { GroupId } from '../machine/units.js';
-import type { Observation, Participant, StagedWrite } from '../partition/transaction-command.js';
+import type { Observation, Participant, StagedWrite } from '../operations/transaction-command.js';
 import { SessionCode } from './calls.js';
 import { startStep } from './commit.js';
 import { observationOf } from './key-view.js';

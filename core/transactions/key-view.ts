@@ -14,11 +14,11 @@ import {
   type PageItem,
   type SetOperation,
   type Value,
-} from '../partition/key-value-command.js';
+} from '../operations/key-value-command.js';
 import { conditionsHold, type Found } from '../partition/conditions.js';
 import { endOfLease } from '../partition/contents.js';
-import { refusal } from '../partition/operation.js';
-import type { Observation, StagedWrite } from '../partition/transaction-command.js';
+import { refusal } from '../operations/operation.js';
+import type { Observation, StagedWrite } from '../operations/transaction-command.js';
 import type { KeyBase, KeyView, SessionWrite } from './session-state.js';
 
 /** The result of an operation: its outcome, and the key afterwards. */

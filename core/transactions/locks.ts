@@ -2,14 +2,14 @@
 
 import { emptyOrderedMap, mapDelete, mapForEach, mapGet, mapSet } from '../collections/ordered-map.js';
 import { monotonicMs } from '../machine/units.js';
-import { KeyValueCode } from '../partition/key-value-command.js';
+import { KeyValueCode } from '../operations/key-value-command.js';
 import {
   LINE_MS,
   type CommittedKey,
   type LockNeed,
   type Participant,
   type TransactionId,
-} from '../partition/transaction-command.js';
+} from '../operations/transaction-command.js';
 import type { LockInTransaction, SessionOperation, UnlockInTransaction } from './calls.js';
 import { baseOf, sameBase } from './key-view.js';
 import { RENEW_EVERY_MS, SESSION_LEASE_MS, type HeldLock, type KeyView } from './session-state.js';

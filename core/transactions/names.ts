@@ -2,7 +2,7 @@
 
 import type { Timestamp } from '../clock/hybrid-clock.js';
 import { nodeId, wallMs } from '../machine/units.js';
-import type { TransactionId } from '../partition/transaction-command.js';
+import type { TransactionId } from '../operations/transaction-command.js';
 
 /** The timestamp in the id of a transaction; undefined for an invalid id. */
 export function timestampOf(transaction: TransactionId): Timestamp | undefined {

@@ -14,9 +14,9 @@ import {
   type PageOutcome,
   type ScanOperation,
   type Value,
-} from '../partition/key-value-command.js';
-import { groupOfOperation, refusal } from '../partition/operation.js';
-import { TransactionCode, type TransactionOutcome } from '../partition/transaction-command.js';
+} from '../operations/key-value-command.js';
+import { groupOfOperation, refusal } from '../operations/operation.js';
+import { TransactionCode, type TransactionOutcome } from '../operations/transaction-command.js';
 import {
   SessionCode,
   type OperateInTransaction,

@@ -8,10 +8,10 @@ import {
   type PageItem,
   type PageOutcome,
   type ScanOperation,
-} from '../partition/key-value-command.js';
+} from '../operations/key-value-command.js';
 import { forEachWithin } from '../partition/key-range.js';
 import { MAX_PAGE_BYTES, MAX_PAGE_ITEMS } from '../partition/scan.js';
-import type { Participant, RangeObservation } from '../partition/transaction-command.js';
+import type { Participant, RangeObservation } from '../operations/transaction-command.js';
 import { itemOf } from './key-view.js';
 import type { KeyView } from './session-state.js';
 import { placeOf } from './session-turn.js';

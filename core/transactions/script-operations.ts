@@ -12,9 +12,9 @@ import {
   type ScanOperation,
   type SetOperation,
   type Value,
-} from '../partition/key-value-command.js';
+} from '../operations/key-value-command.js';
 import { MAX_PAGE_ITEMS } from '../partition/scan.js';
-import type { LockNeed } from '../partition/transaction-command.js';
+import type { LockNeed } from '../operations/transaction-command.js';
 import { FIRST_PARTITION, partitionOfKey, partitionOfKeySpace } from '../placement/partition-of-key.js';
 import {
   ScriptCode,

@@ -10,8 +10,8 @@ import type { OrderedMap } from '../collections/ordered-map.js';
 import type { RadixArray } from '../collections/radix-array.js';
 import type { Clocks } from '../machine/machine.js';
 import type { GroupId, LogIndex, MonotonicMs } from '../machine/units.js';
-import type { Outcome } from '../partition/command.js';
-import type { KeyValueOperation, KeyValueRead, Value } from '../partition/key-value-command.js';
+import type { Outcome } from '../operations/command.js';
+import type { KeyValueOperation, KeyValueRead, Value } from '../operations/key-value-command.js';
 import type {
   Decision,
   LockNeed,
@@ -23,7 +23,7 @@ import type {
   TransactionId,
   TransactionOperation,
   TransactionOutcome,
-} from '../partition/transaction-command.js';
+} from '../operations/transaction-command.js';
 import type {
   CommitTransaction,
   OperateInTransaction,

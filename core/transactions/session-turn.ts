@@ -4,7 +4,7 @@ import type { Timestamp } from '../clock/hybrid-clock.js';
 import { mapGet, mapSet } from '../collections/ordered-map.js';
 import { radixSet } from '../collections/radix-array.js';
 import { partitionOfKey, partitionOfKeySpace } from '../placement/partition-of-key.js';
-import type { LockNeed, Participant } from '../partition/transaction-command.js';
+import type { LockNeed, Participant } from '../operations/transaction-command.js';
 import type { SessionAnswer } from './calls.js';
 import type {
   Asked,

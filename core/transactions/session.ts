@@ -9,7 +9,7 @@ import { emptyOrderedMap } from '../collections/ordered-map.js';
 import { emptyRadixArray, radixDelete, radixGet } from '../collections/radix-array.js';
 import { unreachable } from '../machine/assert.js';
 import { monotonicMs, type MonotonicMs } from '../machine/units.js';
-import type { TransactionId } from '../partition/transaction-command.js';
+import type { TransactionId } from '../operations/transaction-command.js';
 import type { Timestamp } from '../clock/hybrid-clock.js';
 import type { SessionOptions } from './calls.js';
 import { jobAnswered, retryJobs } from './commit.js';

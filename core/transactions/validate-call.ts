@@ -1,10 +1,10 @@
 /** Checks calls of a session at the node that receives them. */
 
-import { problemWith, problemWithId } from '../partition/validate.js';
-import { MAX_EXPIRES_MS } from '../partition/key-value-command.js';
-import { brokenText, problemWithName, problemWithPlace } from '../partition/validate-name.js';
-import type { RequestId } from '../partition/command.js';
-import type { LockNeed } from '../partition/transaction-command.js';
+import { problemWith, problemWithId } from '../operations/validate.js';
+import { MAX_EXPIRES_MS } from '../operations/key-value-command.js';
+import { brokenText, problemWithName, problemWithPlace } from '../operations/validate-name.js';
+import type { RequestId } from '../operations/command.js';
+import type { LockNeed } from '../operations/transaction-command.js';
 import type { SessionOperation } from './calls.js';
 import type { SessionCall } from './session-state.js';
 

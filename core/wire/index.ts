@@ -7,14 +7,14 @@
  */
 
 export type { Decoded } from './decoded.js';
-export { decodeCommand, encodeCommand } from './command.js';
+export { decodeCommand, encodeCommand } from './operations/command.js';
 export {
   decodeFrame,
   decodeNodeMessage,
   encodeFrame,
   encodeFramePieces,
   encodeNodeMessage,
-} from './node-message.js';
-export { decodeTransactionCall, encodeTransactionCall } from './session.js';
-export { decodeRoster, encodeRoster } from './roster.js';
-export { decodeStored, encodeStored, encodeStoredPieces } from './stored.js';
+} from './messages/node-message.js';
+export { decodeTransactionCall, encodeTransactionCall } from './messages/session.js';
+export { decodeRoster, encodeRoster } from './records/roster.js';
+export { decodeStored, encodeStored, encodeStoredPieces } from './records/stored.js';

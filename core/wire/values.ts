@@ -2,11 +2,11 @@
 
 import { ZERO_TIMESTAMP, type Timestamp } from '../clock/hybrid-clock.js';
 import type { NodeId, WallMs } from '../machine/units.js';
-import type { RequestId } from '../partition/command.js';
+import type { RequestId } from '../operations/command.js';
 import { MAX_VERSIONS_BYTES } from '../partition/key-entry.js';
-import type { TransactionId } from '../partition/transaction-command.js';
-import { MAX_TRANSACTION_ID_LENGTH } from '../partition/validate-transaction.js';
-import { MAX_EXPIRES_MS, MAX_REQUEST_ID_LENGTH, MAX_VALUE_BYTES } from '../partition/validate.js';
+import type { TransactionId } from '../operations/transaction-command.js';
+import { MAX_TRANSACTION_ID_LENGTH } from '../operations/validate-transaction.js';
+import { MAX_EXPIRES_MS, MAX_REQUEST_ID_LENGTH, MAX_VALUE_BYTES } from '../operations/validate.js';
 import {
   malformed,
   positive,

@@ -1,9 +1,9 @@
 /** What is to be known of a question before it is asked, and of a code that is no answer to it. */
 
-import { KeyValueCode } from '../../core/partition/command.js';
-import { LockCode } from '../../core/partition/lock-command.js';
-import { SequenceCode } from '../../core/partition/sequence-command.js';
-import type { LockNeed } from '../../core/partition/transaction-command.js';
+import { KeyValueCode } from '../../core/operations/command.js';
+import { LockCode } from '../../core/operations/lock-command.js';
+import { SequenceCode } from '../../core/operations/sequence-command.js';
+import type { LockNeed } from '../../core/operations/transaction-command.js';
 import { WavetankError } from './error.js';
 import type { Ask, SessionAsk, Settled } from './port.js';
 

@@ -1,7 +1,7 @@
 /** Snapshot holds: reading the past for as long as it is held. */
 
 import type { Timestamp } from '../../core/clock/hybrid-clock.js';
-import { HoldCode } from '../../core/partition/hold-command.js';
+import { HoldCode } from '../../core/operations/hold-command.js';
 import { unexpectedAnswer } from './ask.js';
 import { persist, type CallOptions } from './patience.js';
 import type { ClientPort, PointAsk, Settled } from './port.js';

@@ -1,12 +1,12 @@
 /** The client of a cluster: what programs import as `wavetank/client`. */
 
-export { LockCode } from '../../core/partition/lock-command.js';
+export { LockCode } from '../../core/operations/lock-command.js';
 export {
   SequenceCode,
   type SequenceAllocation,
   type SequenceRecord,
-} from '../../core/partition/sequence-command.js';
-export { READ_MODES, type ReadMode, type Value } from '../../core/partition/command.js';
+} from '../../core/operations/sequence-command.js';
+export { READ_MODES, type ReadMode, type Value } from '../../core/operations/command.js';
 export type { Timestamp } from '../../core/clock/hybrid-clock.js';
 export * from './client.js';
 export * from './cluster-client.js';

@@ -7,7 +7,7 @@ import {
   type ReadMode,
   type SetOperation,
   type SpecialReadMode,
-} from '../../core/partition/command.js';
+} from '../../core/operations/command.js';
 import type { CallOptions } from './patience.js';
 import { atOf, bytesOf, type Moment, type ValueInput } from './values.js';
 

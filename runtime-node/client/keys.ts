@@ -1,7 +1,7 @@
 /** Key/values, one at a time: reads, writes with conditions, times to live; with helpers for text and JSON. */
 
 import type { Timestamp } from '../../core/clock/hybrid-clock.js';
-import { KeyValueCode, type KeyValueOutcome, type Value } from '../../core/partition/command.js';
+import { KeyValueCode, type KeyValueOutcome, type Value } from '../../core/operations/command.js';
 import { unexpectedAnswer } from './ask.js';
 import {
   readFields,

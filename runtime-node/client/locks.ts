@@ -2,7 +2,7 @@
 
 import { randomBytes } from 'node:crypto';
 
-import { LockCode } from '../../core/partition/lock-command.js';
+import { LockCode } from '../../core/operations/lock-command.js';
 import type { Timestamp } from '../../core/clock/hybrid-clock.js';
 import { unexpectedAnswer } from './ask.js';
 import { WavetankError, type WavetankErrorCode } from './error.js';

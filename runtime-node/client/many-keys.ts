@@ -1,7 +1,7 @@
 /** Key/values, several at a time: each by itself, in no order, and not all or nothing. */
 
 import type { Timestamp } from '../../core/clock/hybrid-clock.js';
-import { KeyValueCode, type Value } from '../../core/partition/command.js';
+import { KeyValueCode, type Value } from '../../core/operations/command.js';
 import type { Revision } from '../../core/machine/units.js';
 import { unexpectedAnswer } from './ask.js';
 import { isWavetankError } from './error.js';

@@ -19,15 +19,15 @@ import type {
   ScanOperation,
   SetOperation,
   SpecialReadMode,
-} from '../../core/partition/command.js';
-import type { HoldOperation, HoldOutcome, SetFloorOperation } from '../../core/partition/hold-command.js';
-import type { LockOperation, LockOutcome } from '../../core/partition/lock-command.js';
-import type { SequenceOperation, SequenceOutcome } from '../../core/partition/sequence-command.js';
+} from '../../core/operations/command.js';
+import type { HoldOperation, HoldOutcome, SetFloorOperation } from '../../core/operations/hold-command.js';
+import type { LockOperation, LockOutcome } from '../../core/operations/lock-command.js';
+import type { SequenceOperation, SequenceOutcome } from '../../core/operations/sequence-command.js';
 import type {
   PrefixLock,
   RangeLock,
   TransactionOperation,
-} from '../../core/partition/transaction-command.js';
+} from '../../core/operations/transaction-command.js';
 import type { Entry } from '../../core/script/effects.js';
 import type {
   LockInTransaction,

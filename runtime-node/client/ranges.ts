@@ -1,7 +1,7 @@
 /** Key/values by prefix and range: in the order of their keys' UTF-16 code units. */
 
 import type { Timestamp } from '../../core/clock/hybrid-clock.js';
-import { KeyValueCode, type PageItem, type ReadMode, type Value } from '../../core/partition/command.js';
+import { KeyValueCode, type PageItem, type ReadMode, type Value } from '../../core/operations/command.js';
 import { unexpectedAnswer } from './ask.js';
 import { modeOf, spaceOf, type KeyInfo, type SpaceOptions } from './key-options.js';
 import { persist } from './patience.js';

@@ -1,15 +1,15 @@
 /** From a node's JSON to the outcome that it stands for. What is missing is the type's zero, as the specification has it. */
 
-import type { KeyValueCode, KeyValueOutcome, PageItem } from '../../core/partition/command.js';
-import { KeyValueCode as Codes } from '../../core/partition/command.js';
-import type { HoldCode, HoldOutcome } from '../../core/partition/hold-command.js';
-import type { LockCode, LockOutcome } from '../../core/partition/lock-command.js';
+import type { KeyValueCode, KeyValueOutcome, PageItem } from '../../core/operations/command.js';
+import { KeyValueCode as Codes } from '../../core/operations/command.js';
+import type { HoldCode, HoldOutcome } from '../../core/operations/hold-command.js';
+import type { LockCode, LockOutcome } from '../../core/operations/lock-command.js';
 import type {
   SequenceAllocation,
   SequenceCode,
   SequenceOutcome,
   SequenceRecord,
-} from '../../core/partition/sequence-command.js';
+} from '../../core/operations/sequence-command.js';
 import type { BatchAsk, BatchOutcome, RangeOutcome } from './port.js';
 import {
   asObject,

@@ -2,7 +2,7 @@
 
 import { ZERO_TIMESTAMP, type Timestamp } from '../../core/clock/hybrid-clock.js';
 import type { NodeId, Revision, WallMs } from '../../core/machine/units.js';
-import type { Value } from '../../core/partition/command.js';
+import type { Value } from '../../core/operations/command.js';
 
 export type Fields = Readonly<Record<string, unknown>>;
 

@@ -1,7 +1,7 @@
 /** Routes about sessions and scripts: what they are sent, and what their answers mean (REST specification, sections 6 and 7). */
 
 import type { Timestamp } from '../../core/clock/hybrid-clock.js';
-import type { LockNeed } from '../../core/partition/transaction-command.js';
+import type { LockNeed } from '../../core/operations/transaction-command.js';
 import type { Entry } from '../../core/script/effects.js';
 import {
   TRANSACTION_PRIORITIES,

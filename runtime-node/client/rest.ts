@@ -1,6 +1,6 @@
 /** Which route answers which question, what it is sent, and what its answer means (REST specification, sections 5, 6 and 9). */
 
-import type { ReadMode } from '../../core/partition/command.js';
+import type { ReadMode } from '../../core/operations/command.js';
 import type { Timestamp } from '../../core/clock/hybrid-clock.js';
 import type { AnswerTo, Ask, BatchAsk, RangeAsk, RowsAsk } from './port.js';
 import { base64, timestampJson, type Fields } from './rest-fields.js';

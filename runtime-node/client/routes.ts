@@ -5,7 +5,7 @@
  */
 
 import type { GroupId } from '../../core/machine/units.js';
-import { groupOfOperation } from '../../core/partition/operation.js';
+import { groupOfOperation } from '../../core/operations/operation.js';
 import { FIRST_PARTITION, partitionOfKeySpace } from '../../core/placement/partition-of-key.js';
 import type { Ask } from './port.js';
 import { asObject, asObjects, numberIn, textIn, type Fields } from './rest-fields.js';

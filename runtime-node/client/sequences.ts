@@ -4,7 +4,7 @@ import {
   SequenceCode,
   type SequenceAllocation,
   type SequenceRecord,
-} from '../../core/partition/sequence-command.js';
+} from '../../core/operations/sequence-command.js';
 import { describeAsk, unexpectedAnswer } from './ask.js';
 import { WavetankError, type WavetankErrorCode } from './error.js';
 import { persist, type CallOptions } from './patience.js';

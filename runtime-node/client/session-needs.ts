@@ -1,6 +1,6 @@
 /** What operations of a session need: which lock, and whose signal. */
 
-import type { LockNeed } from '../../core/partition/transaction-command.js';
+import type { LockNeed } from '../../core/operations/transaction-command.js';
 import type { Keys } from './keys.js';
 import type { CallOptions } from './patience.js';
 import type { AskInSession } from './port.js';

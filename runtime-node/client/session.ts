@@ -6,7 +6,7 @@
 
 import { SessionCode, type TransactionHandle } from '../../core/transactions/calls.js';
 import type { Timestamp } from '../../core/clock/hybrid-clock.js';
-import type { LockNeed } from '../../core/partition/transaction-command.js';
+import type { LockNeed } from '../../core/operations/transaction-command.js';
 import { describeAsk, unexpectedAnswer } from './ask.js';
 import { WavetankError } from './error.js';
 import { spaceOf, type SpaceOptions } from './key-options.js';

@@ -2,7 +2,7 @@
 
 import type { Timestamp } from '../../core/clock/hybrid-clock.js';
 import type { NodeId, WallMs } from '../../core/machine/units.js';
-import type { Value } from '../../core/partition/command.js';
+import type { Value } from '../../core/operations/command.js';
 
 /** What can be written: text is written as UTF-8. */
 export type ValueInput = Uint8Array | string | null;

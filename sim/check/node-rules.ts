@@ -51,7 +51,7 @@ import { createReachRules } from './reach-rules.js';
 import { createValueRules, newReads } from './value-rules.js';
 import { createClockRules, type ClockLimits } from './clock-rules.js';
 import { createEndRules } from './end-rules.js';
-import { createLapseRules } from './lapse-rules.js';
+import { createLapseRules } from './expiry-rules.js';
 import { checkGroupBounds, checkMessageBounds, checkNodeBounds, type Bounds } from './limit-rules.js';
 import { createLeadRules } from './lead-rules.js';
 import {
@@ -71,7 +71,7 @@ import { createGroupHistory, lastCommitted, type GroupHistory } from './raft/gro
 import { createLandmarks } from './raft/landmarks.js';
 import { createLeaseRules } from './raft/lease-rules.js';
 import { checkLateAcceptance, checkMessage } from './raft/message-rules.js';
-import { checkLevel, checkVigil, createVigil, noteWaking, type Vigil } from './raft/sleep.js';
+import { checkLevel, checkVigil, createVigil, noteWaking, type Vigil } from './raft/quiescence.js';
 import {
   checkLeadership,
   checkStates,

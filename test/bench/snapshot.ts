@@ -18,7 +18,7 @@ import {
   type NodeEvent,
   type NodeState,
 } from '../../core/index.js';
-import { encodeChunk, FIRST_CHUNK } from '../../core/wire/snapshot-chunk.js';
+import { encodeChunk, FIRST_CHUNK } from '../../core/wire/records/snapshot-chunk.js';
 import type { Section } from './table.js';
 
 const KEYS = 100_000;

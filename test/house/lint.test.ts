@@ -6,7 +6,7 @@ const ROOT = fileURLToPath(new URL('../../', import.meta.url));
 
 /** The snippets are linted in the place of these files, because rules with types need a file of the project. */
 const PLACES = {
-  core: 'core/partition/validate.ts',
+  core: 'core/operations/validate.ts',
   sim: 'sim/world/clock.ts',
   runtime: 'runtime-node/host/address.ts',
 } as const;

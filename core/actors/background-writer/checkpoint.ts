@@ -12,7 +12,7 @@ import { EMPTY_LIST, listWith } from '../../collections/list.js';
 import { isBent } from '../../machine/bend.js';
 import { writeNumber, type GroupId, type LogIndex } from '../../machine/units.js';
 import type { ValueReference } from '../../partition/value-reference.js';
-import { encodeChunk, FIRST_CHUNK } from '../../wire/snapshot-chunk.js';
+import { encodeChunk, FIRST_CHUNK } from '../../wire/records/snapshot-chunk.js';
 import { store } from '../outbox.js';
 import { send, type Turn } from '../turn.js';
 import { groupView } from '../views.js';

@@ -35,7 +35,7 @@ import type { RaftWrite } from '../../raft/durability.js';
 import type { Entry } from '../../raft/messages.js';
 import type { Snapshot } from '../../raft/messages.js';
 import type { DurableImage } from '../../raft/state.js';
-import { decodeChunk, NO_CHUNKS, wholeState } from '../../wire/snapshot-chunk.js';
+import { decodeChunk, NO_CHUNKS, wholeState } from '../../wire/records/snapshot-chunk.js';
 import type {
   SnapshotRecords,
   Stored,

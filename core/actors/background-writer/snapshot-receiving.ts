@@ -15,7 +15,7 @@ import { EMPTY_LIST, listWith } from '../../collections/list.js';
 import type { GroupId, NodeId, WriteNumber } from '../../machine/units.js';
 import type { CarriedValue, SnapshotAnswer, SnapshotChunk } from '../../messages/node-message.js';
 import { isValueOf, type ValueReference } from '../../partition/value-reference.js';
-import { decodeChunk, NO_CHUNKS, wholeState } from '../../wire/snapshot-chunk.js';
+import { decodeChunk, NO_CHUNKS, wholeState } from '../../wire/records/snapshot-chunk.js';
 import { sendAtOnce, sendWhenWritten, store } from '../outbox.js';
 import { send, type GroupView, type Turn } from '../turn.js';
 import { dropChunks, putChunk } from './journal.js';

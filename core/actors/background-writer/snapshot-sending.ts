@@ -27,7 +27,7 @@ import type { ValueReference } from '../../partition/value-reference.js';
 import type { Snapshot } from '../../raft/messages.js';
 import { isSilent } from '../../raft/progress.js';
 import type { Progress } from '../../raft/state.js';
-import { encodeChunk, FIRST_CHUNK, type Chunk, type ChunkPlace } from '../../wire/snapshot-chunk.js';
+import { encodeChunk, FIRST_CHUNK, type Chunk, type ChunkPlace } from '../../wire/records/snapshot-chunk.js';
 import { sendAtOnce } from '../outbox.js';
 import { send, type GroupView, type Turn } from '../turn.js';
 import { groupView } from '../views.js';

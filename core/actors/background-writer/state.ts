@@ -8,7 +8,7 @@ import type { SnapshotRecords } from '../../messages/disk.js';
 import type { SnapshotChunk } from '../../messages/node-message.js';
 import type { PartitionState } from '../../partition/partition.js';
 import type { Snapshot } from '../../raft/messages.js';
-import type { ChunkPlace, PartialState } from '../../wire/snapshot-chunk.js';
+import type { ChunkPlace, PartialState } from '../../wire/records/snapshot-chunk.js';
 import { withSnapshotBegun, type Journal } from './journal.js';
 import type { OpenValues, ValuesWriting } from './values.js';
 

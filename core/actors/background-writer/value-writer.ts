@@ -23,10 +23,10 @@ import {
 import { assert, present } from '../../machine/assert.js';
 import { logIndex, type GroupId, type LogIndex, type WriteNumber } from '../../machine/units.js';
 import type { ToBackgroundWriter } from '../../messages/to-background-writer.js';
-import type { Operation } from '../../partition/command.js';
-import { forEachDropped } from '../../partition/key-history.js';
+import type { Operation } from '../../operations/command.js';
+import { forEachDropped } from '../../partition/mvcc/key-history.js';
 import type { PartitionState } from '../../partition/partition.js';
-import { forEachOfPage, mayReferTo, type PastChange } from '../../partition/past.js';
+import { forEachOfPage, mayReferTo, type PastChange } from '../../partition/mvcc/archived-revisions.js';
 import { isReference, sizeOf, type ValueReference } from '../../partition/value-reference.js';
 import type { Outgoing } from '../../raft/turn.js';
 import { store } from '../outbox.js';

@@ -17,7 +17,7 @@ import {
   type WriteNumber,
 } from '../../machine/units.js';
 import type { ReplyAddress } from '../../messages/execution.js';
-import type { ReadOperation } from '../../partition/command.js';
+import type { ReadOperation } from '../../operations/command.js';
 import type { PartitionState } from '../../partition/partition.js';
 import type { ValueReference } from '../../partition/value-reference.js';
 

@@ -11,11 +11,11 @@ import { radixDelete, radixForEach, radixGet, radixSet } from '../../collections
 import { assert, present } from '../../machine/assert.js';
 import type { GroupId } from '../../machine/units.js';
 import type { Execution } from '../../messages/execution.js';
-import { intentsIn, isAhead } from '../../partition/blocking.js';
-import type { Lapse, Outcome, ReadOperation } from '../../partition/command.js';
-import { knowsFloor, setFloor } from '../../partition/holds.js';
-import { isRead, refusalOf } from '../../partition/operation.js';
-import type { ReleaseTransactionLocks } from '../../partition/transaction-command.js';
+import { intentsIn, isAhead } from '../../partition/transactions/blocking.js';
+import type { Lapse, Outcome, ReadOperation } from '../../operations/command.js';
+import { knowsFloor, setFloor } from '../../partition/mvcc/holds.js';
+import { isRead, refusalOf } from '../../operations/operation.js';
+import type { ReleaseTransactionLocks } from '../../operations/transaction-command.js';
 import { requestRead } from '../../raft/read-index.js';
 import { answer, executed, overloaded, tryAgain } from '../answer.js';
 import { whyFull } from '../mailbox.js';

@@ -17,9 +17,9 @@ import {
   type Command,
   type Operation,
   type RequestId,
-} from '../../partition/command.js';
-import { HoldCode } from '../../partition/hold-command.js';
-import { describeOperation } from '../../partition/operation.js';
+} from '../../operations/command.js';
+import { HoldCode } from '../../operations/hold-command.js';
+import { describeOperation } from '../../operations/operation.js';
 import { findRetry } from '../../partition/retry-table.js';
 import { propose } from '../../raft/replication.js';
 import { encodeCommand } from '../../wire/index.js';

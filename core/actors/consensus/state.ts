@@ -8,7 +8,7 @@ import { present } from '../../machine/assert.js';
 import type { GroupId, LogIndex, MonotonicMs, NodeId, Term } from '../../machine/units.js';
 import type { Execution, ReplyAddress } from '../../messages/execution.js';
 import type { GroupHeartbeat, GroupHeartbeatAnswer } from '../../messages/node-message.js';
-import type { Operation, RequestId } from '../../partition/command.js';
+import type { Operation, RequestId } from '../../operations/command.js';
 import type { PartitionState } from '../../partition/partition.js';
 import { heardAsleep } from '../../raft/quiescence.js';
 import type { RaftState, Rest } from '../../raft/state.js';

@@ -13,7 +13,7 @@ import {
   TransactionCode,
   type Participant,
   type TransactionId,
-} from '../../partition/transaction-command.js';
+} from '../../operations/transaction-command.js';
 import { SESSION_LEASE_MS } from '../../transactions/session-state.js';
 import { send, type Turn } from '../turn.js';
 import type { Coordinator } from './state.js';

@@ -2,7 +2,7 @@
 
 import { radixDelete, radixGet, radixSet } from '../../collections/radix-array.js';
 import type { AskerAnswer } from '../../messages/asking.js';
-import { TransactionCode, transactionPrefix } from '../../partition/transaction-command.js';
+import { TransactionCode, transactionPrefix } from '../../operations/transaction-command.js';
 import { partitionOfKey } from '../../placement/partition-of-key.js';
 import { SessionCode } from '../../transactions/calls.js';
 import type { SessionCall } from '../../transactions/session-state.js';

@@ -16,8 +16,8 @@ import {
   type ClientAnswer,
   type Outcome,
   type RequestId,
-} from '../../partition/command.js';
-import { transactionIdOf, type TransactionId } from '../../partition/transaction-command.js';
+} from '../../operations/command.js';
+import { transactionIdOf, type TransactionId } from '../../operations/transaction-command.js';
 import { SessionCode, type SessionAnswer, type TransactionHandle } from '../../transactions/calls.js';
 import { stepSession } from '../../transactions/session.js';
 import type {

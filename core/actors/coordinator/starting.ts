@@ -5,7 +5,7 @@ import { finish, mixText } from '../../collections/digest.js';
 import { mapSet } from '../../collections/ordered-map.js';
 import { radixGet, radixSet } from '../../collections/radix-array.js';
 import type { ToCoordinator } from '../../messages/to-coordinator.js';
-import { transactionIdOf } from '../../partition/transaction-command.js';
+import { transactionIdOf } from '../../operations/transaction-command.js';
 import { SessionCode, type SessionOptions, type TransactionPriority } from '../../transactions/calls.js';
 import { newSession } from '../../transactions/session.js';
 import type { SessionState } from '../../transactions/session-state.js';

@@ -5,7 +5,7 @@ import { emptyOrderedMap, type OrderedMap } from '../../collections/ordered-map.
 import { emptyRadixArray, type RadixArray } from '../../collections/radix-array.js';
 import type { MonotonicMs, NodeId } from '../../machine/units.js';
 import type { CallSite } from '../../messages/call-site.js';
-import type { TransactionId } from '../../partition/transaction-command.js';
+import type { TransactionId } from '../../operations/transaction-command.js';
 import type { StartTransaction, TransactionPriority } from '../../transactions/calls.js';
 import type { SessionCall, SessionState, Verdict } from '../../transactions/session-state.js';
 import { NO_ADMISSIONS, type Admissions } from '../admission.js';

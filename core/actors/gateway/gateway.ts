@@ -20,7 +20,7 @@ import {
   type ClientCall,
   type Operation,
   type RequestId,
-} from '../../partition/command.js';
+} from '../../operations/command.js';
 import {
   describeOperation,
   groupOfOperation,
@@ -28,8 +28,8 @@ import {
   isRead,
   refusalOf,
   valueBytesIn,
-} from '../../partition/operation.js';
-import { problemWith, problemWithId } from '../../partition/validate.js';
+} from '../../operations/operation.js';
+import { problemWith, problemWithId } from '../../operations/validate.js';
 import { isRefusalByDisk } from '../disk-space.js';
 import { whyFull } from '../mailbox.js';
 import { modeOf } from '../operation-kinds.js';

@@ -17,8 +17,8 @@ import {
 } from '../../collections/radix-array.js';
 import type { GroupId, LogIndex, MonotonicMs, NodeId } from '../../machine/units.js';
 import type { Asker } from '../../messages/asking.js';
-import type { Operation, RequestId } from '../../partition/command.js';
-import type { TransactionId } from '../../partition/transaction-command.js';
+import type { Operation, RequestId } from '../../operations/command.js';
+import type { TransactionId } from '../../operations/transaction-command.js';
 
 /** What the gateway owns. */
 export interface Gateway {

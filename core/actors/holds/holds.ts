@@ -1,5 +1,5 @@
 /**
- * The holds actor of group 0: it makes every partition keep the history that snapshot holds protect (`partition/holds.ts`).
+ * The holds actor of group 0: it makes every partition keep the history that snapshot holds protect (`partition/mvcc/holds.ts`).
  *
  * From all holds follows one time, the floor: no partition may forget what is newer. A floor carries the position in group 0's history from
  * which it follows. Partitions write it into their own logs, so they can tell which of two floors is newer, whichever node sends them and in
@@ -38,9 +38,9 @@ import { floorRequestId } from '../../messages/floor-request.js';
 import type { Executed, ForwardResult } from '../../messages/node-message.js';
 import { META_GROUP } from '../../messages/roster.js';
 import type { ToHolds } from '../../messages/to-holds.js';
-import type { Operation } from '../../partition/command.js';
-import { HoldCode } from '../../partition/hold-command.js';
-import { lowestHeld } from '../../partition/holds.js';
+import type { Operation } from '../../operations/command.js';
+import { HoldCode } from '../../operations/hold-command.js';
+import { lowestHeld } from '../../partition/mvcc/holds.js';
 import { answer, tryAgain } from '../answer.js';
 import { sendAtOnce } from '../outbox.js';
 import { send, type Turn } from '../turn.js';

@@ -25,15 +25,15 @@ import {
   type ClientAnswer,
   type Operation,
   type RequestId,
-} from '../../partition/command.js';
-import { forEachPrepared, preparedIn } from '../../partition/prepared.js';
+} from '../../operations/command.js';
+import { forEachPrepared, preparedIn } from '../../partition/transactions/write-intents.js';
 import {
   TransactionCode,
   type Decision,
   type Participant,
   type TransactionId,
-} from '../../partition/transaction-command.js';
-import { forEachUnfinished } from '../../partition/transaction-records.js';
+} from '../../operations/transaction-command.js';
+import { forEachUnfinished } from '../../partition/transactions/transaction-records.js';
 import { leadingState } from '../leader-state.js';
 import { send, type GroupView, type LeaderView, type Turn } from '../turn.js';
 import {

@@ -13,7 +13,7 @@ import {
   type OrderedMap,
 } from '../../collections/ordered-map.js';
 import type { MonotonicMs } from '../../machine/units.js';
-import type { TransactionId } from '../../partition/transaction-command.js';
+import type { TransactionId } from '../../operations/transaction-command.js';
 
 export interface Unresolved {
   readonly items: OrderedMap<UnresolvedItem>;

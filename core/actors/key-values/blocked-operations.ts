@@ -13,7 +13,7 @@ import {
 } from '../../collections/ordered-map.js';
 import { emptyRadixArray, radixDelete, radixSet, type RadixArray } from '../../collections/radix-array.js';
 import { addressName, type Execution } from '../../messages/execution.js';
-import type { TransactionId } from '../../partition/transaction-command.js';
+import type { TransactionId } from '../../operations/transaction-command.js';
 
 export interface Waiting {
   readonly byArrival: RadixArray<WaitingOperation>;

@@ -22,8 +22,8 @@ import {
   type OrderedMap,
 } from '../../collections/ordered-map.js';
 import { monotonicMs, type MonotonicMs } from '../../machine/units.js';
-import type { KeyBound } from '../../partition/command.js';
-import { LINE_MS, type LockNeed, type TransactionId } from '../../partition/transaction-command.js';
+import type { KeyBound } from '../../operations/command.js';
+import { LINE_MS, type LockNeed, type TransactionId } from '../../operations/transaction-command.js';
 
 export interface LockTable {
   readonly held: IntervalTree<HeldLock>;

@@ -9,10 +9,10 @@
 import type { Interval } from '../../collections/interval-tree.js';
 import type { MonotonicMs } from '../../machine/units.js';
 import type { Execution } from '../../messages/execution.js';
-import type { Operation, Outcome } from '../../partition/command.js';
+import type { Operation, Outcome } from '../../operations/command.js';
 import type { Answer } from '../../partition/contents.js';
-import { keysUnder } from '../../partition/locked-keys.js';
-import { nameIn, refusalOf } from '../../partition/operation.js';
+import { keysUnder } from '../../partition/transactions/locked-keys.js';
+import { nameIn, refusalOf } from '../../operations/operation.js';
 import {
   TransactionCode,
   type AcquireTransactionLocks,
@@ -21,7 +21,7 @@ import {
   type TransactionId,
   type TransactionLockOperation,
   type TransactionWrite,
-} from '../../partition/transaction-command.js';
+} from '../../operations/transaction-command.js';
 import { presentState } from '../leader-state.js';
 import type { Turn } from '../turn.js';
 import { ephemeralLapsesFor, lapsesFor } from '../expiry.js';

@@ -4,10 +4,10 @@
  */
 
 import { mapGet } from '../../collections/ordered-map.js';
-import type { Operation } from '../../partition/command.js';
+import type { Operation } from '../../operations/command.js';
 import type { Answer, Contents } from '../../partition/contents.js';
-import { preparedIn } from '../../partition/prepared.js';
-import { TransactionCode } from '../../partition/transaction-command.js';
+import { preparedIn } from '../../partition/transactions/write-intents.js';
+import { TransactionCode } from '../../operations/transaction-command.js';
 import type { Turn } from '../turn.js';
 
 /**

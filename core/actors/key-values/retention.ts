@@ -1,5 +1,5 @@
 /**
- * Retention: the leader's part in limiting the archived revisions of keys (`partition/trim.ts`), if the settings ask for that.
+ * Retention: the leader's part in limiting the archived revisions of keys (`partition/mvcc/trim.ts`), if the settings ask for that.
  *
  * It looks at all pages of archived revisions in turn, some at a time, and begins again when the interval is over. It proposes which rules
  * apply to which pages; while no page is to be removed, it writes nothing.
@@ -8,10 +8,10 @@
 import { ZERO_TIMESTAMP } from '../../clock/hybrid-clock.js';
 import { mapForEach } from '../../collections/ordered-map.js';
 import { logIndex, monotonicMs, wallMs, type LogIndex, type MonotonicMs } from '../../machine/units.js';
-import type { Command } from '../../partition/command.js';
+import type { Command } from '../../operations/command.js';
 import type { PartitionState } from '../../partition/partition.js';
-import type { PastPage } from '../../partition/past.js';
-import { isTrimmed, type Retained } from '../../partition/trim.js';
+import type { PastPage } from '../../partition/mvcc/archived-revisions.js';
+import { isTrimmed, type Retained } from '../../partition/mvcc/trim.js';
 import { leadingState } from '../leader-state.js';
 import { send, type Turn } from '../turn.js';
 import type { KeyValues, KeyValuesState, Trimming } from './state.js';

@@ -12,7 +12,7 @@
 import { forEachOverlapping, type Interval } from '../../collections/interval-tree.js';
 import { mapForEach, mapGet, mapSet } from '../../collections/ordered-map.js';
 import { monotonicMs, type MonotonicMs } from '../../machine/units.js';
-import { LINE_MS, type LockNeed, type TransactionId } from '../../partition/transaction-command.js';
+import { LINE_MS, type LockNeed, type TransactionId } from '../../operations/transaction-command.js';
 import {
   hold,
   intervalOf,

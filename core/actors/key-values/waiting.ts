@@ -7,8 +7,8 @@
  */
 
 import type { IntentSpace } from '../../messages/to-intent-resolver.js';
-import type { Outcome } from '../../partition/command.js';
-import type { TransactionId } from '../../partition/transaction-command.js';
+import type { Outcome } from '../../operations/command.js';
+import type { TransactionId } from '../../operations/transaction-command.js';
 import { answer, overloaded } from '../answer.js';
 import { whyFull } from '../mailbox.js';
 import { isEphemeral } from '../operation-kinds.js';

@@ -5,7 +5,7 @@ import { monotonicMs } from '../../machine/units.js';
 import type { ChangeMembers } from '../../messages/admin.js';
 import type { ForwardResult } from '../../messages/node-message.js';
 import { META_GROUP, type Roster } from '../../messages/roster.js';
-import { KeyValueCode } from '../../partition/command.js';
+import { KeyValueCode } from '../../operations/command.js';
 import type { Turn } from '../turn.js';
 import { groupView, rosterOf } from '../views.js';
 import { changedRoster, changeOfMembers, obstacleTo, type Judged } from './admin-rules.js';

@@ -5,7 +5,7 @@
  * the change off: then node 2 is a member as before. Later the groups have moved on, and a removal is a removal.
  */
 
-import { KeyValueCode } from '../../partition/command.js';
+import { KeyValueCode } from '../../operations/command.js';
 import { answerRead, type PartitionState } from '../../partition/partition.js';
 import { revision } from '../../machine/units.js';
 import { isReference } from '../../partition/value-reference.js';

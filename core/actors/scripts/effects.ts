@@ -12,8 +12,8 @@ import type {
   GetOperation,
   KeyValueOutcome,
   PageOutcome,
-} from '../../partition/command.js';
-import { problemWith } from '../../partition/validate.js';
+} from '../../operations/command.js';
+import { problemWith } from '../../operations/validate.js';
 import { ScriptCode, type BeginEffect, type Effect } from '../../script/effects.js';
 import {
   SessionCode,

@@ -23,7 +23,7 @@ import { present, unreachable } from '../../machine/assert.js';
 import { logIndex, type LogIndex } from '../../machine/units.js';
 import type { Execution } from '../../messages/execution.js';
 import type { ToSequences } from '../../messages/to-sequences.js';
-import type { Outcome, SequenceTake } from '../../partition/command.js';
+import type { Outcome, SequenceTake } from '../../operations/command.js';
 import {
   blockLeft,
   planReservation,
@@ -35,7 +35,7 @@ import {
   type ReserveSequenceOperation,
   type SequenceAllocation,
   type SequenceRecord,
-} from '../../partition/sequence-command.js';
+} from '../../operations/sequence-command.js';
 import type { SequenceEntry } from '../../partition/sequence-entry.js';
 import { answer, overloaded, tryAgain } from '../answer.js';
 import { whyFull } from '../mailbox.js';

@@ -1,7 +1,7 @@
 /** Kinds of fields for what many of the product's types have: timestamps, values, and whether something is kept in memory alone. */
 
 import { ZERO_TIMESTAMP, type Timestamp } from '../../clock/hybrid-clock.js';
-import type { Value } from '../../partition/command.js';
+import type { Value } from '../../operations/command.js';
 import { keepable, writeOptionalBytes, type Reader, type Writer } from '../fields.js';
 import { readTimestamp, readValue, writeTimestamp } from '../values.js';
 import { lengthTag, type Field, type Optional } from './field.js';

@@ -2,14 +2,14 @@
 
 import { bugsOf, edit, under, type Bug } from './bug.js';
 
-const HISTORY = 'core/partition/key-history.ts';
+const HISTORY = 'core/partition/mvcc/key-history.ts';
 const KEYS = 'core/partition/keys.ts';
-const PAST = 'core/partition/past.ts';
-const TRIM = 'core/partition/trim.ts';
+const PAST = 'core/partition/mvcc/archived-revisions.ts';
+const TRIM = 'core/partition/mvcc/trim.ts';
 const WRITER = 'core/actors/background-writer/value-writer.ts';
 const READING = 'core/actors/background-writer/value-reading.ts';
-const CHUNK = 'core/wire/snapshot-chunk.ts';
-const HOLDS = 'core/partition/holds.ts';
+const CHUNK = 'core/wire/records/snapshot-chunk.ts';
+const HOLDS = 'core/partition/mvcc/holds.ts';
 const FLOORS = 'core/actors/holds/holds.ts';
 
 const bug = bugsOf('pasts');
@@ -21,7 +21,7 @@ export const PASTS: readonly Bug[] = [
       'pages-of-transactions-lost',
       'a page that a transaction wrote is kept nowhere',
       edit(
-        'core/partition/publish.ts',
+        'core/partition/transactions/publish.ts',
         'revisions, pages: { written, removed: [] } };',
         'revisions, pages: { written: written.slice(0, 0), removed: [] } };',
       ),

@@ -5,8 +5,8 @@ import { bugsOf, edit, under, type Bug } from './bug.js';
 const SEQUENCES = 'core/partition/sequences.ts';
 const BLOCK = 'core/partition/sequence-block.ts';
 const RESERVATIONS = 'core/actors/sequences/sequences.ts';
-const RECORDS = 'core/wire/sequence-records.ts';
-const CHUNK = 'core/wire/snapshot-chunk.ts';
+const RECORDS = 'core/wire/records/sequence-records.ts';
+const CHUNK = 'core/wire/records/snapshot-chunk.ts';
 
 const bug = bugsOf('services');
 

@@ -3,15 +3,15 @@
 import { bugsOf, edit, type Bug } from './bug.js';
 
 const KEYS = 'core/partition/keys.ts';
-const HISTORY = 'core/partition/key-history.ts';
+const HISTORY = 'core/partition/mvcc/key-history.ts';
 const LOCKS = 'core/partition/locks.ts';
-const LAPSE = 'core/partition/lapse.ts';
+const LAPSE = 'core/partition/expired.ts';
 const LEASES = 'core/leases/leases.ts';
 const EXPIRY = 'core/actors/expiry.ts';
 const GROUP = 'core/actors/consensus/execute.ts';
 const SCAN = 'core/partition/scan.ts';
-const RECORDS = 'core/wire/state-records.ts';
-const CHUNK = 'core/wire/snapshot-chunk.ts';
+const RECORDS = 'core/wire/records/state-records.ts';
+const CHUNK = 'core/wire/records/snapshot-chunk.ts';
 
 const bug = bugsOf('services');
 
@@ -131,8 +131,8 @@ export const SERVICES: readonly Bug[] = [
     ),
     edit(
       EXPIRY,
-      "import { lapsesIn } from '../partition/lapse.js';",
-      "import { mapGet } from '../collections/ordered-map.js';\nimport { lapsesIn } from '../partition/lapse.js';",
+      "import { lapsesIn } from '../partition/expired.js';",
+      "import { mapGet } from '../collections/ordered-map.js';\nimport { lapsesIn } from '../partition/expired.js';",
     ),
     edit(EXPIRY, 'if (unseen === undefined && !isAnyOver(leases, now)) return undefined;\n', ''),
   ),

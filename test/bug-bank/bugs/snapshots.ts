@@ -4,7 +4,7 @@ import { bugsOf, edit, under, type Bug } from './bug.js';
 
 const SNAPSHOT = 'core/raft/snapshot.ts';
 const JOURNAL = 'core/actors/background-writer/journal.ts';
-const CHUNK = 'core/wire/snapshot-chunk.ts';
+const CHUNK = 'core/wire/records/snapshot-chunk.ts';
 const WRITING = 'core/actors/background-writer/checkpoint.ts';
 const SENDING = 'core/actors/background-writer/snapshot-sending.ts';
 const RECEIVING = 'core/actors/background-writer/snapshot-receiving.ts';

@@ -4,11 +4,11 @@ import { bugsOf, edit, under, type Bug } from './bug.js';
 
 const bug = bugsOf('transactions');
 
-const TRANSACTIONS = 'core/partition/transactions.ts';
-const OBSERVATIONS = 'core/partition/observations.ts';
-const BLOCKING = 'core/partition/blocking.ts';
-const PREPARED = 'core/partition/prepared.ts';
-const PUBLISH = 'core/partition/publish.ts';
+const TRANSACTIONS = 'core/partition/transactions/two-phase-commit.ts';
+const OBSERVATIONS = 'core/partition/transactions/observations.ts';
+const BLOCKING = 'core/partition/transactions/blocking.ts';
+const PREPARED = 'core/partition/transactions/write-intents.ts';
+const PUBLISH = 'core/partition/transactions/publish.ts';
 const COMMIT = 'core/transactions/commit.ts';
 const KEY_VIEW = 'core/transactions/key-view.ts';
 const OPERATE = 'core/transactions/operate.ts';

@@ -5,7 +5,7 @@ import { bugsOf, edit, under, type Bug } from './bug.js';
 const bug = bugsOf('values');
 
 const REFERENCE = 'core/partition/value-reference.ts';
-const HISTORY = 'core/partition/key-history.ts';
+const HISTORY = 'core/partition/mvcc/key-history.ts';
 const WRITER = 'core/actors/background-writer/value-writer.ts';
 const READING = 'core/actors/background-writer/value-reading.ts';
 const JOURNAL = 'core/actors/background-writer/journal.ts';

@@ -15,8 +15,8 @@ import {
   type ClientAnswer,
   type ClientCall,
   type RequestId,
-} from '../../../core/partition/command.js';
-import { TransactionCode, type TransactionId } from '../../../core/partition/transaction-command.js';
+} from '../../../core/operations/command.js';
+import { TransactionCode, type TransactionId } from '../../../core/operations/transaction-command.js';
 import { call, ephemeral } from './operations.js';
 import {
   get,

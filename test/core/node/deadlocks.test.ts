@@ -10,7 +10,7 @@ import {
   transactionIdOf,
   type LockNeed,
   type TransactionId,
-} from '../../../core/partition/transaction-command.js';
+} from '../../../core/operations/transaction-command.js';
 import { SessionCode } from '../../../core/transactions/calls.js';
 import { Driver, keyIn, put } from './driver.js';
 import { effectsOf } from './support.js';

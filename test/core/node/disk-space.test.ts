@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 
 import type { NodeRequest } from '../../../core/messages/admin.js';
-import { KeyValueCode } from '../../../core/partition/command.js';
+import { KeyValueCode } from '../../../core/operations/command.js';
 import { acquire, release } from './operations.js';
 import {
   get,

@@ -1,8 +1,8 @@
 /** Ephemeral keys and locks: the leader's alone, confirmed before they are told, and gone with it. */
 
 import { describe, expect, it } from 'vitest';
-import { KeyValueCode, type ClientCall, type Operation } from '../../../core/partition/command.js';
-import { LockCode } from '../../../core/partition/lock-command.js';
+import { KeyValueCode, type ClientCall, type Operation } from '../../../core/operations/command.js';
+import { LockCode } from '../../../core/operations/lock-command.js';
 import {
   acquire,
   call,

@@ -1,8 +1,8 @@
 /** What is over: judged by the leader's clock, said in the log, and never too early. */
 
 import { describe, expect, it } from 'vitest';
-import { KeyValueCode, type Operation } from '../../../core/partition/command.js';
-import { LockCode } from '../../../core/partition/lock-command.js';
+import { KeyValueCode, type Operation } from '../../../core/operations/command.js';
+import { LockCode } from '../../../core/operations/lock-command.js';
 import { groupId } from '../../../core/machine/units.js';
 import {
   acquire,
@@ -26,7 +26,7 @@ import {
   type TestNode,
   groupOf,
 } from './support.js';
-import type { ClientCall } from '../../../core/partition/command.js';
+import type { ClientCall } from '../../../core/operations/command.js';
 
 /** Nothing is swept, so that only what is asked comes to its end. */
 const ASKED_ONLY = { expirySweepMs: 0 };

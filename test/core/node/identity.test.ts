@@ -4,7 +4,7 @@ import { nodeId } from '../../../core/machine/units.js';
 import type { NodeRequest } from '../../../core/messages/admin.js';
 import { describeIdentity } from '../../../core/actors/identity/status.js';
 import { nodeOfMember } from '../../../core/messages/member-id.js';
-import { KeyValueCode } from '../../../core/partition/command.js';
+import { KeyValueCode } from '../../../core/operations/command.js';
 import { get, set, startCluster, type InFlight, type TestCluster } from './support.js';
 
 const OPTIONS = { meta: true, checksIdentity: true, partitions: 2 };

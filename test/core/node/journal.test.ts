@@ -22,7 +22,7 @@ import {
   type Journal,
 } from '../../../core/actors/background-writer/journal.js';
 import type { Stored } from '../../../core/messages/disk.js';
-import type { RequestId } from '../../../core/partition/command.js';
+import type { RequestId } from '../../../core/operations/command.js';
 import { applyCommand, EMPTY_PARTITION, type PartitionState } from '../../../core/partition/partition.js';
 import type { RaftWrite } from '../../../core/raft/durability.js';
 import type { Entry, Snapshot } from '../../../core/raft/messages.js';
@@ -30,7 +30,7 @@ import { compact } from '../../../core/raft/snapshot.js';
 import { restoreRaft } from '../../../core/raft/state.js';
 import { closeTurn, receive } from '../../../core/raft/step.js';
 import { openTurn } from '../../../core/raft/turn.js';
-import { encodeChunk, FIRST_CHUNK } from '../../../core/wire/snapshot-chunk.js';
+import { encodeChunk, FIRST_CHUNK } from '../../../core/wire/records/snapshot-chunk.js';
 import { deepFreeze, pureStep } from '../support/pure.js';
 import { applyChanges } from './support.js';
 

@@ -1,6 +1,6 @@
 /** What tests of values and pages that are kept apart have in common: a node that is asked, and what of theirs is on its disk. */
 
-import type { ClientCall } from '../../../core/partition/command.js';
+import type { ClientCall } from '../../../core/operations/command.js';
 import type { TestNode } from './support.js';
 
 let token = 0;

@@ -2,8 +2,8 @@
 
 import { describe, expect, it } from 'vitest';
 import type { Timestamp } from '../../../core/clock/hybrid-clock.js';
-import { KeyValueCode } from '../../../core/partition/command.js';
-import type { LockNeed } from '../../../core/partition/transaction-command.js';
+import { KeyValueCode } from '../../../core/operations/command.js';
+import type { LockNeed } from '../../../core/operations/transaction-command.js';
 import { Driver, keyIn, OPTIONS } from './driver.js';
 import { set, type InFlight } from './support.js';
 import { followerOf } from './transacting.js';

@@ -7,8 +7,8 @@ import {
   type ClientCall,
   type Operation,
   type RequestId,
-} from '../../../core/partition/command.js';
-import { TransactionCode, type LockNeed } from '../../../core/partition/transaction-command.js';
+} from '../../../core/operations/command.js';
+import { TransactionCode, type LockNeed } from '../../../core/operations/transaction-command.js';
 import { logIndex, nodeId } from '../../../core/machine/units.js';
 import type { NodeOptions } from '../../../core/actors/options.js';
 import { MAX_LOCKS } from '../../../core/actors/key-values/transaction-locks.js';

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { nodeId, type GroupId } from '../../../core/machine/units.js';
 import type { AdminAnswer, AdminCommand, ChangeMembers, NewMember } from '../../../core/messages/admin.js';
-import { KeyValueCode } from '../../../core/partition/command.js';
+import { KeyValueCode } from '../../../core/operations/command.js';
 import { radixForEach, radixGet } from '../../../core/collections/radix-array.js';
 import type { Configuration } from '../../../core/raft/configuration.js';
 import { ephemeral } from './operations.js';

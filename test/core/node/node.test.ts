@@ -2,8 +2,8 @@ import { describe, expect, it } from 'vitest';
 import { monotonicMs, nodeId, term, writeNumber } from '../../../core/machine/units.js';
 import type { NodeEvent } from '../../../core/node/host.js';
 import type { NodeMessage, SpokenMessage } from '../../../core/messages/node-message.js';
-import { KeyValueCode } from '../../../core/partition/command.js';
-import { groupOfOperation } from '../../../core/partition/operation.js';
+import { KeyValueCode } from '../../../core/operations/command.js';
+import { groupOfOperation } from '../../../core/operations/operation.js';
 import { partitionOfKey } from '../../../core/placement/partition-of-key.js';
 import {
   effectsOf,

@@ -6,10 +6,10 @@ import type {
   Lapse,
   Operation,
   RequestId,
-} from '../../../core/partition/command.js';
+} from '../../../core/operations/command.js';
 import { decodeCommand } from '../../../core/wire/index.js';
 import { radixGet } from '../../../core/collections/radix-array.js';
-import type { Command } from '../../../core/partition/command.js';
+import type { Command } from '../../../core/operations/command.js';
 import { set, type TestNode } from './support.js';
 
 /** With the default drift of 5 %, a lease of 950 ms is over after 1050 ms by the leader's clock, and not before. */

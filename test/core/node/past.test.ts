@@ -13,9 +13,9 @@ import {
   type Operation,
   type RequestId,
   type Trim,
-} from '../../../core/partition/command.js';
+} from '../../../core/operations/command.js';
 import { MAX_HISTORY } from '../../../core/partition/key-entry.js';
-import { FIRST_PAGE, pageName, type PastPage } from '../../../core/partition/past.js';
+import { FIRST_PAGE, pageName, type PastPage } from '../../../core/partition/mvcc/archived-revisions.js';
 import { encodeCommand } from '../../../core/wire/index.js';
 import { ask, coldKeys } from './kept-apart.js';
 import { call, commandsAfter } from './operations.js';

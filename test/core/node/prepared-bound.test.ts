@@ -1,7 +1,7 @@
 /** How many transactions may be prepared in a partition at a time. */
 
 import { describe, expect, it } from 'vitest';
-import { TransactionCode } from '../../../core/partition/transaction-command.js';
+import { TransactionCode } from '../../../core/operations/transaction-command.js';
 import { startReadyCluster } from './support.js';
 import {
   ABORT,

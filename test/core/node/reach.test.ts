@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 
-import { KeyValueCode } from '../../../core/partition/command.js';
+import { KeyValueCode } from '../../../core/operations/command.js';
 import { get, set, startReadyCluster, type InFlight, type TestCluster } from './support.js';
 
 const NOBODY = (): boolean => false;

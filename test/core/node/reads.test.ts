@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest';
 import { emptyRadixArray, radixFirstDifference } from '../../../core/collections/radix-array.js';
 import type { NodeEvent } from '../../../core/node/host.js';
 import type { PendingRead } from '../../../core/node/state.js';
-import type { ClientCall, SpecialReadMode } from '../../../core/partition/command.js';
+import type { ClientCall, SpecialReadMode } from '../../../core/operations/command.js';
 import {
   effectsOf,
   get,

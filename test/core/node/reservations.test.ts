@@ -2,8 +2,8 @@
 
 import { describe, expect, it } from 'vitest';
 import { groupId, nodeId } from '../../../core/machine/units.js';
-import { SequenceCode } from '../../../core/partition/sequence-command.js';
-import type { ClientCall } from '../../../core/partition/command.js';
+import { SequenceCode } from '../../../core/operations/sequence-command.js';
+import type { ClientCall } from '../../../core/operations/command.js';
 import { call, commandsAfter, createSequence, reserve, valuesOf } from './operations.js';
 import {
   effectsOf,

@@ -2,9 +2,9 @@
 
 import { describe, expect, it } from 'vitest';
 import type { NodeOptions } from '../../../core/actors/options.js';
-import { KeyValueCode, type ClientAnswer, type ClientCall } from '../../../core/partition/command.js';
+import { KeyValueCode, type ClientAnswer, type ClientCall } from '../../../core/operations/command.js';
 import type { PartitionState } from '../../../core/partition/partition.js';
-import { TransactionCode, type Decision } from '../../../core/partition/transaction-command.js';
+import { TransactionCode, type Decision } from '../../../core/operations/transaction-command.js';
 import type { GroupId } from '../../../core/machine/units.js';
 import { ephemeral } from './operations.js';
 import { get, set, startReadyCluster, textOf, type InFlight, type TestCluster, groupOf } from './support.js';

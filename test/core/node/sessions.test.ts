@@ -3,7 +3,7 @@
 import { describe, expect, it } from 'vitest';
 import type { Timestamp } from '../../../core/clock/hybrid-clock.js';
 import { nodeId } from '../../../core/machine/units.js';
-import { KeyValueCode } from '../../../core/partition/command.js';
+import { KeyValueCode } from '../../../core/operations/command.js';
 import { ScriptCode } from '../../../core/script/effects.js';
 import { SessionCode } from '../../../core/transactions/calls.js';
 import { Driver, keyIn, OPTIONS, put } from './driver.js';

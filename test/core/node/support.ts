@@ -33,7 +33,7 @@ import type {
   KeyValueOperation,
   ClientCall,
   RequestId,
-} from '../../../core/partition/command.js';
+} from '../../../core/operations/command.js';
 import type { TransactionAnswer } from '../../../core/transactions/calls.js';
 import { deepFreeze, pureStep } from '../support/pure.js';
 

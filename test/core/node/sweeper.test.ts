@@ -2,7 +2,7 @@
 
 import { describe, expect, it } from 'vitest';
 import { groupId } from '../../../core/machine/units.js';
-import { KeyValueCode, type Operation } from '../../../core/partition/command.js';
+import { KeyValueCode, type Operation } from '../../../core/operations/command.js';
 import {
   acquire,
   call,

@@ -2,7 +2,7 @@
 
 import type { Timestamp } from '../../../core/clock/hybrid-clock.js';
 import { groupId, type GroupId } from '../../../core/machine/units.js';
-import type { ClientAnswer, ClientCall, Operation, RequestId } from '../../../core/partition/command.js';
+import type { ClientAnswer, ClientCall, Operation, RequestId } from '../../../core/operations/command.js';
 import type {
   Decision,
   LockNeed,
@@ -10,7 +10,7 @@ import type {
   Participant,
   StagedWrite,
   TransactionId,
-} from '../../../core/partition/transaction-command.js';
+} from '../../../core/operations/transaction-command.js';
 import { partitionOfKey } from '../../../core/placement/partition-of-key.js';
 import type { TestCluster } from './support.js';
 

@@ -11,8 +11,8 @@ import {
   MAX_LOCKS,
   releaseLocks,
 } from '../../../core/actors/key-values/transaction-locks.js';
-import type { KeyBound } from '../../../core/partition/command.js';
-import { LINE_MS, type LockNeed, type TransactionId } from '../../../core/partition/transaction-command.js';
+import type { KeyBound } from '../../../core/operations/command.js';
+import { LINE_MS, type LockNeed, type TransactionId } from '../../../core/operations/transaction-command.js';
 import { deepFreeze } from '../support/pure.js';
 
 const tx = (name: string): TransactionId => name as TransactionId;

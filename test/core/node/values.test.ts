@@ -6,9 +6,9 @@ import type { NodeEffect, NodeEvent } from '../../../core/node/host.js';
 import type { NodeOptions } from '../../../core/actors/options.js';
 import type { GroupValues } from '../../../core/actors/background-writer/values.js';
 import type { Revision } from '../../../core/machine/units.js';
-import { KeyValueCode, SetFlag, type ClientCall } from '../../../core/partition/command.js';
+import { KeyValueCode, SetFlag, type ClientCall } from '../../../core/operations/command.js';
 import type { KeyEntry } from '../../../core/partition/key-entry.js';
-import { forEachReference } from '../../../core/partition/key-history.js';
+import { forEachReference } from '../../../core/partition/mvcc/key-history.js';
 import {
   effectsOf,
   get,

@@ -2,9 +2,9 @@
 
 import * as fc from 'fast-check';
 import { mapForEach } from '../../../core/collections/ordered-map.js';
-import type { Lapse, Operation, SequenceTake } from '../../../core/partition/command.js';
-import { SetFlag } from '../../../core/partition/command.js';
-import { lapsesIn } from '../../../core/partition/lapse.js';
+import type { Lapse, Operation, SequenceTake } from '../../../core/operations/command.js';
+import { SetFlag } from '../../../core/operations/command.js';
+import { lapsesIn } from '../../../core/partition/expired.js';
 import {
   acquire,
   bytes,

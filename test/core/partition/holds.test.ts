@@ -5,20 +5,20 @@ import { describe, expect, it } from 'vitest';
 import { compareTimestamps, ZERO_TIMESTAMP, type Timestamp } from '../../../core/clock/hybrid-clock.js';
 import { emptyOrderedMap, mapGet, mapSet } from '../../../core/collections/ordered-map.js';
 import { groupId, logIndex } from '../../../core/machine/units.js';
-import { KeyValueCode, SetFlag, type Trim } from '../../../core/partition/command.js';
+import { KeyValueCode, SetFlag, type Trim } from '../../../core/operations/command.js';
 import {
   HoldCode,
   MAX_HOLDER_LENGTH,
   MAX_HOLDS,
   type HoldOperation,
   type SetFloorOperation,
-} from '../../../core/partition/hold-command.js';
-import { holdIdOf, liveHolds } from '../../../core/partition/holds.js';
+} from '../../../core/operations/hold-command.js';
+import { holdIdOf, liveHolds } from '../../../core/partition/mvcc/holds.js';
 import { MAX_HISTORY, MAX_UNPAGED_HISTORY } from '../../../core/partition/key-entry.js';
-import { lapsesIn } from '../../../core/partition/lapse.js';
-import { describeOperation, groupOfOperation } from '../../../core/partition/operation.js';
-import type { HoldEntry } from '../../../core/partition/retention.js';
-import { problemWith } from '../../../core/partition/validate.js';
+import { lapsesIn } from '../../../core/partition/expired.js';
+import { describeOperation, groupOfOperation } from '../../../core/operations/operation.js';
+import type { HoldEntry } from '../../../core/partition/mvcc/retention.js';
+import { problemWith } from '../../../core/operations/validate.js';
 import {
   bytes,
   emptyPartition,

@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { compareTimestamps, ZERO_TIMESTAMP, type Timestamp } from '../../../core/clock/hybrid-clock.js';
 import { mapGet } from '../../../core/collections/ordered-map.js';
 import { logIndex } from '../../../core/machine/units.js';
-import { KeyValueCode, SetFlag, type KeyValueOutcome, type Value } from '../../../core/partition/command.js';
+import { KeyValueCode, SetFlag, type KeyValueOutcome, type Value } from '../../../core/operations/command.js';
 import { MAX_HISTORY, MAX_HISTORY_BYTES } from '../../../core/partition/key-entry.js';
 import { answerRead } from '../../../core/partition/partition.js';
 import { bytes, emptyPartition, get, remove, set, stamp, type PartitionUnderTest } from './support.js';

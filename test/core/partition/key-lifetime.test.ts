@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { ZERO_TIMESTAMP } from '../../../core/clock/hybrid-clock.js';
 import { mapGet } from '../../../core/collections/ordered-map.js';
 import { logIndex, type LogIndex } from '../../../core/machine/units.js';
-import { KeyValueCode, SetFlag, type Lapse } from '../../../core/partition/command.js';
+import { KeyValueCode, SetFlag, type Lapse } from '../../../core/operations/command.js';
 import {
   acquire,
   bytes,

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { revision } from '../../../core/machine/units.js';
-import type { Operation } from '../../../core/partition/command.js';
-import { lapsesIn } from '../../../core/partition/lapse.js';
+import type { Operation } from '../../../core/operations/command.js';
+import { lapsesIn } from '../../../core/partition/expired.js';
 import {
   acquire,
   bytes,

@@ -3,8 +3,8 @@ import { describe, expect, it } from 'vitest';
 import { ZERO_TIMESTAMP } from '../../../core/clock/hybrid-clock.js';
 import { mapGet } from '../../../core/collections/ordered-map.js';
 import { logIndex } from '../../../core/machine/units.js';
-import type { Lapse } from '../../../core/partition/command.js';
-import { LockCode, type LockOperation } from '../../../core/partition/lock-command.js';
+import type { Lapse } from '../../../core/operations/command.js';
+import { LockCode, type LockOperation } from '../../../core/operations/lock-command.js';
 import {
   acquire,
   bytes,

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { groupId } from '../../../core/machine/units.js';
-import { KeyValueCode, type Operation } from '../../../core/partition/command.js';
-import { LockCode } from '../../../core/partition/lock-command.js';
+import { KeyValueCode, type Operation } from '../../../core/operations/command.js';
+import { LockCode } from '../../../core/operations/lock-command.js';
 import {
   describeOperation,
   groupOfOperation,
@@ -9,8 +9,8 @@ import {
   nameIn,
   refusalOf,
   type Refusal,
-} from '../../../core/partition/operation.js';
-import { SequenceCode } from '../../../core/partition/sequence-command.js';
+} from '../../../core/operations/operation.js';
+import { SequenceCode } from '../../../core/operations/sequence-command.js';
 import { partitionOfKey, partitionOfKeySpace } from '../../../core/placement/partition-of-key.js';
 import {
   acquire,

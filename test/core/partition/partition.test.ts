@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { compareTimestamps, ZERO_TIMESTAMP } from '../../../core/clock/hybrid-clock.js';
 import { mapGet } from '../../../core/collections/ordered-map.js';
-import { KeyValueCode, SetFlag, type KeyValueWrite } from '../../../core/partition/command.js';
+import { KeyValueCode, SetFlag, type KeyValueWrite } from '../../../core/operations/command.js';
 import { NEVER_WRITTEN } from '../../../core/partition/key-entry.js';
 import { valuesEqual } from '../../../core/partition/value-reference.js';
 import { executeRead } from '../../../core/partition/partition.js';

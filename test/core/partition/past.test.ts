@@ -5,10 +5,15 @@ import { describe, expect, it } from 'vitest';
 import { compareTimestamps, ZERO_TIMESTAMP, type Timestamp } from '../../../core/clock/hybrid-clock.js';
 import { mapForEach, mapGet } from '../../../core/collections/ordered-map.js';
 import { logIndex, revision } from '../../../core/machine/units.js';
-import { KeyValueCode, SetFlag, type KeyValueOutcome, type Trim } from '../../../core/partition/command.js';
+import { KeyValueCode, SetFlag, type KeyValueOutcome, type Trim } from '../../../core/operations/command.js';
 import { MAX_HISTORY, MAX_HISTORY_BYTES, MAX_UNPAGED_HISTORY } from '../../../core/partition/key-entry.js';
 import { answerRead } from '../../../core/partition/partition.js';
-import { FIRST_PAGE, mayReferTo, pageName, type PastPage } from '../../../core/partition/past.js';
+import {
+  FIRST_PAGE,
+  mayReferTo,
+  pageName,
+  type PastPage,
+} from '../../../core/partition/mvcc/archived-revisions.js';
 import { bytes, get, pagedPartition, remove, set, stamp, type PartitionUnderTest } from './support.js';
 import { atOnce, commit, decide, drop, prepareHere, put, settle } from './transaction-support.js';
 

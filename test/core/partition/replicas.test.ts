@@ -1,10 +1,10 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { ImpossibleState } from '../../../core/machine/assert.js';
-import type { Operation } from '../../../core/partition/command.js';
-import { isRead } from '../../../core/partition/operation.js';
+import type { Operation } from '../../../core/operations/command.js';
+import { isRead } from '../../../core/operations/operation.js';
 import { executeRead } from '../../../core/partition/partition.js';
-import { problemWith } from '../../../core/partition/validate.js';
+import { problemWith } from '../../../core/operations/validate.js';
 import {
   decodeChunk,
   encodeChunk,
@@ -12,7 +12,7 @@ import {
   NO_CHUNKS,
   wholeState,
   type ChunkPlace,
-} from '../../../core/wire/snapshot-chunk.js';
+} from '../../../core/wire/records/snapshot-chunk.js';
 import { decodeCommand, encodeCommand } from '../../../core/wire/index.js';
 import { anySteps, circumstancesOf, recordsOf } from './arbitraries.js';
 import {

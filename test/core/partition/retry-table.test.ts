@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { mapGet } from '../../../core/collections/ordered-map.js';
 import { radixForEach } from '../../../core/collections/radix-array.js';
-import { KeyValueCode, SetFlag, type RequestId } from '../../../core/partition/command.js';
+import { KeyValueCode, SetFlag, type RequestId } from '../../../core/operations/command.js';
 import { executeRead } from '../../../core/partition/partition.js';
 import { findRetry, type RetryTable } from '../../../core/partition/retry-table.js';
 import { bytes, emptyPartition, remove, set } from './support.js';

@@ -10,9 +10,9 @@ import {
   type Lapse,
   type PageItem,
   type ScanOperation,
-} from '../../../core/partition/command.js';
+} from '../../../core/operations/command.js';
 import { MAX_HISTORY } from '../../../core/partition/key-entry.js';
-import { lapsesIn } from '../../../core/partition/lapse.js';
+import { lapsesIn } from '../../../core/partition/expired.js';
 import { answerRead } from '../../../core/partition/partition.js';
 import { keysLookedAt, MAX_PAGE_BYTES, MAX_PAGE_ITEMS } from '../../../core/partition/scan.js';
 import { bytes, emptyPartition, get, remove, set, stamp, type PartitionUnderTest } from './support.js';

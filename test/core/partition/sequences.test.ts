@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { mapGet } from '../../../core/collections/ordered-map.js';
-import type { SequenceTake } from '../../../core/partition/command.js';
+import type { SequenceTake } from '../../../core/operations/command.js';
 import {
   blockLeft,
   KEYED_ALLOCATION_MS,
@@ -18,7 +18,7 @@ import {
   type SequenceOutcome,
   type SequenceRecord,
   type UpdateSequenceOperation,
-} from '../../../core/partition/sequence-command.js';
+} from '../../../core/operations/sequence-command.js';
 import type { SequenceEntry } from '../../../core/partition/sequence-entry.js';
 import { emptyPartition, stamp, type PartitionUnderTest } from './support.js';
 

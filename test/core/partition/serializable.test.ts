@@ -7,8 +7,8 @@ import * as fc from 'fast-check';
 import { describe, expect, it, vi } from 'vitest';
 import { compareTimestamps, ZERO_TIMESTAMP, type Timestamp } from '../../../core/clock/hybrid-clock.js';
 import type { GroupId } from '../../../core/machine/units.js';
-import type { ScanOperation } from '../../../core/partition/command.js';
-import { intentsIn, isAhead } from '../../../core/partition/blocking.js';
+import type { ScanOperation } from '../../../core/operations/command.js';
+import { intentsIn, isAhead } from '../../../core/partition/transactions/blocking.js';
 import {
   TransactionCode,
   type Decision,
@@ -16,7 +16,7 @@ import {
   type StagedWrite,
   type TransactionOperation,
   type TransactionOutcome,
-} from '../../../core/partition/transaction-command.js';
+} from '../../../core/operations/transaction-command.js';
 import { bytes, emptyPartition, get, stamp, type PartitionUnderTest } from './support.js';
 import { abort, put, saw, txn } from './transaction-support.js';
 

@@ -20,8 +20,8 @@ import {
   type SetOperation,
   type Trim,
   type Value,
-} from '../../../core/partition/command.js';
-import type { HoldOperation, HoldOutcome, SetFloorOperation } from '../../../core/partition/hold-command.js';
+} from '../../../core/operations/command.js';
+import type { HoldOperation, HoldOutcome, SetFloorOperation } from '../../../core/operations/hold-command.js';
 import type {
   AcquireLockOperation,
   ExtendLockOperation,
@@ -29,15 +29,15 @@ import type {
   LockOperation,
   LockOutcome,
   ReleaseLockOperation,
-} from '../../../core/partition/lock-command.js';
-import type { SequenceOperation, SequenceOutcome } from '../../../core/partition/sequence-command.js';
+} from '../../../core/operations/lock-command.js';
+import type { SequenceOperation, SequenceOutcome } from '../../../core/operations/sequence-command.js';
 import type {
   TransactionOperation,
   TransactionOutcome,
-} from '../../../core/partition/transaction-command.js';
+} from '../../../core/operations/transaction-command.js';
 import { NOTHING_KEPT_APART, type KeptApart } from '../../../core/partition/contents.js';
-import { NOTHING_AT_HAND } from '../../../core/partition/past.js';
-import { decodeVersions, encodeVersions } from '../../../core/wire/past.js';
+import { NOTHING_AT_HAND } from '../../../core/partition/mvcc/archived-revisions.js';
+import { decodeVersions, encodeVersions } from '../../../core/wire/records/archived-revisions.js';
 import {
   answerRead,
   applyCommand,

@@ -1,10 +1,10 @@
 import { describe, expect, it } from 'vitest';
 import { mapForEach, type OrderedMap } from '../../../core/collections/ordered-map.js';
 import { logIndex } from '../../../core/machine/units.js';
-import type { Operation } from '../../../core/partition/command.js';
-import { liveHolds } from '../../../core/partition/holds.js';
-import { intentOn, NO_TRANSACTIONS } from '../../../core/partition/prepared.js';
-import { floorOf } from '../../../core/partition/retention.js';
+import type { Operation } from '../../../core/operations/command.js';
+import { liveHolds } from '../../../core/partition/mvcc/holds.js';
+import { intentOn, NO_TRANSACTIONS } from '../../../core/partition/transactions/write-intents.js';
+import { floorOf } from '../../../core/partition/mvcc/retention.js';
 import {
   decodeChunk,
   encodeChunk,
@@ -12,7 +12,7 @@ import {
   NO_CHUNKS,
   wholeState,
   type ChunkPlace,
-} from '../../../core/wire/snapshot-chunk.js';
+} from '../../../core/wire/records/snapshot-chunk.js';
 import { bytes, emptyPartition, get, set, stamp, type PartitionUnderTest } from './support.js';
 import {
   abort,

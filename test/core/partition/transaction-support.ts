@@ -3,7 +3,7 @@
 import type { Timestamp } from '../../../core/clock/hybrid-clock.js';
 import { ZERO_TIMESTAMP } from '../../../core/clock/hybrid-clock.js';
 import { revision, type GroupId } from '../../../core/machine/units.js';
-import type { KeyBound, Value } from '../../../core/partition/command.js';
+import type { KeyBound, Value } from '../../../core/operations/command.js';
 import type { PartitionState } from '../../../core/partition/partition.js';
 import type {
   CommitAtOnceOperation,
@@ -23,7 +23,7 @@ import type {
   StagedWrite,
   TransactionId,
   ValidateOperation,
-} from '../../../core/partition/transaction-command.js';
+} from '../../../core/operations/transaction-command.js';
 
 export const HERE = 1 as GroupId;
 export const ELSEWHERE = 2 as GroupId;

@@ -3,18 +3,18 @@ import { compareTimestamps, type Timestamp } from '../../../core/clock/hybrid-cl
 import { mapGet } from '../../../core/collections/ordered-map.js';
 import { ImpossibleState } from '../../../core/machine/assert.js';
 import { logIndex } from '../../../core/machine/units.js';
-import { intentsIn, isAhead } from '../../../core/partition/blocking.js';
+import { intentsIn, isAhead } from '../../../core/partition/transactions/blocking.js';
 import {
   KeyValueCode,
   SetFlag,
   type Operation,
   type ScanOperation,
-} from '../../../core/partition/command.js';
-import { lapsesIn } from '../../../core/partition/lapse.js';
-import { forEachPrepared, NO_TRANSACTIONS } from '../../../core/partition/prepared.js';
-import { TransactionCode, transactionPrefix } from '../../../core/partition/transaction-command.js';
-import { forEachUnfinished } from '../../../core/partition/transaction-records.js';
-import { problemWith } from '../../../core/partition/validate.js';
+} from '../../../core/operations/command.js';
+import { lapsesIn } from '../../../core/partition/expired.js';
+import { forEachPrepared, NO_TRANSACTIONS } from '../../../core/partition/transactions/write-intents.js';
+import { TransactionCode, transactionPrefix } from '../../../core/operations/transaction-command.js';
+import { forEachUnfinished } from '../../../core/partition/transactions/transaction-records.js';
+import { problemWith } from '../../../core/operations/validate.js';
 import { bytes, emptyPartition, exists, get, prolong, remove, set, stamp } from './support.js';
 import {
   abort,

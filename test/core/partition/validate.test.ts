@@ -1,11 +1,11 @@
 import { describe, expect, it } from 'vitest';
 import { groupId, revision } from '../../../core/machine/units.js';
-import type { Operation, RequestId, ScanOperation, SetOperation } from '../../../core/partition/command.js';
-import { MAX_VALUE_BYTES, problemWith, problemWithId } from '../../../core/partition/validate.js';
+import type { Operation, RequestId, ScanOperation, SetOperation } from '../../../core/operations/command.js';
+import { MAX_VALUE_BYTES, problemWith, problemWithId } from '../../../core/operations/validate.js';
 import type {
   CreateSequenceOperation,
   UpdateSequenceOperation,
-} from '../../../core/partition/sequence-command.js';
+} from '../../../core/operations/sequence-command.js';
 import {
   acquire,
   bytes,

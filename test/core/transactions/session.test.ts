@@ -7,14 +7,14 @@ import {
   SetFlag,
   type KeyValueOperation,
   type RequestId,
-} from '../../../core/partition/command.js';
-import { MAX_TOLD_VALUE_BYTES } from '../../../core/partition/locked-keys.js';
+} from '../../../core/operations/command.js';
+import { MAX_TOLD_VALUE_BYTES } from '../../../core/partition/transactions/locked-keys.js';
 import {
   LINE_MS,
   TransactionCode,
   type TransactionId,
   type TransactionOutcome,
-} from '../../../core/partition/transaction-command.js';
+} from '../../../core/operations/transaction-command.js';
 import { partitionOfKey } from '../../../core/placement/partition-of-key.js';
 import {
   SessionCode,

@@ -6,24 +6,24 @@
  */
 
 import { nodeId, logIndex, monotonicMs, wallMs, type GroupId } from '../../../core/machine/units.js';
-import { intentsIn, isAhead } from '../../../core/partition/blocking.js';
-import type { Operation, Outcome, RequestId } from '../../../core/partition/command.js';
-import { keysUnder } from '../../../core/partition/locked-keys.js';
-import { isRead } from '../../../core/partition/operation.js';
+import { intentsIn, isAhead } from '../../../core/partition/transactions/blocking.js';
+import type { Operation, Outcome, RequestId } from '../../../core/operations/command.js';
+import { keysUnder } from '../../../core/partition/transactions/locked-keys.js';
+import { isRead } from '../../../core/operations/operation.js';
 import {
   applyCommand,
   EMPTY_PARTITION,
   executeRead,
   type PartitionState,
 } from '../../../core/partition/partition.js';
-import { forEachPrepared } from '../../../core/partition/prepared.js';
+import { forEachPrepared } from '../../../core/partition/transactions/write-intents.js';
 import {
   TransactionCode,
   transactionIdOf,
   type TransactionId,
   type TransactionOperation,
-} from '../../../core/partition/transaction-command.js';
-import { groupOfOperation } from '../../../core/partition/operation.js';
+} from '../../../core/operations/transaction-command.js';
+import { groupOfOperation } from '../../../core/operations/operation.js';
 import type { SessionAnswer, SessionOptions } from '../../../core/transactions/calls.js';
 import { newSession, stepSession } from '../../../core/transactions/session.js';
 import type {

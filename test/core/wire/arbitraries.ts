@@ -40,16 +40,20 @@ import {
   type SequenceTake,
   type Value,
   type Trim,
-} from '../../../core/partition/command.js';
+} from '../../../core/operations/command.js';
 import { NEVER_WRITTEN, type KeyEntry, type KeyVersion } from '../../../core/partition/key-entry.js';
-import { FIRST_PAGE, withPage, type Past } from '../../../core/partition/past.js';
-import { HoldCode, type HoldOutcome } from '../../../core/partition/hold-command.js';
-import { isRead } from '../../../core/partition/operation.js';
-import type { HoldEntry } from '../../../core/partition/retention.js';
-import { LockCode, type LockOperation, type LockOutcome } from '../../../core/partition/lock-command.js';
+import { FIRST_PAGE, withPage, type Past } from '../../../core/partition/mvcc/archived-revisions.js';
+import { HoldCode, type HoldOutcome } from '../../../core/operations/hold-command.js';
+import { isRead } from '../../../core/operations/operation.js';
+import type { HoldEntry } from '../../../core/partition/mvcc/retention.js';
+import { LockCode, type LockOperation, type LockOutcome } from '../../../core/operations/lock-command.js';
 import type { LockEntry } from '../../../core/partition/lock-entry.js';
 import type { PartitionState } from '../../../core/partition/partition.js';
-import { NO_TRANSACTIONS, withPrepared, type Transactions } from '../../../core/partition/prepared.js';
+import {
+  NO_TRANSACTIONS,
+  withPrepared,
+  type Transactions,
+} from '../../../core/partition/transactions/write-intents.js';
 import {
   TransactionCode,
   type Decision,
@@ -60,9 +64,9 @@ import {
   type TransactionId,
   type TransactionOperation,
   type TransactionOutcome,
-} from '../../../core/partition/transaction-command.js';
-import { withClosed, withOpen } from '../../../core/partition/transaction-records.js';
-import { MAX_VALUE_BYTES } from '../../../core/partition/validate.js';
+} from '../../../core/operations/transaction-command.js';
+import { withClosed, withOpen } from '../../../core/partition/transactions/transaction-records.js';
+import { MAX_VALUE_BYTES } from '../../../core/operations/validate.js';
 import type { ValueReference } from '../../../core/partition/value-reference.js';
 import { EMPTY_RETRY_TABLE, rememberRequest } from '../../../core/partition/retry-table.js';
 import {
@@ -71,7 +75,7 @@ import {
   type SequenceOperation,
   type SequenceOutcome,
   type SequenceRecord,
-} from '../../../core/partition/sequence-command.js';
+} from '../../../core/operations/sequence-command.js';
 import type { KeyedAllocation } from '../../../core/partition/sequence-entry.js';
 import type { Configuration } from '../../../core/raft/configuration.js';
 import type { Entry } from '../../../core/raft/messages.js';

@@ -2,11 +2,11 @@ import * as fc from 'fast-check';
 import protobufjs from 'protobufjs/minimal.js';
 import { describe, expect, it, vi } from 'vitest';
 import { nodeId } from '../../../core/machine/units.js';
-import { KeyValueCode } from '../../../core/partition/command.js';
-import { HoldCode } from '../../../core/partition/hold-command.js';
-import { LockCode } from '../../../core/partition/lock-command.js';
-import { TransactionCode } from '../../../core/partition/transaction-command.js';
-import { SequenceCode } from '../../../core/partition/sequence-command.js';
+import { KeyValueCode } from '../../../core/operations/command.js';
+import { HoldCode } from '../../../core/operations/hold-command.js';
+import { LockCode } from '../../../core/operations/lock-command.js';
+import { TransactionCode } from '../../../core/operations/transaction-command.js';
+import { SequenceCode } from '../../../core/operations/sequence-command.js';
 import { SessionCode } from '../../../core/transactions/calls.js';
 import {
   decodeCommand,
@@ -21,9 +21,9 @@ import {
   encodeStored,
   type Decoded,
 } from '../../../core/wire/index.js';
-import { FIRST_PAGE } from '../../../core/partition/past.js';
-import { decodeVersions } from '../../../core/wire/past.js';
-import { decodeChunk, NO_CHUNKS } from '../../../core/wire/snapshot-chunk.js';
+import { FIRST_PAGE } from '../../../core/partition/mvcc/archived-revisions.js';
+import { decodeVersions } from '../../../core/wire/records/archived-revisions.js';
+import { decodeChunk, NO_CHUNKS } from '../../../core/wire/records/snapshot-chunk.js';
 import * as any from './arbitraries.js';
 
 // Properties try hundreds of values each; a busy machine may need longer than the usual five seconds.

@@ -11,9 +11,9 @@ import {
   type LogIndex,
 } from '../../../core/machine/units.js';
 import type { NodeMessage } from '../../../core/messages/node-message.js';
-import { KeyValueCode, type Command, type RequestId, type Value } from '../../../core/partition/command.js';
+import { KeyValueCode, type Command, type RequestId, type Value } from '../../../core/operations/command.js';
 import type { KeyEntry } from '../../../core/partition/key-entry.js';
-import { nameIn } from '../../../core/partition/operation.js';
+import { nameIn } from '../../../core/operations/operation.js';
 import { applyCommand, EMPTY_PARTITION, type PartitionState } from '../../../core/partition/partition.js';
 import { findRetry } from '../../../core/partition/retry-table.js';
 import type { Entry } from '../../../core/raft/messages.js';
@@ -36,7 +36,7 @@ import {
   NO_CHUNKS,
   wholeState,
   type ChunkPlace,
-} from '../../../core/wire/snapshot-chunk.js';
+} from '../../../core/wire/records/snapshot-chunk.js';
 import * as any from './arbitraries.js';
 import {
   commandObject,

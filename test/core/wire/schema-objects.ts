@@ -18,10 +18,10 @@ import type {
   SequenceTake,
   Trim,
   Value,
-} from '../../../core/partition/command.js';
+} from '../../../core/operations/command.js';
 import { NEVER_WRITTEN, type KeyVersion } from '../../../core/partition/key-entry.js';
-import type { PastPage } from '../../../core/partition/past.js';
-import type { SequenceRecord } from '../../../core/partition/sequence-command.js';
+import type { PastPage } from '../../../core/partition/mvcc/archived-revisions.js';
+import type { SequenceRecord } from '../../../core/operations/sequence-command.js';
 import type {
   Beat,
   ForwardedCommand,
@@ -34,17 +34,17 @@ import type { Stored } from '../../../core/messages/disk.js';
 import { TRANSACTION_PRIORITIES, type TransactionCall } from '../../../core/transactions/calls.js';
 import type { SessionCall } from '../../../core/transactions/session-state.js';
 import { ZERO_TIMESTAMP, type Timestamp } from '../../../core/clock/hybrid-clock.js';
-import { liveHolds } from '../../../core/partition/holds.js';
-import type { Floor } from '../../../core/partition/retention.js';
+import { liveHolds } from '../../../core/partition/mvcc/holds.js';
+import type { Floor } from '../../../core/partition/mvcc/retention.js';
 import type { PartitionState } from '../../../core/partition/partition.js';
-import type { TransactionRecord } from '../../../core/partition/prepared.js';
+import type { TransactionRecord } from '../../../core/partition/transactions/write-intents.js';
 import type {
   CommittedKey,
   LockNeed,
   Observation,
   StagedWrite,
   TransactionOperation,
-} from '../../../core/partition/transaction-command.js';
+} from '../../../core/operations/transaction-command.js';
 import { isReference, type KeptValue, type ValueReference } from '../../../core/partition/value-reference.js';
 
 type SchemaObject = Record<string, unknown>;

@@ -21,8 +21,8 @@ import {
   FIRST_CHUNK,
   NO_CHUNKS,
   wholeState,
-} from '../../../core/wire/snapshot-chunk.js';
-import { decodeVersions, encodeVersions } from '../../../core/wire/past.js';
+} from '../../../core/wire/records/snapshot-chunk.js';
+import { decodeVersions, encodeVersions } from '../../../core/wire/records/archived-revisions.js';
 import * as any from './arbitraries.js';
 import {
   callObject,

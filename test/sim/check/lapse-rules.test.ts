@@ -9,7 +9,7 @@ import {
   type Operation,
   type RequestId,
 } from '../../../core/index.js';
-import { createLapseRules } from '../../../sim/check/lapse-rules.js';
+import { createLapseRules } from '../../../sim/check/expiry-rules.js';
 import { createReference, execute, type Reference } from '../../../sim/check/reference.js';
 import { leader, raft, verdictOf } from './support/states.js';
 

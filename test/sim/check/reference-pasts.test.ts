@@ -41,7 +41,7 @@ import {
   execute,
   type Reference,
 } from '../../../sim/check/reference.js';
-import { encodeVersions } from '../../../core/wire/past.js';
+import { encodeVersions } from '../../../core/wire/records/archived-revisions.js';
 import { verdictOf } from './support/states.js';
 
 const WINDOW = 1_000;

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { logIndex, nodeId, term, type NodeId, type Rest } from '../../../../core/index.js';
 import type { Raft } from '../../../../sim/check/raft/group-history.js';
-import { checkLevel } from '../../../../sim/check/raft/sleep.js';
+import { checkLevel } from '../../../../sim/check/raft/quiescence.js';
 import { PropertyBroken } from '../../../../sim/world/world.js';
 import { leader, progress, raft } from '../support/states.js';
 

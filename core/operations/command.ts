@@ -1,0 +1,117 @@
+/** Everything that can be asked of a partition, the answers, and the commands in its log. */
+
+import type { Timestamp } from '../clock/hybrid-clock.js';
+import type { GroupId, LogIndex } from '../machine/units.js';
+import type { GetFloorOperation, HoldOutcome, HoldWrite, SetFloorOperation } from './hold-command.js';
+import type { GetLockOperation, LockOutcome, LockWrite } from './lock-command.js';
+import type { GetSequenceOperation, SequenceOutcome, SequenceWrite } from './sequence-command.js';
+import type { KeyValueOutcome, KeyValueRead, KeyValueWrite, PageOutcome } from './key-value-command.js';
+import type {
+  TransactionLockOperation,
+  TransactionOutcome,
+  TransactionRead,
+  TransactionWrite,
+} from './transaction-command.js';
+
+export * from './key-value-command.js';
+
+/**
+ * Identifies one intended operation of a client: a retry has the same id and takes effect once. Any text of 1 to 128
+ * characters that no other operation uses.
+ */
+export type RequestId = string & { readonly requestId: unique symbol };
+
+/** The prefix of request ids that a node makes for clients which give none. */
+export const OWN_REQUEST_ID_PREFIX = 'n:';
+
+/** All operations of clients, and of the coordinators of their transactions. */
+export type Operation = WriteOperation | ReadOperation | TransactionLockOperation;
+export type WriteOperation =
+  KeyValueWrite | LockWrite | SequenceWrite | TransactionWrite | HoldWrite | SetFloorOperation;
+export type ReadOperation =
+  KeyValueRead | GetLockOperation | GetSequenceOperation | TransactionRead | GetFloorOperation;
+
+/** A client's request to a node. */
+export interface ClientCall {
+  /** Absent if the client gave none: a retry after a lost answer is then a new operation. */
+  readonly requestId?: RequestId;
+  readonly operation: Operation;
+}
+
+/** The outcome of an operation, as the replicated state machine returns it. */
+export type Outcome =
+  KeyValueOutcome | PageOutcome | LockOutcome | SequenceOutcome | TransactionOutcome | HoldOutcome;
+
+/** The answer to a client. */
+export type ClientAnswer = Outcome & Told;
+
+export interface Told {
+  /** The reason for `invalidInput`, `mustRetry` or `errored`, as text for people. */
+  readonly reason?: string;
+  /** The log position whose state the answer reflects; absent when nothing was executed. */
+  readonly servedAt?: { readonly group: GroupId; readonly index: LogIndex };
+}
+
+/** A command in the log: what to do, who asked, and when. */
+export interface Command {
+  readonly requestId: RequestId;
+  /**
+   * The partition's applied index at the node that took the request, at that time: the request cannot have been
+   * applied at or below it. This bounds the retry table (see `partition/retry-table.ts`).
+   */
+  readonly basis: LogIndex;
+  readonly stampedAt: Timestamp;
+  /**
+   * A write; or a read that found an expired entry, whose expiry must be in the log before the read is answered; or a
+   * read at a time later than the partition's last modification (`isAhead`).
+   */
+  readonly operation: Operation;
+  /** What had expired by the clock of the leader that proposed this; applied before the operation. Absent for nothing. */
+  readonly lapsed?: readonly Lapse[];
+  /** Only with a reservation: the values that the leader has planned to take. */
+  readonly take?: SequenceTake;
+  /** Only with a read that the node itself makes; applied before it. */
+  readonly trim?: Trim;
+}
+
+/** Which archived revisions to remove (`partition/mvcc/trim.ts`). */
+export interface Trim {
+  /**
+   * The range of pages, by name, from `from` up to but not including `to`. An empty text stands for the first page,
+   * and for the end.
+   */
+  readonly from: string;
+  readonly to: string;
+  /** Removes pages that are followed by at least so many newer revisions; 0 for none. */
+  readonly keep: number;
+  /** Also removes pages that were superseded before this time; zero for none. */
+  readonly before: Timestamp;
+}
+
+/**
+ * The expiry of a key, a lock or a hold. It is valid only if `armedAt` is still the index of the entry that set the
+ * time to live: an entry that was extended since has not expired. Replicas read no clock: an expiry is an event in
+ * the log.
+ */
+export interface Lapse {
+  readonly space: 'key' | 'lock' | 'hold';
+  readonly name: string;
+  readonly armedAt: LogIndex;
+}
+
+/** What a reservation takes, as the leader planned it. */
+export type SequenceTake =
+  /** A new block of `window` values; the caller gets the first ones. */
+  | { readonly type: 'Block'; readonly window: number }
+  /** Values of the block that the leader has reserved, recorded for an idempotency key. */
+  | {
+      readonly type: 'Part';
+      readonly start: number;
+      readonly revision: number;
+      readonly incarnation: number;
+      /**
+       * When the record was created. A sequence that was deleted and created again may have the same revision and
+       * incarnation.
+       */
+      readonly createdAt: Timestamp;
+    };

@@ -1,0 +1,86 @@
+/** Finds the expired entries that an operation reads or writes. The leader's clock decides what has expired. */
+
+import { compareTimestamps } from '../clock/hybrid-clock.js';
+import { mapForEach, mapGet } from '../collections/ordered-map.js';
+import type { Lapse, Operation } from '../operations/command.js';
+import type { ScanOperation } from '../operations/key-value-command.js';
+import { isAboutHolds } from '../operations/operation.js';
+import type { Contents } from './contents.js';
+import type { KeyEntry } from './key-entry.js';
+import { isLive } from './mvcc/key-history.js';
+import { liveHolds } from './mvcc/holds.js';
+import type { LockEntry } from './lock-entry.js';
+import { intentOn } from './transactions/write-intents.js';
+import type { HoldEntry } from './mvcc/retention.js';
+import { walkPage } from './scan.js';
+
+export type HasEnded = (space: Lapse['space'], name: string, entry: Expiring) => boolean;
+type Expiring = KeyEntry | LockEntry | HoldEntry;
+
+/**
+ * The expired keys, locks and holds that the operation uses. `hasEnded` is called only for live entries with a time
+ * to live. For a scan these include the keys that the page reaches because expired keys before them are skipped.
+ */
+export function lapsesIn(contents: Contents, operation: Operation, hasEnded: HasEnded): readonly Lapse[] {
+  if ('key' in operation) {
+    if ((operation.type === 'Get' || operation.type === 'Exists') && isHistorical(contents, operation))
+      return NONE;
+    return expiryOfKey(contents, operation.key, mapGet(contents.keys, operation.key), hasEnded);
+  }
+  if ('resource' in operation) {
+    return expiryOf('lock', operation.resource, mapGet(contents.locks, operation.resource), hasEnded);
+  }
+  if (isAboutHolds(operation)) return expiredHolds(contents, hasEnded);
+  return operation.type === 'Scan' ? expiriesInPage(contents, operation, hasEnded) : NONE;
+}
+
+const NONE: readonly Lapse[] = [];
+
+/** A read of a past time or of a revision does not depend on later expiries. */
+function isHistorical(
+  { lastModified }: Contents,
+  { at, revision }: Pick<ScanOperation, 'at'> & { readonly revision?: number },
+): boolean {
+  return revision !== undefined || (at !== undefined && compareTimestamps(at, lastModified) <= 0);
+}
+
+/** A key with a write intent does not expire (`endKey`). */
+function expiryOfKey(
+  contents: Contents,
+  key: string,
+  entry: KeyEntry | undefined,
+  hasEnded: HasEnded,
+): readonly Lapse[] {
+  return intentOn(contents, key) === undefined ? expiryOf('key', key, entry, hasEnded) : NONE;
+}
+
+function expiryOf(
+  space: Lapse['space'],
+  name: string,
+  entry: Expiring | undefined,
+  hasEnded: HasEnded,
+): readonly Lapse[] {
+  if (entry === undefined || entry.expiresMs === 0 || !hasEnded(space, name, entry)) return NONE;
+  return [{ space, name, armedAt: entry.armedAt }];
+}
+
+/** Every hold affects the floor and the number of holds. */
+function expiredHolds(contents: Contents, hasEnded: HasEnded): readonly Lapse[] {
+  const expired: Lapse[] = [];
+  mapForEach(liveHolds(contents), (id, entry) => {
+    expired.push(...expiryOf('hold', id, entry, hasEnded));
+    return true;
+  });
+  return expired;
+}
+
+function expiriesInPage(contents: Contents, operation: ScanOperation, hasEnded: HasEnded): readonly Lapse[] {
+  if (isHistorical(contents, operation)) return NONE;
+  const expired: Lapse[] = [];
+  walkPage(contents, operation, (key, entry) => {
+    const expiry = expiryOfKey(contents, key, entry, hasEnded);
+    expired.push(...expiry);
+    return isLive(entry) && expiry.length === 0 ? 'shown' : 'passed over';
+  });
+  return expired;
+}

@@ -1,0 +1,224 @@
+/**
+ * Archived revisions: superseded versions that no longer fit into the entries of their keys (key/value specification,
+ * section 8).
+ *
+ * They are stored in pages of a dozen or so versions of one key. A page is stored separately from the state, like a
+ * large value (`partition/value-reference.ts`): the state has the range of its revisions, its length and its digest, and the
+ * node stores its bytes, finally on disk. So the history of a key can be as long as its users want. No command reads
+ * a page, so a command has the same effect wherever the bytes are.
+ *
+ * Pages have numbers like separated values, which use the index of their log entry. Page numbers start at
+ * `FIRST_PAGE`, far above any log index, so that the two never collide.
+ */
+
+import { compareTimestamps, type Timestamp } from '../../clock/hybrid-clock.js';
+import { hexadecimal } from '../../collections/hexadecimal.js';
+import {
+  emptyOrderedMap,
+  mapDelete,
+  mapFloor,
+  mapForEach,
+  mapSet,
+  type OrderedMap,
+} from '../../collections/ordered-map.js';
+import { sha256 } from '../../collections/sha256.js';
+import { ImpossibleState } from '../../machine/assert.js';
+import { logIndex, type LogIndex, type Revision } from '../../machine/units.js';
+import type { KeyVersion } from '../key-entry.js';
+import { isReference, NOTHING_APART, type ValueOf, type ValueReference } from '../value-reference.js';
+
+export interface Past {
+  /** By `pageName`: the pages of a key are adjacent, in the order of its revisions. */
+  readonly pages: OrderedMap<PastPage>;
+  /** The number of pages that were ever written. */
+  readonly written: number;
+}
+
+/** The part of a partition's contents that is needed here. */
+interface WithPast {
+  readonly past?: Past;
+}
+
+export interface PastPage {
+  readonly key: string;
+  /** The first and the last revision on the page; some between may be missing, as in a history. */
+  readonly oldest: Revision;
+  readonly newest: Revision;
+  /** The revision that the page's oldest version superseded; -1 for none. */
+  readonly before: number;
+  /** When its oldest version became visible, and when its newest one was superseded by one that is kept. */
+  readonly since: Timestamp;
+  readonly until: Timestamp;
+  /** The encoded versions, newest first. */
+  readonly versions: ValueReference;
+  /** The separated values of these versions. */
+  readonly values: readonly ValueReference[];
+}
+
+/** The pages that a command writes and removes, for the node that stores the bytes. */
+export interface PastChange {
+  readonly written: readonly WrittenPage[];
+  readonly removed: readonly PastPage[];
+}
+
+export interface WrittenPage {
+  readonly page: PastPage;
+  readonly bytes: Uint8Array;
+}
+
+/** The number of the first page: 2 to the power of 48. */
+export const FIRST_PAGE = 0x1_0000_0000_0000;
+
+/** Encodes the versions of a page, newest first. Equal versions give equal bytes. */
+export type EncodeVersions = (versions: readonly KeyVersion[]) => Uint8Array;
+
+/** Returns the versions of a page, newest first; undefined if they are not in memory. */
+export type VersionsOf = (page: PastPage) => readonly KeyVersion[] | undefined;
+
+/** Gives a read access to separated values and archived revisions. */
+export interface AtHand {
+  readonly valueOf: ValueOf;
+  readonly versionsOf: VersionsOf;
+}
+
+/** For states without separated values or archived revisions. */
+export const NOTHING_AT_HAND: AtHand = {
+  valueOf: NOTHING_APART,
+  versionsOf: ({ key }) => {
+    throw new ImpossibleState(`the key "${key}" has archived revisions, which this reader cannot load`);
+  },
+};
+
+const NO_PAST: Past = { pages: emptyOrderedMap(), written: 0 };
+
+/** The key of a page in the map; `revision` is its oldest one. */
+export function pageName(key: string, revision: number): string {
+  // Starts with the length, so that no key is a prefix of another one.
+  return hexadecimal(key.length, 8) + key + hexadecimal(revision, 16);
+}
+
+/**
+ * Makes a new page.
+ *
+ * @param versions of one key, newest first, at least one.
+ * @param before the revision that the oldest of them superseded.
+ * @param until when the newest of them was superseded by one that is kept.
+ */
+export function newPage(
+  past: Past | undefined,
+  { key, versions, before, until }: Pick<PastPage, 'key' | 'before' | 'until'> & PageVersions,
+  encode: EncodeVersions,
+): WrittenPage {
+  const newest = versions[0] as KeyVersion;
+  const oldest = versions[versions.length - 1] as KeyVersion;
+  const bytes = encode(versions);
+  const index = logIndex(FIRST_PAGE + (past?.written ?? 0));
+  const page = {
+    key,
+    oldest: oldest.revision,
+    newest: newest.revision,
+    before,
+    since: oldest.lastModified,
+    until,
+    versions: { index, bytes: bytes.length, digest: sha256(bytes) },
+    values: versions.flatMap(({ value }) => (isReference(value) ? [value] : [])),
+  };
+  return { page, bytes };
+}
+
+interface PageVersions {
+  readonly versions: readonly KeyVersion[];
+}
+
+export function withPage({ pages, written }: Past = NO_PAST, { page }: WrittenPage): Past {
+  return { pages: mapSet(pages, pageName(page.key, page.oldest), page), written: written + 1 };
+}
+
+export function withoutPage({ pages, written }: Past, { key, oldest }: PastPage): Past {
+  return { pages: mapDelete(pages, pageName(key, oldest)), written };
+}
+
+/** Whether the state may refer to the value or page with this number: it existed when the state was made. */
+export function mayReferTo(
+  { applied, past = NO_PAST }: WithPast & { readonly applied: LogIndex },
+  name: LogIndex,
+): boolean {
+  return name < FIRST_PAGE ? applied >= name : past.written > name - FIRST_PAGE;
+}
+
+/** Calls `visit` for the references of a page: first the page's own bytes, then its separated values. */
+export function forEachOfPage(
+  { versions, values }: PastPage,
+  visit: (reference: ValueReference) => void,
+): void {
+  visit(versions);
+  for (const value of values) visit(value);
+}
+
+/** Whether this can be the number of a page, when `written` pages were ever written. */
+export function isPageName(name: number, written: number): boolean {
+  return name >= FIRST_PAGE && name < FIRST_PAGE + written;
+}
+
+/** Calls `visit` for the pages of a key, oldest first, until it returns false. */
+export function forEachPageOf(
+  past: Past | undefined,
+  key: string,
+  visit: (page: PastPage) => boolean | void,
+): void {
+  mapForEach((past ?? NO_PAST).pages, (_, page) => page.key === key && visit(page), pageName(key, 0));
+}
+
+// Searching for a version.
+
+/** The page that covers this revision of the key, if there is one. */
+export function pageWith({ past }: WithPast, key: string, revision: Revision): PastPage | undefined {
+  const page = past === undefined ? undefined : pageUpTo(past, key, revision);
+  return page !== undefined && page.newest >= revision ? page : undefined;
+}
+
+/** The newest page of the key whose oldest revision is not above `revision`. */
+function pageUpTo({ pages }: Past, key: string, revision: number): PastPage | undefined {
+  const page = mapFloor(pages, pageName(key, revision))?.value;
+  return page?.key === key ? page : undefined;
+}
+
+/**
+ * The newest page of the key that starts at that time or earlier. The search takes logarithmic time in the number of
+ * revisions.
+ */
+export function pageAt({ past }: WithPast, key: string, at: Timestamp): PastPage | undefined {
+  if (past === undefined) return undefined;
+  let found: PastPage | undefined;
+  let low = 0;
+  let high = pageUpTo(past, key, Number.MAX_SAFE_INTEGER)?.newest ?? -1;
+  while (low <= high) {
+    const middle = low + Math.floor((high - low) / 2);
+    const page = pageUpTo(past, key, middle);
+    if (page === undefined) low = middle + 1;
+    else if (compareTimestamps(page.since, at) <= 0) {
+      found = page;
+      low = Math.max(page.newest, middle) + 1;
+    } else high = page.oldest - 1;
+  }
+  return found;
+}
+
+/** The next page of the key after `before`; its first one if `before` is undefined. */
+export function pageAfter(
+  { past }: WithPast,
+  key: string,
+  before: PastPage | undefined,
+): PastPage | undefined {
+  let found: PastPage | undefined;
+  const from = pageName(key, before === undefined ? 0 : before.newest + 1);
+  mapForEach(
+    (past ?? NO_PAST).pages,
+    (_, page) => {
+      if (page.key === key) found = page;
+      return false;
+    },
+    from,
+  );
+  return found;
+}

@@ -1,0 +1,199 @@
+/** The superseded versions of a key: which ones are kept, and which one a given time or revision refers to. */
+
+import { compareTimestamps, type Timestamp } from '../../clock/hybrid-clock.js';
+import type { Revision } from '../../machine/units.js';
+import type { Contents } from '../contents.js';
+import {
+  MAX_HISTORY,
+  MAX_HISTORY_BYTES,
+  MAX_UNPAGED_HISTORY,
+  NEVER_WRITTEN,
+  type KeyEntry,
+  type KeyVersion,
+} from '../key-entry.js';
+import {
+  forEachOfPage,
+  pageAfter,
+  pageAt,
+  pageWith,
+  type VersionsOf,
+  type WrittenPage,
+} from './archived-revisions.js';
+import { isReference, sizeOf, type ValueReference } from '../value-reference.js';
+
+/** Whether the version is visible: neither a tombstone nor expired. */
+export function isLive({ deleted, lapsedAt }: KeyVersion): boolean {
+  return !deleted && lapsedAt.node === 0;
+}
+
+/** Whether the version was visible at a time that is not before its own. */
+export function wasLive({ deleted, lapsedAt }: KeyVersion, at: Timestamp): boolean {
+  return !deleted && (lapsedAt.node === 0 || compareTimestamps(lapsedAt, at) > 0);
+}
+
+/** The versions that a key keeps when a new one supersedes the current one. */
+export interface Kept {
+  readonly history: readonly KeyVersion[];
+  readonly forgotten: Revision | undefined;
+  /** The versions that are archived in a page, newest first; absent for none. */
+  readonly paged?: readonly KeyVersion[];
+}
+
+/**
+ * The history after a new version supersedes `current`.
+ *
+ * Every put of an existing key calls this, and its result lives long: records of one shape and an array of exact
+ * length cost half of what spreading and slicing do.
+ */
+export function historyAfter(current: KeyEntry): Kept {
+  const { value, revision, history } = current;
+  let bytes = sizeOf(value);
+  if (bytes > MAX_HISTORY_BYTES) return { history: [], forgotten: revision };
+  let older = 0;
+  while (older < history.length && older + 1 < MAX_HISTORY) {
+    bytes += sizeOf(history[older]?.value ?? null);
+    if (bytes > MAX_HISTORY_BYTES) break;
+    older += 1;
+  }
+  return { history: firstOf(current, older + 1), forgotten: history[older]?.revision ?? current.forgotten };
+}
+
+/**
+ * The same, but versions that do not fit are archived instead of dropped. Many versions are archived at once, so that
+ * a page has many.
+ */
+export function pagedAfter(current: KeyEntry): Kept {
+  const { value, history, forgotten } = current;
+  let bytes = sizeOf(value);
+  let fits = bytes <= MAX_HISTORY_BYTES / 2 ? 1 : 0;
+  for (let i = 0; i < history.length; i += 1) {
+    bytes += sizeOf(history[i]?.value ?? null);
+    if (fits === i + 1 && bytes <= MAX_HISTORY_BYTES / 2) fits += 1;
+  }
+  const count = history.length + 1;
+  if (count <= MAX_UNPAGED_HISTORY && bytes <= MAX_HISTORY_BYTES)
+    return { history: firstOf(current, count), forgotten };
+  const all = firstOf(current, count);
+  const stays = Math.min(fits, MAX_HISTORY);
+  return { history: all.slice(0, stays), forgotten, paged: all.slice(stays) };
+}
+
+/** The newest versions of an entry, its current one first. */
+function firstOf(
+  { value, revision, deleted, lastModified, expires, lapsedAt, revisions, history }: KeyEntry,
+  count: number,
+): readonly KeyVersion[] {
+  const versions = new Array<KeyVersion>(count);
+  versions[0] =
+    revisions === undefined
+      ? { value, revision, deleted, lastModified, expires, lapsedAt }
+      : { value, revision, deleted, lastModified, expires, lapsedAt, revisions };
+  for (let i = 1; i < count; i += 1) versions[i] = history[i - 1] as KeyVersion;
+  return versions;
+}
+
+/**
+ * The history after a `noRevision` set supersedes `current`: the current version is not added, and its revision
+ * cannot be found later.
+ */
+export function historyWithout({ history, forgotten }: KeyEntry): Kept {
+  return { history, forgotten };
+}
+
+/**
+ * The result of a search: a version; 'none' if there was none; 'forgotten' if it was dropped; 'elsewhere' if it is in
+ * a page of archived revisions that is not in memory.
+ */
+export type Found = KeyVersion | 'none' | 'forgotten' | 'elsewhere';
+
+/** A key's entry, with access to its archived revisions. */
+export interface KnownKey {
+  readonly key: string;
+  readonly entry: KeyEntry;
+  readonly contents: Contents;
+  readonly versionsOf: VersionsOf;
+}
+
+/** The newest version that is not later than `at`. */
+export function versionAt(known: KnownKey, at: Timestamp): Found {
+  const { key, entry, contents } = known;
+  const own = newestUpTo([entry, ...entry.history], at);
+  if ('version' in own) return own.version;
+  const page = pageAt(contents, key, at);
+  if (page === undefined) {
+    const first = pageAfter(contents, key, undefined)?.before ?? own.before;
+    return first === NEVER_WRITTEN ? 'none' : 'forgotten';
+  }
+  const versions = known.versionsOf(page);
+  if (versions === undefined) return 'elsewhere';
+  const inPage = newestUpTo(versions, at, pageAfter(contents, key, page)?.before ?? own.before);
+  return 'version' in inPage ? inPage.version : 'forgotten';
+}
+
+/**
+ * The newest of these versions that is not later than `at`. If there is none, the revision before the oldest of them.
+ *
+ * @param before the revision that the next newer version superseded; absent if there is no newer version.
+ */
+function newestUpTo(
+  versions: readonly KeyVersion[],
+  at: Timestamp,
+  before?: number,
+): { readonly version: Found } | { readonly before: number } {
+  let expected = before;
+  for (const version of versions) {
+    if (compareTimestamps(version.lastModified, at) <= 0) {
+      // A gap between two revisions means that versions were dropped, and one of them may have been valid at `at`.
+      return { version: expected === undefined || expected === version.revision ? version : 'forgotten' };
+    }
+    expected = revisionBefore(version);
+  }
+  return { before: expected ?? NEVER_WRITTEN };
+}
+
+/** The revision that this version superseded. */
+export function revisionBefore({ revision, revisions = 1 }: KeyVersion): number {
+  return revision - revisions;
+}
+
+/** The version with this revision. One that a `noRevision` set replaced counts as never written. */
+export function versionOf({ key, entry, contents, versionsOf }: KnownKey, revision: Revision): Found {
+  const isWanted = (version: KeyVersion): boolean => version.revision === revision;
+  const own = isWanted(entry) ? entry : entry.history.find(isWanted);
+  if (own !== undefined) return own;
+  const page = pageWith(contents, key, revision);
+  if (page === undefined) return revision <= (entry.forgotten ?? -1) ? 'forgotten' : 'none';
+  const versions = versionsOf(page);
+  return versions === undefined ? 'elsewhere' : (versions.find(isWanted) ?? 'none');
+}
+
+/** Calls `visit` for every separated value of the key, current or superseded. */
+export function forEachReference(entry: KeyEntry, visit: (reference: ValueReference) => void): void {
+  if (isReference(entry.value)) visit(entry.value);
+  for (const { value } of entry.history) if (isReference(value)) visit(value);
+}
+
+/**
+ * Calls `visit` for every reference in `before` that is neither in `after` nor in one of the `written` pages. `after`
+ * is the same key after a command.
+ */
+export function forEachDropped(
+  before: KeyEntry,
+  after: KeyEntry,
+  written: readonly WrittenPage[],
+  visit: (reference: ValueReference) => void,
+): void {
+  let kept: Set<number> | undefined;
+  forEachReference(before, (reference) => {
+    kept ??= referencesOf(after, written);
+    if (!kept.has(reference.index)) visit(reference);
+  });
+}
+
+function referencesOf(entry: KeyEntry, written: readonly WrittenPage[]): Set<number> {
+  const indexes = new Set<number>();
+  const add = ({ index }: ValueReference): void => void indexes.add(index);
+  forEachReference(entry, add);
+  for (const { page } of written) forEachOfPage(page, add);
+  return indexes;
+}

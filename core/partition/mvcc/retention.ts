@@ -1,0 +1,42 @@
+/** What must be retained for reads of past times. A partition has this only once a hold or a floor was set. */
+
+import type { Timestamp } from '../../clock/hybrid-clock.js';
+import type { OrderedMap } from '../../collections/ordered-map.js';
+import type { LogIndex } from '../../machine/units.js';
+
+/** Group 0 has the holds of the whole cluster; each partition has the resulting floor. */
+export type Retention = Holds | Floor;
+
+export interface Holds {
+  readonly type: 'Holds';
+  /** By id, without holds that have ended. */
+  readonly live: OrderedMap<HoldEntry>;
+  /** The index of the command that last changed them. */
+  readonly changedAt: LogIndex;
+}
+
+export interface HoldEntry {
+  readonly holder: string;
+  /** The held time. */
+  readonly timestamp: Timestamp;
+  /** The lease in milliseconds, and the index of the entry from which it counts. */
+  readonly expiresMs: number;
+  readonly armedAt: LogIndex;
+  /** When the lease ends, by the clock that granted it. For information only: it may last longer. */
+  readonly expires: Timestamp;
+}
+
+export interface Floor {
+  readonly type: 'Floor';
+  /** Data at this time and later must stay readable; zero for no floor. */
+  readonly timestamp: Timestamp;
+  /** See `SetFloorOperation`. */
+  readonly position: LogIndex;
+}
+
+/** The floor of a partition: versions that are newer must not be removed, nor those that were current at this time. */
+export function floorOf({ retention }: { readonly retention?: Retention }): Timestamp | undefined {
+  if (retention?.type !== 'Floor') return undefined;
+  const { wall, counter, node } = retention.timestamp;
+  return wall === 0 && counter === 0 && node === 0 ? undefined : retention.timestamp;
+}

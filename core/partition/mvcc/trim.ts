@@ -1,0 +1,59 @@
+/**
+ * Removes pages of archived revisions that the retention rules do not protect (key/value specification, section 8).
+ *
+ * A leader whose options limit the archive proposes which rules apply to which pages. Which pages go is decided when
+ * that command is applied, so it is the same on every replica, and a floor that was set before protects what is above
+ * it. Pages are removed as a whole, the older ones of a key first, so somewhat more stays than the rules require.
+ */
+
+import { compareTimestamps } from '../../clock/hybrid-clock.js';
+import { mapForEach, mapGet, mapSet } from '../../collections/ordered-map.js';
+import { NO_NODE } from '../../machine/units.js';
+import type { Trim } from '../../operations/command.js';
+import type { Contents } from '../contents.js';
+import { NEVER_WRITTEN } from '../key-entry.js';
+import { withoutPage, type PastPage } from './archived-revisions.js';
+import { floorOf } from './retention.js';
+
+/**
+ * The rules: remove pages that are followed by `keep` newer revisions, and those that were superseded before a given
+ * time.
+ */
+export type Retained = Pick<Trim, 'keep' | 'before'>;
+
+/** Whether a page would be removed by these rules in the present state. */
+export function isTrimmed(contents: Contents, page: PastPage, { keep, before }: Retained): boolean {
+  const floor = floorOf(contents);
+  // A version on the page is visible at a held time.
+  if (floor !== undefined && compareTimestamps(page.until, floor) > 0) return false;
+  const newest = mapGet(contents.keys, page.key)?.revision ?? NEVER_WRITTEN;
+  const isBeyond = keep > 0 && newest - page.newest >= keep;
+  return isBeyond || (before.node !== NO_NODE && compareTimestamps(page.until, before) < 0);
+}
+
+export interface Trimmed {
+  readonly contents: Contents;
+  readonly removed: readonly PastPage[];
+}
+
+/** Removes the pages that the rules select. The entries of their keys record the newest revision that was removed. */
+export function trimPast(contents: Contents, trim: Trim | undefined): Trimmed {
+  const { past } = contents;
+  if (trim === undefined || past === undefined) return { contents, removed: [] };
+  const removed: PastPage[] = [];
+  const visit = (name: string, page: PastPage): boolean => {
+    if (trim.to !== '' && name >= trim.to) return false;
+    if (isTrimmed(contents, page, trim)) removed.push(page);
+    return true;
+  };
+  mapForEach(past.pages, visit, trim.from);
+  let { keys } = contents;
+  let left = past;
+  for (const page of removed) {
+    left = withoutPage(left, page);
+    const entry = mapGet(keys, page.key);
+    if (entry === undefined || page.newest <= (entry.forgotten ?? NEVER_WRITTEN)) continue;
+    keys = mapSet(keys, page.key, { ...entry, forgotten: page.newest });
+  }
+  return { contents: { ...contents, keys, past: left }, removed };
+}

@@ -1,0 +1,112 @@
+/**
+ * Which operations must wait for prepared transactions: plain reads and writes of keys that have a write intent.
+ *
+ * A transaction that is prepared here may already be committed elsewhere, and its writes in other partitions may be
+ * visible. So until it is settled here, no read shows the keys that it writes, with two exceptions: reads at a time
+ * before the transaction was prepared, and `stale` reads.
+ */
+
+import { compareTimestamps } from '../../clock/hybrid-clock.js';
+import { mapGet } from '../../collections/ordered-map.js';
+import type { Operation } from '../../operations/command.js';
+import type {
+  ExistsOperation,
+  GetOperation,
+  KeyValueRead,
+  ScanOperation,
+} from '../../operations/key-value-command.js';
+import type { Contents } from '../contents.js';
+import { NEVER_WRITTEN } from '../key-entry.js';
+import { forEachWithin } from '../key-range.js';
+import type { VersionsOf } from '../mvcc/archived-revisions.js';
+import { intentOn, mayShowAt } from './write-intents.js';
+import { visibleVersion, walkPage } from '../scan.js';
+import type { TransactionId } from '../../operations/transaction-command.js';
+
+/**
+ * The transactions that must be settled before a plain operation can be executed: each once, in the order of their
+ * keys.
+ */
+export function intentsIn(contents: Contents, operation: Operation): readonly TransactionId[] {
+  if (contents.transactions.intents.size === 0) return NONE;
+  switch (operation.type) {
+    case 'Set':
+    case 'Delete':
+    case 'Extend':
+      return oneOrNone(intentOn(contents, operation.key));
+    case 'Get':
+    case 'Exists':
+      return operation.mode === 'stale' ? NONE : beforePointRead(contents, operation);
+    case 'Scan':
+      return operation.mode === 'stale' ? NONE : beforePage(contents, operation);
+    default:
+      return NONE;
+  }
+}
+
+const NONE: readonly TransactionId[] = [];
+
+function oneOrNone(transaction: TransactionId | undefined): readonly TransactionId[] {
+  return transaction === undefined ? NONE : [transaction];
+}
+
+function beforePointRead(
+  contents: Contents,
+  { key, revision, at }: GetOperation | ExistsOperation,
+): readonly TransactionId[] {
+  const transaction = intentOn(contents, key);
+  if (transaction === undefined || !mayShowAt(contents, transaction, at)) return NONE;
+  // Existing revisions do not change.
+  const current = mapGet(contents.keys, key)?.revision ?? NEVER_WRITTEN;
+  return revision !== undefined && revision <= current ? NONE : [transaction];
+}
+
+const NOT_LOADED: VersionsOf = () => undefined;
+
+/** Write intents after the last key of a page do not change the page. */
+function beforePage(contents: Contents, operation: ScanOperation): readonly TransactionId[] {
+  const { at } = operation;
+  const { hasMore, lastKey } = walkPage(contents, operation, (key, entry) => {
+    // Archived revisions are not read here. Such a key counts as not shown, so the walk goes at least as far as the
+    // page will.
+    const version = visibleVersion({ key, entry, contents, versionsOf: NOT_LOADED }, at);
+    return version === undefined || typeof version === 'string' ? 'passed over' : 'shown';
+  });
+  const found = new Set<TransactionId>();
+  forEachWithin(contents.transactions.intents, operation, (key, transaction) => {
+    if (hasMore && key > lastKey) return false;
+    if (mayShowAt(contents, transaction, at)) found.add(transaction);
+    return true;
+  });
+  return [...found];
+}
+
+/**
+ * Whether the operation reads at a time later than the partition's last modification. Such an operation goes through
+ * the log: when it is applied, the partition's time advances to it, and every later write gets a later timestamp.
+ */
+export function isAhead({ lastModified }: Contents, operation: Operation): boolean {
+  const at = timeOf(operation);
+  return at !== undefined && compareTimestamps(at, lastModified) > 0;
+}
+
+/** Advances the partition's time to that of a read that is applied from the log. */
+export function comeTo<C extends Contents>(contents: C, operation: Operation): C {
+  const at = timeOf(operation);
+  if (at === undefined || compareTimestamps(at, contents.lastModified) <= 0) return contents;
+  return { ...contents, lastModified: at };
+}
+
+type Timed = Extract<Operation, { readonly type: KeyValueRead['type'] | 'Validate' }>;
+
+function timeOf(operation: Operation): Timed['at'] {
+  switch (operation.type) {
+    case 'Get':
+    case 'Exists':
+    case 'Scan':
+    case 'Validate':
+      return operation.at;
+    default:
+      return undefined;
+  }
+}

@@ -1,0 +1,124 @@
+/**
+ * Checks whether what a transaction has read is still valid (optimistic concurrency control: Kung and Robinson,
+ * 1981).
+ *
+ * A key is compared by its revision, which every write changes, and by whether it is live. A range is valid if
+ * nothing in it was written, deleted or expired since the time of the read. Every change in a range has a later time,
+ * so absent keys and empty ranges are covered too (no phantoms). A write intent of another transaction is a conflict
+ * in both cases, because that transaction may already be committed.
+ */
+
+import { compareTimestamps, ZERO_TIMESTAMP, type Timestamp } from '../../clock/hybrid-clock.js';
+import { mapGet } from '../../collections/ordered-map.js';
+import type { Contents } from '../contents.js';
+import { NEVER_WRITTEN, type KeyVersion } from '../key-entry.js';
+import { isLive } from '../mvcc/key-history.js';
+import { forEachWithin } from '../key-range.js';
+import type {
+  KeyObservation,
+  Observation,
+  RangeObservation,
+  StagedWrite,
+  TransactionId,
+} from '../../operations/transaction-command.js';
+
+/** Why a transaction cannot continue: the conflict, and the other transaction, if there is one. */
+export interface Conflict {
+  readonly reason: string;
+  readonly blocker?: TransactionId;
+}
+
+/** The result of a check. */
+export type Checked =
+  | { readonly holds: false; readonly conflict: Conflict }
+  /** The latest change among everything that was read, as far as it is known; zero for none. */
+  | { readonly holds: true; readonly latest: Timestamp };
+
+/** Whether all observations are still valid, and no other transaction has a write intent on them. */
+export function checkObservations(
+  contents: Contents,
+  transaction: TransactionId,
+  reads: readonly Observation[],
+): Checked {
+  let latest = ZERO_TIMESTAMP;
+  for (const observation of reads) {
+    const checked =
+      observation.type === 'Key'
+        ? checkKey(contents, transaction, observation)
+        : checkRange(contents, transaction, observation);
+    if (!checked.holds) return checked;
+    latest = later(latest, checked.latest);
+  }
+  return { holds: true, latest };
+}
+
+/** The first of these keys on which another transaction has a write intent. */
+export function foreignIntent(
+  { transactions }: Contents,
+  transaction: TransactionId,
+  writes: readonly StagedWrite[],
+): Conflict | undefined {
+  if (transactions.intents.size === 0) return undefined;
+  for (const { key } of writes) {
+    const holder = mapGet(transactions.intents, key);
+    if (holder !== undefined && holder !== transaction) return intendedBy(key, holder);
+  }
+  return undefined;
+}
+
+function checkKey(
+  { keys, transactions }: Contents,
+  transaction: TransactionId,
+  { key, exists, revision }: KeyObservation,
+): Checked {
+  const holder = mapGet(transactions.intents, key);
+  if (holder !== undefined && holder !== transaction) return broken(intendedBy(key, holder));
+  const entry = mapGet(keys, key);
+  if ((entry?.revision ?? NEVER_WRITTEN) !== revision) {
+    return broken({ reason: `the key "${key}" was written since it was read` });
+  }
+  if (entry === undefined) return UNTOUCHED;
+  if (isLive(entry) !== exists) {
+    return broken({ reason: `the key "${key}" ${exists ? 'ended' : 'came back'} since it was read` });
+  }
+  return { holds: true, latest: lastChange(entry) };
+}
+
+const UNTOUCHED: Checked = { holds: true, latest: ZERO_TIMESTAMP };
+
+function checkRange(contents: Contents, transaction: TransactionId, range: RangeObservation): Checked {
+  const { keys, transactions } = contents;
+  let conflict: Conflict | undefined;
+  if (transactions.intents.size > 0) {
+    forEachWithin(transactions.intents, range, (key, holder) => {
+      if (holder !== transaction) conflict = intendedBy(key, holder);
+      return conflict === undefined;
+    });
+    if (conflict !== undefined) return broken(conflict);
+  }
+  forEachWithin(keys, range, (key, entry) => {
+    if (compareTimestamps(lastChange(entry), range.at) > 0) {
+      conflict = { reason: `the key "${key}" was written or ended since its range was read` };
+    }
+    return conflict === undefined;
+  });
+  // No change in the range is later than this.
+  return conflict === undefined ? { holds: true, latest: range.at } : broken(conflict);
+}
+
+/** When the key was last written, or expired. */
+function lastChange({ lastModified, lapsedAt }: KeyVersion): Timestamp {
+  return later(lastModified, lapsedAt);
+}
+
+function later(a: Timestamp, b: Timestamp): Timestamp {
+  return compareTimestamps(a, b) >= 0 ? a : b;
+}
+
+function intendedBy(key: string, blocker: TransactionId): Conflict {
+  return { reason: `the transaction ${blocker} has an intent on the key "${key}"`, blocker };
+}
+
+function broken(conflict: Conflict): Checked {
+  return { holds: false, conflict };
+}

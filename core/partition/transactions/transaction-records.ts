@@ -1,0 +1,151 @@
+/**
+ * Records of decisions, and when they are removed.
+ *
+ * A record is closed when no participant needs it any more: a commit when every participant has settled, an abort at
+ * once, because a missing record means abort too. After that only delayed messages can arrive. Their basis refuses
+ * them after `window` further entries (`partition/retry-table.ts`), and until then the record does. So a closed record is kept
+ * for `window` entries.
+ */
+
+import { ZERO_TIMESTAMP } from '../../clock/hybrid-clock.js';
+import { mapDelete, mapForEach, mapGet, mapSet, type OrderedMap } from '../../collections/ordered-map.js';
+import { radixDelete, radixGet, radixSet } from '../../collections/radix-array.js';
+import type { LogIndex } from '../../machine/units.js';
+import {
+  NO_TRANSACTIONS,
+  type HasTransactions,
+  type TransactionRecord,
+  type Transactions,
+} from './write-intents.js';
+import {
+  TransactionCode,
+  type Participant,
+  type TransactionId,
+  type TransactionOutcome,
+} from '../../operations/transaction-command.js';
+
+/** Any record of the transaction, including a receipt. */
+export function recordOf(
+  { transactions }: HasTransactions,
+  transaction: TransactionId,
+): TransactionRecord | undefined {
+  return mapGet(transactions.open, transaction) ?? mapGet(transactions.closed, transaction);
+}
+
+/** The record of the decision. */
+export function decisionOf(
+  contents: HasTransactions,
+  transaction: TransactionId,
+): TransactionRecord | undefined {
+  const record = recordOf(contents, transaction);
+  return record?.state === 'Settled' ? undefined : record;
+}
+
+/** The decision of the newest transaction whose id has this prefix. */
+export function newestDecision(
+  { transactions }: HasTransactions,
+  prefix: string,
+): TransactionRecord | undefined {
+  let newest: TransactionRecord | undefined;
+  const visit = (name: string, record: TransactionRecord): boolean => {
+    if (!name.startsWith(prefix)) return false;
+    if (record.state !== 'Settled' && record.index >= (newest?.index ?? 0)) newest = record;
+    return true;
+  };
+  for (const records of [transactions.open, transactions.closed]) mapForEach(records, visit, prefix);
+  return newest;
+}
+
+/**
+ * Calls `visit` for the records that wait for a decision or for participants to settle, in the order of their
+ * transactions' ids, until it returns false.
+ */
+export function forEachUnfinished(
+  { transactions }: HasTransactions,
+  visit: (transaction: TransactionId, record: TransactionRecord) => boolean | void,
+): void {
+  mapForEach(transactions.open, (name, record) => visit(name as TransactionId, record));
+}
+
+export function withOpen(
+  transactions: Transactions,
+  transaction: TransactionId,
+  record: TransactionRecord,
+): Transactions {
+  return { ...transactions, open: mapSet(transactions.open, transaction, record) };
+}
+
+/** Closes the record; its index is that of the entry that closes it. */
+export function withClosed(
+  transactions: Transactions,
+  transaction: TransactionId,
+  record: TransactionRecord,
+): Transactions {
+  const receipt = mapGet(transactions.closed, transaction);
+  const closedAt =
+    receipt === undefined ? transactions.closedAt : radixDelete(transactions.closedAt, receipt.index);
+  return {
+    ...transactions,
+    open: mapDelete(transactions.open, transaction),
+    closed: mapSet(transactions.closed, transaction, record),
+    closedAt: radixSet(closedAt, record.index, transaction),
+  };
+}
+
+/** Records that a part was settled here, unless there is a decision already. */
+export function withReceipt(
+  contents: HasTransactions,
+  transaction: TransactionId,
+  index: LogIndex,
+): Transactions {
+  if (recordOf(contents, transaction) !== undefined) return contents.transactions;
+  return withClosed(contents.transactions, transaction, { ...NO_DETAILS, state: 'Settled', index });
+}
+
+/** The record of an abort, with the participants that are known. */
+export function abortRecord(participants: readonly Participant[], index: LogIndex): TransactionRecord {
+  return { ...NO_DETAILS, state: 'Aborted', participants, index };
+}
+
+const NO_DETAILS = { at: ZERO_TIMESTAMP, participants: [], revisions: [] };
+
+/** The outcome for a request that asks for a decision. */
+export function decisionOutcome(record: TransactionRecord | undefined): TransactionOutcome {
+  const family = 'transaction';
+  if (record === undefined) return { family, code: TransactionCode.doesNotExist };
+  const { state, at, participants } = record;
+  switch (state) {
+    case 'Committed':
+      return { family, code: TransactionCode.committed, at, participants };
+    case 'Undecided':
+      return { family, code: TransactionCode.undecided, participants };
+    case 'Aborted':
+    case 'Settled':
+      return { family, code: TransactionCode.aborted, participants };
+  }
+}
+
+/** Removes the records that were closed after `from`, up to and including `to`. */
+export function forgetRecords(transactions: Transactions, from: LogIndex, to: LogIndex): Transactions {
+  if (transactions.closed.size === 0) return transactions;
+  let { closed, closedAt } = transactions;
+  for (let index = from + 1; index <= to; index += 1) {
+    const transaction = radixGet(closedAt, index);
+    if (transaction === undefined) continue;
+    closed = mapDelete(closed, transaction);
+    closedAt = radixDelete(closedAt, index);
+  }
+  if (closed === transactions.closed) return transactions;
+  const { prepared, intents, open } = transactions;
+  return unlessEmpty({ prepared, intents, open, closed, closedAt });
+}
+
+/** Without any transaction, returns `NO_TRANSACTIONS`, so that equal states are also the same object. */
+function unlessEmpty(transactions: Transactions): Transactions {
+  const { prepared, open, closed } = transactions;
+  return isEmpty(prepared) && isEmpty(open) && isEmpty(closed) ? NO_TRANSACTIONS : transactions;
+}
+
+function isEmpty<T>({ size }: OrderedMap<T>): boolean {
+  return size === 0;
+}

@@ -1,0 +1,125 @@
+/**
+ * What a partition stores of transactions: prepared ones, their write intents by key, and the records of decisions.
+ *
+ * A write intent protects a key until its transaction is settled: no other operation writes the key, and the key does
+ * not expire. Reads of the key have to wait, because the transaction may already be committed elsewhere.
+ */
+
+import { compareTimestamps, type Timestamp } from '../../clock/hybrid-clock.js';
+import {
+  emptyOrderedMap,
+  mapDelete,
+  mapForEach,
+  mapGet,
+  mapSet,
+  type OrderedMap,
+} from '../../collections/ordered-map.js';
+import { emptyRadixArray, type RadixArray } from '../../collections/radix-array.js';
+import type { GroupId, LogIndex, Revision } from '../../machine/units.js';
+import type { Participant, StagedWrite, TransactionId } from '../../operations/transaction-command.js';
+
+export interface Transactions {
+  readonly prepared: OrderedMap<PreparedTransaction>;
+  /** The transaction of each write intent, by key; derived from `prepared`. */
+  readonly intents: OrderedMap<TransactionId>;
+  /** Records that are not finished: undecided ones, and committed ones that may not be settled in all partitions. */
+  readonly open: OrderedMap<TransactionRecord>;
+  /** Records that will be removed. */
+  readonly closed: OrderedMap<TransactionRecord>;
+  /** Which record was closed by the entry at an index; derived from `closed`. */
+  readonly closedAt: RadixArray<TransactionId>;
+}
+
+/** Used by every partition that has no transaction, so that this can be checked by identity. */
+export const NO_TRANSACTIONS: Transactions = {
+  prepared: emptyOrderedMap(),
+  intents: emptyOrderedMap(),
+  open: emptyOrderedMap(),
+  closed: emptyOrderedMap(),
+  closedAt: emptyRadixArray(),
+};
+
+/** The part of a prepared transaction that concerns this partition; the transaction may still be committed. */
+export interface PreparedTransaction {
+  /** The group that holds the record. */
+  readonly anchor: GroupId;
+  /** The commit time is not before this. */
+  readonly preparedAt: Timestamp;
+  /** The index of the entry that prepared it. */
+  readonly index: LogIndex;
+  /** At least one; each for a different key. */
+  readonly writes: readonly StagedWrite[];
+}
+
+/**
+ * What a partition records of a transaction:
+ *
+ * - `Undecided`, `Committed`, `Aborted`: the decision; only in the group that is the transaction's anchor.
+ * - `Settled`: a receipt for a part that was settled here. A later request to prepare that part is refused.
+ */
+export interface TransactionRecord {
+  readonly state: 'Undecided' | 'Committed' | 'Aborted' | 'Settled';
+  /** Undecided: when it was prepared here. Committed: the time of its versions. Otherwise zero. */
+  readonly at: Timestamp;
+  readonly participants: readonly Participant[];
+  /** For a commit in one step: the revisions in its outcome. Otherwise empty. */
+  readonly revisions: readonly Revision[];
+  /** The index of the entry that opened, decided, or closed it. */
+  readonly index: LogIndex;
+}
+
+/** The part of a partition's contents that is needed here. */
+export interface HasTransactions {
+  readonly transactions: Transactions;
+}
+
+/** The transaction with a write intent on the key, if there is one. */
+export function intentOn({ transactions }: HasTransactions, key: string): TransactionId | undefined {
+  return transactions.intents.size === 0 ? undefined : mapGet(transactions.intents, key);
+}
+
+export function preparedIn(
+  { transactions }: HasTransactions,
+  transaction: TransactionId,
+): PreparedTransaction | undefined {
+  return mapGet(transactions.prepared, transaction);
+}
+
+/** Calls `visit` for the prepared transactions, in the order of their names, until it returns false. */
+export function forEachPrepared(
+  { transactions }: HasTransactions,
+  visit: (transaction: TransactionId, prepared: PreparedTransaction) => boolean | void,
+): void {
+  mapForEach(transactions.prepared, (name, prepared) => visit(name as TransactionId, prepared));
+}
+
+export function withPrepared(
+  transactions: Transactions,
+  transaction: TransactionId,
+  prepared: PreparedTransaction,
+): Transactions {
+  let { intents } = transactions;
+  for (const { key } of prepared.writes) intents = mapSet(intents, key, transaction);
+  return { ...transactions, prepared: mapSet(transactions.prepared, transaction, prepared), intents };
+}
+
+export function withoutPrepared(
+  transactions: Transactions,
+  transaction: TransactionId,
+  { writes }: PreparedTransaction,
+): Transactions {
+  let { intents } = transactions;
+  for (const { key } of writes) intents = mapDelete(intents, key);
+  return { ...transactions, prepared: mapDelete(transactions.prepared, transaction), intents };
+}
+
+/** Whether the transaction may be committed at that time or earlier. */
+export function mayShowAt(
+  { transactions }: HasTransactions,
+  transaction: TransactionId,
+  at: Timestamp | undefined,
+): boolean {
+  if (at === undefined) return true;
+  const prepared = mapGet(transactions.prepared, transaction);
+  return prepared !== undefined && compareTimestamps(prepared.preparedAt, at) <= 0;
+}

@@ -1,0 +1,169 @@
+/** Log entry payloads: an operation as it is replicated. What all of them have is written by hand: every write is one. */
+
+import { ZERO_TIMESTAMP } from '../../clock/hybrid-clock.js';
+import type { LogIndex } from '../../machine/units.js';
+import type { Command, Lapse, Operation, SequenceTake, Trim } from '../../operations/command.js';
+import { isRead } from '../../operations/operation.js';
+import type { Decoded } from '../decoded.js';
+import {
+  decoded,
+  encoded,
+  keepable,
+  malformed,
+  positive,
+  readNested,
+  readText,
+  readUnsigned,
+  skipField,
+  writeNested,
+  writeText,
+  writeUnsigned,
+  type Reader,
+  type Writer,
+} from '../fields.js';
+import { OPERATION } from './operations.js';
+import { bool, needed, signed, text, unsigned } from '../schema/kinds.js';
+import type { Codec } from '../schema/field.js';
+import { message } from '../schema/message.js';
+import { oneOf } from '../schema/one-of.js';
+import { timestamp } from '../schema/values.js';
+import { keepableWrite } from './transaction-parts.js';
+import { checkedKey, checkedRequestId, readTimestamp, writeTimestamp } from '../values.js';
+
+/** The bytes of a command: the payload of its log entry. Equal commands give equal bytes. */
+export function encodeCommand(command: Command): Uint8Array {
+  return encoded(command, writeCommand);
+}
+
+/**
+ * The command that a log entry carries, or why its payload holds none; never throws.
+ *
+ * The value to be set may outlive the entry by years, so it never keeps a large buffer alive. The one to be compared
+ * with is a view of the payload.
+ */
+export function decodeCommand(bytes: Uint8Array): Decoded<Command> {
+  return decoded(bytes, 'a command', readCommand);
+}
+
+function writeCommand(writer: Writer, command: Command): void {
+  writeText(writer, 10, command.requestId);
+  writeUnsigned(writer, 16, command.basis);
+  writeTimestamp(writer, 26, command.stampedAt);
+  OPERATION.write(writer, command.operation);
+  for (const lapse of command.lapsed ?? []) writeNested(writer, 162, lapse, LAPSE.write);
+  if (command.take !== undefined) TAKE.write(writer, command.take);
+  if (command.trim !== undefined) writeNested(writer, 442, command.trim, TRIM.write);
+}
+
+function readCommand(reader: Reader): Command {
+  let requestId = '';
+  let basis = 0;
+  let stampedAt = ZERO_TIMESTAMP;
+  let operation: Operation | undefined;
+  const lapsed: Lapse[] = [];
+  let take: SequenceTake | undefined;
+  let trim: Trim | undefined;
+  while (reader.pos < reader.len) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10:
+        requestId = readText(reader, 'Command.request_id');
+        break;
+      case 16:
+        basis = readUnsigned(reader, 'Command.basis');
+        break;
+      case 26:
+        stampedAt = readTimestamp(reader);
+        break;
+      case 162:
+        lapsed.push(readNested(reader, LAPSE.read));
+        break;
+      case 170:
+      case 178:
+        take = TAKE.read(reader, tag);
+        break;
+      case 442:
+        trim = readNested(reader, TRIM.read);
+        break;
+      default: {
+        const read = OPERATION.read(reader, tag);
+        if (read === undefined) skipField(reader, tag);
+        else operation = read;
+      }
+    }
+  }
+  if (operation === undefined) malformed(reader, 'Command holds no operation that this version knows');
+  if (stampedAt.node === 0) malformed(reader, 'Command.stamped_at is missing');
+  if (take !== undefined && operation.type !== 'ReserveSequence') {
+    malformed(reader, `Command.take is there, but the operation is ${operation.type}`);
+  }
+  if (trim !== undefined && !isRead(operation)) {
+    malformed(reader, `Command.trim is there, but the operation is ${operation.type}`);
+  }
+  operation = keepableOperation(operation);
+  return {
+    requestId: checkedRequestId(reader, requestId, 'Command.request_id'),
+    basis: basis as LogIndex,
+    stampedAt,
+    operation,
+    ...(lapsed.length === 0 ? {} : { lapsed }),
+    ...(take === undefined ? {} : { take }),
+    ...(trim === undefined ? {} : { trim }),
+  };
+}
+
+/** The operation with the values that it sets where they may stay. */
+function keepableOperation(operation: Operation): Operation {
+  switch (operation.type) {
+    case 'Set':
+      return operation.value === null ? operation : { ...operation, value: keepable(operation.value) };
+    case 'Prepare':
+    case 'CommitAtOnce':
+      return { ...operation, writes: operation.writes.map(keepableWrite) };
+    default:
+      return operation;
+  }
+}
+
+/** Whether it is a lock or a hold that has come to its end; of neither, a key. */
+interface LapseFields {
+  readonly name: string;
+  readonly armedAt: LogIndex;
+  readonly lock: boolean;
+  readonly hold: boolean;
+}
+
+const LAPSE_FIELDS = message<LapseFields>('Lapse', {
+  name: text(1, checkedKey),
+  armedAt: unsigned(2, positive),
+  lock: bool(3),
+  hold: bool(50),
+});
+
+const LAPSE: Codec<Lapse> = {
+  write: (writer, { space, name, armedAt }) =>
+    LAPSE_FIELDS.write(writer, { name, armedAt, lock: space === 'lock', hold: space === 'hold' }),
+  read: (reader) => {
+    const { name, armedAt, lock, hold } = LAPSE_FIELDS.read(reader);
+    return { space: hold ? 'hold' : lock ? 'lock' : 'key', name, armedAt };
+  },
+};
+
+const TRIM = message<Trim>('Trim', { from: text(1), to: text(2), keep: unsigned(3), before: timestamp(4) });
+
+type Block = Extract<SequenceTake, { type: 'Block' }>;
+type Part = Extract<SequenceTake, { type: 'Part' }>;
+
+const TAKE = oneOf<SequenceTake>({
+  Block: [21, message<Block>('Block', { type: 'Block', window: unsigned(1, positive) })],
+  Part: [
+    22,
+    message<Part>('Part', {
+      type: 'Part',
+      start: signed(1),
+      revision: unsigned(2),
+      incarnation: unsigned(3),
+      createdAt: needed(timestamp(4)),
+    }),
+  ],
+});

@@ -1,0 +1,124 @@
+/** The parts of what coordinators ask: writes that are staged, what was seen, and locks that are needed. */
+
+import { ZERO_TIMESTAMP, type Timestamp } from '../../clock/hybrid-clock.js';
+import type { Revision } from '../../machine/units.js';
+import type { KeyBound } from '../../operations/command.js';
+import type { LockNeed, Observation, RangeLock, StagedWrite } from '../../operations/transaction-command.js';
+import { keepable, malformed, positive, type Reader, type Writer } from '../fields.js';
+import { KEY_BOUND } from './key-operations.js';
+import type { Codec, Optional } from '../schema/field.js';
+import { bool, called, signed, text, unsigned } from '../schema/kinds.js';
+import { message, numbered } from '../schema/message.js';
+import { optional } from '../schema/optional.js';
+import { optionalPart } from '../schema/parts.js';
+import { timestamp, value } from '../schema/values.js';
+import { checkedExpiry, checkedKey } from '../values.js';
+
+const key = text(2, checkedKey);
+const revisions = unsigned(4, positive);
+const expiresMs: Optional<number> = optional(unsigned(6, checkedExpiry));
+
+/** The value is a view of the input. */
+export const STAGED_WRITE = numbered<StagedWrite>(
+  'StagedWrite',
+  ['Set', 'Delete', 'Extend'],
+  {
+    Set: { type: 'Set', key, value: value(3), revisions, noRevision: optional(bool(5)), expiresMs },
+    Delete: { type: 'Delete', key, revisions },
+    Extend: { type: 'Extend', key, expiresMs },
+  },
+  { key, expiresMs },
+);
+
+/** The same with its value where it may stay. */
+export const KEPT_WRITE: Codec<StagedWrite> = {
+  write: STAGED_WRITE.write,
+  read: (reader) => keepableWrite(STAGED_WRITE.read(reader)),
+};
+
+/** The write with its value where it may stay. */
+export function keepableWrite(write: StagedWrite): StagedWrite {
+  return write.type === 'Set' && write.value !== null ? { ...write, value: keepable(write.value) } : write;
+}
+
+interface ObservationFields {
+  readonly key?: string;
+  readonly exists?: boolean;
+  readonly revision?: Revision;
+  readonly prefix?: string;
+  readonly from?: KeyBound;
+  readonly to?: KeyBound;
+  readonly at?: Timestamp;
+}
+
+const OBSERVATION_FIELDS = message<ObservationFields>('Observation', {
+  key: optional(text(1)),
+  exists: optional(bool(2)),
+  revision: optional(signed(3)),
+  prefix: optional(text(4)),
+  from: optionalPart(5, KEY_BOUND),
+  to: optionalPart(6, KEY_BOUND),
+  at: optional(timestamp(7)),
+});
+
+/** A key that was seen has a key; a range has a prefix. */
+export const OBSERVATION: Codec<Observation> = { write: OBSERVATION_FIELDS.write, read: readObservation };
+
+function readObservation(reader: Reader): Observation {
+  const fields = OBSERVATION_FIELDS.read(reader);
+  const { key, exists = false, revision = 0 as Revision, prefix, at = ZERO_TIMESTAMP } = fields;
+  if (key === undefined && prefix !== undefined) {
+    return { type: 'Range', prefix, ...boundsOf(fields), at };
+  }
+  if (key === undefined || prefix !== undefined) {
+    malformed(reader, 'an Observation is neither of a key nor of a range, or of both');
+  }
+  if (revision < -1) malformed(reader, `Observation.revision is ${revision}, below -1`);
+  return { type: 'Key', key, exists, revision };
+}
+
+function boundsOf({ from, to }: Pick<RangeLock, 'from' | 'to'>): Pick<RangeLock, 'from' | 'to'> {
+  return { ...(from === undefined ? {} : { from }), ...(to === undefined ? {} : { to }) };
+}
+
+interface NeedFields {
+  readonly number: number;
+  readonly name: string;
+  readonly from?: KeyBound;
+  readonly to?: KeyBound;
+}
+
+const NEED_FIELDS = message<NeedFields>('LockNeed', {
+  number: called('LockNeed.type', unsigned(1)),
+  name: text(2, checkedKey),
+  from: optionalPart(3, KEY_BOUND),
+  to: optionalPart(4, KEY_BOUND),
+});
+
+/** Their numbers, counted from 1; a range lock that is shared is one more. */
+const NEEDS: readonly LockNeed['type'][] = ['KeyLock', 'PrefixLock', 'RangeLock'];
+const SHARED = NEEDS.length + 1;
+
+export const LOCK_NEED: Codec<LockNeed> = { write: writeNeed, read: readNeed };
+
+function writeNeed(writer: Writer, need: LockNeed): void {
+  const isShared = need.type === 'RangeLock' && need.mode === 'shared';
+  const number = isShared ? SHARED : NEEDS.indexOf(need.type) + 1;
+  const name = need.type === 'KeyLock' ? need.key : need.prefix;
+  NEED_FIELDS.write(writer, { ...(need.type === 'RangeLock' ? boundsOf(need) : {}), number, name });
+}
+
+function readNeed(reader: Reader): LockNeed {
+  const { number, name, ...bounds } = NEED_FIELDS.read(reader);
+  const type = number === SHARED ? 'RangeLock' : NEEDS[number - 1];
+  switch (type) {
+    case 'KeyLock':
+      return { type, key: name };
+    case 'PrefixLock':
+      return { type, prefix: name };
+    case 'RangeLock':
+      return { type, prefix: name, ...bounds, mode: number === SHARED ? 'shared' : 'exclusive' };
+    default:
+      return malformed(reader, `LockNeed.type ${number} is unknown`);
+  }
+}

@@ -1,0 +1,23 @@
+/** The members of a group, in log entries and snapshots. */
+
+import type { Configuration } from '../../raft/configuration.js';
+import { malformed, positive, type Reader } from '../fields.js';
+import { list } from '../schema/kinds.js';
+import { message } from '../schema/message.js';
+
+/** A quorum is counted over these lists: one node that stood in one twice would be two. */
+function ascending(reader: Reader, nodes: readonly number[], what: string): readonly number[] {
+  let last = 0;
+  for (const node of nodes) {
+    if (positive(reader, node, what) <= last) malformed(reader, `${what} is not in ascending order`);
+    last = node;
+  }
+  return nodes;
+}
+
+export const CONFIGURATION = message<Configuration>('Configuration', {
+  voters: list(1, ascending),
+  outgoing: list(2, ascending),
+  learners: list(3, ascending),
+  learnersNext: list(4, ascending),
+});

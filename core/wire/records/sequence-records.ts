@@ -1,0 +1,55 @@
+/** Sequences as they are stored and told: records, allocations and outcomes. */
+
+import {
+  SequenceCode,
+  type SequenceAllocation,
+  type SequenceOutcome,
+  type SequenceRecord,
+} from '../../operations/sequence-command.js';
+import type { KeyedAllocation, SequenceEntry } from '../../partition/sequence-entry.js';
+import { positive } from '../fields.js';
+import { known, signed, text, unsigned } from '../schema/kinds.js';
+import { message } from '../schema/message.js';
+import { explicitSigned, optional, orElse } from '../schema/optional.js';
+import { optionalPart, part, repeated } from '../schema/parts.js';
+import { timestamp } from '../schema/values.js';
+import { checkedKey } from '../values.js';
+
+const RECORD = message<SequenceRecord>('SequenceRecord', {
+  name: text(1, checkedKey),
+  currentValue: signed(2),
+  initialValue: signed(3),
+  increment: unsigned(4, positive),
+  maxValue: orElse(explicitSigned(5), null),
+  revision: unsigned(6),
+  blockSize: orElse(optional(unsigned(7)), null),
+  incarnation: unsigned(8),
+  createdAt: timestamp(9),
+  updatedAt: timestamp(10),
+});
+
+const ALLOCATION = message<SequenceAllocation>('SequenceAllocation', {
+  start: signed(1),
+  end: signed(2),
+  count: unsigned(3, positive),
+  revision: unsigned(4),
+});
+
+export const SEQUENCE_OUTCOME = message<SequenceOutcome>('SequenceOutcome', {
+  family: 'sequence',
+  code: unsigned(1, known(SequenceCode)),
+  record: orElse(optionalPart(2, RECORD), null),
+  allocation: orElse(optionalPart(3, ALLOCATION), null),
+});
+
+const KEYED_ALLOCATION = message<KeyedAllocation>('KeyedAllocation', {
+  key: text(1, checkedKey),
+  allocation: part(2, ALLOCATION),
+  at: timestamp(3),
+});
+
+/** Its name stands in its record. */
+export const SEQUENCE_ENTRY = message<SequenceEntry>('SequenceEntry', {
+  record: part(1, RECORD),
+  keyed: repeated(2, KEYED_ALLOCATION),
+});

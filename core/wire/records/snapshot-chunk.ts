@@ -1,0 +1,492 @@
+/**
+ * The state of a partition in chunks, as it lies on the disk and as a follower that is far behind gets it.
+ *
+ * A chunk holds the records that come next after a place (keys, then pages of their past, locks, sequences, transactions, holds and
+ * the retry table) until
+ * it has as many bytes as it may; the last one says what there is beside the records. Where a chunk ends depends on the state and the
+ * size alone: equal states give equal chunks, on every node. Cutting one off costs what is in it, not what was before.
+ *
+ * Reading adds one chunk to what came before it. The collections are rebuilt by their own functions; what could not have
+ * come from an applied log (keys out of order, a request remembered twice) is refused. Values are kept for as long as
+ * their keys are, so none keeps a chunk's buffer alive.
+ */
+
+import type { Timestamp } from '../../clock/hybrid-clock.js';
+import {
+  emptyOrderedMap,
+  mapAppend,
+  mapForEach,
+  mapGet,
+  mapSet,
+  type OrderedMap,
+} from '../../collections/ordered-map.js';
+import { radixVisitFrom } from '../../collections/radix-array.js';
+import type { LogIndex } from '../../machine/units.js';
+import { liveHolds } from '../../partition/mvcc/holds.js';
+import { NEVER_WRITTEN, type KeyEntry } from '../../partition/key-entry.js';
+import { forEachReference } from '../../partition/mvcc/key-history.js';
+import type { LockEntry } from '../../partition/lock-entry.js';
+import type { PartitionState } from '../../partition/partition.js';
+import {
+  forEachOfPage,
+  isPageName,
+  pageName,
+  type PastPage,
+} from '../../partition/mvcc/archived-revisions.js';
+import {
+  EMPTY_RETRY_TABLE,
+  findRetry,
+  rememberRequest,
+  type RetryTable,
+} from '../../partition/retry-table.js';
+import type { Floor, HoldEntry, Retention } from '../../partition/mvcc/retention.js';
+import type { SequenceEntry } from '../../partition/sequence-entry.js';
+import type { ValueReference } from '../../partition/value-reference.js';
+import type { Decoded } from '../decoded.js';
+import {
+  decoded,
+  encoded,
+  malformed,
+  readNested,
+  skipField,
+  writeNested,
+  type Reader,
+  type Writer,
+} from '../fields.js';
+import { FLOOR, HOLD_ENTRY } from '../operations/hold-operations.js';
+import { LOCK_ENTRY } from '../operations/lock-operations.js';
+import { PAST_PAGE } from './archived-revisions.js';
+import type { Codec } from '../schema/field.js';
+import { digest, unsigned } from '../schema/kinds.js';
+import { message, type Named } from '../schema/message.js';
+import { optional } from '../schema/optional.js';
+import { optionalPart } from '../schema/parts.js';
+import { timestamp } from '../schema/values.js';
+import { SEQUENCE_ENTRY } from './sequence-records.js';
+import { readKeyEntry, readRetryRecord, writeKeyEntry, writeRetryRecord } from './state-records.js';
+import {
+  addClosed,
+  addOpen,
+  addPrepared,
+  checkIndexes,
+  NOTHING_READ,
+  PREPARED_TRANSACTION,
+  TRANSACTION_RECORD,
+  type ReadTransactions,
+} from './transaction-records.js';
+
+type NamedKind = 'keys' | 'past' | 'locks' | 'sequences' | 'prepared' | 'open' | 'closed' | 'holds';
+
+/** Between two records of a state: after this one of its kind, and after all records of the kinds before it. */
+export type ChunkPlace =
+  | { readonly in: NamedKind; readonly after: string }
+  | { readonly in: 'retries'; readonly after: number }
+  | { readonly in: 'end' };
+
+export const FIRST_CHUNK: ChunkPlace = { in: 'keys', after: '' };
+
+export interface Chunk {
+  readonly bytes: Uint8Array;
+  /** Where the next one begins; `end` when this was the last. */
+  readonly next: ChunkPlace;
+}
+
+/**
+ * The chunk that begins at `from`: at least one record where there is one, and no further one beyond `maxBytes`.
+ *
+ * @param weigh called for each value, and each page of the past, that a record of the chunk keeps apart, in their order; says how
+ * many bytes come with the chunk on its account.
+ */
+export function encodeChunk(
+  state: PartitionState,
+  from: ChunkPlace,
+  maxBytes: number,
+  weigh: Weigh = weightless,
+): Chunk {
+  let next = from;
+  const bytes = encoded(state, (writer) => {
+    const end = writer.pos + Math.max(maxBytes, 1);
+    NAMED_RECORDS.forEach(({ kind, write }, place) => {
+      if (next.in !== kind) return;
+      const last = write(writer, state, next.after, end, weigh);
+      next = last === undefined ? firstAfter(place) : { in: kind, after: last };
+    });
+    if (next.in === 'retries') next = writeRetries(writer, state, next.after, end);
+  });
+  return { bytes, next };
+}
+
+/** The place before all records that come after those of a kind. */
+function firstAfter(place: number): ChunkPlace {
+  const following = NAMED_RECORDS[place + 1];
+  return following === undefined ? { in: 'retries', after: 0 } : { in: following.kind, after: '' };
+}
+
+/** Says how many bytes come with a chunk on account of what one of its records keeps apart. */
+type Weigh = (reference: ValueReference) => number;
+
+function weightless(): number {
+  return 0;
+}
+
+interface NamedRecords {
+  readonly kind: NamedKind;
+  /** Writes what comes after `after`, until the chunk is full: then it says after which record. */
+  readonly write: (
+    writer: Writer,
+    state: PartitionState,
+    after: string,
+    end: number,
+    weigh: Weigh,
+  ) => string | undefined;
+}
+
+type WriteRecord<T> = (writer: Writer, name: string, record: T) => void;
+
+/** The kinds of records that have names, in their order. */
+const NAMED_RECORDS: readonly NamedRecords[] = [
+  records('keys', 10, ({ keys }) => keys, writeKeyEntry, forEachReference),
+  records('past', 410, ({ past }) => past?.pages ?? emptyOrderedMap(), unnamed(PAST_PAGE), forEachOfPage),
+  records('locks', 34, ({ locks }) => locks, named(LOCK_ENTRY)),
+  records('sequences', 42, ({ sequences }) => sequences, unnamed(SEQUENCE_ENTRY)),
+  records('prepared', 50, ({ transactions }) => transactions.prepared, named(PREPARED_TRANSACTION)),
+  records('open', 58, ({ transactions }) => transactions.open, named(TRANSACTION_RECORD)),
+  records('closed', 66, ({ transactions }) => transactions.closed, named(TRANSACTION_RECORD)),
+  records('holds', 402, liveHolds, named(HOLD_ENTRY)),
+];
+
+function named<T, Name extends string>({ write }: Codec<Named<T, Name>>): WriteRecord<T> {
+  return (writer, name, record) => write(writer, { name: name as Name, record });
+}
+
+/** For records that hold their names themselves. */
+function unnamed<T>({ write }: Codec<T>): WriteRecord<T> {
+  return (writer, _, record) => write(writer, record);
+}
+
+/** @param apart calls `visit` for what a record keeps apart. */
+function records<T>(
+  kind: NamedKind,
+  tag: number,
+  of: (state: PartitionState) => OrderedMap<T>,
+  write: WriteRecord<T>,
+  apart: (record: T, visit: (reference: ValueReference) => void) => void = () => undefined,
+): NamedRecords {
+  return {
+    kind,
+    write: (writer, state, after, end, weigh) => {
+      let last = after;
+      let full = false;
+      let room = end;
+      const takeRoom = (reference: ValueReference): void => void (room -= weigh(reference));
+      const visit = (name: string, record: T): boolean => {
+        if (name === after) return true;
+        full = writer.pos >= room;
+        if (full) return false;
+        writer.uint32(tag).fork();
+        write(writer, name, record);
+        writer.ldelim();
+        apart(record, takeRoom);
+        last = name;
+        return true;
+      };
+      mapForEach(of(state), visit, after);
+      return full ? last : undefined;
+    },
+  };
+}
+
+function writeRetries(writer: Writer, state: PartitionState, after: number, end: number): ChunkPlace {
+  let last = after;
+  let full = writer.pos >= end;
+  radixVisitFrom(state.retries.records, after + 1, (record, index) => {
+    full = writer.pos >= end;
+    if (full) return false;
+    writeNested(writer, 18, record, writeRetryRecord);
+    last = index;
+    return true;
+  });
+  if (full) return { in: 'retries', after: last };
+  writeNested(writer, 26, headOf(state), STATE_HEAD.write);
+  return { in: 'end' };
+}
+
+function headOf(state: PartitionState): StateHead {
+  const { applied, lastModified, digest, retries, retention } = state;
+  return {
+    applied,
+    lastModified,
+    digest,
+    forgotten: retries.forgotten,
+    pagesWritten: state.past?.written ?? 0,
+    ...(retention?.type === 'Holds' ? { holdsChangedAt: retention.changedAt } : {}),
+    ...(retention?.type === 'Floor' ? { floor: retention } : {}),
+  };
+}
+
+/** A state of which some chunks were read. */
+export interface PartialState {
+  readonly keys: OrderedMap<KeyEntry>;
+  readonly lastKey: string;
+  readonly locks: OrderedMap<LockEntry>;
+  readonly lastLock: string;
+  readonly sequences: OrderedMap<SequenceEntry>;
+  readonly lastSequence: string;
+  readonly about: ReadTransactions;
+  /** Absent until one is read. */
+  readonly holds?: ReadHolds;
+  readonly past?: ReadPast;
+  readonly retries: RetryTable;
+  readonly firstRetry: number;
+  readonly lastRetry: number;
+  readonly head: StateHead | undefined;
+}
+
+interface ReadHolds {
+  readonly live: OrderedMap<HoldEntry>;
+  readonly last: string;
+}
+
+interface ReadPast {
+  readonly pages: OrderedMap<PastPage>;
+  readonly last: string;
+}
+
+interface StateHead {
+  readonly applied: LogIndex;
+  readonly lastModified: Timestamp;
+  readonly digest: number;
+  readonly forgotten: LogIndex;
+  /** When the holds changed last; absent where there never were any. */
+  readonly holdsChangedAt?: LogIndex;
+  readonly floor?: Floor;
+  /** So many pages of the past were ever written. */
+  readonly pagesWritten: number;
+}
+
+const STATE_HEAD = message<StateHead>(
+  'StateHead',
+  {
+    applied: unsigned(1),
+    lastModified: timestamp(2),
+    digest: digest(3),
+    forgotten: unsigned(4),
+    pagesWritten: unsigned(52),
+    holdsChangedAt: optional(unsigned(50)),
+    floor: optionalPart(51, FLOOR),
+  },
+  (reader, { applied, holdsChangedAt, floor }) => {
+    if (holdsChangedAt === undefined) return;
+    if (holdsChangedAt > applied)
+      malformed(reader, `StateHead.holds_changed_at is ${holdsChangedAt}, after applied, ${applied}`);
+    if (floor !== undefined) malformed(reader, 'a state has holds, and a floor too');
+  },
+);
+
+export const NO_CHUNKS: PartialState = {
+  keys: emptyOrderedMap(),
+  lastKey: '',
+  locks: emptyOrderedMap(),
+  lastLock: '',
+  sequences: emptyOrderedMap(),
+  lastSequence: '',
+  about: NOTHING_READ,
+  retries: EMPTY_RETRY_TABLE,
+  firstRetry: 0,
+  lastRetry: 0,
+  head: undefined,
+};
+
+/**
+ * What was read so far with the next chunk added to it, or why that cannot be; never throws.
+ *
+ * @param apart called for each value, and each page of the past, that a record of the chunk keeps apart, in their order.
+ */
+export function decodeChunk(
+  partial: PartialState,
+  bytes: Uint8Array,
+  apart?: (reference: ValueReference) => void,
+): Decoded<PartialState> {
+  return decoded(bytes, 'a chunk of a snapshot', (reader) => readChunk(reader, partial, apart));
+}
+
+function readChunk(
+  reader: Reader,
+  partial: PartialState,
+  apart: ((reference: ValueReference) => void) | undefined,
+): PartialState {
+  if (partial.head !== undefined) malformed(reader, 'it comes after the last one');
+  let { keys, lastKey, locks, lastLock, sequences, lastSequence, about, holds, past } = partial;
+  let { retries, firstRetry, lastRetry } = partial;
+  let head: StateHead | undefined;
+  const names: string[] = [];
+  const entries: KeyEntry[] = [];
+  const pageNames: string[] = [];
+  const pages: PastPage[] = [];
+  while (reader.pos < reader.len) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10: {
+        const { key, entry } = readNested(reader, readKeyEntry);
+        if (key <= lastKey) malformed(reader, 'the keys of a state are not in ascending order');
+        names.push(key);
+        entries.push(entry);
+        if (apart !== undefined) forEachReference(entry, apart);
+        lastKey = key;
+        break;
+      }
+      case 410: {
+        const page = readNested(reader, PAST_PAGE.read);
+        const name = pageName(page.key, page.oldest);
+        if (name <= (pageNames[pageNames.length - 1] ?? past?.last ?? '')) {
+          malformed(reader, 'the pages of a state are not in ascending order');
+        }
+        pageNames.push(name);
+        pages.push(page);
+        if (apart !== undefined) forEachOfPage(page, apart);
+        break;
+      }
+      case 34: {
+        const { name: resource, record: entry } = readNested(reader, LOCK_ENTRY.read);
+        if (resource <= lastLock) malformed(reader, 'the locks of a state are not in ascending order');
+        locks = mapSet(locks, resource, entry);
+        lastLock = resource;
+        break;
+      }
+      case 42: {
+        const entry = readNested(reader, SEQUENCE_ENTRY.read);
+        const { name } = entry.record;
+        if (name <= lastSequence) malformed(reader, 'the sequences of a state are not in ascending order');
+        sequences = mapSet(sequences, name, entry);
+        lastSequence = name;
+        break;
+      }
+      case 50:
+        about = addPrepared(reader, about);
+        break;
+      case 58:
+        about = addOpen(reader, about);
+        break;
+      case 66:
+        about = addClosed(reader, about);
+        break;
+      case 402: {
+        const { name: id, record: entry } = readNested(reader, HOLD_ENTRY.read);
+        const { live, last } = holds ?? { live: emptyOrderedMap(), last: '' };
+        if (id <= last) malformed(reader, 'the holds of a state are not in ascending order');
+        holds = { live: mapSet(live, id, entry), last: id };
+        break;
+      }
+      case 18: {
+        const record = readNested(reader, readRetryRecord);
+        const { index, requestId } = record;
+        if (index <= lastRetry)
+          malformed(reader, `a RetryRecord is at ${index}, but comes after ${lastRetry}`);
+        if (findRetry(retries, requestId) !== undefined) {
+          malformed(reader, `the request id of the RetryRecord at ${index} is there twice`);
+        }
+        retries = rememberRequest(retries, record);
+        if (firstRetry === 0) firstRetry = index;
+        lastRetry = index;
+        break;
+      }
+      case 26:
+        head = readNested(reader, STATE_HEAD.read);
+        break;
+      default:
+        skipField(reader, tag);
+    }
+  }
+  keys = mapAppend(keys, names, entries);
+  const last = pageNames[pageNames.length - 1];
+  if (last !== undefined)
+    past = { pages: mapAppend(past?.pages ?? emptyOrderedMap(), pageNames, pages), last };
+  if (head !== undefined) {
+    checkHead(reader, head, firstRetry, lastRetry);
+    checkIndexes(reader, about, head.applied, head.forgotten);
+    if (past !== undefined) checkPages(reader, keys, past.pages, head.pagesWritten);
+    if (holds !== undefined && head.holdsChangedAt === undefined) {
+      malformed(reader, 'a state has holds, but StateHead.holds_changed_at is missing');
+    }
+  }
+  const named = { keys, lastKey, locks, lastLock, sequences, lastSequence, about };
+  const whole = { ...named, retries, firstRetry, lastRetry, head };
+  return {
+    ...whole,
+    ...(holds === undefined ? {} : { holds }),
+    ...(past === undefined ? {} : { past }),
+  };
+}
+
+/** Every page is one of an older past of a key that is there. */
+function checkPages(
+  reader: Reader,
+  keys: OrderedMap<KeyEntry>,
+  pages: OrderedMap<PastPage>,
+  written: number,
+): void {
+  mapForEach(pages, (_, { key, newest, versions }) => {
+    if (!isPageName(versions.index, written)) {
+      malformed(reader, `a page of the key "${key}" is named ${versions.index}, but ${written} were written`);
+    }
+    const revision = mapGet(keys, key)?.revision ?? NEVER_WRITTEN;
+    if (newest >= revision) {
+      malformed(
+        reader,
+        `a page of the key "${key}" has revision ${newest}, but the key has come to ${revision}`,
+      );
+    }
+  });
+}
+
+function checkHead(reader: Reader, head: StateHead, firstRetry: number, lastRetry: number): void {
+  const { applied, forgotten } = head;
+  if (forgotten > applied)
+    malformed(reader, `StateHead.forgotten is ${forgotten}, after applied, ${applied}`);
+  if (lastRetry > 0 && (firstRetry <= forgotten || lastRetry > applied)) {
+    malformed(
+      reader,
+      `RetryRecords are at ${firstRetry} to ${lastRetry}, but must lie after ${forgotten} and not after ${applied}`,
+    );
+  }
+}
+
+/** The state that all chunks together hold; undefined when the last one is missing. */
+export function wholeState({
+  keys,
+  locks,
+  sequences,
+  about,
+  retries,
+  head,
+  holds,
+  past,
+}: PartialState): PartitionState | undefined {
+  if (head === undefined) return undefined;
+  const { applied, lastModified, digest, forgotten } = head;
+  const { indexOf, records } = retries;
+  const state = {
+    keys,
+    locks,
+    sequences,
+    transactions: about.transactions,
+    retries: { indexOf, records, forgotten },
+    applied,
+    lastModified,
+    digest,
+  };
+  const retention = retentionOf(head, holds?.live);
+  const { pagesWritten: written } = head;
+  return {
+    ...state,
+    ...(retention === undefined ? {} : { retention }),
+    ...(written === 0 ? {} : { past: { pages: past?.pages ?? emptyOrderedMap(), written } }),
+  };
+}
+
+function retentionOf(
+  { holdsChangedAt, floor }: StateHead,
+  live: OrderedMap<HoldEntry> = emptyOrderedMap(),
+): Retention | undefined {
+  return holdsChangedAt === undefined ? floor : { type: 'Holds', live, changedAt: holdsChangedAt };
+}

@@ -1,0 +1,144 @@
+/** The records of a partition's state that are about transactions, and what is read of them from the chunks of a snapshot. */
+
+import { mapGet } from '../../collections/ordered-map.js';
+import { radixGet } from '../../collections/radix-array.js';
+import {
+  intentOn,
+  NO_TRANSACTIONS,
+  withPrepared,
+  type PreparedTransaction,
+  type TransactionRecord,
+  type Transactions,
+} from '../../partition/transactions/write-intents.js';
+import type { TransactionId } from '../../operations/transaction-command.js';
+import { withClosed, withOpen } from '../../partition/transactions/transaction-records.js';
+import { malformed, positive, readNested, type Reader } from '../fields.js';
+import { called, choice, list, needed, text, unsigned } from '../schema/kinds.js';
+import { message, within, type Named } from '../schema/message.js';
+import { repeated } from '../schema/parts.js';
+import { timestamp } from '../schema/values.js';
+import { PARTICIPANT } from '../operations/transaction-outcomes.js';
+import { KEPT_WRITE } from '../operations/transaction-parts.js';
+import { checkedTransaction } from '../values.js';
+
+type OfTransaction<T> = Named<T, TransactionId>;
+
+export const PREPARED_TRANSACTION = message<OfTransaction<PreparedTransaction>>(
+  'PreparedTransaction',
+  {
+    name: called('PreparedTransaction.transaction', text(1, checkedTransaction)),
+    record: within<PreparedTransaction>({
+      anchor: unsigned(2, positive),
+      preparedAt: needed(timestamp(3)),
+      index: unsigned(4, positive),
+      writes: repeated(5, KEPT_WRITE),
+    }),
+  },
+  (reader, { record }) => {
+    if (record.writes.length === 0) malformed(reader, 'a PreparedTransaction writes nothing');
+  },
+);
+
+export const TRANSACTION_RECORD = message<OfTransaction<TransactionRecord>>(
+  'TransactionRecord',
+  {
+    name: called('TransactionRecord.transaction', text(1, checkedTransaction)),
+    record: within<TransactionRecord>({
+      state: choice(2, ['Undecided', 'Committed', 'Aborted', 'Settled'], 1),
+      at: timestamp(3),
+      participants: repeated(4, PARTICIPANT),
+      revisions: list(5),
+      index: unsigned(6, positive),
+    }),
+  },
+  (reader, { record: { state, at } }) => {
+    if ((at.node === 0) !== (state === 'Aborted' || state === 'Settled')) {
+      malformed(reader, `a TransactionRecord is ${state}, ${at.node === 0 ? 'without' : 'but has'} a time`);
+    }
+  },
+);
+
+/** What of a state's transactions was read so far. */
+export interface ReadTransactions {
+  readonly transactions: Transactions;
+  readonly lastPrepared: string;
+  readonly lastOpen: string;
+  readonly lastClosed: string;
+  /** The lowest index at which a record was closed, 0 for none; and the highest index of all. */
+  readonly firstClosed: number;
+  readonly lastIndex: number;
+}
+
+export const NOTHING_READ: ReadTransactions = {
+  transactions: NO_TRANSACTIONS,
+  lastPrepared: '',
+  lastOpen: '',
+  lastClosed: '',
+  firstClosed: 0,
+  lastIndex: 0,
+};
+
+export function addPrepared(reader: Reader, read: ReadTransactions): ReadTransactions {
+  const { name: transaction, record: prepared } = readNested(reader, PREPARED_TRANSACTION.read);
+  checkOrder(reader, transaction, read.lastPrepared);
+  const keys = new Set<string>();
+  for (const { key } of prepared.writes) {
+    if (keys.has(key) || intentOn(read, key) !== undefined) {
+      malformed(reader, `there are two intents on the key "${key}"`);
+    }
+    keys.add(key);
+  }
+  const transactions = withPrepared(read.transactions, transaction, prepared);
+  const lastIndex = Math.max(read.lastIndex, prepared.index);
+  return { ...read, transactions, lastPrepared: transaction, lastIndex };
+}
+
+export function addOpen(reader: Reader, read: ReadTransactions): ReadTransactions {
+  const { name: transaction, record } = readNested(reader, TRANSACTION_RECORD.read);
+  checkOrder(reader, transaction, read.lastOpen);
+  if (record.state !== 'Undecided' && record.state !== 'Committed') {
+    malformed(reader, `a TransactionRecord is open, but ${record.state}`);
+  }
+  const transactions = withOpen(read.transactions, transaction, record);
+  const lastIndex = Math.max(read.lastIndex, record.index);
+  return { ...read, transactions, lastOpen: transaction, lastIndex };
+}
+
+export function addClosed(reader: Reader, read: ReadTransactions): ReadTransactions {
+  const { name: transaction, record } = readNested(reader, TRANSACTION_RECORD.read);
+  const { open, closedAt } = read.transactions;
+  checkOrder(reader, transaction, read.lastClosed);
+  if (record.state === 'Undecided') malformed(reader, 'a TransactionRecord is closed, but Undecided');
+  if (mapGet(open, transaction) !== undefined) malformed(reader, 'a TransactionRecord is open and closed');
+  if (radixGet(closedAt, record.index) !== undefined) {
+    malformed(reader, `two TransactionRecords were closed at ${record.index}`);
+  }
+  const transactions = withClosed(read.transactions, transaction, record);
+  const { index } = record;
+  return {
+    ...read,
+    transactions,
+    lastClosed: transaction,
+    firstClosed: read.firstClosed === 0 ? index : Math.min(read.firstClosed, index),
+    lastIndex: Math.max(read.lastIndex, index),
+  };
+}
+
+function checkOrder(reader: Reader, transaction: string, last: string): void {
+  if (transaction <= last) malformed(reader, 'the transactions of a state are not in ascending order');
+}
+
+/** That nothing of it is later than the state, and nothing closed should be forgotten. */
+export function checkIndexes(
+  reader: Reader,
+  { firstClosed, lastIndex }: ReadTransactions,
+  applied: number,
+  forgotten: number,
+): void {
+  if (lastIndex > applied || (firstClosed > 0 && firstClosed <= forgotten)) {
+    malformed(
+      reader,
+      `a transaction is of ${firstClosed} to ${lastIndex}, but must lie after ${forgotten} and not after ${applied}`,
+    );
+  }
+}
