@@ -15,10 +15,10 @@ import { monotonicMs } from '../machine/units.js';
 import {
   advance,
   arrive,
-  leaveGate,
-  OPEN_GATE,
-  type Gate,
-  type GateSettings,
+  freePlace,
+  NONE_ADMITTED,
+  type AdmissionState,
+  type AdmissionLimits,
   type Queued,
 } from '../transactions/admission.js';
 import type { TransactionPriority } from '../transactions/calls.js';
@@ -29,19 +29,19 @@ import type { Turn } from './turn.js';
 /** What an actor that admits `Entrant`s owns for that. */
 export interface Admissions<Entrant> extends Alarms {
   /** How many are admitted, and in which order the others wait. */
-  gate: Gate;
+  admission: AdmissionState;
   waiting: RadixArray<Entrant>;
 }
 
 export const NO_ADMISSIONS: Readonly<Admissions<never>> = {
   ...NO_ALARMS,
-  gate: OPEN_GATE,
+  admission: NONE_ADMITTED,
   waiting: emptyRadixArray(),
 };
 
 type Limited = 'maxConcurrentSessions' | 'maxConcurrentScripts';
 
-function settingsOf(options: NodeOptions, limit: Limited): GateSettings {
+function settingsOf(options: NodeOptions, limit: Limited): AdmissionLimits {
   return {
     ceiling: options[limit],
     reserved: options.reservedSlots,
@@ -68,11 +68,11 @@ export function enter<Entrant>(
   if (settings.ceiling === 0) return { type: 'Admitted', admittedAs: undefined };
   const until = monotonicMs(now.monotonic + waitMs);
   const number = newNumber(own);
-  const arrival = arrive(own.gate, settings, { number, priority, since: now.monotonic, until });
+  const arrival = arrive(own.admission, settings, { number, priority, since: now.monotonic, until });
   if (arrival.type === 'Refused') {
     return { type: 'Refused', reason: `${arrival.reason} (maxQueuedAdmissions)` };
   }
-  own.gate = arrival.gate;
+  own.admission = arrival.admission;
   if (arrival.type === 'Admitted') return { type: 'Admitted', admittedAs: priority };
   own.waiting = radixSet(own.waiting, number, entrant);
   setAlarm(own, number, until);
@@ -94,8 +94,8 @@ export function moveUp<Entrant>(
   own: Admissions<Entrant>,
   limit: Limited,
 ): Advanced<Entrant> {
-  const { gate, admitted, refused } = advance(own.gate, settingsOf(options, limit), now.monotonic);
-  own.gate = gate;
+  const { admission, admitted, refused } = advance(own.admission, settingsOf(options, limit), now.monotonic);
+  own.admission = admission;
   return {
     refused: refused.flatMap((each) => {
       const reason = `no place became free within ${each.until - each.since} ms`;
@@ -114,6 +114,6 @@ function take<Entrant>(own: Admissions<Entrant>, { number }: Queued): readonly E
 }
 
 /** A place is free again. */
-export function leave(own: Pick<Admissions<unknown>, 'gate'>, admittedAs: TransactionPriority): void {
-  own.gate = leaveGate(own.gate, admittedAs);
+export function leave(own: Pick<Admissions<unknown>, 'admission'>, admittedAs: TransactionPriority): void {
+  own.admission = freePlace(own.admission, admittedAs);
 }

@@ -14,7 +14,7 @@ import { isRead } from '../operations/operation.js';
 import { answerRead, applyCommand } from '../partition/partition.js';
 import { newTimestamp } from './outbox.js';
 import type { Turn } from './turn.js';
-import { ephemeralLapsesFor, leasesAfter } from './expiry.js';
+import { ephemeralExpiriesFor, leasesAfter } from './expiry.js';
 import { presentState, type LeaderActor } from './leader-state.js';
 
 /** Executes an operation now. Must be called only where it is confirmed that this node leads. */
@@ -25,7 +25,7 @@ export function executeEphemeral(
   operation: Operation,
 ): Answer {
   const state = presentState(own);
-  const lapsed = ephemeralLapsesFor(turn, state, operation);
+  const lapsed = ephemeralExpiriesFor(turn, state, operation);
   if (lapsed === undefined && isRead(operation) && !isAhead(state.ephemeral.state, operation)) {
     return answerRead(state.ephemeral.state, operation);
   }

@@ -31,7 +31,7 @@ import { writtenBy } from './written-keys.js';
 import type { LeaderState } from './leader-state.js';
 
 /** What has expired of all that a persistent operation looks at; undefined for nothing. */
-export function lapsesFor(
+export function expiriesFor(
   turn: Turn,
   { leases, unseen, since, inherited }: LeaderState,
   contents: Contents,
@@ -53,7 +53,7 @@ export function lapsesFor(
 }
 
 /** What has expired among the ephemeral keys and locks. */
-export function ephemeralLapsesFor(
+export function ephemeralExpiriesFor(
   turn: Turn,
   { ephemeral }: LeaderState,
   operation: Operation,

@@ -17,7 +17,7 @@ export const NODE_TUNING = {
   heartbeatIntervalMs: {
     default: 100,
     least: 1,
-    about: 'A leader tells its followers that it lives this often.',
+    about: 'A leader sends heartbeats to its followers this often.',
   },
   electionTimeoutMs: {
     default: 600,
@@ -49,7 +49,7 @@ export const NODE_TUNING = {
     default: 1_500,
     least: 0,
     about:
-      'A group to which nothing has happened for so long goes to sleep: it sends no heartbeats and has no timers until it is woken. 0 for never.',
+      'A group to which nothing has happened for so long becomes quiescent: it sends no heartbeats and has no timers until it is woken. 0 for never.',
   },
   maxAppendBytes: {
     default: 1 << 20,
@@ -80,7 +80,8 @@ export const NODE_TUNING = {
   snapshotEveryEntries: {
     default: 10_000,
     least: 1,
-    about: 'A partition takes a snapshot after this many applied entries at the earliest …',
+    about:
+      'A partition takes a checkpoint (a snapshot of its own state) after this many applied entries at the earliest …',
   },
   snapshotPercentOfRecords: {
     // Of records that are all new there are more than entries, by those of the retry table: 100 would be never.
@@ -120,13 +121,13 @@ export const NODE_TUNING = {
   persistentRevisionCleanupMs: {
     default: 300_000,
     least: 1,
-    about: 'A leader looks this often for revisions that are to go.',
+    about: 'A leader looks this often for archived revisions that are no longer retained.',
   },
   separateValuesFrom: {
     default: 512,
     least: 1,
     about:
-      'Values of at least this many bytes are kept apart from the rest of a partition, which stays in memory as a whole: memory holds those that were used last, the disk all of them.',
+      'Values of at least this many bytes are separated from the rest of a partition, which stays in memory as a whole: memory holds those that were used last, the disk all of them.',
   },
   maxValueBytesInMemory: {
     default: 256 << 20,
@@ -144,7 +145,7 @@ export const NODE_TUNING = {
     default: 8 << 20,
     least: 1,
     about:
-      'A partition also takes a snapshot when this many bytes of such values were applied since the last one, if that is no less than its records take: the log, which is in memory, has them too until then.',
+      'A partition also takes a checkpoint when this many bytes of such values were applied since the last one, if that is no less than its records take: the log, which is in memory, has them too until then.',
   },
   snapshotChunkBytes: {
     default: 256 << 10,
@@ -163,7 +164,11 @@ export const NODE_TUNING = {
     about: 'Snapshots that a node sends at a time, in all its groups.',
   },
   maxSnapshotsReceiving: { default: 2, least: 1, about: 'Snapshots that a node receives at a time.' },
-  maxSnapshotsWriting: { default: 2, least: 1, about: 'Snapshots of its own that a node writes at a time.' },
+  maxSnapshotsWriting: {
+    default: 2,
+    least: 1,
+    about: 'Checkpoints that the background writer of a node writes at a time.',
+  },
   minFreeDiskBytes: {
     default: 256 << 20,
     least: 0,
@@ -195,7 +200,8 @@ export const NODE_TUNING = {
   maxAdminRequests: {
     default: 1_000,
     least: 1,
-    about: 'The same of administrative requests.',
+    about:
+      'Administrative requests that a node has under way at a time; beyond it a client is told to try again.',
   },
   maxOpenReads: {
     default: 65_536,
@@ -207,7 +213,7 @@ export const NODE_TUNING = {
     default: 1_000,
     least: 0,
     about:
-      'A leader looks this often, while anything has an end, for keys and locks that are over and that nobody asks for. 0 for never: they then stay until they are asked for.',
+      'A leader looks this often for keys and locks that have expired and that nobody asks for. 0 for never: they then stay until they are asked for.',
   },
   sequenceBlockSize: {
     default: 1_000,
@@ -226,13 +232,13 @@ export const NODE_TUNING = {
     default: 4_096,
     least: 1,
     about:
-      'Operations on one partition that may wait for prepared transactions to be settled at a time; beyond it a client is told to try again.',
+      'Operations on one partition that may wait for write intents of prepared transactions at a time; beyond it a client is told to try again.',
   },
   intentGraceMs: {
     default: 5_000,
     least: 1,
     about:
-      'So long a prepared transaction may stay undecided before a leader of one of its partitions sees to it that it is aborted, and a committed one unsettled before it is settled for its coordinator.',
+      'Write intents may stay unresolved for this long. Then the leader of their partition aborts the transaction if it is undecided, and settles it if it is committed.',
   },
   maxUnsettledTransactions: {
     default: 16_384,
@@ -282,7 +288,7 @@ export const NODE_TUNING = {
   placementIntervalMs: {
     default: 500,
     least: 0,
-    about: 'Leaders that others should rather be are moved this often, some at a time; 0 for never.',
+    about: 'Leaderships move to their preferred nodes this often, some at a time; 0 for never.',
   },
   placementSettleMs: {
     default: 5_000,

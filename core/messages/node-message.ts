@@ -123,7 +123,7 @@ export interface SnapshotAnswer {
 export interface Heartbeats {
   readonly type: 'Heartbeats';
   readonly items: readonly GroupHeartbeat[];
-  /** Absent when the sender leads no sleeping group that concerns the receiver. */
+  /** Absent when the sender leads no quiescent group that concerns the receiver. */
   readonly beat: Beat | undefined;
   /** Absent from older versions. */
   readonly clock?: ClockReading;
@@ -134,10 +134,10 @@ export interface GroupHeartbeat {
   readonly message: Heartbeat;
 }
 
-/** For all the groups that the sender leads and that sleep at the receiver, in place of their heartbeats. */
+/** For all the groups that the sender leads and that are quiescent at the receiver, in place of their heartbeats. */
 export interface Beat {
   readonly covers: Tally;
-  /** The groups are named one by one this time, among the heartbeats: the receiver must not sleep in any other. */
+  /** The groups are named one by one this time, among the heartbeats: the receiver must not be quiescent in any other. */
   readonly listed: boolean;
 }
 
@@ -151,7 +151,7 @@ export interface Tally {
 export interface HeartbeatAnswers {
   readonly type: 'HeartbeatAnswers';
   readonly items: readonly GroupHeartbeatAnswer[];
-  /** Whether the receiver of a `Beat` sleeps in exactly the groups that it covers; absent when there was none. */
+  /** Whether the receiver of a `Beat` is quiescent in exactly the groups that it covers; absent when there was none. */
   readonly agrees: boolean | undefined;
   /** Absent from older versions. */
   readonly clock?: ClockReading;

@@ -12,8 +12,8 @@ import { assert } from '../machine/assert.js';
 import type { Step } from '../machine/machine.js';
 import { monotonicMs, NO_NODE, type GroupId, type MonotonicMs, type NodeId } from '../machine/units.js';
 import { writeGroup } from '../actors/background-writer/background-writer.js';
-import { tendReceiving } from '../actors/background-writer/snapshot-receiving.js';
-import { offerSnapshot, tendSending } from '../actors/background-writer/snapshot-sending.js';
+import { checkReceiving } from '../actors/background-writer/snapshot-receiving.js';
+import { offerSnapshot, checkSending } from '../actors/background-writer/snapshot-sending.js';
 import { openedRecords } from '../actors/background-writer/state.js';
 import { evictValues, flushValues } from '../actors/background-writer/value-writer.js';
 import { openStore } from '../actors/background-writer/values.js';
@@ -86,8 +86,8 @@ function closeGroup(closing: Closing, opened: OpenGroup): void {
   const records = openedRecords(writer, group);
   if (write !== undefined || records?.writes === true) closing.writing = added(closing.writing, group);
   for (const one of outgoing) sendOut(turn, opened, one);
-  tendSending(turn, writer, opened);
-  tendReceiving(turn, writer, opened);
+  checkSending(turn, writer, opened);
+  checkReceiving(turn, writer, opened);
   countQuiescence(turn, consensus, opened);
   if (opened.silenceCountsFrom !== undefined || raft.leader === NO_NODE)
     opened.silenceCountsFrom = silenceCountsFrom(turn, opened);
@@ -249,7 +249,7 @@ function earliestAlarm(turn: NodeTurn): MonotonicMs | undefined {
     gateway.requestAlarms?.at ?? never,
     (turn.coordinator ?? before.coordination)?.alarms?.at ?? never,
     (turn.scripts ?? before.scripts)?.alarms?.at ?? never,
-    membership.state.choresAt ?? never,
+    membership.state.maintenanceAt ?? never,
     linkAlarm(consensus, options.electionTimeoutMs) ?? never,
   );
   return earliest === never ? undefined : monotonicMs(earliest);

@@ -137,7 +137,10 @@ function enter(
     ...(isDiskLow === true ? { isDiskLow } : {}),
     groups,
     groupAlarms,
-    membership: { ...fresh.membership, choresAt: monotonicMs(now.monotonic + options.electionTimeoutMs) },
+    membership: {
+      ...fresh.membership,
+      maintenanceAt: monotonicMs(now.monotonic + options.electionTimeoutMs),
+    },
     identity: wasMember ? identity : { ...identity, progress: 0 },
   };
   const turn = openNode(options, begun, now, entropy);

@@ -124,6 +124,6 @@ function restoreMembership(
   const roster = meta ? rosterIn(partition) : undefined;
   const book = meta ? (rosterInLog(entries) ?? roster) : undefined;
   // By then a leader of group 0 has sent something, or is asked for: this node may have been removed while it was away.
-  const choresAt = meta ? monotonicMs(now.monotonic + electionTimeoutMs) : undefined;
-  return { ...emptyMembership(book, isReluctant(false, book, node)), roster, choresAt };
+  const maintenanceAt = meta ? monotonicMs(now.monotonic + electionTimeoutMs) : undefined;
+  return { ...emptyMembership(book, isReluctant(false, book, node)), roster, maintenanceAt };
 }

@@ -10,7 +10,7 @@
 import { monotonicMs, type MonotonicMs } from '../machine/units.js';
 import { TRANSACTION_PRIORITIES, type TransactionPriority } from './calls.js';
 
-export interface GateSettings {
+export interface AdmissionLimits {
   /** The highest number of concurrent transactions; 0 for no limit. */
   readonly ceiling: number;
   /** The number of places that only `high` and `critical` transactions may take. */
@@ -24,7 +24,7 @@ export interface GateSettings {
   readonly maxQueued: number;
 }
 
-export interface Gate {
+export interface AdmissionState {
   /** The number of running transactions, and how many of them are not urgent. */
   readonly open: number;
   readonly ordinary: number;
@@ -41,11 +41,11 @@ export interface Queued {
   readonly until: MonotonicMs;
 }
 
-export const OPEN_GATE: Gate = { open: 0, ordinary: 0, queue: [] };
+export const NONE_ADMITTED: AdmissionState = { open: 0, ordinary: 0, queue: [] };
 
 export type Arrival =
-  | { readonly type: 'Admitted'; readonly gate: Gate }
-  | { readonly type: 'Queued'; readonly gate: Gate }
+  | { readonly type: 'Admitted'; readonly admission: AdmissionState }
+  | { readonly type: 'Queued'; readonly admission: AdmissionState }
   | { readonly type: 'Refused'; readonly reason: string };
 
 const HIGH = TRANSACTION_PRIORITIES.indexOf('high');
@@ -54,40 +54,49 @@ function isUrgent(priority: TransactionPriority): boolean {
   return TRANSACTION_PRIORITIES.indexOf(priority) >= HIGH;
 }
 
-function hasRoom({ open, ordinary }: Gate, { ceiling, reserved }: GateSettings, urgent: boolean): boolean {
+function hasRoom(
+  { open, ordinary }: AdmissionState,
+  { ceiling, reserved }: AdmissionLimits,
+  urgent: boolean,
+): boolean {
   if (ceiling === 0) return true;
   return open < ceiling && (urgent || ordinary < ceiling - reserved);
 }
 
 /** A transaction asks to start. It does not overtake one that waits and could start now. */
-export function arrive(gate: Gate, settings: GateSettings, arriving: Queued): Arrival {
+export function arrive(admission: AdmissionState, settings: AdmissionLimits, arriving: Queued): Arrival {
   const urgent = isUrgent(arriving.priority);
-  const isNext = bestOf({ ...gate, queue: [...gate.queue, arriving] }, settings, arriving.since) === arriving;
-  if (hasRoom(gate, settings, urgent) && isNext) return { type: 'Admitted', gate: entered(gate, urgent) };
-  if (gate.queue.length >= settings.maxQueued) {
+  const isNext =
+    bestOf({ ...admission, queue: [...admission.queue, arriving] }, settings, arriving.since) === arriving;
+  if (hasRoom(admission, settings, urgent) && isNext)
+    return { type: 'Admitted', admission: entered(admission, urgent) };
+  if (admission.queue.length >= settings.maxQueued) {
     return {
       type: 'Refused',
-      reason: `${gate.queue.length} transactions wait to be admitted, and no more may`,
+      reason: `${admission.queue.length} transactions wait to be admitted, and no more may`,
     };
   }
-  return { type: 'Queued', gate: { ...gate, queue: [...gate.queue, arriving] } };
+  return { type: 'Queued', admission: { ...admission, queue: [...admission.queue, arriving] } };
 }
 
-function entered({ open, ordinary, queue }: Gate, urgent: boolean): Gate {
+function entered({ open, ordinary, queue }: AdmissionState, urgent: boolean): AdmissionState {
   return { open: open + 1, ordinary: ordinary + (urgent ? 0 : 1), queue };
 }
 
 /** A running transaction has ended. */
-export function leaveGate({ open, ordinary, queue }: Gate, priority: TransactionPriority): Gate {
+export function freePlace(
+  { open, ordinary, queue }: AdmissionState,
+  priority: TransactionPriority,
+): AdmissionState {
   return { open: open - 1, ordinary: ordinary - (isUrgent(priority) ? 0 : 1), queue };
 }
 
 /** The next transaction in the queue for which there is a place. */
-function bestOf(gate: Gate, settings: GateSettings, now: MonotonicMs): Queued | undefined {
+function bestOf(admission: AdmissionState, settings: AdmissionLimits, now: MonotonicMs): Queued | undefined {
   let best: Queued | undefined;
   let bestRank = -1;
-  for (const each of gate.queue) {
-    if (!hasRoom(gate, settings, isUrgent(each.priority))) continue;
+  for (const each of admission.queue) {
+    if (!hasRoom(admission, settings, isUrgent(each.priority))) continue;
     const rank = rankOf(each, settings, now);
     if (rank > bestRank) {
       best = each;
@@ -97,7 +106,7 @@ function bestOf(gate: Gate, settings: GateSettings, now: MonotonicMs): Queued | 
   return best;
 }
 
-function rankOf({ priority, since }: Queued, { agingMs }: GateSettings, now: MonotonicMs): number {
+function rankOf({ priority, since }: Queued, { agingMs }: AdmissionLimits, now: MonotonicMs): number {
   const own = TRANSACTION_PRIORITIES.indexOf(priority);
   if (agingMs === 0 || own >= HIGH) return own;
   return Math.min(own + Math.floor((now - since) / agingMs), HIGH);
@@ -105,25 +114,33 @@ function rankOf({ priority, since }: Queued, { agingMs }: GateSettings, now: Mon
 
 /** Admits transactions from the queue, in this order, and refuses those whose time has passed. */
 export function advance(
-  before: Gate,
-  settings: GateSettings,
+  before: AdmissionState,
+  settings: AdmissionLimits,
   now: MonotonicMs,
-): { readonly gate: Gate; readonly admitted: readonly Queued[]; readonly refused: readonly Queued[] } {
+): {
+  readonly admission: AdmissionState;
+  readonly admitted: readonly Queued[];
+  readonly refused: readonly Queued[];
+} {
   const refused = before.queue.filter(({ until }) => until <= now);
-  let gate: Gate =
+  let admission: AdmissionState =
     refused.length === 0 ? before : { ...before, queue: before.queue.filter(({ until }) => until > now) };
   const admitted: Queued[] = [];
-  for (let next = bestOf(gate, settings, now); next !== undefined; next = bestOf(gate, settings, now)) {
+  for (
+    let next = bestOf(admission, settings, now);
+    next !== undefined;
+    next = bestOf(admission, settings, now)
+  ) {
     const { number, priority } = next;
-    const queue = gate.queue.filter((each) => each.number !== number);
-    gate = entered({ ...gate, queue }, isUrgent(priority));
+    const queue = admission.queue.filter((each) => each.number !== number);
+    admission = entered({ ...admission, queue }, isUrgent(priority));
     admitted.push(next);
   }
-  return { gate, admitted, refused };
+  return { admission, admitted, refused };
 }
 
 /** When the next transaction in the queue is refused; undefined for an empty queue. */
-export function nextRefusal({ queue }: Gate): MonotonicMs | undefined {
+export function nextRefusal({ queue }: AdmissionState): MonotonicMs | undefined {
   if (queue.length === 0) return undefined;
   return monotonicMs(queue.reduce((least, { until }) => Math.min(least, until), Number.POSITIVE_INFINITY));
 }

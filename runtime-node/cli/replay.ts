@@ -256,7 +256,9 @@ function printText(
 ): void {
   const { header, lines } = trace;
   const print = (text: string): void => void process.stdout.write(`${text}\n`);
-  print(`trace      ${header.about} (recorded by version ${header.version})`);
+  // Some traces of format 2 name no version.
+  const recorded = header.version === undefined ? '' : ` (recorded by version ${header.version})`;
+  print(`trace      ${header.about}${recorded}`);
   if (header.failure !== null) print(`broken     ${header.failure.property}: ${header.failure.detail}`);
   const end = parted?.n ?? replayed;
   for (const line of lines.slice(Math.max(0, end - SHOWN_LINES), end)) print(describeLine(line));

@@ -1,6 +1,6 @@
 /**
  * Every limit of the client port: its default, its range and what it is for. The limits of the node itself are in
- * `core/node/tuning.ts`; `--set` and `wavetank settings` know both tables.
+ * `core/actors/tuning.ts`; `--set` and `wavetank settings` know both tables.
  */
 
 import type { Tunable } from '../../core/actors/tuning.js';

@@ -30,7 +30,7 @@ const GROUP_GAUGES: readonly GroupGauge[] = [
   { name: 'wavetank_raft_term', help: 'The term of the group.', valueOf: ({ raft }) => raft.term },
   {
     name: 'wavetank_raft_asleep',
-    help: 'Whether the group sleeps, because nothing happens in it.',
+    help: 'Whether the group is quiescent, because nothing happens in it.',
     valueOf: ({ raft }) => (raft.rest.asleep ? 1 : 0),
   },
   {
@@ -106,7 +106,7 @@ export function nodeFamilies({ state, waiting }: NodeReadings): readonly MetricF
       type: 'counter',
       samples: [{ value: state.coordination?.deadlocks ?? 0 }],
     },
-    gauge('wavetank_values_memory_bytes', 'Bytes of values kept apart that are in memory.', heldBytes),
+    gauge('wavetank_values_memory_bytes', 'Bytes of separated values that are in memory.', heldBytes),
     gauge(
       'wavetank_values_unwritten_bytes',
       'Of those, the bytes of which no write was asked for yet; the log has them.',

@@ -25,7 +25,7 @@ export interface Shown {
 }
 
 /** A leadership as its clock saw it. */
-interface Tenure {
+interface Leadership {
   readonly term: number;
   readonly sinceMs: number;
   /** What had been applied when it began. */
@@ -36,10 +36,10 @@ interface Tenure {
 
 /** @param driftPercent what the nodes are told of their clocks. */
 export function createEndRules(driftPercent: number): EndRules {
-  const tenures = new Map<number, Map<number, Tenure>>();
-  const ofNode = (node: number): Map<number, Tenure> => {
-    let known = tenures.get(node);
-    if (known === undefined) tenures.set(node, (known = new Map()));
+  const leaderships = new Map<number, Map<number, Leadership>>();
+  const ofNode = (node: number): Map<number, Leadership> => {
+    let known = leaderships.get(node);
+    if (known === undefined) leaderships.set(node, (known = new Map()));
     return known;
   };
   return {
@@ -49,22 +49,22 @@ export function createEndRules(driftPercent: number): EndRules {
         if (before?.raft.role === 'leader') mine.delete(raft.group);
         return;
       }
-      let tenure = mine.get(raft.group);
-      if (tenure?.term !== raft.term) {
+      let leadership = mine.get(raft.group);
+      if (leadership?.term !== raft.term) {
         const inherited = before?.partition.applied ?? 0;
-        tenure = { term: raft.term, sinceMs: nowMs, inherited, appliedAtMs: [] };
-        mine.set(raft.group, tenure);
+        leadership = { term: raft.term, sinceMs: nowMs, inherited, appliedAtMs: [] };
+        mine.set(raft.group, leadership);
       }
-      const { inherited, appliedAtMs } = tenure;
+      const { inherited, appliedAtMs } = leadership;
       while (inherited + appliedAtMs.length < partition.applied) appliedAtMs.push(nowMs);
     },
     checkShown(node, reference, operation, { index, told, nowMs }) {
-      const tenure = tenures.get(node)?.get(reference.group);
-      if (tenure === undefined) return;
+      const leadership = leaderships.get(node)?.get(reference.group);
+      if (leadership === undefined) return;
       const shown = shownUntil(reference, operation, index, told);
       if (shown === undefined) return;
       const { armedAt, expiresMs, name } = shown;
-      const { inherited, appliedAtMs, sinceMs } = tenure;
+      const { inherited, appliedAtMs, sinceMs } = leadership;
       const startMs = armedAt > inherited ? appliedAtMs[armedAt - inherited - 1] : sinceMs;
       const lastMs =
         (startMs ?? nowMs) + Math.ceil((expiresMs * (100 + driftPercent)) / (100 - driftPercent));
@@ -75,7 +75,7 @@ export function createEndRules(driftPercent: number): EndRules {
       );
     },
     crashed(node) {
-      tenures.delete(node);
+      leaderships.delete(node);
     },
   };
 }

@@ -12,7 +12,7 @@ import { PropertyBroken } from '../world/world.js';
 import { armedBy, type Reference } from './reference.js';
 import type { Raft } from './raft/group-history.js';
 
-export interface LapseRules {
+export interface ExpiryRules {
   /** The reference has executed all up to here: so much was committed by now. */
   executed(reference: Reference): void;
   /** A group after a turn: what its leader has proposed in it. */
@@ -23,11 +23,11 @@ export interface LapseRules {
 const ROUNDING_US = 2_000;
 
 /** @param trustsClocks whether clocks keep to what the nodes are told of their drift. */
-export function createLapseRules(
+export function createExpiryRules(
   trustsClocks: boolean,
   nowUs: () => number,
   reach: (feature: string) => void,
-): LapseRules {
+): ExpiryRules {
   /** By group: when each index was first known to be committed. */
   const committedAtUs: number[][] = [];
   const timesOf = (group: number): number[] => (committedAtUs[group] ??= [0]);

@@ -1,5 +1,5 @@
 /**
- * No configured bound is exceeded: what a node keeps, queues and sends stays within its settings (`core/node/tuning.ts`).
+ * No configured bound is exceeded: what a node keeps, queues and sends stays within its settings (`core/actors/tuning.ts`).
  *
  * `snapshot-rules.ts`, `value-rules.ts` and `raft/state-rules.ts` check the bounds of snapshots, reads from the disk and append windows.
  * Only what a turn changed is looked at.
@@ -54,12 +54,12 @@ export function checkNodeBounds(
   atMost(bounds, 'maxSessions', after.coordination?.sessionCount ?? 0, () => `sessions of node ${node}`);
   atMost(bounds, 'maxScripts', after.scripts?.count ?? 0, () => `scripts on node ${node}`);
   const ceilings = [
-    ['maxConcurrentSessions', before?.coordination?.gate, after.coordination?.gate],
-    ['maxConcurrentScripts', before?.scripts?.gate, after.scripts?.gate],
+    ['maxConcurrentSessions', before?.coordination?.admission, after.coordination?.admission],
+    ['maxConcurrentScripts', before?.scripts?.admission, after.scripts?.admission],
   ] as const;
-  for (const [name, old, gate] of ceilings) {
-    if (gate === undefined || gate === old) continue;
-    const { open, queue } = gate;
+  for (const [name, old, admission] of ceilings) {
+    if (admission === undefined || admission === old) continue;
+    const { open, queue } = admission;
     // 0 is for any number.
     if ((bounds[name] ?? 0) > 0) atMost(bounds, name, open, () => `transactions under way on node ${node}`);
     atMost(bounds, 'maxQueuedAdmissions', queue.length, () => `transactions that wait on node ${node}`);

@@ -51,7 +51,7 @@ import { createReachRules } from './reach-rules.js';
 import { createValueRules, newReads } from './value-rules.js';
 import { createClockRules, type ClockLimits } from './clock-rules.js';
 import { createEndRules } from './end-rules.js';
-import { createLapseRules } from './expiry-rules.js';
+import { createExpiryRules } from './expiry-rules.js';
 import { checkGroupBounds, checkMessageBounds, checkNodeBounds, type Bounds } from './limit-rules.js';
 import { createLeadRules } from './lead-rules.js';
 import {
@@ -186,7 +186,7 @@ export function createNodeRules(settings: RuleSettings, desk: Desk = NO_DESK): N
     shown: (node, group, operation, shown) => ends.checkShown(node, referenceOf(group), operation, shown),
     reach: (feature) => desk.reach(feature),
   });
-  const lapses = createLapseRules(
+  const expiries = createExpiryRules(
     leases !== undefined,
     () => desk.nowUs(),
     (feature) => desk.reach(feature),
@@ -234,8 +234,8 @@ export function createNodeRules(settings: RuleSettings, desk: Desk = NO_DESK): N
       keeping.check(known, group);
       if (known?.partition !== group.partition) clocks?.checkPartition(group.raft.self, id, group.partition);
       ends.noted(known, group, nowMs);
-      lapses.executed(reference);
-      lapses.checkProposed(reference, known?.raft, group.raft);
+      expiries.executed(reference);
+      expiries.checkProposed(reference, known?.raft, group.raft);
       checkPartition(reference, known, group, retryWindow);
     });
   };

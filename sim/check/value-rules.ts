@@ -1,5 +1,5 @@
 /**
- * Values that are kept apart: they are read only where they are, and nothing is left of those that nobody needs.
+ * Separated values: they are read only where they are, and nothing is left of those that nobody needs.
  *
  * The witness is the disk: what it made durable, never what a node says of it.
  */

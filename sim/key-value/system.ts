@@ -290,7 +290,7 @@ function describe(nodes: NodeWorld['nodes'], healed: readonly NodeId[]): string 
     .join('; ');
 }
 
-/** Of values that are kept apart, no disk holds more than its node may need. */
+/** Of separated values, no disk holds more than its node may need. */
 function checkRecords(nodes: NodeWorld['nodes']): void {
   for (const { id, state, disk } of nodes) {
     if (state !== undefined && !state.halted && !isMuted(state))

@@ -24,7 +24,7 @@ export function noticeLeadership(turn: Turn, opened: OpenGroup): void {
 }
 
 /**
- * Wakes a quiescent group before its leader does something. The leader may find then that it has slept through the loss of its majority
+ * Wakes a quiescent group before its leader does something. The leader may find then that it has lost its majority meanwhile
  * and leads no longer, and that must not happen in the middle of what it does.
  *
  * @returns whether this node leads the group.

@@ -22,7 +22,7 @@ import { isEphemeral, isTransactionLocking, isTransactionWrite } from '../operat
 import { leadingState, presentState } from '../leader-state.js';
 import { send, type Turn } from '../turn.js';
 import { executeEphemeral } from '../ephemeral.js';
-import { lapsesFor, leasesAfter } from '../expiry.js';
+import { expiriesFor, leasesAfter } from '../expiry.js';
 import { executeLocking, refusedByLock, releaseAfter } from './locking.js';
 import { refusedByBound } from './prepared-bound.js';
 import { trimIfDue, trimProposed } from './retention.js';
@@ -80,7 +80,7 @@ function executeWrite(turn: Turn, own: KeyValues, execution: Execution): void {
   const state = leadingState(own);
   const { partition } = own.group;
   if (state !== undefined && isHeldUp(turn, own, execution, partition)) return;
-  const lapsed = state === undefined ? undefined : lapsesFor(turn, state, partition, execution.operation);
+  const lapsed = state === undefined ? undefined : expiriesFor(turn, state, partition, execution.operation);
   send(turn, { to: 'consensus', type: 'Propose', execution, lapsed });
 }
 
@@ -143,7 +143,7 @@ function read(turn: Turn, own: KeyValues, execution: Execution, operation: ReadO
   const refused = ahead ? refusedAsFuture(turn, own, operation) : undefined;
   if (refused !== undefined) return answer(turn, execution, refused);
   if (isHeldUp(turn, own, execution, partition)) return;
-  const lapsed = lapsesFor(turn, presentState(own), partition, operation);
+  const lapsed = expiriesFor(turn, presentState(own), partition, operation);
   if (lapsed !== undefined || ahead) {
     // The log gets what has expired before the read is answered, or the time to which the partition has not come yet.
     return send(turn, { to: 'consensus', type: 'ProposeRead', execution, lapsed });

@@ -24,7 +24,7 @@ import {
 } from '../../operations/transaction-command.js';
 import { presentState } from '../leader-state.js';
 import type { Turn } from '../turn.js';
-import { ephemeralLapsesFor, lapsesFor } from '../expiry.js';
+import { ephemeralExpiriesFor, expiriesFor } from '../expiry.js';
 import { intervalOfKey, intervalWithin, NO_LOCKS, type HeldLock, type LockTable } from './lock-table.js';
 import type { KeyValues, KeyValuesState, TransactionLocks } from './state.js';
 import {
@@ -82,8 +82,12 @@ function shownUnder(
   const { partition } = own.group;
   const keys =
     ephemeral === true
-      ? keysUnder(state.ephemeral.state, needs, (read) => ephemeralLapsesFor(turn, state, read) !== undefined)
-      : keysUnder(partition, needs, (read) => lapsesFor(turn, state, partition, read) !== undefined);
+      ? keysUnder(
+          state.ephemeral.state,
+          needs,
+          (read) => ephemeralExpiriesFor(turn, state, read) !== undefined,
+        )
+      : keysUnder(partition, needs, (read) => expiriesFor(turn, state, partition, read) !== undefined);
   return { keys };
 }
 

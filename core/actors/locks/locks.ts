@@ -12,7 +12,7 @@ import type { ToLocks } from '../../messages/to-locks.js';
 import { answerRead } from '../../partition/partition.js';
 import { answer, executed, tryAgain } from '../answer.js';
 import { executeEphemeral } from '../ephemeral.js';
-import { lapsesFor, leasesAfter } from '../expiry.js';
+import { expiriesFor, leasesAfter } from '../expiry.js';
 import { leadingState, newLeaderState, type LeaderActor } from '../leader-state.js';
 import { isEphemeral } from '../operation-kinds.js';
 import { sweepIfDue, sweepProposed } from '../sweep.js';
@@ -41,7 +41,7 @@ export function receive(turn: Turn, own: LeaderActor, message: ToLocks): void {
 
 function propose(turn: Turn, own: LeaderActor, execution: Execution): void {
   const state = leadingState(own);
-  const lapsed = state && lapsesFor(turn, state, own.group.partition, execution.operation);
+  const lapsed = state && expiriesFor(turn, state, own.group.partition, execution.operation);
   send(turn, { to: 'consensus', type: 'Propose', execution, lapsed });
 }
 
@@ -65,7 +65,7 @@ function executeConfirmed(
     const given = executeEphemeral(turn, own, requestId, operation);
     return answer(turn, execution, executed(given, partition.applied));
   }
-  const lapsed = lapsesFor(turn, state, partition, operation);
+  const lapsed = expiriesFor(turn, state, partition, operation);
   // The leader appends the expiry to the log before it answers.
   if (lapsed !== undefined) return send(turn, { to: 'consensus', type: 'ProposeRead', execution, lapsed });
   answer(turn, execution, executed(answerRead(partition, operation), partition.applied));

@@ -53,7 +53,7 @@ export function noteGroup({ now, options }: Turn, own: MembershipActor, group: G
 
 /** Sets the alarm for maintenance to this time, unless it is set to an earlier one. */
 export function maintainAt(own: MembershipActor, at: MonotonicMs): void {
-  const { choresAt } = own.state;
-  if (choresAt !== undefined && choresAt <= at) return;
-  own.state = { ...own.state, choresAt: at };
+  const { maintenanceAt } = own.state;
+  if (maintenanceAt !== undefined && maintenanceAt <= at) return;
+  own.state = { ...own.state, maintenanceAt: at };
 }

@@ -121,7 +121,7 @@ function companions({ published }: Turn): readonly NodeId[] {
 
 /** The alarm for maintenance went off. */
 export function maintain(turn: Turn, own: MembershipActor): void {
-  own.state = { ...own.state, choresAt: undefined };
+  own.state = { ...own.state, maintenanceAt: undefined };
   tasksDue(turn, own);
   send(turn, { to: 'holds', type: 'TimerDue' });
   tellOfDraining(turn, own);

@@ -43,8 +43,8 @@ export function receive(turn: Turn, own: MembershipActor, message: ToMembership)
     case 'WakeHolds':
       return maintainAt(own, message.at);
     case 'TimerDue': {
-      const { choresAt } = own.state;
-      if (choresAt !== undefined && choresAt <= turn.now.monotonic) maintain(turn, own);
+      const { maintenanceAt } = own.state;
+      if (maintenanceAt !== undefined && maintenanceAt <= turn.now.monotonic) maintain(turn, own);
       return;
     }
     default:

@@ -33,7 +33,7 @@ export interface Membership {
   /** This node campaigns later than others do, so that they win where they can. */
   readonly reluctant: boolean;
   /** When maintenance is due next; undefined while there is nothing to do. */
-  readonly choresAt: MonotonicMs | undefined;
+  readonly maintenanceAt: MonotonicMs | undefined;
   /** When leaders were last moved for the sake of an even distribution, and how many more may be moved now. */
   readonly placedAt: MonotonicMs;
   readonly movesLeft: number;
@@ -100,7 +100,7 @@ export function emptyMembership(book: Roster | undefined, reluctant: boolean): M
     draining: false,
     leaving: EMPTY_LIST,
     reluctant,
-    choresAt: undefined,
+    maintenanceAt: undefined,
     placedAt: 0 as MonotonicMs,
     movesLeft: 0,
   };

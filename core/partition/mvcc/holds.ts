@@ -24,7 +24,6 @@ import {
   HoldCode,
   MAX_HOLDS,
   type AcquireHoldOperation,
-  type HoldOutcome,
   type HoldWrite,
   type RenewHoldOperation,
   type SetFloorOperation,

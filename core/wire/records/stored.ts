@@ -1,4 +1,4 @@
-/** What lies under a node's storage keys: a group's term and vote, its log segments, its snapshot, values kept apart. */
+/** What lies under a node's storage keys: a group's term and vote, its log segments, its snapshot, separated values. */
 
 import type { LogIndex } from '../../machine/units.js';
 import type {

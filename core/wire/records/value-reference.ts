@@ -1,4 +1,4 @@
-/** What stands in a state for a value that is kept apart. */
+/** What stands in a state for a separated value. */
 
 import { MAX_VERSIONS_BYTES } from '../../partition/key-entry.js';
 import { MAX_VALUE_BYTES } from '../../operations/validate.js';

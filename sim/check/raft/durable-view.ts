@@ -74,7 +74,7 @@ function placeOf(index: number, term: number): number {
 /** Takes note of one durable change; gives the group that it belongs to. */
 export function noteChange(viewOf: (group: number) => DurableView, change: StorageChange<Stored>): void {
   const key = change.type === 'DropRange' ? change.from : change.key;
-  // Values that are kept apart are no part of what a group says or promises: `value-rules.ts` looks after them.
+  // Separated values are no part of what a group says or promises: `value-rules.ts` looks after them.
   if (key.startsWith(COLD_PREFIX) || key === IDENTITY_RECORD) return;
   const view = viewOf(Number.parseInt(key.slice('group/'.length, 'group/'.length + 8), 16));
   if (change.type === 'Drop') return;

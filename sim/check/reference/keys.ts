@@ -288,7 +288,7 @@ function sameVersion(fact: KeyFact, found: KeyVersion | undefined): boolean {
   );
 }
 
-/** A value that is kept apart is known by its length and its digest. */
+/** A separated value is known by its length and its digest. */
 function sameValue(kept: KeptValue, value: Value): boolean {
   if (!isReference(kept)) return sameBytes(kept, value);
   return value !== null && kept.bytes === value.length && kept.digest === sha256(value);

@@ -10,7 +10,7 @@ import {
 import { toText } from '../text.js';
 import type { FinalKey } from './judge.js';
 
-/** Keys whose values are kept apart from the state are left out: only a disk has them. */
+/** Keys whose values are separated from the state are left out: only a disk has them. */
 export function finalKeys(nodes: readonly { readonly state: NodeState | undefined }[]): readonly FinalKey[] {
   const newest = new Map<number, PartitionState>();
   for (const { state } of nodes) {

@@ -332,8 +332,8 @@ export const SERVICES: readonly Bug[] = [
     'an ephemeral lease is over as soon as anything is',
     edit(
       'core/actors/ephemeral.ts',
-      'const lapsed = ephemeralLapsesFor(turn, state, operation);',
-      "const lapsed = 'resource' in operation && turn.now.monotonic % 4 === 0 ? ephemeralLapsesFor(turn, { ...state, ephemeral: { ...state.ephemeral, leases: { ...state.ephemeral.leases, nextEnd: 0 } } }, operation) : ephemeralLapsesFor(turn, state, operation);",
+      'const lapsed = ephemeralExpiriesFor(turn, state, operation);',
+      "const lapsed = 'resource' in operation && turn.now.monotonic % 4 === 0 ? ephemeralExpiriesFor(turn, { ...state, ephemeral: { ...state.ephemeral, leases: { ...state.ephemeral.leases, nextEnd: 0 } } }, operation) : ephemeralExpiriesFor(turn, state, operation);",
     ),
     edit(
       EXPIRY,

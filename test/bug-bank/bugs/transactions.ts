@@ -224,10 +224,10 @@ const MISTAKES: readonly Bug[] = [
   ),
 ];
 
-/** A mistake that shows where values are kept apart. */
+/** A mistake that shows where values are separated. */
 const APART = bug(
   'superseded-by-transaction-kept',
-  'a value that is kept apart stays on the disk when a transaction supersedes it',
+  'a separated value stays on the disk when a transaction supersedes it',
   edit(
     'core/actors/background-writer/value-writer.ts',
     '      return writtenBy(before, operation).map(({ key }) => key);',

@@ -15,7 +15,7 @@ const RECEIVING = 'core/actors/background-writer/snapshot-receiving.ts';
 export const VALUES: readonly Bug[] = [
   bug(
     'value-by-length',
-    'a value that is kept apart equals any other of its length',
+    'a separated value equals any other of its length',
     edit(
       REFERENCE,
       '  return value !== null && isValueOf(kept, value);',
@@ -24,7 +24,7 @@ export const VALUES: readonly Bug[] = [
   ),
   bug(
     'value-apart-differs',
-    'a value that is kept apart equals no other',
+    'a separated value equals no other',
     edit(
       REFERENCE,
       '  return value !== null && isValueOf(kept, value);',
@@ -218,7 +218,7 @@ export const VALUES: readonly Bug[] = [
   ),
   bug(
     'value-missing-in-logged-read',
-    'a read that goes through the log shows nothing where a value is kept apart',
+    'a read that goes through the log shows nothing where a value is separated',
     edit(
       'core/actors/consensus/applying.ts',
       'return outcome.code === KeyValueCode.got ? operation : undefined;',

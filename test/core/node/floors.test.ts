@@ -141,7 +141,7 @@ describe('a hold', () => {
     expect(held).toEqual(everywhere(stamp(500)));
     expect(floorsOf(cluster.node(1))).toEqual(everywhere(ZERO_TIMESTAMP));
     expect(ended).toMatchObject([{ space: 'hold', name: holdIdOf('a', stamp(500)) }]);
-    expect(leader.state.membership.choresAt).toBeUndefined();
+    expect(leader.state.membership.maintenanceAt).toBeUndefined();
     expect(leader.state.floors).toMatchObject({ lacking: 0, raiseAt: undefined });
     expect(groupOf(leader.state, groupId(0)).keyValues?.sweepAt).toBeUndefined();
   });

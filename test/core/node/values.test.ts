@@ -71,7 +71,7 @@ function withColdValue(text: string, options: Partial<NodeOptions> = {}): TestNo
   return node;
 }
 
-describe('a value that is kept apart', () => {
+describe('a separated value', () => {
   it('stands in the state as a reference; a shorter one as itself', () => {
     const node = ready(ROOMY);
     write(node, 'long', 'four');

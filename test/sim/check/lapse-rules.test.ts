@@ -9,7 +9,7 @@ import {
   type Operation,
   type RequestId,
 } from '../../../core/index.js';
-import { createLapseRules } from '../../../sim/check/expiry-rules.js';
+import { createExpiryRules } from '../../../sim/check/expiry-rules.js';
 import { createReference, execute, type Reference } from '../../../sim/check/reference.js';
 import { leader, raft, verdictOf } from './support/states.js';
 
@@ -39,7 +39,7 @@ beforeEach(() => {
 
 /** What a leader that proposes the end of a lease after so long is told. */
 function endAfter(ms: number, armedAt = 1, trusted = true, role: 'leader' | 'follower' = 'leader'): string {
-  const rules = createLapseRules(
+  const rules = createExpiryRules(
     trusted,
     () => nowUs,
     () => undefined,
