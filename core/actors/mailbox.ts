@@ -1,8 +1,8 @@
 /**
  * Back-pressure: every actor that keeps requests until it can answer them has one limit on their number, which is a setting.
  *
- * The queue of messages between actors is empty after every turn, so it needs no limit. Locks, identity, the intent resolver and holds keep no
- * requests beyond those that other actors have accepted.
+ * The queue of messages between actors is empty after every turn, so it needs no limit. Locks, identity and the intent resolver keep no
+ * requests.
  */
 
 import type { TunableName } from './tuning.js';
@@ -17,6 +17,7 @@ const MAILBOXES = {
     'operations on this partition wait for transactions that are prepared',
   ],
   sequences: ['maxWaitingReservations', 'reservations wait for the next block of this sequence'],
+  holds: ['maxWaitingHolds', 'acquisitions of holds wait until all partitions have their floor'],
   'background-writer': ['maxValueReads', 'reads wait on this node for values from its disk'],
   coordinator: ['maxSessions', 'transactions are open on this node'],
   scripts: ['maxScripts', 'scripts run on this node'],
@@ -28,8 +29,9 @@ export function whyFull(
   { options }: Pick<Turn, 'options'>,
   actor: keyof typeof MAILBOXES,
   unanswered: number,
+  outcome: string = 'nothing was executed',
 ): string | undefined {
   const [limit, kept] = MAILBOXES[actor];
   if (unanswered < options[limit]) return undefined;
-  return `${unanswered} ${kept}, and no more may (${limit}); nothing was executed: retry it later`;
+  return `${unanswered} ${kept}, and no more may (${limit}); ${outcome}: retry it later`;
 }

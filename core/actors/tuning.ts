@@ -228,6 +228,12 @@ export const NODE_TUNING = {
     about:
       'Reservations of one sequence that may wait for its next block at a time; beyond it a client is told to try again.',
   },
+  maxWaitingHolds: {
+    default: 10_000,
+    least: 1,
+    about:
+      'Acquisitions of snapshot holds that may wait for the partitions at a time; beyond it a client is told to try again.',
+  },
   maxBlockedOperations: {
     default: 4_096,
     least: 1,
@@ -312,6 +318,7 @@ export const OPTIONAL_TUNABLES = [
   'maxAdminRequests',
   'maxSessions',
   'maxScripts',
+  'maxWaitingHolds',
 ] as const satisfies readonly TunableName[];
 type OptionalTunable = (typeof OPTIONAL_TUNABLES)[number];
 

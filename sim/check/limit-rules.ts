@@ -27,6 +27,7 @@ type Bound =
   | 'maxAdminRequests'
   | 'maxSessions'
   | 'maxScripts'
+  | 'maxWaitingHolds'
   | 'maxConcurrentSessions'
   | 'maxConcurrentScripts'
   | 'maxQueuedAdmissions';
@@ -53,6 +54,12 @@ export function checkNodeBounds(
   atMost(bounds, 'maxAdminRequests', tasks.length, () => `administrative requests on node ${node}`);
   atMost(bounds, 'maxSessions', after.coordination?.sessionCount ?? 0, () => `sessions of node ${node}`);
   atMost(bounds, 'maxScripts', after.scripts?.count ?? 0, () => `scripts on node ${node}`);
+  atMost(
+    bounds,
+    'maxWaitingHolds',
+    after.acquiredHolds?.length ?? 0,
+    () => `holds that wait on node ${node}`,
+  );
   const ceilings = [
     ['maxConcurrentSessions', before?.coordination?.admission, after.coordination?.admission],
     ['maxConcurrentScripts', before?.scripts?.admission, after.scripts?.admission],

@@ -152,6 +152,7 @@ function stormOver(seed: number, nodes: number, spares = 0): KeyValueScenario {
         forwardTimeoutMs: pick('forward timeout', [80, 250, 700]),
         retryWindow: 10_000,
         maxRequests: pick('requests', [2, 100_000, 100_000, 100_000]),
+        maxWaitingHolds: pick('waiting holds', [1, 10_000, 10_000]),
         maxAdminRequests: pick('admin requests', [1, 1_000, 1_000]),
         maxOpenReads: pick('open reads', [20, 1_000]),
         expirySweepMs: pick('expiry sweep', [0, 100, 1_000]),

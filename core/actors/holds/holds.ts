@@ -11,6 +11,7 @@
  * present floor, because it does not know how far its predecessors came. While there are no holds, nothing is sent and no alarm is set.
  */
 
+import { castDraft, type Draft } from 'immer';
 import { compareTimestamps, ZERO_TIMESTAMP, type Timestamp } from '../../clock/hybrid-clock.js';
 import { EMPTY_LIST } from '../../collections/list.js';
 import {
@@ -21,6 +22,7 @@ import {
   radixSet,
   type RadixArray,
 } from '../../collections/radix-array.js';
+import { update } from '../../collections/update.js';
 import { unreachable } from '../../machine/assert.js';
 import {
   groupId,
@@ -41,7 +43,8 @@ import type { ToHolds } from '../../messages/to-holds.js';
 import type { Operation } from '../../operations/command.js';
 import { HoldCode } from '../../operations/hold-command.js';
 import { lowestHeld } from '../../partition/mvcc/holds.js';
-import { answer, tryAgain } from '../answer.js';
+import { answer, overloaded, tryAgain } from '../answer.js';
+import { whyFull } from '../mailbox.js';
 import { sendAtOnce } from '../outbox.js';
 import { send, type Turn } from '../turn.js';
 import { groupView } from '../views.js';
@@ -145,10 +148,16 @@ function endFloors(turn: Turn, own: Holds): void {
 }
 
 /** The acquisition waits until group 0 settles, and perhaps longer. */
-function holdAcquired({ now, options }: Turn, own: Holds, replyTo: ReplyAddress, result: Executed): void {
+function holdAcquired(turn: Turn, own: Holds, replyTo: ReplyAddress, result: Executed): void {
+  const { now, options } = turn;
   const others = (own.acquired ?? EMPTY_LIST).filter(
-    (one) => one.until > now.monotonic && !sameAddress(one.replyTo, replyTo),
+    (one) =>
+      one.until > now.monotonic && !(one.result.index === result.index && sameAddress(one.replyTo, replyTo)),
   );
+  const full = whyFull(turn, 'holds', others.length, 'the hold exists, but may not protect anything yet');
+  if (full !== undefined) {
+    return answer(turn, { group: META_GROUP, replyTo }, overloaded(groupView(turn, META_GROUP), full));
+  }
   const until = monotonicMs(now.monotonic + options.requestTimeoutMs);
   own.acquired = [...others, { replyTo, result, until }];
 }
@@ -172,14 +181,17 @@ function begin(turn: Turn, own: Holds, timestamp: Timestamp, position: LogIndex)
   wakeAt(turn, now.monotonic);
 }
 
+function changeFloors(own: Holds, change: (draft: Draft<Floors>) => void): void {
+  own.floors = update(own.floors ?? NO_FLOORS, change);
+}
+
 function wakeAt(turn: Turn, at: MonotonicMs): void {
   send(turn, { to: 'membership', type: 'WakeHolds', at });
 }
 
 function raiseLater(turn: Turn, own: Holds): void {
-  const floors = own.floors ?? NO_FLOORS;
-  const raiseAt = floors.raiseAt ?? monotonicMs(turn.now.monotonic + RAISE_AFTER_MS);
-  own.floors = { ...floors, raiseAt };
+  const raiseAt = own.floors?.raiseAt ?? monotonicMs(turn.now.monotonic + RAISE_AFTER_MS);
+  changeFloors(own, (draft) => (draft.raiseAt = raiseAt));
   wakeAt(turn, raiseAt);
 }
 
@@ -196,8 +208,7 @@ function spreadFloors(turn: Turn, own: Holds): void {
   for (const group of groups) leaderless = !sendTo(turn, group, floors) || leaderless;
   const patience = leaderless ? options.heartbeatIntervalMs : options.forwardTimeoutMs;
   const sendAt = monotonicMs(now.monotonic + patience);
-  // An answer may have come at once.
-  own.floors = { ...(own.floors ?? NO_FLOORS), sendAt };
+  changeFloors(own, (draft) => (draft.sendAt = sendAt));
   wakeAt(turn, sendAt);
 }
 
@@ -211,11 +222,12 @@ function raiseIfDue(turn: Turn, own: Holds): void {
   if (now.monotonic < floors.raiseAt) return wakeAt(turn, floors.raiseAt);
   if (floors.lacking > 0) {
     const raiseAt = monotonicMs(now.monotonic + RAISE_AFTER_MS);
-    own.floors = { ...floors, raiseAt };
+    changeFloors(own, (draft) => (draft.raiseAt = raiseAt));
     return wakeAt(turn, raiseAt);
   }
   const wanted = lowestHeld(retention.live);
-  if (compareTimestamps(wanted, floors.timestamp) === 0) own.floors = { ...floors, raiseAt: undefined };
+  if (compareTimestamps(wanted, floors.timestamp) === 0)
+    changeFloors(own, (draft) => (draft.raiseAt = undefined));
   else begin(turn, own, wanted, retention.changedAt);
 }
 
@@ -250,10 +262,13 @@ function floorAnswered(
   const isTaken =
     result.type === 'Executed' && result.outcome.family === 'hold' && result.outcome.code === HoldCode.set;
   if (isTaken) {
-    own.floors = { ...floors, missing: radixDelete(floors.missing, group), lacking: floors.lacking - 1 };
+    changeFloors(own, (draft) => {
+      draft.missing = castDraft(radixDelete(floors.missing, group));
+      draft.lacking -= 1;
+    });
     return answerAcquired(turn, own);
   }
-  const soon = now.monotonic + options.heartbeatIntervalMs;
-  own.floors = { ...floors, sendAt: monotonicMs(Math.min(floors.sendAt, soon)) };
-  wakeAt(turn, own.floors.sendAt);
+  const sendAt = monotonicMs(Math.min(floors.sendAt, now.monotonic + options.heartbeatIntervalMs));
+  changeFloors(own, (draft) => (draft.sendAt = sendAt));
+  wakeAt(turn, sendAt);
 }

@@ -1,6 +1,6 @@
 /** The administrative requests that are under way on a node. */
 
-import { produce } from 'immer';
+import { update } from '../../collections/update.js';
 import { monotonicMs } from '../../machine/units.js';
 import type { AdminAnswer, AdminRefusal } from '../../messages/admin.js';
 import { reply, sendAtOnce } from '../outbox.js';
@@ -37,7 +37,7 @@ export function keep(turn: Turn, own: MembershipActor, task: AdminTask, stage: A
 }
 
 export function saveTask(own: MembershipActor, changed: AdminTask): void {
-  own.state = produce(own.state, (draft) => {
+  own.state = update(own.state, (draft) => {
     const at = draft.tasks.findIndex(({ number }) => number === changed.number);
     const tasks: AdminTask[] = draft.tasks;
     if (at < 0) tasks.push(changed);
@@ -46,7 +46,7 @@ export function saveTask(own: MembershipActor, changed: AdminTask): void {
 }
 
 export function dropTask(own: MembershipActor, { number }: AdminTask): void {
-  own.state = produce(own.state, (draft) => {
+  own.state = update(own.state, (draft) => {
     draft.tasks = draft.tasks.filter((task) => task.number !== number);
   });
 }

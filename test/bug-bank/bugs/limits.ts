@@ -69,6 +69,14 @@ export const LIMITS: readonly Bug[] = [
     ),
   ),
   under(
+    'held-pasts',
+    bug(
+      'waiting-holds-unbounded',
+      'one acquisition of a hold more than may waits for the partitions',
+      edit('core/actors/holds/holds.ts', "'holds', others.length,", "'holds', others.length - 1,"),
+    ),
+  ),
+  under(
     'hot-sequences',
     bug(
       'reservations-unbounded',

@@ -88,6 +88,30 @@ describe('a hold', () => {
     expect(floorsOf(leader)).toEqual(everywhere(stamp(500)));
   });
 
+  it('is answered together with another one that the same node has forwarded', () => {
+    const cluster = startCluster({ forwardTimeoutMs: 4_000 });
+    const other = (cluster.leader(0).id % 3) + 1;
+
+    cluster.ask(other, 1, hold('a', stamp(500)));
+    ask(cluster, other, 2, hold('b', stamp(400)));
+
+    const { answers } = cluster.node(other);
+    expect([answers.get(1)?.code, answers.get(2)?.code]).toEqual([HoldCode.set, HoldCode.set]);
+  });
+
+  it('is to be acquired again when too many wait, and the answer names the limit', () => {
+    const cluster = startCluster({ maxWaitingHolds: 1 });
+    const { id } = cluster.leader(0);
+    ask(cluster, id, 1, hold('a', stamp(500)), 100, notOfGroup(2));
+
+    const answer = ask(cluster, id, 2, hold('b', stamp(400)), 100, notOfGroup(2));
+
+    expect(answer).toMatchObject({
+      code: HoldCode.mustRetry,
+      reason: expect.stringContaining('maxWaitingHolds'),
+    });
+  });
+
   it('is to be acquired again where that takes too long, but is there', () => {
     const cluster = startCluster();
     const { id } = cluster.leader(0);
