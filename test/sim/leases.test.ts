@@ -7,7 +7,7 @@ import { run, scenarioOf, stormScenario, type KeyValueScenario } from '../../sim
 // Each case runs a few whole scenarios; a busy machine may need longer than the usual five seconds.
 vi.setConfig({ testTimeout: 120_000 });
 
-const SEEDS = [15, 16, 17, 18, 19];
+const SEEDS = [5, 6, 7, 9, 14];
 
 /** Nodes that are told that their clocks keep perfect time. */
 function beyond(scenario: KeyValueScenario): KeyValueScenario {

@@ -17,6 +17,8 @@ export async function bundleSim(format: 'es' | 'iife'): Promise<string> {
     configFile: false,
     root: ROOT,
     logLevel: 'error',
+    // immer reads it. Vite replaces it by itself in an application, but not in a library.
+    define: { 'process.env.NODE_ENV': '"production"' },
     build: {
       write: false,
       minify: false,
