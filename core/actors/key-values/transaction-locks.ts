@@ -55,7 +55,9 @@ export function acquireLocks(
 ): Acquired {
   const table = withoutOver(before, now);
   const wanted = needs.map((need) => ({ need, interval: intervalOf(need), shared: isShared(need) }));
-  const name = `${transaction}\0${needs.map(nameOf).join('\0\0')}`;
+  // A place for a shared lock lets other shared ones pass, so it must not stand for an exclusive one.
+  const names = wanted.map(({ need, shared }) => (shared ? `shared ${nameOf(need)}` : nameOf(need)));
+  const name = `${transaction}\0${names.join('\0\0')}`;
   const place = mapGet(table.places, name);
   const inTheWay =
     firstOf(wanted, (one) => holderOf(table, transaction, one, now)) ??

@@ -382,6 +382,18 @@ describe('the table', () => {
     expect(overtaken).toBeGreaterThan(0);
   });
 
+  it('keeps a place in line for an exclusive lock of a range whose shared lock was asked for before', () => {
+    const locks = table();
+    const range = { type: 'RangeLock', prefix: 'a' } as const;
+    locks.acquire('A', [{ type: 'KeyLock', key: 'a' }], 2_000);
+    locks.acquire('B', [{ ...range, mode: 'shared' }], 2_000);
+    locks.acquire('B', [{ ...range, mode: 'exclusive' }], 2_000);
+
+    const told = locks.acquire('C', [{ type: 'RangeLock', prefix: 'ab', mode: 'shared' }], 2_000);
+
+    expect(told).not.toBe('Locked');
+  });
+
   it('serves everybody within one round, whatever the order in which they ask', () => {
     const order = fc.shuffledSubarray(['A', 'B', 'C', 'D', 'E'], { minLength: 5 });
     fc.assert(
