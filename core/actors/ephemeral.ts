@@ -15,7 +15,7 @@ import { answerRead, applyCommand } from '../partition/partition.js';
 import { newTimestamp } from './outbox.js';
 import type { Turn } from './turn.js';
 import { ephemeralExpiriesFor, leasesAfter } from './expiry.js';
-import { presentState, type LeaderActor } from './leader-state.js';
+import { presentState, withSweepTime, type LeaderActor } from './leader-state.js';
 
 /** Executes an operation now. Must be called only where it is confirmed that this node leads. */
 export function executeEphemeral(
@@ -46,13 +46,13 @@ export function changeEphemeral(
   const command = lapsed === undefined ? plain : { ...plain, lapsed };
   const index = logIndex(state.applied + 1);
   const applied = applyCommand(state, index, command, turn.options.retryWindow);
-  own.state = {
+  own.state = withSweepTime(turn, {
     ...known,
     ephemeral: {
       state: applied.state,
       leases: leasesAfter(turn, leases, state, applied.state, index, command),
     },
-  };
+  });
   const { outcome, reason } = applied;
   return reason === undefined ? { outcome } : { outcome, reason };
 }

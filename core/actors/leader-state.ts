@@ -8,9 +8,9 @@
 
 import { NO_LEASES, type Leases, type Space } from '../leases/leases.js';
 import { present } from '../machine/assert.js';
-import { logIndex, type LogIndex, type MonotonicMs, type Term } from '../machine/units.js';
+import { logIndex, monotonicMs, type LogIndex, type MonotonicMs, type Term } from '../machine/units.js';
 import { EMPTY_PARTITION, type PartitionState } from '../partition/partition.js';
-import type { GroupView } from './turn.js';
+import type { GroupView, LeaderView, Turn } from './turn.js';
 
 /** An actor of one partition that has a state only while this node leads it. */
 export interface LeaderActor<State extends { readonly term: Term } = LeaderState> {
@@ -86,4 +86,25 @@ export function leadingState<State extends { readonly term: Term }>({
 /** The same where it is known that this node leads. */
 export function presentState<State extends LeaderState>(own: LeaderActor<State>): State {
   return present(leadingState(own), () => `this node does not lead group ${own.group.raft.group}`);
+}
+
+/** Whether it is time to look for what has expired (`sweep.ts`). */
+export function isSweepDue({ unseen, sweepFrom, sweepAt }: LeaderView, now: MonotonicMs): boolean {
+  return unseen === undefined ? sweepAt !== undefined && now >= sweepAt : now >= sweepFrom;
+}
+
+/** When the first lease has ended, but not too soon after the last sweep. */
+export function nextSweep({ leases, ephemeral, unseen, sweepFrom }: LeaderState): MonotonicMs | undefined {
+  if (unseen !== undefined) return sweepFrom;
+  const first = Math.min(leases.nextEnd ?? NEVER, ephemeral.leases.nextEnd ?? NEVER);
+  return first === NEVER ? undefined : monotonicMs(Math.max(first + 1, sweepFrom));
+}
+
+const NEVER = Number.POSITIVE_INFINITY;
+
+/** A state whose leases have changed, with the time of its next sweep. The first sweep of a leadership sets that time itself. */
+export function withSweepTime<State extends LeaderState>({ options }: Turn, state: State): State {
+  if (options.expirySweepMs === 0 || state.unseen !== undefined) return state;
+  const sweepAt = nextSweep(state);
+  return sweepAt === state.sweepAt ? state : { ...state, sweepAt };
 }

@@ -59,6 +59,11 @@ export function withDefaultTuning(options: NodeOptions): FullNodeOptions {
   return { ...options, ...Object.fromEntries(optional) } as FullNodeOptions;
 }
 
+/** Whether old revisions of keys are removed. */
+export function limitsHistory(options: NodeOptions): boolean {
+  return options.persistentRevisionRetentionCount > 0 || options.persistentRevisionRetentionAgeMs > 0;
+}
+
 /** What is wrong with these options, in words; empty when nothing is. */
 export function checkNodeOptions(given: NodeOptions): readonly string[] {
   const options = withDefaultTuning(given);

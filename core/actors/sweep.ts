@@ -8,14 +8,16 @@
 
 import { mapForEach } from '../collections/ordered-map.js';
 import { endedLeases, lastMomentOf, leaseIn, withLease, type Leases } from '../leases/leases.js';
-import { monotonicMs, type LogIndex, type MonotonicMs } from '../machine/units.js';
+import { monotonicMs, type LogIndex } from '../machine/units.js';
 import type { LeaseOwner } from '../messages/to-consensus.js';
 import { OWN_REQUEST_ID_PREFIX, type Lapse, type Operation, type RequestId } from '../operations/command.js';
 import { liveHolds } from '../partition/mvcc/holds.js';
 import { send, type Turn } from './turn.js';
 import { changeEphemeral } from './ephemeral.js';
 import {
+  isSweepDue,
   leadingState,
+  nextSweep,
   presentState,
   type LeaderActor,
   type LeaderState,
@@ -37,7 +39,7 @@ export function sweepIfDue(turn: Turn, own: LeaderActor, actor: LeaseOwner): voi
   const now = turn.now.monotonic;
   const known = leadingState(own);
   if (known === undefined) return;
-  if (isDue(known, now)) {
+  if (isSweepDue(known, now)) {
     const { group } = raft;
     if (raft.rest.asleep) {
       const then = { to: actor, type: 'Sweep', group } as const;
@@ -58,19 +60,6 @@ export function sweepProposed(own: LeaderActor, index: LogIndex | undefined): vo
   const state = leadingState(own);
   if (state !== undefined && index !== undefined) own.state = { ...state, sweep: index };
 }
-
-function isDue({ unseen, sweepFrom, sweepAt }: LeaderState, now: MonotonicMs): boolean {
-  return unseen === undefined ? sweepAt !== undefined && now >= sweepAt : now >= sweepFrom;
-}
-
-/** When the first lease has ended, but not too soon after the last sweep. */
-function nextSweep({ leases, ephemeral, unseen, sweepFrom }: LeaderState): MonotonicMs | undefined {
-  if (unseen !== undefined) return sweepFrom;
-  const first = Math.min(leases.nextEnd ?? NEVER, ephemeral.leases.nextEnd ?? NEVER);
-  return first === NEVER ? undefined : monotonicMs(Math.max(first + 1, sweepFrom));
-}
-
-const NEVER = Number.POSITIVE_INFINITY;
 
 function sweepPersistent(turn: Turn, own: LeaderActor, actor: LeaseOwner): void {
   const { raft, partition } = own.group;

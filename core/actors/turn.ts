@@ -5,6 +5,7 @@
  * actor replaces fields of `own`, and what others have read before stays as it was.
  */
 
+import { added } from '../collections/list.js';
 import type { RadixArray } from '../collections/radix-array.js';
 import type { Bend } from '../machine/bend.js';
 import type { Clocks } from '../machine/machine.js';
@@ -36,12 +37,12 @@ export interface Turn {
   readonly published: Published;
   readonly outbox: Outbox;
   /** The messages between the actors of this node, in the order in which they were sent. */
-  readonly mail: ActorMessage[];
+  mail: readonly ActorMessage[];
 }
 
 /** Sends a message to an actor of this node. It is delivered after all that were sent before, when the present one is handled. */
-export function send({ mail }: Turn, message: ActorMessage): void {
-  mail.push(message);
+export function send(turn: Turn, message: ActorMessage): void {
+  turn.mail = added(turn.mail, message);
 }
 
 /** What actors let others read. It cannot change while an actor handles a message. */
@@ -75,11 +76,18 @@ export interface StoredView extends GroupView {
   readonly silenceCountsFrom: MonotonicMs | undefined;
   readonly keyValues: LeaderView | undefined;
   readonly locks: LeaderView | undefined;
+  /** When the intent resolver has something to do. */
+  readonly resolver:
+    { readonly unresolved: { readonly wakeAt: MonotonicMs | undefined } | undefined } | undefined;
 }
 
 /** What a leader keeps in its memory alone. */
 export interface LeaderView {
   readonly ephemeral: { readonly state: PartitionState };
+  /** See `LeaderState`. */
+  readonly unseen: object | undefined;
+  readonly sweepFrom: MonotonicMs;
+  readonly sweepAt: MonotonicMs | undefined;
 }
 
 export interface MembershipView {

@@ -5,8 +5,11 @@
  * them stay empty or get one item, so that room would be most of what a turn allocates.
  */
 
-/** The initial value of every list. Shared, and never changed. */
-export const EMPTY_LIST: readonly never[] = [];
+/**
+ * The initial value of every list. Shared, and never changed. V8 stores `[]` as an array of small integers; this one is an array of objects
+ * like the lists that replace it, so loops see one kind only.
+ */
+export const EMPTY_LIST: readonly never[] = [null as never].slice(1);
 
 /** Appends to a list that only the caller uses: in place, unless the list is the shared empty one. */
 export function added<T>(list: readonly T[], item: T): readonly T[] {

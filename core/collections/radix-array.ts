@@ -6,7 +6,7 @@
  * anywhere, and both ends can be cut off, so a log that is compacted and truncated never moves its entries.
  */
 
-import { assert } from '../machine/assert.js';
+import { ImpossibleState } from '../machine/assert.js';
 
 const BITS = 5;
 const WIDTH = 1 << BITS;
@@ -58,10 +58,10 @@ export function radixGet<T>(array: RadixArray<T>, position: number): T | undefin
 
 /** The array with `value` at `position`, which must be a safe integer of 0 or more. */
 export function radixSet<T>(array: RadixArray<T>, position: number, value: T): RadixArray<T> {
-  assert(
-    Number.isSafeInteger(position) && position >= 0,
-    () => `radix array position ${position} is not 0 or more`,
-  );
+  // Not `assert`: its closure would be allocated in every call.
+  if (!Number.isSafeInteger(position) || position < 0) {
+    throw new ImpossibleState(`radix array position ${position} is not 0 or more`);
+  }
   let { height, root } = array;
   while (position >= capacity(height)) {
     root = root === undefined ? undefined : [root];

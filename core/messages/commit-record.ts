@@ -7,8 +7,15 @@ import type { Stored } from './disk.js';
 
 /** The beginning of the keys of a group's records. */
 export function groupPrefix(group: GroupId): string {
+  return PREFIXES[group] ?? prefixOf(group);
+}
+
+function prefixOf(group: number): string {
   return `group/${hexadecimal(group, 8)}/`;
 }
+
+/** Those of the first groups are made once, because every append to a log needs one. */
+const PREFIXES: readonly string[] = Array.from({ length: 1_025 }, (_, group) => prefixOf(group));
 
 /** With it a group knows after a restart, without the others, how much of its log was committed. */
 export function putCommit(group: GroupId, index: LogIndex): StorageChange<Stored> {

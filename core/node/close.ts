@@ -8,7 +8,7 @@
 import { fifoPush } from '../collections/fifo.js';
 import { added, EMPTY_LIST } from '../collections/list.js';
 import { radixSet } from '../collections/radix-array.js';
-import { assert } from '../machine/assert.js';
+import { ImpossibleState } from '../machine/assert.js';
 import type { Step } from '../machine/machine.js';
 import { monotonicMs, NO_NODE, type GroupId, type MonotonicMs, type NodeId } from '../machine/units.js';
 import { writeGroup } from '../actors/background-writer/background-writer.js';
@@ -59,7 +59,7 @@ export function close(turn: NodeTurn): Step<NodeState, NodeEffect> {
   };
   const { consensus, writer, outbox, identity } = turn;
   for (const opened of consensus.open) closeGroup(closing, opened);
-  if (!turn.isMuted) evictValues(turn, writer);
+  if (writer.values !== undefined && !turn.isMuted) evictValues(turn, writer);
   setBeatAlarm(consensus);
   const isSpeaking = consensus.bundles.length > 0 || consensus.beatIsDue;
   const beats = isSpeaking ? takeBundles(turn, consensus, clockReading(turn)) : EMPTY_LIST;
@@ -76,18 +76,17 @@ function closeGroup(closing: Closing, opened: OpenGroup): void {
   const { raftTurn, raft } = opened;
   const { group } = raft;
   const write = closeTurn(raftTurn);
-  if (!turn.isMuted) flushValues(turn, writer, group);
-  assert(
-    raftTurn.readsReady.length === 0 && raftTurn.readsRefused.length === 0,
-    () => `group ${group} confirmed or refused reads that nobody looks after any more`,
-  );
+  if (writer.values !== undefined && !turn.isMuted) flushValues(turn, writer, group);
+  if (raftTurn.readsReady.length > 0 || raftTurn.readsRefused.length > 0) {
+    throw new ImpossibleState(`group ${group} confirmed or refused reads that nobody looks after any more`);
+  }
   const { outgoing } = raftTurn;
   if (write !== undefined) writeGroup(turn, writer, opened, write, outgoing);
   const records = openedRecords(writer, group);
   if (write !== undefined || records?.writes === true) closing.writing = added(closing.writing, group);
   for (const one of outgoing) sendOut(turn, opened, one);
-  checkSending(turn, writer, opened);
-  checkReceiving(turn, writer, opened);
+  if (writer.sending.length > 0) checkSending(turn, writer, opened);
+  if (writer.receiving.length > 0) checkReceiving(turn, writer, opened);
   countQuiescence(turn, consensus, opened);
   if (opened.silenceCountsFrom !== undefined || raft.leader === NO_NODE)
     opened.silenceCountsFrom = silenceCountsFrom(turn, opened);
@@ -102,7 +101,8 @@ function closeGroup(closing: Closing, opened: OpenGroup): void {
   );
   setGroupAlarm(consensus, opened, deadline);
   const journal = records === undefined ? before.journal : records.journal;
-  closing.progress += progressOf(raft, journal) - progressOf(before.raft, before.journal);
+  if (records !== undefined)
+    closing.progress += progressOf(raft, journal) - progressOf(before.raft, before.journal);
   if (raft.commit > before.raft.commit) closing.committed = added(closing.committed, group);
   closing.groups = radixSet<GroupState>(closing.groups, group, {
     raft,

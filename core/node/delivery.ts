@@ -1,6 +1,6 @@
 /** Delivery: which actor gets which message. */
 
-import { assert, unreachable } from '../machine/assert.js';
+import { ImpossibleState, unreachable } from '../machine/assert.js';
 import { receive as backgroundWriter } from '../actors/background-writer/background-writer.js';
 import { receive as consensus } from '../actors/consensus/consensus.js';
 import { settle } from '../actors/consensus/settle.js';
@@ -30,26 +30,25 @@ const MOST_MESSAGES = 1_000_000;
  * message.
  */
 export function deliverAll(turn: NodeTurn, senders?: Sender[]): void {
-  const { mail, consensus: groups } = turn;
-  note(senders, mail, 'node');
+  note(senders, turn, 'node');
   let delivered = 0;
   do {
-    for (; delivered < mail.length; delivered += 1) {
-      const message = mail[delivered] as ActorMessage;
+    for (; delivered < turn.mail.length; delivered += 1) {
+      if (delivered === MOST_MESSAGES) throw new ImpossibleState(endless(turn.mail));
+      const message = turn.mail[delivered] as ActorMessage;
       deliver(turn, message);
-      note(senders, mail, message.to);
+      if (senders !== undefined) note(senders, turn, message.to);
     }
-    assert(delivered < MOST_MESSAGES, () => endless(mail));
-    settle(turn, groups);
-    note(senders, mail, 'consensus');
-  } while (mail.length > delivered);
+    settle(turn, turn.consensus);
+    note(senders, turn, 'consensus');
+  } while (turn.mail.length > delivered);
 }
 
 /** Who sent a message: an actor, or the node itself for an event of its host. */
 export type Sender = ActorMessage['to'] | 'node';
 
 /** Records the sender of all messages that are new. */
-function note(senders: Sender[] | undefined, mail: readonly ActorMessage[], sender: Sender): void {
+function note(senders: Sender[] | undefined, { mail }: NodeTurn, sender: Sender): void {
   if (senders === undefined) return;
   while (senders.length < mail.length) senders.push(sender);
 }

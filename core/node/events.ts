@@ -165,7 +165,7 @@ function writeCompleted(turn: NodeTurn, write: WriteNumber): void {
   );
   if (write <= turn.durableWrite) return;
   turn.durableWrite = write;
-  send(turn, { to: 'background-writer', type: 'WriteCompleted' });
+  if (turn.before.values !== undefined) send(turn, { to: 'background-writer', type: 'WriteCompleted' });
   for (
     let held = fifoPeek(turn.held);
     held !== undefined && held.write <= write;

@@ -86,7 +86,7 @@ export function openNode(
       reads: EMPTY_LIST,
       halt: undefined,
     },
-    mail: [],
+    mail: EMPTY_LIST,
     before: state,
     held: state.held,
     timerAt: state.timerAt,

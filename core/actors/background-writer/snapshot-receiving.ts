@@ -197,7 +197,6 @@ function answerTo(chunk: SnapshotChunk, chunks: number, busy: boolean): Snapshot
 
 /** Drops what has arrived for the group, if its term is over or the group no longer lacks it. */
 export function checkReceiving(turn: Turn, own: BackgroundWriter, { raft }: GroupView): void {
-  if (own.receiving.length === 0) return;
   for (const receiving of own.receiving) {
     if (receiving.group !== raft.group) continue;
     if (receiving.term !== raft.term || receiving.index <= raft.commit) giveUp(turn, own, receiving);

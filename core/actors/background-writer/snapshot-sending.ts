@@ -151,7 +151,6 @@ export function snapshotConfirmed(
 
 /** Looks after the group's transfers; called when its turn closes, and so at every heartbeat. */
 export function checkSending(turn: Turn, own: BackgroundWriter, { raft }: GroupView): void {
-  if (own.sending.length === 0) return;
   for (const sending of own.sending) {
     if (sending.group !== raft.group) continue;
     const progress = raft.peers.find(({ peer }) => peer === sending.peer);

@@ -8,6 +8,8 @@ import { addDeadline } from '../../collections/deadlines.js';
 import { monotonicMs, NO_NODE, type MonotonicMs } from '../../machine/units.js';
 import { META_GROUP } from '../../messages/roster.js';
 import { closeReads, settleMembers } from '../../raft/step.js';
+import { isSweepDue } from '../leader-state.js';
+import { limitsHistory } from '../options.js';
 import { send, type Turn } from '../turn.js';
 import { applyCommitted } from './applying.js';
 import { serveReads } from './execute.js';
@@ -19,7 +21,7 @@ import { Stage, type Consensus, type OpenGroup } from './state.js';
 export function settle(turn: Turn, own: Consensus): void {
   if (!own.areLinksChecked) {
     own.areLinksChecked = true;
-    checkLinks(turn, own);
+    if (own.links.length > 0) checkLinks(turn, own);
   }
   const sent = turn.mail.length;
   for (const opened of own.open) {
@@ -57,14 +59,26 @@ function settleGroup(turn: Turn, own: Consensus, opened: OpenGroup): void {
     send(turn, { to: 'holds', type: 'MetaSettled' });
   }
   announceLeader(turn, opened);
-  if (opened.ledIn !== undefined) {
-    send(turn, { to: 'key-values', type: 'Sweep', group });
-    send(turn, { to: 'locks', type: 'Sweep', group });
-    send(turn, { to: 'intent-resolver', type: 'Resolve', group });
-  }
+  if (opened.ledIn !== undefined) remindActors(turn, opened);
   const hasChanged = opened.partition !== opened.before.partition;
   if (hasChanged || turn.published.writer.writing.length > 0) {
     send(turn, { to: 'background-writer', type: 'Checkpoint', group, hasChanged });
+  }
+}
+
+/**
+ * The actors of a partition share the alarm of its group. Those get a message that may have something to do now; in most turns none has. What
+ * becomes due during this turn sets the alarm.
+ */
+function remindActors(turn: Turn, { raft: { group }, before, ledIn }: OpenGroup): void {
+  const { keyValues, locks, resolver } = before;
+  const now = turn.now.monotonic;
+  const isNew = before.ledIn !== ledIn || keyValues === undefined || locks === undefined;
+  if (isNew || isSweepDue(keyValues, now) || limitsHistory(turn.options))
+    send(turn, { to: 'key-values', type: 'Sweep', group });
+  if (isNew || isSweepDue(locks, now)) send(turn, { to: 'locks', type: 'Sweep', group });
+  if (isNew || resolver?.unresolved === undefined || resolver.unresolved.wakeAt !== undefined) {
+    send(turn, { to: 'intent-resolver', type: 'Resolve', group });
   }
 }
 

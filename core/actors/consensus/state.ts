@@ -4,7 +4,7 @@ import type { DeadlineHeap } from '../../collections/deadlines.js';
 import { added } from '../../collections/list.js';
 import type { OrderedMap } from '../../collections/ordered-map.js';
 import { radixGet, type RadixArray } from '../../collections/radix-array.js';
-import { present } from '../../machine/assert.js';
+import { ImpossibleState } from '../../machine/assert.js';
 import type { GroupId, LogIndex, MonotonicMs, NodeId, Term } from '../../machine/units.js';
 import type { Execution, ReplyAddress } from '../../messages/execution.js';
 import type { GroupHeartbeat, GroupHeartbeatAnswer } from '../../messages/node-message.js';
@@ -74,7 +74,7 @@ export interface OpenGroup {
   alarmAt: MonotonicMs | undefined;
   silenceCountsFrom: MonotonicMs | undefined;
   /** As the turn found it. */
-  readonly before: ConsensusGroup;
+  readonly before: ConsensusGroup & StoredView;
   /** How far the group has come in this turn. Every message for it begins anew. */
   stage: Stage;
   /** The leader and the term of which the gateway knows. */
@@ -121,7 +121,8 @@ export function openGroup(turn: Turn, own: Consensus, id: GroupId): OpenGroup {
     known.stage = Stage.touched;
     return known;
   }
-  const before = present(radixGet(own.groups, id), () => `this node has no group ${id}`);
+  const before = radixGet(own.groups, id);
+  if (before === undefined) throw new ImpossibleState(`this node has no group ${id}`);
   const raftTurn = openTurn(before.raft, own.raftContext);
   const opened: OpenGroup = {
     raftTurn,
@@ -138,19 +139,22 @@ export function openGroup(turn: Turn, own: Consensus, id: GroupId): OpenGroup {
     counted: before.raft.rest,
     actors: undefined,
   };
-  if (opened.counted.asleep) {
-    const follows = opened.counted.leader !== turn.options.node;
-    heardAsleep(raftTurn, (peer) => {
-      const { agreedAt, answeredAt } = linkOf(own.links, peer);
-      return follows ? agreedAt : answeredAt;
-    });
-  }
+  if (opened.counted.asleep) heardByLinks(turn, own, opened);
   own.open = added(own.open, opened);
   if (own.openById !== undefined) own.openById.set(id, opened);
   else if (own.open.length > FEW_GROUPS) {
     own.openById = new Map(own.open.map((one) => [one.raft.group, one]));
   }
   return opened;
+}
+
+/** A quiescent group learns when its members were last heard: their nodes have spoken for them. */
+function heardByLinks({ options }: Turn, { links }: Consensus, { raftTurn, counted }: OpenGroup): void {
+  const follows = counted.leader !== options.node;
+  heardAsleep(raftTurn, (peer) => {
+    const { agreedAt, answeredAt } = linkOf(links, peer);
+    return follows ? agreedAt : answeredAt;
+  });
 }
 
 /** Whether this node leads the group, and the other actors of the partition know it. */

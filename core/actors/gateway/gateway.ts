@@ -334,6 +334,11 @@ function lateRefusal(request: ClientRequest): ClientAnswer {
 
 function executedAnswer(group: GroupId, { outcome, index, reason }: Executed): ClientAnswer {
   const servedAt = { group, index };
+  if (reason === undefined && outcome.family === undefined && outcome.expires === undefined) {
+    // The answer to most requests. A literal is many times faster than a spread that adds a field.
+    const { code, revision, value, lastModified } = outcome;
+    return { code, revision, value, lastModified, servedAt };
+  }
   return reason === undefined ? { ...outcome, servedAt } : { ...outcome, reason, servedAt };
 }
 

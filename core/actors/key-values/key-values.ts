@@ -19,7 +19,7 @@ import { answerRead } from '../../partition/partition.js';
 import type { TransactionId } from '../../operations/transaction-command.js';
 import { answer, executed, tryAgain } from '../answer.js';
 import { isEphemeral, isTransactionLocking, isTransactionWrite } from '../operation-kinds.js';
-import { leadingState, presentState } from '../leader-state.js';
+import { leadingState, presentState, withSweepTime } from '../leader-state.js';
 import { send, type Turn } from '../turn.js';
 import { executeEphemeral } from '../ephemeral.js';
 import { expiriesFor, leasesAfter } from '../expiry.js';
@@ -189,7 +189,7 @@ function applied(
   const state = leadingState(own);
   if (state === undefined) return;
   const leases = leasesAfter(turn, state.leases, before, after, index, command);
-  if (leases !== state.leases) own.state = { ...state, leases };
+  if (leases !== state.leases) own.state = withSweepTime(turn, { ...state, leases });
   const { operation } = command;
   if (!isTransactionWrite(operation)) return;
   const { type, transaction } = operation;

@@ -13,6 +13,7 @@ import type { PartitionState } from '../../partition/partition.js';
 import type { PastPage } from '../../partition/mvcc/archived-revisions.js';
 import { isTrimmed, type Retained } from '../../partition/mvcc/trim.js';
 import { leadingState } from '../leader-state.js';
+import { limitsHistory } from '../options.js';
 import { send, type Turn } from '../turn.js';
 import type { KeyValues, KeyValuesState, Trimming } from './state.js';
 
@@ -22,7 +23,7 @@ const LOOKED_AT_ONCE = 1_000;
 export function trimIfDue(turn: Turn, own: KeyValues): void {
   const { options, now } = turn;
   const { raft, partition } = own.group;
-  if (!isBounded(turn)) return;
+  if (!limitsHistory(options)) return;
   const known = leadingState(own);
   if (known === undefined) return;
   const pages = partition.past?.pages.size ?? 0;
@@ -75,10 +76,6 @@ export function trimProposed(
 
 function soon({ options, now }: Turn): MonotonicMs {
   return monotonicMs(now.monotonic + options.heartbeatIntervalMs);
-}
-
-function isBounded({ options }: Turn): boolean {
-  return options.persistentRevisionRetentionCount > 0 || options.persistentRevisionRetentionAgeMs > 0;
 }
 
 function remember(own: KeyValues, state: KeyValuesState, trimming: Trimming): void {

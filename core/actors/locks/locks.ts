@@ -13,7 +13,7 @@ import { answerRead } from '../../partition/partition.js';
 import { answer, executed, tryAgain } from '../answer.js';
 import { executeEphemeral } from '../ephemeral.js';
 import { expiriesFor, leasesAfter } from '../expiry.js';
-import { leadingState, newLeaderState, type LeaderActor } from '../leader-state.js';
+import { leadingState, newLeaderState, withSweepTime, type LeaderActor } from '../leader-state.js';
 import { isEphemeral } from '../operation-kinds.js';
 import { sweepIfDue, sweepProposed } from '../sweep.js';
 import { send, type Turn } from '../turn.js';
@@ -80,5 +80,5 @@ function applied(
   const state = leadingState(own);
   if (state === undefined) return;
   const leases = leasesAfter(turn, state.leases, before, after, index, command);
-  if (leases !== state.leases) own.state = { ...state, leases };
+  if (leases !== state.leases) own.state = withSweepTime(turn, { ...state, leases });
 }
