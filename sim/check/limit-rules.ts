@@ -38,7 +38,7 @@ export type Bounds = Partial<Pick<NodeTuning, Bound>>;
 const PROPERTY = 'configured bounds are kept';
 
 function atMost(bounds: Bounds, name: keyof Bounds, count: number, where: () => string): void {
-  if (count <= (bounds[name] ?? NODE_TUNING[name].default)) return;
+  if (count === 0 || count <= (bounds[name] ?? NODE_TUNING[name].default)) return;
   throw new PropertyBroken(PROPERTY, `${where()}: ${count}, but ${name} is ${bounds[name]}`);
 }
 

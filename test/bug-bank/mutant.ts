@@ -19,6 +19,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import ts from 'typescript';
+import { LESS_INLINING } from '../../runtime-node/cli/sim-engine.js';
 import type { RaftBound } from '../../sim/index.js';
 
 export const ROOT = fileURLToPath(
@@ -248,7 +249,7 @@ function runSeeds(
   patienceMs: number,
 ): Promise<Found | undefined> {
   return new Promise((resolve, reject) => {
-    const child = spawn(process.execPath, [join(folder, 'main.js'), ...words], {
+    const child = spawn(process.execPath, [LESS_INLINING, join(folder, 'main.js'), ...words], {
       stdio: ['ignore', 'pipe', 'pipe'],
     });
     let output = '';

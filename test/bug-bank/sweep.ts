@@ -3,6 +3,7 @@
 import { spawn } from 'node:child_process';
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
+import { LESS_INLINING } from '../../runtime-node/cli/sim-engine.js';
 import { ALL_PROFILES } from '../../sim/index.js';
 import { hunt, type Mutant } from './mutant.js';
 import type { SweepNews, SweepOrder } from './sweeper.js';
@@ -114,9 +115,13 @@ function runSweeper(
   hear: (news: SweepNews) => void,
 ): Promise<Omit<SweepFound, 'seed'> | undefined> {
   return new Promise((resolve, reject) => {
-    const child = spawn(process.execPath, [join(folder, 'test/bug-bank/sweeper.js'), JSON.stringify(order)], {
-      stdio: ['ignore', 'pipe', 'pipe'],
-    });
+    const child = spawn(
+      process.execPath,
+      [LESS_INLINING, join(folder, 'test/bug-bank/sweeper.js'), JSON.stringify(order)],
+      {
+        stdio: ['ignore', 'pipe', 'pipe'],
+      },
+    );
     let unread = '';
     let complaints = '';
     let isHung = false;

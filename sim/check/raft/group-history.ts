@@ -95,7 +95,14 @@ export function sameEntry(a: Entry, b: Entry): boolean {
 export function sameConfiguration(a: Configuration | undefined, b: Configuration | undefined): boolean {
   if (a === b) return true;
   if (a === undefined || b === undefined) return false;
-  const lists = ({ voters, outgoing, learners, learnersNext }: Configuration): string =>
-    [voters, outgoing, learners, learnersNext].join('/');
-  return lists(a) === lists(b);
+  return (
+    sameNodes(a.voters, b.voters) &&
+    sameNodes(a.outgoing, b.outgoing) &&
+    sameNodes(a.learners, b.learners) &&
+    sameNodes(a.learnersNext, b.learnersNext)
+  );
+}
+
+function sameNodes(a: readonly number[], b: readonly number[]): boolean {
+  return a.length === b.length && a.every((node, i) => node === b[i]);
 }

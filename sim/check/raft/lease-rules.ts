@@ -92,7 +92,7 @@ export function createLeaseRules(
     const known = members.get(place);
     const former = known?.term === term ? known : undefined;
     const changed = former !== undefined && !isSame(former.config, config) ? former.config : former?.before;
-    const before = configs[configs.length - 2]?.config ?? changed;
+    const before = configs.at(-2)?.config ?? changed;
     if (known?.config !== config || known.term !== term) members.set(place, { term, config, before });
     return before;
   };

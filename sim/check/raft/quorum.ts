@@ -17,6 +17,10 @@ function isMajority(half: readonly NodeId[], holds: (node: NodeId) => boolean): 
 
 /** The highest number that a quorum reaches, each with its own; -1 when not even the lowest is. */
 export function quorumNumber(config: Configuration, numberOf: (node: NodeId) => number): number {
-  const numbers = [...config.voters, ...config.outgoing].map(numberOf).sort((a, b) => b - a);
-  return numbers.find((number) => isQuorum(config, (node) => numberOf(node) >= number)) ?? -1;
+  let highest = -1;
+  for (const member of [...config.voters, ...config.outgoing]) {
+    const number = numberOf(member);
+    if (number > highest && isQuorum(config, (node) => numberOf(node) >= number)) highest = number;
+  }
+  return highest;
 }
