@@ -41,7 +41,7 @@ export function addProbes(
   planted: ts.Node,
   { mistake, harmful }: { readonly mistake: number; readonly harmful: ReadonlySet<string> },
 ): void {
-  const reached = `probe.reached(${mistake});`;
+  const reached = `$probe.reached(${mistake});`;
 
   const put = (where: Map<ts.Node, string[]>, at: ts.Node, call: string): void => {
     const calls = where.get(at) ?? [];
@@ -112,7 +112,7 @@ export function addProbes(
     else if (come.length === 0 && gone.length === 1 && isGuard(first)) asCondition(first.expression, 'false');
     else {
       const isNewGuard = gone.length === 0 && come.length === 1 && isGuard(other);
-      const call = isNewGuard ? `probe.holds(${mistake}, () => ${other.expression.getText()});` : reached;
+      const call = isNewGuard ? `$probe.holds(${mistake}, () => ${other.expression.getText()});` : reached;
       const next = ours[start];
       if (next === undefined) put(probes.atEnd, block, call);
       else put(probes.before, next, call);
@@ -124,7 +124,7 @@ export function addProbes(
     if (ts.isBlock(one) && ts.isBlock(other)) return compareLists(one, one.statements, other.statements);
     if (isGuard(one) && isSameText(one.thenStatement, other)) return asCondition(one.expression, 'true');
     if (isGuard(other) && isSameText(one, other.thenStatement) && isListed(one)) {
-      return put(probes.before, one, `probe.holds(${mistake}, () => !(${other.expression.getText()}));`);
+      return put(probes.before, one, `$probe.holds(${mistake}, () => !(${other.expression.getText()}));`);
     }
     const [parts, others] = [childrenOf(one), childrenOf(other)];
     const isAlike =
@@ -151,7 +151,7 @@ export function withProbes(node: ts.Node, probes: Probes): string {
   text += end === undefined ? source.slice(at, node.end) : `\n${end.join(' ')}\n}`;
   for (const { mistake, way, other, parts } of probes.compared.get(node) ?? []) {
     const values = [text, other, ...(parts ?? [])].map((each) => `() => (${each})`);
-    text = `probe.compared(${mistake}, '${way}', ${values.join(', ')})`;
+    text = `$probe.compared(${mistake}, '${way}', ${values.join(', ')})`;
   }
   const before = probes.before.get(node);
   if (before === undefined) return text;

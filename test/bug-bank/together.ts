@@ -148,7 +148,7 @@ function withAll(file: string, module: ts.SourceFile, { functions, imports }: Ch
     const planted = ts.isFunctionDeclaration(each) ? functions.get(each) : undefined;
     return planted === undefined ? each.getFullText() : withVersions(each as ts.FunctionDeclaration, planted);
   });
-  const own = `import { planted, probe } from '${up}${HERE}/planted.js';`;
+  const own = `import { planted, probe as $probe } from '${up}${HERE}/planted.js';`;
   return `${[own, ...imports, ...texts].join('\n')}\n`;
 }
 
