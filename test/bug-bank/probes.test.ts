@@ -32,6 +32,11 @@ describe('a probe', () => {
     expect(parts('return { a, b: b + 1 };', 'return { a, b: b + a };', 2, 2)).toBe(true);
   });
 
+  it('compares what is spread into a list', () => {
+    expect(parts('return [...a, 1];', 'return [...b, 1];', 'x', 'x')).toBe(false);
+    expect(parts('return [...a, 1];', 'return [...b, 1];', 'x', 'y')).toBe(true);
+  });
+
   it('takes conditions for what they decide', () => {
     expect(parts('if (a) change(b);', 'if (a.length > 0) change(b);', 'text')).toBe(false);
     expect(parts('if (a) change(b);', 'if (a.length > 1) change(b);', 'c')).toBe(true);

@@ -193,7 +193,7 @@ function isFunctionNode(node: ts.Node): boolean {
 
 /** Whether an expression stands where only its value counts. */
 function isValue(node: ts.Node): node is ts.Expression {
-  if (!ts.isExpression(node)) return false;
+  if (!ts.isExpression(node) || ts.isSpreadElement(node)) return false;
   const { parent } = node;
   if (ts.isVariableDeclaration(parent) || ts.isPropertyAssignment(parent)) return parent.initializer === node;
   if (ts.isBinaryExpression(parent)) {

@@ -151,7 +151,7 @@ export const LIVENESS: readonly Bug[] = [
     edit(
       'core/actors/gateway/gateway.ts',
       '  if (request.sentTo !== from) return;\n',
-      '  if (result.leader === NO_NODE) {\n    turn.node.requests = radixSet(turn.node.requests, token, { ...request, retryAt: monotonicMs(0) });\n    return;\n  }\n  if (request.sentTo !== from) return;\n',
+      '  if (result.leader === NO_NODE) {\n    enterRequest(own, { ...request, retryAt: monotonicMs(0) });\n    return;\n  }\n  if (request.sentTo !== from) return;\n',
     ),
   ),
   bug(

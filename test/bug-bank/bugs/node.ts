@@ -98,7 +98,7 @@ export const NODE: readonly Bug[] = [
     edit(
       PROPOSALS,
       "const result = tryAgain(opened, 'leadership was lost before the write was committed');",
-      "const result: ForwardResult = { type: 'Executed', outcome: refusal(KeyValueCode.notSet), index: opened.group.partition.applied };",
+      "const result: ForwardResult = { type: 'Executed', outcome: { code: 1, revision: 0, value: null, lastModified: { node: 0, wall: 0, counter: 0 } }, index: opened.partition.applied };",
     ),
   ),
   bug(
@@ -135,7 +135,7 @@ export const NODE: readonly Bug[] = [
     edit(
       APPLYING,
       'if (payload.length === 0) {',
-      'if (payload.length === 0 || (opened.raft.raft.commit - index > 4 && index % 7 === 0)) {',
+      'if (payload.length === 0 || (opened.raft.commit - index > 4 && index % 7 === 0)) {',
     ),
   ),
   bug(

@@ -74,7 +74,7 @@ export const QUIESCENCES: readonly Bug[] = [
     edit(
       HEARTBEATS,
       '  const agrees = sameTally(under, beat.covers);\n',
-      '  const agrees = sameTally(under, beat.covers);\n  for (const link of turn.node.links) setLink(turn, { ...link, agreedAt: turn.now.monotonic });\n',
+      '  const agrees = sameTally(under, beat.covers);\n  for (const link of own.links) setLink(own, { ...link, agreedAt: turn.now.monotonic });\n',
     ),
   ),
   bug(
