@@ -74,7 +74,7 @@ export interface SessionState {
   readonly waits?: Waits;
   /** When the locks are renewed next; absent without locks. */
   readonly renewAt?: MonotonicMs;
-  /** Locks were renewed, so a participant may have granted them again after releasing them. */
+  /** Locks were renewed, or a request came twice, so a participant may have granted them again after releasing them. */
   readonly renewed?: true;
   /** Requests to partitions that are not answered yet, by number. */
   readonly asks: RadixArray<Asked>;

@@ -7,6 +7,7 @@
  */
 
 import { mapGet } from '../../collections/ordered-map.js';
+import { radixGet, radixSet } from '../../collections/radix-array.js';
 import type { AskerAnswer } from '../../messages/asking.js';
 import type { ForwardAnswer } from '../../messages/node-message.js';
 import {
@@ -14,12 +15,17 @@ import {
   type Participant,
   type TransactionId,
 } from '../../operations/transaction-command.js';
-import { SESSION_LEASE_MS } from '../../transactions/session-state.js';
+import { SESSION_LEASE_MS, type SessionState } from '../../transactions/session-state.js';
 import { send, type Turn } from '../turn.js';
 import type { Coordinator } from './state.js';
 
 /** A release is repeated until its partition has answered, or until the leases of the locks have ended. */
 export const RELEASE_TIMEOUT_MS = SESSION_LEASE_MS;
+
+/** A committed session releases its locks at once, and ends when all partitions have settled. */
+export function hasReleasedLocks({ phase }: SessionState): boolean {
+  return phase.type === 'Finalizing' && phase.verdict?.type === 'Committed';
+}
 
 /** Something that a session asked is answered after it has released its locks. */
 export function lockedTooLate(turn: Turn, { operation, answer }: AskerAnswer): void {
@@ -31,11 +37,20 @@ export function lockedTooLate(turn: Turn, { operation, answer }: AskerAnswer): v
 }
 
 /** A leader answers a request that nobody waits for: the network has delivered a copy of it late. */
-export function lateAnswer(turn: Turn, { numbers }: Coordinator, { group, result }: ForwardAnswer): void {
+export function lateAnswer(turn: Turn, own: Coordinator, { group, result }: ForwardAnswer): void {
   if (result.type !== 'Executed' || result.outcome.family !== 'transaction') return;
   const { code, blocker } = result.outcome;
   if (code !== TransactionCode.locked || blocker === undefined) return;
-  if (mapGet(numbers, blocker) !== undefined) return;
+  const number = mapGet(own.numbers, blocker);
+  if (number !== undefined) {
+    const session = radixGet(own.sessions, number) as SessionState;
+    if (session.phase.type !== 'Finalizing') return;
+    if (!hasReleasedLocks(session)) {
+      // The copy may have come after the commit, like a renewal: the session must not rely on the commit to release the lock.
+      own.sessions = radixSet(own.sessions, number, { ...session, renewed: true });
+      return;
+    }
+  }
   // The answer does not say in which of the two spaces the lock is.
   release(turn, blocker, { group });
   release(turn, blocker, { group, ephemeral: true });

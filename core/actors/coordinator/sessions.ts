@@ -34,7 +34,7 @@ import { send, type Turn } from '../turn.js';
 import { groupView } from '../views.js';
 import { tell, tooLate, wishOf } from './answers.js';
 import { probe, type Victim } from './deadlocks.js';
-import { lockedTooLate, RELEASE_TIMEOUT_MS } from './late-locks.js';
+import { hasReleasedLocks, lockedTooLate, RELEASE_TIMEOUT_MS } from './late-locks.js';
 import { callGone } from './lookups.js';
 import { freePlace } from './starting.js';
 import { MAX_RETAINED, RETAINED_MS, type CallerPlace, type Coordinator } from './state.js';
@@ -60,9 +60,7 @@ export function called(turn: Turn, own: Coordinator, place: CallerPlace, call: S
 export function answered(turn: Turn, own: Coordinator, session: string, reply: AskerAnswer): void {
   const number = mapGet(own.numbers, session);
   if (number === undefined) return lockedTooLate(turn, reply);
-  const { phase } = radixGet(own.sessions, number) as SessionState;
-  const hasReleased = phase.type === 'Finalizing' && phase.verdict?.type === 'Committed';
-  if (hasReleased) lockedTooLate(turn, reply);
+  if (hasReleasedLocks(radixGet(own.sessions, number) as SessionState)) lockedTooLate(turn, reply);
   const { asker, answer } = reply;
   const { reason } = answer;
   const told: Told = { type: 'Told', outcome: outcomeIn(answer), ...(reason !== undefined && { reason }) };

@@ -315,6 +315,16 @@ const COPY_KEEPS_LOCK = bug(
   ),
 );
 
+const COPY_AFTER_COMMIT = bug(
+  'lock-of-a-copy-after-commit',
+  'a copy of a request for a lock, delivered between the commit and the end of its session, locks the key again',
+  edit(
+    'core/actors/coordinator/late-locks.ts',
+    "if (session.phase.type !== 'Finalizing') return;",
+    'return;',
+  ),
+);
+
 /** The log would grow faster than a slow partition can follow. */
 const ASKED_ANEW = bug(
   'decisions-asked-anew',
@@ -352,6 +362,7 @@ export const TRANSACTION_BUGS: readonly Bug[] = [
   ...KNOTS.map((mistake) => under('knots', mistake)),
   ...LINES.map((mistake) => under('line', mistake)),
   under('late-transactions', COPY_KEEPS_LOCK),
+  under('late-transactions', COPY_AFTER_COMMIT),
   under('hasty-scripts', SCRIPT_KEEPS_LOCKS),
   under('hasty-scripts', OVERTAKEN),
   under('transactions', ASKED_ANEW),

@@ -3,8 +3,8 @@
 import { describe, expect, it } from 'vitest';
 import type { Timestamp } from '../../../core/clock/hybrid-clock.js';
 import { KeyValueCode } from '../../../core/operations/command.js';
-import type { LockNeed } from '../../../core/operations/transaction-command.js';
-import { Driver, keyIn, OPTIONS } from './driver.js';
+import { TransactionCode, type LockNeed } from '../../../core/operations/transaction-command.js';
+import { Driver, keyIn, OPTIONS, put } from './driver.js';
 import { set, type InFlight } from './support.js';
 import { followerOf } from './transacting.js';
 
@@ -65,6 +65,37 @@ describe('a lock that a session gets after its end', () => {
 });
 
 describe('a copy of a request for a lock', () => {
+  const isAnswer = ({ message }: InFlight, code: number): boolean =>
+    message.type === 'ForwardAnswer' &&
+    message.result.type === 'Executed' &&
+    message.result.outcome.code === code;
+
+  it.each([
+    ['has not heard of its commit yet', [KEY], (one: InFlight) => isAnswer(one, TransactionCode.committed)],
+    [
+      'is committed, but not finished',
+      [KEY, keyIn(2)],
+      (one: InFlight) => isAnswer(one, TransactionCode.done),
+    ],
+  ])('leaves no lock when its session %s', (_when, keys, isLate) => {
+    const { driver, cluster, node, id, request } = asking();
+    cluster.settle();
+    for (const key of keys) driver.do(node, id, put(key, 'new'));
+    const late: InFlight[] = [];
+    const inTime = (one: InFlight): boolean => !(isLate(one) && late.push(one) > 0);
+    cluster.ask(node, 900, {
+      transaction: { type: 'CommitTransaction', handle: { id, coordinatorKey: 'k' } },
+    });
+    cluster.settle(inTime);
+
+    cluster.network = [request];
+    cluster.settle(inTime);
+    cluster.network = late;
+    cluster.settle();
+
+    expect(driver.plain(node, set(KEY, 'after'))).toMatchObject({ code: KeyValueCode.set });
+  });
+
   it('changes nothing while its session goes on', () => {
     const { driver, cluster, node, request } = asking();
     cluster.settle();
