@@ -20,7 +20,7 @@ export function createLeadRules(trustsClocks: boolean, nowUs: () => number): Lea
   /** By leadership, space, name and the change that armed it: when it was first seen armed. */
   const armedAtUs = new Map<string, number>();
   const checkState = (raft: Raft, was: GroupState['locks'], lead: GroupState['locks']): void => {
-    if (lead === undefined || lead === was) return;
+    if (lead === undefined) return;
     if (raft.role !== 'leader' || raft.term !== lead.term) {
       broken(
         'only leaders keep things to themselves',

@@ -1,7 +1,7 @@
 /** Which of many planted mistakes is in force, and what its probes noted. Copied into the source that holds them all (`together.ts`). */
 
 /** The number of the mistake in force; 0 for the sound source, and -1 for the sound source with probes. */
-export const planted: { number: number } = { number: -1 };
+export const planted: { number: number; isLoading: boolean } = { number: -1, isLoading: true };
 
 /** The mistakes that would have made a difference since `partedIn` was called, or since the modules were loaded. */
 const parted = new Set<number>();
@@ -11,6 +11,7 @@ let noted: Set<number> | undefined;
 
 /** Runs something of the sound source. Gives those of the mistakes with which it might have gone otherwise. */
 export function partedIn(mistakes: ReadonlySet<number>, work: () => void): ReadonlySet<number> {
+  planted.isLoading = false;
   parted.clear();
   stepsTaken.clear();
   watched = mistakes;

@@ -163,7 +163,10 @@ function withVersions(declaration: ts.FunctionDeclaration, { probes, texts }: Pl
     `${head}function ${name}(${handed}) {`,
     `  switch (planted.number) {`,
     `    case 0: return ${name}$sound(${handed});`,
-    `    case -1: return ${name}$probed(${handed});`,
+    `    case -1:`,
+    // What a function makes while the modules are loaded, a closure too, is not made again when another mistake is in force.
+    `      if (planted.isLoading) for (const mistake of [${[...texts.keys()].join()}]) $probe.reached(mistake);`,
+    `      return ${name}$probed(${handed});`,
     ...cases.map((each) => `    ${each}`),
     `    default: return ${name}$sound(${handed});`,
     `  }`,

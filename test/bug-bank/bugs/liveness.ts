@@ -76,6 +76,11 @@ export const LIVENESS: readonly Bug[] = [
       '    if (alarmAt !== undefined) groupAlarms = addDeadline(groupAlarms, alarmAt, id);\n    const kept',
       '    if (alarmAt !== undefined && known === undefined) groupAlarms = addDeadline(groupAlarms, alarmAt, id);\n    const kept',
     ),
+    edit(
+      'core/node/node.ts',
+      'if (alarmAt !== undefined) groupAlarms',
+      'if (alarmAt !== undefined && raft.term === 0) groupAlarms',
+    ),
   ),
   bug(
     'timer-set-once',

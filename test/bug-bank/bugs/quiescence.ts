@@ -49,6 +49,11 @@ export const QUIESCENCES: readonly Bug[] = [
       '    if (under.count > 0 && now >= agreedAt + electionTimeoutMs) leadersLost(turn, own, peer);\n',
       '',
     ),
+    edit(
+      'core/actors/links.ts',
+      'under.count > 0 ? agreedAt + timeoutMs : Number.POSITIVE_INFINITY',
+      'Number.POSITIVE_INFINITY',
+    ),
   ),
   bug(
     'dead-followers-not-missed',
@@ -116,7 +121,8 @@ export const QUIESCENCES: readonly Bug[] = [
   bug(
     'proposal-does-not-wake',
     'a proposal leaves a sleeping leader asleep',
-    edit('core/actors/consensus/leadership.ts', '    wake(opened.raftTurn);\n', ''),
+    edit('core/raft/replication.ts', "  if (raft.role === 'leader') wake(turn);\n", ''),
+    edit('core/actors/consensus/execute.ts', '  wakeToLead(turn, opened);\n', ''),
   ),
   bug(
     'sleeper-counted-for-ever',

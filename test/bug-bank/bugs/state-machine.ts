@@ -136,6 +136,11 @@ export const STATE_MACHINE: readonly Bug[] = [
     'retries-unknown',
     'a partition has no memory of the requests that it has applied',
     edit(
+      PARTITION,
+      'const earlier = isRead(operation) ? undefined : findRetry(retries, requestId);',
+      'const earlier = undefined;',
+    ),
+    edit(
       'core/actors/consensus/proposals.ts',
       'const earlier = findRetry(opened.partition.retries, requestId);',
       'const earlier = undefined;',

@@ -55,6 +55,14 @@ describe('what a leader keeps to itself', () => {
     expect(step(undefined, holding(HELD, 2))).toBe('only leaders keep things to themselves');
   });
 
+  it('is not left unchanged when the leadership ends', () => {
+    const before = holding(HELD);
+
+    expect(step(before, { ...before, raft: raft(1, [1], { term: 2 }) })).toBe(
+      'only leaders keep things to themselves',
+    );
+  });
+
   it('has tokens that never go back within a leadership', () => {
     const before = holding(HELD);
 
