@@ -4,6 +4,9 @@
  *
  * What a majority allows is the time that the slowest majority has ever shown, relative to true time. It never falls: timestamps only
  * grow, so a time that was right once may show in later ones.
+ *
+ * A node that has no report of some voter cannot tell whether its own clocks run fast or those that it hears run slow. What its monotonic clock
+ * gains meanwhile is allowed too. A wrong wall clock alone gains nothing.
  */
 
 import { NODE_TUNING, type Clocks, type NodeState, type PartitionState } from '../../core/index.js';
@@ -35,11 +38,15 @@ export function createClockRules(
   /** By node: how far its wall clock was ahead of true time, at most. */
   const aheadMs: number[] = Array.from({ length: voters }, () => Number.NEGATIVE_INFINITY);
   let allowedMs = Number.POSITIVE_INFINITY;
+  /** By node: its monotonic clock less true time, now and when the node last had reports of all voters. */
+  const offsetMs: number[] = [];
+  const compared: { readonly incarnation: string; readonly offsetMs: number }[] = [];
+  let gainedMs = 0;
   const trueMs = (): number => EPOCH_MS + nowUs() / 1_000;
 
   const check = (what: string, wall: number): void => {
     const ahead = wall - trueMs();
-    if (ahead <= allowedMs + maxClockErrorMs + slackMs) return;
+    if (ahead <= allowedMs + maxClockErrorMs + slackMs + gainedMs) return;
     throw new PropertyBroken(
       'timestamps stay near the clocks of a majority',
       `${what} is ${Math.round(ahead)} ms ahead of true time, but the clocks of a majority never were more than ${Math.round(allowedMs)} ms ahead`,
@@ -47,7 +54,8 @@ export function createClockRules(
   };
 
   return {
-    read(node, { wall }) {
+    read(node, { wall, monotonic }) {
+      offsetMs[node] = monotonic - trueMs();
       const ahead = wall - trueMs();
       if (node > voters || ahead <= (aheadMs[node - 1] as number)) return;
       aheadMs[node - 1] = ahead;
@@ -55,7 +63,12 @@ export function createClockRules(
       if (aheadMs.includes(Number.NEGATIVE_INFINITY)) return;
       allowedMs = aheadMs.toSorted((a, b) => a - b)[Math.floor(voters / 2)] as number;
     },
-    checkNode(node, { clock, time }) {
+    checkNode(node, { clock, time, incarnation }) {
+      const offset = offsetMs[node] ?? 0;
+      const last = compared[node];
+      if (last?.incarnation !== incarnation || time.reports.length >= voters - 1)
+        compared[node] = { incarnation, offsetMs: offset };
+      else gainedMs = Math.max(gainedMs, offset - last.offsetMs);
       if (time.wrongSince !== undefined && time.source !== 'own') reach('wrong clock noticed');
       // Before a node has heard of others it has no time but its own.
       if (time.source !== 'own' || voters === 1) check(`the newest timestamp of node ${node}`, clock.wall);
