@@ -1,9 +1,7 @@
 /** Worker threads that run scenarios, a few at a time, until there are no more or nobody wants more. */
 
-import { setFlagsFromString } from 'node:v8';
 import { Worker } from 'node:worker_threads';
 import type { SeedResult } from '../../sim/index.js';
-import { LESS_INLINING } from './sim-engine.js';
 import type { Task, WorkerSettings, WorkerWord } from './sim-worker.js';
 
 /** @param place that of the scenario in its task, or as the task says. */
@@ -16,7 +14,6 @@ export interface Pool {
 }
 
 export function createPool(size: number, settings: WorkerSettings): Pool {
-  setFlagsFromString(LESS_INLINING);
   const workers = Array.from(
     { length: size },
     () => new Worker(new URL('./sim-worker.js', import.meta.url), { workerData: settings }),

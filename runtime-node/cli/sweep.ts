@@ -18,6 +18,7 @@ import { createFindings, type Findings } from './findings.js';
 import { createProgress } from './progress.js';
 import { reasonOf, refuseArguments } from './refuse.js';
 import { describeReport, profileUsed, SIM_EXIT_CODES, systemOf, type SimFlags } from './sim.js';
+import { tuneEngine } from './sim-engine.js';
 import { createPool, type Pool } from './sim-pool.js';
 import type { Task } from './sim-worker.js';
 import { describeCoverage, describeSweep, sweepJson } from './sweep-text.js';
@@ -55,6 +56,7 @@ export async function sweep(flags: SimFlags, command: Command): Promise<number> 
     }
   };
   const perTask = flags.keepGoing === true ? SEEDS_PER_TASK.keepGoing : SEEDS_PER_TASK.untilFailure;
+  tuneEngine(seeds.length / flags.jobs);
   const pool = createPool(Math.min(flags.jobs, Math.ceil(seeds.length / perTask)), {
     systemFile: flags.system,
     profile: flags.profile,
