@@ -32,8 +32,7 @@ function enrolled(known: Member, ask: IdentityAsk, version: number): Member | un
   const { storage, member } = ask;
   if (known.storage === storage) return undefined;
   const isExpected = known.storage === '' && member === NO_NODE;
-  const isOlderThanIds = (known.storage ?? '') === '' && member === known.node;
-  if (isExpected || isOlderThanIds) return { ...known, storage };
+  if (isExpected || isOlderThanIds(known, ask)) return { ...known, storage };
   // A folder that has a member's data speaks for that member, or finds out by itself that it does not.
   if (member !== NO_NODE) return undefined;
   const node = rejoinedMember(nodeOfMember(known.node), version);
@@ -45,6 +44,11 @@ function enrolled(known: Member, ask: IdentityAsk, version: number): Member | un
     since: version,
     address: ask.address === '' ? known.address : ask.address,
   };
+}
+
+/** Whether the member itself asks, with a folder that the roster does not name yet because it was written without ids. */
+export function isOlderThanIds(known: Member, { member }: IdentityAsk): boolean {
+  return (known.storage ?? '') === '' && member === known.node;
 }
 
 /** Whether this leader has just heard of a member: then another process runs under its id. */

@@ -21,7 +21,7 @@ import type { Turn } from '../turn.js';
 import { uniqueId } from '../unique-id.js';
 import { rosterOf } from '../views.js';
 import { exceptions, isSameCluster, newestRoster } from './clusters.js';
-import { enrol, isInUse } from './enrolling.js';
+import { enrol, isInUse, isOlderThanIds } from './enrolling.js';
 import {
   IDENTITY_RECORD,
   isFounder,
@@ -170,7 +170,11 @@ function asked(turn: Turn, own: IdentityActor, state: Identity, from: NodeId, as
   const isOurs = isSameCluster(state.cluster, ask.cluster);
   const roster = rosterOf(turn);
   const known = memberOfNode(roster, from);
-  const inUse = known !== undefined && known.storage !== ask.storage && isInUse(turn, known.node);
+  const inUse =
+    known !== undefined &&
+    known.storage !== ask.storage &&
+    !isOlderThanIds(known, ask) &&
+    isInUse(turn, known.node);
   if (turn.isMuted) memberMet(turn, own, from);
   else {
     if (isOurs) enrol(turn, from, ask);

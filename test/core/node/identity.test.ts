@@ -214,3 +214,20 @@ describe('a member with its storage', () => {
     expect(cluster.node(1).state.identity?.strangers).toMatchObject([{ node: 2, why: 'other cluster' }]);
   });
 });
+
+describe('folders that were written without ids', () => {
+  it('get them, keep their data, and are not reported as second processes', () => {
+    const old = startCluster(3, { ...OPTIONS, checksIdentity: false });
+    old.pass(3_000);
+    outcome(old, 1, 1, set('k', 'v'));
+    const cluster = startCluster(3, OPTIONS);
+    for (const id of cluster.ids) cluster.restart(id, old.node(id).stored);
+
+    cluster.pass(5_000);
+
+    const identities = cluster.ids.map((id) => cluster.node(id).state.identity);
+    expect(outcome(cluster, 2, 2, get('k')).code).toBe(KeyValueCode.got);
+    expect(identities.map((identity) => identity?.cluster)).not.toContain('');
+    expect(identities.map((identity) => identity?.strangers)).toEqual([[], [], []]);
+  });
+});
