@@ -185,7 +185,11 @@ export const RAFT_MUTANTS: readonly RaftMutant[] = [
     'a heartbeat that commits what the follower may not have',
     'assertions hold',
     { ...ELECTION, disk: 'instant', heartbeats: 1 },
-    ['heartbeat-round.ts', 'const commit = logIndex(Math.min(raft.commit, match));', 'const commit = raft.commit;'],
+    [
+      'heartbeat-round.ts',
+      'const commit = logIndex(Math.min(raft.commit, match));',
+      'const commit = raft.commit;',
+    ],
   ),
   mutant('an append of an older term that is accepted', 'assertions hold', { ...TWO_TERMS, lapses: 1 }, [
     'step.ts',
