@@ -166,9 +166,15 @@ export function isOfRequest(
   const effect = effects[index];
   // A node reads under an id of its own, whatever its client calls the request.
   if (isRead(operation)) {
-    return effect?.read !== undefined && describeOperation(effect.read) === describeOperation(operation);
+    return effect?.read !== undefined && describeRead(effect.read) === describeRead(operation);
   }
   return requestId !== undefined && effect?.requestId === requestId && effect.read === undefined;
+}
+
+/** Reads of one name at different times are different requests. */
+function describeRead(operation: Operation): string {
+  const at = 'at' in operation ? operation.at : undefined;
+  return `${describeOperation(operation)} at ${at?.wall}.${at?.counter}.${at?.node}`;
 }
 
 /** A floor that is taken without a command is one that the partition has already, or a newer one. */
