@@ -24,7 +24,7 @@ import { actorFor, isEphemeral, isTransactionLocking, modeOf } from '../operatio
 import { send, type Turn } from '../turn.js';
 import { groupView } from '../views.js';
 import { noticeLeadership, wakeToLead } from './leadership.js';
-import { isRepetition, proposeOperation } from './proposals.js';
+import { isInBacklog, isRepetition, proposeOperation } from './proposals.js';
 import { isLeading, openGroup, type Consensus, type OpenGroup, type PendingRead } from './state.js';
 
 /** Starts an operation. Its result comes now or in a later turn, unless this node crashes first. */
@@ -143,6 +143,10 @@ export function proposeRead(
 ): void {
   if (isRepetition(turn, opened, execution)) return;
   const { group, requestId, operation, replyTo } = execution;
+  if (lapsed !== undefined && isInBacklog(opened, operation)) {
+    // Retries of reads have new ids. If each added the same expiry, a log that is behind would never catch up.
+    return answer(turn, execution, tryAgain(opened, 'the expiry that the read has found is not applied yet'));
+  }
   // A read may be executed twice, so it does not matter whether it was applied before.
   const basis = opened.partition.applied;
   const addition = lapsed === undefined ? undefined : { lapsed };

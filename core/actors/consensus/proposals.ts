@@ -49,6 +49,20 @@ export function isInFlight(opened: OpenGroup, { requestId, operation, replyTo }:
   return inFlight !== undefined && joinWaiters(opened, inFlight, operation, replyTo);
 }
 
+/** A log with so many proposals that are not applied is behind. */
+const BACKLOG = 64;
+
+/** Whether the log is behind, and one of its newest proposals is an operation of the same type on the same name. */
+export function isInBacklog({ proposed, waiting, raft }: OpenGroup, operation: Operation): boolean {
+  if (proposed.size < BACKLOG) return false;
+  const described = describeOperation(operation);
+  for (let back = 0; back < BACKLOG; back += 1) {
+    const waiter = radixGet(waiting, raft.log.lastIndex - back);
+    if (waiter !== undefined && describeOperation(waiter.operation) === described) return true;
+  }
+  return false;
+}
+
 /** Answers what was applied; but an acquired hold is answered when every partition keeps what it protects. */
 export function answerApplied(
   turn: Turn,

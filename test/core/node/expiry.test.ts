@@ -44,6 +44,25 @@ function armedIn(node: TestNode): number {
 }
 
 describe('a lease', () => {
+  it('does not fill a slow log with reads that all find it over', () => {
+    const node = startReadyNode(ASKED_ONLY);
+    ask(node, 1, acquire('a'));
+    const { applied } = node.group();
+    node.now += 60_000;
+    const tokens = Array.from({ length: 100 }, (_, i) => i + 2);
+    const request = { operation: { type: 'GetLock', resource: 'r' } } as const;
+
+    node.turn(...tokens.map((token) => ({ type: 'RequestReceived', token, request }) as const));
+    while (node.underWay.length > 0) node.complete();
+    node.now += node.options.heartbeatIntervalMs;
+    node.turn({ type: 'TimerFired' });
+
+    expect(node.group().applied - applied).toBe(64);
+    expect(tokens.map((token) => node.answers.get(token)?.code)).toEqual(
+      tokens.map(() => LockCode.lockDoesNotExist),
+    );
+  });
+
   it('is over when it has run by the leader’s clock, and what clocks may drift apart besides', () => {
     const node = startReadyNode(ASKED_ONLY);
     ask(node, 1, acquire('a'));
