@@ -28,8 +28,12 @@ export type ToCoordinator =
       readonly message: SessionMessage;
     }
   | ({ readonly to: 'coordinator'; readonly type: 'Answered' } & AskerAnswer)
-  /** A leader answers a request that this node does not wait for: the network has delivered a copy of it late. */
-  | { readonly to: 'coordinator'; readonly type: 'LateAnswer'; readonly answer: ForwardAnswer }
+  /** A leader answers a request that this node does not wait for: a copy of it was executed late. */
+  | {
+      readonly to: 'coordinator';
+      readonly type: 'LateAnswer';
+      readonly answer: Pick<ForwardAnswer, 'group' | 'result'>;
+    }
   /** Begin a session for a script. The scripts actor gets `SessionBegun`. `admittedAs`: the place that ends with the session. */
   | {
       readonly to: 'coordinator';

@@ -14,4 +14,7 @@ export const FIRST_SEEDS: Readonly<Record<string, number>> = {
   'low-disk-refusal-final': 152,
   'snapshot-comes-too-early': 36,
   'lock-of-a-copy-kept': 4,
+  'lock-of-a-copy-after-commit': 622,
+  'lock-of-a-local-copy-kept': 1865,
+  'expiries-fill-the-log': 1814,
 };

@@ -36,8 +36,12 @@ export function lockedTooLate(turn: Turn, { operation, answer }: AskerAnswer): v
   release(turn, transaction, ephemeral === true ? { group, ephemeral } : { group });
 }
 
-/** A leader answers a request that nobody waits for: the network has delivered a copy of it late. */
-export function lateAnswer(turn: Turn, own: Coordinator, { group, result }: ForwardAnswer): void {
+/** A leader answers a request that nobody waits for: a copy of it was executed late. */
+export function lateAnswer(
+  turn: Turn,
+  own: Coordinator,
+  { group, result }: Pick<ForwardAnswer, 'group' | 'result'>,
+): void {
   if (result.type !== 'Executed' || result.outcome.family !== 'transaction') return;
   const { code, blocker } = result.outcome;
   if (code !== TransactionCode.locked || blocker === undefined) return;

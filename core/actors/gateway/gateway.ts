@@ -305,7 +305,11 @@ function settle(
   result: ForwardResult,
 ): void {
   const request = requestUnder(own, token);
-  if (request === undefined) return;
+  if (request === undefined) {
+    // An actor's request that was repeated on this node may be executed once more after its answer.
+    if (token < 0) send(turn, { to: 'coordinator', type: 'LateAnswer', answer: { group, result } });
+    return;
+  }
   if (result.type === 'Executed') {
     const isKnown = request.isRepeated !== true || !isRefusalByDisk(request.operation, result.outcome);
     finish(turn, own, request, isKnown ? executedAnswer(group, result) : lateRefusal(request));

@@ -77,6 +77,18 @@ export const LIMITS: readonly Bug[] = [
     ),
   ),
   under(
+    'all',
+    bug(
+      'expiries-fill-the-log',
+      'every retry of a read adds the same expiry to a log that is behind',
+      edit(
+        'core/actors/consensus/proposals.ts',
+        'if (proposed.size < BACKLOG) return false;',
+        'if (proposed.size >= 0) return false;',
+      ),
+    ),
+  ),
+  under(
     'hot-sequences',
     bug(
       'reservations-unbounded',

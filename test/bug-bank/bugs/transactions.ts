@@ -325,6 +325,12 @@ const COPY_AFTER_COMMIT = bug(
   ),
 );
 
+const REPEATED_AT_LEADER = bug(
+  'lock-of-a-local-copy-kept',
+  'a request for a lock that the leader itself has repeated locks the key again after the commit',
+  edit('core/actors/gateway/gateway.ts', 'if (token < 0) send(', 'if (Number.isNaN(token)) send('),
+);
+
 /** The log would grow faster than a slow partition can follow. */
 const ASKED_ANEW = bug(
   'decisions-asked-anew',
@@ -362,7 +368,8 @@ export const TRANSACTION_BUGS: readonly Bug[] = [
   ...KNOTS.map((mistake) => under('knots', mistake)),
   ...LINES.map((mistake) => under('line', mistake)),
   under('late-transactions', COPY_KEEPS_LOCK),
-  under('late-transactions', COPY_AFTER_COMMIT),
+  under('all', COPY_AFTER_COMMIT),
+  under('all', REPEATED_AT_LEADER),
   under('hasty-scripts', SCRIPT_KEEPS_LOCKS),
   under('hasty-scripts', OVERTAKEN),
   under('transactions', ASKED_ANEW),

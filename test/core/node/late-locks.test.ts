@@ -2,8 +2,17 @@
 
 import { describe, expect, it } from 'vitest';
 import type { Timestamp } from '../../../core/clock/hybrid-clock.js';
+import { send } from '../../../core/actors/turn.js';
+import { logIndex, monotonicMs, wallMs } from '../../../core/machine/units.js';
+import type { Forward } from '../../../core/messages/node-message.js';
+import { deliverAll } from '../../../core/node/delivery.js';
+import { openNode } from '../../../core/node/open.js';
 import { KeyValueCode } from '../../../core/operations/command.js';
-import { TransactionCode, type LockNeed } from '../../../core/operations/transaction-command.js';
+import {
+  TransactionCode,
+  type AcquireTransactionLocks,
+  type LockNeed,
+} from '../../../core/operations/transaction-command.js';
 import { Driver, keyIn, OPTIONS, put } from './driver.js';
 import { set, type InFlight } from './support.js';
 import { followerOf } from './transacting.js';
@@ -94,6 +103,29 @@ describe('a copy of a request for a lock', () => {
     cluster.settle();
 
     expect(driver.plain(node, set(KEY, 'after'))).toMatchObject({ code: KeyValueCode.set });
+  });
+
+  it('is given back when its answer comes from this node, and nobody waits for it', () => {
+    const { driver, cluster, node, id, request } = asking();
+    cluster.settle();
+    driver.rollback(node, id);
+    const { operation, group } = request.message as Forward;
+    const { options, state, now, wall } = cluster.node(node);
+    const turn = openNode(options, state, { monotonic: monotonicMs(now), wall: wallMs(wall) }, 0);
+    const { transaction } = operation as AcquireTransactionLocks;
+    const outcome = { family: 'transaction', code: TransactionCode.locked, blocker: transaction } as const;
+
+    send(turn, {
+      to: 'gateway',
+      type: 'Answer',
+      group,
+      token: -1,
+      result: { type: 'Executed', outcome, index: logIndex(1) },
+    });
+    deliverAll(turn);
+
+    const asked = turn.mail.flatMap((message) => (message.type === 'Ask' ? [message.operation] : []));
+    expect(asked).toContainEqual({ type: 'ReleaseTransactionLocks', group, transaction });
   });
 
   it('changes nothing while its session goes on', () => {
