@@ -5,7 +5,6 @@
 
 import { writeFileSync } from 'node:fs';
 import { Command, Option } from 'commander';
-import pc from 'picocolors';
 import {
   judgeHistory,
   UnreadableHistory,
@@ -16,6 +15,7 @@ import {
   type Judgement,
 } from '../../sim/index.js';
 import { wholeNumber } from './arguments.js';
+import { pc } from './colours.js';
 import { reasonOf, refuseArguments } from './refuse.js';
 import { readTextFile } from './text-file.js';
 

@@ -4,7 +4,6 @@
 
 import { readFileSync, writeFileSync } from 'node:fs';
 import { Command, Option } from 'commander';
-import pc from 'picocolors';
 import {
   DEFAULT_NODE_BOUND,
   DEFAULT_RAFT_BOUND,
@@ -32,6 +31,7 @@ import {
   type TransactionBound,
 } from '../../sim/index.js';
 import { wholeNumber } from './arguments.js';
+import { pc } from './colours.js';
 import { traceText } from './failure-files.js';
 import { createMeter } from './progress.js';
 import { reasonOf, refuseArguments } from './refuse.js';

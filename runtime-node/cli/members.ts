@@ -1,7 +1,6 @@
 /** `wavetank members`: who belongs to a cluster, and changes of that. */
 
 import { Command, Option } from 'commander';
-import pc from 'picocolors';
 
 import type { ChangeAnswer, MemberAnswer, MembersAnswer } from '../api/cluster.js';
 import {
@@ -15,6 +14,7 @@ import {
 import { formatAddress, type Address } from '../host/address.js';
 import { endpointsOption, hostAndPort } from './addresses.js';
 import { wholeNumber } from './arguments.js';
+import { pc } from './colours.js';
 import { ExitCode } from './exit-codes.js';
 import { refuseArguments } from './refuse.js';
 import { table } from './table.js';

@@ -5,7 +5,6 @@
 
 import { readFileSync, writeFileSync } from 'node:fs';
 import { Command, Option } from 'commander';
-import pc from 'picocolors';
 import {
   buildTimeline,
   lastLine,
@@ -21,6 +20,7 @@ import {
   type Walk,
 } from '../../sim/index.js';
 import { wholeNumber } from './arguments.js';
+import { pc } from './colours.js';
 import { debug } from './debug.js';
 import { reasonOf, refuseArguments } from './refuse.js';
 import { loadSystem, trySystem } from './system-file.js';

@@ -4,7 +4,6 @@
  */
 
 import type { Command } from 'commander';
-import pc from 'picocolors';
 
 import {
   askStatus,
@@ -16,6 +15,7 @@ import {
 } from '../client/index.js';
 import { endpointsOption } from './addresses.js';
 import { wholeNumber } from './arguments.js';
+import { pc } from './colours.js';
 import { ExitCode } from './exit-codes.js';
 import type { HeldLocks } from './held-locks.js';
 import { tlsOf, withTlsOptions, type TlsFlags } from './tls-options.js';

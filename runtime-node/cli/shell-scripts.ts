@@ -1,9 +1,8 @@
 /** Scripts in the shell: on one line, or on several that end with an empty one; with their parameters, colours and completion. */
 
-import pc from 'picocolors';
-
 import { complete, highlight, type ScriptHighlightKind } from '../../core/script/index.js';
 import type { ScriptParameters } from '../client/index.js';
+import { pc } from './colours.js';
 
 export interface ShellScripts {
   /** What to do with a line: undefined where it is none of a script. */

@@ -6,8 +6,8 @@ import { join } from 'node:path';
 import { clearLine, createInterface, cursorTo, moveCursor, type Interface } from 'node:readline';
 
 import { Command } from 'commander';
-import pc from 'picocolors';
 
+import { pc } from './colours.js';
 import { paint } from './shell-scripts.js';
 import { createShell, type Shell } from './shell-session.js';
 import { clientFor, withConnectionOptions, type ServiceFlags } from './service.js';

@@ -3,7 +3,6 @@
  */
 
 import { Command, CommanderError } from 'commander';
-import pc from 'picocolors';
 import {
   describeShrunk,
   describeSize,
@@ -13,6 +12,7 @@ import {
   type Shrunk,
 } from '../../sim/index.js';
 import { wholeNumber } from './arguments.js';
+import { pc } from './colours.js';
 import { writeScenario, writeTrace, type WrittenTrace } from './failure-files.js';
 import { reasonOf, refuseArguments } from './refuse.js';
 import { readScenario, systemFileFor } from './scenario-file.js';

@@ -4,7 +4,6 @@
 
 import { availableParallelism } from 'node:os';
 import { Command, InvalidArgumentError } from 'commander';
-import pc from 'picocolors';
 import {
   ALL_PROFILES,
   describeProfile,
@@ -23,6 +22,7 @@ import {
   type Verdict,
 } from '../../sim/index.js';
 import { wholeNumber } from './arguments.js';
+import { pc } from './colours.js';
 import { writeFailure, writeScenario, writeTrace, type WrittenTrace } from './failure-files.js';
 import { reasonOf, refuseArguments } from './refuse.js';
 import { againByFile, againBySeed } from './reproduce.js';

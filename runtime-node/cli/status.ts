@@ -1,13 +1,13 @@
 /** `wavetank status`: the nodes of a cluster, and who leads its partitions. */
 
 import { Command } from 'commander';
-import pc from 'picocolors';
 
 import { CLOCK_REMEDY, distanceInWords } from '../observe/clock-words.js';
 import { askStatus, type NodeReport } from '../client/index.js';
 import { endpointsOption } from './addresses.js';
 import { wholeNumber } from './arguments.js';
 import { viewPartitions, type PartitionView } from './cluster-view.js';
+import { pc } from './colours.js';
 import { ExitCode } from './exit-codes.js';
 import { table } from './table.js';
 import { tlsOf, withTlsOptions, type TlsFlags } from './tls-options.js';

@@ -4,8 +4,7 @@ import { fork, type ChildProcess } from 'node:child_process';
 import { createInterface } from 'node:readline';
 import { stripVTControlCharacters } from 'node:util';
 
-import pc from 'picocolors';
-
+import { pc } from './colours.js';
 import type { PlannedNode } from './up-plan.js';
 
 export interface ChildNode {

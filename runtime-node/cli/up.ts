@@ -4,7 +4,6 @@ import { createServer } from 'node:net';
 import { fileURLToPath } from 'node:url';
 
 import { Command } from 'commander';
-import pc from 'picocolors';
 
 import type { TlsFiles } from '../api/tls.js';
 import { askStatus, type NodeReport } from '../client/index.js';
@@ -14,6 +13,7 @@ import { StartRefused } from '../host/start-refused.js';
 import { wholeNumber } from './arguments.js';
 import { addTlsOptions, tlsFilesOf, type TlsFlags } from './client-face.js';
 import { viewPartitions } from './cluster-view.js';
+import { pc } from './colours.js';
 import { describeWait } from './up-wait.js';
 import { ExitCode } from './exit-codes.js';
 import { refuse, refuseArguments } from './refuse.js';
