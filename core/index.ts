@@ -1,6 +1,7 @@
 /** The public face of the core: pure machines, and what their hosts need to drive them. */
 
 export * from './machine/index.js';
+export * from './machine/actors.js';
 export { clockStatusOf, type ClockStatus, type ClusterTime } from './clock/cluster-time.js';
 export * from './clock/hybrid-clock.js';
 export * from './collections/deadlines.js';
@@ -10,6 +11,14 @@ export * from './collections/ordered-map.js';
 export * from './collections/radix-array.js';
 export * from './collections/sha256.js';
 export * from './collections/utf8.js';
+export * from './data/base64.js';
+export * from './data/codec.js';
+export * from './data/tagged-json.js';
+export * from './entities/define.js';
+export * from './entities/handle.js';
+export * from './entities/record.js';
+export * from './operations/entity-command.js';
+export { decodeEntityRecord } from './wire/records/entity-record.js';
 export { groupMessagesOf } from './messages/group-messages.js';
 export { linkAlarm } from './actors/links.js';
 export * from './messages/admin.js';

@@ -48,9 +48,12 @@ export * from './shrink/index.js';
 export { runSystem, type Report, type RunOptions } from './system/run.js';
 export { thrownInWords } from './system/authored.js';
 export { chooseProfile } from './system/choose-profile.js';
+export { linearizable } from './system/linearizable.js';
 export { systemsOf } from './system/rules.js';
 export { recordSystem } from './system/record.js';
-export type { Desk, Profile, System, Trial, Verdict } from './system/system.js';
+export * from './why/describe.js';
+export * from './why/probability.js';
+export type { AnySystem, Deployment, Desk, Profile, System, Trial, Verdict } from './system/system.js';
 export { describeEffect, describeEvent, describeMessage } from './trace/describe.js';
 export {
   formatTrace,

@@ -23,6 +23,8 @@ export function answer(
       const { task, summary } = replyTo;
       return send(turn, { to: 'membership', type: 'RosterWritten', task, summary, result });
     }
+    case 'Entity':
+      return send(turn, { to: 'entities', type: 'Answer', group, address: replyTo, result });
     case 'Floor':
       return send(turn, {
         to: 'holds',

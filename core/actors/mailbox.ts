@@ -17,6 +17,7 @@ const MAILBOXES = {
     'operations on this partition wait for transactions that are prepared',
   ],
   sequences: ['maxWaitingReservations', 'reservations wait for the next block of this sequence'],
+  entities: ['maxEntityMessages', 'messages wait for this entity'],
   holds: ['maxWaitingHolds', 'acquisitions of holds wait until all partitions have their floor'],
   'background-writer': ['maxValueReads', 'reads wait on this node for values from its disk'],
   coordinator: ['maxSessions', 'transactions are open on this node'],

@@ -2,6 +2,7 @@
  * What a node must be told, with sane defaults, checked before it starts.
  */
 
+import { problemWithEntities, type HostedEntities } from '../entities/define.js';
 import type { NodeId } from '../machine/units.js';
 import { FIRST_REJOINED_ID } from '../messages/member-id.js';
 import {
@@ -42,6 +43,8 @@ export interface NodeOptions extends NodeTuning {
   readonly meta: boolean;
   /** Number of data partitions; fixed for the cluster's life. They are groups 1 … partitions. */
   readonly partitions: number;
+  /** The user-defined entities that this node hosts; absent for none. */
+  readonly entities?: HostedEntities;
 }
 
 /** Options that have every setting. */
@@ -122,5 +125,6 @@ export function checkNodeOptions(given: NodeOptions): readonly string[] {
   if (addresses !== undefined && addresses.length !== voters.length) {
     problems.push(`addresses must be as many as voters, ${voters.length}, but are ${addresses.length}`);
   }
-  return problems;
+  const ofEntities = problemWithEntities(options.entities?.types ?? []);
+  return ofEntities === undefined ? problems : [...problems, ofEntities];
 }

@@ -234,6 +234,18 @@ export const NODE_TUNING = {
     about:
       'Acquisitions of snapshot holds that may wait for the partitions at a time; beyond it a client is told to try again.',
   },
+  maxEntityMessages: {
+    default: 4_096,
+    least: 1,
+    about: 'Messages that may wait for one entity at a time; beyond it a client is told to try again.',
+  },
+  entityTimeLimitMs: {
+    default: 100,
+    least: 1,
+    most: 60_000,
+    about:
+      'The handler of an entity is interrupted when it has computed for so long. The node does nothing else meanwhile, so keep it well below electionTimeoutMs.',
+  },
   maxBlockedOperations: {
     default: 4_096,
     least: 1,
@@ -319,6 +331,8 @@ export const OPTIONAL_TUNABLES = [
   'maxSessions',
   'maxScripts',
   'maxWaitingHolds',
+  'maxEntityMessages',
+  'entityTimeLimitMs',
 ] as const satisfies readonly TunableName[];
 type OptionalTunable = (typeof OPTIONAL_TUNABLES)[number];
 

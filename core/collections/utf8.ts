@@ -34,3 +34,22 @@ function wideBytes(text: string): Uint8Array {
   }
   return Uint8Array.from(bytes);
 }
+
+/** Engines limit the number of arguments of a call. */
+const BYTES_PER_CALL = 8_192;
+
+/** The text of UTF-8 bytes; undefined when they are not UTF-8. */
+export function utf8Text(bytes: Uint8Array): string | undefined {
+  let latin = '';
+  for (let i = 0; i < bytes.length; i += BYTES_PER_CALL) {
+    latin += Reflect.apply(String.fromCharCode, undefined, bytes.subarray(i, i + BYTES_PER_CALL)) as string;
+  }
+  try {
+    // The language has a strict decoder only for percent-encoded text.
+    return latin.replace(/[\x80-\xff]+/g, (wide) =>
+      decodeURIComponent(wide.replace(/[^]/g, (byte) => `%${byte.charCodeAt(0).toString(16)}`)),
+    );
+  } catch {
+    return undefined;
+  }
+}

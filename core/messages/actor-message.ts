@@ -3,6 +3,7 @@
 import type { ToBackgroundWriter } from './to-background-writer.js';
 import type { ToConsensus } from './to-consensus.js';
 import type { ToCoordinator } from './to-coordinator.js';
+import type { ToEntities } from './to-entities.js';
 import type { ToGateway } from './to-gateway.js';
 import type { ToHolds } from './to-holds.js';
 import type { ToIdentity } from './to-identity.js';
@@ -23,6 +24,7 @@ export type ActorMessage =
   | ToHolds
   | ToBackgroundWriter
   | ToCoordinator
+  | ToEntities
   | ToScripts
   | ToMembership
   | ToIdentity;

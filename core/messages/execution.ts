@@ -1,6 +1,6 @@
 /** An operation on its way through a node, and where its result goes. */
 
-import type { GroupId, LogIndex, NodeId } from '../machine/units.js';
+import type { GroupId, LogIndex, NodeId, Term } from '../machine/units.js';
 import type { Operation, RequestId } from '../operations/command.js';
 import type { TransactionId } from '../operations/transaction-command.js';
 
@@ -24,7 +24,18 @@ export type ReplyAddress =
   /** To the administrative request that changes the roster; `summary` describes the change. */
   | { readonly type: 'Admin'; readonly task: number; readonly summary: string }
   /** To the leader of group 0, which has set the floor of a partition. */
-  | { readonly type: 'Floor'; readonly position: LogIndex };
+  | { readonly type: 'Floor'; readonly position: LogIndex }
+  | EntityAddress;
+
+/** To the entities actor, which asked in that term. */
+export interface EntityAddress {
+  readonly type: 'Entity';
+  readonly key: string;
+  readonly term: Term;
+  /** It reads the newest record, writes the result of a request, or reads that result for a repetition. */
+  readonly purpose: 'load' | 'write' | 'recall';
+  readonly requestId: RequestId;
+}
 
 export function sameAddress(a: ReplyAddress, b: ReplyAddress): boolean {
   return a.type === b.type && addressName(a) === addressName(b);
@@ -39,6 +50,8 @@ export function addressName(address: ReplyAddress): string {
       return `node ${address.node}`;
     case 'Admin':
       return `admin ${address.task}`;
+    case 'Entity':
+      return `entity ${address.purpose} ${address.requestId}`;
     case 'Floor':
       return `floor ${address.position}`;
   }

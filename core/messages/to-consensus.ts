@@ -189,6 +189,8 @@ type Other =
     }
   /** Wake a quiescent group that this node leads. If it still leads then, the sender gets its message again. */
   | { readonly to: 'consensus'; readonly type: 'Wake'; readonly then: LeaderWork }
+  /** Transfer the leadership to a node that has newer code of an entity, if it can lead now. */
+  | { readonly to: 'consensus'; readonly type: 'YieldTo'; readonly group: GroupId; readonly target: NodeId }
   /** The host tells how much space the disk has. */
   | {
       readonly to: 'consensus';

@@ -181,7 +181,8 @@ function finish({ turn, groups, writing }: Closing): Step<NodeState, NodeEffect>
 
 function stateOf(turn: NodeTurn, groups: NodeState['groups'], lastWrite: NodeState['lastWrite']): NodeState {
   const { gateway, consensus, writer, holds } = turn;
-  return {
+  const entities = turn.entities ?? turn.before.entities;
+  const state: NodeState = {
     incarnation: turn.incarnation,
     halted: false,
     lastWrite,
@@ -215,6 +216,7 @@ function stateOf(turn: NodeTurn, groups: NodeState['groups'], lastWrite: NodeSta
     membership: turn.membership.state,
     identity: turn.identity.state,
   };
+  return entities === undefined ? state : Object.assign(state, { entities });
 }
 
 /** The messages as they travel between nodes. */
@@ -249,6 +251,7 @@ function earliestAlarm(turn: NodeTurn): MonotonicMs | undefined {
     gateway.requestAlarms?.at ?? never,
     (turn.coordinator ?? before.coordination)?.alarms?.at ?? never,
     (turn.scripts ?? before.scripts)?.alarms?.at ?? never,
+    (turn.entities ?? before.entities)?.alarms?.at ?? never,
     membership.state.maintenanceAt ?? never,
     linkAlarm(consensus, options.electionTimeoutMs) ?? never,
   );

@@ -5,6 +5,7 @@ import { receive as backgroundWriter } from '../actors/background-writer/backgro
 import { receive as consensus } from '../actors/consensus/consensus.js';
 import { settle } from '../actors/consensus/settle.js';
 import { receive as coordinator } from '../actors/coordinator/coordinator.js';
+import { receive as entities } from '../actors/entities/entities.js';
 import { receive as gateway } from '../actors/gateway/gateway.js';
 import { receive as holds } from '../actors/holds/holds.js';
 import { receive as identity } from '../actors/identity/identifying.js';
@@ -19,7 +20,7 @@ import { radixGet } from '../collections/radix-array.js';
 import type { GroupId } from '../machine/units.js';
 import type { ActorMessage } from '../messages/actor-message.js';
 import type { ToIntentResolver } from '../messages/to-intent-resolver.js';
-import { actorsOf, coordinatorOf, scriptsOf, type NodeTurn } from './turn.js';
+import { actorsOf, coordinatorOf, entitiesOf, scriptsOf, type NodeTurn } from './turn.js';
 
 /** More messages than this in one turn mean that actors answer each other for ever. */
 const MOST_MESSAGES = 1_000_000;
@@ -81,6 +82,8 @@ function deliver(turn: NodeTurn, message: ActorMessage): void {
       return coordinator(turn, coordinatorOf(turn), message);
     case 'scripts':
       return scripts(turn, scriptsOf(turn), message);
+    case 'entities':
+      return entities(turn, entitiesOf(turn), message);
     case 'membership':
       return membership(turn, turn.membership, message);
     case 'identity':

@@ -149,6 +149,7 @@ function timerFired(turn: NodeTurn): void {
   send(turn, { to: 'gateway', type: 'TimerDue' });
   if (isDue(turn, turn.before.coordination)) send(turn, { to: 'coordinator', type: 'TimerDue' });
   if (isDue(turn, turn.before.scripts)) send(turn, { to: 'scripts', type: 'TimerDue' });
+  if (isDue(turn, turn.before.entities)) send(turn, { to: 'entities', type: 'TimerDue' });
   send(turn, { to: 'membership', type: 'TimerDue' });
 }
 

@@ -103,6 +103,7 @@ export function openNode(
     holds: { floors: state.floors, acquired: state.acquiredHolds },
     coordinator: undefined,
     scripts: undefined,
+    entities: undefined,
     membership,
     identity,
   };

@@ -16,6 +16,7 @@ import type {
 import type { ValueStore } from '../actors/background-writer/values.js';
 import type { ConsensusGroup, PendingRead } from '../actors/consensus/state.js';
 import type { Coordination } from '../actors/coordinator/state.js';
+import type { Entities } from '../actors/entities/state.js';
 import type { ClientRequest, InternalRequests } from '../actors/gateway/state.js';
 import type { Acquired, Floors } from '../actors/holds/holds.js';
 import type { Identity } from '../actors/identity/state.js';
@@ -89,6 +90,8 @@ export interface NodeState {
   /** Absent until the first transaction, and the first script. */
   readonly coordination?: Coordination | undefined;
   readonly scripts?: ScriptsState | undefined;
+  /** Absent on a node that hosts no entities. */
+  readonly entities?: Readonly<Entities>;
   readonly membership: Membership;
   readonly identity?: Identity | undefined;
 }

@@ -11,6 +11,7 @@ import type { GroupId } from '../machine/units.js';
 import type { BackgroundWriter } from '../actors/background-writer/state.js';
 import { openGroup, type Consensus, type OpenGroup } from '../actors/consensus/state.js';
 import { NO_COORDINATION, type Coordinator } from '../actors/coordinator/state.js';
+import { NO_ENTITIES, type Entities } from '../actors/entities/state.js';
 import type { Gateway } from '../actors/gateway/state.js';
 import type { Holds } from '../actors/holds/holds.js';
 import type { IdentityActor } from '../actors/identity/state.js';
@@ -43,6 +44,7 @@ export interface NodeTurn extends Turn {
   /** Opened when the first message for them comes. */
   coordinator: Coordinator | undefined;
   scripts: Scripts | undefined;
+  entities: Entities | undefined;
   readonly membership: MembershipActor;
   readonly identity: IdentityActor;
 }
@@ -78,6 +80,11 @@ export function setClusterTime(turn: NodeTurn, time: ClusterTime): void {
 export function coordinatorOf(turn: NodeTurn): Coordinator {
   turn.coordinator ??= { ...(turn.before.coordination ?? NO_COORDINATION) };
   return turn.coordinator;
+}
+
+export function entitiesOf(turn: NodeTurn): Entities {
+  turn.entities ??= { ...(turn.before.entities ?? NO_ENTITIES) };
+  return turn.entities;
 }
 
 export function scriptsOf(turn: NodeTurn): Scripts {

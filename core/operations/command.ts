@@ -2,6 +2,7 @@
 
 import type { Timestamp } from '../clock/hybrid-clock.js';
 import type { GroupId, LogIndex } from '../machine/units.js';
+import type { AskEntityOperation } from './entity-command.js';
 import type { GetFloorOperation, HoldOutcome, HoldWrite, SetFloorOperation } from './hold-command.js';
 import type { GetLockOperation, LockOutcome, LockWrite } from './lock-command.js';
 import type { GetSequenceOperation, SequenceOutcome, SequenceWrite } from './sequence-command.js';
@@ -25,7 +26,7 @@ export type RequestId = string & { readonly requestId: unique symbol };
 export const OWN_REQUEST_ID_PREFIX = 'n:';
 
 /** All operations of clients, and of the coordinators of their transactions. */
-export type Operation = WriteOperation | ReadOperation | TransactionLockOperation;
+export type Operation = WriteOperation | ReadOperation | TransactionLockOperation | AskEntityOperation;
 export type WriteOperation =
   KeyValueWrite | LockWrite | SequenceWrite | TransactionWrite | HoldWrite | SetFloorOperation;
 export type ReadOperation =

@@ -91,6 +91,7 @@ export function refusalOf(operation: Operation, why: Refusal): Outcome {
     case 'Extend':
     case 'Get':
     case 'Exists':
+    case 'AskEntity':
       return refusal(KeyValueCode[why]);
     case 'Scan':
       return {

@@ -13,6 +13,8 @@ import {
   type SetOperation,
 } from './key-value-command.js';
 import type { LockOperation } from './lock-command.js';
+import { isEntityKey } from './entity-command.js';
+import { problemWithEntityKey } from './validate-entity.js';
 import { problemWithHold } from './validate-hold.js';
 import { brokenText, problemWithName, problemWithPlace } from './validate-name.js';
 import { problemWithSequence } from './validate-sequence.js';
@@ -36,11 +38,18 @@ export function problemWithId(requestId: RequestId): string | undefined {
 
 /** What is wrong with the operation, as text for its sender; undefined for a valid one. */
 export function problemWith(operation: Operation): string | undefined {
+  if (operation.type === 'AskEntity') return problemWithEntityKey(operation.key);
   if ('resource' in operation) return problemWithLock(operation);
   if ('name' in operation) return problemWithSequence(operation);
   if ('transaction' in operation) return problemWithTransaction(operation);
   if ('prefix' in operation) return problemWithScan(operation);
   return 'key' in operation ? problemWithPoint(operation) : problemWithHold(operation);
+}
+
+/** The same outside of transactions and scripts, where the reserved keys of entities may be read. */
+export function problemWithRequest(operation: Operation): string | undefined {
+  if (operation.type !== 'Get' || !isEntityKey(operation.key)) return problemWith(operation);
+  return problemWithEntityKey(operation.key) ?? problemWithRead(operation);
 }
 
 function problemWithPoint(operation: Exclude<KeyValueOperation, ScanOperation>): string | undefined {

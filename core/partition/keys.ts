@@ -22,6 +22,7 @@ import {
   type KeyValueWrite,
   type SetOperation,
 } from '../operations/key-value-command.js';
+import { isEntityKey } from '../operations/entity-command.js';
 import { conditionsHold, type Found } from './conditions.js';
 import {
   endOfLease,
@@ -76,6 +77,11 @@ function setKey(
 ): Change {
   const current = mapGet(contents.keys, operation.key);
   if (!conditionsHold(operation, foundAs(current))) {
+    if (isEntityKey(operation.key)) {
+      // The retry table does not record this code, so the message is handled anew when it comes again.
+      const reason = 'the result of an earlier message to the entity was not written';
+      return { contents, outcome: refusal(KeyValueCode.mustRetry), reason };
+    }
     return { contents, outcome: outcomeOf(KeyValueCode.notSet, current) };
   }
   const keepsHistory = (operation.flags & SetFlag.noRevision) === 0;

@@ -186,6 +186,12 @@ function execute(contents: Contents, moment: Moment): Change {
     case 'Settle':
     case 'Finish':
       return writeTransaction(contents, moment, operation);
+    case 'AskEntity':
+      return {
+        contents,
+        outcome: refusalOf(operation, 'errored'),
+        reason: 'the log holds the results of messages to entities, not the messages',
+      };
     case 'AcquireTransactionLocks':
     case 'ReleaseTransactionLocks':
       return {

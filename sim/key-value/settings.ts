@@ -55,7 +55,7 @@ export type ServiceKind = (typeof ALL_SERVICE_KINDS)[number];
 
 export type NodeSettings = Omit<
   NodeOptions,
-  'node' | 'voters' | 'addresses' | 'storages' | 'bootstrapWithout' | 'partitions'
+  'node' | 'voters' | 'addresses' | 'storages' | 'bootstrapWithout' | 'partitions' | 'entities'
 >;
 
 export type KeyValueScenario = Scenario<KeyValueSettings>;

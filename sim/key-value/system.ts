@@ -5,13 +5,9 @@
 import {
   createNode,
   DEFAULT_NODE_OPTIONS,
-  describeNode,
   isStateKey,
   isMuted,
-  mixNumber,
-  mixWord,
   nodeId,
-  radixForEach,
   radixGet,
   type NodeAnswer,
   type NodeId,
@@ -36,14 +32,14 @@ import { hashValue } from '../trace/state-hash.js';
 import { startClients, type Clients } from '../workload/clients.js';
 import { writtenRecords } from '../world/disk.js';
 import { FLAVOURS, scenarioOf } from '../faults/profiles.js';
-import { failureBy, nodesInUse, PropertyBroken, type World } from '../world/world.js';
-import { hashContents } from './contents-hash.js';
+import { failureBy, nodesInUse } from '../world/world.js';
 import { keyHistory, keyValueLoad, serviceHistory, type WorkInput, type WorkOutput } from './load.js';
 import { clockSlackOf, keepsToDrift, wallSpreadOf } from './leases.js';
 import { createForgetting, showMembers } from './identities.js';
 import { isNoticed } from './older-copies.js';
 import { hearOrder, spaceReport, toCommand, unsettled, watched, watchMembers } from './members.js';
 import { bytesOf, kindOf } from './parcels.js';
+import { checkConvergence, describeReplicas, hashFinal, isSettled, type NodeWorld } from './replicas.js';
 import type { KeyValueScenario, KeyValueSettings } from './settings.js';
 import { checkServices } from './service-histories.js';
 import { smallerKeyValue } from './smaller.js';
@@ -63,7 +59,6 @@ export type KeyValueSystem = System<
   NodeAnswer,
   Stored
 >;
-type NodeWorld = World<NodeState, NodeMessage, NodeRequest, NodeAnswer, Stored>;
 type NodeTrial = Trial<NodeState, NodeMessage, NodeRequest, NodeAnswer, Stored>;
 
 export interface KeyValueRunOptions {
@@ -199,7 +194,9 @@ export function keyValueSystem(
         describe: (healed) => {
           const why = watch === undefined ? undefined : unsettled(nodes(), healed, groups);
           const left = ownWork === undefined ? undefined : leftBehind(nodes(), healed, desk.nowUs());
-          return [why, left, describe(nodes(), healed)].filter((words) => words !== undefined).join('; ');
+          return [why, left, describeReplicas(nodes(), healed)]
+            .filter((words) => words !== undefined)
+            .join('; ');
         },
         judge() {
           const history = clients?.history ?? [];
@@ -251,82 +248,10 @@ function groupsOf({ partitions, node }: KeyValueSettings): readonly number[] {
   return Array.from({ length: partitions + 1 - first }, (_, i) => first + i);
 }
 
-/** Every replica has applied everything there is, and follows a leader that is there, awake or asleep. */
-function isSettled(nodes: NodeWorld['nodes'], healed: readonly NodeId[], partitions: number): boolean {
-  for (let group = 1; group <= partitions; group += 1) {
-    let applied: number | undefined;
-    for (const { id, state } of nodes) {
-      if (!healed.includes(id)) continue;
-      const known = state === undefined ? undefined : radixGet(state.groups, group);
-      if (known === undefined || known.partition.applied !== known.raft.log.lastIndex) return false;
-      if (applied !== undefined && applied !== known.partition.applied) return false;
-      applied = known.partition.applied;
-    }
-    if (!isLed(nodes, healed, group)) return false;
-  }
-  return true;
-}
-
-/** Whether everybody who is well follows the leader of the newest term that any of them knows. */
-export function isLed(nodes: NodeWorld['nodes'], healed: readonly NodeId[], group: number): boolean {
-  const known = nodes.flatMap(({ state }) => (state && radixGet(state.groups, group)?.raft) ?? []);
-  // Whoever is cut off may have gone on to a later term, of which nobody need ever hear.
-  const newest = Math.max(0, ...known.filter(({ self }) => healed.includes(self)).map(({ term }) => term));
-  const leader = known.find(({ role, term }) => role === 'leader' && term === newest)?.self;
-  return known.every(
-    (raft) => !healed.includes(raft.self) || (raft.leader === leader && raft.term === newest),
-  );
-}
-
-function describe(nodes: NodeWorld['nodes'], healed: readonly NodeId[]): string {
-  return nodes
-    .map(({ id, state, refuses }) => {
-      const ailing = healed.includes(id) ? '' : ' (not healed)';
-      if (state === undefined)
-        return `node ${id}${ailing} is down${refuses === undefined ? '' : `: ${refuses}`}`;
-      const { groups } = describeNode({ node: id }, state);
-      return `node ${id}${ailing}: ${groups.map((g) => `${g.group} ${g.role} t${g.term} ${g.applied}/${g.commit}/${g.lastIndex}`).join(', ')}`;
-    })
-    .join('; ');
-}
-
 /** Of separated values, no disk holds more than its node may need. */
 function checkRecords(nodes: NodeWorld['nodes']): void {
   for (const { id, state, disk } of nodes) {
     if (state !== undefined && !state.halted && !isMuted(state))
       checkNothingLeft(id, state, writtenRecords(disk));
   }
-}
-
-/** Replicas at the same index hold the same, byte for byte. */
-function checkConvergence(nodes: NodeWorld['nodes']): void {
-  const hashes = new Map<string, { readonly node: number; readonly hash: number }>();
-  for (const { id, state } of nodes) {
-    if (state === undefined) continue;
-    radixForEach(state.groups, ({ partition }, group) => {
-      const place = `group ${group} at index ${partition.applied}`;
-      const hash = hashContents(partition);
-      const known = hashes.get(place);
-      if (known === undefined) hashes.set(place, { node: id, hash });
-      else if (known.hash !== hash) {
-        throw new PropertyBroken(
-          'replicas converge',
-          `nodes ${known.node} and ${id} hold different contents in ${place}`,
-        );
-      }
-    });
-  }
-}
-
-/** What a node knows at the end, without the shape of its trees. */
-function hashFinal(state: NodeState | undefined): number {
-  if (state === undefined) return 0;
-  let hash = 0;
-  radixForEach(state.groups, ({ raft, partition }) => {
-    for (const number of [raft.term, raft.vote, raft.commit, raft.log.lastIndex, raft.log.lastTerm]) {
-      hash = mixNumber(hash, number);
-    }
-    hash = mixWord(mixWord(hash, partition.digest), hashContents(partition));
-  });
-  return hash;
 }

@@ -23,6 +23,8 @@ export type Fails<S> = (candidate: Scenario<S>) => Found | undefined;
 export interface ShrinkOptions<S> {
   /** Candidates that are run at most; 5000 by default. */
   readonly maxRuns?: number;
+  /** Asked before every run; for a limit on time. */
+  readonly shouldStop?: () => boolean;
   /** Called after every run. */
   readonly onProgress?: (progress: ShrinkProgress) => void;
   /** Smaller variants of what only the system understands, the most promising first. */
@@ -77,11 +79,12 @@ export function shrink<S>(
   const refused = new Set<string>();
   const steps: ShrinkStep[] = [];
   let runs = 1;
+  const hasBudget = (): boolean => runs < maxRuns && options.shouldStop?.() !== true;
 
   const take = (pass: Pass<S>): boolean => {
     let taken = 0;
     const tries = pass.steps(hand);
-    for (let next = tries.next(); next.done !== true && runs < maxRuns;) {
+    for (let next = tries.next(); next.done !== true && hasBudget();) {
       const { scenario: candidate, what } = next.value;
       const text = JSON.stringify(candidate);
       const isNew = !refused.has(text) && text !== JSON.stringify(hand.best);
@@ -99,7 +102,7 @@ export function shrink<S>(
     return taken > 0;
   };
   const settle = (passes: readonly Pass<S>[]): void => {
-    for (let goOn = true; goOn && runs < maxRuns;) {
+    for (let goOn = true; goOn && hasBudget();) {
       // Every pass must have its turn in each round, whatever the others gave.
       goOn = passes.map(take).includes(true);
     }
@@ -123,7 +126,7 @@ export function shrink<S>(
     size: sizeOf(hand.best, hand.failure),
     runs,
     steps,
-    unfinished: runs >= maxRuns,
+    unfinished: !hasBudget(),
   };
 }
 

@@ -15,8 +15,9 @@ export function describeShrunk<S>({ scenario, failure, before, size, runs, unfin
     `to         ${describeSize(size)}`,
     `after      ${runs} runs${unfinished ? ', which were all that it was given' : ''}`,
     '',
-    `${nodes} nodes${spares === 0 ? '' : ` and ${spares} spares`}, ${describeAsking(scenario)}.`,
-    ...faults.map((fault) => `  ${at(fault.atMs)} ${describeFault(fault)}`),
+    `${nodes} ${nodes === 1 ? 'node' : 'nodes'}${spares === 0 ? '' : ` and ${spares} spares`}, ${describeAsking(scenario)}.`,
+    ...faults.slice(0, SHOWN).map((fault) => `  ${at(fault.atMs)} ${describeFault(fault)}`),
+    ...(faults.length > SHOWN ? [`  … and ${faults.length - SHOWN} more faults`] : []),
     ...(faults.length === 0 ? ['  Nothing goes wrong but what the conditions bring.'] : []),
     `  ${at(calm.atMs)} calm`,
     ...(decisions.length === 0 ? [] : ['Messages with a fate of their own:']),
@@ -46,7 +47,7 @@ function describeAsking({ workload }: Scenario): string {
   const asked = namesOf(workload).filter((name) => !skipped.has(name));
   if (asked.length === 0) return 'and nobody asks for anything';
   const shown = asked.slice(0, SHOWN).join(', ');
-  return `which are asked for the operations ${shown}${asked.length > SHOWN ? ', …' : ''} (client:number)`;
+  return `asked for the operations ${shown}${asked.length > SHOWN ? ', …' : ''} (client:number)`;
 }
 
 /** A fault in one line: its kind, whom it strikes, until when, and how strong it is. */

@@ -3,13 +3,13 @@
  * through one.
  */
 
-import type { Machine, NodeId } from '../../core/index.js';
+import { dataCodec, type Machine, type NodeId } from '../../core/index.js';
 import type { Operation } from '../check/linearizability/index.js';
 import { machinesOf, type Scenario, type WorkloadSettings } from '../faults/scenario.js';
 import { drawConditions, drawFaults } from '../faults/storm.js';
 import { WEATHERS, type Weather } from '../faults/weather.js';
 import { plainSubject, type Description } from '../trace/plain-subject.js';
-import { startClients, type Clients } from '../workload/clients.js';
+import { startClients, type Client, type Clients } from '../workload/clients.js';
 import { drawBelow, streamOf } from '../world/chance.js';
 import type { Parcels } from '../world/network.js';
 import { failureBy, type Failure, type World } from '../world/world.js';
@@ -27,6 +27,8 @@ export interface Definition<Settings, State, Message, Request, Answer, Stored> {
   readonly nodes: readonly number[];
   /** What machines and clients are told, drawn for a seed: `below(name, n)` gives a whole number from [0, n). */
   readonly settings: (below: (name: string, n: number) => number) => Settings;
+  /** The settings under `wavetank serve`; by default what `settings` gives when every draw is 0. */
+  readonly production?: Settings;
   /** The machine of one node. Several functions are several versions, which `Upgrade` faults mix. */
   readonly machine: MachineMaker<Settings, State, Message, Request, Answer, Stored>;
   readonly laterVersions?: readonly MachineMaker<Settings, State, Message, Request, Answer, Stored>[];
@@ -68,6 +70,8 @@ export interface ClientsOf<Settings, Request, Answer> {
   ): Request;
   /** Whether asking again under the same request takes effect once; by default it is asked only once. */
   readonly mayAskAgain?: boolean;
+  /** Under `wavetank serve`: whether what came over HTTP is a request. By default everything is. */
+  accepts?(request: unknown): boolean;
   /** Whether an answer settles the operation; by default every answer does. */
   settles?(answer: Answer): boolean;
   /** Judges the whole history at the end, for instance with `checkLinearizable`. */
@@ -105,6 +109,19 @@ export function defineSystem<Settings, State, Message, Request, Answer, Stored>(
       storm: (seed) => stormOf(definition, seed, weather),
     })),
     surround: guardOutside,
+    deployment: {
+      machine: (node, nodes) =>
+        (laterVersions.at(-1) ?? machine)({
+          node,
+          nodes,
+          settings: definition.production ?? definition.settings(() => 0),
+        }),
+      messageCodec: definition.messageCodec ?? dataCodec(),
+      storedCodec: definition.storedCodec ?? dataCodec(),
+      mayAskAgain: clients?.mayAskAgain === true,
+      settles: (answer) => clients?.settles?.(answer) ?? true,
+      accepts: (request) => clients?.accepts?.(request) ?? true,
+    },
     machineOf(scenario) {
       const guard = createGuard({ ...guardSettings, nodes: machinesOf(scenario) });
       guards.set(scenario, guard);
@@ -167,10 +184,9 @@ function startAll<Settings, S, M, Q, A, D>(
   clients: ClientsOf<Settings, Q, A>,
   scenario: Scenario<Settings>,
 ): Clients<Q, A> {
-  const ask = asking(clients);
   return startClients(world, scenario.workload, {
     mayAskAgain: clients.mayAskAgain === true,
-    draw: (client, number) => ({ key: '', input: ask(scenario, client.number, number) }),
+    draw: (client, number) => ({ key: '', input: drawRequest(clients, scenario.settings, client, number) }),
     toRequest: ({ input }) => input,
     hear: (_, answer) =>
       callAuthored('clients.settles', () => clients.settles?.(answer) ?? true) ? answer : undefined,
@@ -181,11 +197,18 @@ function startAll<Settings, S, M, Q, A, D>(
 function asking<Settings, Q, A>(
   clients: ClientsOf<Settings, Q, A>,
 ): (scenario: Scenario<Settings>, client: number, number: number) => Q {
-  return ({ seed, settings }, client, number) => {
-    const stream = streamOf(seed, 'client', client);
-    const below = (n: number, salt: number): number => drawBelow(stream, n, number, 16 + salt);
-    return callAuthored('clients.ask', () => clients.ask(client, number, below, settings));
-  };
+  return ({ seed, settings }, client, number) =>
+    drawRequest(clients, settings, { number: client, stream: streamOf(seed, 'client', client) }, number);
+}
+
+function drawRequest<Settings, Q, A>(
+  clients: ClientsOf<Settings, Q, A>,
+  settings: Settings,
+  client: Omit<Client, 'alias'>,
+  number: number,
+): Q {
+  const below = (n: number, salt: number): number => drawBelow(client.stream, n, number, 16 + salt);
+  return callAuthored('clients.ask', () => clients.ask(client.number, number, below, settings));
 }
 
 const USUAL: WorkloadSettings = {

@@ -94,7 +94,7 @@ function watchMachine<S, M, Q, A, D>(
       repeat();
       if (repeats.length < REPEATED_AT_END) repeats.push(repeat);
     }
-    return { state: taken.state, effects: taken.effects.map((effect) => carry(settings, effect, where)) };
+    return { ...taken, effects: taken.effects.map((effect) => carry(settings, effect, where)) };
   }
 
   return {
@@ -216,7 +216,7 @@ function through(
     const codec = type === 'Send' ? 'messageCodec' : 'storedCodec';
     const remedy =
       error instanceof NotPlainData
-        ? `. Use plain objects, lists, texts, numbers and bytes, or give defineSystem the \`${codec}\` of your host`
+        ? `. Use plain objects, lists, texts, numbers and bytes, or give defineSystem the \`${codec}\` of your host; \`dataCodec()\` takes Map, Set and big integers`
         : '';
     const words = error instanceof Error ? error.message : String(error);
     throw new PropertyBroken(NOT_CARRIED, `${where()}: ${type} cannot be carried out: ${words}${remedy}`);

@@ -11,6 +11,7 @@ import type { Decision, Scenario } from '../faults/scenario.js';
 import { createOperator } from '../faults/operator.js';
 import { scheduleFaults } from '../faults/strike.js';
 import { hashText } from '../trace/state-hash.js';
+import { scheduleBranch, type Branch } from '../world/branch.js';
 import { nextTime } from '../world/event-queue.js';
 import {
   callAt,
@@ -49,6 +50,8 @@ export interface RunOptions<State, Message, Request, Answer, Stored> {
   readonly observer?: (nowUs: () => number) => Observer<State, Message, Request, Answer, Stored>;
   /** Hears what became of every message, as a decision that would make it so again. */
   readonly onFate?: (fate: Decision) => void;
+  /** From this moment on, the network, disks, nodes and clients make other random choices. */
+  readonly branch?: Branch;
 }
 
 const US_PER_MS = 1_000;
@@ -127,6 +130,7 @@ function runOnce<Settings, State, Message, Request, Answer, Stored>(
     system.parcels,
     system.isState,
   );
+  if (options.branch !== undefined) scheduleBranch(world, options.branch);
   world.network.onFate = options.onFate;
   world.reportSpace = trial.reportSpace;
   const operator =

@@ -3,7 +3,7 @@
  * from a machine and a few lines.
  */
 
-import type { NodeId } from '../../core/index.js';
+import type { AnyEntity, DataCodec, Machine, NodeId } from '../../core/index.js';
 import type { Orders } from '../faults/operator.js';
 import type { SystemRules } from '../faults/schema.js';
 import type { Scenario } from '../faults/scenario.js';
@@ -46,8 +46,29 @@ export interface System<Settings, State, Message, Request, Answer, Stored> {
   readonly ask?: (scenario: Scenario<Settings>, client: number, number: number) => Request;
   /** How traces hold and tell what its machines do; by default as `plainSubject` does for any machine. */
   readonly subject?: SystemSubject;
+  /** A simpler system that `explore` takes instead, where this one has too many states. */
+  readonly abstraction?: AnySystem;
+  /** What `wavetank serve` runs: our node with these entities, or a machine of the user. */
+  readonly entities?: readonly AnyEntity[];
+  readonly deployment?: Deployment<State, Message, Request, Answer, Stored>;
   /** Checks and clients of one run. */
   begin(scenario: Scenario<Settings>, desk: Desk): Trial<State, Message, Request, Answer, Stored>;
+}
+
+/** A system whose types are not known: only the simulator handles its values. */
+export type AnySystem = System<unknown, unknown, unknown, unknown, unknown, unknown>;
+
+/** What a real host needs of a user's machine. */
+export interface Deployment<State, Message, Request, Answer, Stored> {
+  machine(node: NodeId, nodes: number): Machine<State, Message, Request, Answer, Stored>;
+  readonly messageCodec: DataCodec<readonly Message[]>;
+  readonly storedCodec: DataCodec<Stored>;
+  /** Whether a client may repeat a request whose answer was lost. */
+  readonly mayAskAgain: boolean;
+  /** Whether an answer is final. */
+  settles(answer: Answer): boolean;
+  /** Whether the machine can take what came over HTTP. */
+  accepts(request: unknown): boolean;
 }
 
 /** A kind of storm. */

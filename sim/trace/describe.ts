@@ -1,6 +1,7 @@
 /** Events and effects in few words, so that a trace reads as a story. */
 
 import {
+  describeEntityKey,
   isAdminAnswer,
   isTransactionAnswer,
   KeyValueCode,
@@ -25,7 +26,7 @@ import {
   type IdentityAsk,
 } from '../../core/index.js';
 import { tellEffect, tellEvent, type Words } from './host-words.js';
-import { nameOfCode, tellBytes } from './words.js';
+import { nameOfCode, tellBytes, tellJson } from './words.js';
 
 const WORDS: Words<NodeMessage, NodeRequest, NodeAnswer, Stored> = {
   message: describeMessage,
@@ -272,6 +273,8 @@ function tellAsked(operation: Operation): string {
   switch (operation.type) {
     case 'Set':
       return tellSet(operation);
+    case 'AskEntity':
+      return `ask ${describeEntityKey(operation.key)} ${tellJson(operation.message)}`;
     case 'Delete':
       return `delete ${operation.key}`;
     case 'Extend':

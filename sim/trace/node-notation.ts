@@ -7,6 +7,8 @@ import {
   encodeNodeMessage,
   encodeStored,
   encodeTransactionCall,
+  fromBase64,
+  toBase64,
   type Decoded,
   type NodeMachine,
   type NodeMessage,
@@ -15,14 +17,13 @@ import {
   type RequestId,
   type Stored,
 } from '../../core/index.js';
-import { fromBase64, toBase64 } from './base64.js';
 import { describeEffect, describeEvent } from './describe.js';
 import { createNotation, type Notation, type RequestEvent } from './notation.js';
 import type { StartLine, TraceOperation, TurnLine } from './record.js';
 import type { TraceWriter } from './recorder.js';
 
 /** The fields of operations that hold bytes. */
-const BYTE_FIELDS: readonly string[] = ['value', 'compareValue', 'owner'];
+const BYTE_FIELDS: readonly string[] = ['value', 'compareValue', 'owner', 'message'];
 
 export const nodeNotation: Notation & TraceWriter = {
   ...createNotation({

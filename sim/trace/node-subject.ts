@@ -6,6 +6,7 @@ import {
   nodeId,
   radixForEach,
   radixGet,
+  toBase64,
   type GroupState,
   type NodeEffect,
   type NodeMachine,
@@ -14,7 +15,6 @@ import {
   type SpokenMessage,
 } from '../../core/index.js';
 import { keyValueSystem } from '../key-value/system.js';
-import { toBase64 } from './base64.js';
 import { decodeBoot, decodeTurn } from './node-notation.js';
 import { describeEffect, describeMessage } from './describe.js';
 import type { TraceHeader } from './record.js';

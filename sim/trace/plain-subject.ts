@@ -1,13 +1,11 @@
 /** Any machine, as the recorder and the tools for traces see it: what its author does not say follows from the values themselves. */
 
-import { nodeId } from '../../core/index.js';
+import { fromBase64, nodeId, readValue, toBase64, writeValue } from '../../core/index.js';
 import { fingerprint } from '../system/fingerprint.js';
 import type { Codec } from '../system/encoding.js';
 import type { System } from '../system/system.js';
-import { fromBase64, toBase64 } from './base64.js';
 import { tellEffect, tellEvent, type Words } from './host-words.js';
 import { createNotation, type Script } from './notation.js';
-import { readValue, writeValue } from './plain-values.js';
 import type { Moment } from './replay.js';
 import { show } from './show.js';
 import type { AnyMachine, Contents, StateField, SystemSubject } from './subject.js';
@@ -152,6 +150,11 @@ function unfold(value: unknown): Contents | undefined {
     // A record of the machine's own with fields of the same names.
     return undefined;
   }
+}
+
+/** Any value as people read it, in about so many characters. */
+export function showData(value: unknown, room: number): string {
+  return show(value, unfold, room);
 }
 
 function wordFor(key: unknown): string {

@@ -8,6 +8,7 @@ import {
   SequenceCode,
   SessionCode,
   TransactionCode,
+  utf8Text,
   type Outcome,
   type TransactionAnswer,
 } from '../../core/index.js';
@@ -43,4 +44,13 @@ export function tellBytes(bytes: Uint8Array | null): string {
   return shown.every((byte) => byte >= 0x20 && byte < 0x7f)
     ? `${JSON.stringify(String.fromCharCode(...shown))}${rest}`
     : `0x${shown.map((byte) => byte.toString(16).padStart(2, '0')).join('')}${rest}`;
+}
+
+const MOST_OF_JSON = 120;
+
+/** The same without quotes, for bytes that look like a JSON object. */
+export function tellJson(bytes: Uint8Array): string {
+  const text = utf8Text(bytes) ?? '';
+  if (!/^\{\P{Cc}*$/u.test(text)) return tellBytes(bytes);
+  return text.length > MOST_OF_JSON ? `${text.slice(0, MOST_OF_JSON)}…` : text;
 }

@@ -67,6 +67,7 @@ export function startClients<S, M, Q, A, D, I, O>(
   const skipped = new Set(settings.skip);
   for (let number = 1; number <= settings.clients; number += 1) {
     const stream = streamOf(world.settings.seed, 'client', number);
+    world.workloadStreams.push(stream);
     const client: Client = { number, stream, alias: 0 };
     const ways = { world, settings, load, clients, skipped };
     callAt(world, drawBelow(stream, settings.thinkMs * MS, 0), () => nextOperation(ways, client, 1));

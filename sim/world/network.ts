@@ -29,7 +29,7 @@ export interface Network {
   readonly squalls: Set<Weather>;
   /** The roughest of what the scenario says and the squalls under way. */
   weather: Weather;
-  readonly decided: ReadonlyMap<string, readonly number[]> | undefined;
+  decided: ReadonlyMap<string, readonly number[]> | undefined;
   /** Hears what became of every message, as a decision that would make it so again. */
   onFate: ((fate: Decision) => void) | undefined;
 }

@@ -69,6 +69,8 @@ export interface World<State, Message, Request, Answer, Stored> {
   /** Whether a key lies in the state store of a node, and not in its log. */
   readonly isState: (key: string) => boolean;
   readonly clientStream: Stream;
+  /** What each client draws from. */
+  readonly workloadStreams: Stream[];
   readonly bends: Bends | undefined;
   /** What the storm did, by name of the fault or effect. */
   readonly felt: Felt;
@@ -258,6 +260,7 @@ export function createWorld<State, Message, Request, Answer, Stored>(
     machineOf,
     isState,
     clientStream: streamOf(seed, 'client link'),
+    workloadStreams: [],
     bends: createBends(seed, settings.bends, felt),
     felt,
     reportSpace: undefined,

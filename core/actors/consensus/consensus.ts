@@ -11,7 +11,7 @@ import { groupId, NO_NODE, type GroupId, type NodeId, type WriteNumber } from '.
 import type { Forward, SnapshotAnswer, SnapshotChunk, SpokenMessage } from '../../messages/node-message.js';
 import type { LeaderWork, ToConsensus } from '../../messages/to-consensus.js';
 import { refusalOf } from '../../operations/operation.js';
-import { problemWith } from '../../operations/validate.js';
+import { problemWithRequest } from '../../operations/validate.js';
 import { writesCompleted } from '../../raft/durability.js';
 import { answersUs, heardFrom } from '../../raft/progress.js';
 import { compact, hearsLeader, lacksSnapshot, snapshotMoved } from '../../raft/snapshot.js';
@@ -25,7 +25,7 @@ import { heartbeatsAnswered, heartbeatsReceived } from './heartbeats.js';
 import { wakeToLead } from './leadership.js';
 import { countQuiescence } from './liveness.js';
 import { isInFlight, proposeOperation, proposeOwn } from './proposals.js';
-import { handOver, moveLeader, reconcile, transfer } from './reconcile.js';
+import { handOver, moveLeader, reconcile, transfer, yieldTo } from './reconcile.js';
 import { openGroup, type Consensus } from './state.js';
 
 export function receive(turn: Turn, own: Consensus, message: ToConsensus): void {
@@ -81,6 +81,8 @@ export function receive(turn: Turn, own: Consensus, message: ToConsensus): void 
       return moveLeader(turn, openGroup(turn, own, message.group), message.roster, message.leaving);
     case 'Transfer':
       return transfer(turn, openGroup(turn, own, message.group), message);
+    case 'YieldTo':
+      return yieldTo(openGroup(turn, own, message.group), message.target);
     case 'CheckTransfer':
       // Every open group looks at its transfer when it is closed.
       openGroup(turn, own, message.group);
@@ -138,7 +140,7 @@ function forwarded(turn: Turn, own: Consensus, from: NodeId, forward: Forward): 
     const reason = `this node has no partition ${group}`;
     return answer(turn, { group, replyTo }, { type: 'TryAgain', leader: NO_NODE, reason, overloaded: false });
   }
-  const problem = problemWith(operation);
+  const problem = problemWithRequest(operation);
   if (problem === undefined)
     return submit(turn, own, { group, requestId, basis, operation, replyTo, within });
   // The sender should have refused it; perhaps it is of another version.

@@ -44,6 +44,7 @@ export function submit(turn: Turn, own: Consensus, execution: Execution): void {
   const isForMemory = isEphemeral(operation) || isTransactionLocking(operation);
   if (isRead(operation) || isForMemory) confirm(turn, own, execution);
   else if (operation.type === 'ReserveSequence') reserve(turn, opened, execution, false);
+  else if (operation.type === 'AskEntity') send(turn, { to: 'entities', type: 'Execute', execution });
   else write(turn, own, opened, execution);
 }
 

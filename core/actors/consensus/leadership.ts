@@ -21,6 +21,8 @@ export function noticeLeadership(turn: Turn, opened: OpenGroup): void {
   send(turn, { to: 'sequences', type: 'LeadershipChanged', group, isLeading: ledIn !== undefined });
   send(turn, { to: 'key-values', type: 'LeadershipChanged', group, term: ledIn, applied });
   send(turn, { to: 'locks', type: 'LeadershipChanged', group, term: ledIn, applied });
+  if (turn.options.entities !== undefined)
+    send(turn, { to: 'entities', type: 'LeadershipChanged', group, term: ledIn });
 }
 
 /**

@@ -95,6 +95,11 @@ export function nextMembers(
   return isReached ? undefined : next;
 }
 
+/** Transfers the leadership to that node, unless it is silent or behind: writes wait during a transfer. */
+export function yieldTo({ raftTurn }: OpenGroup, target: NodeId): void {
+  if (isLevel(raftTurn, target)) transferLeadership(raftTurn, target);
+}
+
 function hasSuccessor(member: NodeId, newcomers: readonly NodeId[]): boolean {
   return newcomers.some((one) => one !== member && nodeOfMember(one) === nodeOfMember(member));
 }

@@ -29,8 +29,9 @@ import {
   refusalOf,
   valueBytesIn,
 } from '../../operations/operation.js';
-import { problemWith, problemWithId } from '../../operations/validate.js';
+import { problemWithId, problemWithRequest } from '../../operations/validate.js';
 import { isRefusalByDisk } from '../disk-space.js';
+import { whyNotHosted } from '../hosted.js';
 import { whyFull } from '../mailbox.js';
 import { modeOf } from '../operation-kinds.js';
 import { reply, sendAtOnce } from '../outbox.js';
@@ -75,7 +76,7 @@ const MAX_REDIRECTS = 2;
 function clientRequested(turn: Turn, own: Gateway, token: number, request: ClientCall): void {
   const { operation } = request;
   const idProblem = request.requestId === undefined ? undefined : problemWithId(request.requestId);
-  const problem = problemWith(operation) ?? idProblem;
+  const problem = problemWithRequest(operation) ?? idProblem ?? whyNotHosted(turn.options, operation);
   if (problem !== undefined) return reply(turn, token, refusedFor(operation, problem));
   if (isAboutHolds(operation) && !turn.options.meta) {
     return reply(turn, token, { ...refusalOf(operation, 'errored'), reason: NO_META });

@@ -1,6 +1,7 @@
 /** Operations, as a field of the message around them: which field it is says what kind it is. */
 
 import type { Operation } from '../../operations/command.js';
+import { ASK_ENTITY } from './entity-operations.js';
 import { GET_FLOOR, HOLD_WRITES, SET_FLOOR } from './hold-operations.js';
 import { DELETE, EXISTS, EXTEND, GET, SCAN, SET } from './key-operations.js';
 import { LOCK_OPERATIONS } from './lock-operations.js';
@@ -44,4 +45,5 @@ export const OPERATION = oneOf<Operation>({
   ReleaseHold: [52, HOLD_WRITES.ReleaseHold],
   GetFloor: [53, GET_FLOOR],
   SetFloor: [54, SET_FLOOR],
+  AskEntity: [56, ASK_ENTITY],
 });

@@ -231,6 +231,7 @@ function write(
     case 'GetSequence':
     case 'GetDecision':
       return only(undefined);
+    case 'AskEntity':
     case 'AcquireTransactionLocks':
     case 'ReleaseTransactionLocks':
       return broken('locks of transactions stay in memory', reference, `index ${moment.index} holds some`);

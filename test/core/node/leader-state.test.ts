@@ -52,7 +52,9 @@ describe('a leadership that was lost and won again in one turn', () => {
     noticeLeadership(turn, opened);
     deliverAll(turn);
 
-    const answers = turn.mail.flatMap((message) => (message.type === 'Answer' ? [message] : []));
+    const answers = turn.mail.flatMap((message) =>
+      message.to === 'gateway' && message.type === 'Answer' ? [message] : [],
+    );
     expect(answers.map(({ token, result }) => [token, result.type])).toEqual([
       [3, 'TryAgain'],
       [4, 'TryAgain'],

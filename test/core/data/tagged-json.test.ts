@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { readValue, writeValue } from '../../../sim/trace/plain-values.js';
+import { readValue, writeValue } from '../../../core/data/tagged-json.js';
 
 const anything = fc.anything({
   withBigInt: true,

@@ -1,0 +1,124 @@
+/** The messages of one entity, from their arrival to their answer. */
+
+import { fifoPeek, fifoPush } from '../../collections/fifo.js';
+import { mapDelete, mapSet } from '../../collections/ordered-map.js';
+import type { EntityAddress } from '../../messages/execution.js';
+import type { ForwardResult } from '../../messages/node-message.js';
+import {
+  OWN_REQUEST_ID_PREFIX,
+  type GetOperation,
+  type RequestId,
+  type SetOperation,
+} from '../../operations/command.js';
+import { newNumber } from '../alarms.js';
+import { answer } from '../answer.js';
+import { send, type Turn } from '../turn.js';
+import { groupView } from '../views.js';
+import {
+  activationOf,
+  changeActivation,
+  ledPartition,
+  type Call,
+  type Entities,
+  type EntityPlace,
+} from './state.js';
+import { wakeAt } from './timers.js';
+
+/** Writes of one entity that may be on their way. */
+export const MOST_WRITES: number = 64;
+
+export function enqueue(turn: Turn, own: Entities, place: EntityPlace, call: Call): void {
+  const { calls, queue } = activationOf(own, place);
+  changeActivation(own, place, {
+    calls: mapSet(calls, call.requestId, call),
+    queue: fifoPush(queue, call.requestId),
+  });
+  advance(turn, own, place);
+}
+
+/** Starts what the next message needs: the newest record, or a run of the handler. */
+export function advance(turn: Turn, own: Entities, place: EntityPlace): void {
+  const { head, queue, writing, waits } = activationOf(own, place);
+  if (waits !== undefined || fifoPeek(queue) === undefined) return;
+  if (head === undefined) {
+    // Writes that were built on a failed one must have failed too, before their revisions are used again.
+    if (writing === 0) load(turn, own, place);
+    return;
+  }
+  if (writing >= MOST_WRITES) return;
+  changeActivation(own, place, { waits: 'run' });
+  own.ready = fifoPush(own.ready, place);
+  if (own.nextRun !== undefined) return;
+  own.nextRun = 'message';
+  send(turn, { to: 'entities', type: 'Run' });
+}
+
+/**
+ * A leader that has applied the entries of earlier terms has the newest record, or else it is deposed and commits nothing. So it reads
+ * its own state. Until then a linearizable read waits for those entries.
+ */
+function load(turn: Turn, own: Entities, place: EntityPlace): void {
+  const { group, key } = place;
+  const { raft, partition } = groupView(turn, group);
+  const isCurrent = partition.applied >= raft.termStart;
+  changeActivation(own, place, { waits: 'load' });
+  const operation: GetOperation = isCurrent ? { type: 'Get', key, mode: 'stale' } : { type: 'Get', key };
+  submit(turn, own, place, 'load', ownRequest(turn, own, place), operation);
+}
+
+export function ownRequest(
+  turn: Turn,
+  own: Entities,
+  { group }: EntityPlace,
+): Pick<Call, 'requestId' | 'basis'> {
+  const requestId = `${OWN_REQUEST_ID_PREFIX}e${newNumber(own)}:${turn.incarnation}` as RequestId;
+  return { requestId, basis: groupView(turn, group).partition.applied };
+}
+
+/** Has consensus execute an operation on the entity's key. The actor gets exactly one `Answer`. */
+export function submit(
+  turn: Turn,
+  own: Entities,
+  { group, key }: EntityPlace,
+  purpose: EntityAddress['purpose'],
+  { requestId, basis }: Pick<Call, 'requestId' | 'basis'>,
+  operation: GetOperation | SetOperation,
+): void {
+  const replyTo: EntityAddress = {
+    type: 'Entity',
+    key,
+    term: ledPartition(own, group).term,
+    purpose,
+    requestId,
+  };
+  send(turn, { to: 'consensus', type: 'Submit', execution: { group, requestId, basis, operation, replyTo } });
+}
+
+export function forget(own: Entities, place: EntityPlace, { requestId }: Call): void {
+  changeActivation(own, place, { calls: mapDelete(activationOf(own, place).calls, requestId) });
+}
+
+export function finish(
+  turn: Turn,
+  own: Entities,
+  place: EntityPlace,
+  call: Call,
+  result: ForwardResult,
+): void {
+  forget(own, place, call);
+  for (const replyTo of call.replyTo) answer(turn, { group: place.group, replyTo }, result);
+}
+
+/** Ends a call that had no effect. A client repeats its request; a timer fires again. */
+export function putOff(
+  turn: Turn,
+  own: Entities,
+  place: EntityPlace,
+  call: Call,
+  result: ForwardResult,
+): void {
+  finish(turn, own, place, call, result);
+  if (typeof call.message !== 'number') return;
+  const at = turn.now.monotonic + turn.options.electionTimeoutMs;
+  wakeAt(own, place.group, at, { type: 'Timer', key: place.key, number: call.message });
+}

@@ -1,0 +1,135 @@
+/**
+ * What the entities actor owns. An entity is active only while it has messages. Of an idle one the actor keeps the times of its timers, and
+ * nothing if it has none: its state is the value of a key.
+ */
+
+import { emptyFifo, type Fifo } from '../../collections/fifo.js';
+import {
+  emptyOrderedMap,
+  mapDelete,
+  mapGet,
+  mapSet,
+  type OrderedMap,
+} from '../../collections/ordered-map.js';
+import { emptyRadixArray, radixGet, radixSet, type RadixArray } from '../../collections/radix-array.js';
+import type { EntityRecord } from '../../entities/record.js';
+import { present } from '../../machine/assert.js';
+import type { GroupId, LogIndex, Revision, Term } from '../../machine/units.js';
+import type { ReplyAddress } from '../../messages/execution.js';
+import type { RequestId } from '../../operations/command.js';
+import { NO_ALARMS, type Alarms } from '../alarms.js';
+
+/** Each alarm has the number of a group. */
+export interface Entities extends Alarms {
+  /** The partitions that this node leads. */
+  partitions: RadixArray<LedPartition>;
+  /** Entities that have a message to handle, in the order of their turns. */
+  ready: Fifo<EntityPlace>;
+  /** The next batch of handlers starts with a `Run` that is on its way, or with an alarm; undefined while none is planned. */
+  nextRun: 'message' | 'alarm' | undefined;
+  /** What was committed while this node led, by the name of the entity. */
+  counts: OrderedMap<EntityCounts>;
+}
+
+export interface EntityPlace {
+  readonly group: GroupId;
+  readonly key: string;
+}
+
+export interface LedPartition {
+  readonly term: Term;
+  /** By key. */
+  readonly active: OrderedMap<Activation>;
+  /** For each entity that has timers: up to which number they are among the wake-ups. */
+  readonly armed: OrderedMap<number>;
+  /** In the order of their times. */
+  readonly wakeUps: OrderedMap<{ readonly at: number; readonly wakeUp: WakeUp }>;
+  readonly alarmAt: number | undefined;
+}
+
+export type WakeUp =
+  /** Number 0 is no timer: it only has the entity loaded, which arms its timers. */
+  | { readonly type: 'Timer'; readonly key: string; readonly number: number }
+  /** Look for entities with timers, from this key on. */
+  | { readonly type: 'Search'; readonly from: string }
+  | { readonly type: 'Unpause'; readonly key: string };
+
+export interface Activation {
+  /** The newest record, which may not be committed yet. Undefined until it is loaded, and after a write has failed. */
+  readonly head: Head | undefined;
+  /** All messages that have no result yet, by request id. */
+  readonly calls: OrderedMap<Call>;
+  /** Those whose handler has not run. */
+  readonly queue: Fifo<RequestId>;
+  /** Writes on their way. */
+  readonly writing: number;
+  /** What the queue waits for; undefined for nothing, or for writes. */
+  readonly waits: 'load' | 'run' | 'pause' | undefined;
+}
+
+export interface Head {
+  readonly record: EntityRecord;
+  readonly revision: Revision;
+}
+
+export interface Call {
+  readonly requestId: RequestId;
+  readonly basis: LogIndex;
+  /** A client's message, or the number of a timer. */
+  readonly message: Uint8Array | number;
+  readonly replyTo: readonly ReplyAddress[];
+  /** Set while it is being written. */
+  readonly result?: EntityRecord;
+}
+
+export interface EntityCounts {
+  readonly messages: number;
+  /** Of those messages. */
+  readonly timers: number;
+  readonly errors: number;
+}
+
+export const NO_ENTITIES: Readonly<Entities> = {
+  ...NO_ALARMS,
+  partitions: emptyRadixArray(),
+  ready: emptyFifo(),
+  nextRun: undefined,
+  counts: emptyOrderedMap(),
+};
+
+export function ledPartition(own: Entities, group: GroupId): LedPartition {
+  return present(
+    radixGet(own.partitions, group),
+    () => `this node does not own the entities of group ${group}`,
+  );
+}
+
+export function changePartition(own: Entities, group: GroupId, change: Partial<LedPartition>): void {
+  own.partitions = radixSet(own.partitions, group, { ...ledPartition(own, group), ...change });
+}
+
+const IDLE: Activation = {
+  head: undefined,
+  calls: emptyOrderedMap(),
+  queue: emptyFifo(),
+  writing: 0,
+  waits: undefined,
+};
+
+export function activationOf(own: Entities, { group, key }: EntityPlace): Activation {
+  const led = radixGet(own.partitions, group);
+  return (led === undefined ? undefined : mapGet(led.active, key)) ?? IDLE;
+}
+
+/** An entity that has nothing left to do is evicted. */
+export function changeActivation(own: Entities, place: EntityPlace, change: Partial<Activation>): void {
+  const { group, key } = place;
+  const { active } = ledPartition(own, group);
+  const changed = { ...activationOf(own, place), ...change };
+  const isIdle = changed.calls.size === 0 && changed.waits === undefined;
+  changePartition(own, group, { active: isIdle ? mapDelete(active, key) : mapSet(active, key, changed) });
+}
+
+export function callOf({ calls }: Activation, requestId: RequestId): Call {
+  return present(mapGet(calls, requestId), () => `no entity has the request ${requestId}`);
+}

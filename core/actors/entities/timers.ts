@@ -1,0 +1,100 @@
+/**
+ * When the timers of entities fire. A record has the delay of each timer. The owner counts it from when it learns of the timer, with the
+ * margin for clock drift that leases have. A new owner counts from the start again, so a timer may be late but is never early.
+ */
+
+import { mapDelete, mapForEach, mapGet, mapSet } from '../../collections/ordered-map.js';
+import type { EntityRecord } from '../../entities/record.js';
+import { lastMomentOf } from '../../leases/leases.js';
+import type { GroupId } from '../../machine/units.js';
+import { isEntityKey } from '../../operations/entity-command.js';
+import { sizeOf } from '../../partition/value-reference.js';
+import { hasTimers } from '../../wire/records/entity-record.js';
+import { newNumber, setAlarm } from '../alarms.js';
+import type { Turn } from '../turn.js';
+import { groupView } from '../views.js';
+import { changePartition, ledPartition, type Entities, type EntityPlace, type WakeUp } from './state.js';
+
+/** Limits on the work of one turn for one partition. */
+const MOST_WAKE_UPS = 64;
+const MOST_KEYS = 4_096;
+
+/** Text sorts as the number does when it has as many digits as the largest one. */
+const DIGITS = 16;
+
+export function wakeAt(own: Entities, group: GroupId, at: number, wakeUp: WakeUp): void {
+  const { wakeUps, alarmAt } = ledPartition(own, group);
+  const order = String(at).padStart(DIGITS, '0') + String(newNumber(own)).padStart(DIGITS, '0');
+  const isFirst = alarmAt === undefined || at < alarmAt;
+  if (isFirst) setAlarm(own, group, at);
+  changePartition(own, group, {
+    wakeUps: mapSet(wakeUps, order, { at, wakeUp }),
+    alarmAt: isFirst ? at : alarmAt,
+  });
+}
+
+/** Removes wake-ups that are due, and sets the alarm for the next one. */
+export function takeWakeUps({ now }: Turn, own: Entities, group: GroupId): readonly WakeUp[] {
+  let { wakeUps } = ledPartition(own, group);
+  let alarmAt: number | undefined;
+  const due: WakeUp[] = [];
+  mapForEach(wakeUps, (order, { at, wakeUp }) => {
+    if (at > now.monotonic || due.length === MOST_WAKE_UPS) {
+      alarmAt = Math.max(at, now.monotonic + 1);
+      return false;
+    }
+    due.push(wakeUp);
+    wakeUps = mapDelete(wakeUps, order);
+    return true;
+  });
+  setAlarm(own, group, alarmAt);
+  changePartition(own, group, { wakeUps, alarmAt });
+  return due;
+}
+
+/** Starts those timers of a committed record that do not run yet. */
+export function armTimers(
+  { now, options }: Turn,
+  own: Entities,
+  { group, key }: EntityPlace,
+  { timers, timersSet }: EntityRecord,
+): void {
+  const { armed } = ledPartition(own, group);
+  const known = mapGet(armed, key) ?? 0;
+  if (known === 0 && timers.length === 0) return;
+  for (const { number, delayMs } of timers) {
+    if (number <= known) continue;
+    const at = lastMomentOf(now.monotonic, delayMs, options.maxClockDriftPercent) + 1;
+    wakeAt(own, group, at, { type: 'Timer', key, number });
+  }
+  changePartition(own, group, {
+    armed: timers.length === 0 ? mapDelete(armed, key) : mapSet(armed, key, timersSet),
+  });
+}
+
+/** A new leader looks through the keys of entities, some in each turn, and has those with timers loaded. */
+export function searchTimers(turn: Turn, own: Entities, group: GroupId, from: string): void {
+  const now = turn.now.monotonic;
+  const { raft, partition } = groupView(turn, group);
+  if (partition.applied < raft.termStart) {
+    return wakeAt(own, group, now + turn.options.heartbeatIntervalMs, { type: 'Search', from });
+  }
+  let seen = 0;
+  let found = 0;
+  mapForEach(
+    partition.keys,
+    (key, { value }) => {
+      if (!isEntityKey(key)) return false;
+      if (seen === MOST_KEYS || found === MOST_WAKE_UPS) {
+        wakeAt(own, group, now + 1, { type: 'Search', from: key });
+        return false;
+      }
+      seen += 1;
+      if (!hasTimers(sizeOf(value))) return true;
+      found += 1;
+      wakeAt(own, group, now, { type: 'Timer', key, number: 0 });
+      return true;
+    },
+    from,
+  );
+}

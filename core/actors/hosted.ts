@@ -1,0 +1,20 @@
+/** Which messages to entities this node can handle. */
+
+import { entityNamed } from '../entities/define.js';
+import type { Operation } from '../operations/command.js';
+import { parseEntityKey } from '../operations/entity-command.js';
+import type { NodeOptions } from './options.js';
+
+/** Why this node takes no such message; undefined when it does, and for other operations. */
+export function whyNotHosted({ entities, node }: NodeOptions, operation: Operation): string | undefined {
+  if (operation.type !== 'AskEntity') return undefined;
+  const { name } = parseEntityKey(operation.key);
+  const entity = entityNamed(entities?.types, name);
+  if (entity === undefined) {
+    const names = entities?.types.map((type) => type.name).join(', ') ?? 'none';
+    return `node ${node} hosts no entity "${name}" (it hosts: ${names}); start every node with --system and the file that exports it`;
+  }
+  const { length } = operation.message;
+  if (length <= entity.maxBytes) return undefined;
+  return `the message has ${length} bytes, and the limit of "${name}" is ${entity.maxBytes}: send less, or raise its maxBytes`;
+}

@@ -1,0 +1,37 @@
+/** How the values of user-defined services become bytes. */
+
+import { utf8Bytes, utf8Text } from '../collections/utf8.js';
+import type { Decoded } from '../wire/decoded.js';
+import { readValue, writeValue } from './tagged-json.js';
+
+export interface DataCodec<Value = unknown> {
+  /** @throws Error for a value that it cannot encode. */
+  encode(value: Value): Uint8Array;
+  /** Gives a new value with every call. */
+  decode(bytes: Uint8Array): Decoded<Value>;
+}
+
+/** The default codec, for plain data, `Map`, `Set`, `Uint8Array` and big integers: tagged JSON in UTF-8. */
+export function dataCodec<Value = unknown>(): DataCodec<Value> {
+  return DEFAULT as DataCodec<Value>;
+}
+
+const DEFAULT: DataCodec = {
+  encode: (value) => utf8Bytes(writeValue(value, 'value')),
+  decode(bytes) {
+    const text = utf8Text(bytes);
+    if (text === undefined) return { ok: false, reason: 'it is not UTF-8' };
+    try {
+      return { ok: true, value: readValue(text) };
+    } catch (error) {
+      return { ok: false, reason: (error as Error).message };
+    }
+  },
+};
+
+/** @throws Error that begins with `what`, when the bytes hold no value. */
+export function decodeOrThrow<Value>(codec: DataCodec<Value>, bytes: Uint8Array, what: string): Value {
+  const decoded = codec.decode(bytes);
+  if (!decoded.ok) throw new Error(`${what} cannot be decoded: ${decoded.reason}`);
+  return decoded.value;
+}

@@ -1,0 +1,145 @@
+/**
+ * Data as JSON and back, also what JSON lacks: bytes, `Map`, `Set`, big integers, `undefined`, and numbers that are not finite.
+ *
+ * What JSON has stands as it is. Anything else is an object with one field, the tag, whose name begins with `$`.
+ */
+
+import { fromBase64, toBase64 } from './base64.js';
+
+const DEEPEST = 500;
+const LONGEST_PATH = 12;
+/** The time to read a big integer grows faster than its length. */
+const BIG_INTEGER = /^-?\d{1,10000}$/;
+
+/** @throws Error for what is not data, such as a function or an instance of a class. It says where that is in `name`. */
+export function writeValue(value: unknown, name: string = 'it'): string {
+  try {
+    return JSON.stringify(toJson(value, 0));
+  } catch (error) {
+    if (!(error instanceof NotData)) throw error;
+    const path = error.path.toReversed().slice(0, LONGEST_PATH).join('');
+    throw new Error(
+      `${name}${path} is ${error.message}; use plain objects, arrays, strings, numbers, big integers, Map, Set and Uint8Array`,
+      { cause: error },
+    );
+  }
+}
+
+/** @throws Error when the text is not JSON, or has a tag with a wrong value. */
+export function readValue(text: string): unknown {
+  let json: unknown;
+  try {
+    json = JSON.parse(text);
+  } catch {
+    throw new Error('it is not JSON');
+  }
+  return fromJson(json, 0);
+}
+
+/** The path is collected while the error travels up, so that correct values pay nothing for it. */
+class NotData extends Error {
+  readonly path: string[] = [];
+}
+
+function toJson(value: unknown, depth: number): unknown {
+  switch (typeof value) {
+    case 'string':
+    case 'boolean':
+      return value;
+    case 'number':
+      if (Object.is(value, -0)) return { $number: '-0' };
+      return Number.isFinite(value) ? value : { $number: String(value) };
+    case 'bigint': {
+      const digits = String(value);
+      if (!BIG_INTEGER.test(digits)) throw new NotData('an integer of more than 10,000 digits');
+      return { $bigint: digits };
+    }
+    case 'undefined':
+      return { $undefined: true };
+    case 'object':
+      return value === null ? null : objectToJson(value, depth + 1);
+    default:
+      throw new NotData(`a ${typeof value}`);
+  }
+}
+
+function objectToJson(value: object, depth: number): unknown {
+  if (depth > DEEPEST) throw new NotData('nested too deeply, or contains itself');
+  if (Array.isArray(value)) return listToJson(value, depth);
+  if (value instanceof Uint8Array) return { $bytes: toBase64(value) };
+  if (value instanceof Map) return { $map: listToJson([...value], depth) };
+  if (value instanceof Set) return { $set: listToJson([...value], depth) };
+  const prototype: unknown = Object.getPrototypeOf(value);
+  if (prototype !== null && Object.getPrototypeOf(prototype) !== null) {
+    const name = (value as { readonly constructor?: { readonly name?: string } }).constructor?.name;
+    throw new NotData(`an instance of ${name ?? 'a class'}`);
+  }
+  // A spread copies a field named `__proto__` as a field, and an assignment then finds that field.
+  const record: Record<string, unknown> = { ...value };
+  const names = Object.keys(record);
+  for (const name of names) record[name] = partToJson(record[name], name, depth);
+  return names.length === 1 && names[0]?.startsWith('$') === true ? { $record: record } : record;
+}
+
+function listToJson(items: readonly unknown[], depth: number): readonly unknown[] {
+  const list: unknown[] = [];
+  for (let i = 0; i < items.length; i += 1) list.push(partToJson(items[i], i, depth));
+  return list;
+}
+
+function partToJson(value: unknown, name: string | number, depth: number): unknown {
+  try {
+    return toJson(value, depth);
+  } catch (error) {
+    if (error instanceof NotData) error.path.push(typeof name === 'number' ? `[${name}]` : `.${name}`);
+    throw error;
+  }
+}
+
+/** Changes what `JSON.parse` gave in place. */
+function fromJson(json: unknown, depth: number): unknown {
+  if (typeof json !== 'object' || json === null) return json;
+  if (depth > DEEPEST) throw new Error(`it is nested more than ${DEEPEST} levels deep`);
+  if (Array.isArray(json)) return json.map((item) => fromJson(item, depth + 1));
+  const record = json as Record<string, unknown>;
+  const names = Object.keys(record);
+  const tag = names.length === 1 ? (names[0] as string) : '';
+  const held = record[tag];
+  switch (tag) {
+    case '$number':
+      return NUMBERS.includes(held) ? Number(held) : wrong(tag, `one of ${JSON.stringify(NUMBERS)}`);
+    case '$bigint':
+      return typeof held === 'string' && BIG_INTEGER.test(held)
+        ? BigInt(held)
+        : wrong(tag, 'a string of up to 10,000 digits');
+    case '$undefined':
+      return undefined;
+    case '$bytes':
+      return (typeof held === 'string' ? fromBase64(held) : undefined) ?? wrong(tag, 'a string in base64');
+    case '$map':
+      return Array.isArray(held) && held.every((pair) => Array.isArray(pair) && pair.length === 2)
+        ? new Map(fromJson(held, depth) as readonly (readonly [unknown, unknown])[])
+        : wrong(tag, 'an array of [key, value] pairs');
+    case '$set':
+      return Array.isArray(held)
+        ? new Set(fromJson(held, depth) as readonly unknown[])
+        : wrong(tag, 'an array');
+    case '$record':
+      return typeof held === 'object' && held !== null
+        ? fieldsFromJson(held as Record<string, unknown>, Object.keys(held), depth)
+        : wrong(tag, 'an object');
+    default:
+      return fieldsFromJson(record, names, depth);
+  }
+}
+
+const NUMBERS: readonly unknown[] = ['NaN', 'Infinity', '-Infinity', '-0'];
+
+function fieldsFromJson(record: Record<string, unknown>, names: readonly string[], depth: number): unknown {
+  for (const name of names) record[name] = fromJson(record[name], depth + 1);
+  return record;
+}
+
+function wrong(tag: string, expected: string): never {
+  throw new Error(`the value of "${tag}" must be ${expected}`);
+}

@@ -1,0 +1,126 @@
+/** What a user writes to get an entity: named, replicated, durable state with a message handler. */
+
+import type { Arbitrary } from 'fast-check';
+import { isDraftable, type Draft } from 'immer';
+import { dataCodec, type DataCodec } from '../data/codec.js';
+import { ENTITY_NAME, MAX_ENTITY_BYTES } from '../operations/entity-command.js';
+
+export interface EntityDefinition<State, Message, Reply> {
+  /** 1 to 64 letters, digits, `-` and `_`. The state is stored under it. */
+  readonly name: string;
+  /** The state before the first message: an object, an array, a `Map` or a `Set`. */
+  readonly initial: State;
+  /** Handles one message by changing the draft. It must be pure, and it cannot wait. If it throws, nothing changes. */
+  receive(state: Draft<State>, message: Message, context: EntityContext<Message, Reply>): void;
+  /** Raise it when the shape of the state changes. Default 1. */
+  readonly version?: number;
+  /** Converts a state that an older version stored, before its next message. */
+  migrate?(old: unknown, version: number): State;
+  /** For states, messages and replies. Default `dataCodec()`. */
+  readonly codec?: DataCodec;
+  /** The limit for the encoded state with its timers, for a message, and for a reply. Default 256 KiB, at most 4 MiB. */
+  readonly maxBytes?: number;
+  /** For the simulator: what clients send. A function gets a recent state, for messages that refer to something in it. */
+  readonly messages?: Arbitrary<Message> | ((state: State) => Arbitrary<Message>);
+  /** For the simulator: what must hold after every message, by name. A text instead of `false` says what is wrong. */
+  readonly invariants?: Readonly<
+    Record<string, (state: State, step: EntityStep<State, Message, Reply>) => boolean | string>
+  >;
+}
+
+export interface EntityContext<Message, Reply> {
+  readonly id: string;
+  /** Milliseconds since 1970. For one entity it never goes back, and for a timer it is at least the time that the timer was set for. */
+  readonly now: number;
+  /** Sets the answer. The caller gets it when the new state is durable. */
+  readonly reply: (value: Reply) => void;
+  /** Sets a timer: the entity gets the message once, after at least so many milliseconds. */
+  readonly after: (ms: number, message: Message) => void;
+}
+
+/** What led to a state. */
+export interface EntityStep<State, Message, Reply> {
+  readonly before: State;
+  readonly message: Message;
+  readonly reply: Reply | undefined;
+  readonly now: number;
+}
+
+/** An entity whose types do not matter: what hosts need of it. */
+export interface AnyEntity {
+  readonly kind: 'entity';
+  readonly name: string;
+  readonly version: number;
+  readonly codec: DataCodec;
+  readonly maxBytes: number;
+}
+
+export type Entity<State = unknown, Message = unknown, Reply = unknown> = EntityDefinition<
+  State,
+  Message,
+  Reply
+> &
+  AnyEntity;
+
+/**
+ * Runs `work`, and interrupts it when it takes too long; then it returns false. It may call `work` again after an interruption.
+ * Only a host can do that: the core has no clock.
+ */
+export type TimeLimit = (work: () => void) => boolean;
+
+/** The entities that a node hosts. */
+export interface HostedEntities {
+  readonly types: readonly AnyEntity[];
+  /** Without it, a handler that never returns stops the node. */
+  readonly timeLimit?: TimeLimit;
+}
+
+const DEFAULT_MAX_BYTES = 256 << 10;
+
+/** @throws TypeError that says what is wrong with the definition. */
+export function defineEntity<State, Message, Reply = undefined>(
+  definition: EntityDefinition<State, Message, Reply>,
+): Entity<State, Message, Reply> {
+  const { version = 1, codec = dataCodec(), maxBytes = DEFAULT_MAX_BYTES } = definition;
+  const entity: Entity<State, Message, Reply> = { ...definition, kind: 'entity', version, codec, maxBytes };
+  const problem = problemWithEntity(entity as AnyEntity as Entity);
+  if (problem !== undefined) throw new TypeError(`defineEntity ${JSON.stringify(entity.name)}: ${problem}`);
+  return entity;
+}
+
+function problemWithEntity({ name, initial, receive, version, codec, maxBytes }: Entity): string | undefined {
+  if (typeof name !== 'string' || !ENTITY_NAME.test(name))
+    return 'name must have 1 to 64 letters, digits, "-" and "_"';
+  if (typeof receive !== 'function') return 'receive must be a function (state, message, context)';
+  if (!Number.isSafeInteger(version) || version < 1)
+    return `version must be a whole number of 1 or more, but is ${version}`;
+  if (!Number.isSafeInteger(maxBytes) || maxBytes < 1 || maxBytes > MAX_ENTITY_BYTES) {
+    return `maxBytes must be a whole number from 1 to ${MAX_ENTITY_BYTES}, but is ${maxBytes}`;
+  }
+  if (!isDraftable(initial))
+    return 'initial must be a plain object, an array, a Map or a Set, such as { count: 0 }';
+  try {
+    const { length } = codec.encode(initial);
+    return length > maxBytes ? `initial has ${length} bytes, and maxBytes is ${maxBytes}` : undefined;
+  } catch (error) {
+    return `initial cannot be stored: ${(error as Error).message}`;
+  }
+}
+
+/** Whether `defineEntity` made the value. */
+export function isEntity(value: unknown): value is Entity {
+  return typeof value === 'object' && value !== null && 'kind' in value && value.kind === 'entity';
+}
+
+export function entityNamed(types: readonly AnyEntity[] | undefined, name: string): Entity | undefined {
+  return types?.find((type) => type.name === name) as Entity | undefined;
+}
+
+/** Why these cannot be hosted together; undefined when they can. */
+export function problemWithEntities(types: readonly AnyEntity[]): string | undefined {
+  if (!types.every(isEntity)) return 'every entity must be made by defineEntity';
+  const twice = types.find((type) => entityNamed(types, type.name) !== type);
+  return twice === undefined
+    ? undefined
+    : `two entities have the name "${twice.name}": rename one, or leave it out`;
+}

@@ -1,0 +1,285 @@
+/**
+ * A machine made of actors, for protocols of your own.
+ *
+ * A turn goes as in our own node: events become messages, messages are delivered in order until none waits, actors settle, and the turn
+ * makes one write. What leaves the node waits for that write and all earlier ones, unless its sender says `now`.
+ */
+
+import type { Draft } from 'immer';
+import { drafts, withoutDrafts } from '../data/drafts.js';
+import type {
+  Clocks,
+  HostEffect,
+  HostEvent,
+  InternalMessage,
+  Machine,
+  Reply,
+  Send,
+  Step,
+  StorageChange,
+  Turn,
+} from './machine.js';
+import { monotonicMs, nodeId, writeNumber } from './units.js';
+
+/** A message names the actor that gets it. */
+export interface Addressable {
+  readonly to: string;
+}
+
+export interface Actor<State, Message extends Addressable, Request = never, Answer = never> {
+  /** A plain object, an array, a `Map` or a `Set`. */
+  readonly initial: State;
+  /** The state is written whenever it changes, and survives a crash. Otherwise every start begins with `initial`. */
+  readonly durable?: boolean;
+  start?(state: Draft<State>, context: ActorContext<Message, Answer>): void;
+  /** A client asks; `context.reply(token, …)` answers, now or later. One actor of a machine has this function. */
+  request?(
+    state: Draft<State>,
+    request: Request,
+    token: number,
+    context: ActorContext<Message, Answer>,
+  ): void;
+  receive?(state: Draft<State>, message: Message, context: ActorContext<Message, Answer>): void;
+  /** Called when the actor has handled something and no message waits. */
+  settle?(state: Draft<State>, context: ActorContext<Message, Answer>): void;
+}
+
+/** `durable`, the default: when all changes so far are on the disk. */
+export type SendTime = 'durable' | 'now';
+
+export interface ActorContext<Message, Answer> {
+  readonly node: number;
+  /** All nodes, this one included. */
+  readonly nodes: readonly number[];
+  /** The node that sent the message; this one for anything else. */
+  readonly from: number;
+  /** A name that no other run of any node has. */
+  readonly incarnation: string;
+  readonly now: Clocks;
+  /** 32 random bits, the same for the whole turn. */
+  readonly entropy: number;
+  /** To an actor of this node, in this turn. */
+  readonly send: (message: Message) => void;
+  /** Over the network, which may lose, repeat and reorder it. */
+  readonly sendToNode: (node: number, message: Message, when?: SendTime) => void;
+  readonly reply: (token: number, answer: Answer, when?: SendTime) => void;
+  /** To an actor of this node, after so many milliseconds. A crash drops it. */
+  readonly after: (ms: number, message: Message) => void;
+}
+
+export interface ActorsState<States, Message, Answer> {
+  /** By the name of the actor. */
+  readonly actors: States;
+  readonly incarnation: string;
+  /** The earliest first. */
+  readonly timers: readonly { readonly at: number; readonly message: Message }[];
+  readonly lastWrite: number;
+  readonly durableWrite: number;
+  readonly held: readonly { readonly write: number; readonly effect: Send<Message> | Reply<Answer> }[];
+}
+
+type Actors = Readonly<Record<string, { readonly initial: unknown }>>;
+type TypesOf<One> =
+  One extends Actor<infer State, infer Message, infer Request, infer Answer>
+    ? [State, Message, Request, Answer]
+    : never;
+type All<Given extends Actors> = TypesOf<Given[keyof Given]>;
+
+/** Its types follow from those of its actors. */
+export type ActorMachine<Given extends Actors> = Machine<
+  ActorsState<{ readonly [Name in keyof Given]: Given[Name]['initial'] }, All<Given>[1], All<Given>[3]>,
+  All<Given>[1],
+  All<Given>[2],
+  All<Given>[3],
+  unknown
+>;
+
+export interface MachineOptions<Given> {
+  readonly actors: Given;
+  /** This node, and how many nodes there are. Both default to 1. */
+  readonly node?: number;
+  readonly nodes?: number;
+}
+
+type AnyActor = Actor<unknown, Addressable, unknown, unknown>;
+type AnyState = ActorsState<Readonly<Record<string, unknown>>, Addressable, unknown>;
+type AnyEffect = HostEffect<Addressable, unknown, unknown>;
+type AnyTurn = Turn<HostEvent<Addressable, unknown>>;
+
+/** One call of an actor. */
+interface Delivery {
+  readonly to: string;
+  readonly from?: number;
+  readonly call: (actor: AnyActor, state: unknown, context: ActorContext<Addressable, unknown>) => void;
+}
+
+interface Member {
+  readonly actors: ReadonlyMap<string, AnyActor>;
+  readonly node: number;
+  readonly nodes: readonly number[];
+  /** The actor that gets requests. */
+  readonly front: string | undefined;
+}
+
+const MOST_DELIVERIES = 100_000;
+
+/** @throws TypeError when several actors take requests. */
+export function createMachine<Given extends Actors>({
+  actors,
+  node = 1,
+  nodes = 1,
+}: MachineOptions<Given>): ActorMachine<Given> {
+  const all: readonly (readonly [string, AnyActor])[] = Object.entries(actors);
+  const fronts = all.filter(([, actor]) => actor.request !== undefined).map(([name]) => name);
+  if (fronts.length > 1)
+    throw new TypeError(
+      `createMachine: only one actor may have \`request\`, but ${fronts.join(' and ')} have it`,
+    );
+  const member: Member = {
+    actors: new Map(all),
+    node,
+    nodes: Array.from({ length: nodes }, (_, i) => i + 1),
+    front: fronts[0],
+  };
+  const machine: Machine<AnyState, Addressable, unknown, unknown, unknown> = {
+    start({ now, entropy, incarnation, stored }) {
+      const states = all.map(([name, { initial, durable }]) => {
+        const record = durable === true ? stored.find(({ key }) => key === name) : undefined;
+        return [name, record?.value ?? initial] as const;
+      });
+      const state = {
+        actors: Object.fromEntries(states),
+        incarnation,
+        timers: [],
+        lastWrite: 0,
+        durableWrite: 0,
+        held: [],
+      };
+      const starts = all.map(([to]): Delivery => ({
+        to,
+        call: (actor, own, context) => actor.start?.(own, context),
+      }));
+      return close(member, state, deliver(member, state, { now, entropy, events: [] }, starts), false);
+    },
+    step: (state, turn) => step(member, state, turn),
+  };
+  return machine as unknown as ActorMachine<Given>;
+}
+
+function step(member: Member, before: AnyState, turn: AnyTurn): Step<AnyState, AnyEffect> {
+  const mail: Delivery[] = [];
+  let { timers, durableWrite } = before;
+  for (const event of turn.events) {
+    if (event.type === 'WriteFailed')
+      return { state: before, effects: [{ type: 'Halt', reason: event.reason }] };
+    if (event.type === 'WriteCompleted') durableWrite = Math.max(durableWrite, event.write);
+    else if (event.type === 'MessageReceived') mail.push({ ...deliveryOf(event.message), from: event.from });
+    else if (event.type === 'RequestReceived') {
+      if (member.front === undefined) throw new Error('a client asks, but no actor has a function `request`');
+      mail.push({
+        to: member.front,
+        call: (actor, own, context) => actor.request?.(own, event.request, event.token, context),
+      });
+    } else if (event.type === 'TimerFired') {
+      for (const { at, message } of timers) if (at <= turn.now.monotonic) mail.push(deliveryOf(message));
+      timers = timers.filter(({ at }) => at > turn.now.monotonic);
+    }
+  }
+  const state = { ...before, timers, durableWrite };
+  const output = deliver(member, state, turn, mail);
+  const closed = close(member, state, output, timers !== before.timers);
+  return turn.isTraced === true ? { ...closed, messages: output.messages } : closed;
+}
+
+function deliveryOf(message: Addressable): Delivery {
+  return { to: message.to, call: (actor, own, context) => actor.receive?.(own, message, context) };
+}
+
+/** What the actors did in a turn. */
+interface Output {
+  readonly opened: Map<string, object>;
+  readonly leaving: Record<SendTime, (Send<Addressable> | Reply<unknown>)[]>;
+  readonly timers: AnyState['timers'][number][];
+  readonly messages: InternalMessage[];
+}
+
+function deliver(
+  { actors, node, nodes }: Member,
+  state: AnyState,
+  { now, entropy }: AnyTurn,
+  mail: Delivery[],
+): Output {
+  const output: Output = { opened: new Map(), leaving: { now: [], durable: [] }, timers: [], messages: [] };
+  const { opened, leaving, timers, messages } = output;
+  const run = ({ to, from = node, call }: Delivery): void => {
+    const actor = actors.get(to);
+    if (actor === undefined)
+      throw new Error(
+        `a message is for the actor "${to}", but \`to\` must be one of ${[...actors.keys()].join(', ')}`,
+      );
+    if (!opened.has(to)) opened.set(to, drafts.createDraft(state.actors[to] as object));
+    call(actor, opened.get(to), {
+      node,
+      nodes,
+      from,
+      now,
+      entropy,
+      incarnation: state.incarnation,
+      send(given) {
+        const message = withoutDrafts(given);
+        messages.push({ from: to, to: message.to, message });
+        mail.push(deliveryOf(message));
+      },
+      sendToNode: (other, message, when = 'durable') =>
+        void leaving[when].push({ type: 'Send', to: nodeId(other), messages: [withoutDrafts(message)] }),
+      reply: (token, answer, when = 'durable') =>
+        void leaving[when].push({ type: 'Reply', token, answer: withoutDrafts(answer) }),
+      after: (ms, message) =>
+        void timers.push({ at: now.monotonic + Math.ceil(ms), message: withoutDrafts(message) }),
+    });
+  };
+  const unsettled = new Set<string>();
+  for (const [place, delivery] of mail.entries()) {
+    if (place === MOST_DELIVERIES)
+      throw new Error(
+        `actors sent each other ${place} messages in one turn, the last one to "${delivery.to}"`,
+      );
+    run(delivery);
+    unsettled.add(delivery.to);
+    if (place < mail.length - 1) continue;
+    for (const to of unsettled) run({ to, call: (actor, own, context) => actor.settle?.(own, context) });
+    unsettled.clear();
+  }
+  return output;
+}
+
+function close(
+  member: Member,
+  state: AnyState,
+  output: Output,
+  hasTimerFired: boolean,
+): Step<AnyState, AnyEffect> {
+  const actors = { ...state.actors };
+  const changes: StorageChange<unknown>[] = [];
+  for (const [key, draft] of output.opened) {
+    const value: unknown = drafts.finishDraft(draft);
+    if (value !== actors[key] && member.actors.get(key)?.durable === true)
+      changes.push({ type: 'Put', key, value });
+    actors[key] = value;
+  }
+  const effects: AnyEffect[] = [];
+  const lastWrite = state.lastWrite + (changes.length > 0 ? 1 : 0);
+  if (changes.length > 0) effects.push({ type: 'Persist', write: writeNumber(lastWrite), changes });
+  const waiting = [...state.held, ...output.leaving.durable.map((effect) => ({ write: lastWrite, effect }))];
+  const held = waiting.filter(({ write }) => write > state.durableWrite);
+  for (const { effect } of waiting.slice(0, waiting.length - held.length)) effects.push(effect);
+  for (const effect of output.leaving.now) effects.push(effect);
+  const timers =
+    output.timers.length === 0
+      ? state.timers
+      : [...state.timers, ...output.timers].sort((a, b) => a.at - b.at);
+  const [first] = timers;
+  if (first !== undefined && (hasTimerFired || first !== state.timers[0]))
+    effects.push({ type: 'SetTimer', at: monotonicMs(first.at) });
+  return { state: { ...state, actors, timers, lastWrite, held }, effects };
+}

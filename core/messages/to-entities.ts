@@ -1,0 +1,27 @@
+/** Messages to the entities actor, which runs the handlers of user-defined entities in the partitions that this node leads. */
+
+import type { GroupId, Term } from '../machine/units.js';
+import type { EntityAddress, Execution } from './execution.js';
+import type { ForwardResult } from './node-message.js';
+
+export type ToEntities =
+  /** This node leads the group in that term, or leads it no longer. */
+  | {
+      readonly to: 'entities';
+      readonly type: 'LeadershipChanged';
+      readonly group: GroupId;
+      readonly term: Term | undefined;
+    }
+  /** A client's message to an entity. */
+  | { readonly to: 'entities'; readonly type: 'Execute'; readonly execution: Execution }
+  /** The result of a read or a write of an entity's key. */
+  | {
+      readonly to: 'entities';
+      readonly type: 'Answer';
+      readonly group: GroupId;
+      readonly address: EntityAddress;
+      readonly result: ForwardResult;
+    }
+  /** From the actor to itself: run the handlers of all messages that have come by now. */
+  | { readonly to: 'entities'; readonly type: 'Run' }
+  | { readonly to: 'entities'; readonly type: 'TimerDue' };

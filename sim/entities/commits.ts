@@ -1,0 +1,74 @@
+/** Finds the records of entities in the logs of the nodes, each at the moment at which it is first applied. */
+
+import {
+  decodeCommand,
+  decodeEntityRecord,
+  entryAt,
+  isEntityKey,
+  KeyValueCode,
+  logIndex,
+  radixForEach,
+  radixGet,
+  type Decoded,
+  type EntityRecord,
+  type GroupState,
+  type NodeState,
+  type RequestId,
+} from '../../core/index.js';
+import { PropertyBroken } from '../world/world.js';
+
+export interface Commit {
+  readonly key: string;
+  readonly requestId: RequestId;
+  readonly revision: number;
+  readonly record: EntityRecord;
+  readonly value: Uint8Array;
+}
+
+export interface CommitWatch {
+  stepped(node: number, before: NodeState, after: NodeState): void;
+  /** The highest index that any node has applied, by group. */
+  readonly applied: ReadonlyMap<number, number>;
+}
+
+export function watchCommits(onCommit: (commit: Commit) => void): CommitWatch {
+  const applied = new Map<number, number>();
+  const digests = new Map<string, number>();
+  return {
+    applied,
+    stepped(node, before, after) {
+      radixForEach(after.groups, (now, group) => {
+        const earlier = radixGet(before.groups, group) ?? now;
+        const { partition } = now;
+        if (partition === earlier.partition) return;
+        const place = `index ${partition.applied} of group ${group}`;
+        if ((digests.get(place) ?? partition.digest) !== partition.digest) {
+          throw new PropertyBroken('replicas converge', `node ${node} differs from another node at ${place}`);
+        }
+        digests.set(place, partition.digest);
+        for (let index = (applied.get(group) ?? 0) + 1; index <= partition.applied; index += 1) {
+          applied.set(group, index);
+          const commit = commitAt(earlier, now, index);
+          if (commit !== undefined) onCommit(commit);
+        }
+      });
+    },
+  };
+}
+
+function commitAt(earlier: GroupState, now: GroupState, index: number): Commit | undefined {
+  const outcome = radixGet(now.partition.retries.records, index)?.outcome;
+  if (outcome === undefined || outcome.family !== undefined || outcome.code !== KeyValueCode.set)
+    return undefined;
+  // A checkpoint may have cut the log in the same step.
+  const { log } = (index > now.raft.log.baseIndex ? now : earlier).raft;
+  const { operation, requestId } = valueOf(decodeCommand(entryAt(log, logIndex(index)).payload));
+  if (operation.type !== 'Set' || operation.value === null || !isEntityKey(operation.key)) return undefined;
+  const { key, value } = operation;
+  return { key, requestId, revision: outcome.revision, value, record: valueOf(decodeEntityRecord(value)) };
+}
+
+function valueOf<Value>(decoded: Decoded<Value>): Value {
+  if (!decoded.ok) throw new PropertyBroken('committed entries can be read', decoded.reason);
+  return decoded.value;
+}

@@ -1,0 +1,40 @@
+/** A judge for the clients of a system, from a sequential specification of one function. */
+
+import { writeValue } from '../../core/index.js';
+import { checkLinearizable, explainCounterexample, type Model } from '../check/linearizability/index.js';
+import type { ClientsOf } from './define.js';
+
+/**
+ * For `clients.judge`: the answers must be those of a single copy that handles one request at a time.
+ *
+ * @param apply gives the next state and the answer. States and answers are data, and are compared by their JSON.
+ */
+export function linearizable<State, Request, Answer>(
+  initial: State,
+  apply: (state: State, request: Request) => readonly [State, Answer],
+): NonNullable<ClientsOf<unknown, Request, Answer>['judge']> {
+  const model: Model<readonly [State], Request, Answer> = {
+    initial: [initial],
+    step([state], request, answer) {
+      const [next, expected] = apply(state, request);
+      // An unanswered request that changes nothing here need not have happened here, and trying it multiplies the search.
+      if (answer === undefined && next === state) return undefined;
+      return answer === undefined || writeValue(answer) === writeValue(expected) ? [next] : undefined;
+    },
+    stateKey: ([state]) => writeValue(state),
+    describe: (request, answer) =>
+      `${writeValue(request)} -> ${answer === undefined ? 'no answer' : writeValue(answer)}`,
+    describeState: ([state]) => writeValue(state),
+    explain: ([state], request) => `here the answer is ${writeValue(apply(state, request)[1])}`,
+  };
+  return (history) => {
+    const checked = checkLinearizable(model, history);
+    const { verdict } = checked;
+    if (verdict !== 'invalid') return { verdict, failure: undefined };
+    const atUs = history.reduce((latest, { answeredAt = 0 }) => Math.max(latest, answeredAt), 0);
+    return {
+      verdict,
+      failure: { property: 'linearizability', detail: explainCounterexample(checked), atUs },
+    };
+  };
+}

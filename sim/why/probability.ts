@@ -1,0 +1,105 @@
+/**
+ * When a failure became likely. The run is repeated up to a moment and continued with other random choices, many times. The share of
+ * continuations that break the same property is the probability of the failure at that moment. Where it jumps, its cause happened.
+ */
+
+import type { Scenario } from '../faults/scenario.js';
+import { runSystem } from '../system/run.js';
+import type { System } from '../system/system.js';
+import type { Branch } from '../world/branch.js';
+import { drawBelow, streamOf } from '../world/chance.js';
+import type { Failure } from '../world/world.js';
+
+export interface ProbabilityOptions {
+  /** Continuations from each moment. Default 30. */
+  readonly runs?: number;
+  /** Into how many parts the run is cut at first. Default 6. */
+  readonly points?: number;
+  readonly onPoint?: (point: ProbabilityPoint) => void;
+}
+
+export interface ProbabilityPoint {
+  /** Everything before this moment is as in the failing run. */
+  readonly atUs: number;
+  readonly failed: number;
+}
+
+export interface FailureProbability {
+  readonly failure: Failure;
+  readonly runs: number;
+  /** In the order of time. */
+  readonly points: readonly ProbabilityPoint[];
+  /** The two neighbours with the largest rise; undefined when no rise stands out from chance. */
+  readonly jump: readonly [ProbabilityPoint, ProbabilityPoint] | undefined;
+}
+
+const US_PER_MS = 1_000;
+const LEAST_JUMP = 0.2;
+const MOST_BISECTIONS = 24;
+
+/** Undefined when the scenario does not fail. The same arguments give the same result. */
+export function failureProbability<Settings, S, M, Q, A, D>(
+  system: System<Settings, S, M, Q, A, D>,
+  scenario: Scenario<Settings>,
+  { runs = 30, points: parts = 6, onPoint }: ProbabilityOptions = {},
+): FailureProbability | undefined {
+  const times = new Set([0, ...scenario.faults.map(({ atMs }) => atMs * US_PER_MS)]);
+  const { failure } = runSystem(system, scenario, {
+    observer(nowUs) {
+      const note = (): void => void times.add(nowUs());
+      return { started: note, stepped: note, synced: note, crashed: note };
+    },
+  });
+  if (failure === undefined) return undefined;
+  const moments = [
+    ...[...times].filter((atUs) => atUs <= failure.atUs).sort((a, b) => a - b),
+    failure.atUs + 1,
+  ];
+  const measured = new Map<number, ProbabilityPoint>();
+  const pointAt = (place: number): ProbabilityPoint => {
+    const known = measured.get(place);
+    if (known !== undefined) return known;
+    const atUs = moments[place] as number;
+    let failed = 0;
+    for (let number = 1; number <= runs; number += 1) {
+      const branch = { atUs, number };
+      if (
+        runSystem(system, withOtherFaults(scenario, branch), { branch }).failure?.property ===
+        failure.property
+      )
+        failed += 1;
+    }
+    const point = { atUs, failed };
+    measured.set(place, point);
+    onPoint?.(point);
+    return point;
+  };
+  const places = (): readonly number[] => [...measured.keys()].sort((a, b) => a - b);
+  const rise = ([from, to]: readonly [number, number]): number => pointAt(to).failed - pointAt(from).failed;
+  const steepest = (): readonly [number, number] | undefined =>
+    places()
+      .map((place, i, all) => [all[i - 1] ?? place, place] as const)
+      .filter((pair) => rise(pair) >= LEAST_JUMP * runs)
+      .sort((a, b) => rise(b) - rise(a))[0];
+
+  for (let part = 0; part <= parts; part += 1) pointAt(Math.round((part * (moments.length - 1)) / parts));
+  let pair = steepest();
+  for (let left = MOST_BISECTIONS; left > 0 && pair !== undefined && pair[1] - pair[0] > 1; left -= 1) {
+    pointAt((pair[0] + pair[1]) >>> 1);
+    pair = steepest();
+  }
+  return { failure, runs, points: places().map(pointAt), jump: pair && [pointAt(pair[0]), pointAt(pair[1])] };
+}
+
+/** Faults are random choices too: each one that has not begun happens in half of the continuations. Upgrades are planned, and stay. */
+function withOtherFaults<Settings>(
+  scenario: Scenario<Settings>,
+  { atUs, number }: Branch,
+): Scenario<Settings> {
+  const stream = streamOf(scenario.seed, 'branch', number);
+  const faults = scenario.faults.filter(
+    ({ type, atMs }, place) =>
+      atMs * US_PER_MS < atUs || type === 'Upgrade' || drawBelow(stream, 2, place) === 0,
+  );
+  return { ...scenario, faults };
+}

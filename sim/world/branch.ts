@@ -1,0 +1,30 @@
+/** Branching: a run stays as it is up to a moment, and makes other random choices from then on. */
+
+import { draw } from './chance.js';
+import { linkOf } from './network.js';
+import { callAt, type World } from './world.js';
+
+export interface Branch {
+  /** The first moment that may differ. */
+  readonly atUs: number;
+  /** Each number gives another continuation. */
+  readonly number: number;
+}
+
+/** Must be called before anything else is scheduled, so that it comes first at its moment. */
+export function scheduleBranch<S, M, Q, A, D>(world: World<S, M, Q, A, D>, { atUs, number }: Branch): void {
+  callAt(world, atUs, () => {
+    const { nodes, network, clientStream, workloadStreams } = world;
+    const ofNodes = nodes.flatMap(({ id, entropy, diskStream, readStream }) => [
+      entropy,
+      diskStream,
+      readStream,
+      ...nodes.map((other) => linkOf(network, id, other.id).stream),
+    ]);
+    // In place, because clients and links keep their streams.
+    for (const stream of [clientStream, ...workloadStreams, ...ofNodes]) {
+      Object.assign(stream, { low: draw(stream, number, -3) | 0, high: draw(stream, number, -4) | 0 });
+    }
+    network.decided = undefined;
+  });
+}
