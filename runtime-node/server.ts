@@ -21,6 +21,7 @@ import {
   nodeOfMember,
   type AdminAnswer,
   type AdminCommand,
+  type AnyEntity,
   type ClientAnswer,
   type ClientCall,
   type NodeId,
@@ -47,6 +48,7 @@ import { watchDisk } from './observe/disk-watch.js';
 import { watchMembership } from './observe/member-watch.js';
 import { packageVersion, type Log } from './observe/index.js';
 import './host/digests.js';
+import { hosting } from './host/entities.js';
 import { MESSAGE_ORDER } from './message-order.js';
 import { createFace, type NodeHost, type Surroundings } from './server-face.js';
 import { openData } from './storage/index.js';
@@ -75,6 +77,8 @@ export interface ServerOptions {
   readonly partitions: number;
   /** Nodes in `peers` that need not answer when the cluster is created. The operator says that they hold no data. */
   readonly bootstrapWithout?: readonly number[];
+  /** The user-defined entities that this node hosts. Every node of a cluster needs the same ones. */
+  readonly entities?: readonly AnyEntity[];
   readonly log: Log;
   /** Called when the node can go on no longer; it has stopped by then. */
   readonly onFatal: (reason: string) => void;
@@ -164,6 +168,7 @@ export async function startServer(options: ServerOptions): Promise<Server> {
     );
     const api = await createApi(face, log, {
       ...(options.tls === undefined ? {} : { tls: options.tls }),
+      entities: options.entities ?? [],
       ...(options.limits === undefined ? {} : { limits: options.limits }),
     });
     opened.unshift(api);
@@ -262,6 +267,7 @@ function nodeOptionsOf(options: ServerOptions, founders: readonly number[]): Nod
     leaseMs: Math.min(DEFAULT_NODE_OPTIONS.leaseMs, electionTimeoutMs),
     checksIdentity: options.tuning?.meta !== false,
     ...options.tuning,
+    ...hosting(options.entities, options.tuning),
     bootstrapWithout: (options.bootstrapWithout ?? []).map(nodeId),
     node: nodeId(options.node),
     voters,

@@ -11,6 +11,7 @@ import type { IncomingMessage, ServerResponse } from 'node:http';
 
 import { fastify, type FastifyInstance, type FastifyReply, type FastifyRequest } from 'fastify';
 
+import type { AnyEntity } from '../../core/index.js';
 import { createGrpc } from '../grpc/server.js';
 import type { Address } from '../host/address.js';
 import { whyNotListening } from '../host/listen.js';
@@ -24,6 +25,7 @@ import { addBackupRoutes, BACKUP_METHODS } from './backups.js';
 import { acceptJsonBodies, declaredLength, type Bodies } from './body.js';
 import { addClusterRoutes, CLUSTER_METHODS } from './cluster.js';
 import { createDoor } from './door.js';
+import { addEntityRoutes } from './entities.js';
 import { answerError, answerNotFound, WANTS_JSON } from './errors.js';
 import { readBody } from './fields.js';
 import type { LargeStrings } from './large-strings.js';
@@ -49,6 +51,8 @@ export interface ApiOptions {
   readonly tls?: TlsIdentity;
   /** Beside the defaults. */
   readonly limits?: Partial<ClientLimits>;
+  /** Those that the node hosts. */
+  readonly entities?: readonly AnyEntity[];
 }
 
 /** The method of each path, for the answer to another one. */
@@ -73,7 +77,7 @@ const IDLE_CHECK_MS = 100;
 export async function createApi(
   node: ApiBackend,
   log: Log,
-  { tls, limits: asked = {} }: ApiOptions = {},
+  { tls, limits: asked = {}, entities = [] }: ApiOptions = {},
 ): Promise<Api> {
   const limits = openLimits(asked, log);
   const { turns, settings } = limits;
@@ -117,6 +121,7 @@ export async function createApi(
   addClusterRoutes(app, backend, sendJson);
   addRangeRoutes(app, backend, sendJson);
   addBackupRoutes(app, sendJson);
+  addEntityRoutes(app, backend, entities, send);
   // Clients that keep connections learn in time that this one will be closed. It is said when the answer goes out: a connection
   // that is kept although nobody serves it any more would hold up the close for as long as connections are kept.
   app.addHook('onSend', (request, reply, payload, done) => {
@@ -153,7 +158,7 @@ function sendWords(reply: FastifyReply, words: string): FastifyReply {
   return reply.type('text/plain; charset=utf-8').header('cache-control', 'no-store').send(`${words}\n`);
 }
 
-async function listenForClients(app: FastifyInstance, { host, port }: Address): Promise<Address> {
+export async function listenForClients(app: FastifyInstance, { host, port }: Address): Promise<Address> {
   try {
     await app.listen({ host, port });
   } catch (error) {

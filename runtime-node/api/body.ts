@@ -27,6 +27,9 @@ export interface BodyLimit {
   readonly setting: ClientLimitName;
 }
 
+/** The options of a route that takes a user's data. Its body stays whole, because no field of it is known to be base64. */
+export const DATA_ROUTE: { readonly config: { readonly isData: true } } = { config: { isData: true } };
+
 /** These carry many keys. */
 const MANY = /-many\/?(?:\?|$)/;
 /** A body that is over once this much has come need not be followed. */
@@ -46,7 +49,10 @@ export function acceptJsonBodies(app: FastifyInstance, limits: ClientLimits, rec
 
   app.removeAllContentTypeParsers();
   app.addContentTypeParser('application/json', (request, payload: IncomingMessage, done) => {
-    const limit = limitOf(request.url);
+    const isData = 'isData' in request.routeOptions.config;
+    const limit: BodyLimit = isData
+      ? { bytes: limits.maxDataBodyBytes, setting: 'maxDataBodyBytes' }
+      : limitOf(request.url);
     const declared = declaredLength(payload);
     if (declared !== undefined && declared > limit.bytes) return done(tooLarge(limit, declared));
     let chunks: Buffer[] = [];
@@ -66,7 +72,7 @@ export function acceptJsonBodies(app: FastifyInstance, limits: ClientLimits, rec
       if (length > limit.bytes) return finish(tooLarge(limit));
       if (lifter !== undefined) lifter.push(chunk);
       else chunks.push(chunk);
-      if (length > LARGE_BODY_BYTES && lifter === undefined && !isUtf16(chunks)) {
+      if (length > LARGE_BODY_BYTES && lifter === undefined && !isData && !isUtf16(chunks)) {
         lifter = createLifter(declared);
         for (const each of chunks) lifter.push(each);
         chunks = [];

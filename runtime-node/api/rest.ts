@@ -17,6 +17,7 @@ import { callScript, callSession } from './calls/session.js';
 import type { RequestReader } from './request-reader.js';
 import { operationIn, type Asked } from './requests/asked.js';
 import * as batches from './requests/batch.js';
+import { readAskEntity } from './requests/entity.js';
 import * as holds from './requests/hold.js';
 import * as keyValues from './requests/key-value.js';
 import * as locks from './requests/lock.js';
@@ -61,6 +62,8 @@ export const REST_ROUTES: Readonly<Record<string, RestRoute>> = {
   '/v1/kv/try-release-prefix-lock': session(sessions.readPrefixUnlock(randomUUID), sessionLockJson),
   '/v1/kv/try-acquire-range-lock': session(sessions.readRangeLock, sessionLockJson),
   '/v1/kv/try-release-range-lock': session(sessions.readRangeUnlock(randomUUID), sessionLockJson),
+  '/v1/entities/ask': point(readAskEntity, getJson),
+
   '/v1/sequences/create': point(sequences.readCreate, sequenceJson),
   '/v1/sequences/update': point(sequences.readUpdate, sequenceJson),
   '/v1/sequences/get': point(sequences.readGetSequence, sequenceRecordJson),

@@ -214,6 +214,13 @@ const ONLY_OURS = [
   'symmetry',
 ] as const;
 
+/** The abstraction of an entity has only messages. */
+const ABSTRACT_BOUND: typeof DEFAULT_SYSTEM_BOUND = {
+  ...DEFAULT_SYSTEM_BOUND,
+  requests: 5,
+  bounds: { timers: { timer: 0 }, inFlight: 100 },
+};
+
 async function systemSubject(file: string, flags: ExploreFlags, command: Command): Promise<Subject> {
   const stray = command.options.find(
     (option) =>
@@ -221,17 +228,18 @@ async function systemSubject(file: string, flags: ExploreFlags, command: Command
       command.getOptionValueSource(option.attributeName()) === 'cli',
   );
   if (stray !== undefined) refuseArguments(command, `${stray.long} knows only our own models; leave it out`);
-  let system: AnySystem;
+  let whole: AnySystem;
   try {
-    system = await loadSystem(file);
+    whole = await loadSystem(file);
   } catch (error) {
     return refuseArguments(command, reasonOf(error));
   }
-  const { bounds, ...base } = DEFAULT_SYSTEM_BOUND;
+  const system = whole.abstraction ?? whole;
+  const { bounds, ...base } = system === whole ? DEFAULT_SYSTEM_BOUND : ABSTRACT_BOUND;
   const bound: SystemBound = {
     ...base,
     seed: flags.seed,
-    nodes: flags.nodes ?? fewestNodes(system),
+    nodes: flags.nodes ?? (system === whole ? fewestNodes(system) : 1),
     disk: flags.disk ?? base.disk,
     bounds: {
       timers: { timer: flags.timeouts ?? bounds.timers?.['timer'] ?? 1 },

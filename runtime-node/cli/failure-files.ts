@@ -17,7 +17,8 @@ import {
 } from '../../sim/index.js';
 import { packageVersion } from '../observe/version.js';
 import { reasonOf } from './refuse.js';
-import { againByFile, quoted, shrinkOf, type Tried } from './reproduce.js';
+import { quoted } from './quoted.js';
+import { againByFile, shrinkOf, type Tried } from './reproduce.js';
 import type { AnySystem } from './system-file.js';
 import { sourceFor } from './trace-source.js';
 
@@ -94,6 +95,6 @@ export function writeFailure(
   return lines.join('\n');
 }
 
-function nameOf({ seed }: Scenario): string {
+export function nameOf({ seed }: Scenario): string {
   return `wavetank-failure-${seed}`;
 }

@@ -1,7 +1,8 @@
 /** What a sweep found: which failure is told at length, which files are left behind, and how each is run again. */
 
 import type { SweepFailure } from '../../sim/index.js';
-import { writeFailure, type Finding } from './failure-files.js';
+import { explainFailure } from './explain.js';
+import { nameOf, writeFailure, type Finding } from './failure-files.js';
 import type { AnySystem } from './system-file.js';
 import { againByFile, againByGuide, againBySeed, type Tried } from './reproduce.js';
 
@@ -12,6 +13,8 @@ export interface Findings {
   worst(): Finding | undefined;
   /** Writes what must outlive the sweep. Gives the lines that say so of the worst. */
   keep(): readonly string[];
+  /** Whether `keep` has shrunk the worst. */
+  isShrunk(): boolean;
   /** The command that runs a failure again. */
   again(failure: SweepFailure): string;
 }
@@ -26,17 +29,25 @@ interface Placed {
 
 export function createFindings(
   system: AnySystem,
-  sweep: Tried & { readonly from: number; readonly guided?: boolean },
+  sweep: Tried & { readonly from: number; readonly guided?: boolean; readonly shrinkSeconds?: number },
 ): Findings {
   const guided = sweep.guided === true;
   let worst: Placed | undefined;
+  let isShrunk = false;
   const early: Placed[] = [];
   const commands = new Map<SweepFailure, string>();
   const again = (failure: SweepFailure): string => commands.get(failure) ?? againBySeed(failure, sweep);
+  const write = (finding: Finding, name: string): string => {
+    const seconds = finding === worst?.finding ? (sweep.shrinkSeconds ?? 0) : 0;
+    const explained = explainFailure(finding, system, sweep, name, seconds);
+    isShrunk ||= explained !== undefined;
+    return explained ?? writeFailure(finding, system, sweep, name);
+  };
+
   const keepGuided = ({ finding, place }: Placed): string => {
     const name = `wavetank-failure-guided-${sweep.from}-${place}`;
     commands.set(finding.failure, againByFile(`${name}.json`, finding.failure, sweep));
-    return writeFailure(finding, system, sweep, name);
+    return write(finding, name);
   };
   return {
     add(finding, place) {
@@ -54,9 +65,11 @@ export function createFindings(
         return [keepGuided(worst)];
       }
       const { failure } = worst.finding;
-      const files = failure.verdict === 'invalid' ? [writeFailure(worst.finding, system, sweep)] : [];
+      const files =
+        failure.verdict === 'invalid' ? [write(worst.finding, nameOf(worst.finding.scenario))] : [];
       return [...files, `reproduce  ${again(failure)}`];
     },
+    isShrunk: () => isShrunk,
     again,
   };
 }

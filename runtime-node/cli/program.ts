@@ -4,6 +4,7 @@ import { Command } from 'commander';
 
 import { packageVersion } from '../observe/version.js';
 import { membersCommand, transferLeaderCommand } from './members.js';
+import { newCommand } from './new.js';
 import { serveCommand } from './serve.js';
 import { SERVICE_COMMANDS } from './services.js';
 import { settingsCommand } from './settings.js';
@@ -12,6 +13,7 @@ import { statusCommand } from './status.js';
 import { upCommand } from './up.js';
 
 const CLUSTER_COMMANDS: readonly (() => Command)[] = [
+  newCommand,
   upCommand,
   serveCommand,
   settingsCommand,

@@ -136,7 +136,8 @@ async function openTrace(file: string, named: string | undefined, command: Comma
   const { header } = trace;
   try {
     const systemFile = named ?? systemFileOf(file, header);
-    const system = await loadSystem(systemFile);
+    const whole = await loadSystem(systemFile);
+    const system = whole.abstraction?.name === header.scenario.system ? whole.abstraction : whole;
     if (system.name !== header.scenario.system) {
       throw new Error(
         `${file} is of the system "${header.scenario.system}", but ${systemFile} exports "${system.name}"`,

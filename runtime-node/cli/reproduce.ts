@@ -1,6 +1,7 @@
 /** How a run is done again: the command line, with everything that the outcome depends on. */
 
 import { SAME_TWICE, type SweepFailure } from '../../sim/index.js';
+import { quoted } from './quoted.js';
 import { DEFAULT_PROFILE } from './system-file.js';
 
 /** What a command was told of the system and its storms. */
@@ -41,9 +42,4 @@ export function shrinkOf(file: string, tried: Tried): string {
 function commandOf(words: readonly string[], { system }: Tried, command = 'sim'): string {
   const all = system === undefined ? words : [...words, '--system', system];
   return [`npx wavetank ${command}`, ...all.map(quoted)].join(' ');
-}
-
-/** A word as a shell takes it for one. */
-export function quoted(word: string): string {
-  return /^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", `'\\''`)}'`;
 }

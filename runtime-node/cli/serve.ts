@@ -5,11 +5,13 @@ import { Command, Option } from 'commander';
 import { formatAddress, isEverywhere, type Address } from '../host/address.js';
 import { StartRefused } from '../host/start-refused.js';
 import { LOG_LEVELS, type LogLevel } from '../observe/log-level.js';
+import type { ServerOptions } from '../server.js';
 import { nodeList, wholeNumber } from './arguments.js';
 import { addressList, hostAndPort, peerList } from './addresses.js';
 import { addTlsOptions, clientUrl, tlsFilesOf, type TlsFlags } from './client-face.js';
 import { ExitCode } from './exit-codes.js';
-import { refuse, refuseArguments } from './refuse.js';
+import { reasonOf, refuse, refuseArguments } from './refuse.js';
+import { dataFolderFor, loadService, machineIn, type Service } from './service-file.js';
 import { setOption, splitSettings, type Settings } from './settings.js';
 import { stopOnSignals } from './signals.js';
 
@@ -23,6 +25,7 @@ interface ServeFlags extends TlsFlags {
   readonly advertise?: Address;
   readonly advertiseClient?: string;
   readonly data?: string;
+  readonly system?: string;
   readonly cluster: string;
   readonly partitions: number;
   readonly set: Settings;
@@ -111,6 +114,7 @@ export function serveCommand(): Command {
         .argParser(wholeNumber('--partitions', 1))
         .default(DEFAULT_PARTITIONS),
     )
+    .addOption(systemOption().env('WAVETANK_SYSTEM'))
     .addOption(setOption().env('WAVETANK_SET'))
     .addOption(
       new Option('--log-level <level>', 'what to log, as JSON lines on stderr')
@@ -145,8 +149,22 @@ Example:
   return addTlsOptions(command);
 }
 
+export function systemOption(): Option {
+  return new Option(
+    '--system <file>',
+    'host the entities, or run the machine, that this .ts, .js or .mjs file exports',
+  );
+}
+
+/** What `--system` names; a file that cannot be used ends the command. */
+export async function serviceOf(file: string | undefined, command: Command): Promise<Service | undefined> {
+  if (file === undefined) return undefined;
+  return loadService(file).catch((error: unknown) => refuseArguments(command, reasonOf(error)));
+}
+
 async function serve(flags: ServeFlags, command: Command): Promise<void> {
   const listening = listeningOf(flags, command);
+  const service = await serviceOf(flags.system, command);
   const tlsFiles = tlsFilesOf(flags, command);
   // Loaded here, so that the other commands start without LevelDB, fastify and the core.
   const [{ startServer }, { createLog }, { readTlsIdentity }] = await Promise.all([
@@ -156,7 +174,7 @@ async function serve(flags: ServeFlags, command: Command): Promise<void> {
   ]);
   const log = createLog(flags.logLevel, { node: flags.id });
   try {
-    const server = await startServer({
+    const options: ServerOptions = {
       cluster: flags.cluster,
       node: flags.id,
       peers: flags.peers ?? new Map(),
@@ -167,13 +185,20 @@ async function serve(flags: ServeFlags, command: Command): Promise<void> {
       ...(flags.advertiseClient === undefined ? {} : { clientUrl: flags.advertiseClient }),
       ...(tlsFiles === undefined ? {} : { tls: readTlsIdentity(tlsFiles, Date.now()) }),
       peerAddress: listening,
-      dataFolder: flags.data ?? `.wavetank/node-${flags.id}`,
+      dataFolder: flags.data ?? `${dataFolderFor(service)}/node-${flags.id}`,
+      entities: service?.entities ?? [],
       partitions: flags.partitions,
       ...splitSettings(flags.set),
       log,
       // In a moment, so that those who wait can still be told.
       onFatal: () => setImmediate(() => process.exit(ExitCode.fatal)),
-    });
+    };
+    const machine = machineIn(service);
+    if (machine !== undefined) {
+      const { startMachineServer } = await import('../machines/server.js');
+      return stopOnSignals((await startMachineServer(machine, options)).stop);
+    }
+    const server = await startServer(options);
     stopOnSignals(async (othersGoOn) => {
       if (othersGoOn) await server.handOver();
       await server.stop();

@@ -2,31 +2,24 @@
  * `wavetank shrink`: makes a failing scenario small, and tells what is left of it.
  */
 
-import { Command, CommanderError } from 'commander';
+import { Command } from 'commander';
 import {
   describeShrunk,
   describeSize,
   shrinkRun,
-  type Scenario,
   type ShrinkProgress,
   type Shrunk,
 } from '../../sim/index.js';
 import { wholeNumber } from './arguments.js';
 import { pc } from './colours.js';
 import { writeScenario, writeTrace, type WrittenTrace } from './failure-files.js';
-import { reasonOf, refuseArguments } from './refuse.js';
-import { readScenario, systemFileFor } from './scenario-file.js';
-import { loadSystem, trySystem, type AnySystem } from './system-file.js';
-
-/** 0: shrunk. 2: bad input. 4: the scenario does not fail. */
-const NOTHING_FAILS = 4;
+import { inputOf, NOTHING_FAILS, withInputOptions, type InputFlags } from './failing-input.js';
+import { systemFileFor } from './scenario-file.js';
+import { trySystem } from './system-file.js';
 
 const REDRAW_MS = 100;
 
-interface ShrinkFlags {
-  readonly seed?: number;
-  readonly profile?: string;
-  readonly system?: string;
+interface ShrinkFlags extends InputFlags {
   readonly out?: string;
   readonly trace?: string;
   readonly maxRuns: number;
@@ -34,12 +27,8 @@ interface ShrinkFlags {
 }
 
 export function shrinkCommand(): Command {
-  return new Command('shrink')
+  return withInputOptions(new Command('shrink'))
     .description('make a failing scenario small: fewer faults, operations, nodes and chances')
-    .argument('[file]', 'a scenario as JSON, or a trace as written by `wavetank sim`')
-    .option('--seed <number>', 'instead of a file: the scenario of this seed', wholeNumber('--seed', 0))
-    .option('--profile <name>', 'with --seed: the profile of the scenario')
-    .option('--system <file>', 'the system that this .ts, .js or .mjs file exports, instead of ours')
     .option('--out <file>', 'write the small scenario to this file')
     .option('--trace <file>', 'write what every node did in the small run to this file')
     .option('--max-runs <count>', 'run at most so many candidates', wholeNumber('--max-runs', 1), 5_000)
@@ -77,27 +66,6 @@ The trace of another system than ours names its file itself.`,
           : writeTrace(flags.trace, shrunk.scenario, system, flags.system);
       print(shrunk, trace, flags);
     });
-}
-
-async function inputOf(
-  file: string | undefined,
-  flags: ShrinkFlags,
-  command: Command,
-): Promise<{ readonly system: AnySystem; readonly scenario: Scenario }> {
-  if ((file === undefined) === (flags.seed === undefined)) {
-    refuseArguments(command, 'say either a FILE or --seed NUMBER, for example `wavetank shrink --seed 42`');
-  }
-  if (flags.profile !== undefined && flags.seed === undefined) {
-    refuseArguments(command, '--profile needs --seed: a file holds its scenario already');
-  }
-  try {
-    const system = await loadSystem(flags.system, flags.profile);
-    const scenario = file === undefined ? system.storm(flags.seed ?? 0) : readScenario(file, system, command);
-    return { system, scenario };
-  } catch (error) {
-    if (error instanceof CommanderError) throw error;
-    return refuseArguments(command, reasonOf(error));
-  }
 }
 
 function print(shrunk: Shrunk<unknown>, trace: WrittenTrace | undefined, flags: ShrinkFlags): void {

@@ -48,6 +48,7 @@ export interface SimFlags {
   readonly recheck: number;
   readonly guided?: boolean;
   readonly keepGoing?: boolean;
+  readonly shrinkSeconds?: number;
   readonly coverage?: boolean;
   readonly trace?: string;
   readonly save?: string;
@@ -68,7 +69,10 @@ export function simCommand(): Command {
       '--schema',
       'print what a scenario looks like, as JSON Schema for editors that complete and check',
     )
-    .option('--system <file>', 'try the system that this .ts, .js or .mjs file exports, instead of ours')
+    .option(
+      '--system <file>',
+      'try the entities or the system that this .ts, .js or .mjs file exports, instead of ours',
+    )
     .option('--profile <name>', 'which kind of scenarios; see below', DEFAULT_PROFILE)
     .option('--from <number>', 'the first seed of a sweep', wholeNumber('--from', 0), 1)
     .option('--jobs <count>', 'worker threads of a sweep', wholeNumber('--jobs', 1), availableParallelism())
@@ -81,6 +85,11 @@ export function simCommand(): Command {
       'prefer what reaches something new, and change its faults, instead of fresh seeds only',
     )
     .option('--keep-going', 'do not stop a sweep at its first failure')
+    .option(
+      '--shrink-seconds <seconds>',
+      'how long a sweep may shrink its failure (default: 10; with --json 0)',
+      wholeNumber('--shrink-seconds', 0),
+    )
     .option('--coverage', 'show what a sweep reached and what the storms did')
     .option('--trace <file>', 'with --seed or --scenario: write what every node did to this file')
     .option('--save <file>', 'with --seed: write the scenario to this file, as JSON to be changed by hand')

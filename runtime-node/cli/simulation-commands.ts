@@ -8,6 +8,7 @@ import { mergeCommand } from './merge.js';
 import { replayCommand } from './replay.js';
 import { shrinkCommand } from './shrink.js';
 import { simCommand } from './sim.js';
+import { whyCommand } from './why.js';
 
 export const SIMULATION_COMMANDS: readonly (() => Command)[] = [
   simCommand,
@@ -16,4 +17,5 @@ export const SIMULATION_COMMANDS: readonly (() => Command)[] = [
   checkCommand,
   exploreCommand,
   shrinkCommand,
+  whyCommand,
 ];

@@ -11,6 +11,7 @@ import {
   verdictOf,
   type Scenario,
   type SeedResult,
+  type SweepFailure,
   type SweepReport,
 } from '../../sim/index.js';
 import { packageVersion } from '../observe/version.js';
@@ -32,6 +33,7 @@ const SEEDS_PER_TASK = { untilFailure: 1, keepGoing: 8 } as const;
 /** Scenarios that a guide chooses before it learns what came of them; the same whatever the number of workers. */
 const GENERATION = 16;
 const SAVE_EVERY_MS = 5_000;
+const SHRINK_SECONDS = 10;
 
 /** @param place the seed, or in a guided sweep the number of the scenario. */
 type Hear = (result: SeedResult, scenario: Scenario, place: number) => void;
@@ -44,7 +46,10 @@ export async function sweep(flags: SimFlags, command: Command): Promise<number> 
   const realMs = (): number => Math.round(performance.now() - startedAt);
   const seeds = remainingSeeds(start);
   const progress = createProgress(seeds.length, flags.json === true);
-  const findings = createFindings(system, flags);
+  const findings = createFindings(system, {
+    shrinkSeconds: flags.json === true ? 0 : SHRINK_SECONDS,
+    ...flags,
+  });
   let savedAt = 0;
   const hear: Hear = (result, scenario, place) => {
     const failure = tally.add(result);
@@ -175,11 +180,19 @@ function print(flags: SimFlags, report: SweepReport, findings: Findings): void {
     return;
   }
   const worst = findings.worst();
+  // The shrunk failure has the details.
+  const headline = (failure: SweepFailure): SweepFailure =>
+    findings.isShrunk() ? { ...failure, detail: failure.detail.split('\n', 1).join() } : failure;
   const told =
     worst === undefined
       ? []
       : [
-          describeReport(worst.report, worst.failure, undefined, profileUsed(worst.failure.seed, flags)),
+          describeReport(
+            worst.report,
+            headline(worst.failure),
+            undefined,
+            profileUsed(worst.failure.seed, flags),
+          ),
           ...kept,
           '',
         ];

@@ -9,18 +9,17 @@ import {
   keyValueSystem,
   scenarioOf,
   thrownInWords,
-  type System,
+  type AnySystem,
 } from '../../sim/index.js';
-import { importFile } from './load-module.js';
 import { refuseArguments } from './refuse.js';
+import { loadService } from './service-file.js';
 
-/** A system whose types nobody knows here: only the tank handles its values. */
-export type AnySystem = System<unknown, unknown, unknown, unknown, unknown, unknown>;
+export type { AnySystem };
 
 export const DEFAULT_PROFILE = ALL_PROFILES;
 
 /**
- * @param file a module that exports `system`; ours when undefined.
+ * @param file a module that exports `system` or entities; ours when undefined.
  * @param profile the kind of storms.
  * @throws Error that says what is wrong with the file, or names the profiles when there is none of this name.
  */
@@ -60,15 +59,9 @@ export async function trySystem<Result>(
 }
 
 async function importSystem(file: string): Promise<AnySystem> {
-  const module = await importFile(file);
-  const system = module['system'] as Partial<AnySystem> | null | undefined;
-  if (typeof system?.begin === 'function' && typeof system.storm === 'function') return system as AnySystem;
-  const names = Object.keys(module);
-  const found =
-    system === undefined
-      ? `it exports ${names.length === 0 ? 'nothing' : names.join(', ')}`
-      : 'what it exports as `system` was not made by defineSystem';
-  throw new Error(
-    `${file} exports no system: ${found}. It must hold \`export const system = defineSystem({ … })\` (see sim/system/README.md)`,
-  );
+  const { system, entities } = await loadService(file);
+  if (system !== undefined) return system;
+  // Loaded here, because it needs fast-check.
+  const { entitySystem } = await import('../systems.js');
+  return entitySystem(entities) as unknown as AnySystem;
 }

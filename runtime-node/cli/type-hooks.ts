@@ -43,7 +43,12 @@ export function load<Result>(
   next: (url: string, context: Context) => Result,
 ): Result | Loaded {
   if (!url.startsWith('file:') || !TYPESCRIPT.test(url)) return next(url, context);
-  if ('typescript' in process.features && process.features.typescript !== false) {
+  // Node refuses to take types out of a package's files, such as our examples.
+  if (
+    'typescript' in process.features &&
+    process.features.typescript !== false &&
+    !url.includes('/node_modules/')
+  ) {
     return next(url, { ...context, format: 'module-typescript' });
   }
   const file = fileURLToPath(url);

@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { formatAddress, type Address } from '../host/address.js';
 import type { TlsFiles } from '../api/tls.js';
 import { tlsArguments } from './client-face.js';
+import { quoted } from './quoted.js';
 import { DEFAULT_PARTITIONS } from './serve.js';
 import { settingArguments, type Settings } from './settings.js';
 
@@ -25,6 +26,7 @@ export interface PlanOptions {
   readonly partitions: number;
   readonly set?: Settings;
   readonly tls?: TlsFiles;
+  readonly system?: string;
 }
 
 const LOOPBACK = '127.0.0.1';
@@ -38,6 +40,7 @@ export function planCluster({
   partitions,
   set = {},
   tls,
+  system,
 }: PlanOptions): readonly PlannedNode[] {
   const ids = Array.from({ length: nodes }, (_, i) => i + 1);
   const portOf = (id: number): number => clientPort + (id - 1) * PORTS_PER_NODE;
@@ -58,6 +61,7 @@ export function planCluster({
       dataFolder,
     ];
     if (partitions !== DEFAULT_PARTITIONS) args.push('--partitions', `${partitions}`);
+    if (system !== undefined) args.push('--system', system);
     args.push(...settingArguments(set), ...tlsArguments(tls));
     return {
       id,
@@ -77,8 +81,5 @@ export function lastPort({ nodes, clientPort }: Pick<PlanOptions, 'nodes' | 'cli
 
 /** A line to be pasted into a shell. */
 export function shellLine(args: readonly string[]): string {
-  const quoted = args.map((arg) =>
-    /^[\w@%+:,./=-]+$/.test(arg) ? arg : `'${arg.replaceAll("'", `'\\''`)}'`,
-  );
-  return ['npx wavetank', ...quoted].join(' ');
+  return ['npx wavetank', ...args.map(quoted)].join(' ');
 }

@@ -6,6 +6,7 @@ import { fileURLToPath } from 'node:url';
 import { Command } from 'commander';
 
 import type { TlsFiles } from '../api/tls.js';
+import { exchange, openConnections } from '../client/http.js';
 import { askStatus, type NodeReport } from '../client/index.js';
 import { formatAddress } from '../host/address.js';
 import { listen } from '../host/listen.js';
@@ -17,7 +18,8 @@ import { pc } from './colours.js';
 import { describeWait } from './up-wait.js';
 import { ExitCode } from './exit-codes.js';
 import { refuse, refuseArguments } from './refuse.js';
-import { DEFAULT_PARTITIONS } from './serve.js';
+import { DEFAULT_PARTITIONS, serviceOf, systemOption } from './serve.js';
+import { dataFolderFor, machineIn, type Service } from './service-file.js';
 import { setOption, type Settings } from './settings.js';
 import { stopOnSignals } from './signals.js';
 import { describeEnd, startChild, type ChildNode } from './up-child.js';
@@ -32,6 +34,7 @@ interface UpFlags extends TlsFlags {
   readonly data: string;
   readonly partitions: number;
   readonly set: Settings;
+  readonly system?: string;
   readonly verbose?: boolean;
 }
 
@@ -62,6 +65,7 @@ export function upCommand(): Command {
       wholeNumber('--partitions', 1),
       DEFAULT_PARTITIONS,
     )
+    .addOption(systemOption())
     .addOption(setOption())
     .option('--verbose', 'show all that the nodes log')
     .addHelpText(
@@ -73,6 +77,7 @@ Exit codes: 0 stopped, 1 cannot start (ports or data folders), 2 bad arguments.
 
 Examples:
   wavetank up
+  wavetank up --system service.ts
   wavetank up --nodes 5 --client-port 3070 --data /tmp/five`,
     )
     .action(up);
@@ -80,7 +85,8 @@ Examples:
 }
 
 async function up(flags: UpFlags, command: Command): Promise<void> {
-  if (flags.nodes % 2 === 0 || flags.nodes > MOST_NODES) {
+  const service = await serviceOf(flags.system, command);
+  if ((flags.nodes % 2 === 0 && machineIn(service) === undefined) || flags.nodes > MOST_NODES) {
     const why =
       flags.nodes > MOST_NODES
         ? 'that is more than one machine should run'
@@ -99,9 +105,10 @@ async function up(flags: UpFlags, command: Command): Promise<void> {
   }
   const tls = tlsFilesOf(flags, command);
   if (tls !== undefined) await refuseBadCertificate(tls);
-  const plan = planCluster({ ...flags, ...(tls === undefined ? {} : { tls }) });
+  const data = command.getOptionValueSource('data') === 'default' ? dataFolderFor(service) : flags.data;
+  const plan = planCluster({ ...flags, data, ...(tls === undefined ? {} : { tls }) });
   await refuseTakenPorts(plan);
-  const cluster = startCluster(plan, flags.verbose === true);
+  const cluster = startCluster(plan, service, flags.verbose === true);
   // A terminal that was closed takes no words any more; the nodes must be stopped all the same.
   process.stdout.on('error', () => undefined);
   stopOnSignals(() => cluster.stop(), cluster.kill);
@@ -144,7 +151,7 @@ interface Cluster {
   kill(): void;
 }
 
-function startCluster(plan: readonly PlannedNode[], verbose: boolean): Cluster {
+function startCluster(plan: readonly PlannedNode[], service: Service | undefined, verbose: boolean): Cluster {
   const say = (line: string): void => void process.stdout.write(`${line}\n`);
   const progress = createWaitingLine();
   let stopping = false;
@@ -192,6 +199,25 @@ function startCluster(plan: readonly PlannedNode[], verbose: boolean): Cluster {
     for (const child of running) child.process.kill('SIGKILL');
   }
 
+  /** Of a user's machine nothing more is known. */
+  async function waitUntilListening(): Promise<boolean> {
+    const connections = openConnections(OWN_NODES);
+    const isWanted = (): boolean => !stopping && running.size === children.length;
+    for (const { endpoint } of plan) {
+      const probe = {
+        method: 'GET',
+        url: new URL('/readyz', endpoint),
+        timeoutMs: 1_000,
+        connections,
+      } as const;
+      while (isWanted() && (await exchange(probe)).type !== 'Answered') {
+        await new Promise((resolve) => setTimeout(resolve, ASK_EVERY_MS));
+      }
+    }
+    connections.destroy();
+    return isWanted();
+  }
+
   async function waitUntilReady(): Promise<boolean> {
     const startedAt = performance.now();
     let told = '';
@@ -217,7 +243,7 @@ function startCluster(plan: readonly PlannedNode[], verbose: boolean): Cluster {
     stop,
     kill,
     async run() {
-      const isUp = await waitUntilReady();
+      const isUp = await (machineIn(service) === undefined ? waitUntilReady() : waitUntilListening());
       progress.clear();
       if (stopping) return;
       if (!isUp) {
@@ -226,7 +252,7 @@ function startCluster(plan: readonly PlannedNode[], verbose: boolean): Cluster {
         process.exit(ExitCode.no);
       }
       ready = true;
-      describeCluster(children, say);
+      describeCluster(children, service, say);
       await Promise.all(children.map(({ ended }) => ended));
       if (stopping) return;
       say('No node that this command started is left.');
@@ -240,11 +266,21 @@ function countLed(reports: readonly NodeReport[]): { readonly led: number; reado
   return { led: partitions.filter(({ leader }) => leader !== 0).length, all: partitions.length };
 }
 
-function describeCluster(children: readonly ChildNode[], say: (line: string) => void): void {
+function describeCluster(
+  children: readonly ChildNode[],
+  service: Service | undefined,
+  say: (line: string) => void,
+): void {
   const nodes = children.map(({ planned, process: { pid } }) => ({ ...planned, pid: pid ?? 0 }));
   const [first] = nodes;
   if (first === undefined) return;
-  say(pc.green(`The cluster is up; every partition has a leader.`));
+  say(
+    pc.green(
+      machineIn(service) === undefined
+        ? 'The cluster is up; every partition has a leader.'
+        : 'All nodes are up.',
+    ),
+  );
   say('');
   for (const { id, endpoint, peer, pid, dataFolder } of nodes) {
     say(
@@ -256,9 +292,7 @@ function describeCluster(children: readonly ChildNode[], say: (line: string) => 
   const isTls = endpoints.startsWith('https:');
   say(`
 Try, in another terminal:${isDefault && !isTls ? '' : `\n  export WAVETANK_ENDPOINTS=${endpoints}`}${isTls ? TRUST : ''}
-  npx wavetank status
-  npx wavetank set greeting hello
-  npx wavetank get greeting
+  ${thingsToTry(first.endpoint, service).join('\n  ')}
 
 Kill a node, and start it again:
   kill -9 ${first.pid}
@@ -266,6 +300,15 @@ Kill a node, and start it again:
 
 Ctrl-C stops the cluster.
 `);
+}
+
+function thingsToTry(endpoint: string, service: Service | undefined): readonly string[] {
+  const status = 'npx wavetank status';
+  if (service === undefined) return [status, 'npx wavetank set greeting hello', 'npx wavetank get greeting'];
+  const post = (path: string): string =>
+    `curl ${endpoint}${path} -H 'content-type: application/json' -d 'YOUR JSON'`;
+  if (machineIn(service) !== undefined) return [post('/v1/ask'), `curl ${endpoint}/metrics`];
+  return [status, ...service.entities.map(({ name }) => post(`/v1/entities/${name}/first`))];
 }
 
 interface WaitingLine {

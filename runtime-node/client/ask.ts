@@ -1,6 +1,7 @@
 /** What is to be known of a question before it is asked, and of a code that is no answer to it. */
 
 import { KeyValueCode } from '../../core/operations/command.js';
+import { describeEntityKey } from '../../core/operations/entity-command.js';
 import { LockCode } from '../../core/operations/lock-command.js';
 import { SequenceCode } from '../../core/operations/sequence-command.js';
 import type { LockNeed } from '../../core/operations/transaction-command.js';
@@ -16,6 +17,8 @@ export function describeAsk(ask: Ask): string {
       return `Lock ${describeNeed(ask.need)}`;
     case 'UnlockInTransaction':
       return `Unlock ${describeNeed(ask.need)}`;
+    case 'AskEntity':
+      return describeEntityKey(ask.key);
     case 'Begin':
       return 'Begin of a transaction';
     case 'Commit':

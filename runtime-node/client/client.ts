@@ -1,5 +1,6 @@
 /** The client: locks, key/values, sequences, holds, transactions and scripts, over whatever port its questions go. */
 
+import { createEntities, type Entities } from './entities.js';
 import { createHttpPort } from './http-port.js';
 import type { TlsOptions } from './http.js';
 import { createHolds, type Holds } from './holds.js';
@@ -36,7 +37,7 @@ export interface CommonOptions {
  * Locks, key/values, sequences, holds, transactions and scripts: of a cluster (`createClient`), or of a node in this process
  * (`startEmbedded`).
  */
-export interface WavetankClient extends Transactions, Scripts, AsyncDisposable {
+export interface WavetankClient extends Transactions, Scripts, Entities, AsyncDisposable {
   readonly locks: Locks;
   readonly keys: Keys;
   readonly sequences: Sequences;
@@ -78,6 +79,7 @@ export function clientOver(port: ClientPort, options: CommonOptions): WavetankCl
     holds: createHolds(port, timeoutMs),
     ...createTransactions({ port, timeoutMs, onBackgroundError }),
     ...createScripts(port, timeoutMs),
+    ...createEntities(port, timeoutMs),
     close,
     [Symbol.asyncDispose]: close,
   };

@@ -30,6 +30,8 @@ export type WavetankErrorCode =
   | 'notFound'
   /** Only from sequences: fewer values are left than were asked for. */
   | 'maxValueExceeded'
+  /** Only from entities: the handler threw, did not return, or gave what cannot be stored. The state has not changed. */
+  | 'handlerFailed'
   /** A node answered with what this client does not know. */
   | 'unexpected';
 

@@ -30,8 +30,7 @@ const SLOWEST_BYTES_PER_MS = 10_000;
 
 /** @throws TypeError for no endpoint, or one that is no URL. */
 export function createHttpPort({ endpoints, tls, routed = true }: HttpPortOptions): ClientPort {
-  if (endpoints.length === 0) throw new TypeError('endpoints: at least one base URL is needed');
-  for (const endpoint of endpoints) checkEndpoint(endpoint);
+  checkEndpoints(endpoints);
   const connections = openConnections(tls);
   let isClosed = false;
   let preferred = 0;
@@ -110,6 +109,12 @@ function waitMsOf(ask: Ask): number {
   if (ask.type !== 'Begin') return 0;
   const { admissionWaitMs } = (ask as BeginAsk).options;
   return admissionWaitMs > 0 ? admissionWaitMs : ADMISSION_WAIT_MS;
+}
+
+/** @throws TypeError for no endpoint, or one that is no URL. */
+export function checkEndpoints(endpoints: readonly string[]): void {
+  if (endpoints.length === 0) throw new TypeError('endpoints: at least one base URL is needed');
+  for (const endpoint of endpoints) checkEndpoint(endpoint);
 }
 
 function checkEndpoint(endpoint: string): void {

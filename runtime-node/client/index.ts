@@ -10,7 +10,9 @@ export { READ_MODES, type ReadMode, type Value } from '../../core/operations/com
 export type { Timestamp } from '../../core/clock/hybrid-clock.js';
 export * from './client.js';
 export * from './cluster-client.js';
+export type { Entities, EntityClient, EntityReadOptions, EntityRevision } from './entities.js';
 export * from './error.js';
+export * from './machine-client.js';
 export type { Hold, HoldOptions, Holds, SnapshotFloor } from './holds.js';
 export type { TlsOptions } from './http.js';
 export type * from './key-options.js';

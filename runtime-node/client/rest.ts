@@ -37,6 +37,12 @@ export function anyRoute(ask: Ask): AnyRoute {
       return sessionRoute(ask);
     case 'Set':
       return { path: '/v1/kv/try-set', body: setBody(ask), read: readKeyValue };
+    case 'AskEntity':
+      return {
+        path: '/v1/entities/ask',
+        body: { key: ask.key, value: base64(ask.message) },
+        read: readKeyValue,
+      };
     case 'Delete':
       return { path: '/v1/kv/try-delete', body: { key: ask.key, ...spaceBody(ask) }, read: readKeyValue };
     case 'Extend': {

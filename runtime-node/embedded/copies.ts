@@ -4,7 +4,7 @@
  */
 
 /** The fields in which operations and outcomes carry bytes. */
-const BYTES = ['value', 'compareValue', 'owner'] as const;
+const BYTES = ['value', 'compareValue', 'owner', 'message'] as const;
 
 /** The same record, with bytes of its own. */
 export function withOwnBytes<T extends object>(record: T): T {

@@ -12,6 +12,7 @@ import {
   isStateKey,
   NO_NODE,
   nodeId,
+  type AnyEntity,
   type ClientAnswer,
   type NodeOptions,
   type NodeState,
@@ -23,6 +24,7 @@ import {
 } from '../../core/index.js';
 import type { CommonOptions } from '../client/client.js';
 import type { ClientPort } from '../client/port.js';
+import { hosting } from '../host/entities.js';
 import { startHost, StartRefused, type StoragePort } from '../host/index.js';
 import { SILENT_LOG, type Log } from '../observe/log.js';
 import { watchDisk } from '../observe/disk-watch.js';
@@ -42,6 +44,8 @@ export interface EmbeddedOptions extends CommonOptions {
   readonly cluster?: string;
   /** Beside the defaults; see `wavetank settings`. */
   readonly tuning?: Partial<NodeTuning>;
+  /** The user-defined entities that it hosts. */
+  readonly entities?: readonly AnyEntity[];
   /** Default: silence. */
   readonly log?: Log;
   /** Called when the node can go on no longer, such as when its disk fails. Every operation fails from then on. */
@@ -121,11 +125,12 @@ export async function startNode(options: EmbeddedOptions): Promise<RunningNode> 
   };
 }
 
-function nodeOptionsOf({ partitions = DEFAULT_PARTITIONS, tuning }: EmbeddedOptions): NodeOptions {
+function nodeOptionsOf({ partitions = DEFAULT_PARTITIONS, tuning, entities }: EmbeddedOptions): NodeOptions {
   const nodeOptions: NodeOptions = {
     ...DEFAULT_NODE_OPTIONS,
     ...ALONE,
     ...tuning,
+    ...hosting(entities, tuning),
     node: nodeId(NODE),
     voters: [nodeId(NODE)],
     addresses: [''],

@@ -62,8 +62,8 @@ export interface HostOptions<State, Message, Request, Answer, Stored> {
 }
 
 export interface Host<State, Request, Answer> {
-  /** The answer of the machine; rejects with `HostStopped` when there will be none. */
-  request(request: Request): Promise<Answer>;
+  /** The answer of the machine; rejects with `HostStopped` when there will be none, or with the signal's reason. */
+  request(request: Request, signal?: AbortSignal): Promise<Answer>;
   /** The machine's newest state, to be described and never to be changed. */
   state(): State;
   /** The time by which the machine goes. */
@@ -229,12 +229,16 @@ export function startHost<State, Message, Request, Answer, Stored>(
   perform(start.effects, now);
 
   return {
-    request(request) {
+    request(request, signal) {
       if (stopped) return Promise.reject(new HostStopped('this node is stopping'));
       lastToken += 1;
       const token = lastToken;
       return new Promise<Answer>((resolve, reject) => {
         waiting.set(token, { resolve, reject });
+        signal?.addEventListener('abort', () => {
+          waiting.delete(token);
+          reject(signal.reason);
+        });
         happened({ type: 'RequestReceived', token, request });
       });
     },

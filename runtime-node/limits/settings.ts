@@ -42,6 +42,11 @@ export const CLIENT_LIMITS = {
     least: 1_024,
     about: 'The body of a REST request for many keys. A larger one is refused by its declared length.',
   },
+  maxDataBodyBytes: {
+    default: 4 << 20,
+    least: 1,
+    about: 'Bytes of a JSON message to an entity, or to a machine of your own.',
+  },
   maxSingleBodyBytes: {
     // One value of the largest size (64 MiB) in base64, and 2 MiB for the rest.
     default: Math.ceil((64 << 20) / 3) * 4 + (2 << 20),

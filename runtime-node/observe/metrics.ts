@@ -2,6 +2,7 @@
 
 import type { DiskSpace } from '../storage/disk-space.js';
 import { gauge, nodeFamilies, processFamilies, type NodeReadings } from './node-metrics.js';
+import { entityFamilies } from './entity-metrics.js';
 import { renderMetrics, type MetricFamily } from './exposition.js';
 import type { RequestMetrics } from './request-metrics.js';
 
@@ -19,7 +20,7 @@ export function metricsPage({ requests, node, isReady, disk }: Readings): string
   return renderMetrics([
     gauge('wavetank_ready', 'Whether this node takes requests.', isReady ? 1 : 0),
     ...requests.families(),
-    ...(node === undefined ? [] : nodeFamilies(node)),
+    ...(node === undefined ? [] : [...nodeFamilies(node), ...entityFamilies(node.state)]),
     ...(disk === undefined ? [] : diskFamilies(disk, node?.state.isDiskLow === true)),
     ...processFamilies(),
   ]);

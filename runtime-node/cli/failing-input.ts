@@ -1,0 +1,49 @@
+/** The scenario that `shrink` and `why` start from: that of a file, or of a seed. */
+
+import { CommanderError, type Command } from 'commander';
+import type { Scenario } from '../../sim/index.js';
+import { wholeNumber } from './arguments.js';
+import { reasonOf, refuseArguments } from './refuse.js';
+import { readScenario } from './scenario-file.js';
+import { loadSystem, type AnySystem } from './system-file.js';
+
+/** The exit code when the scenario does not fail. */
+export const NOTHING_FAILS: number = 4;
+
+export interface InputFlags {
+  readonly seed?: number;
+  readonly profile?: string;
+  readonly system?: string;
+}
+
+export function withInputOptions(command: Command): Command {
+  return command
+    .argument('[file]', 'a scenario as JSON, or a trace as written by `wavetank sim`')
+    .option('--seed <number>', 'instead of a file: the scenario of this seed', wholeNumber('--seed', 0))
+    .option('--profile <name>', 'with --seed: the profile of the scenario')
+    .option('--system <file>', 'the system that this .ts, .js or .mjs file exports, instead of ours');
+}
+
+export async function inputOf(
+  file: string | undefined,
+  flags: InputFlags,
+  command: Command,
+): Promise<{ readonly system: AnySystem; readonly scenario: Scenario }> {
+  if ((file === undefined) === (flags.seed === undefined)) {
+    refuseArguments(
+      command,
+      `say either a FILE or --seed NUMBER, for example \`wavetank ${command.name()} --seed 42\``,
+    );
+  }
+  if (flags.profile !== undefined && flags.seed === undefined) {
+    refuseArguments(command, '--profile needs --seed: a file holds its scenario already');
+  }
+  try {
+    const system = await loadSystem(flags.system, flags.profile);
+    const scenario = file === undefined ? system.storm(flags.seed ?? 0) : readScenario(file, system, command);
+    return { system, scenario };
+  } catch (error) {
+    if (error instanceof CommanderError) throw error;
+    return refuseArguments(command, reasonOf(error));
+  }
+}

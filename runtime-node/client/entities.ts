@@ -1,0 +1,134 @@
+/** The typed client of a user-defined entity. */
+
+import { decodeOrThrow } from '../../core/data/codec.js';
+import { isEntity, type AnyEntity, type Entity } from '../../core/entities/define.js';
+import { stateInRecord } from '../../core/entities/handle.js';
+import type { Revision } from '../../core/machine/units.js';
+import { describeEntityKey, entityKey } from '../../core/operations/entity-command.js';
+import { KeyValueCode, type KeyValueOutcome } from '../../core/operations/key-value-command.js';
+import { decodeEntityRecord } from '../../core/wire/records/entity-record.js';
+import { describeAsk, unexpectedAnswer } from './ask.js';
+import { WavetankError } from './error.js';
+import { persist, signalOf, type CallOptions, type Patience } from './patience.js';
+import type { ClientPort } from './port.js';
+import { atOf, type Moment } from './values.js';
+
+export interface Entities {
+  /** One entity. It exists from its first message on; every node must host its type. */
+  entity<State, Message, Reply>(
+    type: Entity<State, Message, Reply>,
+    id: string,
+  ): EntityClient<State, Message, Reply>;
+}
+
+export interface EntityClient<State, Message, Reply> {
+  /**
+   * Sends a message, and repeats it until it is answered. It takes effect once.
+   *
+   * @throws WavetankError; with the code `handlerFailed` the state has not changed.
+   */
+  ask(message: Message, options?: CallOptions): Promise<Reply>;
+  /** The newest revision, or an older one; undefined when there is none. It is linearizable, and writes nothing. @throws WavetankError */
+  read(options?: EntityReadOptions): Promise<EntityRevision<State, Message, Reply> | undefined>;
+}
+
+export interface EntityReadOptions extends CallOptions {
+  readonly revision?: number;
+  readonly at?: Moment;
+}
+
+/** An entity after one message. */
+export interface EntityRevision<State, Message, Reply> {
+  /** 0 for the first message. */
+  readonly revision: number;
+  readonly state: State;
+  /** Of the code that stored the state. */
+  readonly version: number;
+  /** The message, and the time that its handler saw. */
+  readonly message: Message;
+  readonly now: number;
+  readonly reply: Reply | undefined;
+  /** Why the message failed, if it did. */
+  readonly error: string | undefined;
+}
+
+export function createEntities(port: ClientPort, defaultMs: number): Entities {
+  const patienceOf = ({ timeoutMs = defaultMs, signal }: CallOptions): Patience => ({
+    timeoutMs,
+    ...signalOf(signal),
+  });
+  return {
+    entity<State, Message, Reply>(
+      type: Entity<State, Message, Reply>,
+      id: string,
+    ): EntityClient<State, Message, Reply> {
+      if (!isEntity(type as unknown) || typeof id !== 'string')
+        throw new TypeError('entity takes what defineEntity gave, and an id as a string');
+      const key = entityKey(type.name, id);
+      return {
+        async ask(message, options = {}) {
+          const ask = { type: 'AskEntity', key, message: encodeMessage(type, key, message) } as const;
+          const settled = await persist(port, ask, patienceOf(options));
+          const {
+            answer: { code, value, reason = '' },
+            attempts,
+            endpoint,
+          } = settled;
+          if (code === KeyValueCode.notSet)
+            throw new WavetankError({
+              operation: describeAsk(ask),
+              code: 'handlerFailed',
+              reason,
+              attempts,
+              endpoint,
+            });
+          if (code !== KeyValueCode.set) throw unexpectedAnswer(ask, settled);
+          return (value === null ? undefined : decodeOrThrow(type.codec, value, 'the reply')) as Reply;
+        },
+        async read(options = {}) {
+          const { revision, at } = options;
+          const ask = {
+            type: 'Get',
+            key,
+            ...(revision === undefined ? {} : { revision: revision as Revision }),
+            ...atOf(at),
+          } as const;
+          const settled = await persist(port, ask, patienceOf(options));
+          if (settled.answer.code === KeyValueCode.doesNotExist) return undefined;
+          if (settled.answer.code !== KeyValueCode.got) throw unexpectedAnswer(ask, settled);
+          return revisionOf(type, settled.answer) as EntityRevision<State, Message, Reply>;
+        },
+      };
+    },
+  };
+}
+
+function encodeMessage({ codec }: AnyEntity, key: string, message: unknown): Uint8Array {
+  try {
+    return codec.encode(message);
+  } catch (cause) {
+    const reason = `the message cannot be sent: ${cause instanceof Error ? cause.message : String(cause)}`;
+    throw new WavetankError({ operation: describeEntityKey(key), code: 'invalidInput', reason, cause });
+  }
+}
+
+/** What a read of an entity's key has found. @throws Error when the entity's code cannot read it. */
+export function revisionOf(
+  type: AnyEntity,
+  { value, revision }: KeyValueOutcome,
+): EntityRevision<unknown, unknown, unknown> {
+  const record = decodeEntityRecord(value ?? new Uint8Array(0));
+  if (!record.ok) throw new Error(record.reason);
+  const { version, now, reply, error } = record.value;
+  // A message may have failed because it cannot be decoded.
+  const message = type.codec.decode(record.value.message);
+  return {
+    revision,
+    state: stateInRecord(type as Entity, record.value),
+    version,
+    message: message.ok ? message.value : undefined,
+    now,
+    reply: reply === null ? undefined : decodeOrThrow(type.codec, reply, 'the reply'),
+    error: error === '' ? undefined : error,
+  };
+}

@@ -1,0 +1,110 @@
+/** The HTTP routes of a user's machine: requests, probes and metrics. */
+
+import { fastify } from 'fastify';
+import { writeValue } from '../../core/index.js';
+import { listenForClients, type Api, type ApiOptions } from '../api/api.js';
+import { acceptJsonBodies, DATA_ROUTE } from '../api/body.js';
+import { dataIn } from '../api/data-body.js';
+import { createDoor } from '../api/door.js';
+import { answerError, answerNotFound } from '../api/errors.js';
+import { BadRequest } from '../api/problem.js';
+import { createSend } from '../api/send.js';
+import { HostStopped, type Host } from '../host/index.js';
+import { openLimits } from '../limits/client-port.js';
+import { METRICS_TYPE, renderMetrics } from '../observe/exposition.js';
+import { createHistogram } from '../observe/histogram.js';
+import type { Log } from '../observe/log.js';
+import { gauge, processFamilies } from '../observe/node-metrics.js';
+import { RequestFailed } from './requests.js';
+
+export interface MachineApiOptions extends Pick<ApiOptions, 'tls' | 'limits'> {
+  readonly host: Host<unknown, unknown, unknown>;
+  readonly accepts: (request: unknown) => boolean;
+  readonly requestTimeoutMs: number;
+  readonly log: Log;
+}
+
+const METHODS = { '/v1/ask': 'POST', '/metrics': 'GET', '/livez': 'GET', '/readyz': 'GET' };
+
+export async function createMachineApi(options: MachineApiOptions): Promise<Api> {
+  const { host, log, requestTimeoutMs } = options;
+  const limits = openLimits(options.limits ?? {}, log);
+  const { settings } = limits;
+  const door = createDoor(options.tls, (connection) => connection.destroy(), limits);
+  const app = fastify({ logger: false, forceCloseConnections: true, serverFactory: door.createServer });
+  const bodies = acceptJsonBodies(app, settings, limits.receiving);
+  const send = createSend(limits.sending, settings.maxSendingBytes);
+  const durations = createHistogram();
+  const statuses = new Map<number, number>();
+
+  async function ask(request: unknown): Promise<unknown> {
+    if (!options.accepts(request))
+      throw new BadRequest('this system does not accept the request (clients.accepts)');
+    if (host.waiting() >= settings.maxRequestsUnderWay) {
+      throw new BadRequest(
+        'too many requests are under way (maxRequestsUnderWay); nothing was executed: retry it later',
+        429,
+      );
+    }
+    const patience = new AbortController();
+    const timer = setTimeout(() => {
+      patience.abort(
+        new BadRequest(`the machine gave no answer within ${requestTimeoutMs} ms (requestTimeoutMs)`, 503),
+      );
+    }, requestTimeoutMs);
+    const startedAt = performance.now();
+    try {
+      const answer = await host.request(request, patience.signal);
+      if (answer instanceof RequestFailed)
+        throw new BadRequest(`the machine threw ${answer.message}; nothing was done`, 422);
+      return answer;
+    } catch (error) {
+      throw error instanceof HostStopped ? new BadRequest(error.message, 503) : error;
+    } finally {
+      clearTimeout(timer);
+      durations.add(performance.now() - startedAt);
+    }
+  }
+
+  function metrics(): string {
+    const samples = [...statuses].map(([code, value]) => ({ labels: { code }, value }));
+    return renderMetrics([
+      {
+        name: 'wavetank_requests_total',
+        help: 'Requests that this node has answered, by HTTP status.',
+        type: 'counter',
+        samples,
+      },
+      {
+        name: 'wavetank_request_duration_seconds',
+        help: 'How long the machine took.',
+        type: 'histogram',
+        samples: durations.samples({}),
+      },
+      gauge('wavetank_requests_under_way', 'Requests that the machine has not answered yet.', host.waiting()),
+      ...processFamilies(),
+    ]);
+  }
+
+  app.setErrorHandler((error, request, reply) => answerError(error, request, reply, log));
+  app.setNotFoundHandler((request, reply) => answerNotFound(request, reply, METHODS));
+  app.addHook('onSend', (request, { statusCode }, payload, done) => {
+    bodies.answered(request.raw);
+    if (request.method === 'POST') statuses.set(statusCode, (statuses.get(statusCode) ?? 0) + 1);
+    done(null, payload);
+  });
+  app.post('/v1/ask', DATA_ROUTE, async (request, reply) =>
+    send(reply, writeValue(await ask(dataIn(request)), 'answer')),
+  );
+  app.get('/metrics', (_request, reply) => reply.type(METRICS_TYPE).send(metrics() + limits.metrics()));
+  for (const path of ['/livez', '/readyz']) app.get(path, (_request, reply) => reply.send('ok\n'));
+  await app.ready();
+  return {
+    listen: (address) => listenForClients(app, address),
+    async close() {
+      door.close();
+      await app.close();
+      limits.close();
+    },
+  };
+}

@@ -1,0 +1,89 @@
+/** One node of a user's machine, with a data folder, sockets to its peers, and HTTP for clients. */
+
+import { DEFAULT_TUNING, nodeId } from '../../core/index.js';
+import type { System } from '../../sim/index.js';
+import { formatAddress, startHost, StartRefused } from '../host/index.js';
+import type { Server, ServerOptions } from '../server.js';
+import { openData } from '../storage/index.js';
+import { openTransport } from '../transport/index.js';
+import { createMachineApi } from './api.js';
+import { refusingBadRequests } from './requests.js';
+
+/** Of `tuning`, only `requestTimeoutMs` counts. */
+export type MachineServerOptions = Pick<
+  ServerOptions,
+  | 'cluster'
+  | 'node'
+  | 'peers'
+  | 'clientAddress'
+  | 'peerAddress'
+  | 'tls'
+  | 'dataFolder'
+  | 'log'
+  | 'onFatal'
+  | 'tuning'
+  | 'limits'
+>;
+
+export type MachineServer = Pick<Server, 'clientAddress' | 'peerAddress' | 'stop'>;
+
+/** @throws StartRefused with what is wrong and what to do. */
+export async function startMachineServer<Settings, State, Message, Request, Answer, Stored>(
+  { name, deployment }: System<Settings, State, Message, Request, Answer, Stored>,
+  options: MachineServerOptions,
+): Promise<MachineServer> {
+  const { log, peers, onFatal } = options;
+  if (deployment === undefined)
+    throw new StartRefused(`the system "${name}" has no machine to host: make it with defineSystem`);
+  const voters = [...peers.keys()].sort((a, b) => a - b);
+  if (voters.length === 0 || voters.some((id, i) => id !== i + 1)) {
+    throw new StartRefused(
+      'the nodes of a machine of your own are fixed and numbered 1, 2, 3 …: name all of them in --peers',
+    );
+  }
+  const node = nodeId(options.node);
+  // Folders and peers of another system, or of another number of nodes, are refused.
+  const cluster = { cluster: `${options.cluster}/${name}/${voters.length} nodes`, node, partitions: 1 };
+  const closers: (() => void | Promise<void>)[] = [];
+  const stop = async (): Promise<void> => {
+    for (const close of closers.splice(0).reverse()) await close();
+  };
+  try {
+    const { storage, stored } = await openData<Stored>({
+      folder: options.dataFolder,
+      identity: { ...cluster, voters },
+      codec: deployment.storedCodec,
+      // Nothing is known of how the protocol copes with a node that has lost its data.
+      hasOthers: false,
+      log,
+    });
+    closers.push(() => storage.close());
+    const transport = await openTransport<Message>({
+      ...cluster,
+      listen: options.peerAddress,
+      peers: new Map([...peers].filter(([id]) => id !== node).map(([id, address]) => [nodeId(id), address])),
+      codec: deployment.messageCodec,
+      log,
+      onRejected(reason) {
+        log.fatal({ event: 'rejected' }, `${reason}. This node stops`);
+        onFatal(reason);
+      },
+    });
+    closers.push(() => transport.close());
+    const machine = refusingBadRequests(deployment.machine(node, voters.length));
+    const host = startHost({ machine, stored, storage, transport, log, onFatal });
+    closers.push(host.stop);
+    const { requestTimeoutMs = DEFAULT_TUNING.requestTimeoutMs } = options.tuning ?? {};
+    const api = await createMachineApi({ ...options, host, accepts: deployment.accepts, requestTimeoutMs });
+    closers.push(api.close);
+    const clientAddress = await api.listen(options.clientAddress);
+    log.info(
+      {},
+      `node ${node} of "${name}" takes clients on ${formatAddress(clientAddress)}, and keeps its data in ${storage.folder}`,
+    );
+    return { clientAddress, peerAddress: transport.address, stop };
+  } catch (error) {
+    await stop();
+    throw error;
+  }
+}
