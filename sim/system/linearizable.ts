@@ -17,8 +17,6 @@ export function linearizable<State, Request, Answer>(
     initial: [initial],
     step([state], request, answer) {
       const [next, expected] = apply(state, request);
-      // An unanswered request that changes nothing here need not have happened here, and trying it multiplies the search.
-      if (answer === undefined && next === state) return undefined;
       return answer === undefined || writeValue(answer) === writeValue(expected) ? [next] : undefined;
     },
     stateKey: ([state]) => writeValue(state),

@@ -14,16 +14,30 @@ const COMPILE_MS = 8_000;
 const WARM_UP_MS = 1_000;
 const MEASURED_MS = 5_000;
 
-export async function benchCluster(): Promise<Section> {
-  const cluster = await startThreeProcesses();
+export function benchCluster(): Promise<Section> {
+  return measure('Cluster', ['put', 'get'], []);
+}
+
+/** Messages to 10,000 entities and to one, next to puts of the same size. */
+export function benchEntities(): Promise<Section> {
+  const file = fileURLToPath(new URL('./entity.js', import.meta.url));
+  return measure('Entities', ['put', 'message', 'message to one entity'], ['--system', file]);
+}
+
+async function measure(
+  name: string,
+  operations: readonly LoadTask['operation'][],
+  args: readonly string[],
+): Promise<Section> {
+  const cluster = await startThreeProcesses(args);
   const { ports } = cluster;
   try {
     // Just-in-time compilers want some thousand requests before they show what they can do.
-    for (const operation of ['put', 'get'] as const) {
+    for (const operation of operations) {
       await load({ operation, outstanding: 64, ports, warmUpMs: 0, measuredMs: COMPILE_MS });
     }
     const rows: (string | number)[][] = [];
-    for (const operation of ['put', 'get'] as const) {
+    for (const operation of operations) {
       for (const outstanding of OUTSTANDING) {
         const cpuBefore = await cluster.cpuSeconds();
         const result = await load({
@@ -45,7 +59,7 @@ export async function benchCluster(): Promise<Section> {
       }
     }
     return {
-      title: 'Cluster: three processes on this machine, over HTTP (outstanding requests in brackets)',
+      title: `${name}: three processes on this machine, over HTTP (outstanding requests in brackets)`,
       columns: ['', 'a second', 'p50 ms', 'p99 ms', 'server CPU s per 1,000', 'failed'],
       rows,
       notes: [`Each figure over ${MEASURED_MS / 1_000} s, after ${WARM_UP_MS / 1_000} s of warming up.`],

@@ -7,7 +7,7 @@ import { connect, type Socket } from 'node:net';
 import { percentile } from './table.js';
 
 export interface LoadTask {
-  readonly operation: 'put' | 'get';
+  readonly operation: 'put' | 'get' | 'message' | 'message to one entity';
   readonly outstanding: number;
   readonly ports: readonly number[];
   readonly warmUpMs: number;
@@ -68,13 +68,19 @@ async function measure(task: LoadTask): Promise<LoadResult> {
   };
 }
 
-function requestOf(operation: 'put' | 'get', key: number): Buffer {
-  const name = `bench-${String(key).padStart(10, '0')}`;
-  const body =
-    operation === 'put'
-      ? `{"key":"${name}","value":"${VALUE}","flags":1,"durability":1}`
-      : `{"key":"${name}","revision":-1,"durability":1}`;
-  const path = operation === 'put' ? '/v1/kv/try-set' : '/v1/kv/try-get';
+function pathAndBody(operation: LoadTask['operation'], name: string): readonly [string, string] {
+  switch (operation) {
+    case 'put':
+      return ['/v1/kv/try-set', `{"key":"${name}","value":"${VALUE}","flags":1,"durability":1}`];
+    case 'get':
+      return ['/v1/kv/try-get', `{"key":"${name}","revision":-1,"durability":1}`];
+    default:
+      return [`/v1/entities/counter/${operation === 'message' ? name : 'hot'}`, '1'];
+  }
+}
+
+function requestOf(operation: LoadTask['operation'], key: number): Buffer {
+  const [path, body] = pathAndBody(operation, `bench-${String(key).padStart(10, '0')}`);
   return Buffer.from(
     `POST ${path} HTTP/1.1\r\nHost: 127.0.0.1\r\nContent-Type: application/json\r\n` +
       `Content-Length: ${body.length}\r\n\r\n${body}`,
@@ -106,7 +112,7 @@ function keepAsking(
       const length = /content-length: (\d+)/i.exec(received);
       if (length === null || received.length < headEnd + 4 + Number(length[1])) return;
       const now = performance.now();
-      const ok = received.startsWith('HTTP/1.1 200') && /"type":(0|3|103)\b/.test(received);
+      const ok = received.startsWith('HTTP/1.1 200') && /"type":(0|3|103)\b|"reply"/.test(received);
       received = '';
       onAnswer(sentAt, now, ok);
       if (now < until) ask();

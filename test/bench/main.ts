@@ -3,13 +3,13 @@
  *
  *     npm run bench                    everything
  *     npm run bench -- simulation      one part: simulation, step, snapshot, restart, cluster, services, transactions,
- *                                      etcd, overload, groups, isolation, histories, explore or scripts
+ *                                      entities, etcd, overload, groups, isolation, histories, explore or scripts
  *     npm run bench -- --json          one JSON object
  *
  * Machines are noisy: compare ratios taken in one run, never figures of different days.
  */
 
-import { benchCluster } from './cluster.js';
+import { benchCluster, benchEntities } from './cluster.js';
 import { benchGroups } from './groups.js';
 import { benchHistories } from './histories.js';
 import { benchIsolation } from './isolation.js';
@@ -30,6 +30,7 @@ const PARTS: Readonly<Record<string, () => Section | Promise<Section>>> = {
   snapshot: benchSnapshot,
   restart: benchRestart,
   cluster: benchCluster,
+  entities: benchEntities,
   services: benchServices,
   transactions: benchTransactions,
   etcd: benchEtcd,

@@ -5,6 +5,7 @@ import { CLOCKS } from './bugs/clocks.js';
 import { DISK_SPACES } from './bugs/disk-space.js';
 import { DURABILITY } from './bugs/durability.js';
 import { ELECTIONS } from './bugs/elections.js';
+import { ENTITIES } from './bugs/entities.js';
 import { IDENTITIES } from './bugs/identity.js';
 import { LIMITS } from './bugs/limits.js';
 import { LIVENESS } from './bugs/liveness.js';
@@ -48,6 +49,7 @@ export const BUGS: readonly Bug[] = [
   ...SERVICES,
   ...SEQUENCE_BUGS,
   ...PASTS,
+  ...ENTITIES,
   ...VALUES,
   ...TRANSACTION_BUGS,
 ];

@@ -58,6 +58,8 @@ const seeds = Array.from({ length: maxSeeds }, (_, i) => firstSeed + i);
 const chosen = (values.legal ? LEGAL : BUGS).filter(
   ({ id, category }) =>
     (values.bug === undefined || values.bug.includes(id)) &&
+    // The default sweep hosts no entities.
+    !(values.sweep && category === 'entities') &&
     (values.category === undefined || values.category === category),
 );
 if (chosen.length === 0) {

@@ -25,6 +25,7 @@ import type { RaftBound } from '../../sim/index.js';
 export const ROOT = fileURLToPath(
   new URL(import.meta.url.includes('/dist/') ? '../../../' : '../../', import.meta.url),
 );
+const ENTITY_SYSTEM = 'test/bug-bank/entity-system';
 const ROOMS = ['core', 'sim'] as const;
 
 /** One replacement in one file. `find` must stand there exactly once, or the mutant is out of date. */
@@ -144,6 +145,11 @@ export function writeMutant(edits: readonly Edit[], runner = RUNNER): string {
   const folder = writeFolder((file, { source, script }) =>
     edited.has(file) ? transpile(applyEdits(file, source, edits)) : script,
   );
+  mkdirSync(dirname(join(folder, ENTITY_SYSTEM)), { recursive: true });
+  writeFileSync(
+    join(folder, `${ENTITY_SYSTEM}.js`),
+    transpile(readFileSync(join(ROOT, `${ENTITY_SYSTEM}.ts`), 'utf8')),
+  );
   writeFileSync(join(folder, 'main.js'), runner);
   writeFileSync(join(folder, 'explore.js'), EXPLORER);
   return folder;
@@ -201,18 +207,20 @@ export function transpile(source: string): string {
  * more events than any scenario of its kind may have hangs in virtual time, however fast it does so.
  */
 const RUNNER = `
-import { createGuide, keyValueSystem, run, scenarioOf } from './sim/index.js';
+import { createGuide, keyValueSystem, runSystem, scenarioOf } from './sim/index.js';
 const say = (line) => process.stdout.write(JSON.stringify(line) + '\\n');
 const [way, profile, ...seeds] = process.argv.slice(2);
-const storm = (seed) => scenarioOf(profile, seed);
-const guide = way === 'guided' ? createGuide({ ...keyValueSystem(), storm }, Number(seeds[0])) : undefined;
+const system = profile === 'entities'
+  ? (await import('./${ENTITY_SYSTEM}.js')).system
+  : { ...keyValueSystem(), storm: (seed) => scenarioOf(profile, seed) };
+const guide = way === 'guided' ? createGuide(system, Number(seeds[0])) : undefined;
 let number = 0;
 for (const seed of seeds.map(Number)) {
   let failure;
   number += 1;
   try {
-    const scenario = guide === undefined ? storm(seed) : guide.next(number);
-    const report = run(scenario);
+    const scenario = guide === undefined ? system.storm(seed) : guide.next(number);
+    const report = runSystem(system, scenario);
     guide?.learn(scenario, report);
     if (report.verdict === 'invalid') failure = report.failure;
     else if (report.verdict === 'unknown' && report.excuse?.includes('events')) {

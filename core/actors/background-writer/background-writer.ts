@@ -57,7 +57,6 @@ function snapshotInstalled(turn: Turn, own: BackgroundWriter, group: GroupId, st
   );
   const generation = generationOf(snapshot.number);
   setSnapshotRecords(own, group, state, { ...snapshot, generation });
-  // First the values: a stale read that is refused is tried again at once, and must not look where they were.
   valuesReplaced(own, group, generation, turn.write);
   refuseReads(turn, own, group);
 }

@@ -25,6 +25,7 @@ export type Category =
   | 'pasts'
   | 'values'
   | 'transactions'
+  | 'entities'
   | 'legal';
 
 /** One replacement in a file: `find` stands there exactly once. */
@@ -33,7 +34,7 @@ export function edit(file: string, find: string, replace: string): Edit {
 }
 
 /** The same mistake, hunted in storms of one flavour, where the default ones seldom come by it. */
-export function under(profile: ProfileName | 'all', mistake: Bug): Bug {
+export function under(profile: ProfileName | 'all' | 'entities', mistake: Bug): Bug {
   return { ...mistake, profile };
 }
 

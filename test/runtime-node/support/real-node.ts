@@ -3,13 +3,17 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { onTestFinished } from 'vitest';
 
+import type { AnyEntity } from '../../../core/index.js';
 import { startServer } from '../../../runtime-node/index.js';
 import type { ClientLimits } from '../../../runtime-node/limits/settings.js';
 import { recordingLog } from './recording-log.js';
 import { temporaryFolder } from './temporary-folder.js';
 
 /** The base URL at which it takes clients; it is ready for them. */
-export async function realNode(limits: Partial<ClientLimits> = {}): Promise<string> {
+export async function realNode(
+  limits: Partial<ClientLimits> = {},
+  entities: readonly AnyEntity[] = [],
+): Promise<string> {
   const server = await startServer({
     cluster: 'test',
     node: 1,
@@ -24,6 +28,7 @@ export async function realNode(limits: Partial<ClientLimits> = {}): Promise<stri
     },
     tuning: { electionTimeoutMs: 20, heartbeatIntervalMs: 5 },
     limits,
+    entities,
   });
   onTestFinished(() => server.stop());
   const endpoint = `http://127.0.0.1:${server.clientAddress.port}`;

@@ -1,0 +1,113 @@
+import { expect, it } from 'vitest';
+import {
+  dataCodec,
+  defineEntity,
+  entityKey,
+  KeyValueCode,
+  problemWith,
+  radixGet,
+  type ClientCall,
+  type RequestId,
+} from '../../../core/index.js';
+import { get, set, startReadyCluster, textOf, type InFlight, type TestCluster } from './support.js';
+
+type Message = 'add' | 'later' | 'take';
+
+const counter = defineEntity<{ n: number }, Message, number>({
+  name: 'counter',
+  initial: { n: 0 },
+  maxBytes: 100,
+  receive(state, message, { reply, after }) {
+    if (message === 'take' && state.n === 0) throw new Error('empty');
+    if (message === 'later') after(10_000, 'add');
+    else state.n += message === 'add' ? 1 : -1;
+    reply(state.n);
+  },
+});
+const entities = { types: [counter] };
+const KEY = entityKey('counter', 'a');
+
+function call(message: string, requestId: string, key = KEY): ClientCall {
+  return {
+    requestId: requestId as RequestId,
+    operation: { type: 'AskEntity', key, message: dataCodec().encode(message) },
+  };
+}
+
+let token = 0;
+function answerTo(cluster: TestCluster, request: ClientCall, node = 1) {
+  token += 1;
+  cluster.ask(node, token, request);
+  cluster.settle();
+  return cluster.node(node).answers.get(token);
+}
+
+it('a repeated request gets its first reply, also from another owner', () => {
+  const cluster = startReadyCluster(3, { entities });
+  for (const id of ['1', '2']) answerTo(cluster, call('add', id));
+  cluster.restart(cluster.leader().id);
+  cluster.pass(4_000);
+
+  expect(['1', '2', '3'].map((id) => textOf(answerTo(cluster, call('add', id), 2)))).toEqual(['1', '2', '3']);
+});
+
+it('a late copy of a message that has failed fails too', () => {
+  const cluster = startReadyCluster(1, { entities });
+  answerTo(cluster, call('take', '1'));
+  answerTo(cluster, call('add', '2'));
+
+  expect(answerTo(cluster, call('take', '1'))).toMatchObject({ code: KeyValueCode.notSet, reason: 'empty' });
+});
+
+it('messages are proposed without waiting for each other, and answered after the commit; then the entity is evicted', () => {
+  const cluster = startReadyCluster(3, { entities, maxEntityMessages: 3 });
+  const leader = cluster.leader();
+  const { lastIndex } = leader.group();
+
+  for (const each of [1, 2, 3, 4]) cluster.ask(leader.id, each, call('add', `${each}`));
+
+  expect(leader.group().lastIndex).toBe(lastIndex + 3);
+  expect([...leader.answers]).toMatchObject([
+    [4, { reason: expect.stringContaining('(maxEntityMessages)') }],
+  ]);
+  cluster.settle();
+  expect([1, 2, 3].map((each) => textOf(leader.answers.get(each)))).toEqual(['1', '2', '3']);
+  expect(leader.state.entities && radixGet(leader.state.entities.partitions, 1)?.active.size).toBe(0);
+});
+
+it('a new owner finds all timers without a message, and counts them from the start', () => {
+  const cluster = startReadyCluster(3, { entities });
+  for (let i = 0; i < 70; i += 1) answerTo(cluster, call('later', `${i}`, KEY + i));
+  const { id } = cluster.leader();
+  const isOfOthers = ({ from, to }: InFlight) => from !== id && to !== id;
+  cluster.succeed(1, isOfOthers);
+  cluster.pass(200, isOfOthers);
+  const { applied } = cluster.leader().group();
+
+  cluster.pass(9_700, isOfOthers);
+  expect(cluster.leader().group().applied).toBe(applied);
+  cluster.pass(2_000, isOfOthers);
+  expect(cluster.leader().group().applied).toBe(applied + 70);
+});
+
+it.each([
+  ['hosts no entity "other" (it hosts: counter)', call('add', '1', entityKey('other', 'a'))],
+  ['the id of the entity is empty', call('add', '1', entityKey('counter', ''))],
+  ['at most 1024 characters', call('add', '1', KEY + 'x'.repeat(1_024))],
+  ['the name of an entity', call('add', '1', 'a-key-of-a-client:counter:a')],
+  ['the limit of "counter" is 100', call('x'.repeat(100), '1')],
+  ['already used for another operation', call('add', 'used')],
+  ['are reserved', set(KEY, 'forged')],
+])('refused: %s', (reason, request) => {
+  const cluster = startReadyCluster(1, { entities });
+  answerTo(cluster, set('k', 'v', 'used'));
+
+  expect(answerTo(cluster, request)).toMatchObject({
+    code: KeyValueCode.invalidInput,
+    reason: expect.stringContaining(reason),
+  });
+});
+
+it('transactions and scripts cannot read the key of an entity, so they cannot lock it', () => {
+  expect(problemWith(get(KEY).operation)).toContain('reserved');
+});

@@ -1,0 +1,90 @@
+/** The package as users get it, in a project that `wavetank new` has made. Its dependencies are links, so no network is needed. */
+
+import { execSync, spawnSync } from 'node:child_process';
+import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { afterAll, beforeAll, expect, it } from 'vitest';
+
+const ROOT = fileURLToPath(new URL('../..', import.meta.url));
+const MAIN = 'dist/runtime-node/cli/main.js';
+const folder = mkdtempSync(join(tmpdir(), 'wavetank-package-'));
+const project = join(folder, 'My service');
+const installed = join(project, 'node_modules/wavetank');
+
+function node(cwd: string, ...args: string[]) {
+  const { status, stdout, stderr } = spawnSync(process.execPath, args, {
+    cwd,
+    encoding: 'utf8',
+    env: { ...process.env, NO_COLOR: '1' },
+  });
+  return { status, output: stdout + stderr };
+}
+const manifestOf = (place: string) => JSON.parse(readFileSync(join(place, 'package.json'), 'utf8'));
+
+beforeAll(() => {
+  expect(node(folder, join(ROOT, MAIN), 'new', 'My service').output).toContain("cd 'My service'");
+  mkdirSync(installed, { recursive: true });
+  const { dependencies, devDependencies } = manifestOf(project);
+  execSync(`tar -xzf ../../${dependencies.wavetank.replace('file:', '')} --strip-components 1`, {
+    cwd: installed,
+  });
+  for (const name of Object.keys({ ...manifestOf(installed).dependencies, ...devDependencies })) {
+    const link = join(project, 'node_modules', name);
+    mkdirSync(dirname(link), { recursive: true });
+    symlinkSync(join(ROOT, 'node_modules', name), link);
+  }
+});
+afterAll(() => rmSync(folder, { recursive: true, force: true }));
+
+it('a new project passes its own tests', () => {
+  expect(node(project, 'node_modules/typescript/bin/tsc')).toEqual({ status: 0, output: '' });
+  expect(node(project, 'node_modules/vitest/vitest.mjs', 'run')).toEqual({
+    status: 0,
+    output: expect.stringContaining('1 passed'),
+  });
+});
+
+it('the installed command runs an example inside the package', () => {
+  const example = join(installed, 'runtime-node/examples/job-queue.ts');
+
+  expect(node(project, join(installed, MAIN), 'sim', '--system', example, '--seed', '1').output).toContain(
+    'ids are unique',
+  );
+});
+
+it('a folder that is not empty is refused', () => {
+  expect(node(folder, join(installed, MAIN), 'new', 'My service')).toEqual({
+    status: 1,
+    output: expect.stringContaining('it is not empty'),
+  });
+});
+
+it('every link of its guides leads to a file of the package, and to a heading there', () => {
+  const guides = readdirSync(installed, { recursive: true, encoding: 'utf8' })
+    .filter((name) => name.endsWith('.md'))
+    .map((name) => join(installed, name));
+  const textOf = (file: string) => readFileSync(file, 'utf8').replace(/^```[^]*?^```/gm, '');
+  const headingsOf = (file: string) =>
+    [...textOf(file).matchAll(/^#+ (.*)/gm)].map(([, title = '']) =>
+      title
+        .toLowerCase()
+        .replace(/[^\w -]/g, '')
+        .replaceAll(' ', '-'),
+    );
+
+  const broken = [...guides, join(project, 'README.md')].flatMap((guide) =>
+    [...textOf(guide).matchAll(/\]\((?!https?:)([^)#]*)(?:#([^)]+))?\)/g)].flatMap(
+      ([link, path = '', heading]) => {
+        const target = path === '' ? guide : join(dirname(guide), path);
+        return existsSync(target) && (heading === undefined || headingsOf(target).includes(heading))
+          ? []
+          : [`${guide}: ${link}`];
+      },
+    ),
+  );
+
+  expect(guides.length).toBeGreaterThan(15);
+  expect(broken).toEqual([]);
+});

@@ -1,0 +1,78 @@
+/** An entity on three real processes, while its owner is killed and its code is replaced. */
+
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, it, onTestFinished } from 'vitest';
+import { createClient, defineEntity } from '../../runtime-node/wavetank.js';
+import { transferLeader } from '../../runtime-node/client/index.js';
+import { temporaryFolder } from '../runtime-node/support/temporary-folder.js';
+import { createRealCluster } from './real-cluster.js';
+
+const CORE = new URL('../../dist/core/index.js', import.meta.url).href;
+const source = (version: number, field: string) => `
+import { defineEntity } from '${CORE}';
+export const counter = defineEntity({
+  name: 'counter', version: ${version}, initial: { ${field}: 0 },
+  migrate: (old) => ({ total: old.count }),
+  receive: (state, _message, { reply }) => reply(++state.${field}),
+});`;
+const counter = defineEntity<object, null, number>({
+  name: 'counter',
+  version: 2,
+  initial: {},
+  receive: () => undefined,
+});
+const PATIENT = { timeout: 60_000 };
+
+it('every message takes effect once through kill -9 of the owner and a partial upgrade', async () => {
+  const file = join(await temporaryFolder(), 'counter.mjs');
+  writeFileSync(file, source(1, 'count'));
+  const cluster = await createRealCluster(3, 3, [
+    '--system',
+    file,
+    '--partitions',
+    '1',
+    '--set',
+    'placementIntervalMs=0',
+  ]);
+  onTestFinished(() => cluster.destroy());
+  for (const node of [1, 2, 3]) cluster.start(node);
+  const ask = { endpoints: cluster.endpoints, timeoutMs: 60_000 };
+  await using client = createClient(ask);
+  const entity = client.entity(counter, 'a');
+  const replies: number[] = [];
+  let isOver = false;
+  const load = Promise.all(
+    Array.from({ length: 8 }, async () => {
+      while (!isOver) replies.push(await entity.ask(null));
+    }),
+  );
+  const goesOn = () => expect.poll(() => replies.length, PATIENT).toBeGreaterThan(replies.length + 50);
+  const groupAt = async (node: number) =>
+    (await cluster.status(node))?.groups.find(({ group }) => group === 1);
+
+  await goesOn();
+  await expect.poll(async () => (await groupAt(1))?.leader ?? 0, PATIENT).toBeGreaterThan(0);
+  const owner = (await groupAt(1))?.leader || 1;
+  await cluster.kill(owner);
+  await goesOn();
+  writeFileSync(file, source(2, 'total'));
+  cluster.start(owner);
+  // The transfer is refused until the node has started.
+  await expect
+    .poll(async () => {
+      await transferLeader(ask, { partitionId: 1, nodeId: owner });
+      return (await entity.read())?.version;
+    }, PATIENT)
+    .toBe(2);
+  const term = (await groupAt(owner))?.term ?? 0;
+  // Only one node has the new code. An old one that gets the leadership gives it back.
+  await transferLeader({ ...ask, timeoutMs: 2_000 }, { partitionId: 1, nodeId: (owner % 3) + 1 });
+  await expect.poll(async () => (await groupAt(owner))?.term, PATIENT).toBeGreaterThan(term + 1);
+  await goesOn();
+  isOver = true;
+  await load;
+
+  expect(replies.toSorted((a, b) => a - b)).toEqual(replies.map((_, i) => i + 1));
+  expect((await entity.read())?.state).toEqual({ total: replies.length });
+});
