@@ -39,7 +39,7 @@ export function projectFiles(
       engines,
       scripts: {
         start: 'wavetank up --system service.ts',
-        test: 'tsc && vitest run',
+        test: 'tsc && vitest run .test.ts',
         sim: 'wavetank sim --system service.ts --seeds 1000',
       },
       dependencies: { 'fast-check': dependencies['fast-check'], wavetank },
@@ -54,7 +54,7 @@ export function projectFiles(
     ),
     'service.test.ts': testOf(EXAMPLES[example]),
     '.github/workflows/ci.yml': WORKFLOW,
-    '.gitignore': 'node_modules/\n.wavetank/\nwavetank-failure-*\n',
+    '.gitignore': 'node_modules/\ndist/\n.wavetank/\nwavetank-failure-*\n',
     'README.md': `# ${name}\n${README}`,
   };
 }

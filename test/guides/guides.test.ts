@@ -23,6 +23,8 @@ const GUIDES: readonly (readonly [guide: string, before: string | undefined])[] 
   ['README.md', undefined],
   ['runtime-node/cli/README.md', 'npm start'],
   ['core/machine/README.md', undefined],
+  ['core/entities/README.md', undefined],
+  ['runtime-node/examples/README.md', undefined],
   ['sim/README.md', undefined],
   ['sim/check/history-files/README.md', undefined],
   ['sim/explore/README.md', undefined],

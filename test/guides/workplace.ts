@@ -17,8 +17,8 @@ import ts from 'typescript';
 const PROJECT = dirname(createRequire(import.meta.url).resolve('wavetank/package.json'));
 const MAIN = join(PROJECT, 'dist/runtime-node/cli/main.js');
 const TSC = join(PROJECT, 'node_modules/typescript/bin/tsc');
-/** What guides write into their folder, and what no example needs. */
-const LEFT_OUT = new Set(['.git', '.wavetank']);
+/** What guides write into their folder, what no example needs, and what is linked in parts. */
+const LEFT_OUT = new Set(['.git', '.wavetank', 'node_modules']);
 const FIRST_PORT = 2070;
 const PORTS = 60;
 const STARTS_WITHIN_MS = 60_000;
@@ -53,6 +53,12 @@ export async function openWorkplace(): Promise<Workplace> {
   for (const name of readdirSync(PROJECT)) {
     if (!LEFT_OUT.has(name)) symlinkSync(join(PROJECT, name), join(folder, name));
   }
+  // As after `npm install`, for projects below this folder.
+  mkdirSync(join(folder, 'node_modules'));
+  for (const name of readdirSync(join(PROJECT, 'node_modules'))) {
+    symlinkSync(join(PROJECT, 'node_modules', name), join(folder, 'node_modules', name));
+  }
+  symlinkSync(PROJECT, join(folder, 'node_modules/wavetank'));
   const base = await freeRange();
   const here = (text: string): string =>
     text.replaceAll(/\b2(?:0[7-9]|1[0-2])\d\b/g, (port) => `${Number(port) - FIRST_PORT + base}`);
@@ -138,7 +144,7 @@ function writeTools(folder: string, base: number): void {
       `wavetank) exec ${node} ${main} "$@" ;;\n` +
       `tsc) exec ${node} ${JSON.stringify(TSC)} "$@" ;;\n` +
       `*) echo "npx $tool is not in the guides' workplace" >&2; exit 1 ;;\nesac\n`,
-    npm: `#!/bin/sh\n[ "$*" = start ] || { echo "npm $* is not in the guides' workplace" >&2; exit 1; }\nexec ${node} ${main} up --client-port ${base}\n`,
+    npm: `#!/bin/sh\n[ "$1" = pack ] && { PATH="\${PATH#*:}"; exec npm "$@"; }\n[ "$*" = start ] || { echo "npm $* is not in the guides' workplace" >&2; exit 1; }\nexec ${node} ${main} up --client-port ${base}\n`,
     curl: `#!/bin/sh\nexec ${node} ${JSON.stringify(join(folder, 'curl.mjs'))} "$@"\n`,
     'curl.mjs': CURL,
   };
