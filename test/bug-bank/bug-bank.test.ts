@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { BUGS, LEGAL } from './bugs.js';
 import { DEFAULT_SWEEP } from './default-sweep.js';
 import { FIRST_SEEDS } from './first-seeds.js';
-import { applyEdits } from './mutant.js';
+import { applyEdits, hunt } from './mutant.js';
 import { sweep } from './sweep.js';
 import { foundBy } from './sweep-record.js';
 
@@ -36,6 +36,11 @@ describe('the simulator', () => {
 });
 
 describe('the bank', () => {
+  // An exception counts as a find, so a broken hunt would find every mistake.
+  it.each(['idle', 'entities'])('finds nothing in the unchanged source, under %s', async (profile) => {
+    expect(await hunt({ name: 'nothing', edits: [], profile }, { seeds: [1] })).toBeUndefined();
+  });
+
   // Also those without a recorded seed, which nothing else here would miss.
   it.each([...BUGS, ...LEGAL].map((bug) => [bug.id, bug] as const))('can plant %s', (_id, { edits }) => {
     for (const file of new Set(edits.map((edit) => edit.file))) {

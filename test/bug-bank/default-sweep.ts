@@ -384,7 +384,6 @@ export const DEFAULT_SWEEP: Readonly<Record<string, SweepRecord>> = {
   'value-generation-kept-short': { seed: 3, property: 'values are where they should be' },
   'value-read-too-early': { seed: 17, property: 'values are where they should be' },
   'value-from-newest-state': { seed: 134, property: 'reads are confirmed' },
-  'value-read-where-it-was': { seed: 150 },
   'value-reads-unbounded': { seed: 22, property: 'reads are bounded' },
   'value-wait-leaks': { seed: 64, property: 'liveness' },
   'value-not-sent': { seed: 22, property: 'liveness' },

@@ -210,17 +210,17 @@ const RUNNER = `
 import { createGuide, keyValueSystem, runSystem, scenarioOf } from './sim/index.js';
 const say = (line) => process.stdout.write(JSON.stringify(line) + '\\n');
 const [way, profile, ...seeds] = process.argv.slice(2);
-const system = profile === 'entities'
+const tried = profile === 'entities'
   ? (await import('./${ENTITY_SYSTEM}.js')).system
   : { ...keyValueSystem(), storm: (seed) => scenarioOf(profile, seed) };
-const guide = way === 'guided' ? createGuide(system, Number(seeds[0])) : undefined;
+const guide = way === 'guided' ? createGuide(tried, Number(seeds[0])) : undefined;
 let number = 0;
 for (const seed of seeds.map(Number)) {
   let failure;
   number += 1;
   try {
-    const scenario = guide === undefined ? system.storm(seed) : guide.next(number);
-    const report = runSystem(system, scenario);
+    const scenario = guide === undefined ? tried.storm(seed) : guide.next(number);
+    const report = runSystem(tried, scenario);
     guide?.learn(scenario, report);
     if (report.verdict === 'invalid') failure = report.failure;
     else if (report.verdict === 'unknown' && report.excuse?.includes('events')) {

@@ -6,6 +6,15 @@ const legal = bugsOf('legal');
 
 export const LEGAL: readonly Bug[] = [
   legal(
+    'value-read-where-it-was',
+    'reads are refused before a snapshot has replaced the values: the refusal is a message, and is delivered after both',
+    edit(
+      'core/actors/background-writer/background-writer.ts',
+      '  valuesReplaced(own, group, generation, turn.write);\n  refuseReads(turn, own, group);\n',
+      '  refuseReads(turn, own, group);\n  valuesReplaced(own, group, generation, turn.write);\n',
+    ),
+  ),
+  legal(
     'campaigns-for-anybody',
     'who is asked to campaign does not look who asks: nobody but the leader of a term does so in that term',
     edit(

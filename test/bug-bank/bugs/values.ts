@@ -166,15 +166,6 @@ export const VALUES: readonly Bug[] = [
     ),
   ),
   bug(
-    'value-read-where-it-was',
-    'a stale read that a snapshot turns back looks for its value where it lay before',
-    edit(
-      'core/actors/background-writer/background-writer.ts',
-      '  valuesReplaced(own, group, generation, turn.write);\n  refuseReads(turn, own, group);\n',
-      '  refuseReads(turn, own, group);\n  valuesReplaced(own, group, generation, turn.write);\n',
-    ),
-  ),
-  bug(
     'value-reads-unbounded',
     'any number of reads may wait for values',
     edit(
