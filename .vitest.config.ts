@@ -1,11 +1,31 @@
-import { defineConfig } from 'vitest/config';
+import { dirname, join, relative, resolve } from 'node:path';
+import { defineConfig, type Plugin } from 'vitest/config';
+
+const ROOT = import.meta.dirname;
+
+/**
+ * With `--mode built`, as in `npm test`, tests import the product from `dist/`, and Node loads it itself. Vitest's own loader turns every
+ * import into a getter, which makes simulated runs several times slower. Without the mode, tests import the sources and need no build.
+ */
+const built: Plugin = {
+  name: 'built',
+  enforce: 'pre',
+  apply: (_config, { mode }) => mode === 'built',
+  resolveId(source, importer) {
+    if (importer === undefined || !source.startsWith('.')) return undefined;
+    const file = relative(ROOT, resolve(dirname(importer), source));
+    return /^(core|sim|runtime-node)[/\\].*\.js$/.test(file) ? join(ROOT, 'dist', file) : undefined;
+  },
+};
 
 /**
  * Tests say what holds, not how fast: the limits below only end a test that hangs. fast-check prints its
  * seed, with the path to the counterexample, when a property fails.
  */
 export default defineConfig({
+  plugins: [built],
   test: {
+    server: { deps: { external: [/\/dist\/(core|sim|runtime-node)\//] } },
     include: ['test/**/*.test.ts'],
     exclude: ['test/bench/**', 'node_modules/**', 'dist/**'],
     setupFiles: ['test/property-seed.ts'],

@@ -121,9 +121,19 @@ describe('wavetank sim', () => {
   });
 
   it('merges shards to the report of the whole', async () => {
-    const whole = await json('sim', '--seeds', '4', '--jobs', '1');
+    const whole = await json('sim', '--profile', 'idle', '--seeds', '4', '--jobs', '1');
     for (const part of [1, 2]) {
-      await wavetank('sim', '--seeds', '4', '--shard', `${part}/2`, '--report', join(folder, `part-${part}`));
+      await wavetank(
+        'sim',
+        '--profile',
+        'idle',
+        '--seeds',
+        '4',
+        '--shard',
+        `${part}/2`,
+        '--report',
+        join(folder, `part-${part}`),
+      );
     }
 
     const merged = await json('merge', join(folder, 'part-1'), join(folder, 'part-2'));
@@ -133,11 +143,20 @@ describe('wavetank sim', () => {
 
   it('goes on where a sweep stopped', async () => {
     const report = join(folder, 'sweep.json');
-    await wavetank('sim', '--seeds', '4', '--shard', '1/2', '--report', report);
+    await wavetank('sim', '--profile', 'idle', '--seeds', '4', '--shard', '1/2', '--report', report);
     const half = JSON.parse(readFileSync(report, 'utf8')) as { done: unknown; shard: unknown };
     writeFileSync(report, JSON.stringify({ ...half, shard: { index: 1, of: 1 } }));
 
-    const { output } = await wavetank('sim', '--seeds', '4', '--report', report, '--resume');
+    const { output } = await wavetank(
+      'sim',
+      '--profile',
+      'idle',
+      '--seeds',
+      '4',
+      '--report',
+      report,
+      '--resume',
+    );
 
     expect(output).toContain('valid: 4 seeds');
     expect(JSON.parse(readFileSync(report, 'utf8'))).toMatchObject({ done: [{ from: 1, count: 4 }] });
@@ -145,9 +164,18 @@ describe('wavetank sim', () => {
 
   it('refuses to go on with another sweep', async () => {
     const report = join(folder, 'sweep.json');
-    await wavetank('sim', '--seeds', '2', '--report', report);
+    await wavetank('sim', '--profile', 'idle', '--seeds', '2', '--report', report);
 
-    const { exitCode, errors } = await wavetank('sim', '--seeds', '3', '--report', report, '--resume');
+    const { exitCode, errors } = await wavetank(
+      'sim',
+      '--profile',
+      'idle',
+      '--seeds',
+      '3',
+      '--report',
+      report,
+      '--resume',
+    );
 
     expect(exitCode).toBe(2);
     expect(errors).toContain('is of another sweep: its count is 2, that of this one 3');
