@@ -1,20 +1,35 @@
-/** Interrupts user code that does not return. Only `node:vm` can stop running JavaScript and keep its thread. */
+/**
+ * Interrupts user code that does not return.
+ *
+ * Node has two ways to stop running JavaScript and keep its thread. `node:vm` starts a thread for every call and waits for it, which takes
+ * most of a millisecond on a busy machine. An inspector session within the process, which opens no port, only sets a timer. So `node:vm` is
+ * used only where there is no inspector.
+ */
 
-import { createContext, Script, type Context } from 'node:vm';
+import type * as Inspector from 'node:inspector';
+import { createRequire } from 'node:module';
+import { createContext, Script } from 'node:vm';
 import type { TimeLimit } from '../../core/entities/define.js';
 
-const CALL = new Script('work()');
+/** Calls the function in `SLOT`, for at most so long. */
+export type Evaluate = (timeoutMs: number) => void;
+
+/** The inspector takes source text, which can reach only globals. */
+const SLOT = Symbol.for('wavetank.work');
+const CALL = "globalThis[Symbol.for('wavetank.work')]()";
+
 /** Code that blocks without computing is given up after so many tries. */
 const MOST_TRIES = 3;
 
-let context: Context | undefined;
+let fastest: Evaluate | undefined;
 
 /** The timeout is real time. When the process had little of it, because the machine is busy or was suspended, the work gets another try. */
-export function timeLimitOf(limitMs: number): TimeLimit {
+export function timeLimitOf(limitMs: number, given?: Evaluate): TimeLimit {
   return (work) => {
+    const evaluate = given ?? (fastest ??= byInspector() ?? byVm());
     const before = process.cpuUsage();
     for (let tries = 0; tries < MOST_TRIES; tries += 1) {
-      if (completes(work, limitMs)) return true;
+      if (completes(work, evaluate, limitMs)) return true;
       const { user, system } = process.cpuUsage(before);
       if ((user + system) / 1_000 >= limitMs / 2) break;
     }
@@ -22,16 +37,46 @@ export function timeLimitOf(limitMs: number): TimeLimit {
   };
 }
 
-function completes(work: () => void, timeout: number): boolean {
-  context ??= createContext({});
-  context['work'] = work;
+function completes(work: () => void, evaluate: Evaluate, limitMs: number): boolean {
+  const result: { isComplete: boolean; thrown?: unknown } = { isComplete: false };
+  Reflect.set(globalThis, SLOT, () => {
+    try {
+      work();
+      result.isComplete = true;
+    } catch (error) {
+      result.thrown = error;
+    }
+  });
+  evaluate(limitMs);
+  Reflect.set(globalThis, SLOT, undefined);
+  if ('thrown' in result) throw result.thrown;
+  return result.isComplete;
+}
+
+const PROBE_MS = 10_000;
+
+/** Undefined where Node is built without an inspector, or its permissions forbid it. */
+export function byInspector(): Evaluate | undefined {
   try {
-    CALL.runInContext(context, { timeout, displayErrors: false });
-    return true;
-  } catch (error) {
-    if ((error as { readonly code?: unknown } | null)?.code === 'ERR_SCRIPT_EXECUTION_TIMEOUT') return false;
-    throw error;
-  } finally {
-    context['work'] = undefined;
+    const { Session } = createRequire(import.meta.url)('node:inspector') as typeof Inspector;
+    const session = new Session();
+    session.connect();
+    const evaluate: Evaluate = (timeout) =>
+      session.post('Runtime.evaluate' as string, { expression: CALL, timeout });
+    return completes(() => undefined, evaluate, PROBE_MS) ? evaluate : undefined;
+  } catch {
+    return undefined;
   }
+}
+
+export function byVm(): Evaluate {
+  const script = new Script('call()');
+  const context = createContext({ call: () => (Reflect.get(globalThis, SLOT) as () => void)() });
+  return (timeout) => {
+    try {
+      script.runInContext(context, { timeout });
+    } catch (error) {
+      if ((error as { readonly code?: unknown }).code !== 'ERR_SCRIPT_EXECUTION_TIMEOUT') throw error;
+    }
+  };
 }
