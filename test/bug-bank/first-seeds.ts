@@ -4,7 +4,7 @@
 export const FIRST_SEEDS: Readonly<Record<string, number>> = {
   'release-overtakes-request': 555,
   'decisions-asked-anew': 482,
-  'session-of-another-run': 116,
+  'session-of-another-run': 95,
   'turned-away-is-final': 23,
   'late-floor-taken': 88,
   'left-out-asks-nobody': 276,
@@ -30,4 +30,5 @@ export const FIRST_SEEDS: Readonly<Record<string, number>> = {
   'entity-timer-dropped': 2,
   'entity-timers-not-searched': 27,
   'entity-newer-state-handled': 24,
+  'names-go-back-with-the-clock': 1612,
 };

@@ -1,6 +1,6 @@
 /** New sessions: of clients, which may have to wait to be admitted, and of scripts, which the scripts actor admits. */
 
-import { nextName, RUN_TAGS } from '../../clock/hybrid-clock.js';
+import { compareTimestamps, nextName, RUN_TAGS } from '../../clock/hybrid-clock.js';
 import { finish, mixText } from '../../collections/digest.js';
 import { mapSet } from '../../collections/ordered-map.js';
 import { radixGet, radixSet } from '../../collections/radix-array.js';
@@ -73,7 +73,11 @@ function openSession(
   // A client that still has a transaction of an earlier run must not be able to speak for one of this run.
   const tag = finish(mixText(0, incarnation)) & (RUN_TAGS - 1);
   clock.newest = nextName(clock.newest, turn.options.node, now.wall, tag);
-  const stamp = clock.newest;
+  // The clock goes back when the node learns that it was ahead. Names must not: a partition would answer a commit with the record of the
+  // earlier transaction.
+  const isNew = compareTimestamps(clock.newest, own.lastName) > 0;
+  const stamp = isNew ? clock.newest : nextName(own.lastName, turn.options.node, own.lastName.wall, tag);
+  own.lastName = stamp;
   const id = transactionIdOf(stamp, incarnation);
   const session = newSession({ id, stamp, options: effectiveOptions(options), now: now.monotonic });
   const number = newNumber(own);

@@ -1,5 +1,6 @@
 /** What the coordinator owns: the sessions of a node's clients, in memory, and absent until the first one. */
 
+import { ZERO_TIMESTAMP, type Timestamp } from '../../clock/hybrid-clock.js';
 import { emptyFifo, type Fifo } from '../../collections/fifo.js';
 import { emptyOrderedMap, type OrderedMap } from '../../collections/ordered-map.js';
 import { emptyRadixArray, type RadixArray } from '../../collections/radix-array.js';
@@ -14,6 +15,8 @@ export interface Coordinator extends Admissions<WaitingStart> {
   /** The sessions that this node started and that are not over, by number. */
   sessions: RadixArray<SessionState>;
   sessionCount: number;
+  /** The newest name that this run gave a transaction. */
+  lastName: Timestamp;
   /** Their numbers, by name. */
   numbers: OrderedMap<number>;
   /** The places in the admission control that sessions have, by their numbers. */
@@ -81,6 +84,7 @@ export const NO_COORDINATION: Coordination = {
   ...NO_ADMISSIONS,
   sessions: emptyRadixArray(),
   sessionCount: 0,
+  lastName: ZERO_TIMESTAMP,
   numbers: emptyOrderedMap(),
   admitted: emptyRadixArray(),
   callers: emptyRadixArray(),

@@ -37,4 +37,12 @@ export const CLOCKS: readonly Bug[] = [
       ),
     ),
   ),
+  under(
+    'all',
+    bug(
+      'names-go-back-with-the-clock',
+      'a node that corrects its time gives the name of a transaction twice',
+      edit('core/actors/coordinator/starting.ts', '  own.lastName = stamp;\n', ''),
+    ),
+  ),
 ];
