@@ -31,6 +31,8 @@ export default defineConfig({
     setupFiles: ['test/property-seed.ts'],
     pool: 'forks',
     maxWorkers: 2,
+    // Tests are short, so cheap compilation counts more than fast code.
+    execArgv: ['--max-inlined-bytecode-size-cumulative=100'],
     // Loading the core anew for each of some hundred files took a tenth of the whole; no test changes what a module holds.
     isolate: false,
     testTimeout: 300_000,

@@ -1,7 +1,8 @@
 /** The public face of the core: pure machines, and what their hosts need to drive them. */
 
 export * from './machine/index.js';
-export * from './machine/actors.js';
+export type * from './machine/actor.js';
+export * from './machine/actor-machine.js';
 export { clockStatusOf, type ClockStatus, type ClusterTime } from './clock/cluster-time.js';
 export * from './clock/hybrid-clock.js';
 export * from './collections/deadlines.js';

@@ -26,15 +26,21 @@ export function writeValue(value: unknown, name: string = 'it'): string {
 }
 
 /** @throws Error when the text is not JSON, or has a tag with a wrong value. */
-export function readValue(text: string): unknown {
+export function readValue(text: string, deepest: number = DEEPEST): unknown {
   let json: unknown;
   try {
     json = JSON.parse(text);
   } catch {
     throw new Error('it is not JSON');
   }
-  return fromJson(json, 0);
+  try {
+    return fromJson(json, deepest);
+  } catch (error) {
+    throw error instanceof TooDeep ? new Error(`it is nested more than ${deepest} levels deep`) : error;
+  }
 }
+
+class TooDeep extends Error {}
 
 /** The path is collected while the error travels up, so that correct values pay nothing for it. */
 class NotData extends Error {
@@ -96,11 +102,11 @@ function partToJson(value: unknown, name: string | number, depth: number): unkno
   }
 }
 
-/** Changes what `JSON.parse` gave in place. */
-function fromJson(json: unknown, depth: number): unknown {
+/** Changes what `JSON.parse` gave in place. `room` is the number of levels that may follow. */
+function fromJson(json: unknown, room: number): unknown {
   if (typeof json !== 'object' || json === null) return json;
-  if (depth > DEEPEST) throw new Error(`it is nested more than ${DEEPEST} levels deep`);
-  if (Array.isArray(json)) return json.map((item) => fromJson(item, depth + 1));
+  if (room < 0) throw new TooDeep();
+  if (Array.isArray(json)) return json.map((item) => fromJson(item, room - 1));
   const record = json as Record<string, unknown>;
   const names = Object.keys(record);
   const tag = names.length === 1 ? (names[0] as string) : '';
@@ -118,25 +124,25 @@ function fromJson(json: unknown, depth: number): unknown {
       return (typeof held === 'string' ? fromBase64(held) : undefined) ?? wrong(tag, 'a string in base64');
     case '$map':
       return Array.isArray(held) && held.every((pair) => Array.isArray(pair) && pair.length === 2)
-        ? new Map(fromJson(held, depth) as readonly (readonly [unknown, unknown])[])
+        ? new Map(fromJson(held, room) as readonly (readonly [unknown, unknown])[])
         : wrong(tag, 'an array of [key, value] pairs');
     case '$set':
       return Array.isArray(held)
-        ? new Set(fromJson(held, depth) as readonly unknown[])
+        ? new Set(fromJson(held, room) as readonly unknown[])
         : wrong(tag, 'an array');
     case '$record':
       return typeof held === 'object' && held !== null
-        ? fieldsFromJson(held as Record<string, unknown>, Object.keys(held), depth)
+        ? fieldsFromJson(held as Record<string, unknown>, Object.keys(held), room)
         : wrong(tag, 'an object');
     default:
-      return fieldsFromJson(record, names, depth);
+      return fieldsFromJson(record, names, room);
   }
 }
 
 const NUMBERS: readonly unknown[] = ['NaN', 'Infinity', '-Infinity', '-0'];
 
-function fieldsFromJson(record: Record<string, unknown>, names: readonly string[], depth: number): unknown {
-  for (const name of names) record[name] = fromJson(record[name], depth + 1);
+function fieldsFromJson(record: Record<string, unknown>, names: readonly string[], room: number): unknown {
+  for (const name of names) record[name] = fromJson(record[name], room - 1);
   return record;
 }
 

@@ -21,12 +21,16 @@ const LONGEST_ERROR = 1_000;
 const FIRST_RETRY_MS = 1_000;
 const LONGEST_RETRY_MS = 3_600_000;
 
+const ABOUT_A_PROXY = /proxy that has been revoked|could not be cloned/;
+const DRAFT_REMEDY = 'the state is an immer draft: copy a part of it before you freeze, clone or keep it';
+
 /** The record after a message. Never throws. */
 export function handleMessage(entity: Entity, before: EntityRecord, input: EntityInput): EntityRecord {
   try {
     return runHandler(entity, before, input);
   } catch (error) {
-    return failMessage(before, input, textOf(error));
+    const text = textOf(error);
+    return failMessage(before, input, ABOUT_A_PROXY.test(text) ? `${text}; ${DRAFT_REMEDY}` : text);
   }
 }
 

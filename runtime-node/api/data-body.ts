@@ -5,11 +5,14 @@ import { readValue } from '../../core/index.js';
 import { WANTS_JSON } from './errors.js';
 import { BadRequest } from './problem.js';
 
+/** Far less than the codec takes, because a service puts a request into its own messages and records. */
+const DEEPEST = 100;
+
 /** @throws BadRequest */
 export function dataIn({ body }: FastifyRequest): unknown {
   if (typeof body !== 'string') throw new BadRequest(WANTS_JSON, 415);
   try {
-    return readValue(body.replace(/^\uFEFF/, ''));
+    return readValue(body.replace(/^\uFEFF/, ''), DEEPEST);
   } catch (error) {
     throw new BadRequest(`the body cannot be read: ${(error as Error).message}`);
   }

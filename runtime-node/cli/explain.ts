@@ -38,7 +38,7 @@ export function explainFailure(
     '',
     ...told,
     `why        npx wavetank why ${quoted(`${small}.jsonl`)}`,
-    ...(shrunk.unfinished ? [`shrink     ${shrinkOf(`${small}.json`, tried)}`] : []),
+    `shrink     ${shrinkOf(`${small}.json`, tried)}`,
     `test a fix ${againByFile(`${small}.json`, failure, tried)}`,
   ].join('\n');
 }

@@ -14,6 +14,7 @@ import { reasonOf, refuse, refuseArguments } from './refuse.js';
 import { dataFolderFor, loadService, machineIn, type Service } from './service-file.js';
 import { setOption, splitSettings, type Settings } from './settings.js';
 import { stopOnSignals } from './signals.js';
+import { logStrayRejections } from './stray-promises.js';
 
 interface ServeFlags extends TlsFlags {
   readonly id: number;
@@ -173,6 +174,7 @@ async function serve(flags: ServeFlags, command: Command): Promise<void> {
     import('../api/tls.js'),
   ]);
   const log = createLog(flags.logLevel, { node: flags.id });
+  if (service !== undefined) logStrayRejections(log);
   try {
     const options: ServerOptions = {
       cluster: flags.cluster,

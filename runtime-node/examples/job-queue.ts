@@ -32,6 +32,7 @@ export const jobQueue = defineEntity<Queue, Message, number | undefined>({
         return reply(id);
       }
       case 'Take': {
+        if (typeof message.worker !== 'string') throw new Error('Take needs the name of a worker');
         const job = queue.jobs.find(({ worker }) => worker === undefined);
         if (job === undefined) return reply(undefined);
         job.worker = message.worker;

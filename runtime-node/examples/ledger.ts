@@ -34,7 +34,9 @@ export const ledger = defineEntity<Ledger, Message, number | 'done' | 'refused'>
     const { balances, holds } = state;
     const add = (name: string, amount: bigint): void =>
       void balances.set(name, (balances.get(name) ?? 0n) + amount);
-    if ('cents' in message && message.cents <= 0n) return reply('refused');
+    if ('cents' in message && (typeof message.cents !== 'bigint' || message.cents <= 0n)) {
+      throw new Error('cents must be a positive big integer; in JSON: {"$bigint": "5"}');
+    }
     switch (message.type) {
       case 'Deposit':
         state.deposited += message.cents;
@@ -56,6 +58,8 @@ export const ledger = defineEntity<Ledger, Message, number | 'done' | 'refused'>
         holds.delete(message.id);
         return reply('done');
       }
+      default:
+        throw new Error('the type of a message is Deposit, Hold or Capture');
     }
   },
 

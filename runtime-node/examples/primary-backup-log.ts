@@ -66,7 +66,10 @@ export const system = defineSystem({
   settings: () => ({}),
   paceMs: () => 300,
   machine: ({ node, nodes }) => createMachine({ node, nodes, actors: { log, front } }),
-  clients: { ask: (client, number) => `${client}:${number}` },
+  clients: {
+    ask: (client, number) => `${client}:${number}`,
+    accepts: (request) => typeof request === 'string',
+  },
   properties: ({ always }) => [
     always('logs agree where they overlap', ({ up }) => {
       const logs = up.map(({ state }) => state.actors.log);

@@ -63,7 +63,8 @@ export const system = defineSystem({
   clients: {
     workload: { clients: 4, operationsPerClient: 30, thinkMs: 1, clientTimeoutMs: 1_000 },
     ask: (client, number, below): Request => (below(4, 0) === 0 ? { write: 100 * client + number } : {}),
-    accepts: (request) => typeof request === 'object' && request !== null,
+    accepts: (request) =>
+      request instanceof Object && (!('write' in request) || typeof request.write === 'number'),
     judge: linearizable(0, (value, { write = value }: Request) => [write, write]),
   },
   properties: () => [],

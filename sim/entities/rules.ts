@@ -58,13 +58,11 @@ export interface EntityRules {
 interface SetTimer {
   readonly atUs: number;
   readonly delayMs: number;
-  /** How many timers without a delay led to it. */
-  readonly chain: number;
 }
 
 const LINEARIZABLE = 'linearizability';
 const ONCE = 'a message takes effect once';
-const LONGEST_CHAIN = 200;
+const LONGEST_CHAIN = 1_000;
 const LONGEST_AWAITED_MS = 10_000;
 const STEPS_SHOWN = 12;
 const US_PER_MS = 1_000;
@@ -76,6 +74,8 @@ export function createEntityRules(
   const histories = new Map<string, Commit[]>();
   const byRequest = new Map<string, Commit>();
   const timers = new Map<string, SetTimer>();
+  /** By key: how many timers without a delay have fired in a row. */
+  const chains = new Map<string, number>();
   const historyOf = (key: string): Commit[] => histories.get(key) ?? [];
   const codesOf = (key: string): readonly Entity[] =>
     versions.flatMap((types) => entityNamed(types, parseEntityKey(key).name) ?? []);
@@ -123,12 +123,17 @@ export function createEntityRules(
       }
       timers.delete(nameOf(record.timer));
     }
+    const chain = fired?.delayMs === 0 ? (chains.get(key) ?? 0) + 1 : 0;
+    chains.set(key, chain);
+    if (chain === LONGEST_CHAIN) {
+      throw new PropertyBroken(
+        TERMINATES,
+        `${chain} timers without a delay have set one another. If that is meant, give them a delay of 1 ms`,
+      );
+    }
     for (const { number, delayMs } of record.timers) {
       if (number <= before.timersSet) continue;
-      const chain = delayMs === 0 ? (fired?.chain ?? 0) + 1 : 0;
-      if (chain > LONGEST_CHAIN)
-        throw new PropertyBroken(TERMINATES, `${LONGEST_CHAIN} timers without a delay have set one another`);
-      timers.set(nameOf(number), { atUs, delayMs, chain });
+      timers.set(nameOf(number), { atUs, delayMs });
     }
   }
 

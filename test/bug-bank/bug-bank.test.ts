@@ -7,8 +7,8 @@ import { applyEdits, hunt } from './mutant.js';
 import { sweep } from './sweep.js';
 import { foundBy } from './sweep-record.js';
 
-/** Every twelfth mistake that the default sweep finds. `npm run bank -- --recorded` tries all of them. */
-const SAMPLE = BUGS.filter(({ id }) => foundBy(DEFAULT_SWEEP, id) !== undefined).filter(
+/** Every twelfth mistake that the first ten seeds of the default sweep find. `npm run bank -- --recorded` tries all of them. */
+const SAMPLE = BUGS.filter(({ id }) => (foundBy(DEFAULT_SWEEP, id) ?? Infinity) <= 10).filter(
   (_, place) => place % 12 === 0,
 );
 

@@ -80,3 +80,22 @@ it('every message takes effect once through kill -9 of the owner and a partial u
   expect(replies.toSorted((a, b) => a - b)).toEqual(replies.map((_, i) => i + 1));
   expect((await entity.read())?.state).toEqual({ total: replies.length });
 });
+
+it('a promise that a handler leaves behind is logged, and the node goes on', async () => {
+  const file = join(await temporaryFolder(), 'counter.mjs');
+  writeFileSync(
+    file,
+    source(1, 'count').replace(
+      'reply(++state.count)',
+      '{ reply(++state.count); Promise.resolve().then(() => state.count++); }',
+    ),
+  );
+  const cluster = await createRealCluster(1, 1, ['--system', file]);
+  onTestFinished(() => cluster.destroy());
+  cluster.start(1);
+  await using client = createClient({ endpoints: cluster.endpoints, timeoutMs: 60_000 });
+  const entity = client.entity(counter, 'a');
+
+  expect([await entity.ask(null), await entity.ask(null)]).toEqual([1, 2]);
+  await expect.poll(() => cluster.logs(), PATIENT).toContain('remove `async`');
+});

@@ -4,7 +4,7 @@
  */
 
 import { fifoPeek, fifoPop, type Fifo } from '../../collections/fifo.js';
-import { mapSet } from '../../collections/ordered-map.js';
+import { mapGet, mapSet } from '../../collections/ordered-map.js';
 import { entityNamed } from '../../entities/define.js';
 import { failMessage, handleMessage, type EntityInput } from '../../entities/handle.js';
 import type { EntityRecord } from '../../entities/record.js';
@@ -46,7 +46,7 @@ interface Job {
 
 export function runBatch(turn: Turn, own: Entities): void {
   own.nextRun = undefined;
-  const places = takeReady(own);
+  const places = takeReady(turn, own);
   const jobs = jobsOf(turn, own, places);
   const records = compute(turn, own, jobs);
   records.forEach((record, i) => conclude(turn, own, jobs[i] as Job, record));
@@ -62,7 +62,7 @@ export function runBatch(turn: Turn, own: Entities): void {
   for (const place of [...places.slice(first), ...places.slice(0, first)]) advance(turn, own, place);
 }
 
-function takeReady(own: Entities): readonly EntityPlace[] {
+function takeReady({ now }: Turn, own: Entities): readonly EntityPlace[] {
   const places: EntityPlace[] = [];
   for (
     let place = fifoPeek(own.ready);
@@ -72,6 +72,11 @@ function takeReady(own: Entities): readonly EntityPlace[] {
     own.ready = fifoPop(own.ready);
     // The leadership may have ended since.
     if (activationOf(own, place).waits !== 'run') continue;
+    const { pausedUntil = 0 } = mapGet(own.timeouts, parseEntityKey(place.key).name) ?? {};
+    if (pausedUntil > now.monotonic) {
+      pause(own, place, pausedUntil);
+      continue;
+    }
     changeActivation(own, place, { waits: undefined });
     places.push(place);
   }
@@ -195,11 +200,18 @@ function timedOut(turn: Turn, own: Entities, job: Job): void {
   const input = inputOf(turn, job, record);
   if (input === undefined) return;
   const limitMs = turn.options.entityTimeLimitMs;
-  const reason = `the handler did not return within ${limitMs} ms (entityTimeLimitMs): look for an endless loop`;
+  const reason = `the handler did not return within ${limitMs} ms (entityTimeLimitMs): look for an endless loop, or raise the limit if its state of ${record.state?.length ?? 0} bytes needs more`;
   conclude(turn, own, job, failMessage(record, input, reason));
+  const at = turn.now.monotonic;
+  pause(own, place, at + PAUSE_IN_LIMITS * limitMs);
+  // A bug may loop in many entities of its type. Then the whole type leaves the others as much time as the loop has taken since `at`.
+  const { name } = parseEntityKey(place.key);
+  const last = mapGet(own.timeouts, name);
+  const isRepeated = last !== undefined && at - last.at < PAUSE_IN_LIMITS * limitMs;
+  own.timeouts = mapSet(own.timeouts, name, { at, pausedUntil: isRepeated ? at + 2 * limitMs : 0 });
+}
+
+function pause(own: Entities, place: EntityPlace, until: number): void {
   changeActivation(own, place, { waits: 'pause' });
-  wakeAt(own, place.group, turn.now.monotonic + PAUSE_IN_LIMITS * limitMs, {
-    type: 'Unpause',
-    key: place.key,
-  });
+  wakeAt(own, place.group, until, { type: 'Unpause', key: place.key });
 }

@@ -27,6 +27,8 @@ export interface Entities extends Alarms {
   ready: Fifo<EntityPlace>;
   /** The next batch of handlers starts with a `Run` that is on its way, or with an alarm; undefined while none is planned. */
   nextRun: 'message' | 'alarm' | undefined;
+  /** When a handler was last interrupted, by the name of the entity. */
+  timeouts: OrderedMap<{ readonly at: number; readonly pausedUntil: number }>;
   /** What was committed while this node led, by the name of the entity. */
   counts: OrderedMap<EntityCounts>;
 }
@@ -94,6 +96,7 @@ export const NO_ENTITIES: Readonly<Entities> = {
   partitions: emptyRadixArray(),
   ready: emptyFifo(),
   nextRun: undefined,
+  timeouts: emptyOrderedMap(),
   counts: emptyOrderedMap(),
 };
 

@@ -45,8 +45,8 @@ export const READS: readonly Bug[] = [
     'a node answers reads from what it has applied itself',
     edit(
       'core/actors/gateway/gateway.ts',
-      "import { problemWith, problemWithId } from '../../operations/validate.js';",
-      "import { executeRead } from '../../partition/partition.js';\nimport { problemWith, problemWithId } from '../../operations/validate.js';",
+      "import { problemWithId, problemWithRequest } from '../../operations/validate.js';",
+      "import { executeRead } from '../../partition/partition.js';\nimport { problemWithId, problemWithRequest } from '../../operations/validate.js';",
     ),
     edit(
       'core/actors/gateway/gateway.ts',

@@ -13,6 +13,7 @@ import {
   type EntityInput,
 } from '../../../core/index.js';
 import { encodeEntityRecord, hasTimers } from '../../../core/wire/records/entity-record.js';
+import { entityRecord } from './arbitraries.js';
 
 type Definition = EntityDefinition<Record<string, unknown>, unknown, unknown>;
 
@@ -51,6 +52,7 @@ describe('a message that fails changes neither the state nor the timers', () => 
     ['the limit is 100', (state) => void (state.text = 'x'.repeat(100))],
     ['the state with its 5 timers', (_s, _m, { after }) => [1, 2, 3, 4].forEach((ms) => after(ms, 0))],
     ['but got NaN', (_s, _m, { after }) => after(NaN, 0)],
+    ['is an immer draft', (state) => void structuredClone(state)],
     ['called twice', (_s, _m, { reply }) => [1, 2].forEach(reply)],
     ['returned a value', () => 7],
     ['remove `async`', (): unknown => Promise.reject(new Error('late'))],
@@ -125,28 +127,9 @@ it.each([
 });
 
 describe('a record', () => {
-  const bytes = fc.uint8Array({ maxLength: 200, size: 'max' });
-  const timer = fc.record({
-    number: fc.integer({ min: 1 }),
-    delayMs: fc.nat(),
-    dueAt: fc.maxSafeNat(),
-    message: bytes,
-  });
-  const record = fc.record({
-    version: fc.nat(),
-    state: fc.option(bytes),
-    timers: fc.array(timer, { maxLength: 2 }),
-    timersSet: fc.nat(),
-    message: bytes,
-    now: fc.maxSafeNat(),
-    timer: fc.nat(),
-    reply: fc.option(bytes),
-    error: fc.string(),
-  });
-
   it('is read back as it was, and its length tells whether it has timers', () => {
     fc.assert(
-      fc.property(record, (value) => {
+      fc.property(entityRecord, (value) => {
         const encoded = new Uint8Array(encodeEntityRecord(value));
 
         expect(decodeEntityRecord(encoded)).toEqual({ ok: true, value });
@@ -157,7 +140,7 @@ describe('a record', () => {
 
   it('that is damaged makes no exception', () => {
     fc.assert(
-      fc.property(record, fc.nat(), fc.nat(255), (value, place, byte) => {
+      fc.property(entityRecord, fc.nat(), fc.nat(255), (value, place, byte) => {
         const encoded = new Uint8Array(encodeEntityRecord(value));
         encoded[place % encoded.length] = byte;
 

@@ -97,3 +97,11 @@ it.each([
     problem,
   );
 });
+
+it('a machine that was not told its node says so when an actor needs it', () => {
+  const actor: Actor<number[], never> = { initial: [], start: (own, { node }) => void own.push(node) };
+
+  expect(() =>
+    createMachine({ actors: { actor } }).start({ ...at(0), incarnation: 'a', stored: [] }),
+  ).toThrow('createMachine({ node, nodes');
+});

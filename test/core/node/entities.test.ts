@@ -9,7 +9,15 @@ import {
   type ClientCall,
   type RequestId,
 } from '../../../core/index.js';
-import { get, set, startReadyCluster, textOf, type InFlight, type TestCluster } from './support.js';
+import {
+  get,
+  set,
+  startReadyCluster,
+  startReadyNode,
+  textOf,
+  type InFlight,
+  type TestCluster,
+} from './support.js';
 
 type Message = 'add' | 'later' | 'take';
 
@@ -110,4 +118,30 @@ it.each([
 
 it('transactions and scripts cannot read the key of an entity, so they cannot lock it', () => {
   expect(problemWith(get(KEY).operation)).toContain('reserved');
+});
+
+it('a type whose handlers time out again and again waits, and other types do not', () => {
+  let isLooping = true;
+  const timeLimit = (work: () => void) => {
+    if (!isLooping) work();
+    return !isLooping;
+  };
+  const node = startReadyNode({ entities: { types: [counter, { ...counter, name: 'other' }], timeLimit } });
+  const keys = [KEY + 0, KEY + 1, KEY + 2, entityKey('other', 'a')];
+  const pass = (ms: number) => {
+    node.now += ms;
+    node.turn({ type: 'TimerFired' });
+    node.complete();
+    return [...node.answers.keys()];
+  };
+  node.turn(
+    ...keys.map(
+      (key, each) => ({ type: 'RequestReceived', token: each, request: call('add', key, key) }) as const,
+    ),
+  );
+
+  expect(pass(100)).toEqual([0, 1]);
+  isLooping = false;
+  expect(pass(100)).toEqual([0, 1, 3]);
+  expect(pass(100)).toEqual([0, 1, 3, 2]);
 });

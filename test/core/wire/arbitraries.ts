@@ -344,6 +344,7 @@ export const operation: fc.Arbitrary<Operation> = fc.oneof(
   sequenceOperation,
   transactionOperation,
   holdOperation,
+  fc.record({ type: fc.constant('AskEntity' as const), key, message: fc.uint8Array({ minLength: 1 }) }),
 );
 
 const keyValueOutcome: fc.Arbitrary<KeyValueOutcome> = withOptional(

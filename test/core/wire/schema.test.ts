@@ -23,6 +23,9 @@ import {
   wholeState,
 } from '../../../core/wire/records/snapshot-chunk.js';
 import { decodeVersions, encodeVersions } from '../../../core/wire/records/archived-revisions.js';
+import { decodeEntityRecord, encodeEntityRecord } from '../../../core/wire/records/entity-record.js';
+import type { EntityRecord } from '../../../core/entities/record.js';
+import { entityRecord } from '../entities/arbitraries.js';
 import * as any from './arbitraries.js';
 import {
   callObject,
@@ -111,6 +114,15 @@ describe('the schema and the codecs agree', () => {
     toObject: versionsObject,
   });
 
+  agree<EntityRecord>('EntityRecord', entityRecord, {
+    encode: encodeEntityRecord,
+    decode: (bytes) => decodeEntityRecord(new Uint8Array(bytes)),
+    toObject(record) {
+      const isOdd = root.lookupType('EntityRecord').encode(record).finish().length % 2 === 1;
+      return { ...record, padding: isOdd !== record.timers.length > 0 };
+    },
+  });
+
   it('every message of the schema is reached from one of those', () => {
     const reached = new Set<string>();
     const visit = (type: protobufjs.Type): void => {
@@ -121,7 +133,7 @@ describe('the schema and the codecs agree', () => {
         if (fieldType instanceof protobufjs.Type) visit(fieldType);
       }
     };
-    for (const name of ['Frame', 'Stored', 'StateChunk', 'Command', 'PageVersions'])
+    for (const name of ['Frame', 'Stored', 'StateChunk', 'Command', 'PageVersions', 'EntityRecord'])
       visit(root.lookupType(`wavetank.v1.${name}`));
     const all = root.lookup('wavetank.v1') as protobufjs.Namespace;
 

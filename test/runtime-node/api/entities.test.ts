@@ -116,6 +116,7 @@ describe('the HTTP route', () => {
     for (const [status, text, path, body] of [
       [404, 'never had a message', 'list/a'],
       [422, 'as asked', 'list/a', '"throw"'],
+      [400, '100 levels', 'list/a', '['.repeat(200) + ']'.repeat(200)],
       [400, 'not JSON', 'list/a', '{'],
       [400, 'the limit of "list"', 'list/a', `"${'x'.repeat(1 << 20)}"`],
       [413, 'maxDataBodyBytes', 'list/a', `"${'x'.repeat(4 << 20)}"`],

@@ -114,7 +114,7 @@ describe('wavetank sim', () => {
   });
 
   it('sums up a sweep, and runs a share of it twice', async () => {
-    const swept = await json('sim', '--seeds', '3', '--jobs', '2', '--recheck', '100');
+    const swept = await json('sim', '--profile', 'idle', '--seeds', '3', '--jobs', '2', '--recheck', '100');
 
     expect(swept).toMatchObject({ verdict: 'valid', seeds: 3, rechecked: 3, failures: [] });
     expect(swept['done']).toEqual([{ from: 1, count: 3 }]);

@@ -5,10 +5,9 @@
  * makes one write. What leaves the node waits for that write and all earlier ones, unless its sender says `now`.
  */
 
-import type { Draft } from 'immer';
 import { drafts, withoutDrafts } from '../data/drafts.js';
+import type { Actor, ActorContext, Addressable, SendTime } from './actor.js';
 import type {
-  Clocks,
   HostEffect,
   HostEvent,
   InternalMessage,
@@ -20,52 +19,6 @@ import type {
   Turn,
 } from './machine.js';
 import { monotonicMs, nodeId, writeNumber } from './units.js';
-
-/** A message names the actor that gets it. */
-export interface Addressable {
-  readonly to: string;
-}
-
-export interface Actor<State, Message extends Addressable, Request = never, Answer = never> {
-  /** A plain object, an array, a `Map` or a `Set`. */
-  readonly initial: State;
-  /** The state is written whenever it changes, and survives a crash. Otherwise every start begins with `initial`. */
-  readonly durable?: boolean;
-  start?(state: Draft<State>, context: ActorContext<Message, Answer>): void;
-  /** A client asks; `context.reply(token, …)` answers, now or later. One actor of a machine has this function. */
-  request?(
-    state: Draft<State>,
-    request: Request,
-    token: number,
-    context: ActorContext<Message, Answer>,
-  ): void;
-  receive?(state: Draft<State>, message: Message, context: ActorContext<Message, Answer>): void;
-  /** Called when the actor has handled something and no message waits. */
-  settle?(state: Draft<State>, context: ActorContext<Message, Answer>): void;
-}
-
-/** `durable`, the default: when all changes so far are on the disk. */
-export type SendTime = 'durable' | 'now';
-
-export interface ActorContext<Message, Answer> {
-  readonly node: number;
-  /** All nodes, this one included. */
-  readonly nodes: readonly number[];
-  /** The node that sent the message; this one for anything else. */
-  readonly from: number;
-  /** A name that no other run of any node has. */
-  readonly incarnation: string;
-  readonly now: Clocks;
-  /** 32 random bits, the same for the whole turn. */
-  readonly entropy: number;
-  /** To an actor of this node, in this turn. */
-  readonly send: (message: Message) => void;
-  /** Over the network, which may lose, repeat and reorder it. */
-  readonly sendToNode: (node: number, message: Message, when?: SendTime) => void;
-  readonly reply: (token: number, answer: Answer, when?: SendTime) => void;
-  /** To an actor of this node, after so many milliseconds. A crash drops it. */
-  readonly after: (ms: number, message: Message) => void;
-}
 
 export interface ActorsState<States, Message, Answer> {
   /** By the name of the actor. */
@@ -96,7 +49,7 @@ export type ActorMachine<Given extends Actors> = Machine<
 
 export interface MachineOptions<Given> {
   readonly actors: Given;
-  /** This node, and how many nodes there are. Both default to 1. */
+  /** This node, and how many nodes there are. Needed where actors use them. */
   readonly node?: number;
   readonly nodes?: number;
 }
@@ -126,8 +79,8 @@ const MOST_DELIVERIES = 100_000;
 /** @throws TypeError when several actors take requests. */
 export function createMachine<Given extends Actors>({
   actors,
-  node = 1,
-  nodes = 1,
+  node = 0,
+  nodes = 0,
 }: MachineOptions<Given>): ActorMachine<Given> {
   const all: readonly (readonly [string, AnyActor])[] = Object.entries(actors);
   const fronts = all.filter(([, actor]) => actor.request !== undefined).map(([name]) => name);
@@ -219,8 +172,12 @@ function deliver(
       );
     if (!opened.has(to)) opened.set(to, drafts.createDraft(state.actors[to] as object));
     call(actor, opened.get(to), {
-      node,
-      nodes,
+      get node() {
+        return node === 0 ? missing('node') : node;
+      },
+      get nodes() {
+        return nodes.length === 0 ? missing('nodes') : nodes;
+      },
       from,
       now,
       entropy,
@@ -251,6 +208,10 @@ function deliver(
     unsettled.clear();
   }
   return output;
+}
+
+function missing(option: string): never {
+  throw new Error(`an actor uses context.${option}: write createMachine({ node, nodes, actors })`);
 }
 
 function close(
