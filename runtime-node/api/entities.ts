@@ -15,7 +15,7 @@ import {
   type Operation,
   type RequestId,
 } from '../../core/index.js';
-import { revisionOf } from '../client/entities.js';
+import { revisionOf } from '../client/entity-revision.js';
 import { ask, type ApiBackend } from './backend.js';
 import { DATA_ROUTE } from './body.js';
 import { dataIn } from './data-body.js';

@@ -1,47 +1,57 @@
-/** The `wavetank` command as a whole. A new subcommand is one import and one line in a list of commands. */
+/** The `wavetank` command as a whole. A new subcommand is one line in `COMMANDS`. */
 
 import { Command } from 'commander';
 
 import { packageVersion } from '../observe/version.js';
-import { membersCommand, transferLeaderCommand } from './members.js';
-import { newCommand } from './new.js';
-import { serveCommand } from './serve.js';
-import { SERVICE_COMMANDS } from './services.js';
-import { settingsCommand } from './settings.js';
-import { shellCommand } from './shell.js';
-import { statusCommand } from './status.js';
-import { upCommand } from './up.js';
 
-const CLUSTER_COMMANDS: readonly (() => Command)[] = [
-  newCommand,
-  upCommand,
-  serveCommand,
-  settingsCommand,
-  statusCommand,
-  membersCommand,
-  transferLeaderCommand,
-  ...SERVICE_COMMANDS.map((make) => () => make()),
-  shellCommand,
-];
+/** In the order of the help. */
+export const COMMANDS: Readonly<Record<string, () => Promise<Command>>> = {
+  new: async () => (await import('./new.js')).newCommand(),
+  up: async () => (await import('./up.js')).upCommand(),
+  serve: async () => (await import('./serve.js')).serveCommand(),
+  settings: async () => (await import('./settings.js')).settingsCommand(),
+  status: async () => (await import('./status.js')).statusCommand(),
+  members: async () => (await import('./members.js')).membersCommand(),
+  'transfer-leader': async () => (await import('./members.js')).transferLeaderCommand(),
+  get: async () => (await import('./get.js')).getCommand(),
+  set: async () => (await import('./set.js')).setCommand(),
+  del: async () => (await import('./del.js')).delCommand(),
+  exists: async () => (await import('./exists.js')).existsCommand(),
+  extend: async () => (await import('./extend.js')).extendCommand(),
+  'get-by-bucket': async () => (await import('./rows.js')).getByBucketCommand(),
+  scan: async () => (await import('./rows.js')).scanCommand(),
+  range: async () => (await import('./rows.js')).rangeCommand(),
+  lock: async () => (await import('./locks.js')).lockCommand(),
+  'extend-lock': async () => (await import('./locks.js')).extendLockCommand(),
+  unlock: async () => (await import('./locks.js')).unlockCommand(),
+  'get-lock': async () => (await import('./locks.js')).getLockCommand(),
+  sequence: async () => (await import('./sequence.js')).sequenceCommand(),
+  hold: async () => (await import('./hold.js')).holdCommand(),
+  run: async () => (await import('./run.js')).runCommand(),
+  shell: async () => (await import('./shell.js')).shellCommand(),
+  sim: async () => (await import('./sim.js')).simCommand(),
+  merge: async () => (await import('./merge.js')).mergeCommand(),
+  replay: async () => (await import('./replay.js')).replayCommand(),
+  check: async () => (await import('./check.js')).checkCommand(),
+  explore: async () => (await import('./explore.js')).exploreCommand(),
+  shrink: async () => (await import('./shrink.js')).shrinkCommand(),
+  why: async () => (await import('./why.js')).whyCommand(),
+};
 
 const AFTER_ERRORS = '(add --help to see what is expected)';
 
-/**
- * @param args what the user typed. The simulator takes longer to load than a request takes, so it is loaded only when no other command is
- * named.
- */
+/** @param args what the user typed. Loading takes longer than a request, so only the command that they name is loaded. */
 export async function createProgram(args: readonly string[] = []): Promise<Command> {
   const root = new Command('wavetank')
     .description('Run and use a Wavetank cluster, and test distributed systems in a simulator.')
     .version(packageVersion())
-    .showHelpAfterError(AFTER_ERRORS);
-  const add = (makers: readonly (() => Command)[]): void => {
-    for (const make of makers) root.addCommand(make().showHelpAfterError(AFTER_ERRORS));
-  };
-  add(CLUSTER_COMMANDS);
-  if (!root.commands.some((command) => command.name() === args[0])) {
-    add((await import('./simulation-commands.js')).SIMULATION_COMMANDS);
+    .showHelpAfterError(AFTER_ERRORS)
+    .exitOverride();
+  const [first = ''] = args;
+  if (first === '--version' || first === '-V') return root;
+  for (const [name, load] of Object.entries(COMMANDS)) {
+    if (name !== first && Object.hasOwn(COMMANDS, first)) continue;
+    root.addCommand((await load()).showHelpAfterError(AFTER_ERRORS).exitOverride());
   }
-  for (const command of [root, ...root.commands]) command.exitOverride();
   return root;
 }

@@ -1,4 +1,4 @@
-/** All commands on locks, keys, sequences, holds and scripts: `wavetank` has them, and its shell too. */
+/** All commands on locks, keys, sequences, holds and scripts, for the shell. */
 
 import type { Command } from 'commander';
 

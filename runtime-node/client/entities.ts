@@ -1,13 +1,12 @@
 /** The typed client of a user-defined entity. */
 
 import { decodeOrThrow } from '../../core/data/codec.js';
-import { isEntity, type AnyEntity, type Entity } from '../../core/entities/define.js';
-import { stateInRecord } from '../../core/entities/handle.js';
+import type { AnyEntity, Entity } from '../../core/entities/define.js';
 import type { Revision } from '../../core/machine/units.js';
 import { describeEntityKey, entityKey } from '../../core/operations/entity-command.js';
-import { KeyValueCode, type KeyValueOutcome } from '../../core/operations/key-value-command.js';
-import { decodeEntityRecord } from '../../core/wire/records/entity-record.js';
+import { KeyValueCode } from '../../core/operations/key-value-command.js';
 import { describeAsk, unexpectedAnswer } from './ask.js';
+import type { EntityRevision } from './entity-revision.js';
 import { WavetankError } from './error.js';
 import { persist, signalOf, type CallOptions, type Patience } from './patience.js';
 import type { ClientPort } from './port.js';
@@ -37,21 +36,6 @@ export interface EntityReadOptions extends CallOptions {
   readonly at?: Moment;
 }
 
-/** An entity after one message. */
-export interface EntityRevision<State, Message, Reply> {
-  /** 0 for the first message. */
-  readonly revision: number;
-  readonly state: State;
-  /** Of the code that stored the state. */
-  readonly version: number;
-  /** The message, and the time that its handler saw. */
-  readonly message: Message;
-  readonly now: number;
-  readonly reply: Reply | undefined;
-  /** Why the message failed, if it did. */
-  readonly error: string | undefined;
-}
-
 export function createEntities(port: ClientPort, defaultMs: number): Entities {
   const patienceOf = ({ timeoutMs = defaultMs, signal }: CallOptions): Patience => ({
     timeoutMs,
@@ -62,7 +46,7 @@ export function createEntities(port: ClientPort, defaultMs: number): Entities {
       type: Entity<State, Message, Reply>,
       id: string,
     ): EntityClient<State, Message, Reply> {
-      if (!isEntity(type as unknown) || typeof id !== 'string')
+      if (type?.kind !== 'entity' || typeof id !== 'string')
         throw new TypeError('entity takes what defineEntity gave, and an id as a string');
       const key = entityKey(type.name, id);
       return {
@@ -96,6 +80,8 @@ export function createEntities(port: ClientPort, defaultMs: number): Entities {
           const settled = await persist(port, ask, patienceOf(options));
           if (settled.answer.code === KeyValueCode.doesNotExist) return undefined;
           if (settled.answer.code !== KeyValueCode.got) throw unexpectedAnswer(ask, settled);
+          // Loaded here, so that other uses of the client start without immer and protobufjs.
+          const { revisionOf } = await import('./entity-revision.js');
           return revisionOf(type, settled.answer) as EntityRevision<State, Message, Reply>;
         },
       };
@@ -110,25 +96,4 @@ function encodeMessage({ codec }: AnyEntity, key: string, message: unknown): Uin
     const reason = `the message cannot be sent: ${cause instanceof Error ? cause.message : String(cause)}`;
     throw new WavetankError({ operation: describeEntityKey(key), code: 'invalidInput', reason, cause });
   }
-}
-
-/** What a read of an entity's key has found. @throws Error when the entity's code cannot read it. */
-export function revisionOf(
-  type: AnyEntity,
-  { value, revision }: KeyValueOutcome,
-): EntityRevision<unknown, unknown, unknown> {
-  const record = decodeEntityRecord(value ?? new Uint8Array(0));
-  if (!record.ok) throw new Error(record.reason);
-  const { version, now, reply, error } = record.value;
-  // A message may have failed because it cannot be decoded.
-  const message = type.codec.decode(record.value.message);
-  return {
-    revision,
-    state: stateInRecord(type as Entity, record.value),
-    version,
-    message: message.ok ? message.value : undefined,
-    now,
-    reply: reply === null ? undefined : decodeOrThrow(type.codec, reply, 'the reply'),
-    error: error === '' ? undefined : error,
-  };
 }

@@ -10,7 +10,8 @@ export { READ_MODES, type ReadMode, type Value } from '../../core/operations/com
 export type { Timestamp } from '../../core/clock/hybrid-clock.js';
 export * from './client.js';
 export * from './cluster-client.js';
-export type { Entities, EntityClient, EntityReadOptions, EntityRevision } from './entities.js';
+export type { Entities, EntityClient, EntityReadOptions } from './entities.js';
+export type { EntityRevision } from './entity-revision.js';
 export * from './error.js';
 export * from './machine-client.js';
 export type { Hold, HoldOptions, Holds, SnapshotFloor } from './holds.js';

@@ -1,7 +1,7 @@
 import { CommanderError } from 'commander';
 import { describe, expect, it } from 'vitest';
 
-import { createProgram } from '../../../runtime-node/cli/program.js';
+import { COMMANDS, createProgram } from '../../../runtime-node/cli/program.js';
 import { exitCodeOf } from '../../../runtime-node/cli/refuse.js';
 
 interface Ran {
@@ -133,4 +133,8 @@ describe('every command', () => {
     }
     expect(version.output).toMatch(/^\d+\.\d+\.\d+\n$/);
   });
+});
+
+it.each(Object.keys(COMMANDS))('`wavetank %s` loads that command and no other', async (name) => {
+  expect((await createProgram([name])).commands.map((command) => command.name())).toEqual([name]);
 });

@@ -1,0 +1,43 @@
+/** From the stored record of an entity to what a reader gets. */
+
+import { decodeOrThrow } from '../../core/data/codec.js';
+import type { AnyEntity, Entity } from '../../core/entities/define.js';
+import { stateInRecord } from '../../core/entities/handle.js';
+import type { KeyValueOutcome } from '../../core/operations/key-value-command.js';
+import { decodeEntityRecord } from '../../core/wire/records/entity-record.js';
+
+/** An entity after one message. */
+export interface EntityRevision<State, Message, Reply> {
+  /** 0 for the first message. */
+  readonly revision: number;
+  readonly state: State;
+  /** Of the code that stored the state. */
+  readonly version: number;
+  /** The message, and the time that its handler saw. */
+  readonly message: Message;
+  readonly now: number;
+  readonly reply: Reply | undefined;
+  /** Why the message failed, if it did. */
+  readonly error: string | undefined;
+}
+
+/** What a read of an entity's key has found. @throws Error when the entity's code cannot read it. */
+export function revisionOf(
+  type: AnyEntity,
+  { value, revision }: KeyValueOutcome,
+): EntityRevision<unknown, unknown, unknown> {
+  const record = decodeEntityRecord(value ?? new Uint8Array(0));
+  if (!record.ok) throw new Error(record.reason);
+  const { version, now, reply, error } = record.value;
+  // A message may have failed because it cannot be decoded.
+  const message = type.codec.decode(record.value.message);
+  return {
+    revision,
+    state: stateInRecord(type as Entity, record.value),
+    version,
+    message: message.ok ? message.value : undefined,
+    now,
+    reply: reply === null ? undefined : decodeOrThrow(type.codec, reply, 'the reply'),
+    error: error === '' ? undefined : error,
+  };
+}
