@@ -2,7 +2,7 @@
  * For mistakes that the default sweep does not find: a seed of their own profile that does. `npm run bank -- --recorded` begins there.
  */
 export const FIRST_SEEDS: Readonly<Record<string, number>> = {
-  'release-overtakes-request': 555,
+  'release-overtakes-request': 963,
   'decisions-asked-anew': 482,
   'session-of-another-run': 95,
   'turned-away-is-final': 23,

@@ -7,15 +7,13 @@
  */
 
 import { EMPTY_LIST } from '../../collections/list.js';
-import { radixDelete, radixForEach, radixGet, radixSet } from '../../collections/radix-array.js';
+import { radixDelete, radixGet, radixSet } from '../../collections/radix-array.js';
 import { assert, present } from '../../machine/assert.js';
-import type { GroupId } from '../../machine/units.js';
 import type { Execution } from '../../messages/execution.js';
 import { intentsIn, isAhead } from '../../partition/transactions/blocking.js';
 import type { Lapse, Outcome, ReadOperation } from '../../operations/command.js';
 import { knowsFloor, setFloor } from '../../partition/mvcc/holds.js';
 import { isRead, refusalOf } from '../../operations/operation.js';
-import type { ReleaseTransactionLocks } from '../../operations/transaction-command.js';
 import { requestRead } from '../../raft/read-index.js';
 import { answer, executed, overloaded, tryAgain } from '../answer.js';
 import { whyFull } from '../mailbox.js';
@@ -67,7 +65,6 @@ export function confirm(turn: Turn, own: Consensus, execution: Execution): void 
   if (full !== undefined) {
     // To release locks is right whoever leads, and makes room.
     if (operation.type === 'ReleaseTransactionLocks' && isLeading(opened)) {
-      if (operation.needs === undefined) releaseWhatWaits(own, group, operation);
       return send(turn, { to: 'key-values', type: 'Execute', execution, term, confirmed: true });
     }
     return answer(turn, execution, overloaded(opened, full));
@@ -78,21 +75,6 @@ export function confirm(turn: Turn, own: Consensus, execution: Execution): void 
   own.reads = radixSet(own.reads, number, { execution, term });
   const mode = modeOf(operation);
   requestRead(opened.raftTurn, number, mode === 'lease' ? 'lease' : mode === 'follower' ? 'leader' : 'round');
-}
-
-/** Locks that the transaction asked for earlier, and that it would get after this release: they are released too. */
-function releaseWhatWaits(own: Consensus, group: GroupId, release: ReleaseTransactionLocks): void {
-  radixForEach(own.reads, (read, number) => {
-    const { execution } = read;
-    const { operation } = execution;
-    const isAskedFor =
-      execution.group === group &&
-      operation.type === 'AcquireTransactionLocks' &&
-      operation.transaction === release.transaction &&
-      operation.ephemeral === release.ephemeral;
-    if (!isAskedFor) return;
-    own.reads = radixSet(own.reads, number, { ...read, execution: { ...execution, operation: release } });
-  });
 }
 
 /** Has the sequences actor execute a reservation, unless it is a repetition. */

@@ -3,7 +3,7 @@
  *
  * A session releases all its locks when it ends (`releaseAll`). A request for a lock that is still on its way then may be carried out later. No
  * session would release that lock: it would exclude others until its lease ends. But its leader tells this node that the lock was given, and this
- * node knows that the session has ended.
+ * node knows that the session has ended. This is for a leader that has not seen the end itself (`key-values/ended-transactions.ts`).
  */
 
 import { mapGet } from '../../collections/ordered-map.js';

@@ -25,6 +25,7 @@ import {
 import { presentState } from '../leader-state.js';
 import type { Turn } from '../turn.js';
 import { ephemeralExpiriesFor, expiriesFor } from '../expiry.js';
+import { hasEnded, withEnded } from './ended-transactions.js';
 import { intervalOfKey, intervalWithin, NO_LOCKS, type HeldLock, type LockTable } from './lock-table.js';
 import type { KeyValues, KeyValuesState, TransactionLocks } from './state.js';
 import {
@@ -42,7 +43,11 @@ export function executeLocking(turn: Turn, own: KeyValues, operation: Transactio
   const now = turn.now.monotonic;
   if (operation.type === 'ReleaseTransactionLocks') {
     keep(own, operation, releaseLocks(table, transaction, needs, now));
+    if (needs === undefined) noteEnd(own, transaction);
     return { outcome: { family: 'transaction', code: TransactionCode.unlocked } };
+  }
+  if (hasEnded(presentState(own).ended, transaction)) {
+    return { outcome: refusalOf(operation, 'mustRetry'), reason: 'the transaction has ended' };
   }
   const acquired = acquireLocks(table, operation, now);
   keep(own, operation, acquired.table);
@@ -152,6 +157,12 @@ export function releaseAfter(
   const table = tableFor(presentState(own), operation);
   if (table === undefined || !isKeptOtherwise(operation, code)) return;
   keep(own, operation, releaseLocks(table, operation.transaction, undefined, now));
+  if (operation.type !== 'Prepare') noteEnd(own, operation.transaction);
+}
+
+function noteEnd(own: KeyValues, transaction: TransactionId): void {
+  const state = presentState(own);
+  own.state = { ...state, ended: withEnded(state.ended, transaction) };
 }
 
 function isKeptOtherwise({ type }: TransactionWrite, code: Outcome['code']): boolean {

@@ -2,6 +2,7 @@
 
 import type { LogIndex, MonotonicMs, Term } from '../../machine/units.js';
 import { newLeaderState, type LeaderActor, type LeaderState } from '../leader-state.js';
+import type { EndedTransactions } from './ended-transactions.js';
 import type { LockTable } from './lock-table.js';
 import type { Waiting } from './blocked-operations.js';
 
@@ -11,6 +12,8 @@ export type KeyValues = LeaderActor<KeyValuesState>;
 export interface KeyValuesState extends LeaderState {
   /** The locks of transactions; undefined until one is asked for. */
   readonly locks: TransactionLocks | undefined;
+  /** Absent until a transaction has ended where there are locks. */
+  readonly ended?: EndedTransactions;
   /** Operations that wait for prepared transactions; undefined for none. */
   readonly waiting: Waiting | undefined;
   /** How far the leader has come in looking for revisions that are no longer retained; absent while nothing is archived. */

@@ -350,13 +350,18 @@ const ASKED_ANEW = bug(
 /** A lock would be given for nobody. */
 const OVERTAKEN = bug(
   'release-overtakes-request',
-  'where many operations wait, a release is executed before an earlier request of the same transaction for a lock',
+  'a request for a lock that the end of its transaction has overtaken gets the lock',
   edit(
-    'core/actors/consensus/execute.ts',
-    '      if (operation.needs === undefined) releaseWhatWaits(own, group, operation);\n',
-    '',
+    'core/actors/key-values/locking.ts',
+    'if (hasEnded(presentState(own).ended, transaction)) {',
+    'if (hasEnded(undefined, transaction)) {',
   ),
 );
+
+/** The coordinator matters only where the leader does not know of the end. */
+function withForgetfulLeader(mistake: Bug): Bug {
+  return { ...mistake, edits: [...mistake.edits, ...OVERTAKEN.edits] };
+}
 
 /** Those that only show where many are after the same. */
 const CONTENDED = ['turned-away-is-final'];
@@ -367,11 +372,11 @@ export const TRANSACTION_BUGS: readonly Bug[] = [
   ),
   ...KNOTS.map((mistake) => under('knots', mistake)),
   ...LINES.map((mistake) => under('line', mistake)),
-  under('late-transactions', COPY_KEEPS_LOCK),
-  under('all', COPY_AFTER_COMMIT),
-  under('all', REPEATED_AT_LEADER),
+  under('late-transactions', withForgetfulLeader(COPY_KEEPS_LOCK)),
+  under('all', withForgetfulLeader(COPY_AFTER_COMMIT)),
+  under('all', withForgetfulLeader(REPEATED_AT_LEADER)),
   under('hasty-scripts', SCRIPT_KEEPS_LOCKS),
-  under('hasty-scripts', OVERTAKEN),
+  under('all', OVERTAKEN),
   under('transactions', ASKED_ANEW),
   under('cold-transactions', APART),
   under('cold-transactions', RUNS),

@@ -6,6 +6,7 @@ import { send } from '../../../core/actors/turn.js';
 import { logIndex, monotonicMs, wallMs } from '../../../core/machine/units.js';
 import type { Forward } from '../../../core/messages/node-message.js';
 import { deliverAll } from '../../../core/node/delivery.js';
+import type { NodeEvent } from '../../../core/node/host.js';
 import { openNode } from '../../../core/node/open.js';
 import { KeyValueCode } from '../../../core/operations/command.js';
 import {
@@ -14,7 +15,7 @@ import {
   type LockNeed,
 } from '../../../core/operations/transaction-command.js';
 import { Driver, keyIn, OPTIONS, put } from './driver.js';
-import { set, type InFlight } from './support.js';
+import { set, type InFlight, type TestCluster } from './support.js';
 import { followerOf } from './transacting.js';
 
 const KEY = keyIn(1);
@@ -44,12 +45,41 @@ function asking(ephemeral?: true) {
   return { driver, cluster, node, id, request };
 }
 
+/** So many other transactions end that the leader forgets those before them. Then only the coordinator knows. */
+function forgetEnds(cluster: TestCluster, filter?: (one: InFlight) => boolean) {
+  const events = Array.from({ length: 2_048 }, (_, i) => ({
+    type: 'RequestReceived',
+    token: 10_000 + i,
+    request: { operation: { type: 'ReleaseTransactionLocks', group: 1, transaction: `other-${i}` } },
+  }));
+  cluster.turn(cluster.leader().id, ...(events as NodeEvent[]));
+  cluster.settle(filter);
+}
+
+it.each([
+  ['a rollback', []],
+  ['a commit in one partition', [KEY]],
+  ['a commit in two', [KEY, keyIn(2)]],
+])('after %s the leader refuses a late copy of a request, so its answer may be lost', (_end, keys) => {
+  const { driver, cluster, node, id, request } = asking();
+  cluster.settle();
+  for (const key of keys) driver.do(node, id, put(key, 'new'));
+  if (keys.length === 0) driver.rollback(node, id);
+  else driver.commit(node, id);
+
+  cluster.network = [request];
+  cluster.settle(({ message }) => message.type !== 'ForwardAnswer');
+
+  expect(driver.plain(node, set(KEY, 'after'))).toMatchObject({ code: KeyValueCode.set });
+});
+
 describe('a lock that a session gets after its end', () => {
   it('is given back when the request was late', () => {
     const { driver, cluster, node, id, request } = asking();
     cluster.network = cluster.network.filter((one) => one !== request);
     driver.rollback(node, id);
     expect(driver.plain(node, set(KEY, 'before'))).toMatchObject({ code: KeyValueCode.set });
+    forgetEnds(cluster);
 
     cluster.network = [...cluster.network, request];
     cluster.settle();
@@ -61,6 +91,7 @@ describe('a lock that a session gets after its end', () => {
     const { driver, cluster, node, id, request } = asking(ephemeral);
     cluster.settle();
     driver.rollback(node, id);
+    forgetEnds(cluster);
 
     cluster.network = [...cluster.network, request];
     cluster.settle();
@@ -96,6 +127,7 @@ describe('a copy of a request for a lock', () => {
       transaction: { type: 'CommitTransaction', handle: { id, coordinatorKey: 'k' } },
     });
     cluster.settle(inTime);
+    forgetEnds(cluster, inTime);
 
     cluster.network = [request];
     cluster.settle(inTime);

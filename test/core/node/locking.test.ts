@@ -211,9 +211,9 @@ describe('what is committed under the keys of a lock', () => {
     expect(tell(show('A'))).toMatchObject({ keys: [{ key: OTHER }] });
     tell(unlock('A'));
     tell(call({ ...set(OTHER, 'mortal').operation, expiresMs: 100 } as Operation));
-    expect(tell(show('A'))).toMatchObject({ keys: [{ key: OTHER, outcome: { code: KeyValueCode.got } }] });
+    expect(tell(show('C'))).toMatchObject({ keys: [{ key: OTHER, outcome: { code: KeyValueCode.got } }] });
     cluster.pass(130);
-    expect(tell(show('A'))).toMatchObject({ keys: [] });
+    expect(tell(show('C'))).toMatchObject({ keys: [] });
   });
 });
 

@@ -1,0 +1,30 @@
+/**
+ * The transactions that a leader has seen end. A late copy of their request for a lock must not get it: if the answer is lost, nobody
+ * releases that lock. Only the newest ones are kept; for others the coordinator releases the lock (`coordinator/late-locks.ts`).
+ */
+
+import { emptyOrderedMap, mapGet, mapSet, type OrderedMap } from '../../collections/ordered-map.js';
+import type { TransactionId } from '../../operations/transaction-command.js';
+
+/** Two generations, so that old entries go all at once. */
+export interface EndedTransactions {
+  readonly newer: OrderedMap<true>;
+  readonly older: OrderedMap<true>;
+}
+
+const GENERATION = 1_024;
+const NONE: EndedTransactions = { newer: emptyOrderedMap(), older: emptyOrderedMap() };
+
+export function withEnded(
+  ended: EndedTransactions | undefined,
+  transaction: TransactionId,
+): EndedTransactions {
+  const { newer, older } = ended ?? NONE;
+  const added = mapSet(newer, transaction, true);
+  return added.size < GENERATION ? { newer: added, older } : { newer: emptyOrderedMap(), older: added };
+}
+
+export function hasEnded(ended: EndedTransactions | undefined, transaction: TransactionId): boolean {
+  const { newer, older } = ended ?? NONE;
+  return mapGet(newer, transaction) ?? mapGet(older, transaction) ?? false;
+}
