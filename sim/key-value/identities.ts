@@ -77,20 +77,26 @@ type Seen = Parameters<NodeObserver['started']>[2];
 export function showMembers(rules: NodeObserver, desk: Desk, { saw }: Forgetting): NodeObserver {
   const running = new Map<NodeId, NodeId>();
   const versions = new Map<NodeId, number>();
+  /** The timer that a node has set before it took part, if that has not fired. */
+  const timers = new Map<NodeId, NodeEffect>();
 
   const begin = (node: NodeId, boot: Boot<Stored>, step: Step<NodeState, NodeEffect>): void => {
     const { identity } = step.state;
+    const earlier = timers.get(node);
+    for (const effect of step.effects) if (effect.type === 'SetTimer') timers.set(node, effect);
     if (identity === undefined || isMuted(step.state)) return;
     const { member } = identity;
     if (member !== node) desk.reach('node without its data taken in as a new member');
     running.set(node, member);
     const effects = effectsOfMember(step.effects).filter(({ type }) => type !== 'Reply');
+    if (earlier !== undefined) effects.unshift(earlier);
     rules.started(member, boot, { state: step.state, effects } as Seen, versions.get(node) ?? 0);
   };
 
   return {
     started(node, boot, step, version) {
       versions.set(node, version);
+      timers.delete(node);
       saw(undefined, step.state);
       begin(node, boot, step);
     },
@@ -98,6 +104,7 @@ export function showMembers(rules: NodeObserver, desk: Desk, { saw }: Forgetting
       saw(before, step.state);
       const member = running.get(node);
       if (member === undefined) {
+        if (turn.events.some(({ type }) => type === 'TimerFired')) timers.delete(node);
         noteWaiting(before, step.state, desk);
         const { incarnation } = step.state;
         return begin(node, { now: turn.now, entropy: turn.entropy, incarnation, stored: [] }, step);

@@ -1,7 +1,7 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, it } from 'vitest';
-import { parseTrace, run } from '../../../sim/index.js';
+import { keyValueRules, parseScenario, parseTrace, run } from '../../../sim/index.js';
 
 const FOLDER = fileURLToPath(new URL('../../../traces/', import.meta.url));
 const FILES = readdirSync(FOLDER).filter((name) => name.endsWith('.jsonl'));
@@ -13,6 +13,8 @@ describe('the corpus of traces', () => {
 
     const report = run(header.scenario);
 
+    // As `wavetank sim --scenario` reads it.
+    expect(parseScenario(header.scenario, { 'key-value': keyValueRules }).ok).toBe(true);
     expect(header.about).not.toBe('');
     expect(report.failure).toBeUndefined();
     expect(report.verdict).toBe('valid');
