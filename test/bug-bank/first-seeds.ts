@@ -7,7 +7,6 @@ export const FIRST_SEEDS: Readonly<Record<string, number>> = {
   'session-of-another-run': 95,
   'turned-away-is-final': 23,
   'late-floor-taken': 88,
-  'left-out-asks-nobody': 276,
   'leaving-never-leads': 90,
   'uncommitted-vote-lost': 90,
   'behind-commit-accepts-all': 109,
