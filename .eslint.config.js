@@ -78,7 +78,7 @@ const otherActors = {
 };
 
 export default tseslint.config(
-  { ignores: ['dist/', 'node_modules/', '.wavetank/'] },
+  { ignores: ['dist/', 'node_modules/', '.wavetank/', 'my-service/'] },
   ...tseslint.configs.strict,
   {
     files: ['**/*.ts'],

@@ -5,7 +5,7 @@ const ROOT = import.meta.dirname;
 
 /**
  * With `--mode built`, as in `npm test`, tests import the product from `dist/`, and Node loads it itself. Vitest's own loader turns every
- * import into a getter, which makes simulated runs several times slower. Without the mode, tests import the sources and need no build.
+ * import into a getter, which makes simulated runs slower. Without the mode, tests import the sources and need no build.
  */
 const built: Plugin = {
   name: 'built',

@@ -18,7 +18,7 @@ const PROJECT = dirname(createRequire(import.meta.url).resolve('wavetank/package
 const MAIN = join(PROJECT, 'dist/runtime-node/cli/main.js');
 const TSC = join(PROJECT, 'node_modules/typescript/bin/tsc');
 /** What guides write into their folder, what no example needs, and what is linked in parts. */
-const LEFT_OUT = new Set(['.git', '.wavetank', 'node_modules']);
+const LEFT_OUT = /^(\.git|\.wavetank|my-service|wavetank-failure-.*|node_modules)$/;
 const FIRST_PORT = 2070;
 const PORTS = 60;
 const STARTS_WITHIN_MS = 60_000;
@@ -51,7 +51,7 @@ interface Launched {
 export async function openWorkplace(): Promise<Workplace> {
   const folder = mkdtempSync(join(tmpdir(), 'wavetank-guide-'));
   for (const name of readdirSync(PROJECT)) {
-    if (!LEFT_OUT.has(name)) symlinkSync(join(PROJECT, name), join(folder, name));
+    if (!LEFT_OUT.test(name)) symlinkSync(join(PROJECT, name), join(folder, name));
   }
   // As after `npm install`, for projects below this folder.
   mkdirSync(join(folder, 'node_modules'));
