@@ -107,3 +107,7 @@ export { timestampOf } from './transactions/names.js';
 export * from './wire/index.js';
 export * from './wal/index.js';
 export { isStateKey } from './actors/background-writer/journal.js';
+
+export { forEachLoaded } from './collections/paged-map.js';
+export { forEachLeaf, PageFault, type Page } from './collections/tree-node.js';
+export { withPageLoaded } from './wire/records/leaf-pages.js';

@@ -23,6 +23,8 @@ import {
   type LeaderState,
   type Unseen,
 } from './leader-state.js';
+import { forEachLoaded } from '../collections/paged-map.js';
+import type { Page } from '../collections/tree-node.js';
 
 /** Entries that a leader looks at in one turn for leases of earlier leaders. */
 const LOOKED_AT_ONCE = 1_024;
@@ -102,6 +104,12 @@ function harmlessRead({ space, name }: Lapse): Operation {
   }
 }
 
+/** Continues the search for leases of earlier leaders, because the keys that were missing are in memory now. */
+export function findLeases(turn: Turn, own: LeaderActor): void {
+  if (leadingState(own) !== undefined && own.group.partition.applied >= own.group.raft.termStart)
+    lookForUnseen(turn, own);
+}
+
 /** Continues, some entries at a time, through all that there was when this leadership began. */
 function lookForUnseen(turn: Turn, own: LeaderActor): void {
   let room = LOOKED_AT_ONCE;
@@ -115,7 +123,12 @@ function lookForUnseen(turn: Turn, own: LeaderActor): void {
 
 function lookFrom(
   turn: Turn,
-  { group: { partition } }: LeaderActor,
+  {
+    group: {
+      partition,
+      raft: { group },
+    },
+  }: LeaderActor,
   state: LeaderState,
   { space, from }: Unseen,
   room: number,
@@ -138,7 +151,21 @@ function lookFrom(
     leases = withLease(leases, { space, name, armedAt: lease.armedAt, endsAt });
     return true;
   };
-  if (space === 'key') mapForEach(partition.keys, visit, from);
+  const visitPage = ({ first, timed }: Page): boolean => {
+    if (!timed && lookedAt < room) {
+      lookedAt += 1;
+      return true;
+    }
+    stoppedAt = first > from ? first : from;
+    if (lookedAt < room) {
+      const search = { type: 'TimedKeys', from: stoppedAt } as const;
+      const then = { to: 'key-values', type: 'FindLeases', group } as const;
+      send(turn, { to: 'consensus', type: 'AwaitPages', group, work: { type: 'Search', search, then } });
+    }
+    lookedAt = room;
+    return false;
+  };
+  if (space === 'key') forEachLoaded(partition.keys, from, visit, visitPage);
   else if (space === 'lock') mapForEach(partition.locks, visit, from);
   else mapForEach(holds, visit, from);
   if (stoppedAt !== undefined) return { leases, lookedAt, next: { space, from: stoppedAt } };

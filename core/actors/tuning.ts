@@ -123,11 +123,24 @@ export const NODE_TUNING = {
     least: 1,
     about: 'A leader looks this often for archived revisions that are no longer retained.',
   },
+  hotRevisions: {
+    default: 1,
+    least: 1,
+    most: 16,
+    about:
+      'Superseded revisions that stay with their key at least. Older ones are archived on the disk, 16 at a time. The same on every node.',
+  },
+  maxKeyBytesInMemory: {
+    default: 512 << 20,
+    least: 0,
+    about:
+      'Estimated memory for keys with their small values, in all partitions of a node; the rest is on the disk. A server lowers the default to fit its memory limit.',
+  },
   separateValuesFrom: {
     default: 512,
     least: 1,
     about:
-      'Values of at least this many bytes are separated from the rest of a partition, which stays in memory as a whole: memory holds those that were used last, the disk all of them.',
+      'Values of at least this many bytes are separated from their keys: memory holds those that were used last, the disk all of them.',
   },
   maxValueBytesInMemory: {
     default: 256 << 20,
@@ -207,7 +220,7 @@ export const NODE_TUNING = {
     default: 65_536,
     least: 1,
     about:
-      'Reads, and whatever else waits for a leader to be confirmed, that a node holds at a time; beyond it a client is told to try again.',
+      'Reads, and whatever else waits for a leader to be confirmed or for keys from the disk, that a node holds at a time; beyond it a client is told to try again.',
   },
   expirySweepMs: {
     default: 1_000,
@@ -333,6 +346,8 @@ export const OPTIONAL_TUNABLES = [
   'maxWaitingHolds',
   'maxEntityMessages',
   'entityTimeLimitMs',
+  'hotRevisions',
+  'maxKeyBytesInMemory',
 ] as const satisfies readonly TunableName[];
 type OptionalTunable = (typeof OPTIONAL_TUNABLES)[number];
 

@@ -4,28 +4,32 @@
  * Keys are ordered by UTF-16 code unit (as `<` does), never by a locale. Reading, writing and removing cost O(log n);
  * visiting k entries costs O(log n + k). A removal deletes an empty leaf, but does not merge short ones. This is
  * simpler, and the height never exceeds that of the map at its largest.
+ *
+ * Every function throws `PageFault` when it needs a leaf that its owner has moved to the disk (`paged-map.ts`).
  */
 
 import { listWith, listWithout } from './list.js';
-
-const MAX_KEYS = 32;
-
-interface Leaf<V> {
-  readonly keys: readonly string[];
-  readonly values: readonly V[];
-}
-
-interface Branch<V> {
-  /** In ascending order; `keys[i]` is not above the smallest key below `children[i]`. */
-  readonly keys: readonly string[];
-  readonly children: readonly TreeNode<V>[];
-}
-
-type TreeNode<V> = Leaf<V> | Branch<V>;
+import {
+  childFor,
+  countBelow,
+  forEachInLeaf,
+  isBranch,
+  lastLeaf,
+  leafFor,
+  loaded,
+  MAX_KEYS,
+  smallestKey,
+  type Leaf,
+  type Page,
+  type PageList,
+  type TreeNode,
+} from './tree-node.js';
 
 export interface OrderedMap<V> {
   readonly size: number;
   readonly root: TreeNode<V>;
+  /** Pages whose leaves have changed, until the owner takes them; absent for none. */
+  readonly stale?: PageList;
 }
 
 const EMPTY_LEAF: Leaf<never> = { keys: [], values: [] };
@@ -35,31 +39,8 @@ export function emptyOrderedMap<V>(): OrderedMap<V> {
   return EMPTY;
 }
 
-function isBranch<V>(node: TreeNode<V>): node is Branch<V> {
-  return 'children' in node;
-}
-
-/** How many of `keys` are below `key`. */
-function countBelow(keys: readonly string[], key: string): number {
-  let low = 0;
-  let high = keys.length;
-  while (low < high) {
-    const middle = (low + high) >>> 1;
-    if ((keys[middle] as string) < key) low = middle + 1;
-    else high = middle;
-  }
-  return low;
-}
-
-/** The position of the child that has `key`, if the map has it. */
-function childFor(keys: readonly string[], key: string): number {
-  const below = countBelow(keys, key);
-  return below < keys.length && keys[below] === key ? below : Math.max(below - 1, 0);
-}
-
 export function mapGet<V>(map: OrderedMap<V>, key: string): V | undefined {
-  let node = map.root;
-  while (isBranch(node)) node = node.children[childFor(node.keys, key)] as TreeNode<V>;
+  const node = loaded(leafFor(map.root, key));
   const at = countBelow(node.keys, key);
   return node.keys[at] === key ? node.values[at] : undefined;
 }
@@ -74,7 +55,18 @@ export function mapSet<V>(map: OrderedMap<V>, key: string, value: V): OrderedMap
           keys: [smallestKey(change.node), smallestKey(change.split)],
           children: [change.node, change.split],
         };
-  return { size: change.added ? map.size + 1 : map.size, root };
+  return changed(map, change.added ? map.size + 1 : map.size, root, change.page);
+}
+
+/** @param page that of the leaf which was changed. */
+function changed<V>(
+  { stale }: OrderedMap<V>,
+  size: number,
+  root: TreeNode<V>,
+  page: Page | undefined,
+): OrderedMap<V> {
+  if (page !== undefined) return { size, root, stale: { page, rest: stale } };
+  return stale === undefined ? { size, root } : { size, root, stale };
 }
 
 interface SetChange<V> {
@@ -82,27 +74,30 @@ interface SetChange<V> {
   /** The upper half, if the node became too large. */
   readonly split: TreeNode<V> | undefined;
   readonly added: boolean;
+  readonly page: Page | undefined;
 }
 
 function setIn<V>(node: TreeNode<V>, key: string, value: V): SetChange<V> {
-  if (!isBranch(node)) return setInLeaf(node, key, value);
+  if (!isBranch(node)) return setInLeaf(loaded(node), key, value);
   const at = childFor(node.keys, key);
   const change = setIn(node.children[at] as TreeNode<V>, key, value);
   const children = node.children.slice();
   children[at] = change.node;
-  const known = key < smallestKey(node) ? [key, ...node.keys.slice(1)] : node.keys;
+  const known = at === 0 && key < smallestKey(node) ? [key, ...node.keys.slice(1)] : node.keys;
   if (change.split === undefined) {
-    return { node: { keys: known, children }, split: undefined, added: change.added };
+    return { node: { keys: known, children }, split: undefined, added: change.added, page: change.page };
   }
   const keys = known.slice();
   children.splice(at + 1, 0, change.split);
   keys.splice(at + 1, 0, smallestKey(change.split));
-  if (keys.length <= MAX_KEYS) return { node: { keys, children }, split: undefined, added: change.added };
+  if (keys.length <= MAX_KEYS)
+    return { node: { keys, children }, split: undefined, added: change.added, page: change.page };
   const half = keys.length >>> 1;
   return {
     node: { keys: keys.slice(0, half), children: children.slice(0, half) },
     split: { keys: keys.slice(half), children: children.slice(half) },
     added: change.added,
+    page: change.page,
   };
 }
 
@@ -111,17 +106,19 @@ function setInLeaf<V>(leaf: Leaf<V>, key: string, value: V): SetChange<V> {
   if (leaf.keys[at] === key) {
     const values = leaf.values.slice();
     values[at] = value;
-    return { node: { keys: leaf.keys, values }, split: undefined, added: false };
+    return { node: { keys: leaf.keys, values }, split: undefined, added: false, page: leaf.page };
   }
   const keys = listWith(leaf.keys, key, at);
   const values = listWith(leaf.values, value, at);
-  if (keys.length <= MAX_KEYS) return { node: { keys, values }, split: undefined, added: true };
+  if (keys.length <= MAX_KEYS)
+    return { node: { keys, values }, split: undefined, added: true, page: leaf.page };
   // An even split would leave half-empty leaves if keys only grow, as ids and indexes do.
   const half = at === keys.length - 1 ? MAX_KEYS : keys.length >>> 1;
   return {
     node: { keys: keys.slice(0, half), values: values.slice(0, half) },
     split: { keys: keys.slice(half), values: values.slice(half) },
     added: true,
+    page: leaf.page,
   };
 }
 
@@ -141,49 +138,44 @@ export function mapAppend<V>(
     // The first entry is set as usual, because the last leaf may be full.
     appended = mapSet(appended, keys[at] as string, values[at] as V);
     at += 1;
-    const count = Math.min(MAX_KEYS - lastLeaf(appended.root).keys.length, keys.length - at);
+    const count = Math.min(MAX_KEYS - loaded(lastLeaf(appended.root)).keys.length, keys.length - at);
     if (count === 0) continue;
     const root = appendIn(appended.root, keys.slice(at, at + count), values.slice(at, at + count));
-    appended = { size: appended.size + count, root };
+    appended = changed(appended, appended.size + count, root, undefined);
     at += count;
   }
   return appended;
 }
 
-function lastLeaf<V>(root: TreeNode<V>): Leaf<V> {
-  let node = root;
-  while (isBranch(node)) node = node.children[node.children.length - 1] as TreeNode<V>;
-  return node;
-}
-
 function appendIn<V>(node: TreeNode<V>, keys: readonly string[], values: readonly V[]): TreeNode<V> {
-  if (!isBranch(node)) return { keys: node.keys.concat(keys), values: node.values.concat(values) };
+  if (!isBranch(node))
+    return { keys: loaded(node).keys.concat(keys), values: loaded(node).values.concat(values) };
   const children = node.children.slice();
   const last = children.length - 1;
   children[last] = appendIn(children[last] as TreeNode<V>, keys, values);
   return { keys: node.keys, children };
 }
 
-function smallestKey<V>(node: TreeNode<V>): string {
-  return node.keys[0] as string;
-}
-
 /** The map without `key`. */
 export function mapDelete<V>(map: OrderedMap<V>, key: string): OrderedMap<V> {
-  if (mapGet(map, key) === undefined) return map;
-  let root = deleteIn(map.root, key);
+  const leaf = loaded(leafFor(map.root, key));
+  const position = countBelow(leaf.keys, key);
+  if (leaf.keys[position] !== key) return map;
+  let root = deleteIn(map.root, key, position);
   while (root !== undefined && isBranch(root) && root.children.length === 1) root = root.children[0];
-  return root === undefined ? emptyOrderedMap() : { size: map.size - 1, root };
+  if (root === undefined && leaf.page === undefined && map.stale === undefined) return emptyOrderedMap();
+  return changed(map, map.size - 1, root ?? EMPTY_LEAF, leaf.page);
 }
 
-function deleteIn<V>(node: TreeNode<V>, key: string): TreeNode<V> | undefined {
+/** @param position that of the key in its leaf. */
+function deleteIn<V>(node: TreeNode<V>, key: string, position: number): TreeNode<V> | undefined {
   if (!isBranch(node)) {
-    const at = countBelow(node.keys, key);
-    if (node.keys.length === 1) return undefined;
-    return { keys: listWithout(node.keys, at), values: listWithout(node.values, at) };
+    const { keys, values } = loaded(node);
+    if (keys.length === 1) return undefined;
+    return { keys: listWithout(keys, position), values: listWithout(values, position) };
   }
   const at = childFor(node.keys, key);
-  const child = deleteIn(node.children[at] as TreeNode<V>, key);
+  const child = deleteIn(node.children[at] as TreeNode<V>, key, position);
   if (child === undefined) {
     if (node.children.length === 1) return undefined;
     return { keys: listWithout(node.keys, at), children: listWithout(node.children, at) };
@@ -216,10 +208,7 @@ function visitIn<V>(
     }
     return true;
   }
-  for (let i = countBelow(node.keys, from); i < node.keys.length; i += 1) {
-    if (visit(node.keys[i] as string, node.values[i] as V) === false) return false;
-  }
-  return true;
+  return forEachInLeaf(loaded(node), from, visit);
 }
 
 export interface MapEntry<V> {
@@ -241,7 +230,8 @@ function floorIn<V>(node: TreeNode<V>, key: string): MapEntry<V> | undefined {
     }
     return undefined;
   }
-  const below = countBelow(node.keys, key);
-  const at = node.keys[below] === key ? below : below - 1;
-  return at < 0 ? undefined : { key: node.keys[at] as string, value: node.values[at] as V };
+  const { keys, values } = loaded(node);
+  const below = countBelow(keys, key);
+  const at = keys[below] === key ? below : below - 1;
+  return at < 0 ? undefined : { key: keys[at] as string, value: values[at] as V };
 }

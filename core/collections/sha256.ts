@@ -7,7 +7,7 @@ import { sha256 as digest } from '@noble/hashes/sha2.js';
 import { bytesToHex } from '@noble/hashes/utils.js';
 
 /** From this size on, the platform's implementation is faster despite the cost of the call. */
-const LONG_BYTES = 16 << 10;
+const LONG_BYTES = 128;
 
 let digestOfPlatform: ((bytes: Uint8Array) => string) | undefined;
 

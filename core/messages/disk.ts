@@ -4,6 +4,8 @@ import type { LogIndex, NodeId, Term } from '../machine/units.js';
 import type { Configuration } from '../raft/configuration.js';
 import type { Entry } from '../raft/messages.js';
 import type { StoredIdentity } from './identity.js';
+import type { Page } from '../collections/tree-node.js';
+import type { ValueReference } from '../partition/value-reference.js';
 
 /** The values under a node's storage keys; `journal.ts` says which key holds which. */
 export type Stored =
@@ -68,4 +70,15 @@ export interface StoredChunk {
 export interface StoredValue {
   readonly type: 'Value';
   readonly bytes: Uint8Array;
+}
+
+/** A page of keys with its record. */
+export interface PageRecord {
+  readonly page: Page;
+  readonly bytes: Uint8Array;
+}
+
+export interface NewPage extends PageRecord {
+  /** What its entries refer to. */
+  readonly references: readonly ValueReference[];
 }

@@ -4,9 +4,10 @@ import type { GroupId, LogIndex, NodeId, WriteNumber } from '../machine/units.js
 import type { Operation, ReadOperation } from '../operations/command.js';
 import type { PartitionState } from '../partition/partition.js';
 import type { PastChange } from '../partition/mvcc/archived-revisions.js';
-import type { Stored } from './disk.js';
+import type { NewPage, Stored } from './disk.js';
 import type { ReplyAddress } from './execution.js';
 import type { SnapshotAnswer, SnapshotChunk } from './node-message.js';
+import type { Page } from '../collections/tree-node.js';
 
 export type ToBackgroundWriter =
   /** Answer a read from this state of the partition, when all values that it shows are in memory. */
@@ -28,6 +29,28 @@ export type ToBackgroundWriter =
       readonly after: PartitionState;
       readonly index: LogIndex;
       readonly pages: PastChange | undefined;
+    }
+  /** Consensus gets `PageLoaded` for each of these pages of keys. It asks again while it lacks them. */
+  | {
+      readonly to: 'background-writer';
+      readonly type: 'LoadPages';
+      readonly group: GroupId;
+      readonly pages: readonly Page[];
+    }
+  /** The state refers to these new pages of keys. */
+  | {
+      readonly to: 'background-writer';
+      readonly type: 'WritePages';
+      readonly group: GroupId;
+      readonly pages: readonly NewPage[];
+    }
+  /** From this index on, the state refers to these pages of keys no more. */
+  | {
+      readonly to: 'background-writer';
+      readonly type: 'DropPages';
+      readonly group: GroupId;
+      readonly pages: readonly Page[];
+      readonly index: LogIndex;
     }
   /** The snapshot of a leader has replaced the state of the partition. */
   | {

@@ -14,6 +14,8 @@ import type {
   SpokenMessage,
 } from './node-message.js';
 import type { Roster } from './roster.js';
+import type { Search } from '../partition/paging/footprint.js';
+import type { PageRecord } from './disk.js';
 
 /** What a leader adds to an operation when it makes a command of it. */
 export type Addition = Pick<Command, 'lapsed' | 'take' | 'trim'>;
@@ -137,6 +139,13 @@ type FromMembership =
   | { readonly to: 'consensus'; readonly type: 'CheckTransfer'; readonly group: GroupId };
 
 type FromBackgroundWriter =
+  /** The answer to `LoadPages`, for one page. */
+  | {
+      readonly to: 'consensus';
+      readonly type: 'PageLoaded';
+      readonly group: GroupId;
+      readonly record: PageRecord;
+    }
   /** A snapshot of the group's own state is complete: drop the log before it. */
   | {
       readonly to: 'consensus';
@@ -179,7 +188,37 @@ export type LeaderWork =
   /** Are there transactions that nobody has finished? */
   | { readonly to: 'intent-resolver'; readonly type: 'Resolve'; readonly group: GroupId };
 
+/** The pages are in memory with which a leader's search continues. */
+export type SearchGoesOn =
+  | { readonly to: 'key-values'; readonly type: 'FindLeases' | 'FindOldRevisions'; readonly group: GroupId }
+  | {
+      readonly to: 'entities';
+      readonly type: 'FindTimers';
+      readonly group: GroupId;
+      readonly term: Term;
+      readonly from: string;
+    };
+
+/** Work that needs keys which are on the disk. */
+export type WaitingWork =
+  /** A write or a stale read. It is submitted again. */
+  | { readonly type: 'Submitted'; readonly execution: Execution }
+  /** An operation that was confirmed in this term. It also waits until the log is applied up to the index. */
+  | {
+      readonly type: 'Confirmed';
+      readonly execution: Execution;
+      readonly term: Term;
+      readonly index: LogIndex;
+    }
+  | { readonly type: 'Search'; readonly search: Search; readonly then: SearchGoesOn };
+
 type Other =
+  | {
+      readonly to: 'consensus';
+      readonly type: 'AwaitPages';
+      readonly group: GroupId;
+      readonly work: WaitingWork;
+    }
   | { readonly to: 'consensus'; readonly type: 'TimerDue' }
   | {
       readonly to: 'consensus';

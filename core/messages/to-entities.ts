@@ -3,8 +3,10 @@
 import type { GroupId, Term } from '../machine/units.js';
 import type { EntityAddress, Execution } from './execution.js';
 import type { ForwardResult } from './node-message.js';
+import type { SearchGoesOn } from './to-consensus.js';
 
 export type ToEntities =
+  | Extract<SearchGoesOn, { readonly to: 'entities' }>
   /** This node leads the group in that term, or leads it no longer. */
   | {
       readonly to: 'entities';

@@ -3,8 +3,10 @@
 import type { TransactionId } from '../operations/transaction-command.js';
 import type { Execution } from './execution.js';
 import type { ToLeaseOwner } from './to-lease-owner.js';
+import type { SearchGoesOn } from './to-consensus.js';
 
 export type ToKeyValues =
+  | Extract<SearchGoesOn, { readonly to: 'key-values' }>
   | ToLeaseOwner<'key-values'>
   /** The log holds this operation, but it was not executed: the write intent of that transaction excluded it. */
   | {

@@ -146,7 +146,8 @@ function enter(
   const turn = openNode(options, begun, now, entropy);
   // What was applied for stale reads only is now treated as anything that is applied: checkpoints, values on the disk.
   radixForEach(groups, ({ raft, partition }, id) => {
-    if (partition.applied > raft.log.baseIndex) openGroup(turn, turn.consensus, groupId(id));
+    if (partition.applied > raft.log.baseIndex || partition.applied < raft.commit)
+      openGroup(turn, turn.consensus, groupId(id));
   });
   const next = finish(turn);
   return { ...step, state: next.state, effects: [...step.effects, ...next.effects] };

@@ -53,6 +53,8 @@ export function openNode(
     areLinksChecked: false,
     bundles: EMPTY_LIST,
     isDiskLow: state.isDiskLow,
+    keyBytes: state.keyBytes,
+    addedKeyBytes: 0,
   };
   const writer: BackgroundWriter = {
     groups: state.groups,

@@ -31,6 +31,7 @@ import type { Entry } from '../raft/messages.js';
 import { nextDeadline, restoreRaft } from '../raft/state.js';
 import { drawPatience } from '../raft/turn.js';
 import type { GroupState, NodeState } from './state.js';
+import { bytesInMemory, measure } from '../partition/paging/paged-maps.js';
 
 export function patienceOf(
   { electionTimeoutMs, node }: NodeOptions,
@@ -46,6 +47,7 @@ export function restoreNode(options: NodeOptions, boot: Boot<Stored>): NodeState
   let groups = emptyRadixArray<GroupState>();
   let values = emptyRadixArray<GroupValues>();
   let groupAlarms: NodeState['groupAlarms'];
+  let allKeyBytes = 0;
   for (let number = options.meta ? 0 : 1; number <= options.partitions; number += 1) {
     const id = groupId(number);
     const known = recovered.get(id);
@@ -60,14 +62,19 @@ export function restoreNode(options: NodeOptions, boot: Boot<Stored>): NodeState
     if (alarmAt !== undefined) groupAlarms = addDeadline(groupAlarms, alarmAt, id);
     const kept = known === undefined ? undefined : recoveredValues(known);
     if (kept !== undefined) values = radixSet(values, id, kept);
+    const partition = image.snapshot?.state ?? EMPTY_PARTITION;
+    const keyBytes = id === META_GROUP ? 0 : bytesInMemory(measure(partition, 0));
+    allKeyBytes += keyBytes;
     groups = radixSet<GroupState>(groups, id, {
       raft,
-      partition: image.snapshot?.state ?? EMPTY_PARTITION,
+      partition,
       waiting: emptyRadixArray(),
       proposed: emptyOrderedMap(),
       ledIn: undefined,
       alarmAt,
       silenceCountsFrom: monotonicMs(boot.now.monotonic + 2 * options.electionTimeoutMs),
+      keyBytes,
+      paging: undefined,
       journal: known?.journal ?? emptyJournal(id),
       keyValues: undefined,
       locks: undefined,
@@ -96,6 +103,7 @@ export function restoreNode(options: NodeOptions, boot: Boot<Stored>): NodeState
     links: EMPTY_LIST,
     heard: EMPTY_LIST,
     beatAt: undefined,
+    keyBytes: allKeyBytes,
     writing: EMPTY_LIST,
     sending: EMPTY_LIST,
     receiving: EMPTY_LIST,

@@ -76,6 +76,7 @@ export interface NodeState {
   readonly heard: readonly HeardNode[];
   readonly beatAt: MonotonicMs | undefined;
   readonly isDiskLow?: true | undefined;
+  readonly keyBytes: number;
 
   // Background writer.
   readonly writing: readonly SnapshotWriting[];

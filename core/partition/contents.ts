@@ -25,6 +25,15 @@ export interface Contents {
    * some.
    */
   readonly past?: Past;
+  /** Absent until a leaf of this replica becomes a page (`paging/paged-maps.ts`). */
+  readonly paged?: Paged;
+}
+
+export interface Paged {
+  /** The number of pages that were ever written. */
+  readonly written: number;
+  /** How many records fewer a snapshot has, because one record of a page stands for all its entries. */
+  readonly saved: number;
 }
 
 /** What a partition stores separately from its state. */
@@ -33,6 +42,8 @@ export interface KeptApart {
   readonly separateFrom: number;
   /** Encodes pages of archived revisions (`partition/mvcc/archived-revisions.ts`). If absent, versions that do not fit into an entry are dropped. */
   readonly encodeVersions?: EncodeVersions;
+  /** How many superseded versions stay in an entry when the others are archived; `MAX_HISTORY` when absent. */
+  readonly hotRevisions?: number;
 }
 
 export const NOTHING_KEPT_APART: KeptApart = { separateFrom: Number.POSITIVE_INFINITY };
@@ -75,14 +86,16 @@ export function endOfLease(stampedAt: Timestamp, expiresMs: number): Timestamp {
  */
 export function withRetention<T extends object>(
   made: T & OptionalContents,
-  { retention, past }: Contents,
+  { retention, past, paged }: Contents,
 ): T {
   if (retention !== undefined) made.retention = retention;
   if (past !== undefined) made.past = past;
+  if (paged !== undefined) made.paged = paged;
   return made;
 }
 
 interface OptionalContents {
   retention?: Retention;
   past?: Past;
+  paged?: Paged;
 }

@@ -41,8 +41,8 @@ export interface KeyVersion {
 export const MAX_HISTORY = 16;
 
 /**
- * The same limit where older versions are archived in pages (`partition/mvcc/archived-revisions.ts`). When it is exceeded, all but the newest
- * `MAX_HISTORY` versions are archived at once.
+ * The same limit where older versions are archived in pages (`partition/mvcc/archived-revisions.ts`). `MAX_HISTORY`
+ * versions are archived at once, as soon as `hotRevisions` newer ones are there.
  */
 export const MAX_UNPAGED_HISTORY = 31;
 

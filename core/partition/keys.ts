@@ -90,7 +90,7 @@ function setKey(
     lastModified: nextStamp(contents, command.stampedAt),
   };
   const life = lifetime(index, command, operation.expiresMs);
-  const version = superseding(current, keepsHistory, fresh, life, hasPages(apart));
+  const version = superseding(current, keepsHistory, fresh, life, apart);
   return withVersion(contents, operation.key, KeyValueCode.set, version, apart);
 }
 
@@ -105,7 +105,7 @@ function deleteKey(
     return { contents, outcome: refusal(KeyValueCode.doesNotExist) };
   }
   const fresh = { value: null, lastModified: nextStamp(contents, stampedAt), deleted: true };
-  const version = superseding(current, true, fresh, FOR_EVER, hasPages(apart));
+  const version = superseding(current, true, fresh, FOR_EVER, apart);
   return withVersion(contents, key, KeyValueCode.deleted, version, apart);
 }
 
@@ -161,9 +161,9 @@ export function superseding(
   keepsHistory: boolean,
   { value, lastModified, deleted = false, revisions = 1 }: Fresh,
   { expires, expiresMs, armedAt }: Lifetime,
-  inPages: boolean,
+  apart: KeptApart,
 ): NewVersion {
-  const { history, forgotten, paged } = keptVersions(current, keepsHistory, inPages);
+  const { history, forgotten, paged } = keptVersions(current, keepsHistory, apart);
   const next = revision((current?.revision ?? NEVER_WRITTEN) + revisions);
   const lapsedAt = ZERO_TIMESTAMP;
   if (revisions > 1) {
@@ -200,16 +200,16 @@ export function superseding(
   return { entry, paged };
 }
 
-function keptVersions(current: KeyEntry | undefined, keepsHistory: boolean, inPages: boolean): Kept {
+function keptVersions(current: KeyEntry | undefined, keepsHistory: boolean, apart: KeptApart): Kept {
   if (current === undefined) return NOTHING_KEPT;
   if (!keepsHistory) return historyWithout(current);
-  return inPages ? pagedAfter(current) : historyAfter(current);
+  return hasPages(apart) ? pagedAfter(current, apart.hotRevisions) : historyAfter(current);
 }
 
 const NOTHING_KEPT: Kept = { history: [], forgotten: undefined };
 
 /** Whether versions that do not fit into an entry are archived in pages; otherwise they are dropped. */
-export function hasPages({ encodeVersions }: KeptApart): boolean {
+function hasPages({ encodeVersions }: KeptApart): boolean {
   return encodeVersions !== undefined;
 }
 

@@ -29,11 +29,15 @@ export function orderOf<Stored>(
   const log = changes.filter((change) => !isState(keyOf(change)));
   const state = changes.filter((change) => isState(keyOf(change)));
   const first = state.filter(({ type }) => type === 'Put' || (type === 'Drop' && log.length === 0));
+  const lastPut = new Map<string, number>();
+  state.forEach((change, position) => {
+    if (change.type === 'Put') lastPut.set(change.key, position);
+  });
   const last = state.flatMap((change, position): readonly Removal[] => {
     if (change.type === 'Put' || (change.type === 'Drop' && log.length === 0)) return [];
-    const later = state.slice(position + 1);
-    if (change.type === 'DropRange') return sparing(change, later);
-    return later.some((put) => put.type === 'Put' && put.key === change.key) ? [] : [change];
+
+    if (change.type === 'DropRange') return sparing(change, state.slice(position + 1));
+    return (lastPut.get(change.key) ?? -1) > position ? [] : [change];
   });
   return { first, log, last };
 }

@@ -27,6 +27,7 @@ import {
   type Outcome,
   type ReadIndexAnswer,
   type ReadWait,
+  type PendingRead,
 } from '../../core/index.js';
 import { isQuorum } from './raft/quorum.js';
 import { PropertyBroken } from '../world/world.js';
@@ -56,6 +57,8 @@ interface Asked {
   answered: boolean;
   /** The places in the group's history at which it was seen to wait for values, rightly. */
   readonly rested: Set<number>;
+  /** It was rightly confirmed, and then waited for keys from the disk. */
+  isConfirmed: boolean;
 }
 
 export interface AnswerRules {
@@ -65,6 +68,12 @@ export interface AnswerRules {
   said(node: number, to: number, message: NodeMessage, turn: Served): void;
   /** A read has come to its point, and waits for values from the node's disk: what it rests on is looked at now. */
   waits(node: number, wait: ReadWait, turn: Served): void;
+  /** An operation was confirmed for this index, and waits for keys from the disk: its confirmation is looked at now. */
+  waitsForKeys(
+    node: number,
+    work: { readonly execution: PendingRead['execution']; readonly index: number },
+    turn: Served,
+  ): void;
   replied(node: number, token: number, answer: ClientAnswer, turn: Served): void;
   crashed(node: number): void;
 }
@@ -154,7 +163,15 @@ export function createAnswerRules(desk: AnswerDesk): AnswerRules {
     floor: desk.lastCommitted(groupOfOperation(operation, desk.partitions)),
     answered: false,
     rested: new Set(),
+    isConfirmed: false,
   });
+
+  const askedAt = (node: number, group: number, replyTo: ReadWait['replyTo']): Asked | undefined =>
+    replyTo.type === 'Client'
+      ? asked.get(node)?.get(replyTo.token)
+      : replyTo.type === 'Node'
+        ? forwarded.get(`${node}<${replyTo.node}/${group}/${replyTo.requestId}`)
+        : undefined;
 
   const noteConfirmation = (node: number, from: number, group: number, answer: HeartbeatAnswer): void => {
     // Round 0 confirms nothing: it only says that a term is over, perhaps in the turn that still answers for it.
@@ -195,7 +212,7 @@ export function createAnswerRules(desk: AnswerDesk): AnswerRules {
     known: Asked,
     turn: Served,
   ): void => {
-    const { operation, requestId, atUs } = known;
+    const { operation, requestId } = known;
     if (known.rested.has(index)) return desk.reach('read answered from the disk');
     // What stands in the log was agreed on.
     if (isOfRequest(desk.referenceOf(group), index, requestId, operation)) return;
@@ -204,6 +221,18 @@ export function createAnswerRules(desk: AnswerDesk): AnswerRules {
     if (mode !== 'follower' && !isEphemeral(operation)) {
       desk.shown(node, group, operation, { index, told, nowMs: turn.nowMs });
     }
+    if (known.isConfirmed) desk.reach('read waited for keys from the disk');
+    else checkMode(node, group, index, known, turn);
+  };
+
+  const checkMode = (
+    node: number,
+    group: number,
+    index: number,
+    { operation, atUs }: Asked,
+    turn: Served,
+  ): void => {
+    const mode = 'mode' in operation ? operation.mode : undefined;
     if (mode === 'lease') {
       const before = turn.before(group);
       const after = turn.after(group);
@@ -402,15 +431,16 @@ export function createAnswerRules(desk: AnswerDesk): AnswerRules {
       if (mustBeLed(known.operation, result.outcome))
         checkRested(node, group, result.index, result.outcome, known, turn);
     },
+    waitsForKeys(node, { execution: { group, replyTo, operation }, index }, turn) {
+      const known = askedAt(node, group, replyTo);
+      if (known === undefined || known.isConfirmed || isLocking(operation)) return;
+      checkMode(node, group, index, known, turn);
+      known.isConfirmed = true;
+    },
     waits(node, { group, replyTo, image, operation }, turn) {
       // What a node asks for its transactions it tells nobody else.
       if (replyTo.type === 'Client' && replyTo.token < 0) return;
-      const known =
-        replyTo.type === 'Client'
-          ? asked.get(node)?.get(replyTo.token)
-          : replyTo.type === 'Node'
-            ? forwarded.get(`${node}<${replyTo.node}/${group}/${replyTo.requestId}`)
-            : undefined;
+      const known = askedAt(node, group, replyTo);
       if (known === undefined) {
         throw new PropertyBroken(
           'answers are asked for',

@@ -90,6 +90,7 @@ import {
   execute,
   type Reference,
 } from './reference.js';
+import { createKeyPages, type KeyPages } from './key-pages.js';
 
 export type NodeObserver = Observer<NodeState, NodeMessage, ClientCall, ClientAnswer, Stored>;
 
@@ -132,7 +133,11 @@ interface Run {
 }
 
 /** @param desk takes note of what the run comes by. */
-export function createNodeRules(settings: RuleSettings, desk: Desk = NO_DESK): NodeObserver {
+export function createNodeRules(
+  settings: RuleSettings,
+  desk: Desk = NO_DESK,
+  pages: KeyPages = createKeyPages(),
+): NodeObserver {
   const { partitions, retryWindow = RETRY_WINDOW, snapshots } = settings;
   const landmarks = createLandmarks((feature) => desk.reach(feature));
   // By group, and by node and group: all are small numbers, so places in lists.
@@ -151,6 +156,7 @@ export function createNodeRules(settings: RuleSettings, desk: Desk = NO_DESK): N
   const writtenOf = (node: number, group: number): DurableView =>
     ((written[node] ??= [])[group] ??= copyOfView(viewOf(node, group)));
   const noteWritten = (node: number, effects: readonly NodeEffect[]): void => {
+    pages.note(effects);
     for (const effect of effects) {
       if (effect.type !== 'Persist') continue;
       for (const change of effect.changes) noteChange((group) => writtenOf(node, group), change);
@@ -227,7 +233,7 @@ export function createNodeRules(settings: RuleSettings, desk: Desk = NO_DESK): N
         checkLevel(group.raft, contextOf(id).everywhere());
       }
       checkApplied(historyOf(id), known, group);
-      if (!after.halted) checkUpToDate(group);
+      if (!after.halted) checkUpToDate(group, after);
       checkWaiting(known, group);
       const reference = referenceOf(id);
       catchUp(reference, historyOf(id), partitions, retryWindow, transactions);
@@ -236,7 +242,7 @@ export function createNodeRules(settings: RuleSettings, desk: Desk = NO_DESK): N
       ends.noted(known, group, nowMs);
       expiries.executed(reference);
       expiries.checkProposed(reference, known?.raft, group.raft);
-      checkPartition(reference, known, group, retryWindow);
+      checkPartition(reference, known, group, retryWindow, pages);
     });
   };
 
@@ -293,7 +299,16 @@ export function createNodeRules(settings: RuleSettings, desk: Desk = NO_DESK): N
       after: (group) => radixGet(state.groups, group)?.raft,
       nowMs,
     };
+    if (state.openReads > 0) {
+      forEachChanged(before, state, (known, { paging }) => {
+        for (const { work } of paging?.waits ?? []) {
+          const isNew = known?.paging?.waits.some((wait) => wait.work === work) !== true;
+          if (isNew && work.type === 'Confirmed') answers.waitsForKeys(node, work, turn);
+        }
+      });
+    }
     for (const wait of newReads(before?.values, state.values)) answers.waits(node, wait, turn);
+
     for (const effect of effects) {
       if (effect.type === 'Send') {
         for (const message of effect.messages) {
@@ -327,7 +342,7 @@ export function createNodeRules(settings: RuleSettings, desk: Desk = NO_DESK): N
       runs.set(node, { conducts: new Map(), vigil: createVigil(), alarmMs: undefined, known, startedMs });
       radixForEach(step.state.groups, ({ raft }, id) => checkRecovered(viewOf(node, id), raft));
       noteWritten(node, step.effects);
-      values.started(node, step.state);
+      for (const { state } of pages.wholeNodes([step])) values.started(node, state);
       clocks?.read(node, boot.now);
       contact.started(node, startedMs);
       checkGroups(undefined, step.state, boot.now.monotonic);
@@ -504,9 +519,12 @@ function checkApplied(history: GroupHistory, before: GroupState | undefined, aft
   }
 }
 
-/** A turn applies all that is committed by its end: what it left would wait for another event. */
-function checkUpToDate({ raft, partition }: GroupState): void {
+/** A turn applies all that is committed by its end, unless it waits for keys from the disk: what it left would wait for another event. */
+function checkUpToDate({ raft, partition }: GroupState, { values, durableWrite }: NodeState): void {
   if (partition.applied === raft.commit) return;
+  const disk =
+    values === undefined || partition.paged === undefined ? undefined : radixGet(values.groups, raft.group);
+  if (disk !== undefined && (disk.loading.root !== undefined || disk.readableFrom > durableWrite)) return;
   throw new PropertyBroken(
     'what is committed is applied',
     `group ${raft.group}, node ${raft.self}: a turn ends with ${raft.commit} committed and ${partition.applied} applied`,
@@ -570,16 +588,17 @@ function checkPartition(
   before: GroupState | undefined,
   { raft, partition }: GroupState,
   window: number,
+  { whole }: KeyPages,
 ): void {
   if (before?.partition !== partition) {
     if (before === undefined || before.partition.applied < raft.log.baseIndex) {
-      compareAll(reference, raft.self, partition);
-    } else compareChanges(reference, raft.self, before.partition.applied, partition);
+      compareAll(reference, raft.self, whole(partition));
+    } else compareChanges(reference, raft.self, before.partition.applied, whole(partition));
     checkForgotten(reference, raft.self, partition, window);
   }
   const { snapshot } = raft;
   if (snapshot !== undefined && snapshot !== before?.raft.snapshot && snapshot.state !== partition) {
-    compareAll(reference, raft.self, snapshot.state);
+    compareAll(reference, raft.self, whole(snapshot.state));
   }
 }
 

@@ -7,6 +7,7 @@
 import {
   COLD_PREFIX,
   fifoToArray,
+  forEachLeaf,
   forEachOfPage,
   forEachReference,
   generationKey,
@@ -93,7 +94,14 @@ export function createValueRules(limits: { readonly maxValueReads: number }): Va
   };
 }
 
+/** Of a state whose pages of keys are all loaded. */
 function forEachReferred({ keys, past }: PartitionState, visit: (index: LogIndex) => void): void {
+  for (const { root } of past === undefined ? [keys] : [keys, past.pages]) {
+    forEachLeaf<unknown>(root, '', (leaf) => {
+      if (leaf.keys !== undefined && leaf.page !== undefined) visit(leaf.page.index);
+      return true;
+    });
+  }
   mapForEach(keys, (_, entry) => forEachReference(entry, ({ index }) => visit(index)));
   if (past !== undefined)
     mapForEach(past.pages, (_, page) => forEachOfPage(page, ({ index }) => visit(index)));

@@ -6,7 +6,7 @@ import {
   describeEntityKey,
   entityNamed,
   isReference,
-  mapForEach,
+  forEachLoaded,
   nodeId,
   parseEntityKey,
   problemWithEntities,
@@ -45,6 +45,7 @@ import {
   type EntityScenario,
   type EntitySettings,
 } from './scenario.js';
+import { createKeyPages } from '../check/key-pages.js';
 
 export type EntitySystem = System<EntitySettings, NodeState, NodeMessage, NodeRequest, NodeAnswer, Stored>;
 
@@ -134,6 +135,7 @@ function begin(
     { versions, speedUp, mayFail, areClocksSound: keepsToDrift(scenario) },
     desk,
   );
+  const pages = createKeyPages();
   const commits = watchCommits(rules.committed);
   let nodes: NodeWorld['nodes'] = [];
   let clients: Clients<EntityCall, true> | undefined;
@@ -145,8 +147,11 @@ function begin(
   };
   return {
     observer: {
-      started: () => undefined,
-      stepped: (node, before, _turn, step) => commits.stepped(node, before, step.state),
+      started: (_node, _boot, { effects }) => pages.note(effects),
+      stepped(node, before, _turn, step) {
+        pages.note(step.effects);
+        commits.stepped(node, before, step.state);
+      },
       synced: () => undefined,
       crashed: () => undefined,
     },
@@ -172,14 +177,14 @@ function begin(
     describe: (healed) =>
       [rules.awaitedTimer(end?.atUs ?? 0) ?? [], describeReplicas(nodes, healed)].flat().join('; '),
     judge() {
-      const failure = failureBy(() => checkConvergence(nodes), desk.nowUs());
+      const failure = failureBy(() => checkConvergence(pages.wholeNodes(nodes)), desk.nowUs());
       return { verdict: failure === undefined ? 'valid' : 'invalid', failure };
     },
     operations: () => ({
       asked: clients?.history.length ?? 0,
       answered: clients?.history.filter(({ answeredAt }) => answeredAt !== undefined).length ?? 0,
     }),
-    finalHash: () => hashValue(nodes.map(({ state }) => hashFinal(state))),
+    finalHash: () => hashValue(pages.wholeNodes(nodes).map(({ state }) => hashFinal(state))),
   };
 }
 
@@ -187,18 +192,23 @@ function begin(
 function describeEntities(entities: readonly Entity[], state: NodeState): readonly string[] {
   const lines: string[] = [];
   radixForEach(state.groups, ({ partition }, group) =>
-    mapForEach(partition.keys, (key, { value, revision }) => {
-      const entity = entityNamed(entities, parseEntityKey(key).name);
-      if (entity === undefined || value === null) return;
-      const held = state.values && radixGet(state.values.groups, group)?.held;
-      const bytes = isReference(value) ? held && radixGet(held, value.index)?.bytes : value;
-      const record = bytes === undefined ? undefined : decodeEntityRecord(bytes);
-      const shown =
-        record?.ok === true
-          ? `${showEncoded(entity, record.value.state, 600)}, ${record.value.timers.length} timers`
-          : 'on the disk';
-      lines.push(`  ${describeEntityKey(key)}, revision ${revision}: ${shown}`);
-    }),
+    forEachLoaded(
+      partition.keys,
+      '',
+      (key, { value, revision }) => {
+        const entity = entityNamed(entities, parseEntityKey(key).name);
+        if (entity === undefined || value === null) return;
+        const held = state.values && radixGet(state.values.groups, group)?.held;
+        const bytes = isReference(value) ? held && radixGet(held, value.index)?.bytes : value;
+        const record = bytes === undefined ? undefined : decodeEntityRecord(bytes);
+        const shown =
+          record?.ok === true
+            ? `${showEncoded(entity, record.value.state, 600)}, ${record.value.timers.length} timers`
+            : 'on the disk';
+        lines.push(`  ${describeEntityKey(key)}, revision ${revision}: ${shown}`);
+      },
+      ({ count }) => lines.push(`  ${count} entities on the disk`) > 0,
+    ),
   );
   return lines;
 }

@@ -63,6 +63,12 @@ const PROFILES = {
     kinds: ['Pause', 'Isolate', 'Crash', 'SlowDisk', 'Depose'],
     change: keepNoValues,
   },
+  'cold-keys': {
+    // The default sweep has it in every `COLD_EVERY`th seed, whichever profile that has.
+    share: 0,
+    about: 'The other profiles in turn, with little or no memory for keys.',
+    change: ({ seed }): KeyValueScenario => keepFewKeys(turnOf(profileOfSeed(seed), seed)),
+  },
   'hot-locks': {
     about: 'Many clients take and give back a few locks, and those who lead change often.',
     kinds: UNSEATING,
@@ -187,7 +193,9 @@ export function profileOfSeed(seed: number): ProfileName {
 /** Those that lay stress on something which the default storms have little of. */
 export const FLAVOURS: readonly ProfileName[] = profileNames.filter(
   (name) =>
-    !['calm', 'storm', 'idle', 'commit-steps', 'knots', 'hasty-scripts', 'line', 'big'].includes(name),
+    !['calm', 'storm', 'idle', 'commit-steps', 'knots', 'hasty-scripts', 'line', 'big', 'cold-keys'].includes(
+      name,
+    ),
 );
 
 /** What a profile is, in a sentence. */
@@ -225,7 +233,10 @@ function turnOf(name: ProfileName, seed: number): KeyValueScenario {
  * @example scenarioOf('partitions', 7)
  */
 export function scenarioOf(name: string, seed: number): KeyValueScenario {
-  if (name === ALL_PROFILES) return turnOf(profileOfSeed(seed), seed);
+  if (name === ALL_PROFILES) {
+    const scenario = turnOf(profileOfSeed(seed), seed);
+    return seed % COLD_EVERY === 0 ? keepFewKeys(scenario) : scenario;
+  }
   if (!Object.hasOwn(PROFILES, name)) {
     throw new Error(
       `there is no profile "${name}". ${suggest(name, [...profileNames, ALL_PROFILES])} All: ${profileNames.join(', ')}; ` +
@@ -315,6 +326,24 @@ function keepNoValues(storm: KeyValueScenario): KeyValueScenario {
   const apart = { separateValuesFrom: 1, maxValueBytesInMemory: 0, maxValueReads: 1_000 };
   const often = { snapshotEveryEntries: 3, snapshotPercentOfRecords: 0, snapshotEveryValueBytes: 40 };
   return { ...storm, settings: { ...settings, node: { ...settings.node, ...apart, ...often } } };
+}
+
+const COLD_EVERY = 8;
+
+/** Keys are evicted, written back and loaded all the time. */
+function keepFewKeys(scenario: KeyValueScenario): KeyValueScenario {
+  const { settings, seed, calm } = scenario;
+  const stream = streamOf(seed, 'fault', 'cold keys');
+  const few = {
+    maxKeyBytesInMemory: drawOne(stream, [0, 0, 3_000, 10_000, 100_000], 0),
+    hotRevisions: drawOne(stream, [1, 1, 3], 1),
+  };
+  // An entry may take a read and a write of the disk before the next one is applied.
+  return {
+    ...scenario,
+    settings: { ...settings, node: { ...settings.node, ...few } },
+    calm: { ...calm, limitMs: 3 * calm.limitMs },
+  };
 }
 
 /** So many clients on so few things of one kind that they meet all the time. */

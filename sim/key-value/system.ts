@@ -7,6 +7,7 @@ import {
   DEFAULT_NODE_OPTIONS,
   isStateKey,
   isMuted,
+  MAX_HISTORY,
   nodeId,
   radixGet,
   type NodeAnswer,
@@ -50,6 +51,7 @@ import { checkTransactions } from './transactions/judge.js';
 import { createTransactionLoad, type TransactionLoad } from './transactions/load.js';
 import { watchLockOwners } from './transactions/lock-owners.js';
 import { shorefrontOf } from './transactions/shorefront.js';
+import { createKeyPages } from '../check/key-pages.js';
 
 export type KeyValueSystem = System<
   KeyValueSettings,
@@ -89,7 +91,14 @@ export function nodeOptionsOf({ nodes, settings }: KeyValueScenario, node: NodeI
   // A spare knows of nobody: it is told of the others by those who take it in.
   const voters = node > nodes ? [] : foundersOf(nodes);
   // Scenarios that are older than a setting say nothing of it.
-  return { ...DEFAULT_NODE_OPTIONS, node, voters, partitions: settings.partitions, ...settings.node };
+  return {
+    ...DEFAULT_NODE_OPTIONS,
+    hotRevisions: MAX_HISTORY,
+    node,
+    voters,
+    partitions: settings.partitions,
+    ...settings.node,
+  };
 }
 
 function foundersOf(nodes: number): readonly NodeId[] {
@@ -113,6 +122,7 @@ export function keyValueSystem(
     begin(scenario, desk) {
       const { settings } = scenario;
       const stamps = createStamps();
+      const pages = createKeyPages();
       let world: NodeWorld | undefined;
       let clients: Clients<WorkInput, WorkOutput> | undefined;
       let ownWork: TransactionLoad | undefined;
@@ -139,6 +149,7 @@ export function keyValueSystem(
           versions: [0, 1].map((version) => ({ ...settings.node, ...changesOf(settings, version) })),
         },
         desk,
+        pages,
       );
       const founders = foundersOf(scenario.nodes);
       const isChecked = settings.node.checksIdentity === true;
@@ -200,12 +211,13 @@ export function keyValueSystem(
         },
         judge() {
           const history = clients?.history ?? [];
+          const whole = pages.wholeNodes(nodes());
           const clocks = { keepToDrift: keepsToDrift(scenario), mayDifferMs: wallSpreadOf(scenario) };
           // Where too much was destroyed, what the replicas that are left hold is not all that was committed (seed 16169).
-          const final = scenario.expect === 'refusal' ? [] : finalKeys(nodes());
+          const final = scenario.expect === 'refusal' ? [] : finalKeys(whole);
           const failure =
-            failureBy(() => checkConvergence(nodes()), desk.nowUs()) ??
-            failureBy(() => checkRecords(nodes()), desk.nowUs()) ??
+            failureBy(() => checkConvergence(whole), desk.nowUs()) ??
+            failureBy(() => checkRecords(whole), desk.nowUs()) ??
             failureBy(() => checkStamps(stamps), desk.nowUs()) ??
             failureBy(() => checkServices(serviceHistory(history), clocks), desk.nowUs()) ??
             failureBy(() => checkTransactions(ownWork?.attempts ?? [], final, desk.nowUs()), desk.nowUs());
@@ -224,7 +236,7 @@ export function keyValueSystem(
             (clients?.history.filter(({ answeredAt }) => answeredAt !== undefined).length ?? 0) +
             (ownWork?.attempts.filter(({ ending }) => ending !== 'unknown').length ?? 0),
         }),
-        finalHash: () => hashValue(nodes().map(({ state }) => hashFinal(state))),
+        finalHash: () => hashValue(pages.wholeNodes(nodes()).map(({ state }) => hashFinal(state))),
       };
       return trial;
     },

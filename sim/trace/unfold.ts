@@ -6,7 +6,7 @@
 
 import {
   fifoToArray,
-  mapForEach,
+  forEachLoaded,
   radixForEach,
   type DeadlineHeap,
   type Fifo,
@@ -26,7 +26,12 @@ export function unfoldCollection(value: unknown): Contents | undefined {
     }
     case 'size,root': {
       const entries: (readonly [string, unknown])[] = [];
-      mapForEach(value as OrderedMap<unknown>, (key, item) => void entries.push([key, item]));
+      forEachLoaded(
+        value as OrderedMap<unknown>,
+        '',
+        (key, item) => void entries.push([key, item]),
+        ({ first, count }) => entries.push([first, `the first of ${count} entries on the disk`]) > 0,
+      );
       return { type: 'Table', entries };
     }
     case 'front,back':

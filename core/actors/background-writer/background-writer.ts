@@ -18,9 +18,17 @@ import { recordWrite } from './journal.js';
 import { chunkReceived } from './snapshot-receiving.js';
 import { snapshotAnswered, snapshotConfirmed, valuesLoaded } from './snapshot-sending.js';
 import { openRecords, setSnapshotRecords, snapshotRecords, type BackgroundWriter } from './state.js';
-import { refuseReads, show, valueRead } from './value-reading.js';
+import { loadPages, refuseReads, show, valueRead } from './value-reading.js';
 import { generationOf } from './value-records.js';
-import { applied, dropSuperseded, valuesDurable, valuesReplaced } from './value-writer.js';
+import {
+  applied,
+  dropSuperseded,
+  stillSuperseded,
+  supersede,
+  valuesDurable,
+  valuesReplaced,
+  writePages,
+} from './value-writer.js';
 import { knownValues } from './values.js';
 
 export function receive(turn: Turn, own: BackgroundWriter, message: ToBackgroundWriter): void {
@@ -29,6 +37,13 @@ export function receive(turn: Turn, own: BackgroundWriter, message: ToBackground
       return show(turn, own, message);
     case 'Applied':
       return applied(turn, own, message);
+    case 'LoadPages':
+      return loadPages(turn, own, message.group, message.pages);
+    case 'WritePages':
+      return writePages(turn, own, message.group, message.pages);
+    case 'DropPages':
+      for (const page of message.pages) supersede(turn, own, message.group, message.index, page);
+      return;
     case 'SnapshotInstalled':
       return snapshotInstalled(turn, own, message.group, message.state);
     case 'Checkpoint':
@@ -70,7 +85,8 @@ export function writeGroup(
   outgoing: readonly Outgoing<PartitionState>[],
 ): void {
   const { group } = view.raft;
-  const superseded: readonly LogIndex[] = dropSuperseded(turn, own, view, outgoing);
+  dropSuperseded(turn, own, view, outgoing);
+  const superseded: readonly LogIndex[] = write.snapshot === undefined ? [] : stillSuperseded(own, view);
   const records = openRecords(own, group);
   const snapshot = write.snapshot === undefined ? undefined : snapshotRecords(records, write.snapshot.state);
   const written = snapshot === undefined || superseded.length === 0 ? snapshot : { ...snapshot, superseded };

@@ -4,7 +4,8 @@
  * The state is an immutable value, so to keep it is enough to have the image, and the group goes on meanwhile. One chunk is made and written
  * at a time, and the next when that one is durable. The write of the last one also has the record that makes the snapshot count, and drops
  * the log behind it: until then a crash leaves the old snapshot and the whole log. A small snapshot has a single chunk, and is taken in the
- * turn in which it is due. It contains references to separated values; these are written with the chunk, unless they were before.
+ * turn in which it is due. It contains references to separated values; these are written with the chunk, unless they were before. Of a
+ * leaf that is on the disk already it has only the reference too (`consensus/eviction.ts`).
  */
 
 import { mixBytes } from '../../collections/digest.js';
@@ -27,6 +28,7 @@ import {
 } from './state.js';
 import { countFromHere, isUnwritten, writeValue } from './value-writer.js';
 import { knownValues } from './values.js';
+import { withoutCache } from '../../partition/paging/paged-maps.js';
 
 /** Takes a checkpoint once enough was applied since the last one, or continues with the one that is being taken. */
 export function checkpointIfDue(
@@ -49,8 +51,14 @@ function isDue(turn: Turn, own: BackgroundWriter, group: GroupId): boolean {
   const since = partition.applied - (raft.snapshot?.index ?? 0);
   if (since > 0 && isBent(turn.bend, SNAPSHOT_NOW)) return true;
   const { snapshotEveryEntries, snapshotEveryValueBytes, snapshotPercentOfRecords } = turn.options;
-  const { keys, locks, sequences, retries } = partition;
-  const records = keys.size + locks.size + sequences.size + retries.indexOf.size;
+  const { keys, locks, sequences, retries, paged } = partition;
+  const records =
+    keys.size +
+    locks.size +
+    sequences.size +
+    retries.indexOf.size +
+    (partition.past?.pages.size ?? 0) -
+    (paged?.saved ?? 0);
   const share = (records * snapshotPercentOfRecords) / 100;
   if (since >= snapshotEveryEntries && since >= share) return true;
   // The log has the separated values too: it is cut sooner, so that memory has room for others.
@@ -68,7 +76,7 @@ function begin(turn: Turn, own: BackgroundWriter, group: GroupId): void {
   countFromHere(own, group);
   writeChunk(turn, own, {
     group,
-    state: groupView(turn, group).partition,
+    state: withoutCache(groupView(turn, group).partition),
     number,
     chunks: 0,
     digest: 0,

@@ -22,6 +22,8 @@ import { dropChunks, putChunk } from './journal.js';
 import { beginSnapshot, setSnapshotRecords, type BackgroundWriter, type SnapshotReceiving } from './state.js';
 import { dropGenerations, generationOf, putValue } from './value-records.js';
 import { changeValues, knownValues } from './values.js';
+import { isLeafPage } from '../../partition/paging/paged-maps.js';
+import { referencesIn } from '../../wire/records/leaf-pages.js';
 
 /** The leader sends a part of a snapshot that the group lacks, or asks how much has arrived. */
 export function chunkReceived(
@@ -172,15 +174,17 @@ function takeChunk(
   sendWhenWritten(turn, from, answerTo(chunk, chunks, false));
 }
 
-/** Whether these are the values for which the references stand, one for one. */
+/** Whether these are the values for which the references stand, one for one, and then those to which pages of keys among them refer. */
 function areValuesOf(references: readonly ValueReference[], values: readonly CarriedValue[]): boolean {
-  return (
-    references.length === values.length &&
-    references.every((reference, at) => {
-      const value = values[at];
-      return value?.index === reference.index && isValueOf(reference, value.bytes);
-    })
-  );
+  const all = [...references];
+  for (const [at, reference] of all.entries()) {
+    const value = values[at];
+    if (value?.index !== reference.index || !isValueOf(reference, value.bytes)) return false;
+    const inner = isLeafPage(reference) ? referencesIn({ page: reference, bytes: value.bytes }) : [];
+    if (inner === undefined) return false;
+    all.push(...inner);
+  }
+  return all.length === values.length;
 }
 
 /** Tells how much there is of a snapshot; this promises nothing but the term. */

@@ -34,6 +34,8 @@ import { groupView } from '../views.js';
 import type { BackgroundWriter, ChunkCut, SnapshotSending } from './state.js';
 import { dropWait, gather, loadForSending, waitOf } from './value-reading.js';
 import type { SendingWait } from './values.js';
+import { isLeafPage } from '../../partition/paging/paged-maps.js';
+import { referencesIn } from '../../wire/records/leaf-pages.js';
 
 type Mutable<T> = { -readonly [Field in keyof T]: T[Field] };
 
@@ -195,7 +197,7 @@ function cutOff(
   const references: ValueReference[] = [];
   const chunk = encodeChunk(snapshot.state, from, turn.options.snapshotChunkBytes, (reference) => {
     references.push(reference);
-    return reference.bytes;
+    return reference.bytes + (isLeafPage(reference) ? reference.referredBytes : 0);
   });
   return { ...chunk, references };
 }
@@ -212,12 +214,20 @@ function valuesFor(
   if (wait !== undefined && wait.missing > 0) return undefined;
   const values: CarriedValue[] = [];
   const lacking: ValueReference[] = [];
-  const { loaded } = gather(own, group, references);
-  for (const reference of references) {
+  let { loaded } = gather(own, group, references);
+  const all = [...references];
+  for (const reference of all) {
     const { index } = reference;
     const bytes = radixGet(loaded, index) ?? (wait === undefined ? undefined : radixGet(wait.loaded, index));
     if (bytes === undefined) lacking.push(reference);
     else values.push({ index, bytes });
+    if (bytes === undefined || !isLeafPage(reference)) continue;
+    const inner = present(
+      referencesIn({ page: reference, bytes }),
+      () => `group ${group}: page ${index} cannot be read`,
+    );
+    ({ loaded } = gather(own, group, inner, loaded));
+    all.push(...inner);
   }
   forgetWait(own, sending);
   if (lacking.length === 0) return values;

@@ -28,7 +28,7 @@ import { isValueOf, type ValueReference } from '../../partition/value-reference.
 import { decodeVersions } from '../../wire/records/archived-revisions.js';
 import { answer, executed, overloaded, tryAgain } from '../answer.js';
 import { whyFull } from '../mailbox.js';
-import type { Turn } from '../turn.js';
+import { send, type Turn } from '../turn.js';
 import { groupView } from '../views.js';
 import type { BackgroundWriter } from './state.js';
 import { valueKey } from './value-records.js';
@@ -41,6 +41,8 @@ import {
   type SendingWait,
   type ValueWait,
 } from './values.js';
+import type { Page } from '../../collections/tree-node.js';
+import { isLeafPage } from '../../partition/paging/paged-maps.js';
 
 /** Values by the entries that wrote them. */
 type Values = RadixArray<Uint8Array>;
@@ -156,6 +158,27 @@ export function loadForSending(
   return wait;
 }
 
+/** Fetches pages of keys for consensus, unless they are on their way already. */
+export function loadPages(turn: Turn, own: BackgroundWriter, group: GroupId, pages: readonly Page[]): void {
+  const { held, loading, readableFrom } = presentValues(own, group);
+  for (const page of pages) {
+    const bytes = radixGet(held, page.index)?.bytes;
+    if (bytes !== undefined)
+      send(turn, { to: 'consensus', type: 'PageLoaded', group, record: { page, bytes } });
+    // The write of a snapshot opens its group when it is durable, and consensus asks again.
+    if (bytes !== undefined || readableFrom > turn.durableWrite) continue;
+    const under = radixGet(openStore(own).loads, radixGet(loading, page.index) ?? -1);
+    if (under?.waits.some((wait) => waitOf(own, wait)?.type === 'Page') === true) continue;
+    load(
+      turn,
+      own,
+      addWait(own, { type: 'Page', group, missing: 1, loaded: NOTHING_LOADED, page }),
+      group,
+      page,
+    );
+  }
+}
+
 function addWait(own: BackgroundWriter, wait: ValueWait): number {
   const store = openStore(own);
   const number = store.nextWait;
@@ -226,18 +249,30 @@ export function valueRead(
   if (waits.length === 0) return [];
   if (value?.type !== 'Value' || !isValueOf(reference, value.bytes)) {
     const what = value === undefined ? 'is gone' : 'is damaged';
+    const record = isLeafPage(reference)
+      ? `the keys from "${reference.first}" on of group ${group}`
+      : `the value that entry ${reference.index} of group ${group} wrote`;
     turn.outbox.halt =
-      `the record of the value that entry ${reference.index} of group ${group} wrote ${what} on this node's disk: ` +
-      'what else it holds cannot be trusted';
+      `the record of ${record} ${what} on this node's disk: ` + 'what else it holds cannot be trusted';
     return [];
   }
-  holdDurable(own, group, reference.index, value.bytes);
+  if (!isLeafPage(reference)) holdDurable(own, group, reference.index, value.bytes);
   const ready: SendingWait[] = [];
   for (const number of waits) {
     const wait = withValue(own, number, reference, value.bytes);
     if (wait.missing > 0) continue;
     if (wait.type === 'Sending') {
       ready.push(wait);
+      continue;
+    }
+    if (wait.type === 'Page') {
+      dropWait(own, number);
+      send(turn, {
+        to: 'consensus',
+        type: 'PageLoaded',
+        group,
+        record: { page: wait.page, bytes: value.bytes },
+      });
       continue;
     }
     const { operation, replyTo, image } = wait;
@@ -280,8 +315,9 @@ function withValue(
 export function refuseReads(turn: Turn, own: BackgroundWriter, group: GroupId): void {
   if (own.values === undefined) return;
   radixForEach(own.values.waits, (wait, number) => {
-    if (wait.type !== 'Read' || wait.group !== group) return;
+    if (wait.type === 'Sending' || wait.group !== group) return;
     dropWait(own, number);
+    if (wait.type === 'Page') return;
     const reason = 'a snapshot took the place of what was to be read';
     answer(turn, { group, replyTo: wait.replyTo }, tryAgain(groupView(turn, group), reason));
   });

@@ -26,7 +26,12 @@ import type { ToBackgroundWriter } from '../../messages/to-background-writer.js'
 import type { Operation } from '../../operations/command.js';
 import { forEachDropped } from '../../partition/mvcc/key-history.js';
 import type { PartitionState } from '../../partition/partition.js';
-import { forEachOfPage, mayReferTo, type PastChange } from '../../partition/mvcc/archived-revisions.js';
+import {
+  FIRST_PAGE,
+  forEachOfPage,
+  mayReferTo,
+  type PastChange,
+} from '../../partition/mvcc/archived-revisions.js';
 import { isReference, sizeOf, type ValueReference } from '../../partition/value-reference.js';
 import type { Outgoing } from '../../raft/turn.js';
 import { store } from '../outbox.js';
@@ -42,6 +47,7 @@ import {
   presentValues,
   type HeldValue,
 } from './values.js';
+import type { NewPage } from '../../messages/disk.js';
 
 /** Takes note of the values and the archived revisions that an operation brought in, and of those that it superseded. */
 export function applied(
@@ -98,6 +104,21 @@ function keysOf(before: PartitionState, operation: Operation): readonly string[]
   }
 }
 
+/** Writes pages of keys at once, with the values to which they refer: a checkpoint does not look into a page. */
+export function writePages(
+  turn: Turn,
+  own: BackgroundWriter,
+  group: GroupId,
+  pages: readonly NewPage[],
+): void {
+  for (const { page, bytes, references } of pages) {
+    for (const reference of references)
+      if (isUnwritten(own, group, reference)) writeValue(turn, own, group, reference.index);
+    keep(own, group, page.index, bytes);
+    writeValue(turn, own, group, page.index);
+  }
+}
+
 function keep(own: BackgroundWriter, group: GroupId, index: LogIndex, bytes: Uint8Array): void {
   const values = openStore(own);
   values.heldBytes += bytes.length;
@@ -109,7 +130,7 @@ function keep(own: BackgroundWriter, group: GroupId, index: LogIndex, bytes: Uin
 }
 
 /** The state of the entry at `at` refers to a value no more. */
-function supersede(
+export function supersede(
   turn: Turn,
   own: BackgroundWriter,
   group: GroupId,
@@ -198,7 +219,8 @@ export function valuesDurable(own: BackgroundWriter, durableWrite: WriteNumber):
       const values = presentValues(own, group);
       const held = radixGet(values.held, index);
       if (values.generation !== generation || held?.type !== 'Writing') continue;
-      if (held.superseded) letGo(own, group, index, held);
+      // Pages are written because they are not in use.
+      if (held.superseded || index >= FIRST_PAGE) letGo(own, group, index, held);
       else holdDurable(own, group, index, held.bytes);
     }
   }
@@ -242,26 +264,28 @@ export function evictValues(turn: Turn, own: BackgroundWriter): void {
 /**
  * Removes the records to which nothing refers any more: neither the snapshot on the disk, nor an image, nor a read. Called when the group
  * writes anyhow.
- *
- * @returns those to which the snapshot does not refer, but something else may: to be looked for after a crash.
  */
 export function dropSuperseded(
   turn: Turn,
   own: BackgroundWriter,
   { raft }: GroupView,
   outgoing: readonly Outgoing<PartitionState>[],
-): readonly LogIndex[] {
+): void {
   const { group } = raft;
   const values = knownValues(own, group);
   const first = values === undefined ? undefined : fifoPeek(values.superseded);
   const taken = raft.snapshot?.index ?? 0;
-  if (values === undefined || first === undefined || first.at > taken) return EMPTY_LIST;
+  if (values === undefined || first === undefined || first.at > taken) return;
   const images = imagesOf(own, group);
   for (const { message } of outgoing)
     if (message.type === 'InstallSnapshot') images.push(message.snapshot.index);
   const oldest = Math.min(taken, ...images);
   let { superseded } = values;
-  for (let next = fifoPeek(superseded); next !== undefined && next.at <= oldest;) {
+  for (
+    let next = fifoPeek(superseded), count = 0;
+    next !== undefined && next.at <= oldest && count < MOST_DROPS;
+    count += 1
+  ) {
     const key = valueKey(group, values.generation, next.index);
     store(turn, { type: 'Drop', key });
     superseded = fifoPop(superseded);
@@ -272,7 +296,16 @@ export function dropSuperseded(
       changed.superseded = superseded;
     });
   }
-  if (oldest === taken) return EMPTY_LIST;
+}
+
+/** Records that one write removes, at most. */
+const MOST_DROPS = 1_024;
+
+/** The records to which the snapshot does not refer, but which are not removed yet: to be looked for after a crash. */
+export function stillSuperseded(own: BackgroundWriter, { raft }: GroupView): readonly LogIndex[] {
+  const superseded = knownValues(own, raft.group)?.superseded;
+  const taken = raft.snapshot?.index ?? 0;
+  if (superseded === undefined) return EMPTY_LIST;
   return fifoToArray(superseded).flatMap(({ at, index }) => (at <= taken ? [index] : []));
 }
 

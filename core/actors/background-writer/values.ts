@@ -20,6 +20,7 @@ import type { ReplyAddress } from '../../messages/execution.js';
 import type { ReadOperation } from '../../operations/command.js';
 import type { PartitionState } from '../../partition/partition.js';
 import type { ValueReference } from '../../partition/value-reference.js';
+import type { Page } from '../../collections/tree-node.js';
 
 export interface ValueStore {
   /** By group id; the groups that ever had a separated value. */
@@ -87,7 +88,7 @@ export interface ValueLoad {
 }
 
 /** Something that continues when all the values that it lacks are read. */
-export type ValueWait = ReadWait | SendingWait;
+export type ValueWait = ReadWait | SendingWait | PageLoad;
 
 interface Wait {
   readonly group: GroupId;
@@ -109,6 +110,12 @@ export interface ReadWait extends Wait {
 export interface SendingWait extends Wait {
   readonly type: 'Sending';
   readonly peer: NodeId;
+}
+
+/** A page of keys for which consensus waits. */
+export interface PageLoad extends Wait {
+  readonly type: 'Page';
+  readonly page: Page;
 }
 
 export const EMPTY_VALUE_STORE: ValueStore = {

@@ -21,19 +21,31 @@ import { executed, tryAgain } from '../answer.js';
 import { actorFor, isTransactionWrite } from '../operation-kinds.js';
 import { send, type Turn } from '../turn.js';
 import { answerApplied } from './proposals.js';
-import { isLeading, type OpenGroup, type Waiter } from './state.js';
+import { addKeyBytes, isLeading, setKeyBytes, type Consensus, type OpenGroup, type Waiter } from './state.js';
+import { PageFault, type Page } from '../../collections/tree-node.js';
+import { missingForCommand } from '../../partition/paging/footprint.js';
+import { bytesInMemory, measure, takeStalePages, WRITE_BYTES } from '../../partition/paging/paged-maps.js';
+import { writtenBy } from '../written-keys.js';
+import { loadForLog } from './page-faults.js';
+import type { StagedWrite } from '../../operations/transaction-command.js';
 
-/** Executes every committed entry, and answers the requests that wait for them. */
-export function applyCommitted(turn: Turn, opened: OpenGroup): void {
+/** Executes the committed entries, up to one whose keys are on the disk, and answers the requests that wait for them. */
+export function applyCommitted(turn: Turn, own: Consensus, opened: OpenGroup): void {
   const { raft } = opened;
   const { group } = raft;
-  if (opened.partition.applied < raft.log.baseIndex) installImage(turn, opened);
+  if (opened.partition.applied < raft.log.baseIndex) installImage(turn, own, opened);
   while (opened.partition.applied < raft.commit) {
     const index = logIndex(opened.partition.applied + 1);
     const entry = entryAt(raft.log, index);
     const waiter = radixGet(opened.waiting, index);
     const before = opened.partition;
-    const { command, given } = applyEntry(turn, opened, index, entry.payload);
+    const { command, given, missing } = applyEntry(turn, opened, index, entry.payload);
+    if (missing.length > 0) {
+      loadForLog(turn, opened, missing);
+      break;
+    }
+    if (command !== undefined && opened.partition.keys !== before.keys)
+      addKeyBytes(own, opened, addedBy(before, command));
     if (waiter !== undefined) {
       opened.waiting = radixDelete(opened.waiting, index);
       opened.proposed = mapDelete(opened.proposed, waiter.requestId);
@@ -54,6 +66,21 @@ export function applyCommitted(turn: Turn, opened: OpenGroup): void {
     if (command === undefined || opened.ledIn === undefined) continue;
     tellActors(turn, opened, command, before, { index, term: entry.term, outcome: given.outcome });
   }
+  if (opened.partition.paged === undefined) return;
+  const { contents, pages } = takeStalePages(opened.partition);
+  opened.partition = contents;
+  if (pages.length > 0)
+    send(turn, { to: 'background-writer', type: 'DropPages', group, pages, index: contents.applied });
+}
+
+/** At most so much more memory is taken by the keys after a command. */
+function addedBy(before: PartitionState, { operation }: Command): number {
+  if (operation.type !== 'CommitAtOnce' && operation.type !== 'Settle') return addedByWrite(operation);
+  return writtenBy(before, operation).reduce((sum, write) => sum + addedByWrite(write), 0);
+}
+
+function addedByWrite(write: Command['operation'] | StagedWrite): number {
+  return WRITE_BYTES + (write.type === 'Set' ? write.key.length + (write.value?.length ?? 0) : 0);
 }
 
 /** The read that a command is. It is executed again on the state that it led to, because it may show separated values. */
@@ -114,13 +141,15 @@ function tellActors(
 }
 
 /** A snapshot replaced the log: the partition becomes what the snapshot says. */
-function installImage(turn: Turn, opened: OpenGroup): void {
+function installImage(turn: Turn, own: Consensus, opened: OpenGroup): void {
   const { raft } = opened;
   const snapshot = present(
     raft.snapshot,
     () => `group ${raft.group} lost entries without a snapshot for them`,
   );
   opened.partition = snapshot.state;
+  setKeyBytes(own, opened, 0);
+  addKeyBytes(own, opened, bytesInMemory(measure(snapshot.state, 0)));
   assert(
     snapshot.state.applied === snapshot.index,
     () => `group ${raft.group}: a snapshot at ${snapshot.index} holds a state at ${snapshot.state.applied}`,
@@ -137,6 +166,8 @@ interface Applied {
   /** Undefined for an entry that carries none. */
   readonly command: Command | undefined;
   readonly given: PartitionAnswer;
+  /** Pages that the entry needs. If there are any, it was not applied. */
+  readonly missing: readonly Page[];
 }
 
 const NOTHING_GIVEN: PartitionAnswer = { outcome: refusal(KeyValueCode.errored) };
@@ -145,7 +176,7 @@ function applyEntry(turn: Turn, opened: OpenGroup, index: LogIndex, payload: Uin
   const { retryWindow } = turn.options;
   if (payload.length === 0) {
     opened.partition = applyNothing(opened.partition, index, retryWindow);
-    return { command: undefined, given: NOTHING_GIVEN };
+    return { command: undefined, given: NOTHING_GIVEN, missing: EMPTY_LIST };
   }
   const command = decodeCommand(payload);
   assert(
@@ -158,8 +189,21 @@ function applyEntry(turn: Turn, opened: OpenGroup, index: LogIndex, payload: Uin
   const apart =
     group === META_GROUP
       ? NOTHING_KEPT_APART
-      : { separateFrom: turn.options.separateValuesFrom, encodeVersions };
-  const applied = applyCommand(before, index, command.value, retryWindow, apart);
+      : {
+          separateFrom: turn.options.separateValuesFrom,
+          encodeVersions,
+          hotRevisions: turn.options.hotRevisions,
+        };
+  const missing = missingForCommand(before, command.value);
+  if (missing.length > 0) return { command: undefined, given: NOTHING_GIVEN, missing };
+  let applied: ReturnType<typeof applyCommand>;
+  try {
+    applied = applyCommand(before, index, command.value, retryWindow, apart);
+  } catch (error) {
+    if (error instanceof PageFault)
+      return { command: undefined, given: NOTHING_GIVEN, missing: [error.page] };
+    throw error;
+  }
   const after = applied.state;
   opened.partition = after;
   if (after.keys !== before.keys || after.past !== before.past) {
@@ -176,5 +220,5 @@ function applyEntry(turn: Turn, opened: OpenGroup, index: LogIndex, payload: Uin
       pages,
     });
   }
-  return { command: command.value, given: applied };
+  return { command: command.value, given: applied, missing };
 }

@@ -27,6 +27,9 @@ import { countQuiescence } from './liveness.js';
 import { isInFlight, proposeOperation, proposeOwn } from './proposals.js';
 import { handOver, moveLeader, reconcile, transfer, yieldTo } from './reconcile.js';
 import { openGroup, type Consensus } from './state.js';
+import { added } from '../../collections/list.js';
+import { planWriteBack } from './eviction.js';
+import { awaitPages } from './page-faults.js';
 
 export function receive(turn: Turn, own: Consensus, message: ToConsensus): void {
   switch (message.type) {
@@ -87,8 +90,18 @@ export function receive(turn: Turn, own: Consensus, message: ToConsensus): void 
       // Every open group looks at its transfer when it is closed.
       openGroup(turn, own, message.group);
       return;
+    case 'AwaitPages':
+      return awaitPages(turn, own, openGroup(turn, own, message.group), message.work);
+    case 'PageLoaded': {
+      const opened = openGroup(turn, own, message.group);
+      opened.arrived = added(opened.arrived, message.record);
+      // What waited for the page may lead to proposals.
+      wakeToLead(turn, opened);
+      return;
+    }
     case 'Compact': {
       const { group, state, keepEntries } = message;
+      planWriteBack(turn, own, openGroup(turn, own, group));
       return compact(openGroup(turn, own, group).raftTurn, state.applied, state, keepEntries);
     }
     case 'SnapshotReceived': {

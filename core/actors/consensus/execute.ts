@@ -24,12 +24,15 @@ import { groupView } from '../views.js';
 import { noticeLeadership, wakeToLead } from './leadership.js';
 import { isInBacklog, isRepetition, proposeOperation } from './proposals.js';
 import { isLeading, openGroup, type Consensus, type OpenGroup, type PendingRead } from './state.js';
+import { missingForOperation } from '../../partition/paging/footprint.js';
+import { awaitPages, takeReadyWork } from './page-faults.js';
 
 /** Starts an operation. Its result comes now or in a later turn, unless this node crashes first. */
 export function submit(turn: Turn, own: Consensus, execution: Execution): void {
   const { group, operation } = execution;
   const mode = modeOf(operation);
   if (isRead(operation) && mode === 'stale') {
+    if (waitsForPages(turn, own, execution, groupView(turn, group).partition)) return;
     return show(turn, execution, operation, groupView(turn, group).partition);
   }
   const opened = openGroup(turn, own, group);
@@ -44,6 +47,30 @@ export function submit(turn: Turn, own: Consensus, execution: Execution): void {
   else if (operation.type === 'ReserveSequence') reserve(turn, opened, execution, false);
   else if (operation.type === 'AskEntity') send(turn, { to: 'entities', type: 'Execute', execution });
   else write(turn, own, opened, execution);
+}
+
+/** Whether an operation needs keys that are on the disk. Then it is submitted again when they are in memory. */
+function waitsForPages(
+  turn: Turn,
+  own: Consensus,
+  execution: Execution,
+  partition: OpenGroup['partition'],
+): boolean {
+  if (missingForOperation(partition, execution.operation).length === 0) return false;
+  awaitPages(turn, own, openGroup(turn, own, execution.group), { type: 'Submitted', execution });
+  return true;
+}
+
+/** Continues with the work whose pages are in memory by now. */
+export function resumeWork(turn: Turn, own: Consensus, opened: OpenGroup): void {
+  for (const work of takeReadyWork(turn, own, opened)) {
+    if (work.type === 'Search') send(turn, work.then);
+    else if (work.type === 'Submitted')
+      send(turn, { to: 'consensus', type: 'Submit', execution: work.execution });
+    else if (opened.ledIn === work.term || modeOf(work.execution.operation) === 'follower')
+      serveConfirmed(turn, opened, work);
+    else answer(turn, work.execution, tryAgain(opened, 'leadership was lost before the keys were loaded'));
+  }
 }
 
 /** Answers a read from this state. The background writer has the values that the state refers to. */
@@ -100,6 +127,7 @@ export function write(turn: Turn, own: Consensus, opened: OpenGroup, execution: 
   if (operation.type === 'SetFloor' && knowsFloor(partition, operation.position)) {
     return answer(turn, execution, executed(setFloor(partition, operation), partition.applied));
   }
+  if (waitsForPages(turn, own, execution, partition)) return;
   send(turn, { to: actorFor(operation), type: 'Execute', execution, term: raft.term, confirmed: false });
 }
 
@@ -146,10 +174,22 @@ export function serveReads(turn: Turn, own: Consensus, opened: OpenGroup): void 
   for (const { tokens, index } of readsReady) {
     const { partition } = opened;
     assert(
-      partition.applied >= index,
+      partition.applied >= index || (partition.paged !== undefined && opened.raft.commit >= index),
       () => `a read at index ${index} would be answered by a state at ${partition.applied}`,
     );
-    for (const number of tokens) serveConfirmed(turn, opened, takeRead(own, number));
+    for (const number of tokens) {
+      const read = takeRead(own, number);
+      const isReady =
+        partition.applied >= index && missingForOperation(partition, read.execution.operation).length === 0;
+      if (isReady) serveConfirmed(turn, opened, read);
+      else
+        send(turn, {
+          to: 'consensus',
+          type: 'AwaitPages',
+          group: opened.raft.group,
+          work: { type: 'Confirmed', ...read, index },
+        });
+    }
   }
   for (const number of readsRefused) {
     const { execution } = takeRead(own, number);

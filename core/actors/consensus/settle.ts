@@ -12,11 +12,13 @@ import { isSweepDue } from '../leader-state.js';
 import { limitsHistory } from '../options.js';
 import { send, type Turn } from '../turn.js';
 import { applyCommitted } from './applying.js';
-import { serveReads } from './execute.js';
+import { resumeWork, serveReads } from './execute.js';
 import { noticeLeadership } from './leadership.js';
 import { checkLinks } from './liveness.js';
 import { releaseWaiters } from './proposals.js';
 import { Stage, type Consensus, type OpenGroup } from './state.js';
+import { evictIfDue } from './eviction.js';
+import { installPages } from './page-faults.js';
 
 export function settle(turn: Turn, own: Consensus): void {
   if (!own.areLinksChecked) {
@@ -37,14 +39,17 @@ export function settle(turn: Turn, own: Consensus): void {
     closeReads(opened.raftTurn);
     serveReads(turn, own, opened);
   }
+  if (turn.mail.length === sent && turn.outbox.halt === undefined) evictIfDue(turn, own);
 }
 
 function settleGroup(turn: Turn, own: Consensus, opened: OpenGroup): void {
   const { group } = opened.raft;
   const isMeta = group === META_GROUP;
+  installPages(turn, own, opened);
   if (turn.isMuted) {
     // Nothing may be written for which the node would be responsible.
-    applyCommitted(turn, opened);
+    applyCommitted(turn, own, opened);
+    resumeWork(turn, own, opened);
     serveReads(turn, own, opened);
     if (isMeta) tellOfRoster(turn, opened);
     return;
@@ -52,7 +57,8 @@ function settleGroup(turn: Turn, own: Consensus, opened: OpenGroup): void {
   settleMembers(opened.raftTurn);
   noticeLeadership(turn, opened);
   releaseWaiters(turn, opened);
-  applyCommitted(turn, opened);
+  applyCommitted(turn, own, opened);
+  resumeWork(turn, own, opened);
   serveReads(turn, own, opened);
   if (isMeta) {
     tellOfRoster(turn, opened);

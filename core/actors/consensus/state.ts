@@ -1,7 +1,7 @@
 /** What consensus owns: the Raft groups of a node, their replicated states, and what waits for either. */
 
 import type { DeadlineHeap } from '../../collections/deadlines.js';
-import { added } from '../../collections/list.js';
+import { added, EMPTY_LIST } from '../../collections/list.js';
 import type { OrderedMap } from '../../collections/ordered-map.js';
 import { radixGet, type RadixArray } from '../../collections/radix-array.js';
 import { ImpossibleState } from '../../machine/assert.js';
@@ -16,6 +16,9 @@ import { openTurn, type RaftTurn, type TurnContext } from '../../raft/turn.js';
 import { linkOf } from '../links.js';
 import type { Link, StoredView, Turn } from '../turn.js';
 import { openView } from '../views.js';
+import type { PageRecord } from '../../messages/disk.js';
+import { META_GROUP } from '../../messages/roster.js';
+import type { WaitingWork } from '../../messages/to-consensus.js';
 
 /** Consensus, opened for a turn. */
 export interface Consensus {
@@ -45,6 +48,9 @@ export interface Consensus {
   bundles: readonly Bundle[];
   /** The disk has less free space than `minFreeDiskBytes`: new data is refused. */
   isDiskLow: true | undefined;
+  /** The `keyBytes` of all groups, and how many of them are new since this turn last looked at their limit. */
+  keyBytes: number;
+  addedKeyBytes: number;
 }
 
 export interface ConsensusGroup {
@@ -60,6 +66,28 @@ export interface ConsensusGroup {
   readonly alarmAt: MonotonicMs | undefined;
   /** See `reach.ts`. */
   readonly silenceCountsFrom: MonotonicMs | undefined;
+  /** The estimated memory of its keys: as last measured, and all that was applied or loaded since. 0 for group 0, which stays in memory. */
+  readonly keyBytes: number;
+  /** Undefined while the partition is small. */
+  readonly paging: Paging | undefined;
+}
+
+/** See `page-faults.ts` and `eviction.ts`. */
+export interface Paging {
+  /** In the order of arrival. */
+  readonly waits: readonly PageWait[];
+  /** The pages of the entries up to this index were asked for at that time. */
+  readonly prefetch: { readonly through: LogIndex; readonly since: MonotonicMs } | undefined;
+  /** When the last checkpoint was complete. */
+  readonly checkpointAt: MonotonicMs | undefined;
+  /** Dirty leaves that have not changed since this time are still to become pages. */
+  readonly writeBackTo: MonotonicMs | undefined;
+}
+
+export interface PageWait {
+  readonly work: WaitingWork;
+  /** When the first page was asked for; undefined until then. */
+  readonly since: MonotonicMs | undefined;
 }
 
 /** A group, opened for a turn. */
@@ -73,6 +101,10 @@ export interface OpenGroup {
   ledIn: Term | undefined;
   alarmAt: MonotonicMs | undefined;
   silenceCountsFrom: MonotonicMs | undefined;
+  keyBytes: number;
+  paging: Paging | undefined;
+  /** Pages that were loaded, and are not in the state yet. */
+  arrived: readonly PageRecord[];
   /** As the turn found it. */
   readonly before: ConsensusGroup & StoredView;
   /** How far the group has come in this turn. Every message for it begins anew. */
@@ -133,6 +165,9 @@ export function openGroup(turn: Turn, own: Consensus, id: GroupId): OpenGroup {
     ledIn: before.ledIn,
     alarmAt: before.alarmAt,
     silenceCountsFrom: before.silenceCountsFrom,
+    keyBytes: before.keyBytes,
+    paging: before.paging,
+    arrived: EMPTY_LIST,
     before,
     stage: Stage.touched,
     announced: before.raft,
@@ -160,4 +195,26 @@ function heardByLinks({ options }: Turn, { links }: Consensus, { raftTurn, count
 /** Whether this node leads the group, and the other actors of the partition know it. */
 export function isLeading({ raft, ledIn }: OpenGroup): boolean {
   return ledIn !== undefined && raft.role === 'leader' && raft.term === ledIn;
+}
+
+const NO_PAGING: Paging = {
+  waits: EMPTY_LIST,
+  prefetch: undefined,
+  checkpointAt: undefined,
+  writeBackTo: undefined,
+};
+
+export function changePaging(opened: OpenGroup, change: Partial<Paging>): void {
+  opened.paging = { ...(opened.paging ?? NO_PAGING), ...change };
+}
+
+export function setKeyBytes(own: Consensus, opened: OpenGroup, bytes: number): void {
+  own.keyBytes += bytes - opened.keyBytes;
+  opened.keyBytes = bytes;
+}
+
+export function addKeyBytes(own: Consensus, opened: OpenGroup, bytes: number): void {
+  if (opened.raft.group === META_GROUP) return;
+  setKeyBytes(own, opened, opened.keyBytes + bytes);
+  own.addedKeyBytes += bytes;
 }

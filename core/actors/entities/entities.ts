@@ -33,6 +33,10 @@ export function receive(turn: Turn, own: Entities, message: ToEntities): void {
       return execute(turn, own, message.execution);
     case 'Answer':
       return answered(turn, own, message);
+    case 'FindTimers':
+      if (radixGet(own.partitions, message.group)?.term === message.term)
+        searchTimers(turn, own, message.group, message.from);
+      return;
     case 'Run':
       return runBatch(turn, own);
     case 'TimerDue':

@@ -11,9 +11,10 @@ import { isEntityKey } from '../../operations/entity-command.js';
 import { sizeOf } from '../../partition/value-reference.js';
 import { hasTimers } from '../../wire/records/entity-record.js';
 import { newNumber, setAlarm } from '../alarms.js';
-import type { Turn } from '../turn.js';
+import { send, type Turn } from '../turn.js';
 import { groupView } from '../views.js';
 import { changePartition, ledPartition, type Entities, type EntityPlace, type WakeUp } from './state.js';
+import { forEachLoaded } from '../../collections/paged-map.js';
 
 /** Limits on the work of one turn for one partition. */
 const MOST_WAKE_UPS = 64;
@@ -81,8 +82,9 @@ export function searchTimers(turn: Turn, own: Entities, group: GroupId, from: st
   }
   let seen = 0;
   let found = 0;
-  mapForEach(
+  forEachLoaded(
     partition.keys,
+    from,
     (key, { value }) => {
       if (!isEntityKey(key)) return false;
       if (seen === MOST_KEYS || found === MOST_WAKE_UPS) {
@@ -95,6 +97,21 @@ export function searchTimers(turn: Turn, own: Entities, group: GroupId, from: st
       wakeAt(own, group, now, { type: 'Timer', key, number: 0 });
       return true;
     },
-    from,
+    ({ first, timed }) => {
+      const next = first > from ? first : from;
+      if (!isEntityKey(next)) return false;
+      if (seen === MOST_KEYS) wakeAt(own, group, now + 1, { type: 'Search', from: next });
+      else if (timed) {
+        const then = { to: 'entities', type: 'FindTimers', group, term: raft.term, from: next } as const;
+        send(turn, {
+          to: 'consensus',
+          type: 'AwaitPages',
+          group,
+          work: { type: 'Search', search: { type: 'TimedKeys', from: next }, then },
+        });
+      }
+      seen += 1;
+      return !timed && seen <= MOST_KEYS;
+    },
   );
 }

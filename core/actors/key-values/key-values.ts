@@ -25,10 +25,11 @@ import { executeEphemeral } from '../ephemeral.js';
 import { expiriesFor, leasesAfter } from '../expiry.js';
 import { executeLocking, refusedByLock, releaseAfter } from './locking.js';
 import { refusedByBound } from './prepared-bound.js';
-import { trimIfDue, trimProposed } from './retention.js';
+import { trimIfDue, trimNow, trimProposed } from './retention.js';
 import { newKeyValues, type KeyValues } from './state.js';
-import { sweepIfDue, sweepProposed } from '../sweep.js';
+import { findLeases, sweepIfDue, sweepProposed } from '../sweep.js';
 import { resolveBlocker, takeWaiting, wait } from './waiting.js';
+import { missingForOperation } from '../../partition/paging/footprint.js';
 
 export function receive(turn: Turn, own: KeyValues, message: ToKeyValues): void {
   switch (message.type) {
@@ -49,6 +50,10 @@ export function receive(turn: Turn, own: KeyValues, message: ToKeyValues): void 
     case 'Sweep':
       sweepIfDue(turn, own, 'key-values');
       return trimIfDue(turn, own);
+    case 'FindLeases':
+      return findLeases(turn, own);
+    case 'FindOldRevisions':
+      return trimNow(turn, own);
     case 'Proposed': {
       const { addition, index } = message;
       return addition.trim === undefined
@@ -173,9 +178,13 @@ function refusedAsFuture({ now }: Turn, own: KeyValues, operation: Operation): F
 /** A transaction is settled: the operations that waited for it continue, in the order of their arrival. */
 function resume(turn: Turn, own: KeyValues, transaction: TransactionId): void {
   const { term } = presentState(own);
+  const { partition } = own.group;
   for (const { execution, confirmed } of takeWaiting(own, transaction)) {
     // Whatever state comes later than the one that was confirmed is new enough.
-    if (confirmed) send(turn, { to: 'key-values', type: 'Execute', execution, term, confirmed });
+    if (confirmed && missingForOperation(partition, execution.operation).length > 0) {
+      const work = { type: 'Confirmed', execution, term, index: partition.applied } as const;
+      send(turn, { to: 'consensus', type: 'AwaitPages', group: execution.group, work });
+    } else if (confirmed) send(turn, { to: 'key-values', type: 'Execute', execution, term, confirmed });
     else send(turn, { to: 'consensus', type: 'Resume', execution });
   }
 }

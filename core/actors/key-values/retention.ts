@@ -16,6 +16,7 @@ import { leadingState } from '../leader-state.js';
 import { limitsHistory } from '../options.js';
 import { send, type Turn } from '../turn.js';
 import type { KeyValues, KeyValuesState, Trimming } from './state.js';
+import { missingForSearch } from '../../partition/paging/footprint.js';
 
 /** Pages that a leader looks at in one turn. */
 const LOOKED_AT_ONCE = 1_000;
@@ -40,6 +41,12 @@ export function trimIfDue(turn: Turn, own: KeyValues): void {
     return send(turn, { to: 'consensus', type: 'Wake', then });
   }
   if (trimming.proposed > partition.applied) return remember(own, known, { ...trimming, at: soon(turn) });
+  const search = { type: 'OldRevisions', from: trimming.from, count: LOOKED_AT_ONCE } as const;
+  if (missingForSearch(partition, search).length > 0) {
+    remember(own, known, { ...trimming, at: soon(turn) });
+    const then = { to: 'key-values', type: 'FindOldRevisions', group } as const;
+    return send(turn, { to: 'consensus', type: 'AwaitPages', group, work: { type: 'Search', search, then } });
+  }
   const retained = retainedNow(turn);
   const { first, to } = lookFrom(partition, trimming.from, retained);
   const at = to === '' ? monotonicMs(now.monotonic + options.persistentRevisionCleanupMs) : soon(turn);
@@ -55,6 +62,14 @@ export function trimIfDue(turn: Turn, own: KeyValues): void {
     operation: { type: 'Exists', key: first.key },
     addition: { trim },
   });
+}
+
+/** Continues at once, because the keys that were missing are in memory now. */
+export function trimNow(turn: Turn, own: KeyValues): void {
+  const known = leadingState(own);
+  if (known?.trimming === undefined) return;
+  remember(own, known, { ...known.trimming, at: turn.now.monotonic });
+  trimIfDue(turn, own);
 }
 
 /** The command that removes pages is in the log at this index; undefined: it was refused, and is proposed again. */

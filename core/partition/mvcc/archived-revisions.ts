@@ -69,6 +69,9 @@ export interface WrittenPage {
 /** The number of the first page: 2 to the power of 48. */
 export const FIRST_PAGE = 0x1_0000_0000_0000;
 
+/** The number of the first page of keys (`partition/paging/paged-maps.ts`). */
+export const FIRST_LEAF_PAGE = 2 * FIRST_PAGE;
+
 /** Encodes the versions of a page, newest first. Equal versions give equal bytes. */
 export type EncodeVersions = (versions: readonly KeyVersion[]) => Uint8Array;
 
@@ -140,9 +143,14 @@ export function withoutPage({ pages, written }: Past, { key, oldest }: PastPage)
 
 /** Whether the state may refer to the value or page with this number: it existed when the state was made. */
 export function mayReferTo(
-  { applied, past = NO_PAST }: WithPast & { readonly applied: LogIndex },
+  {
+    applied,
+    past = NO_PAST,
+    paged,
+  }: WithPast & { readonly applied: LogIndex; readonly paged?: { readonly written: number } },
   name: LogIndex,
 ): boolean {
+  if (name >= FIRST_LEAF_PAGE) return (paged?.written ?? 0) > name - FIRST_LEAF_PAGE;
   return name < FIRST_PAGE ? applied >= name : past.written > name - FIRST_PAGE;
 }
 

@@ -6,7 +6,6 @@ import type { Contents } from '../contents.js';
 import {
   MAX_HISTORY,
   MAX_HISTORY_BYTES,
-  MAX_UNPAGED_HISTORY,
   NEVER_WRITTEN,
   type KeyEntry,
   type KeyVersion,
@@ -62,7 +61,7 @@ export function historyAfter(current: KeyEntry): Kept {
  * The same, but versions that do not fit are archived instead of dropped. Many versions are archived at once, so that
  * a page has many.
  */
-export function pagedAfter(current: KeyEntry): Kept {
+export function pagedAfter(current: KeyEntry, hotRevisions: number = MAX_HISTORY): Kept {
   const { value, history, forgotten } = current;
   let bytes = sizeOf(value);
   let fits = bytes <= MAX_HISTORY_BYTES / 2 ? 1 : 0;
@@ -71,10 +70,10 @@ export function pagedAfter(current: KeyEntry): Kept {
     if (fits === i + 1 && bytes <= MAX_HISTORY_BYTES / 2) fits += 1;
   }
   const count = history.length + 1;
-  if (count <= MAX_UNPAGED_HISTORY && bytes <= MAX_HISTORY_BYTES)
+  if (count < hotRevisions + MAX_HISTORY && bytes <= MAX_HISTORY_BYTES)
     return { history: firstOf(current, count), forgotten };
   const all = firstOf(current, count);
-  const stays = Math.min(fits, MAX_HISTORY);
+  const stays = Math.min(fits, hotRevisions);
   return { history: all.slice(0, stays), forgotten, paged: all.slice(stays) };
 }
 

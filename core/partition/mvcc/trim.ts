@@ -11,8 +11,8 @@ import { mapForEach, mapGet, mapSet } from '../../collections/ordered-map.js';
 import { NO_NODE } from '../../machine/units.js';
 import type { Trim } from '../../operations/command.js';
 import type { Contents } from '../contents.js';
-import { NEVER_WRITTEN } from '../key-entry.js';
-import { withoutPage, type PastPage } from './archived-revisions.js';
+import { MAX_HISTORY, NEVER_WRITTEN } from '../key-entry.js';
+import { pageAfter, withoutPage, type PastPage } from './archived-revisions.js';
 import { floorOf } from './retention.js';
 
 /**
@@ -26,7 +26,9 @@ export function isTrimmed(contents: Contents, page: PastPage, { keep, before }: 
   const floor = floorOf(contents);
   // A version on the page is visible at a held time.
   if (floor !== undefined && compareTimestamps(page.until, floor) > 0) return false;
-  const newest = mapGet(contents.keys, page.key)?.revision ?? NEVER_WRITTEN;
+  const { revision: newest = NEVER_WRITTEN, history = [] } = mapGet(contents.keys, page.key) ?? {};
+  // The newest `MAX_HISTORY` versions always stay, and the entry may have fewer.
+  if (history.length < MAX_HISTORY && pageAfter(contents, page.key, page) === undefined) return false;
   const isBeyond = keep > 0 && newest - page.newest >= keep;
   return isBeyond || (before.node !== NO_NODE && compareTimestamps(page.until, before) < 0);
 }

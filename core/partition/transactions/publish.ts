@@ -8,7 +8,7 @@ import type { Command } from '../../operations/command.js';
 import type { Contents, KeptApart } from '../contents.js';
 import type { KeyEntry } from '../key-entry.js';
 import { isLive } from '../mvcc/key-history.js';
-import { FOR_EVER, lifetime, hasPages, pageOf, superseding, type NewVersion } from '../keys.js';
+import { FOR_EVER, lifetime, pageOf, superseding, type NewVersion } from '../keys.js';
 import { withPage, type PastChange, type WrittenPage } from '../mvcc/archived-revisions.js';
 import type { StagedWrite } from '../../operations/transaction-command.js';
 
@@ -75,17 +75,11 @@ function newVersion(
     case 'Set': {
       const { value, revisions, noRevision, expiresMs } = write;
       const fresh = { value, lastModified: at, revisions };
-      return superseding(
-        current,
-        noRevision !== true,
-        fresh,
-        lifetime(index, command, expiresMs),
-        hasPages(apart),
-      );
+      return superseding(current, noRevision !== true, fresh, lifetime(index, command, expiresMs), apart);
     }
     case 'Delete': {
       const fresh = { value: null, lastModified: at, deleted: true, revisions: write.revisions };
-      return superseding(current, true, fresh, FOR_EVER, hasPages(apart));
+      return superseding(current, true, fresh, FOR_EVER, apart);
     }
     case 'Extend': {
       const entry = present(

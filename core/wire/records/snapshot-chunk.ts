@@ -4,7 +4,8 @@
  * A chunk holds the records that come next after a place (keys, then pages of their past, locks, sequences, transactions, holds and
  * the retry table) until
  * it has as many bytes as it may; the last one says what there is beside the records. Where a chunk ends depends on the state and the
- * size alone: equal states give equal chunks, on every node. Cutting one off costs what is in it, not what was before.
+ * size alone: equal states give equal chunks. A leaf that is on the disk has one record, of its page.
+ * Cutting one off costs what is in it, not what was before.
  *
  * Reading adds one chunk to what came before it. The collections are rebuilt by their own functions; what could not have
  * come from an applied log (keys out of order, a request remembered twice) is refused. Values are kept for as long as
@@ -12,14 +13,7 @@
  */
 
 import type { Timestamp } from '../../clock/hybrid-clock.js';
-import {
-  emptyOrderedMap,
-  mapAppend,
-  mapForEach,
-  mapGet,
-  mapSet,
-  type OrderedMap,
-} from '../../collections/ordered-map.js';
+import { emptyOrderedMap, mapGet, mapSet, type OrderedMap } from '../../collections/ordered-map.js';
 import { radixVisitFrom } from '../../collections/radix-array.js';
 import type { LogIndex } from '../../machine/units.js';
 import { liveHolds } from '../../partition/mvcc/holds.js';
@@ -74,6 +68,10 @@ import {
   TRANSACTION_RECORD,
   type ReadTransactions,
 } from './transaction-records.js';
+import { appendEntries, appendLeaf, forEachLoaded, missingPageOf } from '../../collections/paged-map.js';
+import type { Page } from '../../collections/tree-node.js';
+import { KEYS } from '../../partition/paging/paged-maps.js';
+import { LEAF_PAGE } from './leaf-pages.js';
 
 type NamedKind = 'keys' | 'past' | 'locks' | 'sequences' | 'prepared' | 'open' | 'closed' | 'holds';
 
@@ -190,7 +188,16 @@ function records<T>(
         last = name;
         return true;
       };
-      mapForEach(of(state), visit, after);
+      const visitPage = (page: Page): boolean => {
+        if (page.first === after) return true;
+        full = writer.pos >= room;
+        if (full) return false;
+        writeNested(writer, 418, page, LEAF_PAGE.write);
+        takeRoom(page);
+        last = page.first;
+        return true;
+      };
+      forEachLoaded(of(state), after, visit, visitPage);
       return full ? last : undefined;
     },
   };
@@ -219,6 +226,8 @@ function headOf(state: PartitionState): StateHead {
     digest,
     forgotten: retries.forgotten,
     pagesWritten: state.past?.written ?? 0,
+    leafPagesWritten: state.paged?.written ?? 0,
+    recordsSaved: state.paged?.saved ?? 0,
     ...(retention?.type === 'Holds' ? { holdsChangedAt: retention.changedAt } : {}),
     ...(retention?.type === 'Floor' ? { floor: retention } : {}),
   };
@@ -262,6 +271,9 @@ interface StateHead {
   readonly floor?: Floor;
   /** So many pages of the past were ever written. */
   readonly pagesWritten: number;
+  /** See `Paged`. */
+  readonly leafPagesWritten: number;
+  readonly recordsSaved: number;
 }
 
 const STATE_HEAD = message<StateHead>(
@@ -272,6 +284,8 @@ const STATE_HEAD = message<StateHead>(
     digest: digest(3),
     forgotten: unsigned(4),
     pagesWritten: unsigned(52),
+    leafPagesWritten: unsigned(53),
+    recordsSaved: unsigned(54),
     holdsChangedAt: optional(unsigned(50)),
     floor: optionalPart(51, FLOOR),
   },
@@ -323,6 +337,15 @@ function readChunk(
   const entries: KeyEntry[] = [];
   const pageNames: string[] = [];
   const pages: PastPage[] = [];
+  const appendRead = (): void => {
+    keys = appendEntries(keys, names.splice(0), entries.splice(0));
+    const last = pageNames[pageNames.length - 1];
+    if (last !== undefined)
+      past = {
+        pages: appendEntries(past?.pages ?? emptyOrderedMap(), pageNames.splice(0), pages.splice(0)),
+        last,
+      };
+  };
   while (reader.pos < reader.len) {
     const tag = reader.tag();
     switch (tag) {
@@ -344,6 +367,18 @@ function readChunk(
         pageNames.push(name);
         pages.push(page);
         if (apart !== undefined) forEachOfPage(page, apart);
+        break;
+      }
+      case 418: {
+        const page = readNested(reader, LEAF_PAGE.read);
+        appendRead();
+        if (page.first <= (page.map === KEYS.number ? lastKey : (past?.last ?? '')))
+          malformed(reader, 'a LeafPage is not in ascending order');
+        if (page.map === KEYS.number) {
+          keys = appendLeaf(keys, page);
+          lastKey = page.first;
+        } else past = { pages: appendLeaf(past?.pages ?? emptyOrderedMap(), page), last: page.first };
+        apart?.(page);
         break;
       }
       case 34: {
@@ -397,10 +432,7 @@ function readChunk(
         skipField(reader, tag);
     }
   }
-  keys = mapAppend(keys, names, entries);
-  const last = pageNames[pageNames.length - 1];
-  if (last !== undefined)
-    past = { pages: mapAppend(past?.pages ?? emptyOrderedMap(), pageNames, pages), last };
+  appendRead();
   if (head !== undefined) {
     checkHead(reader, head, firstRetry, lastRetry);
     checkIndexes(reader, about, head.applied, head.forgotten);
@@ -425,10 +457,11 @@ function checkPages(
   pages: OrderedMap<PastPage>,
   written: number,
 ): void {
-  mapForEach(pages, (_, { key, newest, versions }) => {
+  const check = (_: string, { key, newest, versions }: PastPage): void => {
     if (!isPageName(versions.index, written)) {
       malformed(reader, `a page of the key "${key}" is named ${versions.index}, but ${written} were written`);
     }
+    if (missingPageOf(keys, key) !== undefined) return;
     const revision = mapGet(keys, key)?.revision ?? NEVER_WRITTEN;
     if (newest >= revision) {
       malformed(
@@ -436,7 +469,8 @@ function checkPages(
         `a page of the key "${key}" has revision ${newest}, but the key has come to ${revision}`,
       );
     }
-  });
+  };
+  forEachLoaded(pages, '', check, () => true);
 }
 
 function checkHead(reader: Reader, head: StateHead, firstRetry: number, lastRetry: number): void {
@@ -481,6 +515,9 @@ export function wholeState({
     ...state,
     ...(retention === undefined ? {} : { retention }),
     ...(written === 0 ? {} : { past: { pages: past?.pages ?? emptyOrderedMap(), written } }),
+    ...(head.leafPagesWritten === 0
+      ? {}
+      : { paged: { written: head.leafPagesWritten, saved: head.recordsSaved } }),
   };
 }
 

@@ -55,7 +55,12 @@ export function writeKeyEntry(writer: Writer, key: string, entry: KeyEntry): voi
 
 const NO_HISTORY: readonly KeyVersion[] = [];
 
-export function readKeyEntry(reader: Reader): { readonly key: string; readonly entry: KeyEntry } {
+type ReadBytes = (reader: Reader, what: string) => Uint8Array;
+
+export function readKeyEntry(
+  reader: Reader,
+  readBytes: ReadBytes = readKeptValue,
+): { readonly key: string; readonly entry: KeyEntry } {
   let key = '';
   let value: KeptValue = null;
   let revision = 0;
@@ -75,7 +80,7 @@ export function readKeyEntry(reader: Reader): { readonly key: string; readonly e
         key = readText(reader, 'KeyEntry.key');
         break;
       case 18:
-        value = readKeptValue(reader, 'KeyEntry.value');
+        value = readBytes(reader, 'KeyEntry.value');
         break;
       case 24:
         revision = readUnsigned(reader, 'KeyEntry.revision');
@@ -99,7 +104,7 @@ export function readKeyEntry(reader: Reader): { readonly key: string; readonly e
         armedAt = readUnsigned(reader, 'KeyEntry.armed_at');
         break;
       case 82:
-        (history ??= []).push(readNested(reader, readVersion));
+        (history ??= []).push(readNested(reader, (nested) => readVersion(nested, readBytes)));
         break;
       case 88:
         forgotten = readUnsigned(reader, 'KeyEntry.forgotten');
@@ -189,7 +194,7 @@ function writeVersion(writer: Writer, version: KeyVersion): void {
   writeUnsigned(writer, 64, version.revisions ?? 0);
 }
 
-function readVersion(reader: Reader): KeyVersion {
+function readVersion(reader: Reader, readBytes: ReadBytes = readKeptValue): KeyVersion {
   let value: KeptValue = null;
   let revision = 0;
   let deleted = false;
@@ -201,7 +206,7 @@ function readVersion(reader: Reader): KeyVersion {
     const tag = reader.tag();
     switch (tag) {
       case 10:
-        value = readKeptValue(reader, 'KeyVersion.value');
+        value = readBytes(reader, 'KeyVersion.value');
         break;
       case 16:
         revision = readUnsigned(reader, 'KeyVersion.revision');

@@ -30,20 +30,31 @@ function readSha256(reader: Reader): string {
   if (digest.length !== DIGEST_BYTES) {
     malformed(reader, `ValueReference.digest has ${digest.length} bytes, but must have ${DIGEST_BYTES}`);
   }
-  let text = '';
-  for (const byte of digest) text += BYTES[byte] as string;
-  return text;
+  const codes: number[] = [];
+  for (const byte of digest) codes.push(DIGITS.charCodeAt(byte >>> 4), DIGITS.charCodeAt(byte & 15));
+  // In one piece: a text that is joined from many keeps them all in memory.
+  return String.fromCharCode(...codes);
 }
+
+const DIGITS = '0123456789abcdef';
 
 function writeSha256(writer: Writer, tag: number, digest: string): void {
-  writer.uint32(tag).bytes(fromHexadecimal(digest));
+  writer.uint32(tag).uint32(DIGEST_BYTES);
+  for (let at = 0; at < 2 * DIGEST_BYTES; at += 8) {
+    writer.fixed32(
+      byteAt(digest, at) |
+        (byteAt(digest, at + 2) << 8) |
+        (byteAt(digest, at + 4) << 16) |
+        (byteAt(digest, at + 6) << 24),
+    );
+  }
 }
 
-/** Each byte as two hexadecimal digits. */
-const BYTES: readonly string[] = Array.from({ length: 256 }, (_, byte) => byte.toString(16).padStart(2, '0'));
+function byteAt(text: string, at: number): number {
+  return (digitOf(text.charCodeAt(at)) << 4) | digitOf(text.charCodeAt(at + 1));
+}
 
-function fromHexadecimal(text: string): Uint8Array {
-  const bytes = new Uint8Array(DIGEST_BYTES);
-  for (let i = 0; i < DIGEST_BYTES; i += 1) bytes[i] = Number.parseInt(text.slice(2 * i, 2 * i + 2), 16);
-  return bytes;
+/** The codes of "a" to "f" have bit 6 set, and end in 1 to 6. */
+function digitOf(code: number): number {
+  return (code & 15) + 9 * (code >>> 6);
 }

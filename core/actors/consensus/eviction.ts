@@ -1,0 +1,145 @@
+/**
+ * Eviction: keeps the keys in a node's memory within `maxKeyBytesInMemory`. Leaves that were written or loaded longest ago go first, in
+ * whichever partition they are; a dirty one is written as a page.
+ *
+ * Write-back: a leaf that has not changed from one checkpoint to the next becomes a page too, but stays in memory. Later checkpoints only
+ * refer to it.
+ *
+ * Both run when a turn has nothing else to do, so work that has found its pages in memory keeps them until it is done.
+ */
+
+import { measuredLeaf, memoryOf, NEVER_USED, replaceLeaves, usedAtOf } from '../../collections/paged-map.js';
+import { radixForEach } from '../../collections/radix-array.js';
+import { groupId } from '../../machine/units.js';
+import type { NewPage } from '../../messages/disk.js';
+import type { PartitionState } from '../../partition/partition.js';
+import { bytesInMemory, earliestUse, measure } from '../../partition/paging/paged-maps.js';
+import { encodeLeaf, STORED_KEYS, STORED_PAST, type StoredMap } from '../../wire/records/leaf-pages.js';
+import { send, type Turn } from '../turn.js';
+import { openView } from '../views.js';
+import {
+  changePaging,
+  openGroup,
+  setKeyBytes,
+  type Consensus,
+  type ConsensusGroup,
+  type OpenGroup,
+} from './state.js';
+
+/** The memory of the leaves that one turn handles, beside as much as the turn has added. */
+const BYTES_PER_TURN = 1 << 20;
+
+/** A leaf that takes more memory is split into several pages. */
+const PAGE_BYTES = 64 << 10;
+
+/** A partition that takes less memory than so many chunks is written whole by every checkpoint. */
+const SMALL_CHUNKS = 8;
+
+export function evictIfDue(turn: Turn, own: Consensus): void {
+  const { addedKeyBytes } = own;
+  if (addedKeyBytes === 0) return;
+  own.addedKeyBytes = 0;
+  if (own.keyBytes > turn.options.maxKeyBytesInMemory) evict(turn, own, addedKeyBytes + BYTES_PER_TURN);
+  if (turn.isMuted) return;
+  for (const opened of own.open)
+    if (opened.paging?.writeBackTo !== undefined) writeBack(turn, own, opened, opened.paging.writeBackTo);
+}
+
+function evict(turn: Turn, own: Consensus, mostBytes: number): void {
+  const { maxKeyBytesInMemory: limit } = turn.options;
+  const groups: ConsensusGroup[] = [];
+  radixForEach(own.groups, (stored, id) => {
+    const group = openView(own, groupId(id)) ?? stored;
+    if (group.keyBytes === 0) return;
+    const isMeasured = group.keyBytes === bytesInMemory(group.partition);
+    groups.push(isMeasured ? group : measureGroup(turn, own, openGroup(turn, own, groupId(id))));
+  });
+  // Somewhat more than is needed, so that pages are written in batches.
+  const goal = Math.max(limit - Math.min(limit >>> 4, BYTES_PER_TURN), own.keyBytes - mostBytes);
+  groups.sort((a, b) => earliestUse(a.partition) - earliestUse(b.partition));
+  for (const { raft } of groups) {
+    if (own.keyBytes <= goal) return;
+    const opened = measureGroup(turn, own, openGroup(turn, own, raft.group));
+    const pinned = pinnedFrom(opened);
+    for (let hasFreed = true; hasFreed && own.keyBytes > goal && earliestUse(opened.partition) < pinned;) {
+      const usedBy = turn.isMuted ? pinned - 1 : earliestUse(opened.partition);
+      hasFreed = pageOut(turn, own, opened, { usedBy, bytes: own.keyBytes - goal, stays: false }) > 0;
+    }
+  }
+}
+
+/** Leaves that were loaded for work that still waits stay. Otherwise work that needs many pages might never have them all. */
+function pinnedFrom({ paging, partition }: OpenGroup): number {
+  if (paging === undefined) return NEVER_USED;
+  const { prefetch, waits } = paging;
+  const forLog = prefetch !== undefined && prefetch.through > partition.applied ? prefetch.since : NEVER_USED;
+  return waits.reduce<number>((earliest, { since }) => Math.min(earliest, since ?? NEVER_USED), forLog);
+}
+
+/** A checkpoint of the group is complete. */
+export function planWriteBack(turn: Turn, own: Consensus, opened: OpenGroup): void {
+  const { snapshotChunkBytes, maxKeyBytesInMemory } = turn.options;
+  const small = Math.max(SMALL_CHUNKS * snapshotChunkBytes, maxKeyBytesInMemory / 256);
+  if (opened.keyBytes < small || measureGroup(turn, own, opened).keyBytes < small) return;
+  changePaging(opened, { writeBackTo: opened.paging?.checkpointAt, checkpointAt: turn.now.monotonic });
+}
+
+function writeBack(turn: Turn, own: Consensus, opened: OpenGroup, usedBy: number): void {
+  const written = pageOut(turn, own, measureGroup(turn, own, opened), {
+    usedBy,
+    bytes: BYTES_PER_TURN,
+    stays: true,
+  });
+  if (written < BYTES_PER_TURN) changePaging(opened, { writeBackTo: undefined });
+}
+
+function measureGroup({ now }: Turn, own: Consensus, opened: OpenGroup): OpenGroup {
+  opened.partition = measure(opened.partition, now.monotonic);
+  setKeyBytes(own, opened, bytesInMemory(opened.partition));
+  return opened;
+}
+
+/** Which leaves get pages: those used by that time, until they take so many bytes. `stays`: they stay in memory too. */
+interface Selection {
+  readonly usedBy: number;
+  readonly bytes: number;
+  readonly stays: boolean;
+}
+
+/** @returns the memory of the leaves that were handled. */
+function pageOut(turn: Turn, own: Consensus, opened: OpenGroup, { usedBy, bytes, stays }: Selection): number {
+  const { written, saved } = opened.partition.paged ?? { written: 0, saved: 0 };
+  const pageBytes = Math.min(PAGE_BYTES, SMALL_CHUNKS * turn.options.snapshotChunkBytes);
+  const pages: NewPage[] = [];
+  let handled = 0;
+  const change = <V>(state: PartitionState, kind: StoredMap<V>): PartitionState =>
+    kind.with(
+      state,
+      replaceLeaves(kind.of(state), usedBy, (leaf) => {
+        if (handled >= bytes) return undefined;
+        if (leaf.page === undefined ? turn.isMuted : stays) return [leaf];
+        handled += memoryOf(leaf);
+        if (leaf.page !== undefined) return [leaf.page];
+        const made = encodeLeaf(kind, leaf, written + pages.length, pageBytes);
+        pages.push(...made);
+        let end = 0;
+        return made.map(({ page }) => {
+          if (!stays) return page;
+          const start = end;
+          end += page.count;
+          const part = { keys: leaf.keys.slice(start, end), values: leaf.values.slice(start, end), page };
+          return measuredLeaf(part, kind.weigh, usedAtOf(leaf));
+        });
+      }),
+    );
+  opened.partition = change(change(opened.partition, STORED_PAST), STORED_KEYS);
+  setKeyBytes(own, opened, bytesInMemory(opened.partition));
+  if (pages.length === 0) return handled;
+  const paged = {
+    written: written + pages.length,
+    saved: pages.reduce((sum, { page }) => sum + page.count - 1, saved),
+  };
+  opened.partition = { ...opened.partition, paged };
+  send(turn, { to: 'background-writer', type: 'WritePages', group: opened.raft.group, pages });
+  return handled;
+}

@@ -1,0 +1,103 @@
+/**
+ * Page faults: work that needs keys which are on the disk waits here until they are in memory.
+ *
+ * The log is applied in order, so one entry that waits holds up all later ones, and the reads that must see them. Raft itself never waits.
+ * Loaded pages enter the state only when no message waits, and waiting work continues at once, so writes of one key keep their order.
+ */
+
+import { EMPTY_LIST, listWith } from '../../collections/list.js';
+import type { Page } from '../../collections/tree-node.js';
+import { logIndex } from '../../machine/units.js';
+import type { WaitingWork } from '../../messages/to-consensus.js';
+import {
+  missingForCommand,
+  missingForOperation,
+  missingForSearch,
+} from '../../partition/paging/footprint.js';
+import { entryAt } from '../../raft/log.js';
+import { decodeCommand } from '../../wire/index.js';
+import { withPageLoaded } from '../../wire/records/leaf-pages.js';
+import { answer, overloaded } from '../answer.js';
+import { whyFull } from '../mailbox.js';
+import { send, type Turn } from '../turn.js';
+import { addKeyBytes, changePaging, type Consensus, type OpenGroup, type PageWait } from './state.js';
+
+/** Pages that a group loads at a time, for the log and for other work each. A single operation may need more. */
+const MOST_LOADS = 128;
+
+/** How far a group looks ahead in its log for pages that it will need. */
+const PREFETCHED_ENTRIES = 512;
+
+/** Keeps the work until it can be done. An operation counts as an open read meanwhile, and is refused if there are too many. */
+export function awaitPages(turn: Turn, own: Consensus, opened: OpenGroup, work: WaitingWork): void {
+  let waits = opened.paging?.waits ?? EMPTY_LIST;
+  if (work.type === 'Search') {
+    waits = waits.filter((wait) => wait.work.type !== 'Search' || wait.work.then.type !== work.then.type);
+  } else {
+    const full = whyFull(turn, 'consensus', own.openReads);
+    if (full !== undefined) return answer(turn, work.execution, overloaded(opened, full));
+    own.openReads += 1;
+  }
+  changePaging(opened, { waits: listWith(waits, { work, since: undefined }) });
+}
+
+/** Puts the pages that have arrived into the state. */
+export function installPages({ now }: Turn, own: Consensus, opened: OpenGroup): void {
+  for (const record of opened.arrived) {
+    const { contents, memory } = withPageLoaded(opened.partition, record, now.monotonic);
+    opened.partition = contents;
+    addKeyBytes(own, opened, memory);
+  }
+  opened.arrived = EMPTY_LIST;
+}
+
+/** Removes and returns the work that can be done now, and loads what the rest needs. */
+export function takeReadyWork(turn: Turn, own: Consensus, opened: OpenGroup): readonly WaitingWork[] {
+  const { partition, paging } = opened;
+  if (paging === undefined || paging.waits.length === 0) return EMPTY_LIST;
+  const ready: WaitingWork[] = [];
+  const waits: PageWait[] = [];
+  const wanted = new Set<Page>();
+  for (const wait of paging.waits) {
+    const { work } = wait;
+    const missing =
+      work.type === 'Search'
+        ? missingForSearch(partition, work.search)
+        : missingForOperation(partition, work.execution.operation);
+    const isEarly = work.type === 'Confirmed' && partition.applied < work.index;
+    if (missing.length === 0 && !isEarly) {
+      ready.push(work);
+      if (work.type !== 'Search') own.openReads -= 1;
+    } else if (isEarly || wanted.size >= MOST_LOADS) waits.push(wait);
+    else {
+      for (const page of missing) wanted.add(page);
+      waits.push(wait.since === undefined ? { work, since: turn.now.monotonic } : wait);
+    }
+  }
+  changePaging(opened, { waits });
+  load(turn, opened, wanted);
+  return ready;
+}
+
+/** The next entry cannot be applied without these pages. Loads them, together with those of the entries after it. */
+export function loadForLog(turn: Turn, opened: OpenGroup, missing: readonly Page[]): void {
+  // It could not evict the leaves that the entries change, because it may write nothing.
+  if (turn.isMuted) return;
+  const { partition, raft, paging } = opened;
+  const wanted = new Set(missing);
+  if ((paging?.prefetch?.through ?? 0) <= partition.applied) {
+    const last = Math.min(raft.commit, partition.applied + PREFETCHED_ENTRIES);
+    let through = logIndex(partition.applied + 1);
+    while (through < last && wanted.size < MOST_LOADS) {
+      through = logIndex(through + 1);
+      const command = decodeCommand(entryAt(raft.log, through).payload);
+      if (command.ok) for (const page of missingForCommand(partition, command.value)) wanted.add(page);
+    }
+    changePaging(opened, { prefetch: { through, since: turn.now.monotonic } });
+  }
+  load(turn, opened, wanted);
+}
+
+function load(turn: Turn, { raft: { group } }: OpenGroup, pages: ReadonlySet<Page>): void {
+  if (pages.size > 0) send(turn, { to: 'background-writer', type: 'LoadPages', group, pages: [...pages] });
+}

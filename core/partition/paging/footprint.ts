@@ -1,0 +1,171 @@
+/**
+ * Which pages must be loaded before some work can be done on a partition. When none is missing, no function that takes part in the work
+ * meets a page fault. Loading the missing ones may show that more are needed, so callers ask again.
+ */
+
+import { forEachLoaded, missingPageOf } from '../../collections/paged-map.js';
+import { forEachLeaf, isPage, PageFault, smallestKey, type Page } from '../../collections/tree-node.js';
+import type { Command, Operation } from '../../operations/command.js';
+import type { ScanOperation } from '../../operations/key-value-command.js';
+import type { Observation } from '../../operations/transaction-command.js';
+import type { Contents } from '../contents.js';
+import { forEachWithin, type KeyRange } from '../key-range.js';
+import { readKeys } from '../keys.js';
+import type { AtHand } from '../mvcc/archived-revisions.js';
+import { visibleVersion, walkPage } from '../scan.js';
+import { preparedIn } from '../transactions/write-intents.js';
+import { KEYS, PAST } from './paged-maps.js';
+
+/** A leader's search through a partition, from a name on. */
+export type Search =
+  /** For keys with a time to live, or entities with timers. */
+  | { readonly type: 'TimedKeys'; readonly from: string }
+  /** For archived revisions that are no longer retained, in so many of their pages. */
+  | { readonly type: 'OldRevisions'; readonly from: string; readonly count: number };
+
+const NONE: readonly Page[] = [];
+
+/** The leaves of a range that are loaded together. */
+const READ_AHEAD = 32;
+
+/** Empty pages of archived revisions make a read go at least as far as the real ones will. */
+const EMPTY_HANDED: AtHand = { valueOf: () => new Uint8Array(0), versionsOf: () => [] };
+
+export function missingForOperation(contents: Contents, operation: Operation): readonly Page[] {
+  if (contents.paged === undefined || ('ephemeral' in operation && operation.ephemeral === true)) return NONE;
+  switch (operation.type) {
+    case 'Set':
+    case 'Delete':
+    case 'Extend':
+      return forKey(contents, operation.key);
+    case 'Get':
+    case 'Exists':
+      return operation.at === undefined && operation.revision === undefined
+        ? forKey(contents, operation.key)
+        : faultOf(() => readKeys(contents, operation, EMPTY_HANDED));
+    case 'Scan':
+      return forScan(contents, operation);
+    case 'Prepare':
+    case 'CommitAtOnce':
+      return [...forKeys(contents, operation.writes), ...forObservations(contents, operation.reads)];
+    case 'Validate':
+      return forObservations(contents, operation.reads);
+    case 'Settle':
+      return forKeys(contents, preparedIn(contents, operation.transaction)?.writes ?? []);
+    case 'AcquireTransactionLocks':
+      return operation.show === true
+        ? forKeys(
+            contents,
+            operation.needs.filter((need) => need.type === 'KeyLock'),
+          )
+        : NONE;
+    default:
+      return NONE;
+  }
+}
+
+/** Applying a command may need more: pages of the index of archived revisions. It reports those as page faults. */
+export function missingForCommand(contents: Contents, { operation, lapsed, trim }: Command): readonly Page[] {
+  const missing = missingForOperation(contents, operation);
+  if (contents.paged === undefined || (lapsed === undefined && trim === undefined)) return missing;
+  return [
+    ...missing,
+    ...(lapsed ?? []).flatMap(({ space, name }) => (space === 'key' ? forKey(contents, name) : NONE)),
+    ...(trim === undefined ? NONE : forPast(contents, trim.from, (name) => trim.to === '' || name < trim.to)),
+  ];
+}
+
+export function missingForSearch(contents: Contents, search: Search): readonly Page[] {
+  if (contents.paged === undefined) return NONE;
+  if (search.type === 'OldRevisions') return forPast(contents, search.from, (_, seen) => seen < search.count);
+  return pagesFrom(contents, search.from, { prefix: '' }, READ_AHEAD).filter(({ timed }) => timed);
+}
+
+function forKey({ keys }: Contents, key: string): readonly Page[] {
+  const page = missingPageOf(keys, key);
+  return page === undefined ? NONE : [page];
+}
+
+function forKeys(contents: Contents, named: readonly { readonly key: string }[]): readonly Page[] {
+  return named.flatMap(({ key }) => forKey(contents, key));
+}
+
+function forObservations(contents: Contents, reads: readonly Observation[]): readonly Page[] {
+  return reads.flatMap((read) =>
+    read.type === 'Key'
+      ? forKey(contents, read.key)
+      : forRange(contents, read, READ_AHEAD, () => forEachWithin(contents.keys, read, () => true)),
+  );
+}
+
+/** A key that may have expired counts as not shown, so this walk goes at least as far as any other one of the scan. */
+function forScan(contents: Contents, operation: ScanOperation): readonly Page[] {
+  const { versionsOf } = EMPTY_HANDED;
+  return forRange(contents, operation, Math.min(READ_AHEAD, operation.limit / READ_AHEAD), () =>
+    walkPage(contents, operation, (key, entry) => {
+      const version = visibleVersion({ key, entry, contents, versionsOf }, operation.at);
+      return typeof version === 'object' && entry.expiresMs === 0 ? 'shown' : 'passed over';
+    }),
+  );
+}
+
+function forRange(contents: Contents, range: KeyRange, leaves: number, walk: () => unknown): readonly Page[] {
+  return faultOf(walk).flatMap((page) =>
+    page.map === KEYS.number ? pagesFrom(contents, page.first, range, leaves) : [page],
+  );
+}
+
+/** The pages among so many leaves, from that of a key on. Ends after the first leaf that begins beyond the range. */
+function pagesFrom(
+  { keys }: Contents,
+  from: string,
+  { prefix, to }: KeyRange,
+  leaves: number,
+): readonly Page[] {
+  const pages: Page[] = [];
+  let seen = 0;
+  if (keys.size === 0) return pages;
+  forEachLeaf(keys.root, from, (leaf) => {
+    if (isPage(leaf)) pages.push(leaf);
+    seen += 1;
+    const first = smallestKey(leaf);
+    return seen < leaves && first.startsWith(prefix) && (to === undefined || first < to.key);
+  });
+  return pages;
+}
+
+/** Pages of archived revisions are judged by their keys, and by the page after them. */
+function forPast(
+  contents: Contents,
+  from: string,
+  isWithin: (name: string, seen: number) => boolean,
+): readonly Page[] {
+  const missing: Page[] = [];
+  let seen = 0;
+  forEachLoaded(
+    PAST.of(contents),
+    from,
+    (name, { key }) => {
+      if (!isWithin(name, seen)) return false;
+      seen += 1;
+      missing.push(...forKey(contents, key));
+      return true;
+    },
+    (page) => {
+      missing.push(page);
+      seen += page.count;
+      return isWithin(page.first, seen);
+    },
+  );
+  return missing;
+}
+
+function faultOf(work: () => unknown): readonly Page[] {
+  try {
+    work();
+    return NONE;
+  } catch (error) {
+    if (error instanceof PageFault) return [error.page];
+    throw error;
+  }
+}

@@ -1,0 +1,210 @@
+/** Leaves of a partition's maps as pages on the disk (`partition/paging/paged-maps.ts`), and what a snapshot says of a page. */
+
+import { measuredLeaf, memoryOf, missingPageOf, withLoaded } from '../../collections/paged-map.js';
+import { sha256 } from '../../collections/sha256.js';
+import type { Leaf, Page } from '../../collections/tree-node.js';
+import { assert } from '../../machine/assert.js';
+import { logIndex } from '../../machine/units.js';
+import { isEntityKey } from '../../operations/entity-command.js';
+import type { Contents } from '../../partition/contents.js';
+import type { KeyEntry } from '../../partition/key-entry.js';
+import { FIRST_LEAF_PAGE, pageName, type PastPage } from '../../partition/mvcc/archived-revisions.js';
+import { KEYS, PAST, type PagedMap } from '../../partition/paging/paged-maps.js';
+import { sizeOf, type ValueReference } from '../../partition/value-reference.js';
+import type { Decoded } from '../decoded.js';
+import {
+  decoded,
+  encoded,
+  malformed,
+  positive,
+  readNested,
+  skipField,
+  type Reader,
+  type Writer,
+} from '../fields.js';
+import type { Codec } from '../schema/field.js';
+import { bool, text, unsigned } from '../schema/kinds.js';
+import { message } from '../schema/message.js';
+import { part } from '../schema/parts.js';
+import { checkedKey, readValue } from '../values.js';
+import { PAST_PAGE } from './archived-revisions.js';
+import { hasTimers } from './entity-record.js';
+import { readKeyEntry, writeKeyEntry } from './state-records.js';
+import { PAGE_REFERENCE } from './value-reference.js';
+import type { NewPage, PageRecord } from '../../messages/disk.js';
+
+/** The record of a page is a `StateChunk` with entries of one kind. */
+export interface StoredMap<V> extends PagedMap<V> {
+  readonly tag: number;
+  readonly write: (writer: Writer, key: string, value: V) => void;
+  readonly read: (reader: Reader) => { readonly key: string; readonly entry: V };
+  readonly isTimed: (key: string, value: V) => boolean;
+}
+
+export const STORED_KEYS: StoredMap<KeyEntry> = {
+  ...KEYS,
+  tag: 10,
+  write: writeKeyEntry,
+  // The values are views of the page: they leave memory together.
+  read: (reader) => readKeyEntry(reader, readValue),
+  isTimed: (key, { expiresMs, value }) => expiresMs > 0 || (isEntityKey(key) && hasTimers(sizeOf(value))),
+};
+
+export const STORED_PAST: StoredMap<PastPage> = {
+  ...PAST,
+  tag: 410,
+  write: (writer, _, page) => PAST_PAGE.write(writer, page),
+  read(reader) {
+    const entry = PAST_PAGE.read(reader);
+    return { key: pageName(entry.key, entry.oldest), entry };
+  },
+  isTimed: () => false,
+};
+
+/**
+ * The pages of a leaf, numbered after the `written` ones. A page travels in one chunk of a snapshot with all that it refers to, so a leaf
+ * is split where that would be more than `maxBytes`.
+ */
+export function encodeLeaf<V>(
+  kind: StoredMap<V>,
+  leaf: Leaf<V>,
+  written: number,
+  maxBytes: number,
+): readonly NewPage[] {
+  const { keys, values } = leaf;
+  const pages: NewPage[] = [];
+  for (let at = 0; at < keys.length;) {
+    const start = at;
+    const references: ValueReference[] = [];
+    let referredBytes = 0;
+    let timed = false;
+    const refer = (reference: ValueReference): void => {
+      references.push(reference);
+      referredBytes += reference.bytes;
+    };
+    const bytes = encoded(leaf, (writer) => {
+      for (let weight = 0; at < keys.length && weight + referredBytes < maxBytes; at += 1) {
+        const key = keys[at] as string;
+        const value = values[at] as V;
+        writer.uint32(kind.tag).fork();
+        kind.write(writer, key, value);
+        writer.ldelim();
+        kind.forEachReference(value, refer);
+        weight += kind.weigh(key, value);
+        timed ||= kind.isTimed(key, value);
+      }
+    });
+    const reference = {
+      index: logIndex(FIRST_LEAF_PAGE + written + pages.length),
+      bytes: bytes.length,
+      digest: sha256(bytes),
+    };
+    const page = pageOf({
+      reference,
+      map: kind.number,
+      first: keys[start] as string,
+      count: at - start,
+      referredBytes,
+      timed,
+    });
+    pages.push({ page, bytes, references });
+  }
+  return pages;
+}
+
+/** The leaf in the record of a page, or why it holds none; never throws. */
+export function decodeLeaf<V>(kind: StoredMap<V>, { page, bytes }: PageRecord): Decoded<Leaf<V>> {
+  return decoded(bytes, 'a page of keys', (reader) => {
+    const keys: string[] = [];
+    const values: V[] = [];
+    let last = '';
+    while (reader.pos < reader.len) {
+      const tag = reader.tag();
+      if (tag !== kind.tag) {
+        skipField(reader, tag);
+        continue;
+      }
+      const { key, entry } = readNested(reader, kind.read);
+      if (key <= last) malformed(reader, 'its keys are not in ascending order');
+      keys.push(key);
+      values.push(entry);
+      last = key;
+    }
+    if (keys.length !== page.count || keys[0] !== page.first)
+      malformed(reader, `it does not have ${page.count} keys from "${page.first}" on`);
+    return { keys, values, page };
+  });
+}
+
+function withKindOf<Result>({ map }: Page, use: <V>(kind: StoredMap<V>) => Result): Result {
+  return map === KEYS.number ? use(STORED_KEYS) : use(STORED_PAST);
+}
+
+/** What the entries of a page refer to, in their order; undefined if the record cannot be read. */
+export function referencesIn(record: PageRecord): readonly ValueReference[] | undefined {
+  const references: ValueReference[] = [];
+  if (record.page.referredBytes === 0) return references;
+  return withKindOf(record.page, (kind) => {
+    const leaf = decodeLeaf(kind, record);
+    if (!leaf.ok) return undefined;
+    for (const value of leaf.value.values) kind.forEachReference(value, (one) => void references.push(one));
+    return references;
+  });
+}
+
+/** The contents with this page in memory, if they miss it, and the memory that this takes. */
+export function withPageLoaded<C extends Contents>(
+  contents: C,
+  record: PageRecord,
+  now: number,
+): { readonly contents: C; readonly memory: number } {
+  return withKindOf(record.page, (kind) => {
+    const page = missingPageOf(kind.of(contents), record.page.first);
+    if (page?.digest !== record.page.digest) return { contents, memory: 0 };
+    const read = decodeLeaf(kind, { page, bytes: record.bytes });
+    assert(read.ok, () => (read.ok ? '' : read.reason));
+    const leaf = measuredLeaf(read.value, kind.weigh, now);
+    return { contents: kind.with(contents, withLoaded(kind.of(contents), leaf)), memory: memoryOf(leaf) };
+  });
+}
+
+interface PageFields extends Pick<Page, 'map' | 'first' | 'count' | 'referredBytes' | 'timed'> {
+  readonly reference: ValueReference;
+}
+
+/** One flat object, because a node has one for every leaf. */
+function pageOf({
+  reference: { index, bytes, digest },
+  map,
+  first,
+  count,
+  referredBytes,
+  timed,
+}: PageFields): Page {
+  return { index, bytes, digest, map, first, count, referredBytes, timed };
+}
+
+const PAGE_FIELDS = message<PageFields>(
+  'LeafPage',
+  {
+    reference: part(1, PAGE_REFERENCE),
+    map: unsigned(2),
+    first: text(3, checkedKey),
+    count: unsigned(4, positive),
+    referredBytes: unsigned(5),
+    timed: bool(6),
+  },
+  (reader, { reference, map }) => {
+    if (map > PAST.number) malformed(reader, `LeafPage.map ${map} is unknown`);
+    if (reference.index < FIRST_LEAF_PAGE)
+      malformed(reader, `a LeafPage has the number ${reference.index}, below 2^49`);
+  },
+);
+
+export const LEAF_PAGE: Codec<Page> = {
+  write(writer, page) {
+    const { map, first, count, referredBytes, timed } = page;
+    PAGE_FIELDS.write(writer, { reference: page, map, first, count, referredBytes, timed });
+  },
+  read: (reader) => pageOf(PAGE_FIELDS.read(reader)),
+};

@@ -1,0 +1,71 @@
+/** The pages of keys that the nodes of a run have written, so that checkers see all keys of a state, also those on the disk. */
+
+import {
+  forEachLoaded,
+  radixForEach,
+  radixSet,
+  sha256,
+  withPageLoaded,
+  type NodeEffect,
+  type NodeState,
+  type Page,
+  type PartitionState,
+} from '../../core/index.js';
+import { PropertyBroken } from '../world/world.js';
+
+export interface KeyPages {
+  /** Takes note of what a step writes. */
+  note(effects: readonly NodeEffect[]): void;
+  /** The state with all its pages loaded. */
+  whole(partition: PartitionState): PartitionState;
+  wholeNodes<Node extends { readonly state: NodeState | undefined }>(nodes: readonly Node[]): readonly Node[];
+}
+
+export function createKeyPages(): KeyPages {
+  const byDigest = new Map<string, Uint8Array>();
+  /** Most runs have no pages, so digests are made only when one is looked for. */
+  const unread: Uint8Array[] = [];
+
+  const bytesOf = ({ digest, first }: Page): Uint8Array => {
+    for (const bytes of unread.splice(0)) byDigest.set(sha256(bytes), bytes);
+    const bytes = byDigest.get(digest);
+    if (bytes !== undefined) return bytes;
+    throw new PropertyBroken(
+      'values are where they should be',
+      `a state refers to a page with the key ${first}, which no node has written`,
+    );
+  };
+
+  const whole = (partition: PartitionState): PartitionState => {
+    if (partition.paged === undefined) return partition;
+    let loaded = partition;
+    const load = (page: Page): boolean => {
+      loaded = withPageLoaded(loaded, { page, bytes: bytesOf(page) }, 0).contents;
+      return true;
+    };
+    forEachLoaded(partition.keys, '', () => true, load);
+    if (partition.past !== undefined) forEachLoaded(partition.past.pages, '', () => true, load);
+    return loaded;
+  };
+
+  return {
+    note(effects) {
+      for (const effect of effects) {
+        if (effect.type !== 'Persist') continue;
+        for (const change of effect.changes)
+          if (change.type === 'Put' && change.value.type === 'Value') unread.push(change.value.bytes);
+      }
+    },
+    whole,
+    wholeNodes: (nodes) =>
+      nodes.map((node) => {
+        const { state } = node;
+        if (state === undefined) return node;
+        let { groups } = state;
+        radixForEach(state.groups, (group, id) => {
+          groups = radixSet(groups, id, { ...group, partition: whole(group.partition) });
+        });
+        return { ...node, state: { ...state, groups } };
+      }),
+  };
+}
