@@ -111,3 +111,5 @@ export { isStateKey } from './actors/background-writer/journal.js';
 export { forEachLoaded } from './collections/paged-map.js';
 export { forEachLeaf, PageFault, type Page } from './collections/tree-node.js';
 export { withPageLoaded } from './wire/records/leaf-pages.js';
+
+export { findStoredRetry as findRetry } from './wire/records/retry-blocks.js';

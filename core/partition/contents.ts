@@ -10,6 +10,7 @@ import type { EncodeVersions, Past, PastChange } from './mvcc/archived-revisions
 import type { Transactions } from './transactions/write-intents.js';
 import type { Retention } from './mvcc/retention.js';
 import type { SequenceEntry } from './sequence-entry.js';
+import type { RetryCodec } from './retry-blocks.js';
 
 export interface Contents {
   readonly keys: OrderedMap<KeyEntry>;
@@ -44,6 +45,8 @@ export interface KeptApart {
   readonly encodeVersions?: EncodeVersions;
   /** How many superseded versions stay in an entry when the others are archived; `MAX_HISTORY` when absent. */
   readonly hotRevisions?: number;
+  /** Encodes older records of the retry table (`retry-blocks.ts`). If absent, they stay objects. */
+  readonly retryCodec?: RetryCodec;
 }
 
 export const NOTHING_KEPT_APART: KeptApart = { separateFrom: Number.POSITIVE_INFINITY };

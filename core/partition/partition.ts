@@ -28,6 +28,7 @@ import {
   EMPTY_RETRY_TABLE,
   findRetry,
   forgetOldRequests,
+  packRetries,
   rememberRequest,
   type RetryTable,
 } from './retry-table.js';
@@ -101,7 +102,7 @@ export function applyCommand(
     return { state: applyNothing(state, index, window), outcome: refusalOf(operation, 'mustRetry'), reason };
   }
 
-  const earlier = isRead(operation) ? undefined : findRetry(retries, requestId);
+  const earlier = isRead(operation) ? undefined : findRetry(retries, requestId, apart.retryCodec);
   if (earlier !== undefined) {
     const next = applyNothing(state, index, window);
     if (earlier.operation === describeOperation(operation)) return { state: next, outcome: earlier.outcome };
@@ -120,11 +121,15 @@ export function applyCommand(
     locks,
     sequences,
     transactions: forgetRecords(contents.transactions, state.retries.forgotten, retries.forgotten),
-    retries: isRemembered(operation, outcome) ? rememberRequest(retries, record) : retries,
+    retries: isRemembered(operation, outcome)
+      ? rememberRequest(packRetries(retries, window, apart.retryCodec), record)
+      : retries,
     applied: index,
     lastModified,
     digest: mixCommand(state.digest, index, command, outcome),
   };
+  if (reason === undefined && lacks === undefined && pages === undefined)
+    return { state: withRetention(next, contents), outcome };
   return {
     state: withRetention(next, contents),
     outcome,

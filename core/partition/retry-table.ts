@@ -23,29 +23,36 @@ import { emptyOrderedMap, mapDelete, mapGet, mapSet, type OrderedMap } from '../
 import {
   emptyRadixArray,
   radixDelete,
+  radixForEach,
   radixGet,
   radixSet,
   type RadixArray,
 } from '../collections/radix-array.js';
 import { logIndex, type LogIndex } from '../machine/units.js';
-import type { Outcome, RequestId } from '../operations/command.js';
+import type { RequestId } from '../operations/command.js';
+import { present } from '../machine/assert.js';
+import {
+  countUpTo,
+  findInBlocks,
+  makeBlock,
+  POSITIONS,
+  type RetryBlock,
+  type RetryCodec,
+  type RetryRecord,
+} from './retry-blocks.js';
 
 /** For how many further log entries of its partition a request is recorded. The same on every node. */
 export const RETRY_WINDOW = 32_768;
 
-export interface RetryRecord {
-  readonly requestId: RequestId;
-  readonly index: LogIndex;
-  /** Distinguishes a retry from another operation that has the same id by mistake. */
-  readonly operation: string;
-  readonly outcome: Outcome;
-}
+export type { RetryRecord };
 
 export interface RetryTable {
   readonly indexOf: OrderedMap<LogIndex>;
   readonly records: RadixArray<RetryRecord>;
   /** All records at or below this index are removed. */
   readonly forgotten: LogIndex;
+  /** Records that are older than those above, oldest first; absent for none. The first block may begin with removed ones. */
+  readonly blocks?: readonly RetryBlock[];
 }
 
 export const EMPTY_RETRY_TABLE: RetryTable = {
@@ -54,24 +61,70 @@ export const EMPTY_RETRY_TABLE: RetryTable = {
   forgotten: logIndex(0),
 };
 
-export function findRetry(table: RetryTable, requestId: RequestId): RetryRecord | undefined {
+/** @param codec needed where the table has blocks. */
+export function findRetry(
+  table: RetryTable,
+  requestId: RequestId,
+  codec?: RetryCodec,
+): RetryRecord | undefined {
   const index = mapGet(table.indexOf, requestId);
-  return index === undefined ? undefined : radixGet(table.records, index);
+  if (index !== undefined) return radixGet(table.records, index);
+  if (table.blocks === undefined) return undefined;
+  return findInBlocks(table.blocks, table.forgotten, requestId, present(codec, noCodec));
+}
+
+function noCodec(): string {
+  return 'the retry table has encoded records, which this reader cannot decode';
+}
+
+/** How many records the table has. */
+export function countRetries({ indexOf, forgotten, blocks = [] }: RetryTable): number {
+  const removed = countUpTo(blocks[0]?.indexes ?? [], forgotten);
+  return blocks.reduce((sum, { indexes }) => sum + indexes.length, indexOf.size - removed);
+}
+
+/** A search looks at the filter of every block, so a window has only so many. */
+const BLOCKS_PER_WINDOW = 64;
+const SMALLEST_BLOCK = 64;
+
+/** The table with its newest records in a block, if they are enough for one. */
+export function packRetries(table: RetryTable, window: number, codec: RetryCodec | undefined): RetryTable {
+  const size = Math.min(POSITIONS, Math.max(SMALLEST_BLOCK, Math.ceil(window / BLOCKS_PER_WINDOW)));
+  if (codec === undefined || table.indexOf.size < size) return table;
+  const records: RetryRecord[] = [];
+  radixForEach(table.records, (record) => records.push(record));
+  const blocks = [...(table.blocks ?? [])];
+  for (let at = 0; at < records.length; at += size)
+    blocks.push(makeBlock(records.slice(at, at + size), codec));
+  return tableOf(emptyOrderedMap(), emptyRadixArray(), table.forgotten, blocks);
+}
+
+function tableOf(
+  indexOf: RetryTable['indexOf'],
+  records: RetryTable['records'],
+  forgotten: LogIndex,
+  blocks: RetryTable['blocks'],
+): RetryTable {
+  return blocks === undefined || blocks.length === 0
+    ? { indexOf, records, forgotten }
+    : { indexOf, records, forgotten, blocks };
 }
 
 export function rememberRequest(table: RetryTable, record: RetryRecord): RetryTable {
-  return {
-    indexOf: mapSet(table.indexOf, record.requestId, record.index),
-    records: radixSet(table.records, record.index, record),
-    forgotten: table.forgotten,
-  };
+  return tableOf(
+    mapSet(table.indexOf, record.requestId, record.index),
+    radixSet(table.records, record.index, record),
+    table.forgotten,
+    table.blocks,
+  );
 }
 
 /** The table at log index `applied`, without the records that have left the window. */
 export function forgetOldRequests(table: RetryTable, applied: LogIndex, window: number): RetryTable {
   const forgotten = applied - window;
   if (forgotten <= table.forgotten) return table;
-  let { indexOf, records } = table;
+  let { indexOf, records, blocks } = table;
+  while ((blocks?.[0]?.indexes.at(-1) ?? Infinity) <= forgotten) blocks = blocks?.slice(1);
   // Removes them one by one, as entries are applied: removing a range would visit whole nodes of the array each time.
   for (let index = table.forgotten + 1; index <= forgotten; index += 1) {
     const record = radixGet(records, index);
@@ -79,5 +132,5 @@ export function forgetOldRequests(table: RetryTable, applied: LogIndex, window: 
     indexOf = mapDelete(indexOf, record.requestId);
     records = radixDelete(records, index);
   }
-  return { indexOf, records, forgotten: logIndex(forgotten) };
+  return tableOf(indexOf, records, logIndex(forgotten), blocks);
 }

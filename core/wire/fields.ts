@@ -117,6 +117,11 @@ export function encodedPieces<T>(value: T, write: (writer: Writer, value: T) => 
   return pieces;
 }
 
+/** How many bytes were written, large fields included. */
+export function lengthSoFar(writer: Writer): number {
+  return (writer as FieldWriter).large.reduce((sum, { bytes }) => sum + bytes.length, writer.pos);
+}
+
 /** The value that the bytes hold, read by `read`, which may throw for any reason that lies in the bytes. */
 export function decoded<T>(bytes: Uint8Array, what: string, read: (reader: Reader) => T): Decoded<T> {
   const reader = new Reader(plain(bytes));

@@ -4,6 +4,7 @@ import {
   decodeCommand,
   decodeEntityRecord,
   entryAt,
+  findRetry,
   isEntityKey,
   KeyValueCode,
   logIndex,
@@ -57,12 +58,17 @@ export function watchCommits(onCommit: (commit: Commit) => void): CommitWatch {
 }
 
 function commitAt(earlier: GroupState, now: GroupState, index: number): Commit | undefined {
-  const outcome = radixGet(now.partition.retries.records, index)?.outcome;
-  if (outcome === undefined || outcome.family !== undefined || outcome.code !== KeyValueCode.set)
-    return undefined;
   // A checkpoint may have cut the log in the same step.
   const { log } = (index > now.raft.log.baseIndex ? now : earlier).raft;
-  const { operation, requestId } = valueOf(decodeCommand(entryAt(log, logIndex(index)).payload));
+  if (index > log.lastIndex) return undefined;
+  const { payload } = entryAt(log, logIndex(index));
+  if (payload.length === 0) return undefined;
+  const { operation, requestId } = valueOf(decodeCommand(payload));
+  const retry = findRetry(now.partition.retries, requestId);
+  const outcome = retry?.index === index ? retry.outcome : undefined;
+  if (outcome === undefined || outcome.family !== undefined || outcome.code !== KeyValueCode.set)
+    return undefined;
+
   if (operation.type !== 'Set' || operation.value === null || !isEntityKey(operation.key)) return undefined;
   const { key, value } = operation;
   return { key, requestId, revision: outcome.revision, value, record: valueOf(decodeEntityRecord(value)) };

@@ -29,6 +29,7 @@ import {
 import { countFromHere, isUnwritten, writeValue } from './value-writer.js';
 import { knownValues } from './values.js';
 import { withoutCache } from '../../partition/paging/paged-maps.js';
+import { countRetries } from '../../partition/retry-table.js';
 
 /** Takes a checkpoint once enough was applied since the last one, or continues with the one that is being taken. */
 export function checkpointIfDue(
@@ -51,18 +52,20 @@ function isDue(turn: Turn, own: BackgroundWriter, group: GroupId): boolean {
   const since = partition.applied - (raft.snapshot?.index ?? 0);
   if (since > 0 && isBent(turn.bend, SNAPSHOT_NOW)) return true;
   const { snapshotEveryEntries, snapshotEveryValueBytes, snapshotPercentOfRecords } = turn.options;
+  // The log has the separated values too: it is cut sooner, so that memory has room for others.
+  const appliedBytes = knownValues(own, group)?.appliedBytes ?? 0;
+  if (since < snapshotEveryEntries && appliedBytes < snapshotEveryValueBytes) return false;
   const { keys, locks, sequences, retries, paged } = partition;
   const records =
     keys.size +
     locks.size +
     sequences.size +
-    retries.indexOf.size +
+    countRetries(retries) +
     (partition.past?.pages.size ?? 0) -
     (paged?.saved ?? 0);
   const share = (records * snapshotPercentOfRecords) / 100;
   if (since >= snapshotEveryEntries && since >= share) return true;
-  // The log has the separated values too: it is cut sooner, so that memory has room for others.
-  const { appliedBytes = 0 } = knownValues(own, group) ?? {};
+
   return since > 0 && appliedBytes >= Math.max(snapshotEveryValueBytes, share * RECORD_BYTES);
 }
 

@@ -28,6 +28,7 @@ import { bytesInMemory, measure, takeStalePages, WRITE_BYTES } from '../../parti
 import { writtenBy } from '../written-keys.js';
 import { loadForLog } from './page-faults.js';
 import type { StagedWrite } from '../../operations/transaction-command.js';
+import { RETRY_CODEC } from '../../wire/records/retry-blocks.js';
 
 /** Executes the committed entries, up to one whose keys are on the disk, and answers the requests that wait for them. */
 export function applyCommitted(turn: Turn, own: Consensus, opened: OpenGroup): void {
@@ -193,6 +194,7 @@ function applyEntry(turn: Turn, opened: OpenGroup, index: LogIndex, payload: Uin
           separateFrom: turn.options.separateValuesFrom,
           encodeVersions,
           hotRevisions: turn.options.hotRevisions,
+          retryCodec: RETRY_CODEC,
         };
   const missing = missingForCommand(before, command.value);
   if (missing.length > 0) return { command: undefined, given: NOTHING_GIVEN, missing };

@@ -20,13 +20,13 @@ import {
 } from '../../operations/command.js';
 import { HoldCode } from '../../operations/hold-command.js';
 import { describeOperation } from '../../operations/operation.js';
-import { findRetry } from '../../partition/retry-table.js';
 import { propose } from '../../raft/replication.js';
 import { encodeCommand } from '../../wire/index.js';
 import { answer, overloaded, tryAgain } from '../answer.js';
 import { newTimestamp } from '../outbox.js';
 import { send, type Turn } from '../turn.js';
 import type { OpenGroup, Waiter } from './state.js';
+import { findStoredRetry } from '../../wire/records/retry-blocks.js';
 
 /**
  * Whether a request is already applied, or on its way: then it is answered from the retry table, or waits for the entry that is proposed.
@@ -34,7 +34,7 @@ import type { OpenGroup, Waiter } from './state.js';
  */
 export function isRepetition(turn: Turn, opened: OpenGroup, execution: Execution): boolean {
   const { requestId, operation, replyTo } = execution;
-  const earlier = findRetry(opened.partition.retries, requestId);
+  const earlier = findStoredRetry(opened.partition.retries, requestId);
   if (earlier !== undefined && earlier.operation === describeOperation(operation)) {
     const { outcome, index } = earlier;
     answerApplied(turn, execution.group, operation, replyTo, { type: 'Executed', outcome, index });

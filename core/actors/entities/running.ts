@@ -13,7 +13,7 @@ import { revision } from '../../machine/units.js';
 import { KeyValueCode, SetFlag, type RequestId, type SetOperation } from '../../operations/command.js';
 import { parseEntityKey } from '../../operations/entity-command.js';
 import { describeOperation, refusal } from '../../operations/operation.js';
-import { findRetry, type RetryRecord } from '../../partition/retry-table.js';
+import type { RetryRecord } from '../../partition/retry-table.js';
 import { encodeEntityRecord } from '../../wire/records/entity-record.js';
 import { setAlarm } from '../alarms.js';
 import { executed } from '../answer.js';
@@ -30,6 +30,7 @@ import {
   type Head,
 } from './state.js';
 import { wakeAt } from './timers.js';
+import { findStoredRetry } from '../../wire/records/retry-blocks.js';
 
 const MOST_JOBS = 256;
 /** An entity whose handler was interrupted pauses for so many time limits, so that it cannot take the node's time. */
@@ -100,7 +101,7 @@ function jobsOf(turn: Turn, own: Entities, places: readonly EntityPlace[]): read
   for (const { place, queue, room, previous } of lines) {
     const requestId = fifoPeek(queue);
     if (requestId === undefined || room === 0 || jobs.length === MOST_JOBS) continue;
-    const earlier = findRetry(groupView(turn, place.group).partition.retries, requestId);
+    const earlier = findStoredRetry(groupView(turn, place.group).partition.retries, requestId);
     lines.push({ place, queue: fifoPop(queue), room: room - 1, previous: jobs.length });
     jobs.push({ place, call: callOf(activationOf(own, place), requestId), previous, earlier });
   }

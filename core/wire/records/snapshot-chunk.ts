@@ -72,6 +72,7 @@ import { appendEntries, appendLeaf, forEachLoaded, missingPageOf } from '../../c
 import type { Page } from '../../collections/tree-node.js';
 import { KEYS } from '../../partition/paging/paged-maps.js';
 import { LEAF_PAGE } from './leaf-pages.js';
+import { countUpTo } from '../../partition/retry-blocks.js';
 
 type NamedKind = 'keys' | 'past' | 'locks' | 'sequences' | 'prepared' | 'open' | 'closed' | 'holds';
 
@@ -206,6 +207,16 @@ function records<T>(
 function writeRetries(writer: Writer, state: PartitionState, after: number, end: number): ChunkPlace {
   let last = after;
   let full = writer.pos >= end;
+  for (const { bytes, offsets, indexes } of state.retries.blocks ?? []) {
+    const from = countUpTo(indexes, Math.max(after, state.retries.forgotten));
+    const start = offsets[from] as number;
+    const to = Math.min(indexes.length, countUpTo(offsets, start + end - writer.pos - 1));
+    if (to > from) {
+      writer.raw(bytes.subarray(start, offsets[to]));
+      last = indexes[to - 1] as number;
+    }
+    if (to < indexes.length) return { in: 'retries', after: last };
+  }
   radixVisitFrom(state.retries.records, after + 1, (record, index) => {
     full = writer.pos >= end;
     if (full) return false;

@@ -1,0 +1,98 @@
+/**
+ * Older records of the retry table, encoded in blocks that never change. A record takes a quarter of the memory of its objects, the garbage
+ * collector does not visit it, and a snapshot only copies its bytes. Records are read so seldom that decoding them costs nothing.
+ */
+
+import { finish, mixText } from '../collections/digest.js';
+import type { LogIndex } from '../machine/units.js';
+import type { Outcome, RequestId } from '../operations/command.js';
+
+export interface RetryRecord {
+  readonly requestId: RequestId;
+  readonly index: LogIndex;
+  /** Distinguishes a retry from another operation that has the same id by mistake. */
+  readonly operation: string;
+  readonly outcome: Outcome;
+}
+
+export interface RetryCodec {
+  /** The records one after another. `offsets` has the start of each, and the end of the last. */
+  readonly encode: (records: readonly RetryRecord[]) => Pick<RetryBlock, 'bytes' | 'offsets'>;
+  readonly decode: (bytes: Uint8Array) => RetryRecord;
+}
+
+export interface RetryBlock {
+  readonly bytes: Uint8Array;
+  readonly offsets: readonly number[];
+  /** The log index of each record, ascending. */
+  readonly indexes: readonly number[];
+  /** A Bloom filter of the request ids. All bits of an id are in one byte; its length is a power of two. */
+  readonly filter: Uint8Array;
+  /** For each record the hash of its id times `POSITIONS`, plus its position; ascending. */
+  readonly byHash: readonly number[];
+}
+
+/** More than a block has records. */
+export const POSITIONS = 1 << 20;
+
+/** @param records in the order of the log; at least one. */
+export function makeBlock(records: readonly RetryRecord[], codec: RetryCodec): RetryBlock {
+  const filter = new Uint8Array(1 << (32 - Math.clz32(4 * records.length - 1)));
+  const byHash = records.map(({ requestId }, position) => {
+    const hash = hashOf(requestId);
+    const at = hash & (filter.length - 1);
+    filter[at] = (filter[at] as number) | bitsOf(hash);
+    return hash * POSITIONS + position;
+  });
+  const { bytes, offsets } = codec.encode(records);
+  return {
+    bytes,
+    offsets,
+    indexes: records.map(({ index }) => index),
+    filter,
+    byHash: byHash.sort((a, b) => a - b),
+  };
+}
+
+/** The record of a request, among those above the index `forgotten`. */
+export function findInBlocks(
+  blocks: readonly RetryBlock[],
+  forgotten: LogIndex,
+  requestId: RequestId,
+  codec: RetryCodec,
+): RetryRecord | undefined {
+  const hash = hashOf(requestId);
+  const bits = bitsOf(hash);
+  for (const block of blocks) {
+    const { filter } = block;
+    if (((filter[hash & (filter.length - 1)] as number) & bits) !== bits) continue;
+    const { byHash, bytes, offsets } = block;
+    for (let at = countUpTo(byHash, hash * POSITIONS - 1); at < byHash.length; at += 1) {
+      const position = (byHash[at] as number) - hash * POSITIONS;
+      if (position >= POSITIONS) break;
+      const record = codec.decode(bytes.subarray(offsets[position], offsets[position + 1]));
+      if (record.requestId === requestId && record.index > forgotten) return record;
+    }
+  }
+  return undefined;
+}
+
+/** How many of the ascending numbers are at most `most`. */
+export function countUpTo(numbers: readonly number[], most: number): number {
+  let low = 0;
+  let high = numbers.length;
+  while (low < high) {
+    const middle = (low + high) >>> 1;
+    if ((numbers[middle] as number) <= most) low = middle + 1;
+    else high = middle;
+  }
+  return low;
+}
+
+function hashOf(requestId: RequestId): number {
+  return finish(mixText(0, requestId));
+}
+
+function bitsOf(hash: number): number {
+  return (1 << (hash >>> 29)) | (1 << ((hash >>> 26) & 7)) | (1 << ((hash >>> 23) & 7));
+}
