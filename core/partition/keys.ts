@@ -304,7 +304,7 @@ function seen(
   const { type } = operation;
   if (!lives) return { outcome: absentOutcome(operation, version.revision) };
   if (type === 'Exists') return { outcome: outcomeOf(KeyValueCode.exists, version) };
-  return { outcome: { ...outcomeOf(KeyValueCode.got, version), value: shownValue(version.value, valueOf) } };
+  return { outcome: outcomeOf(KeyValueCode.got, version, shownValue(version.value, valueOf)) };
 }
 
 function noLongerKnown(what: string, key: string): Answer {
@@ -326,11 +326,15 @@ export function endKey(contents: Contents, { name, armedAt }: Lapse, at: Timesta
   return { ...contents, keys: mapSet(contents.keys, name, ended), lastModified: lapsedAt };
 }
 
-function outcomeOf(code: KeyValueCode, version: KeyVersion | undefined): KeyValueOutcome {
+function outcomeOf(
+  code: KeyValueCode,
+  version: KeyVersion | undefined,
+  value: KeyValueOutcome['value'] = null,
+): KeyValueOutcome {
   const outcome = {
     code,
     revision: version?.revision ?? NEVER_WRITTEN,
-    value: null,
+    value,
     lastModified: version?.lastModified ?? ZERO_TIMESTAMP,
   };
   if (version === undefined || version.expires.node === 0) return outcome;

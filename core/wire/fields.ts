@@ -53,6 +53,10 @@ class FieldWriter extends Writer {
   }
 
   override ldelim(): this {
+    if (this.large.length === 0) {
+      super.ldelim();
+      return this;
+    }
     const start = this.states?.[this.states.length - 1] ?? 0;
     const within = this.large.filter(({ at }) => at > start);
     if (within.length === 0) {
@@ -98,8 +102,9 @@ export function encoded<T>(value: T, write: (writer: Writer, value: T) => void):
 export function encodedPieces<T>(value: T, write: (writer: Writer, value: T) => void): readonly Uint8Array[] {
   const writer = scratch;
   writer.pos = 0;
-  writer.states = null;
-  writer.large.length = 0;
+  // An encoding that has thrown leaves something behind.
+  if (writer.states?.length !== 0) writer.states = null;
+  if (writer.large.length > 0) writer.large.length = 0;
   write(writer, value);
   const { buf, pos, large } = writer;
   if (buf.length > MAX_KEPT_SCRATCH_BYTES) scratch = new FieldWriter();
@@ -272,7 +277,29 @@ export function positive(reader: Reader, value: number, what: string): number {
   return value;
 }
 
+/** Lists for the characters of short texts, by their length. Like `scratch`, they hold nothing between two calls. */
+const CHARACTERS: readonly number[][] = Array.from({ length: 96 }, (_, length) =>
+  Array.from({ length }, () => 0),
+);
+
+/** A short ASCII text in one piece. The library joins it from many, and such a text takes more memory and is slow to compare. */
+function readShortAscii(reader: Reader): string | undefined {
+  const { buf, pos } = reader;
+  const length = pos < reader.len ? (buf[pos] as number) : CHARACTERS.length;
+  if (length >= CHARACTERS.length || pos + length >= reader.len) return undefined;
+  const codes = CHARACTERS[length] as number[];
+  for (let i = 0; i < length; i += 1) {
+    const code = buf[pos + 1 + i] as number;
+    if (code >= 0x80) return undefined;
+    codes[i] = code;
+  }
+  reader.pos = pos + 1 + length;
+  return String.fromCharCode.apply(undefined, codes);
+}
+
 export function readText(reader: Reader, what: string): string {
+  const short = readShortAscii(reader);
+  if (short !== undefined) return short;
   const start = reader.pos;
   try {
     return reader.stringVerify();

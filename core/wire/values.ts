@@ -11,7 +11,8 @@ import {
   malformed,
   positive,
   readNested,
-  readNumbers,
+  readUnsigned,
+  skipField,
   writeNested,
   writeUnsigned,
   type Reader,
@@ -37,10 +38,17 @@ export function readTimestamp(reader: Reader): Timestamp {
   return readNested(reader, readTimestampFields);
 }
 
-const TIMESTAMP_FIELDS = ['Timestamp.node', 'Timestamp.wall', 'Timestamp.counter'];
-
 function readTimestampFields(reader: Reader): Timestamp {
-  const [node = 0, wall = 0, counter = 0] = readNumbers(reader, TIMESTAMP_FIELDS);
+  let node = 0;
+  let wall = 0;
+  let counter = 0;
+  while (reader.pos < reader.len) {
+    const tag = reader.tag();
+    if (tag === 8) node = readUnsigned(reader, 'Timestamp.node');
+    else if (tag === 16) wall = readUnsigned(reader, 'Timestamp.wall');
+    else if (tag === 24) counter = readUnsigned(reader, 'Timestamp.counter');
+    else skipField(reader, tag);
+  }
   if (node === 0) {
     if (wall !== 0 || counter !== 0) malformed(reader, 'Timestamp.node is missing, but its time is not zero');
     return ZERO_TIMESTAMP;

@@ -1,4 +1,4 @@
-/** From outcomes to the messages of gRPC. Default values are left out, as proto3 does. */
+/** From outcomes to the messages of gRPC. Default values are left out, as proto3 does. The frequent answers are literals of one shape, which is many times faster. */
 
 import type { PageItem, SequenceAllocation, SequenceRecord, Timestamp } from '../../core/index.js';
 import { KeyValueCode } from '../../core/index.js';
@@ -22,20 +22,30 @@ export const writeMessage: WriteAnswer = ({ answer, route }, elapsedMs) => {
   return {
     Type: code,
     Revision: revision,
-    ...timeFields('LastModified', lastModified),
+    LastModifiedNode: lastModified.node,
+    LastModifiedPhysical: lastModified.wall,
+    LastModifiedCounter: lastModified.counter,
     TimeElapsedMs: elapsedMs,
-    ...routeField(route),
+    Route: route && routeFields(route),
   };
 };
 
 /** The answer to a get. */
 export const getMessage: WriteAnswer = ({ answer, route }, elapsedMs) => {
-  const outcome = keyValueIn(answer);
+  const { code, revision, value, expires, lastModified } = keyValueIn(answer);
   return {
-    ...entryFields(outcome),
-    ...(outcome.code === KeyValueCode.got ? { State: STATE_SET } : {}),
+    Type: code,
+    Value: value,
+    Revision: revision,
+    ExpiresNode: expires?.node,
+    ExpiresPhysical: expires?.wall,
+    ExpiresCounter: expires?.counter,
+    LastModifiedNode: lastModified.node,
+    LastModifiedPhysical: lastModified.wall,
+    LastModifiedCounter: lastModified.counter,
+    State: code === KeyValueCode.got ? STATE_SET : undefined,
     TimeElapsedMs: elapsedMs,
-    ...routeField(route),
+    Route: route && routeFields(route),
   };
 };
 
@@ -46,7 +56,7 @@ export const existsMessage: WriteAnswer = ({ answer, route }, elapsedMs) => {
     ...entryFields({ ...outcome, value: null }),
     ...(outcome.code === KeyValueCode.exists ? { State: STATE_SET } : {}),
     TimeElapsedMs: elapsedMs,
-    ...routeField(route),
+    Route: route && routeFields(route),
   };
 };
 
@@ -69,12 +79,12 @@ function entryFields({ code, revision, value, expires, lastModified }: Sessioned
 /** The answer to taking, prolonging and giving back. */
 export const lockMessage: WriteAnswer = ({ answer, route }) => {
   if (answer.family !== 'lock') throw new Error('a lock operation was not answered as one');
-  return { Type: answer.code, FencingToken: answer.fencingToken, ...routeField(route) };
+  return { Type: answer.code, FencingToken: answer.fencingToken, Route: route && routeFields(route) };
 };
 
 export const unlockMessage: WriteAnswer = ({ answer, route }) => {
   if (answer.family !== 'lock') throw new Error('a lock operation was not answered as one');
-  return { Type: answer.code, ...routeField(route) };
+  return { Type: answer.code, Route: route && routeFields(route) };
 };
 
 export const lockInfoMessage: WriteAnswer = ({ answer, route }) => {
@@ -85,7 +95,7 @@ export const lockInfoMessage: WriteAnswer = ({ answer, route }) => {
     ...(owner === null ? {} : { Owner: owner }),
     ...timeFields('Expires', expires),
     FencingToken: fencingToken,
-    ...routeField(route),
+    Route: route && routeFields(route),
   };
 };
 
@@ -120,7 +130,7 @@ function sequenceFields({ answer, route }: Answered, elapsedMs: number, looked: 
     ...(looked && record !== null ? { Sequence: recordFields(record) } : {}),
     Revision: revisionIn(answer, looked),
     TimeElapsedMs: elapsedMs,
-    ...routeField(route),
+    Route: route && routeFields(route),
   };
 }
 
@@ -149,7 +159,7 @@ export function allocationMessage(name: string, { answer, route }: Answered, ela
     Type: code,
     ...(allocation === null ? {} : { Allocation: runFields(name, allocation) }),
     TimeElapsedMs: elapsedMs,
-    ...routeField(route),
+    Route: route && routeFields(route),
   };
 }
 
@@ -214,10 +224,6 @@ function itemFields({ key, value, revision, lastModified, expires }: PageItem): 
 
 export function routeFields({ partitionId, endpoint, provenance, generation }: RouteHint): Message {
   return { PartitionId: partitionId, Endpoint: endpoint, Provenance: provenance, Generation: generation };
-}
-
-function routeField(route: RouteHint | undefined): Message {
-  return route === undefined ? {} : { Route: routeFields(route) };
 }
 
 export function timeFields(name: string, time: Timestamp | undefined): Message {

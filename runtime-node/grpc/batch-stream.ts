@@ -157,30 +157,34 @@ export function serveBatchStream(
     }
     underWay += 1;
     const asked = (request[payload.field] ?? {}) as Message;
-    void answerTo(payload, asked).then((answer) => {
+    const answered = (answer: Message): void => {
       const bytes = bytesOf(answer);
       largestAnswer = Math.max(bytes, largestAnswer);
-      finished.push({ answer: { Type, RequestId, [payload.field]: answer }, bytes });
-      if (finished.length === 1) setImmediate(write);
-    });
+      const envelope: Record<string, unknown> = { Type, RequestId };
+      envelope[payload.field] = answer;
+      finished.push({ answer: envelope, bytes });
+      // After all promises that are settled by now.
+      if (finished.length === 1) process.nextTick(write);
+    };
+    const answer =
+      UNARY_CALLS[payload.call]?.(backend, asked, isWanted) ?? Promise.resolve(payload.failed(asked));
+    answer.then(answered, (error: unknown) => answered(failure(payload, asked, error)));
   }
 
-  async function answerTo({ call, failed }: Payload, asked: Message): Promise<Message> {
-    const run = UNARY_CALLS[call];
-    if (run === undefined) return failed(asked);
-    try {
-      return await run(backend, asked, () => !stream.cancelled);
-    } catch (error) {
-      if (error instanceof AnswerTooLarge) return { Type: KeyValueCode.invalidInput };
-      log.error(
-        { call, stack: error instanceof Error ? error.stack : undefined },
-        `a request of a batch stream failed unexpectedly: ${String(error)}`,
-      );
-      return failed(asked);
-    }
+  function isWanted(): boolean {
+    return !stream.cancelled;
   }
 
-  /** All answers of one turn of the event loop go together, as far as a message holds them. */
+  function failure({ call, failed }: Payload, asked: Message, error: unknown): Message {
+    if (error instanceof AnswerTooLarge) return { Type: KeyValueCode.invalidInput };
+    log.error(
+      { call, stack: error instanceof Error ? error.stack : undefined },
+      `a request of a batch stream failed unexpectedly: ${String(error)}`,
+    );
+    return failed(asked);
+  }
+
+  /** All answers of one turn of the node go together, as far as a message holds them. */
   function write(): void {
     const answers = finished;
     finished = [];

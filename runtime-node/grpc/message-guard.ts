@@ -69,6 +69,6 @@ export function guardMessages({ receiving, sending }: PortLimits): ServerInterce
 }
 
 /** The stream below a call: grpc-js has it where its types do not say. */
-function streamOf(call: object): ServerHttp2Stream | undefined {
+export function streamOf(call: object): ServerHttp2Stream | undefined {
   return (call as { readonly stream?: ServerHttp2Stream }).stream;
 }

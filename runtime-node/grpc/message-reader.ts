@@ -3,6 +3,7 @@
  * fields. A number that is left out is 0, because proto3 cannot tell.
  */
 
+import type { Timestamp } from '../../core/index.js';
 import { timestampOf, type RequestReader } from '../api/request-reader.js';
 
 /** A decoded message: its fields by their names. */
@@ -16,53 +17,105 @@ interface Long {
 }
 
 export function readMessage(message: Message): RequestReader {
-  return {
-    text: (name) => textOf(valueOf(message, name)) ?? '',
-    optionalText: (name) => textOf(valueOf(message, name)),
-    choice: (name) => textOf(valueOf(message, name)) ?? numberOf(valueOf(message, name)),
-    integer: (name) => numberOf(valueOf(message, name)),
-    optionalInteger(name) {
-      const value = valueOf(message, name);
-      return value === null || value === undefined ? null : numberOf(value);
-    },
-    uint64(name) {
-      const value = valueOf(message, name);
-      return isLong(value) ? value.toString() : String(value ?? 0);
-    },
-    flag: (name) => valueOf(message, name) === true,
-    bytes(name) {
-      const value = valueOf(message, name);
-      if (!(value instanceof Uint8Array)) return null;
-      // A plain view of its own: what was received stays whole as long as any part of it is in use.
-      return new Uint8Array(value.buffer, value.byteOffset, value.length).slice();
-    },
-    timestamp(name) {
-      const field = fieldName(name);
-      return timestampOf({
-        n: numberOf(message[`${field}Node`]),
-        l: numberOf(message[`${field}Physical`]),
-        c: numberOf(message[`${field}Counter`]),
-      });
-    },
-    list(name) {
-      const value = valueOf(message, name);
-      return Array.isArray(value) ? value.map((one) => readMessage(one as Message)) : null;
-    },
-  };
+  return new MessageReader(message);
 }
 
-/**
- * Only what was sent is the message's own; what its prototype has for the rest differs between types. One field of the
- * contract is spelled as in REST.
- */
-function valueOf(message: Message, name: string): unknown {
-  const field = fieldName(name);
-  if (Object.hasOwn(message, field)) return message[field];
-  return Object.hasOwn(message, name) ? message[name] : undefined;
+/** A class, because every request has one: ten closures would cost more than the reading. */
+class MessageReader implements RequestReader {
+  private readonly message: Message;
+  /** Only what was sent is the message's own; what its prototype has for the rest differs between types. */
+  private readonly sent: readonly string[];
+
+  constructor(message: Message) {
+    this.message = message;
+    this.sent = Object.keys(message);
+  }
+
+  text(name: string): string {
+    return textOf(this.value(name)) ?? '';
+  }
+
+  optionalText(name: string): string | null {
+    return textOf(this.value(name));
+  }
+
+  choice(name: string): string | number {
+    const value = this.value(name);
+    return textOf(value) ?? numberOf(value);
+  }
+
+  integer(name: string): number {
+    return numberOf(this.value(name));
+  }
+
+  optionalInteger(name: string): number | null {
+    const value = this.value(name);
+    return value === null || value === undefined ? null : numberOf(value);
+  }
+
+  uint64(name: string): string {
+    return String(this.value(name) ?? '0');
+  }
+
+  flag(name: string): boolean {
+    return this.value(name) === true;
+  }
+
+  bytes(name: string): Uint8Array | null {
+    const value = this.value(name);
+    if (!(value instanceof Uint8Array)) return null;
+    // A plain view of a copy: what was received stays whole as long as any part of it is in use.
+    const copy = Buffer.allocUnsafe(value.length);
+    copy.set(value);
+    return new Uint8Array(copy.buffer, copy.byteOffset, copy.length);
+  }
+
+  timestamp(name: string): Timestamp | undefined {
+    const { node, physical, counter } = fieldsOf(name);
+    return timestampOf({
+      n: numberOf(this.field(node)),
+      l: numberOf(this.field(physical)),
+      c: numberOf(this.field(counter)),
+    });
+  }
+
+  list(name: string): readonly RequestReader[] | null {
+    const value = this.value(name);
+    return Array.isArray(value) ? value.map((one) => readMessage(one as Message)) : null;
+  }
+
+  /** One field of the contract is spelled as in REST. */
+  private value(name: string): unknown {
+    return this.field(fieldsOf(name).whole) ?? this.field(name);
+  }
+
+  private field(field: string): unknown {
+    for (const sent of this.sent) if (sent === field) return this.message[field];
+    return undefined;
+  }
 }
 
-function fieldName(name: string): string {
-  return name.charAt(0).toUpperCase() + name.slice(1);
+/** What a property is called in gRPC, and its three parts if it is a timestamp. */
+type Fields = Readonly<Record<'whole' | 'node' | 'physical' | 'counter', string>>;
+
+/** By the names that this program asks for, which are few. */
+const FIELDS = new Map<string, Fields>();
+
+function fieldsOf(name: string): Fields {
+  let fields = FIELDS.get(name);
+  if (fields === undefined) {
+    // As the name of a property a text is interned, and then compared by its address.
+    const named = (part: string): string =>
+      Object.keys({ [name.charAt(0).toUpperCase() + name.slice(1) + part]: 0 })[0] as string;
+    fields = {
+      whole: named(''),
+      node: named('Node'),
+      physical: named('Physical'),
+      counter: named('Counter'),
+    };
+    FIELDS.set(name, fields);
+  }
+  return fields;
 }
 
 function textOf(value: unknown): string | null {

@@ -51,9 +51,24 @@ export function loadSchema(file: string): Schema {
   root.resolvePath = (_origin, target) => join(protoFolder(), target);
   root.loadSync(file, { keepCase: true });
   root.resolveAll();
+  for (const type of root.nestedArray) if (type instanceof protobuf.Type) keepAlternatives(type);
   const schema = { root, services: servicesIn(root) };
   loaded.set(file, schema);
   return schema;
+}
+
+/**
+ * For each field of a `oneof` that it decodes, protobufjs deletes all the others, one by one: more work than the rest of a request. Ours
+ * say in a field of their own which alternative counts.
+ */
+function keepAlternatives(type: protobuf.Type): void {
+  if (type.oneofsArray.length === 0 || !type.name.startsWith('Grpc') || !type.name.endsWith('Request'))
+    return;
+  const made = type.ctor as unknown as { prototype: object };
+  const ignored = Object.fromEntries(
+    type.oneofsArray.map(({ name }) => [name, { set: (): void => undefined }]),
+  );
+  made.prototype = Object.create(made.prototype, ignored) as object;
 }
 
 function servicesIn(namespace: protobuf.NamespaceBase): readonly protobuf.Service[] {

@@ -37,6 +37,7 @@ import type { Log } from '../observe/log.js';
 import { pageMessage } from './answers.js';
 import { BATCH_STREAMS, serveBatchStream, type BatchStream } from './batch-stream.js';
 import { AnswerTooLarge, UNARY_CALLS } from './calls.js';
+import { joiningWrites } from './joined-writes.js';
 import { guardMessages } from './message-guard.js';
 import { readMessage, type Message } from './message-reader.js';
 import { reflectionServices } from './reflection.js';
@@ -66,7 +67,7 @@ export function createGrpc(node: ApiBackend, log: Log, limits: PortLimits): Grpc
     'grpc.keepalive_time_ms': keepAliveMs,
     'grpc.keepalive_timeout_ms': keepAliveMs,
     'grpc.max_concurrent_streams': maxRequestsPerConnection,
-    interceptors: [guardMessages(limits)],
+    interceptors: [joiningWrites(guardMessages(limits))],
     'grpc.max_receive_message_length': MAX_MESSAGE_BYTES,
     'grpc.max_send_message_length': MAX_MESSAGE_BYTES,
     'grpc.enable_channelz': 0,

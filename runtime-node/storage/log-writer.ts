@@ -5,7 +5,7 @@
  * counts in the oldest one is copied forward, a little with each record, when the files are much larger than what they hold.
  */
 
-import { constants, fdatasync, write, writev } from 'node:fs';
+import { constants, fdatasync, write, writeSync, writev } from 'node:fs';
 import { open, rm, type FileHandle } from 'node:fs/promises';
 import { crc32 } from 'node:zlib';
 
@@ -25,7 +25,7 @@ import {
   type LogChange,
   type RecoveredLog,
 } from '../../core/wal/index.js';
-import { syncFolder, writeWhole } from './files.js';
+import { syncFolder } from './files.js';
 import { createSegment, logFolder, markFile, SEGMENT_BYTES, segmentFile } from './log-folder.js';
 
 export interface LogWriter {
@@ -79,7 +79,8 @@ export async function createLogWriter(options: LogWriterOptions): Promise<LogWri
   const { live } = recovered;
   let { sequence, offset } = recovered;
   let { stateBatches, count } = recovered.mark;
-  let marked = recovered.mark.sequence;
+  let isMarked = true;
+  let markedAt = performance.now();
   const segments: Segment[] = [];
   let file = await open(segmentFile(folder, recovered.segment), FOR_RECORDS);
   const marks = await open(markFile(folder), 'r+');
@@ -90,7 +91,7 @@ export async function createLogWriter(options: LogWriterOptions): Promise<LogWri
   let failure: Error | undefined;
   const background = new Set<Promise<void>>();
   let removing: Promise<void> = Promise.resolve();
-  let markTimer: NodeJS.Timeout | undefined;
+  const markTimer = setTimeout(writeMark, MARK_AFTER_MS).unref();
 
   function inBackground(work: () => Promise<void>): Promise<void> {
     const done: Promise<void> = work()
@@ -132,7 +133,9 @@ export async function createLogWriter(options: LogWriterOptions): Promise<LogWri
   /** Writes one record at the end of the segment in use, which has room for it. */
   async function put(changes: readonly LogChange[]): Promise<void> {
     const parts = layOutRecord(changes, Buffer.allocUnsafe);
-    const payloadChecksum = await checksumOf(payloadOf(parts));
+    const only = parts.length === 1 ? parts[0] : undefined;
+    const payloadChecksum =
+      only === undefined ? await checksumOf(payloadOf(parts)) : crc32(only.subarray(RECORD_HEADER_BYTES));
     sealRecord(parts, { seed, offset, sequence: sequence + 1, stateBatches }, payloadChecksum);
     await writeAndSync(file.fd, parts, offset);
     const place = { segment: newest().number, offset };
@@ -142,18 +145,26 @@ export async function createLogWriter(options: LogWriterOptions): Promise<LogWri
     markSoon();
   }
 
+  /** While records follow each other they bring the mark up to date, and the timer never fires. */
   function markSoon(): void {
-    markTimer ??= setTimeout(() => {
-      markTimer = undefined;
-      void inBackground(writeMark);
-    }, MARK_AFTER_MS).unref();
+    isMarked = false;
+    if (performance.now() - markedAt >= MARK_AFTER_MS) writeMark();
+    else markTimer.refresh();
   }
 
-  async function writeMark(): Promise<void> {
+  /** It goes to the page cache, which is quicker than to hand it to another thread. */
+  function writeMark(): void {
+    if (isMarked) return;
+    isMarked = true;
+    markedAt = performance.now();
     count += 1;
-    marked = sequence;
-    const mark = encodeMark(id, { count, sequence, stateBatches });
-    await writeWhole(marks, mark.bytes, mark.offset);
+    const { bytes, offset: at } = encodeMark(id, { count, sequence, stateBatches });
+    try {
+      if (writeSync(marks.fd, bytes, 0, bytes.length, at) < bytes.length)
+        throw new Error('the disk takes no more bytes');
+    } catch (error) {
+      failure ??= error instanceof Error ? error : new Error(String(error));
+    }
   }
 
   /** What is to go with the next record, so that the oldest segment can be removed. */
@@ -273,7 +284,8 @@ export async function createLogWriter(options: LogWriterOptions): Promise<LogWri
     async close() {
       clearTimeout(markTimer);
       while (background.size > 0) await Promise.all(background);
-      if (marked < sequence || markTimer !== undefined) await writeMark().catch(() => undefined);
+      isMarked &&= recovered.mark.sequence >= sequence;
+      writeMark();
       await file.close();
       await marks.close();
     },

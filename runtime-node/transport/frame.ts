@@ -22,13 +22,27 @@ export function frameHeader(body: Uint8Array): Uint8Array {
 
 /** Writes the header of this body at a place of a larger buffer. */
 export function writeHeader(into: Buffer, at: number, body: Uint8Array): void {
-  into.writeUInt32BE(body.length, at);
-  into.writeUInt32BE(checksum(body.length, body), at + LENGTH_BYTES);
+  putWord(into, at, body.length);
+  putWord(into, at + LENGTH_BYTES, checksum(body.length, body));
 }
+
+/** Four bytes, the most significant one first. A `DataView` for each frame would cost more than its checksum. */
+export function putWord(bytes: Uint8Array, at: number, word: number): void {
+  for (let i = 0; i < 4; i += 1) bytes[at + i] = word >>> (24 - 8 * i);
+}
+
+export function wordAt(bytes: Uint8Array, at: number): number {
+  let word = 0;
+  for (let i = 0; i < 4; i += 1) word = word * 256 + (bytes[at + i] as number);
+  return word;
+}
+
+const LENGTH = Buffer.alloc(LENGTH_BYTES);
 
 /** The length is under the checksum too, or a frame of no bytes would match any number of zeros. */
 function checksum(length: number, body: Uint8Array): number {
-  const start = crc32(Uint8Array.of(length >>> 24, length >>> 16, length >>> 8, length));
+  putWord(LENGTH, 0, length);
+  const start = crc32(LENGTH);
   // Of no bytes at all, zlib gives 0 or the sum so far, as the array's memory happens to be there or not.
   return body.length === 0 ? start : crc32(body, start);
 }
@@ -91,10 +105,9 @@ export function createFrameReader(): FrameReader {
     next(maxBytes) {
       if (length === undefined) {
         if (held < HEADER_BYTES) return { type: 'Incomplete' };
-        const taken = take(HEADER_BYTES);
-        const header = new DataView(taken.buffer, taken.byteOffset);
-        length = header.getUint32(0);
-        promised = header.getUint32(LENGTH_BYTES);
+        const header = take(HEADER_BYTES);
+        length = wordAt(header, 0);
+        promised = wordAt(header, LENGTH_BYTES);
       }
       if (length > maxBytes) return { type: 'TooLarge', length };
       if (held < length) return { type: 'Incomplete' };

@@ -11,7 +11,7 @@
 
 import { crc32 } from 'node:zlib';
 
-import { HEADER_BYTES } from './frame.js';
+import { HEADER_BYTES, putWord, wordAt, writeHeader } from './frame.js';
 
 export const PacketKind = { messages: 1, part: 2, beat: 3, taken: 4, notice: 5 } as const;
 
@@ -70,6 +70,25 @@ export function packetFrame(
   return [head, ...pieces];
 }
 
+/** A frame of messages for each body, in one buffer of so many bytes. */
+export function messageFrames(nowMs: number, bodies: readonly Uint8Array[], bytes: number): Buffer {
+  const frames = Buffer.allocUnsafe(bytes);
+  let at = 0;
+  for (const body of bodies) {
+    const start = at + HEADER_BYTES;
+    frames[start] = PacketKind.messages;
+    putWord(frames, start + 1, wireTime(nowMs));
+    frames.set(body, start + PREFIX_BYTES);
+    writeHeader(
+      frames,
+      at,
+      new Uint8Array(frames.buffer, frames.byteOffset + start, PREFIX_BYTES + body.length),
+    );
+    at = start + PREFIX_BYTES + body.length;
+  }
+  return frames;
+}
+
 export function noticeFrame(nowMs: number, notice: Notice): readonly Uint8Array[] {
   return packetFrame(PacketKind.notice, nowMs, [], [Buffer.from(JSON.stringify(notice))]);
 }
@@ -77,17 +96,17 @@ export function noticeFrame(nowMs: number, notice: Notice): readonly Uint8Array[
 /** The packet in the body of a frame, or why it holds none; never throws. */
 export function readPacket(frame: Uint8Array): Packet | string {
   if (frame.length < PREFIX_BYTES) return `it has ${frame.length} bytes, which is too few for any`;
-  const view = new DataView(frame.buffer, frame.byteOffset, frame.length);
-  const sentAt = view.getUint32(1);
+
+  const sentAt = wordAt(frame, 1);
   const body = frame.subarray(PREFIX_BYTES);
-  const kind = view.getUint8(0);
+  const kind = frame[0];
   switch (kind) {
     case PacketKind.messages:
       return { type: 'Messages', sentAt, body };
     case PacketKind.part: {
       if (body.length <= PART_FIELDS_BYTES) return 'a part without bytes';
-      const id = view.getUint32(PREFIX_BYTES);
-      const total = view.getUint32(PREFIX_BYTES + 4);
+      const id = wordAt(frame, PREFIX_BYTES);
+      const total = wordAt(frame, PREFIX_BYTES + 4);
       return { type: 'Part', sentAt, id, total, bytes: body.subarray(PART_FIELDS_BYTES) };
     }
     case PacketKind.beat:
@@ -95,12 +114,12 @@ export function readPacket(frame: Uint8Array): Packet | string {
       return {
         type: 'Beat',
         sentAt,
-        number: view.getUint32(PREFIX_BYTES),
-        heard: view.getUint32(PREFIX_BYTES + 4),
+        number: wordAt(frame, PREFIX_BYTES),
+        heard: wordAt(frame, PREFIX_BYTES + 4),
       };
     case PacketKind.taken:
       if (body.length !== 4) return `a receipt of ${frame.length} bytes`;
-      return { type: 'Taken', sentAt, parts: view.getUint32(PREFIX_BYTES) };
+      return { type: 'Taken', sentAt, parts: wordAt(frame, PREFIX_BYTES) };
     case PacketKind.notice: {
       const notice = readNotice(body);
       return notice === undefined ? 'a notice that is not JSON' : { type: 'Notice', sentAt, notice };

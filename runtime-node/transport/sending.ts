@@ -7,7 +7,7 @@
 import { createBulkQueue, PART_BYTES, type Load } from './bulk.js';
 import { HEADER_BYTES } from './frame.js';
 import type { Greeted } from './attempt.js';
-import { packetFrame, PacketKind, PREFIX_BYTES, readPacket, type Notice } from './packet.js';
+import { messageFrames, packetFrame, PacketKind, PREFIX_BYTES, readPacket, type Notice } from './packet.js';
 import type { Pulse } from './pulse.js';
 import { watchSilence } from './silence.js';
 
@@ -38,8 +38,8 @@ export interface Sending {
   abandon(): void;
 }
 
-/** Frames up to this size together are copied into one buffer; larger ones go as they are. */
-const COPIED_BYTES = 64 << 10;
+/** What the peer sends back is never larger. */
+const ANSWER_BYTES = 64 << 10;
 /** Parts that are written in one turn of the event loop. */
 const PARTS_A_TURN = 4;
 /** A peer that lives, and takes none of the parts for so long, has lost them. */
@@ -89,7 +89,7 @@ export function openSending({ socket, reader }: Greeted, options: SendingOptions
 
   function readPackets(): void {
     while (!isOver) {
-      const frame = reader.next(COPIED_BYTES);
+      const frame = reader.next(ANSWER_BYTES);
       if (frame.type === 'Incomplete') return;
       const packet = frame.type === 'Frame' ? readPacket(frame.body) : 'its answer was damaged on the way';
       if (typeof packet === 'string') return end(`it sent what cannot be read: ${packet}`);
@@ -140,13 +140,7 @@ export function openSending({ socket, reader }: Greeted, options: SendingOptions
     small = [];
     smallBytes = 0;
     if (isOver) return;
-    const now = performance.now();
-    if (bodies.length === 1 || bytes > COPIED_BYTES) {
-      write(bodies.flatMap((body) => packetFrame(PacketKind.messages, now, [], [body])));
-      return;
-    }
-    const frames = bodies.flatMap((body) => packetFrame(PacketKind.messages, now, [], [body]));
-    socket.write(Buffer.concat(frames, bytes));
+    socket.write(messageFrames(performance.now(), bodies, bytes));
   }
 
   function pump(): void {

@@ -112,7 +112,8 @@ function tryToAnswer(
     valueOf: (reference) => bytesOf(reference) ?? NO_BYTES,
     versionsOf: ({ versions }) => versionsIn(bytesOf(versions)),
   });
-  return { given, ...gather(own, group, references, before) };
+  const { loaded, missing } = gather(own, group, references, before);
+  return { given, loaded, missing };
 }
 
 function versionsIn(bytes: Uint8Array | undefined): readonly KeyVersion[] | undefined {

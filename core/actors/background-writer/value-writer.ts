@@ -23,7 +23,7 @@ import {
 import { assert, present } from '../../machine/assert.js';
 import { logIndex, type GroupId, type LogIndex, type WriteNumber } from '../../machine/units.js';
 import type { ToBackgroundWriter } from '../../messages/to-background-writer.js';
-import type { Operation } from '../../operations/command.js';
+import { SetFlag, type Operation } from '../../operations/command.js';
 import { forEachDropped } from '../../partition/mvcc/key-history.js';
 import type { PartitionState } from '../../partition/partition.js';
 import {
@@ -63,9 +63,9 @@ export function applied(
   }: Extract<ToBackgroundWriter, { readonly type: 'Applied' }>,
 ): void {
   const { written, removed } = pages;
-  const isFirst = operation.type === 'Set' && sizeOf(operation.value) >= turn.options.separateValuesFrom;
-  if (!isFirst && written.length === 0 && knownValues(own, group) === undefined) return;
-  if (operation.type === 'Set') {
+  const isSeparated = operation.type === 'Set' && sizeOf(operation.value) >= turn.options.separateValuesFrom;
+  if (!isSeparated && written.length === 0 && knownValues(own, group) === undefined) return;
+  if (isSeparated) {
     const is = mapGet(after.keys, operation.key);
     if (is !== undefined && isReference(is.value) && is.value.index === index) {
       const { value } = operation;
@@ -90,15 +90,16 @@ export function applied(
 
 const NO_PAGES: PastChange = { written: [], removed: [] };
 
-/** The keys to which an operation may give a new version. What a transaction writes is not separated, but what it replaces may be. */
+/** The keys of which an operation may drop a version, instead of keeping it. What a transaction writes is not separated, but what it replaces may be. */
 function keysOf(before: PartitionState, operation: Operation): readonly string[] {
   switch (operation.type) {
     case 'Set':
-    case 'Delete':
-      return [operation.key];
+      return (operation.flags & SetFlag.noRevision) === 0 ? EMPTY_LIST : [operation.key];
     case 'CommitAtOnce':
     case 'Settle':
-      return writtenBy(before, operation).map(({ key }) => key);
+      return writtenBy(before, operation)
+        .filter((write) => write.type === 'Set' && write.noRevision === true)
+        .map(({ key }) => key);
     default:
       return [];
   }

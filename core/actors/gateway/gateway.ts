@@ -350,12 +350,25 @@ function executedAnswer(group: GroupId, { outcome, index, reason }: Executed): C
 function finish(turn: Turn, own: Gateway, request: ClientRequest, given: ClientAnswer): void {
   const { token, requestId } = request;
   removeRequest(own, token);
+  if ((own.requestAlarms?.rank ?? 0) >= MANY_ALARMS_RANK) dropSpentAlarms(own);
   const known = mapGet(own.tokensOf, requestId) ?? EMPTY_LIST;
   const others =
     known.length === 1 && known[0] === token ? EMPTY_LIST : known.filter((other) => other !== token);
   own.tokensOf =
     others.length === 0 ? mapDelete(own.tokensOf, requestId) : mapSet(own.tokensOf, requestId, others);
   tell(turn, request, given);
+}
+
+/** A heap of this rank has at least 127 alarms. */
+const MANY_ALARMS_RANK = 7;
+
+/** Under load nearly all alarms are of requests that were answered long before. Each would cost memory, and a turn for nothing. */
+function dropSpentAlarms(own: Gateway): void {
+  let alarms =
+    own.requestCount === 0 && own.internal?.requests.root === undefined ? undefined : own.requestAlarms;
+  while (alarms !== undefined && requestUnder(own, alarms.id)?.retryAt !== alarms.at)
+    alarms = dropEarliest(alarms);
+  own.requestAlarms = alarms;
 }
 
 const ACTOR_OF = { Session: 'coordinator', Script: 'scripts', Resolver: 'intent-resolver' } as const;

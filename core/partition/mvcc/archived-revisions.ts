@@ -124,7 +124,7 @@ export function newPage(
     since: oldest.lastModified,
     until,
     versions: { index, bytes: bytes.length, digest: sha256(bytes) },
-    values: versions.flatMap(({ value }) => (isReference(value) ? [value] : [])),
+    values: versions.map(({ value }) => value).filter(isReference),
   };
   return { page, bytes };
 }

@@ -64,18 +64,23 @@ export function historyAfter(current: KeyEntry): Kept {
 export function pagedAfter(current: KeyEntry, hotRevisions: number = MAX_HISTORY): Kept {
   const { value, history, forgotten } = current;
   let bytes = sizeOf(value);
+  const count = history.length + 1;
+  const hasRoom = count < hotRevisions + MAX_HISTORY;
+  if (hasRoom && bytes <= UNCOUNTED_BYTES) return { history: firstOf(current, count), forgotten };
   let fits = bytes <= MAX_HISTORY_BYTES / 2 ? 1 : 0;
   for (let i = 0; i < history.length; i += 1) {
     bytes += sizeOf(history[i]?.value ?? null);
     if (fits === i + 1 && bytes <= MAX_HISTORY_BYTES / 2) fits += 1;
   }
-  const count = history.length + 1;
-  if (count < hotRevisions + MAX_HISTORY && bytes <= MAX_HISTORY_BYTES)
-    return { history: firstOf(current, count), forgotten };
+
+  if (hasRoom && bytes <= MAX_HISTORY_BYTES) return { history: firstOf(current, count), forgotten };
   const all = firstOf(current, count);
   const stays = Math.min(fits, hotRevisions);
   return { history: all.slice(0, stays), forgotten, paged: all.slice(stays) };
 }
+
+/** A value up to this size may exceed `MAX_HISTORY_BYTES`: adding up the older versions costs a cache miss for each. */
+const UNCOUNTED_BYTES = 4_096;
 
 /** The newest versions of an entry, its current one first. */
 function firstOf(

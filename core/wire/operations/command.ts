@@ -101,11 +101,15 @@ function readCommand(reader: Reader): Command {
     malformed(reader, `Command.trim is there, but the operation is ${operation.type}`);
   }
   operation = keepableOperation(operation);
-  return {
+  const plain = {
     requestId: checkedRequestId(reader, requestId, 'Command.request_id'),
     basis: basis as LogIndex,
     stampedAt,
     operation,
+  };
+  if (lapsed.length === 0 && take === undefined && trim === undefined) return plain;
+  return {
+    ...plain,
     ...(lapsed.length === 0 ? {} : { lapsed }),
     ...(take === undefined ? {} : { take }),
     ...(trim === undefined ? {} : { trim }),

@@ -42,6 +42,10 @@ export function storageOf(durability: number): { readonly ephemeral?: true } {
   return durability === EPHEMERAL ? { ephemeral: true } : {};
 }
 
+export function withStorage<Bare extends Operation>(bare: Bare, durability: number): Bare {
+  return durability === EPHEMERAL ? { ...bare, ephemeral: true } : bare;
+}
+
 /** The client's name for the operation, where it gives one; of locks and sequences only our own client does. */
 export function readRequestId(reader: RequestReader): RequestId | undefined {
   const high = reader.uint64('operationIdHigh');

@@ -22,7 +22,7 @@ import {
   readReadTimestamp,
   readReadMode,
   readRequestId,
-  storageOf,
+  withStorage,
   refused,
   type Asked,
 } from './asked.js';
@@ -73,6 +73,8 @@ export function readPoint(reader: RequestReader, type: 'Get' | 'Exists', at: Tim
   const key = reader.text('key');
   const mode = readReadMode(reader, at);
   const revision = reader.integer('revision', INT64, NEWEST);
+  if (mode === 'linearizable' && revision === NEWEST && at === undefined)
+    return finish(reader, { type, key });
   const operation: KeyValueRead = {
     type,
     key,
@@ -100,7 +102,7 @@ function finish(
   session: InSession | string | undefined = readSession(reader),
 ): Asked {
   const durability = readDurability(reader);
-  const operation: KeyValueOperation = { ...bare, ...storageOf(durability) };
+  const operation: KeyValueOperation = withStorage(bare, durability);
   const requestId = readRequestId(reader);
   const refusal = problem ?? problemWithDurability(durability);
   if (typeof session === 'string') return refused(operation, session);

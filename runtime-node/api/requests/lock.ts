@@ -10,7 +10,7 @@ import {
   problemWithDurability,
   readDurability,
   readRequestId,
-  storageOf,
+  withStorage,
   type Asked,
 } from './asked.js';
 
@@ -51,7 +51,7 @@ function readOwner(reader: RequestReader): Uint8Array {
 
 function finish(reader: RequestReader, bare: LockOperation): Asked {
   const durability = readDurability(reader);
-  const operation: LockOperation = { ...bare, ...storageOf(durability) };
+  const operation: LockOperation = withStorage(bare, durability);
   const problem = problemWithDurability(durability) ?? problemWithLock(operation);
   return askedUnless(problem, operation, readRequestId(reader));
 }
