@@ -33,3 +33,20 @@ export function takeDue(own: Alarms, now: MonotonicMs): readonly Pick<DeadlineHe
     due.push(own.alarms);
   return due;
 }
+
+/** A heap of this rank has at least 127 alarms. */
+const MANY_ALARMS_RANK = 7;
+
+/**
+ * The heap without its earliest alarms that are no longer needed, once it has many. Under load nearly all are of things that have ended long
+ * before. Each would cost memory, and a turn for nothing.
+ */
+export function withoutSpentAlarms(
+  heap: DeadlineHeap | undefined,
+  isNeeded: (id: number, at: MonotonicMs) => boolean,
+): DeadlineHeap | undefined {
+  if (heap === undefined || heap.rank < MANY_ALARMS_RANK) return heap;
+  let alarms: DeadlineHeap | undefined = heap;
+  while (alarms !== undefined && !isNeeded(alarms.id, alarms.at)) alarms = dropEarliest(alarms);
+  return alarms;
+}

@@ -271,6 +271,13 @@ export const NODE_TUNING = {
     about:
       'Write intents may stay unresolved for this long. Then the leader of their partition aborts the transaction if it is undecided, and settles it if it is committed.',
   },
+  shortCommits: {
+    default: 1,
+    least: 0,
+    most: 1,
+    about:
+      'With 1 the last prepare of a transaction carries its decision where it can, and scripts that only set keys first try without locks. With 0 every step has a log entry of its own.',
+  },
   maxUnsettledTransactions: {
     default: 16_384,
     least: 1,
@@ -347,6 +354,7 @@ export const OPTIONAL_TUNABLES = [
   'maxEntityMessages',
   'entityTimeLimitMs',
   'hotRevisions',
+  'shortCommits',
   'maxKeyBytesInMemory',
 ] as const satisfies readonly TunableName[];
 type OptionalTunable = (typeof OPTIONAL_TUNABLES)[number];

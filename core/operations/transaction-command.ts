@@ -146,9 +146,15 @@ export interface PrepareOperation extends InTransaction {
   readonly ephemeral?: true;
 }
 
-/** Commits a transaction that concerns only one partition, in one step. */
+/** Commits in one step: a transaction that concerns only this partition, or one that is prepared in all its others (a short commit). */
 export interface CommitAtOnceOperation extends InTransaction {
   readonly type: 'CommitAtOnce';
+  /** For a short commit: all participants. This group is the anchor, and the record stays open until it is finished. */
+  readonly participants?: readonly Participant[];
+  /** For a short commit: when the last of the others was prepared. */
+  readonly notBefore?: Timestamp;
+  /** For a short commit: another transaction, whose record is finished as by `Finish`. */
+  readonly finishes?: TransactionId;
   readonly writes: readonly StagedWrite[];
   readonly reads: readonly Observation[];
   /** See `Since`. */
@@ -179,6 +185,8 @@ export interface ValidateOperation extends InTransaction {
  */
 export interface DecideOperation extends InTransaction {
   readonly type: 'Decide';
+  /** The outcome is to include the revisions, if the transaction was committed in one step. */
+  readonly show?: true;
   readonly decision: Decision;
   /** Only with an abort: the participants, as far as the sender knows them; absent for those in the record. */
   readonly participants?: readonly Participant[];

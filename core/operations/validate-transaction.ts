@@ -47,7 +47,15 @@ export function problemWithTransaction(operation: TransactionOperation): string 
     }
     case 'CommitAtOnce':
       if (operation.writes.length === 0) return 'nothing is written';
-      return problemWithWrites(operation.writes) ?? problemWithReads(operation.reads);
+      if (
+        operation.participants === undefined ? operation.finishes !== undefined : operation.ephemeral === true
+      )
+        return 'only the group that holds the record is told who takes part, and what to finish';
+      return (
+        problemWithParticipants(operation.participants) ??
+        problemWithWrites(operation.writes) ??
+        problemWithReads(operation.reads)
+      );
     case 'Validate':
       return problemWithReads(operation.reads);
     case 'Decide':

@@ -102,7 +102,9 @@ export function applyCommand(
     return { state: applyNothing(state, index, window), outcome: refusalOf(operation, 'mustRetry'), reason };
   }
 
-  const earlier = isRead(operation) ? undefined : findRetry(retries, requestId, apart.retryCodec);
+  const earlier = isRead(operation)
+    ? undefined
+    : findRetry(retries, requestId, apart.retryCodec, command.basis);
   if (earlier !== undefined) {
     const next = applyNothing(state, index, window);
     if (earlier.operation === describeOperation(operation)) return { state: next, outcome: earlier.outcome };

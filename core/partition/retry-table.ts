@@ -29,7 +29,7 @@ import {
   type RadixArray,
 } from '../collections/radix-array.js';
 import { logIndex, type LogIndex } from '../machine/units.js';
-import type { RequestId } from '../operations/command.js';
+import { OWN_REQUEST_ID_PREFIX, type RequestId } from '../operations/command.js';
 import { present } from '../machine/assert.js';
 import {
   countUpTo,
@@ -61,16 +61,28 @@ export const EMPTY_RETRY_TABLE: RetryTable = {
   forgotten: logIndex(0),
 };
 
-/** @param codec needed where the table has blocks. */
+/**
+ * @param codec needed where the table has blocks.
+ * @param basis that of the request, if it is known.
+ */
 export function findRetry(
   table: RetryTable,
   requestId: RequestId,
   codec?: RetryCodec,
+  basis: number = 0,
 ): RetryRecord | undefined {
   const index = mapGet(table.indexOf, requestId);
   if (index !== undefined) return radixGet(table.records, index);
   if (table.blocks === undefined) return undefined;
+  const after = hasOneBasis(requestId) ? Math.max(basis, table.forgotten) : table.forgotten;
+  if (after >= (table.blocks.at(-1)?.indexes.at(-1) ?? 0)) return undefined;
   return findInBlocks(table.blocks, table.forgotten, requestId, present(codec, noCodec));
+}
+
+/** An id that a gateway has made of its token is never sent with a later basis, so its record lies above the basis. */
+function hasOneBasis(requestId: RequestId): boolean {
+  const next = requestId.charAt(OWN_REQUEST_ID_PREFIX.length);
+  return requestId.startsWith(OWN_REQUEST_ID_PREFIX) && (next === '-' || (next >= '0' && next <= '9'));
 }
 
 function noCodec(): string {

@@ -123,7 +123,8 @@ export interface ScriptPageRead {
 /** What the world says to one effect. */
 export type Answer =
   | { readonly type: 'Begun' }
-  | { readonly type: 'Done' }
+  /** `revision`: that of the last write, where it is known only after the commit. */
+  | { readonly type: 'Done'; readonly revision?: number | undefined }
   | {
       readonly type: 'Answered';
       readonly code: ScriptCode;

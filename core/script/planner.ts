@@ -15,6 +15,20 @@ export function planScript(script: Script): Plan {
   return { mode: modeOf(alone), code, keys: [...keys.values()] };
 }
 
+/** Whether a pessimistic transaction only sets persistent keys, without conditions. Then nothing but its last revision depends on the store. */
+export function onlySets({ mode, code }: Plan): boolean {
+  if (mode.type !== 'Transaction' || mode.options.locking !== 'pessimistic') return false;
+  return code.every((instruction) => {
+    if (instruction.type !== 'Store') return instruction.type === 'Commit';
+    const { statement } = instruction;
+    return (
+      statement.type === 'Set' &&
+      !statement.ephemeral &&
+      statement.options.every(({ type }) => type === 'ex' || type === 'norev')
+    );
+  });
+}
+
 function modeOf(alone: Statement | undefined): Mode {
   switch (alone?.type) {
     case 'Set':

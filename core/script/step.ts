@@ -133,10 +133,18 @@ export function stepScript(evaluation: Evaluation, input: ScriptInput): ScriptSt
     case 'Sleeping':
       return answer.type === 'Stopped' ? abort(run, answer.reason) : execute(run);
     case 'Committing':
-      return ended(run, answer.type === 'Stopped' ? stopped(answer) : outcomeOf(run.result));
+      return ended(run, answer.type === 'Stopped' ? stopped(answer) : committed(run, answer));
     case 'Discarding':
       return ended(run, phase.outcome);
   }
+}
+
+function committed({ result }: Run, answer: Answer): ScriptOutcome {
+  const outcome = outcomeOf(result);
+  const revision = answer.type === 'Done' ? answer.revision : undefined;
+  return revision === undefined
+    ? outcome
+    : { ...outcome, entries: outcome.entries.map((entry) => ({ ...entry, revision })) };
 }
 
 function timedOut({ plan }: Evaluation): string {

@@ -70,6 +70,8 @@ export interface SessionOptions {
    * either case.
    */
   readonly asyncRelease: boolean;
+  /** For scripts that only set keys, without conditions: keys are neither locked nor read, and any conflict aborts the commit at once. */
+  readonly blind?: true;
   readonly priority: TransactionPriority;
 }
 
@@ -149,6 +151,8 @@ export interface SessionAnswer {
   readonly holder?: Timestamp;
   /** After a commit: to be sent with a repetition. */
   readonly anchorKey?: string;
+  /** After the commit of a blind transaction: the revision of the key that it wrote last. */
+  readonly revision?: number;
   /** The outcome of an operation on keys, if the code is `operated`. */
   readonly outcome?: KeyValueOutcome | PageOutcome;
   /** The reason, if the code is 99 or more. */

@@ -14,7 +14,7 @@ import {
 import { announce, conclude, endSession, withoutLocks } from './verdict.js';
 import { releaseAll } from './locks.js';
 import { timestampOf } from './names.js';
-import type { Finalizing, FinalizingStep, Job, Part, Told } from './session-state.js';
+import type { Finalizing, FinalizingStep, Job, Part, Told, Verdict } from './session-state.js';
 import { ask, finalizingOf, nameOfParticipant, type SessionTurn } from './session-turn.js';
 
 /**
@@ -38,19 +38,30 @@ export function startStep(turn: SessionTurn, step: FinalizingStep): void {
   const phase = finalizingOf(turn);
   if (phase === undefined) return;
   const jobs = phase.parts.flatMap((part, i): readonly Job[] =>
-    concerns(step, part) ? [{ part: i, state: 'asked', attempt: 0 }] : [],
+    concerns(step, phase, part) ? [{ part: i, state: 'asked', attempt: 0 }] : [],
   );
   session.phase = { ...phase, step, jobs };
   if (jobs.length === 0) return stepDone(turn);
   for (let job = 0; job < jobs.length; job += 1) askJob(turn, job);
 }
 
-function concerns(step: FinalizingStep, part: Part): boolean {
+/** Reads of keys that are not written must be validated after all write intents are placed, so they need the separate steps. */
+export function mayBeShort(parts: readonly Part[]): boolean {
+  return (
+    parts.length > 1 &&
+    parts.every((part) => part.participant.ephemeral !== true && toValidate(part).length === 0)
+  );
+}
+
+function concerns(step: FinalizingStep, { isShort, decision }: Finalizing, part: Part): boolean {
+  const isLast = isShort === true && part.record === true;
   switch (step) {
     case 'CommittingAtOnce':
+      return isShort === true ? isLast : takesPart(part);
     case 'Preparing':
+      return takesPart(part) && !isLast;
     case 'Settling':
-      return takesPart(part);
+      return takesPart(part) && !(isLast && decision?.type === 'Commit');
     case 'Validating':
       return toValidate(part).length > 0;
     case 'Deciding':
@@ -72,17 +83,34 @@ function askJob(turn: SessionTurn, job: number): void {
   // to the log of a slow partition.
   const isFinal = step === 'Deciding' || step === 'Settling' || step === 'Finishing';
   const once = isFinal ? `${step}-${nameOfParticipant(part.participant)}` : undefined;
-  ask(turn, { type: 'ForFinalizing', step, job }, operationOf(phase, part, turn.session.id), once);
+  ask(turn, { type: 'ForFinalizing', step, job }, operationOf(phase, part, turn.session), once);
 }
 
-function operationOf(phase: Finalizing, part: Part, transaction: TransactionId): TransactionOperation {
+function operationOf(
+  phase: Finalizing,
+  part: Part,
+  { id: transaction, options }: SessionTurn['session'],
+): TransactionOperation {
   const { participant, writes, reads, since } = part;
-  const inPart = { ...participant, transaction };
+  const inPart = { transaction, ...participant };
   const sinceThen = since === undefined ? {} : { since };
   // A transaction with writes has an anchor.
   const anchor = phase.anchor as GroupId;
   switch (phase.step) {
     case 'CommittingAtOnce':
+      if (phase.isShort === true) {
+        const notBefore = latestOf(phase.parts) as Timestamp;
+        return {
+          type: 'CommitAtOnce',
+          group: anchor,
+          transaction,
+          writes,
+          reads,
+          participants: participantsOf(phase),
+          notBefore,
+          ...sinceThen,
+        };
+      }
       return { type: 'CommitAtOnce', ...inPart, writes, reads, ...sinceThen };
     case 'Preparing': {
       return {
@@ -103,7 +131,9 @@ function operationOf(phase: Finalizing, part: Part, transaction: TransactionId):
       const decision = phase.decision as Decision;
       const participants = participantsOf(phase);
       const decided = { type: 'Decide', group: anchor, transaction, decision, ...sinceThen } as const;
-      return decision.type === 'Abort' ? { ...decided, participants } : decided;
+      return decision.type === 'Abort'
+        ? { ...decided, participants, ...(options.blind && { show: true }) }
+        : decided;
     }
     case 'Settling':
       return { type: 'Settle', ...inPart, decision: phase.decision as Decision };
@@ -122,6 +152,7 @@ function toValidate(part: Part): readonly Observation[] {
 
 /** The observations of keys that the part writes, or all others. */
 function ofWritten({ writes, reads }: Part, isWritten: boolean): readonly Observation[] {
+  if (reads.length === 0) return reads;
   const written = new Set(writes.map(({ key }) => key));
   return reads.filter((read) => (read.type === 'Key' && written.has(read.key)) === isWritten);
 }
@@ -164,7 +195,9 @@ function committedAtOnce(
   reason: string,
 ): void {
   if (outcome?.code === TransactionCode.committed) {
-    return conclude(turn, committed(outcome.at));
+    return phase.isShort === true
+      ? decided(turn, phase, job, outcome, reason)
+      : conclude(turn, committed(turn, outcome));
   }
   const part = phase.parts[phase.jobs[job]?.part ?? -1];
   if (outcome?.code === TransactionCode.aborted) {
@@ -175,7 +208,7 @@ function committedAtOnce(
     // free.
     const mayCome =
       (blocker !== undefined || (known?.attempt ?? 0) > 0) && part?.participant.ephemeral !== true;
-    if (!mayCome) return conclude(turn, { type: 'Aborted', reason });
+    if (!mayCome && phase.isShort !== true) return conclude(turn, { type: 'Aborted', reason });
     turn.session.phase = { ...phase, tainted: true, refusal: reason };
     return decide(turn, { type: 'Abort' });
   }
@@ -189,8 +222,11 @@ function committedAtOnce(
   return decide(turn, { type: 'Abort' });
 }
 
-function committed(at: Timestamp | undefined) {
-  return at === undefined ? ({ type: 'Committed' } as const) : ({ type: 'Committed', at } as const);
+function committed(turn: SessionTurn, { at, revisions }: TransactionOutcome): Verdict {
+  if (at === undefined) return { type: 'Committed' };
+  const writes = finalizingOf(turn)?.parts.find(({ record }) => record)?.writes;
+  const revision = revisions?.find((_, i) => writes !== undefined && writes[i]?.key === turn.session.lastKey);
+  return revision === undefined ? { type: 'Committed', at } : { type: 'Committed', at, revision };
 }
 
 function prepared(
@@ -243,7 +279,7 @@ function validated(
 
 /** Whether to try again after a conflict with another transaction's write intent or lock. */
 function mayWait(turn: SessionTurn, job: Job | undefined, blocker: TransactionId | undefined): boolean {
-  if (job === undefined || blocker === undefined) return false;
+  if (job === undefined || blocker === undefined || turn.session.options.blind === true) return false;
   const other = timestampOf(blocker);
   const isOlder = other === undefined || compareTimestamps(turn.session.stamp, other) < 0;
   return job.attempt < (isOlder ? MAX_TRIES_OF_THE_OLDER : MAX_TRIES_OF_THE_YOUNGER);
@@ -312,10 +348,9 @@ function stepDone(turn: SessionTurn): void {
   const phase = finalizingOf(turn) as Finalizing;
   const { step, verdict, parts, tainted, decision } = phase;
   switch (step) {
-    case 'CommittingAtOnce':
-      return;
     case 'Preparing':
       if (verdict !== undefined) return tainted ? decide(turn, { type: 'Abort' }) : endSession(turn);
+      if (phase.isShort === true) return startStep(turn, 'CommittingAtOnce');
       return validate(turn, latestOf(parts));
     case 'Validating': {
       const { commitAt, latest } = phase;
@@ -326,9 +361,15 @@ function stepDone(turn: SessionTurn): void {
       if (latest !== undefined && compareTimestamps(latest, commitAt) > 0) return validate(turn, latest);
       return decide(turn, { type: 'Commit', at: commitAt });
     }
+    case 'CommittingAtOnce':
     case 'Deciding':
       return startStep(turn, 'Settling');
     case 'Settling':
+      if (decision?.type === 'Commit' && phase.isShort === true) {
+        turn.effects.push({ type: 'Settled', anchor: phase.anchor as GroupId });
+        return endSession(turn);
+      }
+
       return decision?.type === 'Commit' ? startStep(turn, 'Finishing') : endSession(turn);
     case 'Finishing':
       return endSession(turn);
@@ -366,7 +407,7 @@ function decided(
 ): void {
   const wasAtOnce = phase.parts.length === 1;
   if (outcome?.code === TransactionCode.committed) {
-    announce(turn, committed(outcome.at));
+    announce(turn, committed(turn, outcome));
     releaseAll(turn, withoutLocks(turn.session.phase));
     // A commit in one step is finished already.
     return wasAtOnce ? endSession(turn) : settle(turn, job, outcome.at);

@@ -10,7 +10,7 @@ import { mapForEach } from '../collections/ordered-map.js';
 import type { GroupId } from '../machine/units.js';
 import type { Observation, Participant, StagedWrite } from '../operations/transaction-command.js';
 import { SessionCode } from './calls.js';
-import { startStep } from './commit.js';
+import { mayBeShort, startStep } from './commit.js';
 import { observationOf } from './key-view.js';
 import type { Caller, Finalizing, Part, Verdict, Waiter } from './session-state.js';
 import { nameOfParticipant, reply, type SessionTurn } from './session-turn.js';
@@ -93,6 +93,7 @@ function freeze(turn: SessionTurn, waiters: readonly Waiter[]): void {
     jobs: [],
     verdict: undefined,
     tainted: false,
+    isShort: turn.context.shortCommits === true && mayBeShort(parts),
   };
   session.phase = frozen;
   if (isDurable && parts.some(({ participant, writes: own }) => participant.ephemeral && own.length > 0)) {
@@ -151,6 +152,7 @@ function partsOf({ session, context }: SessionTurn): Frozen {
     if (observed) part.reads.push(observationOf(view));
     if (staged === undefined) return;
     part.writes.push(staged);
+    if (session.lastKey !== undefined && key !== session.lastKey) return;
     anchorKey ??= key;
     anchor ??= participant.group;
   });
@@ -162,7 +164,7 @@ function partsOf({ session, context }: SessionTurn): Frozen {
       const { group, ephemeral } = part.participant;
       return context.appliedOf === undefined || ephemeral === true
         ? part
-        : { ...part, since: context.appliedOf(group) };
+        : { since: context.appliedOf(group), ...part };
     }),
     ...(anchorKey !== undefined && { anchorKey }),
     ...(anchor !== undefined && { anchor }),
@@ -176,7 +178,7 @@ function withRecord(parts: readonly Part[], anchor: GroupId | undefined): readon
     ({ participant, writes }) =>
       participant.group === anchor && participant.ephemeral !== true && writes.length > 0,
   );
-  if (place >= 0) return parts.map((part, i) => (i === place ? { ...part, record: true } : part));
+  if (place >= 0) return parts.map((part, i) => (i === place ? { record: true, ...part } : part));
   if (parts.length === 1) return parts;
   return [...parts, { participant: { group: anchor }, writes: [], reads: [], record: true }];
 }

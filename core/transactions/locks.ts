@@ -241,7 +241,7 @@ export function releaseAll(turn: SessionTurn, without: ReadonlySet<string> = NOW
   session.lockedAt = emptyOrderedMap();
   // A committed session may take a while to finish, and must not renew the released locks.
   session.locks = emptyOrderedMap();
-  delete session.renewAt;
+  if (session.renewAt !== undefined) delete session.renewAt;
 }
 
 const NOWHERE: ReadonlySet<string> = new Set();

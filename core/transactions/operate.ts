@@ -3,7 +3,7 @@
  * state that it depends on, and is executed on the transaction's view (transaction specification, sections 3 to 5).
  */
 
-import { compareTimestamps } from '../clock/hybrid-clock.js';
+import { compareTimestamps, ZERO_TIMESTAMP } from '../clock/hybrid-clock.js';
 import { mapDelete, mapForEach, mapGet, mapSet } from '../collections/ordered-map.js';
 import { unreachable } from '../machine/assert.js';
 import {
@@ -134,6 +134,11 @@ function write(turn: SessionTurn, id: string, operation: SessionWrite, isLocked:
     const reason = 'a durable transaction cannot write what is kept in memory alone';
     return abandon(turn, { type: 'Aborted', reason });
   }
+  if (options.blind === true) {
+    session.lastKey = key;
+    const unread = { key, participant: participantOf(turn, key, operation), base: UNREAD, observed: false };
+    return executeWrite(turn, id, operation, viewOf(turn, key, operation) ?? unread, null);
+  }
   const need = { type: 'KeyLock', key } as const;
   if (options.locking === 'pessimistic' && !isLocked && !holds(turn, need, operation)) {
     const space = operation.ephemeral === true ? ({ ephemeral: true } as const) : {};
@@ -146,6 +151,9 @@ function write(turn: SessionTurn, id: string, operation: SessionWrite, isLocked:
   if (view.committed === undefined || !isShown(turn, view)) return readKey(turn, id, operation, 'Get');
   executeWrite(turn, id, operation, view, view.committed);
 }
+
+/** Stands for the committed state in a blind transaction, where nothing depends on it. */
+const UNREAD: KeyView['base'] = { exists: false, revision: -1, lastModified: ZERO_TIMESTAMP };
 
 function executeWrite(
   turn: SessionTurn,

@@ -66,6 +66,8 @@ export interface SessionState {
   /** Ranges that were read, by participant, range and time. */
   readonly ranges: OrderedMap<RangeSeen>;
   readonly stagedBytes: number;
+  /** In a blind transaction: the key that was written last. It is the anchor, because the commit there returns its revision. */
+  readonly lastKey?: string;
   /** Locks that the session holds, as far as it knows, by `nameOfLock`. */
   readonly locks: OrderedMap<HeldLock>;
   /** Participants that were asked for locks, whether they granted them or not. */
@@ -127,6 +129,8 @@ export interface Finalizing {
   readonly decision?: Decision;
   /** A participant may have placed write intents, so the record must decide about them. */
   readonly tainted: boolean;
+  /** A short commit: the anchor is not prepared. When all others are, one entry there writes its keys and decides. */
+  readonly isShort?: boolean;
   /** Why the commit in one step was refused, if a reason is known. */
   readonly refusal?: string;
 }
@@ -158,7 +162,7 @@ export interface Job {
 }
 
 export type Verdict =
-  | { readonly type: 'Committed'; readonly at?: Timestamp }
+  | { readonly type: 'Committed'; readonly at?: Timestamp; readonly revision?: number }
   | { readonly type: 'Aborted'; readonly reason: string }
   | { readonly type: 'RolledBack' }
   /** The result can no longer be determined. */
@@ -259,6 +263,8 @@ export type SessionEffect =
   | { readonly type: 'Waits'; readonly on: TransactionId }
   /** The result of the transaction, which the node keeps for repeated requests. */
   | { readonly type: 'Ended'; readonly verdict: Verdict; readonly anchorKey?: string }
+  /** All participants of a short commit have settled: its record can be finished at any time. */
+  | { readonly type: 'Settled'; readonly anchor: GroupId }
   /** Nothing is left to do: the node can remove the session. */
   | { readonly type: 'Gone' };
 
@@ -266,6 +272,8 @@ export interface SessionContext {
   readonly now: Clocks;
   /** The number of partitions in the cluster. */
   readonly partitions: number;
+  /** Whether commits may be short; see `Finalizing`. */
+  readonly shortCommits?: boolean;
   /** A partition's applied index, as far as this node knows. */
   readonly appliedOf?: (group: GroupId) => LogIndex;
 }

@@ -35,7 +35,7 @@ export function ask(turn: SessionTurn, asked: Asked, operation: SessionAsk, once
   session.nextAsk = number + 1;
   session.asks = radixSet(session.asks, number, asked);
   const effect: SessionEffect = { type: 'Ask', ask: number, operation };
-  turn.effects.push(once === undefined ? effect : { ...effect, once });
+  turn.effects.push(once === undefined ? effect : { type: 'Ask', ask: number, operation, once });
 }
 
 export function reply(turn: SessionTurn, caller: Caller, answer: SessionAnswer): void {

@@ -60,7 +60,7 @@ export function stepSession(state: SessionState, input: SessionInput, context: S
   const turn = openSessionTurn(state, context);
   handle(turn, input);
   // A session that is ending does not wait for locks.
-  if (turn.session.phase.type !== 'Open') delete turn.session.waits;
+  if (turn.session.phase.type !== 'Open' && turn.session.waits !== undefined) delete turn.session.waits;
   turn.session.wakeAt = wakeAtOf(turn);
   return { state: turn.session, effects: turn.effects };
 }

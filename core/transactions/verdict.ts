@@ -61,6 +61,8 @@ export function answerOf(
   const anchor = anchorKey === undefined ? {} : { anchorKey };
   switch (verdict.type) {
     case 'Committed':
+      if (verdict.revision !== undefined)
+        return { family: 'session', code: SessionCode.committed, revision: verdict.revision };
       return { family: 'session', code: SessionCode.committed, ...anchor };
     case 'Aborted':
       return wish === 'rollback'

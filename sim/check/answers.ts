@@ -128,9 +128,10 @@ function isLocking({ type }: Operation): boolean {
  * What kept a commit away before anything of it stood in the log: a leader turns away who writes what another transaction has
  * locked, and who would prepare where too many have.
  */
-function keptAwayBy({ type }: Operation, told: Outcome): string | undefined {
+function keptAwayBy(operation: Operation, told: Outcome): string | undefined {
   if (told.family !== 'transaction' || told.code !== TransactionCode.aborted) return undefined;
-  const isPrepared = type === 'Prepare';
+  const { type } = operation;
+  const isPrepared = type === 'Prepare' || (type === 'CommitAtOnce' && operation.participants !== undefined);
   if (told.blocker !== undefined) {
     return isPrepared || type === 'CommitAtOnce' ? 'a lock kept a commit away' : undefined;
   }

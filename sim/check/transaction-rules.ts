@@ -119,6 +119,18 @@ export function createTransactionRules(reach: (feature: string) => void): Transa
     broken('all is settled as it was decided', course, `group ${group} settles it as ${type}, but ${was}`);
   };
 
+  const finish = (course: Course): void => {
+    for (const place of course.writing) {
+      if (course.settled.has(place)) continue;
+      broken(
+        'records are kept while they are needed',
+        course,
+        `it is finished, but group ${place} has not settled it`,
+      );
+    }
+    if (course.orphaned) reach('a transaction without a coordinator was settled');
+  };
+
   return {
     executed({ effects }, index, { operation }) {
       if (!('transaction' in operation)) return;
@@ -136,9 +148,15 @@ export function createTransactionRules(reach: (feature: string) => void): Transa
           if (operation.participants !== undefined) course.participants = operation.participants;
           return;
         case 'CommitAtOnce':
+          if (operation.finishes !== undefined) finish(courseOf(operation.finishes));
           if (code !== TransactionCode.committed) return;
           decide(course, group, true, at);
           reach('a transaction committed at once');
+          if (operation.participants === undefined || at === undefined) return;
+          course.participants = operation.participants;
+          course.prepared.set(group, at);
+          checkPrepared(course, at);
+          reach('the last prepare carried the decision');
           return;
         case 'Decide': {
           if (code !== TransactionCode.committed && code !== TransactionCode.aborted) return;
@@ -157,15 +175,7 @@ export function createTransactionRules(reach: (feature: string) => void): Transa
           );
           return;
         case 'Finish':
-          for (const place of course.writing) {
-            if (course.settled.has(place)) continue;
-            broken(
-              'records are kept while they are needed',
-              course,
-              `it is finished, but group ${place} has not settled it`,
-            );
-          }
-          if (course.orphaned) reach('a transaction without a coordinator was settled');
+          finish(course);
           return;
         case 'Validate':
         case 'GetDecision':

@@ -67,7 +67,7 @@ const PROFILES = {
     // The default sweep has it in every `COLD_EVERY`th seed, whichever profile that has.
     share: 0,
     about: 'The other profiles in turn, with little or no memory for keys.',
-    change: ({ seed }): KeyValueScenario => keepFewKeys(turnOf(profileOfSeed(seed), seed)),
+    change: ({ seed }): KeyValueScenario => keepFewKeys(shortenCommits(turnOf(profileOfSeed(seed), seed))),
   },
   'hot-locks': {
     about: 'Many clients take and give back a few locks, and those who lead change often.',
@@ -96,6 +96,14 @@ const PROFILES = {
     share: 5,
     about: 'Clients run transactions over several partitions, and nodes crash all the time.',
     change: transact,
+  },
+  'short-commits': {
+    // The default sweep has them in every second seed.
+    share: 0,
+    about:
+      'Transactions whose last prepare carries the decision, and scripts without locks, with crashes, late messages or contention.',
+    change: (storm) =>
+      shortenCommits(storm.seed % 2 === 0 ? transact(storm) : delay(contend(ofKinds(storm, UNSEATING)))),
   },
   'cold-transactions': {
     share: 4,
@@ -193,9 +201,18 @@ export function profileOfSeed(seed: number): ProfileName {
 /** Those that lay stress on something which the default storms have little of. */
 export const FLAVOURS: readonly ProfileName[] = profileNames.filter(
   (name) =>
-    !['calm', 'storm', 'idle', 'commit-steps', 'knots', 'hasty-scripts', 'line', 'big', 'cold-keys'].includes(
-      name,
-    ),
+    ![
+      'calm',
+      'storm',
+      'idle',
+      'commit-steps',
+      'knots',
+      'hasty-scripts',
+      'line',
+      'big',
+      'cold-keys',
+      'short-commits',
+    ].includes(name),
 );
 
 /** What a profile is, in a sentence. */
@@ -234,7 +251,8 @@ function turnOf(name: ProfileName, seed: number): KeyValueScenario {
  */
 export function scenarioOf(name: string, seed: number): KeyValueScenario {
   if (name === ALL_PROFILES) {
-    const scenario = turnOf(profileOfSeed(seed), seed);
+    const turn = turnOf(profileOfSeed(seed), seed);
+    const scenario = seed % 2 === 0 ? shortenCommits(turn) : turn;
     return seed % COLD_EVERY === 0 ? keepFewKeys(scenario) : scenario;
   }
   if (!Object.hasOwn(PROFILES, name)) {
@@ -326,6 +344,11 @@ function keepNoValues(storm: KeyValueScenario): KeyValueScenario {
   const apart = { separateValuesFrom: 1, maxValueBytesInMemory: 0, maxValueReads: 1_000 };
   const often = { snapshotEveryEntries: 3, snapshotPercentOfRecords: 0, snapshotEveryValueBytes: 40 };
   return { ...storm, settings: { ...settings, node: { ...settings.node, ...apart, ...often } } };
+}
+
+function shortenCommits(scenario: KeyValueScenario): KeyValueScenario {
+  const { settings } = scenario;
+  return { ...scenario, settings: { ...settings, node: { ...settings.node, shortCommits: 1 } } };
 }
 
 const COLD_EVERY = 8;

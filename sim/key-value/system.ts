@@ -90,10 +90,11 @@ export function recordRun(
 export function nodeOptionsOf({ nodes, settings }: KeyValueScenario, node: NodeId): FullNodeOptions {
   // A spare knows of nobody: it is told of the others by those who take it in.
   const voters = node > nodes ? [] : foundersOf(nodes);
-  // Scenarios that are older than a setting say nothing of it.
+  // Scenarios that are older than a setting say nothing of it. They run as they did then.
   return {
     ...DEFAULT_NODE_OPTIONS,
     hotRevisions: MAX_HISTORY,
+    shortCommits: 0,
     node,
     voters,
     partitions: settings.partitions,
@@ -191,7 +192,11 @@ export function keyValueSystem(
           world = opened;
           const { transactions } = settings;
           if (transactions !== undefined) {
-            ownWork = createTransactionLoad(shorefrontOf(opened, scenario, desk), transactions);
+            ownWork = createTransactionLoad(
+              shorefrontOf(opened, scenario, desk),
+              transactions,
+              settings.node.shortCommits === 1,
+            );
           }
           const perform = ownWork?.perform;
           clients = startClients(opened, scenario.workload, keyValueLoad(settings, stamps, perform));

@@ -64,10 +64,25 @@ function isDue(turn: Turn, own: BackgroundWriter, group: GroupId): boolean {
     (partition.past?.pages.size ?? 0) -
     (paged?.saved ?? 0);
   const share = (records * snapshotPercentOfRecords) / 100;
-  if (since >= snapshotEveryEntries && since >= share) return true;
+  if (since >= snapshotEveryEntries && since >= share)
+    return isItsTurn(turn, group, since, Math.max(snapshotEveryEntries, share));
 
   return since > 0 && appliedBytes >= Math.max(snapshotEveryValueBytes, share * RECORD_BYTES);
 }
+
+/**
+ * Under even load all checkpoints of a cluster would be due at the same time, and clients would notice. So each replica delays its first one
+ * by a part of the interval; that distance stays.
+ */
+function isItsTurn(turn: Turn, group: GroupId, since: number, interval: number): boolean {
+  const { partitions, node } = turn.options;
+  if (interval < STAGGERED_FROM || partitions === 1 || groupView(turn, group).raft.snapshot !== undefined)
+    return true;
+  return since >= interval * (1 + (group - 1 + ((node - 1) % 3) / 3) / partitions);
+}
+
+/** Checkpoints that follow each other more closely are small. */
+const STAGGERED_FROM = 5_000;
 
 /** About what a record of a snapshot takes. */
 const RECORD_BYTES = 128;

@@ -34,7 +34,7 @@ import { findStoredRetry } from '../../wire/records/retry-blocks.js';
  */
 export function isRepetition(turn: Turn, opened: OpenGroup, execution: Execution): boolean {
   const { requestId, operation, replyTo } = execution;
-  const earlier = findStoredRetry(opened.partition.retries, requestId);
+  const earlier = findStoredRetry(opened.partition.retries, requestId, execution.basis);
   if (earlier !== undefined && earlier.operation === describeOperation(operation)) {
     const { outcome, index } = earlier;
     answerApplied(turn, execution.group, operation, replyTo, { type: 'Executed', outcome, index });

@@ -15,6 +15,7 @@ import { send, type Turn } from '../turn.js';
 import { isMemberHere, rosterOf } from '../views.js';
 import { refuse } from './answers.js';
 import { probe, victimOf } from './deadlocks.js';
+import { finishAll, FINISHING_ALARM } from './finishing.js';
 import { forward, forwardAnswered, forwardDue } from './forwarding.js';
 import { lateAnswer } from './late-locks.js';
 import { callGone, LOOKUP, lookedUp } from './lookups.js';
@@ -90,7 +91,8 @@ function partitionAnswered(turn: Turn, own: Coordinator, answer: AskerAnswer): v
 function timerDue(turn: Turn, own: Coordinator): void {
   for (const { id: number, at } of takeDue(own, turn.now.monotonic)) {
     const session = radixGet(own.sessions, number);
-    if (session?.wakeAt === at) step(turn, own, number, { type: 'TimeCame' });
+    if (number === FINISHING_ALARM) finishAll(turn, own);
+    else if (session?.wakeAt === at) step(turn, own, number, { type: 'TimeCame' });
     else if (!admissionDue(turn, own, number)) forwardDue(turn, own, number, at);
   }
 }

@@ -29,11 +29,12 @@ import type {
   Verdict,
 } from '../../transactions/session-state.js';
 import { answerOf } from '../../transactions/verdict.js';
-import { newNumber, setAlarm } from '../alarms.js';
+import { newNumber, setAlarm, withoutSpentAlarms } from '../alarms.js';
 import { send, type Turn } from '../turn.js';
 import { groupView } from '../views.js';
 import { tell, tooLate, wishOf } from './answers.js';
 import { probe, type Victim } from './deadlocks.js';
+import { FINISHING_ALARM, finishLater, withFinish } from './finishing.js';
 import { hasReleasedLocks, lockedTooLate, RELEASE_TIMEOUT_MS } from './late-locks.js';
 import { callGone } from './lookups.js';
 import { freePlace } from './starting.js';
@@ -91,6 +92,7 @@ export function step(turn: Turn, own: Coordinator, number: number, input: Sessio
   const { state, effects } = stepSession(before, input, {
     now: turn.now,
     partitions: turn.options.partitions,
+    shortCommits: turn.options.shortCommits === 1,
     appliedOf: (group) => groupView(turn, group).partition.applied,
   });
   own.sessions = radixSet(own.sessions, number, state);
@@ -107,7 +109,9 @@ function carryOut(
 ): void {
   switch (effect.type) {
     case 'Ask':
-      return ask(turn, id, effect);
+      return ask(turn, own, id, effect);
+    case 'Settled':
+      return finishLater(turn, own, { type: 'Finish', group: effect.anchor, transaction: id });
     case 'Waits':
       return abort(turn, own, probe(turn, own, { path: [id], on: effect.on }));
     case 'Reply': {
@@ -127,6 +131,7 @@ function carryOut(
 
 function ask(
   turn: Turn,
+  own: Coordinator,
   id: TransactionId,
   { ask: number, operation, once }: Extract<SessionEffect, { readonly type: 'Ask' }>,
 ): void {
@@ -136,7 +141,7 @@ function ask(
   send(turn, {
     to: 'gateway',
     type: 'Ask',
-    operation,
+    operation: withFinish(own, operation),
     asker: { type: 'Session', session: id, step: number },
     within: id,
     ...(isLast ? { timeoutMs: RELEASE_TIMEOUT_MS } : requestId),
@@ -180,6 +185,14 @@ function remove(turn: Turn, own: Coordinator, number: number, id: TransactionId)
   own.sessions = radixDelete(own.sessions, number);
   own.numbers = mapDelete(own.numbers, id);
   own.sessionCount -= 1;
+  own.alarms = withoutSpentAlarms(
+    own.alarms,
+    (other) =>
+      other === FINISHING_ALARM ||
+      [own.sessions, own.waiting, own.forwarded].some(
+        (table) => radixGet<unknown>(table, other) !== undefined,
+      ),
+  );
   if (admitted === undefined) return;
   own.admitted = radixDelete(own.admitted, number);
   freePlace(turn, own, admitted);

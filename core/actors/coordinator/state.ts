@@ -6,7 +6,7 @@ import { emptyOrderedMap, type OrderedMap } from '../../collections/ordered-map.
 import { emptyRadixArray, type RadixArray } from '../../collections/radix-array.js';
 import type { MonotonicMs, NodeId } from '../../machine/units.js';
 import type { CallSite } from '../../messages/call-site.js';
-import type { TransactionId } from '../../operations/transaction-command.js';
+import type { FinishOperation, TransactionId } from '../../operations/transaction-command.js';
 import type { StartTransaction, TransactionPriority } from '../../transactions/calls.js';
 import type { SessionCall, SessionState, Verdict } from '../../transactions/session-state.js';
 import { NO_ADMISSIONS, type Admissions } from '../admission.js';
@@ -33,6 +33,9 @@ export interface Coordinator extends Admissions<WaitingStart> {
   lookups: RadixArray<Lookup>;
   /** How many sessions of this node were the victims of deadlocks, since it was started. */
   deadlocks: number;
+  /** See `finishing.ts`: what waits, and whether its alarm is set. */
+  unfinished: readonly FinishOperation[];
+  isFinishingDue: boolean;
 }
 
 /** The state of the coordinator between turns. */
@@ -93,4 +96,6 @@ export const NO_COORDINATION: Coordination = {
   forwarded: emptyRadixArray(),
   lookups: emptyRadixArray(),
   deadlocks: 0,
+  unfinished: [],
+  isFinishingDue: false,
 };

@@ -30,6 +30,7 @@ import {
   valueBytesIn,
 } from '../../operations/operation.js';
 import { problemWithId, problemWithRequest } from '../../operations/validate.js';
+import { withoutSpentAlarms } from '../alarms.js';
 import { isRefusalByDisk } from '../disk-space.js';
 import { whyNotHosted } from '../hosted.js';
 import { whyFull } from '../mailbox.js';
@@ -226,9 +227,21 @@ function keep(
   const patience =
     sentTo === NO_NODE ? options.heartbeatIntervalMs : options.forwardTimeoutMs + movingMs(operation);
   const retryAt = monotonicMs(Math.min(now.monotonic + patience, deadline));
-  const first = { token, group, requestId, basis, operation, deadline, retryAt, sentTo, redirects, wasSent };
-  const plain = isRepeated === true ? { ...first, isRepeated } : first;
-  enterRequest(own, asker === undefined ? plain : { ...plain, within, asker });
+  enterRequest(own, {
+    token,
+    group,
+    requestId,
+    basis,
+    operation,
+    deadline,
+    retryAt,
+    sentTo,
+    redirects,
+    wasSent,
+    isRepeated,
+    within,
+    asker,
+  });
   own.requestAlarms = addDeadline(own.requestAlarms, retryAt, token);
 }
 
@@ -344,31 +357,22 @@ function executedAnswer(group: GroupId, { outcome, index, reason }: Executed): C
     const { code, revision, value, lastModified } = outcome;
     return { code, revision, value, lastModified, servedAt };
   }
-  return reason === undefined ? { ...outcome, servedAt } : { ...outcome, reason, servedAt };
+  return reason === undefined ? Object.assign({}, outcome, { servedAt }) : { ...outcome, reason, servedAt };
 }
 
 function finish(turn: Turn, own: Gateway, request: ClientRequest, given: ClientAnswer): void {
   const { token, requestId } = request;
   removeRequest(own, token);
-  if ((own.requestAlarms?.rank ?? 0) >= MANY_ALARMS_RANK) dropSpentAlarms(own);
+  own.requestAlarms = withoutSpentAlarms(
+    own.requestAlarms,
+    (other, at) => requestUnder(own, other)?.retryAt === at,
+  );
   const known = mapGet(own.tokensOf, requestId) ?? EMPTY_LIST;
   const others =
     known.length === 1 && known[0] === token ? EMPTY_LIST : known.filter((other) => other !== token);
   own.tokensOf =
     others.length === 0 ? mapDelete(own.tokensOf, requestId) : mapSet(own.tokensOf, requestId, others);
   tell(turn, request, given);
-}
-
-/** A heap of this rank has at least 127 alarms. */
-const MANY_ALARMS_RANK = 7;
-
-/** Under load nearly all alarms are of requests that were answered long before. Each would cost memory, and a turn for nothing. */
-function dropSpentAlarms(own: Gateway): void {
-  let alarms =
-    own.requestCount === 0 && own.internal?.requests.root === undefined ? undefined : own.requestAlarms;
-  while (alarms !== undefined && requestUnder(own, alarms.id)?.retryAt !== alarms.at)
-    alarms = dropEarliest(alarms);
-  own.requestAlarms = alarms;
 }
 
 const ACTOR_OF = { Session: 'coordinator', Script: 'scripts', Resolver: 'intent-resolver' } as const;

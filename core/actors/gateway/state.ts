@@ -61,7 +61,7 @@ export interface ClientRequest {
   /** See `Forward`. */
   readonly within?: TransactionId | undefined;
   /** The actor of this node that asked; absent for a client. */
-  readonly asker?: Asker;
+  readonly asker?: Asker | undefined;
 }
 
 export const NO_INTERNAL_REQUESTS: InternalRequests = {

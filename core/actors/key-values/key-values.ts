@@ -204,6 +204,8 @@ function applied(
   const { type, transaction } = operation;
   releaseAfter(own, operation, outcome, turn.now.monotonic);
   tellResolver(turn, own, 'persistent', transaction);
+  if (type === 'CommitAtOnce' && operation.finishes !== undefined)
+    tellResolver(turn, own, 'persistent', operation.finishes);
   resolveBlocker(turn, own, 'persistent', outcome);
   if (type === 'Settle') resume(turn, own, transaction);
 }

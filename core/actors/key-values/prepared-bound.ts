@@ -19,7 +19,11 @@ export function refusedByBound(
   contents: Contents,
   operation: Operation,
 ): Answer | undefined {
-  if (operation.type !== 'Prepare') return undefined;
+  if (
+    operation.type !== 'Prepare' &&
+    (operation.type !== 'CommitAtOnce' || operation.participants === undefined)
+  )
+    return undefined;
   const { prepared, open } = contents.transactions;
   const count = prepared.size + open.size;
   const { maxUnsettledTransactions } = options;

@@ -35,7 +35,7 @@ import { DEFAULT_ADMISSION_WAIT_MS, MAX_ADMISSION_WAIT_MS } from '../../transact
 import { enter, moveUp } from '../admission.js';
 import { newNumber } from '../alarms.js';
 import { send, type Turn } from '../turn.js';
-import { answered, runWaiting, saveRun, saveWait, type Scripts } from './state.js';
+import { answered, newRun, runWaiting, saveRun, saveWait, type ScriptRun, type Scripts } from './state.js';
 
 type PointRead = GetOperation | ExistsOperation;
 
@@ -99,6 +99,7 @@ function admitted(
     ...(snapshotMs !== undefined && { readTimestamp: endOf(snapshotMs) }),
     asyncRelease,
     priority: priority ?? run.priority,
+    ...(run.blind && { blind: true }),
   };
   send(turn, { to: 'coordinator', type: 'BeginSession', site, options, admittedAs });
 }
@@ -134,7 +135,7 @@ export function sessionBegun(turn: Turn, own: Scripts, site: CallSite, handle: T
     if (wait.call !== undefined) operate(turn, own, site, wait.call.next);
     return;
   }
-  const locks = locksInOrder(wait.effect.locks, turn.options.partitions);
+  const locks = run.blind === undefined ? locksInOrder(wait.effect.locks, turn.options.partitions) : [];
   saveWait(own, begun, site, { locks });
   lockNext(turn, own, site, locks);
 }
@@ -246,7 +247,7 @@ export function sessionAnswered(turn: Turn, own: Scripts, site: CallSite, answer
     }
     case SessionCode.committed:
     case SessionCode.rolledBack:
-      return answered(turn, own, site, wait.single ?? { type: 'Done' });
+      return answered(turn, own, site, wait.single ?? { type: 'Done', revision: answer.revision });
     case SessionCode.mustRetry: {
       // The result is not known yet, but the session will have one.
       const { effect } = wait;
@@ -263,6 +264,19 @@ export function sessionAnswered(turn: Turn, own: Scripts, site: CallSite, answer
     case SessionCode.errored:
       return stop(ScriptCode.errored);
     default:
+      if (wait.effect.type === 'Commit' && beginsAgain(turn, own, site, run)) return;
       return stop(ScriptCode.aborted);
   }
+}
+
+/** A blind transaction was aborted. Its script runs again with locks, unless it has waited long: then a partition does not answer. */
+function beginsAgain(turn: Turn, own: Scripts, site: CallSite, run: ScriptRun): boolean {
+  const { blind } = run;
+  if (blind === undefined || turn.now.monotonic - blind.at >= turn.options.requestTimeoutMs) return false;
+  const { evaluation, effects } = blind.step;
+  const effect = effects[0] as BeginEffect;
+  const round = run.round + 1;
+  saveRun(own, site.run, newRun({ ...run, evaluation, waits: [{ effect }], round }, undefined));
+  begin(turn, own, { run: site.run, round, place: 0 }, effect);
+  return true;
 }

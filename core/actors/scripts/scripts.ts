@@ -14,18 +14,19 @@ import { ScriptCode, type Effect } from '../../script/effects.js';
 import type { ScriptInput, ScriptOutcome, ScriptStep } from '../../script/evaluation.js';
 import { DEFAULT_SCRIPT_LIMITS } from '../../script/limits.js';
 import { findPlan } from '../../script/plan-cache.js';
+import { onlySets } from '../../script/planner.js';
 import { describeProblem } from '../../script/problem.js';
 import { startScript, stepScript } from '../../script/step.js';
 import { textOfBytes } from '../../script/text.js';
 import type { RunAnswer, RunScript } from '../../transactions/calls.js';
 import { leave } from '../admission.js';
-import { newNumber, setAlarm, takeDue } from '../alarms.js';
+import { newNumber, setAlarm, takeDue, withoutSpentAlarms } from '../alarms.js';
 import { whyFull } from '../mailbox.js';
 import { newTimestamp, reply } from '../outbox.js';
 import { send, type Turn } from '../turn.js';
 import { isMemberHere } from '../views.js';
 import { admitNext, carryOutEffect, partitionAnswered, sessionAnswered, sessionBegun } from './effects.js';
-import { answered, runWaiting, saveRun, type ScriptRun, type Scripts, type Wait } from './state.js';
+import { answered, newRun, runWaiting, saveRun, type ScriptRun, type Scripts, type Wait } from './state.js';
 
 /** How often scripts continue in one turn, at most: the node does nothing else while they compute. */
 const SLICES_PER_TURN = 1_024;
@@ -91,7 +92,11 @@ function requested(turn: Turn, own: Scripts, token: number, call: RunScript): vo
   const number = newNumber(own);
   own.count += 1;
   const { evaluation } = step;
-  const run = { token, priority: call.priority, evaluation, waits: [], round: 0 };
+  const isBlind = turn.options.shortCommits === 1 && step.type === 'Needs' && onlySets(prepared.plan);
+  const run = newRun(
+    { token, priority: call.priority, evaluation, waits: [], round: 0 },
+    isBlind ? { step, at: now.monotonic } : undefined,
+  );
   saveRun(own, number, run);
   stepped(turn, own, number, run, step);
 }
@@ -108,6 +113,10 @@ function stepped(turn: Turn, own: Scripts, number: number, run: ScriptRun, step:
       const { handle, token } = run;
       own.runs = radixDelete(own.runs, number);
       own.count -= 1;
+      own.alarms = withoutSpentAlarms(
+        own.alarms,
+        (id) => (radixGet(own.runs, id) ?? radixGet(own.waiting, id)) !== undefined,
+      );
       // A script can end without a commit or a rollback: for example when it gets some of its locks and is refused another.
       if (handle !== undefined) send(turn, { to: 'coordinator', type: 'DiscardSession', handle });
       return reply(turn, token, answerOf(step.outcome));
@@ -131,8 +140,8 @@ function stepped(turn: Turn, own: Scripts, number: number, run: ScriptRun, step:
   }
 }
 
-function awake({ continueAt: _, ...run }: ScriptRun): ScriptRun {
-  return run;
+function awake(run: ScriptRun): ScriptRun {
+  return run.continueAt === undefined ? run : { ...run, continueAt: undefined };
 }
 
 function continueAt(own: Scripts, number: number, run: ScriptRun, at: MonotonicMs): void {

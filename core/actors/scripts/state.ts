@@ -4,7 +4,7 @@ import { emptyRadixArray, radixGet, radixSet, type RadixArray } from '../../coll
 import type { MonotonicMs } from '../../machine/units.js';
 import type { CallSite } from '../../messages/call-site.js';
 import type { Answer, Effect } from '../../script/effects.js';
-import type { Evaluation } from '../../script/evaluation.js';
+import type { Evaluation, ScriptStep } from '../../script/evaluation.js';
 import { emptyPlanCache, type PlanCache } from '../../script/plan-cache.js';
 import type { LockInTransaction, RunScript, TransactionHandle } from '../../transactions/calls.js';
 import type { StoreCall } from '../../transactions/script-operations.js';
@@ -45,15 +45,42 @@ export interface ScriptRun {
   readonly priority: RunScript['priority'];
   readonly evaluation: Evaluation;
   /** The session of its transaction, while there is one. */
-  readonly handle?: TransactionHandle;
+  readonly handle: TransactionHandle | undefined;
   /** What it waits for, in order; those that are answered have their answers. */
   readonly waits: readonly Wait[];
   /** Which step asked for them. Answers to an earlier step have no effect. */
   readonly round: number;
   /** The deadline of the evaluation. */
-  readonly deadline?: MonotonicMs | undefined;
+  readonly deadline: MonotonicMs | undefined;
   /** When it continues by itself: after a sleep, or a pause. */
-  readonly continueAt?: MonotonicMs;
+  readonly continueAt: MonotonicMs | undefined;
+  /** While it runs as a blind transaction: its first step and the time of that. After a conflict it begins there again, with locks. */
+  readonly blind:
+    { readonly step: Extract<ScriptStep, { readonly type: 'Needs' }>; readonly at: MonotonicMs } | undefined;
+}
+
+/** All runs have the same fields, which makes their copies many times faster. */
+export function newRun(
+  {
+    token,
+    priority,
+    evaluation,
+    waits,
+    round,
+  }: Omit<ScriptRun, 'handle' | 'deadline' | 'continueAt' | 'blind'>,
+  blind: ScriptRun['blind'],
+): ScriptRun {
+  return {
+    token,
+    priority,
+    evaluation,
+    handle: undefined,
+    waits,
+    round,
+    deadline: undefined,
+    continueAt: undefined,
+    blind,
+  };
 }
 
 export interface Wait {
@@ -83,7 +110,7 @@ export function saveWait(
   { run: number, place }: CallSite,
   change: Partial<Wait>,
 ): void {
-  const waits = run.waits.map((wait, i) => (i === place ? { ...wait, ...change } : wait));
+  const waits = run.waits.map((wait, i) => (i === place ? Object.assign({}, wait, change) : wait));
   saveRun(own, number, { ...run, waits });
 }
 

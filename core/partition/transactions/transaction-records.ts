@@ -8,6 +8,7 @@
  */
 
 import { ZERO_TIMESTAMP } from '../../clock/hybrid-clock.js';
+import { EMPTY_LIST } from '../../collections/list.js';
 import { mapDelete, mapForEach, mapGet, mapSet, type OrderedMap } from '../../collections/ordered-map.js';
 import { radixDelete, radixGet, radixSet } from '../../collections/radix-array.js';
 import type { LogIndex } from '../../machine/units.js';
@@ -99,15 +100,19 @@ export function withReceipt(
   index: LogIndex,
 ): Transactions {
   if (recordOf(contents, transaction) !== undefined) return contents.transactions;
-  return withClosed(contents.transactions, transaction, { ...NO_DETAILS, state: 'Settled', index });
+  return withClosed(contents.transactions, transaction, {
+    state: 'Settled',
+    at: ZERO_TIMESTAMP,
+    participants: EMPTY_LIST,
+    revisions: EMPTY_LIST,
+    index,
+  });
 }
 
 /** The record of an abort, with the participants that are known. */
 export function abortRecord(participants: readonly Participant[], index: LogIndex): TransactionRecord {
-  return { ...NO_DETAILS, state: 'Aborted', participants, index };
+  return { state: 'Aborted', at: ZERO_TIMESTAMP, participants, revisions: EMPTY_LIST, index };
 }
-
-const NO_DETAILS = { at: ZERO_TIMESTAMP, participants: [], revisions: [] };
 
 /** The outcome for a request that asks for a decision. */
 export function decisionOutcome(record: TransactionRecord | undefined): TransactionOutcome {

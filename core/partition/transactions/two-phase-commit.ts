@@ -53,8 +53,14 @@ export function writeTransaction(contents: Contents, moment: Moment, operation: 
   switch (operation.type) {
     case 'Prepare':
       return prepare(contents, moment, operation);
-    case 'CommitAtOnce':
-      return commitAtOnce(contents, moment, operation);
+    case 'CommitAtOnce': {
+      const { finishes: transaction } = operation;
+      return commitAtOnce(
+        transaction === undefined ? contents : finish(contents, moment, { transaction }).contents,
+        moment,
+        operation,
+      );
+    }
     case 'Decide':
       return decide(contents, moment, operation);
     case 'Settle':
@@ -121,15 +127,18 @@ function commitAtOnce(contents: Contents, moment: Moment, operation: CommitAtOnc
   if (conflict !== undefined) return { contents, ...refused(contents, conflict) };
 
   const { index, command, apart } = moment;
-  const at = nextStamp(contents, command.stampedAt);
+  const next = nextStamp(contents, command.stampedAt);
+  const { notBefore = next } = operation;
+  const at = compareTimestamps(notBefore, next) > 0 ? notBefore : next;
   const publication = { index, command, at, unchangedSince: at, apart };
   const { contents: published, revisions, pages } = publish(contents, writes, publication);
-  const participants = [{ group, ...(ephemeral === true ? { ephemeral } : {}) }];
+  const participants = operation.participants ?? [{ group, ...(ephemeral === true ? { ephemeral } : {}) }];
   const done: TransactionRecord = { state: 'Committed', at, participants, revisions, index };
-  const transactions = withClosed(contents.transactions, transaction, done);
+  const withRecord = operation.participants === undefined ? withClosed : withOpen;
+  const transactions = withRecord(contents.transactions, transaction, done);
   return {
     contents: { ...published, transactions, lastModified: at },
-    outcome: { ...decisionOutcome(done), revisions },
+    outcome: { family: 'transaction', code: TransactionCode.committed, at, participants, revisions },
     ...(pages === undefined ? {} : { pages }),
   };
 }
@@ -156,6 +165,8 @@ function decide(contents: Contents, moment: Moment, operation: DecideOperation):
   const { transaction, decision, participants = [], since } = operation;
   const { index } = moment;
   const record = decisionOf(contents, transaction);
+  if (operation.show === true && record !== undefined && record.revisions.length > 0)
+    return { contents, ...committedBefore(contents, transaction, record) };
   if (record !== undefined && record.state !== 'Undecided') {
     return { contents, outcome: decisionOutcome(record) };
   }
@@ -214,7 +225,11 @@ function checkAgainstRecord(contents: Contents, { transaction, decision }: Settl
   assert(agrees, () => `${transaction} is ${record.state}, but is to be settled as ${decision.type}`);
 }
 
-function finish(contents: Contents, { index }: Moment, { transaction }: FinishOperation): Change {
+function finish(
+  contents: Contents,
+  { index }: Moment,
+  { transaction }: Pick<FinishOperation, 'transaction'>,
+): Change {
   const record = mapGet(contents.transactions.open, transaction);
   if (record === undefined) return { contents, outcome: outcomeOf(TransactionCode.done) };
   if (record.state === 'Undecided') return { contents, outcome: decisionOutcome(record) };
@@ -268,7 +283,7 @@ function refused(contents: Contents, { reason, blocker }: Conflict): Answer {
 }
 
 function preparedAt(at: Timestamp): TransactionOutcome {
-  return { ...outcomeOf(TransactionCode.prepared), at };
+  return { family: 'transaction', code: TransactionCode.prepared, at };
 }
 
 function outcomeOf(code: TransactionCode): TransactionOutcome {

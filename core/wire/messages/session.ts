@@ -119,7 +119,7 @@ const BODY = oneOf<Body>({
     3,
     message<BodyOf<'StartTransaction'>>('StartTransaction', {
       type: 'StartTransaction',
-      options: within<SessionOptions>({
+      options: within<Omit<SessionOptions, 'blind'>>({
         locking: choice(1, ['pessimistic', 'optimistic']),
         timeoutMs: signed(2),
         admissionWaitMs: signed(3),
@@ -211,7 +211,7 @@ const sessionCall: Field<SessionCall> = (what) => {
   };
 };
 
-const SESSION_ANSWER = message<SessionAnswer>('SessionAnswer', {
+const SESSION_ANSWER = message<Omit<SessionAnswer, 'revision'>>('SessionAnswer', {
   family: 'session',
   code: unsigned(1, known(SessionCode)),
   id: optional(timestamp(2)),

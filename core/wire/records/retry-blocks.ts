@@ -28,6 +28,10 @@ export const RETRY_CODEC: RetryCodec = {
 };
 
 /** The record of a request in the retry table of a node, which may have blocks. */
-export function findStoredRetry(table: RetryTable, requestId: RequestId): RetryRecord | undefined {
-  return findRetry(table, requestId, RETRY_CODEC);
+export function findStoredRetry(
+  table: RetryTable,
+  requestId: RequestId,
+  basis: number = 0,
+): RetryRecord | undefined {
+  return findRetry(table, requestId, RETRY_CODEC, basis);
 }

@@ -108,21 +108,25 @@ export function writeTransaction(facts: HasFacts, course: Course, operation: Tra
       return told('prepared', { at });
     }
     case 'CommitAtOnce': {
-      const { group, writes, reads } = operation;
+      const { group, writes, reads, participants, notBefore, finishes } = operation;
+      if (finishes !== undefined)
+        writeTransaction(facts, course, { type: 'Finish', group, transaction: finishes });
       if (record?.state === 'committed') return told('committed', { at: record.at });
       if (record?.state === 'undecided') return told('errored');
       if (record !== undefined) return told('aborted');
       if (isTooOld(course, operation)) return told('mustRetry');
       if (part !== undefined) return told('errored');
       if (isInTheWay(facts, index, transaction, writes, reads)) return told('aborted');
-      const at = course.stamp();
+      const own = course.stamp();
+      const at = notBefore !== undefined && compareTimestamps(own, notBefore) < 0 ? notBefore : own;
+      course.comeTo(at);
       const wrote = writes.map((write) => publishKey(facts.keys, course, write, at));
       put(records, transaction, index, {
         state: 'committed',
         at,
-        participants: [{ group }],
-        closed: true,
-        closedAt: index,
+        participants: participants ?? [{ group }],
+        closed: participants === undefined,
+        closedAt: participants === undefined ? index : 0,
       });
       return { ...told('committed', { at }), wrote };
     }

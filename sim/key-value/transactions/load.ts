@@ -63,7 +63,11 @@ const TRIES_WITHOUT_LOCKS = 3;
 /** Long enough for any transaction over any network. */
 const LONG_MS = 20_000;
 
-export function createTransactionLoad(front: Shorefront, settings: TransactionSettings): TransactionLoad {
+export function createTransactionLoad(
+  front: Shorefront,
+  settings: TransactionSettings,
+  hasBlindScripts: boolean = false,
+): TransactionLoad {
   const attempts: Attempt[] = [];
   const watch = settings.orderly === true ? watchLocks(front.nowUs) : undefined;
   const clients = new Map<number, Client>();
@@ -116,7 +120,8 @@ export function createTransactionLoad(front: Shorefront, settings: TransactionSe
         plainly(front, { client, kind, dice, settings, name, open }, done);
         return true;
       }
-      if (kind === 'lists' && settings.keys > 1 && dice.below(8, 9) === 0) {
+      const scriptsOfEight = kind === 'lists' ? 1 : kind === 'registers' && hasBlindScripts ? 4 : 0;
+      if (kind !== 'knots' && settings.keys > 1 && dice.below(8, 9) < scriptsOfEight) {
         const attempt = open(client, kind, 'script');
         runScript(front, { attempt, dice, keys: settings.keys, mine: name }, () => {
           if (attempt.ending === 'unknown') client.alias += 1;

@@ -5,7 +5,7 @@ import { PropertyBroken } from '../../world/world.js';
 import { toBytes } from '../text.js';
 import type { Shorefront } from './asking.js';
 import { tellEnding, type Attempt } from './attempt.js';
-import { listKey, type Dice } from './programs.js';
+import { listKey, registerKey, type Dice } from './programs.js';
 
 /** Adds one element to each of two lists. */
 const appendTwice = (options: string): Uint8Array =>
@@ -32,6 +32,9 @@ const SCRIPTS = ['locking=optimistic', 'locking=pessimistic'].map(appendTwice);
 /** Most find one of their two lists locked; the time of many is over before they are committed. */
 const HASTY_SCRIPTS = [5, 20, 60, 500].map((ms) => appendTwice(`timeout=${ms}`));
 
+/** Writes two registers, and needs no locks. */
+const SET_BOTH = toBytes('set @one @x set @two @y');
+
 export interface ScriptPlan {
   readonly attempt: Attempt;
   readonly dice: Dice;
@@ -48,14 +51,17 @@ export function runScript(
   done: () => void,
 ): void {
   const first = dice.below(keys, 300);
-  const one = listKey(first);
-  const two = listKey((first + 1 + dice.below(keys - 1, 301)) % keys);
+  const isBlind = attempt.kind === 'registers';
+  const keyOf = isBlind ? registerKey : listKey;
+  const one = keyOf(first);
+  const two = keyOf((first + 1 + dice.below(keys - 1, 301)) % keys);
   const [x, y] = [`${mine}.x`, `${mine}.y`];
   attempt.askedToCommit = true;
-  attempt.did.push({ type: 'append', key: one, value: x }, { type: 'append', key: two, value: y });
+  const type = isBlind ? 'write' : 'append';
+  attempt.did.push({ type, key: one, value: x }, { type, key: two, value: y });
   const values = { one, two, x, y };
   const parameters = Object.entries(values).map(([name, value]) => ({ name: `@${name}`, value }));
-  const script = dice.one(hasty === true ? HASTY_SCRIPTS : SCRIPTS, 302);
+  const script = isBlind ? SET_BOTH : dice.one(hasty === true ? HASTY_SCRIPTS : SCRIPTS, 302);
   const transaction = { type: 'RunScript', script, parameters, priority: 'normal' } as const;
   let isOver = false;
   const goOn = (): void => {
