@@ -40,6 +40,7 @@ import {
   StartRefused,
   type Address,
 } from './host/index.js';
+import { memoryLimit, tuningWithin } from './limits/memory.js';
 import type { ClientLimits } from './limits/settings.js';
 import { watchLeadership } from './observe/leader-watch.js';
 import { watchClock } from './observe/clock-watch.js';
@@ -82,6 +83,8 @@ export interface ServerOptions {
   readonly log: Log;
   /** Called when the node can go on no longer; it has stopped by then. */
   readonly onFatal: (reason: string) => void;
+  /** The memory that the node's caches must fit into, if that is less than its container and its heap have. */
+  readonly memoryBytes?: number;
   /** Beside the defaults; for tests. */
   readonly tuning?: Partial<Omit<NodeOptions, 'node' | 'voters' | 'partitions'>>;
   /** What clients may ask of it; see `wavetank settings`. */
@@ -266,6 +269,7 @@ function nodeOptionsOf(options: ServerOptions, founders: readonly number[]): Nod
     ...DEFAULT_NODE_OPTIONS,
     leaseMs: Math.min(DEFAULT_NODE_OPTIONS.leaseMs, electionTimeoutMs),
     checksIdentity: options.tuning?.meta !== false,
+    ...tuningWithin(memoryLimit(options.memoryBytes)),
     ...options.tuning,
     ...hosting(options.entities, options.tuning),
     bootstrapWithout: (options.bootstrapWithout ?? []).map(nodeId),

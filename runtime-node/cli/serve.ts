@@ -9,6 +9,7 @@ import type { ServerOptions } from '../server.js';
 import { nodeList, wholeNumber } from './arguments.js';
 import { addressList, hostAndPort, peerList } from './addresses.js';
 import { addTlsOptions, clientUrl, tlsFilesOf, type TlsFlags } from './client-face.js';
+import { tuneEngine } from './engine.js';
 import { ExitCode } from './exit-codes.js';
 import { reasonOf, refuse, refuseArguments } from './refuse.js';
 import { dataFolderFor, loadService, machineIn, type Service } from './service-file.js';
@@ -29,6 +30,7 @@ interface ServeFlags extends TlsFlags {
   readonly system?: string;
   readonly cluster: string;
   readonly partitions: number;
+  readonly memory?: number;
   readonly set: Settings;
   readonly logLevel: LogLevel;
 }
@@ -115,6 +117,14 @@ export function serveCommand(): Command {
         .argParser(wholeNumber('--partitions', 1))
         .default(DEFAULT_PARTITIONS),
     )
+    .addOption(
+      new Option(
+        '--memory <megabytes>',
+        'size the caches of keys and values for this much memory (default: the limit of the container or the heap)',
+      )
+        .env('WAVETANK_MEMORY')
+        .argParser(wholeNumber('--memory', 256)),
+    )
     .addOption(systemOption().env('WAVETANK_SYSTEM'))
     .addOption(setOption().env('WAVETANK_SET'))
     .addOption(
@@ -165,6 +175,7 @@ export async function serviceOf(file: string | undefined, command: Command): Pro
 
 async function serve(flags: ServeFlags, command: Command): Promise<void> {
   const listening = listeningOf(flags, command);
+  tuneEngine();
   const service = await serviceOf(flags.system, command);
   const tlsFiles = tlsFilesOf(flags, command);
   // Loaded here, so that the other commands start without LevelDB, fastify and the core.
@@ -191,6 +202,7 @@ async function serve(flags: ServeFlags, command: Command): Promise<void> {
       entities: service?.entities ?? [],
       partitions: flags.partitions,
       ...splitSettings(flags.set),
+      ...(flags.memory === undefined ? {} : { memoryBytes: flags.memory * 1_000_000 }),
       log,
       // In a moment, so that those who wait can still be told.
       onFatal: () => setImmediate(() => process.exit(ExitCode.fatal)),

@@ -106,6 +106,11 @@ export function nodeFamilies({ state, waiting }: NodeReadings): readonly MetricF
       type: 'counter',
       samples: [{ value: state.coordination?.deadlocks ?? 0 }],
     },
+    gauge(
+      'wavetank_keys_memory_bytes',
+      'An upper estimate of the memory that keys and their small values take.',
+      state.keyBytes,
+    ),
     gauge('wavetank_values_memory_bytes', 'Bytes of separated values that are in memory.', heldBytes),
     gauge(
       'wavetank_values_unwritten_bytes',

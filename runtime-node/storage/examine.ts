@@ -9,7 +9,7 @@ import { dirname, join } from 'node:path';
 import type { RecoveredLog } from '../../core/wal/index.js';
 import { StartRefused } from '../host/start-refused.js';
 import { damagedFolder, FolderDamaged } from './damage.js';
-import { checkIdentity, FORMAT_VERSION, type DataIdentity, type FolderIdentity } from './identity.js';
+import { checkIdentity, FORMAT_WITH_LOG, type DataIdentity, type FolderIdentity } from './identity.js';
 import { checkDatabase } from './leveldb-check.js';
 import { LOG_NAMES, readLogIdentity, recoverLog } from './log-folder.js';
 import { isInUse, peek, PEEK_FOLDER, type Database } from './peek.js';
@@ -146,6 +146,6 @@ async function identify(folder: string, database: Database, expected: DataIdenti
     );
   }
   const identity = checkIdentity(folder, bytes, expected);
-  if (identity.format < FORMAT_VERSION) return { type: 'Old', identity };
+  if (identity.format < FORMAT_WITH_LOG) return { type: 'Old', identity };
   throw damagedFolder(folder, 'its folder "wal" is missing');
 }

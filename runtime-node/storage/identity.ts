@@ -8,7 +8,9 @@ import { StartRefused } from '../host/start-refused.js';
 import { damagedFolder } from './damage.js';
 
 /** Grows when what this program writes cannot be read by older ones. */
-export const FORMAT_VERSION = 3;
+export const FORMAT_VERSION = 4;
+/** The first that has the log in files of its own. Later ones only add kinds of records. */
+export const FORMAT_WITH_LOG = 3;
 /** The oldest that this program reads, and brings up to date. Version 1 held a snapshot in a single record. */
 const OLDEST_FORMAT = 2;
 
@@ -75,7 +77,11 @@ function readIdentity(path: string, bytes: Uint8Array): FolderIdentity {
   try {
     const found = JSON.parse(text) as Partial<FolderIdentity>;
     const { format, cluster = '', node = 0, partitions = 0, voters = [], folder = '' } = found;
-    const hasId = typeof format !== 'number' || format !== FORMAT_VERSION || /^[0-9a-f]{32}$/.test(folder);
+    const hasId =
+      typeof format !== 'number' ||
+      format < FORMAT_WITH_LOG ||
+      format > FORMAT_VERSION ||
+      /^[0-9a-f]{32}$/.test(folder);
     if (typeof format === 'number' && Array.isArray(voters) && hasId)
       return { format, cluster, node, partitions, voters, folder };
   } catch {

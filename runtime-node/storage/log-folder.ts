@@ -59,6 +59,10 @@ export async function readLogIdentity(folder: string): Promise<Uint8Array | unde
   return (await readIfThere(join(folder, LOG_FOLDER, IDENTITY_FILE))) ?? new Uint8Array();
 }
 
+export function replaceLogIdentity(folder: string, identity: Uint8Array): Promise<void> {
+  return createFile(join(logFolder(folder), IDENTITY_FILE), (file) => writeWhole(file, identity, 0));
+}
+
 /** Makes a log without records. It is there as a whole, or not at all. */
 export async function createLog(
   folder: string,

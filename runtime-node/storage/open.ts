@@ -16,7 +16,13 @@ import type { StoragePort, WriteListener } from '../host/host.js';
 import { StartRefused } from '../host/start-refused.js';
 import { damagedFolder } from './damage.js';
 import { examineFolder, folderInUse, missingBatches, type Found } from './examine.js';
-import { checkIdentity, encodeIdentity, FORMAT_VERSION, type DataIdentity } from './identity.js';
+import {
+  checkIdentity,
+  encodeIdentity,
+  FORMAT_VERSION,
+  FORMAT_WITH_LOG,
+  type DataIdentity,
+} from './identity.js';
 import { createLogWriter } from './log-writer.js';
 import type { Database } from './peek.js';
 import {
@@ -31,7 +37,7 @@ import {
 } from './record.js';
 import { createStateStore, type StateProgress } from './state-store.js';
 import { codeOf, reasonOf, refusalFor } from './trouble.js';
-import { giveLog } from './upgrade.js';
+import { giveLog, raiseFormat } from './upgrade.js';
 import { createWriteQueue, type WriteQueue } from './write-queue.js';
 
 export interface Storage<Stored> extends StoragePort<Stored> {
@@ -64,6 +70,8 @@ export interface StorageOptions<Stored> {
 
 /** Bytes of journal that LevelDB gathers before it sorts them into a table. */
 const WRITE_BUFFER_BYTES = 16 << 20;
+/** LevelDB maps the tables that it has open, and what was read of them counts as memory of the process. This is its minimum. */
+const OPEN_FILES = 74;
 const RECORDS_PER_READ = 1_000;
 
 /** Folders that this process has open: the lock of a file keeps out other processes alone. */
@@ -106,7 +114,8 @@ async function openFolder<Stored>(folder: string, options: StorageOptions<Stored
     return {
       folder,
       identity,
-      upgradedFrom: found.type === 'Old' ? found.identity.format : undefined,
+      upgradedFrom:
+        found.type !== 'New' && found.identity.format < FORMAT_VERSION ? found.identity.format : undefined,
       async load() {
         const records = await loadRecords(database, folder, codec);
         recovered.live.forEach((key, { value }) => {
@@ -153,6 +162,7 @@ async function openDatabase(folder: string): Promise<Database> {
     keyEncoding: 'utf8',
     valueEncoding: 'view',
     writeBufferSize: WRITE_BUFFER_BYTES,
+    maxOpenFiles: OPEN_FILES,
   });
   try {
     await database.open();
@@ -194,12 +204,13 @@ async function claimFolder(
     return { identity, id, log };
   }
   const ofDatabase = checkIdentity(folder, bytes, expected);
-  if (ofDatabase.format < FORMAT_VERSION) {
+  if (ofDatabase.format < FORMAT_WITH_LOG) {
     // An upgrade ended before its last step.
     return { identity: ofDatabase, ...(await giveLog(database, folder, ofDatabase, isState)) };
   }
   if (ofDatabase.folder !== id)
     throw damagedFolder(folder, 'its database and its log are of different folders');
+  if (identity.format < FORMAT_VERSION) await raiseFormat(database, folder, identity);
   return { identity, id, log };
 }
 

@@ -8,8 +8,8 @@ import { randomBytes } from 'node:crypto';
 
 import type { FolderId, LogChange, RecoveredLog } from '../../core/wal/index.js';
 import { damagedFolder } from './damage.js';
-import { encodeIdentity, type DataIdentity } from './identity.js';
-import { createLog, recoverLog } from './log-folder.js';
+import { encodeIdentity, type DataIdentity, type FolderIdentity } from './identity.js';
+import { createLog, recoverLog, replaceLogIdentity } from './log-folder.js';
 import { createLogWriter } from './log-writer.js';
 import type { Database } from './peek.js';
 import { IDENTITY_KEY, machineKey, sealRecord, unsealRecord, WARM_RANGES } from './record.js';
@@ -33,6 +33,17 @@ export async function giveLog(
   for (const key of moved) batch.del(key);
   await batch.write({ sync: true });
   return { id, log: await readBack(folder, id) };
+}
+
+/** Marks a folder of format 3 as one that older programs cannot read. After a crash in between, the next start does it again. */
+export async function raiseFormat(
+  database: Database,
+  folder: string,
+  identity: FolderIdentity,
+): Promise<void> {
+  const encoded = encodeIdentity(identity, identity.folder);
+  await database.batch().put(IDENTITY_KEY, encoded).write({ sync: true });
+  await replaceLogIdentity(folder, sealRecord(IDENTITY_KEY, encoded));
 }
 
 /** @returns the keys in LevelDB that are of no use when the log counts. */

@@ -1,0 +1,29 @@
+/** The memory limit of a node, and the settings that follow from it. */
+
+import { getHeapStatistics } from 'node:v8';
+
+import { DEFAULT_TUNING, type FullTuning } from '../../core/actors/tuning.js';
+
+/** What a node takes before it has any data: code, the young generation, and the buffers of LevelDB. */
+const BASE_BYTES = 192 << 20;
+
+/** Keys may be there three times: in the state, in the last checkpoint, and as garbage. Logs and retry tables need room too. */
+const SHARE = 1 / 10;
+const LEAST_BYTES = 8 << 20;
+
+/** The lowest of the given limit, that of the container, and that of Node's heap. */
+export function memoryLimit(givenBytes: number = Infinity): number {
+  // Without a container it is 0 or undefined.
+  return Math.min(givenBytes, process.constrainedMemory() || Infinity, getHeapStatistics().heap_size_limit);
+}
+
+/** Defaults that fit into so much memory. */
+export function tuningWithin(
+  limitBytes: number,
+): Pick<FullTuning, 'maxKeyBytesInMemory' | 'maxValueBytesInMemory'> {
+  const share = Math.max(LEAST_BYTES, Math.floor((limitBytes - BASE_BYTES) * SHARE));
+  return {
+    maxKeyBytesInMemory: Math.min(DEFAULT_TUNING.maxKeyBytesInMemory, share),
+    maxValueBytesInMemory: Math.min(DEFAULT_TUNING.maxValueBytesInMemory, share),
+  };
+}
