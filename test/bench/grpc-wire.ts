@@ -25,7 +25,7 @@ const NORMAL = 3;
 
 export function openGrpcWire(ports: readonly number[]): Promise<Wire> {
   const nodes = ports.map((port) => new Client(`127.0.0.1:${port}`, credentials.createInsecure()));
-  const keys = nodes.map(openKeyStream);
+  const keys = nodes.map((node) => openKeyStream(node));
   const locks = nodes.map((node) =>
     openStream(node, methodOf('locks.proto', 'BatchClientLockRequests'), false),
   );
@@ -100,12 +100,17 @@ export interface BatchStream {
 }
 
 /** The stream for keys of one node. */
-export function openKeyStream(node: Client): BatchStream {
-  return openStream(node, methodOf('keyvalues.proto', 'BatchClientKeyValueRequests'), true);
+export function openKeyStream(node: Client, broken?: (error: Error) => void): BatchStream {
+  return openStream(node, methodOf('keyvalues.proto', 'BatchClientKeyValueRequests'), true, broken);
 }
 
 /** @param framed all requests of one turn of the event loop go in one message. */
-function openStream(node: Client, method: Method, framed: boolean): BatchStream {
+function openStream(
+  node: Client,
+  method: Method,
+  framed: boolean,
+  broken: (error: Error) => void = () => undefined,
+): BatchStream {
   const stream: ClientDuplexStream<Message, Message> = node.makeBidiStreamRequest(
     method.path,
     (message: Message) => encode(method.request, message),
@@ -124,7 +129,7 @@ function openStream(node: Client, method: Method, framed: boolean): BatchStream 
     for (const item of (answer.Frame as { readonly Items: readonly Message[] }).Items) take(item);
   });
   // Closing the client ends its streams in this way.
-  stream.on('error', () => undefined);
+  stream.on('error', broken);
   const flush = (): void => {
     const requests = asked;
     asked = [];
@@ -135,7 +140,7 @@ function openStream(node: Client, method: Method, framed: boolean): BatchStream 
     send(request, answered) {
       lastId += 1;
       waiting.set(lastId, answered);
-      asked.push({ ...request, RequestId: lastId });
+      asked.push({ RequestId: lastId, ...request });
       if (asked.length === 1) setImmediate(flush);
     },
   };

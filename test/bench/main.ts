@@ -3,13 +3,16 @@
  *
  *     npm run bench                    everything
  *     npm run bench -- simulation      one part: simulation, step, snapshot, restart, cluster, services, transactions,
- *                                      entities, etcd, overload, groups, isolation, histories, explore or scripts
+ *                                      entities, etcd, steady, many-keys, command, overload, groups, isolation, histories, explore or scripts
  *     npm run bench -- --json          one JSON object
  *
  * Machines are noisy: compare ratios taken in one run, never figures of different days.
  */
 
 import { benchCluster, benchEntities } from './cluster.js';
+import { benchCommand } from './command.js';
+import { benchManyKeys } from './many-keys.js';
+import { benchSteady } from './steady.js';
 import { benchGroups } from './groups.js';
 import { benchHistories } from './histories.js';
 import { benchIsolation } from './isolation.js';
@@ -34,6 +37,9 @@ const PARTS: Readonly<Record<string, () => Section | Promise<Section>>> = {
   services: benchServices,
   transactions: benchTransactions,
   etcd: benchEtcd,
+  steady: benchSteady,
+  'many-keys': benchManyKeys,
+  command: benchCommand,
   overload: benchOverload,
   groups: benchGroups,
   isolation: benchIsolation,

@@ -81,7 +81,7 @@ function watching(pids: readonly number[]): Pick<ThreeProcesses, 'cpuSeconds' | 
   };
 }
 
-async function untilReady(
+export async function untilReady(
   ports: readonly number[],
   isReadyAt: (port: number) => Promise<boolean>,
 ): Promise<void> {
@@ -93,7 +93,7 @@ async function untilReady(
   throw new Error('the cluster did not become ready within 30 s');
 }
 
-async function isReady(port: number): Promise<boolean> {
+export async function isReady(port: number): Promise<boolean> {
   try {
     const answer = await fetch(`http://127.0.0.1:${port}/v1/kv/try-get`, {
       method: 'POST',
