@@ -40,7 +40,7 @@ import {
   StartRefused,
   type Address,
 } from './host/index.js';
-import { memoryLimit, tuningWithin } from './limits/memory.js';
+import { isLittleMemory, memoryLimit, tuningWithin } from './limits/memory.js';
 import type { ClientLimits } from './limits/settings.js';
 import { watchLeadership } from './observe/leader-watch.js';
 import { watchClock } from './observe/clock-watch.js';
@@ -128,6 +128,7 @@ export async function startServer(options: ServerOptions): Promise<Server> {
       identity,
       codec,
       isState: isStateKey,
+      savesMemory: isLittleMemory(memoryLimit(options.memoryBytes)),
       hasOthers: hasOthers(options, asked),
       log,
     });

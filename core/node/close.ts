@@ -17,6 +17,7 @@ import { offerSnapshot, checkSending } from '../actors/background-writer/snapsho
 import { openedRecords } from '../actors/background-writer/state.js';
 import { evictValues, flushValues } from '../actors/background-writer/value-writer.js';
 import { openStore } from '../actors/background-writer/values.js';
+import { hasAppliedEnough } from '../actors/consensus/applying.js';
 import { bundleAnswer, bundleHeartbeat, takeBundles } from '../actors/consensus/heartbeats.js';
 import { countQuiescence, setBeatAlarm } from '../actors/consensus/liveness.js';
 import { setGroupAlarm, silenceCountsFrom } from '../actors/consensus/settle.js';
@@ -100,6 +101,7 @@ function closeGroup(closing: Closing, opened: OpenGroup): void {
     earlierOf(resolver?.unresolved?.wakeAt, keyValues?.trimming?.at),
   );
   setGroupAlarm(consensus, opened, deadline);
+  if (hasAppliedEnough(opened)) setGroupAlarm(consensus, opened, turn.now.monotonic);
   const journal = records === undefined ? before.journal : records.journal;
   if (records !== undefined)
     closing.progress += progressOf(raft, journal) - progressOf(before.raft, before.journal);

@@ -2,15 +2,18 @@
 
 import { setFlagsFromString } from 'node:v8';
 
-const FLAGS: Readonly<Record<string, number>> = {
-  // By default the heap may grow to four times its live objects before it is collected.
-  'heap-growing-percent': 60,
-  // A step reaches most of the core. With the default, each new kind of request makes V8 compile very large functions again.
-  'max-inlined-bytecode-size-cumulative': 200,
-};
+import { isLittleMemory, memoryLimit } from '../limits/memory.js';
 
-export function tuneEngine(): void {
+export function tuneEngine(memoryBytes: number | undefined): void {
+  const flags = [
+    // By default the heap may grow to four times its live objects before it is collected.
+    `heap-growing-percent=${isLittleMemory(memoryLimit(memoryBytes)) ? 25 : 50}`,
+    // The same few functions make the nodes of all trees. V8 would take them all for long-lived, because some are.
+    'no-allocation-site-pretenuring',
+    // A step reaches most of the core. With the default, each new kind of request makes V8 compile very large functions again.
+    'max-inlined-bytecode-size-cumulative=200',
+  ];
   const given = process.execArgv.join(' ').replaceAll('_', '-');
-  for (const [name, value] of Object.entries(FLAGS))
-    if (!given.includes(name)) setFlagsFromString(`--${name}=${value}`);
+  for (const flag of flags)
+    if (!given.includes(flag.replace(/^no-|=.*/g, ''))) setFlagsFromString(`--${flag}`);
 }

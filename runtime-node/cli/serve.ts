@@ -175,7 +175,8 @@ export async function serviceOf(file: string | undefined, command: Command): Pro
 
 async function serve(flags: ServeFlags, command: Command): Promise<void> {
   const listening = listeningOf(flags, command);
-  tuneEngine();
+  const memoryBytes = flags.memory === undefined ? undefined : flags.memory * 1_000_000;
+  tuneEngine(memoryBytes);
   const service = await serviceOf(flags.system, command);
   const tlsFiles = tlsFilesOf(flags, command);
   // Loaded here, so that the other commands start without LevelDB, fastify and the core.
@@ -202,7 +203,7 @@ async function serve(flags: ServeFlags, command: Command): Promise<void> {
       entities: service?.entities ?? [],
       partitions: flags.partitions,
       ...splitSettings(flags.set),
-      ...(flags.memory === undefined ? {} : { memoryBytes: flags.memory * 1_000_000 }),
+      ...(memoryBytes === undefined ? {} : { memoryBytes }),
       log,
       // In a moment, so that those who wait can still be told.
       onFatal: () => setImmediate(() => process.exit(ExitCode.fatal)),

@@ -95,7 +95,8 @@ const LONGEST_TIMEOUT_MS = 2 ** 31 - 1;
 export function startHost<State, Message, Request, Answer, Stored>(
   options: HostOptions<State, Message, Request, Answer, Stored>,
 ): Host<State, Request, Answer> {
-  const { machine, storage, transport, log } = options;
+  // No closure may refer to the options or the first state: they would keep all that was read from the disk in memory.
+  const { machine, storage, transport, log, watch, onFatal } = options;
   const senses = options.senses ?? machineSenses();
   const waiting = new Map<number, Waiting<Answer>>();
   let events: HostEvent<Message, Request, Stored>[] = [];
@@ -130,7 +131,7 @@ export function startHost<State, Message, Request, Answer, Stored>(
       const turn = { now: senses.clocks(), entropy: senses.entropy(), events: gathered };
       const next = machine.step(state, turn);
       state = next.state;
-      options.watch?.(state);
+      watch?.(state);
       perform(next.effects, turn.now);
     } catch (error) {
       fail(error, gathered);
@@ -201,7 +202,7 @@ export function startHost<State, Message, Request, Answer, Stored>(
     if (stopped) return;
     log.fatal(fields, `${reason}. This node stops; started again, it goes on from what is durable`);
     stop(reason);
-    options.onFatal(reason);
+    onFatal(reason);
   }
 
   function stop(reason: string): void {
@@ -225,7 +226,7 @@ export function startHost<State, Message, Request, Answer, Stored>(
   transport.start((from, messages) => {
     for (const message of messages) happened({ type: 'MessageReceived', from, message });
   });
-  options.watch?.(state);
+  watch?.(state);
   perform(start.effects, now);
 
   return {

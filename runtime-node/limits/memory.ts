@@ -5,7 +5,7 @@ import { getHeapStatistics } from 'node:v8';
 import { DEFAULT_TUNING, type FullTuning } from '../../core/actors/tuning.js';
 
 /** What a node takes before it has any data: code, the young generation, and the buffers of LevelDB. */
-const BASE_BYTES = 192 << 20;
+const BASE_BYTES = 256 << 20;
 
 /** Keys may be there three times: in the state, in the last checkpoint, and as garbage. Logs and retry tables need room too. */
 const SHARE = 1 / 10;
@@ -17,13 +17,17 @@ export function memoryLimit(givenBytes: number = Infinity): number {
   return Math.min(givenBytes, process.constrainedMemory() || Infinity, getHeapStatistics().heap_size_limit);
 }
 
+/** With less than a gigabyte a node saves memory wherever it can, at the cost of speed. */
+export function isLittleMemory(limitBytes: number): boolean {
+  return limitBytes < 1e9;
+}
+
 /** Defaults that fit into so much memory. */
-export function tuningWithin(
-  limitBytes: number,
-): Pick<FullTuning, 'maxKeyBytesInMemory' | 'maxValueBytesInMemory'> {
+export function tuningWithin(limitBytes: number): Partial<FullTuning> {
   const share = Math.max(LEAST_BYTES, Math.floor((limitBytes - BASE_BYTES) * SHARE));
   return {
     maxKeyBytesInMemory: Math.min(DEFAULT_TUNING.maxKeyBytesInMemory, share),
     maxValueBytesInMemory: Math.min(DEFAULT_TUNING.maxValueBytesInMemory, share),
+    ...(isLittleMemory(limitBytes) ? { keepEntries: 1_000 } : {}),
   };
 }

@@ -66,12 +66,14 @@ export interface StorageOptions<Stored> {
    * bear that a crash leaves state to which no record of the log refers yet. Everything lies in LevelDB when absent.
    */
   readonly isState?: (key: string) => boolean;
+  /** Whether LevelDB gets small buffers and tables. */
+  readonly savesMemory?: boolean;
 }
 
-/** Bytes of journal that LevelDB gathers before it sorts them into a table. */
-const WRITE_BUFFER_BYTES = 16 << 20;
-/** LevelDB maps the tables that it has open, and what was read of them counts as memory of the process. This is its minimum. */
-const OPEN_FILES = 74;
+/** `writeBufferSize`: bytes of journal that LevelDB gathers before it sorts them into a table. */
+const USUAL_SIZES = { writeBufferSize: 8 << 20 };
+/** LevelDB maps the tables that it has open, and what was read of them counts as memory of the process. It allows no fewer or smaller ones. */
+const SMALL_SIZES = { writeBufferSize: 4 << 20, cacheSize: 1 << 20, maxOpenFiles: 74, maxFileSize: 1 << 20 };
 const RECORDS_PER_READ = 1_000;
 
 /** Folders that this process has open: the lock of a file keeps out other processes alone. */
@@ -94,7 +96,7 @@ async function openFolder<Stored>(folder: string, options: StorageOptions<Stored
   const { codec } = options;
   const isState = (key: string): boolean => key.startsWith(COLD_PREFIX) || (options.isState?.(key) ?? true);
   const found = await examineFolder(folder, options.identity);
-  const database = await openDatabase(folder);
+  const database = await openDatabase(folder, options.savesMemory === true);
   try {
     const {
       identity,
@@ -157,12 +159,11 @@ async function openFolder<Stored>(folder: string, options: StorageOptions<Stored
   }
 }
 
-async function openDatabase(folder: string): Promise<Database> {
+async function openDatabase(folder: string, savesMemory: boolean): Promise<Database> {
   const database: Database = new Level(folder, {
     keyEncoding: 'utf8',
     valueEncoding: 'view',
-    writeBufferSize: WRITE_BUFFER_BYTES,
-    maxOpenFiles: OPEN_FILES,
+    ...(savesMemory ? SMALL_SIZES : USUAL_SIZES),
   });
   try {
     await database.open();

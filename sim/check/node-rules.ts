@@ -233,7 +233,7 @@ export function createNodeRules(
         checkLevel(group.raft, contextOf(id).everywhere());
       }
       checkApplied(historyOf(id), known, group);
-      if (!after.halted) checkUpToDate(group, after);
+      if (!after.halted) checkUpToDate(group, after, nowMs);
       checkWaiting(known, group);
       const reference = referenceOf(id);
       catchUp(reference, historyOf(id), partitions, retryWindow, transactions);
@@ -519,12 +519,20 @@ function checkApplied(history: GroupHistory, before: GroupState | undefined, aft
   }
 }
 
-/** A turn applies all that is committed by its end, unless it waits for keys from the disk: what it left would wait for another event. */
-function checkUpToDate({ raft, partition }: GroupState, { values, durableWrite }: NodeState): void {
+/** A turn applies all that is committed by its end, unless it waits for keys from the disk or goes on at once: what it left would wait for another event. */
+function checkUpToDate(
+  { raft, partition, alarmAt }: GroupState,
+  { values, durableWrite }: NodeState,
+  nowMs: number,
+): void {
   if (partition.applied === raft.commit) return;
   const disk =
     values === undefined || partition.paged === undefined ? undefined : radixGet(values.groups, raft.group);
-  if (disk !== undefined && (disk.loading.root !== undefined || disk.readableFrom > durableWrite)) return;
+  if (
+    disk !== undefined &&
+    (disk.loading.root !== undefined || disk.readableFrom > durableWrite || (alarmAt ?? Infinity) <= nowMs)
+  )
+    return;
   throw new PropertyBroken(
     'what is committed is applied',
     `group ${raft.group}, node ${raft.self}: a turn ends with ${raft.commit} committed and ${partition.applied} applied`,

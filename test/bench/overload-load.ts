@@ -45,7 +45,7 @@ process.once('message', (task) => void overload(task as OverloadTask));
 
 async function overload({ ports, closedMs, openMs, factor }: OverloadTask): Promise<void> {
   const nodes = ports.map((port) => new Client(`127.0.0.1:${port}`, credentials.createInsecure()));
-  const streams = nodes.map(openKeyStream);
+  const streams = nodes.map((node) => openKeyStream(node));
   /** The highest revision of each key that was acknowledged. */
   const revisions = new Map<string, number>();
   let number = 0;

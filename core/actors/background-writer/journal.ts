@@ -333,7 +333,7 @@ function recoverSnapshot(
   for (const { number, chunk, bytes } of chunks) {
     if (number !== stored.number) continue;
     assert(chunk === found, () => `group ${group}: chunk ${found} of snapshot ${number} is missing`);
-    const read = decodeChunk(partial, bytes, apart);
+    const read = decodeChunk(partial, bytes, apart, true);
     assert(
       read.ok,
       () => `group ${group}: chunk ${chunk} of snapshot ${number}: ${read.ok ? '' : read.reason}`,

@@ -137,7 +137,12 @@ function takeChunk(
   }
   own.receiving = own.receiving.filter((known) => known !== receiving);
   const references: ValueReference[] = [];
-  const read = decodeChunk(receiving.state, chunk.bytes, (reference) => void references.push(reference));
+  const read = decodeChunk(
+    receiving.state,
+    chunk.bytes,
+    (reference) => void references.push(reference),
+    true,
+  );
   const whole = read.ok && chunk.last ? wholeState(read.value) : undefined;
   const values = chunk.values ?? [];
   if (!read.ok || (chunk.last && whole?.applied !== index) || !areValuesOf(references, values)) {

@@ -10,7 +10,13 @@ import { assert, present } from '../../machine/assert.js';
 import { logIndex, type LogIndex, type Term } from '../../machine/units.js';
 import { META_GROUP } from '../../messages/roster.js';
 import { intentsIn } from '../../partition/transactions/blocking.js';
-import { KeyValueCode, type Command, type Outcome, type ReadOperation } from '../../operations/command.js';
+import {
+  KeyValueCode,
+  SetFlag,
+  type Command,
+  type Outcome,
+  type ReadOperation,
+} from '../../operations/command.js';
 import { NOTHING_KEPT_APART, type Answer as PartitionAnswer } from '../../partition/contents.js';
 import { isRead, refusal } from '../../operations/operation.js';
 import { applyCommand, applyNothing, type PartitionState } from '../../partition/partition.js';
@@ -35,7 +41,7 @@ export function applyCommitted(turn: Turn, own: Consensus, opened: OpenGroup): v
   const { raft } = opened;
   const { group } = raft;
   if (opened.partition.applied < raft.log.baseIndex) installImage(turn, own, opened);
-  while (opened.partition.applied < raft.commit) {
+  while (opened.partition.applied < raft.commit && !hasAppliedEnough(opened)) {
     const index = logIndex(opened.partition.applied + 1);
     const entry = entryAt(raft.log, index);
     const waiter = radixGet(opened.waiting, index);
@@ -72,6 +78,13 @@ export function applyCommitted(turn: Turn, own: Consensus, opened: OpenGroup): v
   opened.partition = contents;
   if (pages.length > 0)
     send(turn, { to: 'background-writer', type: 'DropPages', group, pages, index: contents.applied });
+}
+
+const ENTRIES_PER_TURN = 1_024;
+
+/** A large partition that is far behind continues in the next turn: leaves are evicted only at the end of one. */
+export function hasAppliedEnough({ partition, before }: OpenGroup): boolean {
+  return partition.paged !== undefined && partition.applied - before.partition.applied >= ENTRIES_PER_TURN;
 }
 
 /** At most so much more memory is taken by the keys after a command. */
@@ -208,7 +221,7 @@ function applyEntry(turn: Turn, opened: OpenGroup, index: LogIndex, payload: Uin
   }
   const after = applied.state;
   opened.partition = after;
-  if (after.keys !== before.keys || after.past !== before.past) {
+  if (after.past !== before.past || (after.keys !== before.keys && !isPlainSet(turn, command.value))) {
     const { operation } = command.value;
     const { pages } = applied;
     send(turn, {
@@ -223,4 +236,13 @@ function applyEntry(turn: Turn, opened: OpenGroup, index: LogIndex, payload: Uin
     });
   }
   return { command: command.value, given: applied, missing };
+}
+
+/** The most frequent write brings in no separated value and drops none, so the background writer need not hear of it. */
+function isPlainSet({ options }: Turn, { operation }: Command): boolean {
+  return (
+    operation.type === 'Set' &&
+    (operation.flags & SetFlag.noRevision) === 0 &&
+    (operation.value?.length ?? 0) < options.separateValuesFrom
+  );
 }

@@ -29,7 +29,8 @@ import {
 } from '../../partition/mvcc/archived-revisions.js';
 import {
   EMPTY_RETRY_TABLE,
-  findRetry,
+  packRetries,
+  RETRY_WINDOW,
   rememberRequest,
   type RetryTable,
 } from '../../partition/retry-table.js';
@@ -73,6 +74,7 @@ import type { Page } from '../../collections/tree-node.js';
 import { KEYS } from '../../partition/paging/paged-maps.js';
 import { LEAF_PAGE } from './leaf-pages.js';
 import { countUpTo } from '../../partition/retry-blocks.js';
+import { findStoredRetry, RETRY_CODEC } from './retry-blocks.js';
 
 type NamedKind = 'keys' | 'past' | 'locks' | 'sequences' | 'prepared' | 'open' | 'closed' | 'holds';
 
@@ -326,19 +328,22 @@ export const NO_CHUNKS: PartialState = {
  * What was read so far with the next chunk added to it, or why that cannot be; never throws.
  *
  * @param apart called for each value, and each page of the past, that a record of the chunk keeps apart, in their order.
+ * @param packs whether retry records are put into blocks, as a node keeps them.
  */
 export function decodeChunk(
   partial: PartialState,
   bytes: Uint8Array,
   apart?: (reference: ValueReference) => void,
+  packs: boolean = false,
 ): Decoded<PartialState> {
-  return decoded(bytes, 'a chunk of a snapshot', (reader) => readChunk(reader, partial, apart));
+  return decoded(bytes, 'a chunk of a snapshot', (reader) => readChunk(reader, partial, apart, packs));
 }
 
 function readChunk(
   reader: Reader,
   partial: PartialState,
   apart: ((reference: ValueReference) => void) | undefined,
+  packs: boolean,
 ): PartialState {
   if (partial.head !== undefined) malformed(reader, 'it comes after the last one');
   let { keys, lastKey, locks, lastLock, sequences, lastSequence, about, holds, past } = partial;
@@ -428,10 +433,10 @@ function readChunk(
         const { index, requestId } = record;
         if (index <= lastRetry)
           malformed(reader, `a RetryRecord is at ${index}, but comes after ${lastRetry}`);
-        if (findRetry(retries, requestId) !== undefined) {
+        if (findStoredRetry(retries, requestId) !== undefined) {
           malformed(reader, `the request id of the RetryRecord at ${index} is there twice`);
         }
-        retries = rememberRequest(retries, record);
+        retries = rememberRequest(packs ? packRetries(retries, RETRY_WINDOW, RETRY_CODEC) : retries, record);
         if (firstRetry === 0) firstRetry = index;
         lastRetry = index;
         break;
@@ -509,13 +514,13 @@ export function wholeState({
 }: PartialState): PartitionState | undefined {
   if (head === undefined) return undefined;
   const { applied, lastModified, digest, forgotten } = head;
-  const { indexOf, records } = retries;
+
   const state = {
     keys,
     locks,
     sequences,
     transactions: about.transactions,
-    retries: { indexOf, records, forgotten },
+    retries: { ...retries, forgotten },
     applied,
     lastModified,
     digest,
