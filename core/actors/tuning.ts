@@ -91,7 +91,7 @@ export const NODE_TUNING = {
       '… and when they are this many percent of the records (keys, locks, sequences and retries) that the snapshot will hold, so that the work of writing it stays in proportion to the work that led to it.',
   },
   keepEntries: {
-    default: 5_000,
+    default: 1_000,
     least: 0,
     about: 'Entries kept behind a snapshot, for followers that are only a little behind.',
   },

@@ -12,6 +12,7 @@ import { ImpossibleState } from '../machine/assert.js';
 import type { Step } from '../machine/machine.js';
 import { monotonicMs, NO_NODE, type GroupId, type MonotonicMs, type NodeId } from '../machine/units.js';
 import { writeGroup } from '../actors/background-writer/background-writer.js';
+import { endOfPause } from '../actors/background-writer/checkpoint.js';
 import { checkReceiving } from '../actors/background-writer/snapshot-receiving.js';
 import { offerSnapshot, checkSending } from '../actors/background-writer/snapshot-sending.js';
 import { openedRecords } from '../actors/background-writer/state.js';
@@ -101,6 +102,7 @@ function closeGroup(closing: Closing, opened: OpenGroup): void {
     earlierOf(resolver?.unresolved?.wakeAt, keyValues?.trimming?.at),
   );
   setGroupAlarm(consensus, opened, deadline);
+  if (writer.writing.length > 0) setGroupAlarm(consensus, opened, endOfPause(turn, writer, group));
   if (hasAppliedEnough(opened)) setGroupAlarm(consensus, opened, turn.now.monotonic);
   const journal = records === undefined ? before.journal : records.journal;
   if (records !== undefined)

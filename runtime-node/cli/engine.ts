@@ -7,7 +7,7 @@ import { isLittleMemory, memoryLimit } from '../limits/memory.js';
 export function tuneEngine(memoryBytes: number | undefined): void {
   const flags = [
     // By default the heap may grow to four times its live objects before it is collected.
-    `heap-growing-percent=${isLittleMemory(memoryLimit(memoryBytes)) ? 25 : 50}`,
+    `heap-growing-percent=${isLittleMemory(memoryLimit(memoryBytes)) ? 25 : 70}`,
     // The same few functions make the nodes of all trees. V8 would take them all for long-lived, because some are.
     'no-allocation-site-pretenuring',
     // A step reaches most of the core. With the default, each new kind of request makes V8 compile very large functions again.

@@ -28,6 +28,5 @@ export function tuningWithin(limitBytes: number): Partial<FullTuning> {
   return {
     maxKeyBytesInMemory: Math.min(DEFAULT_TUNING.maxKeyBytesInMemory, share),
     maxValueBytesInMemory: Math.min(DEFAULT_TUNING.maxValueBytesInMemory, share),
-    ...(isLittleMemory(limitBytes) ? { keepEntries: 1_000 } : {}),
   };
 }

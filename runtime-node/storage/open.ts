@@ -71,9 +71,9 @@ export interface StorageOptions<Stored> {
 }
 
 /** `writeBufferSize`: bytes of journal that LevelDB gathers before it sorts them into a table. */
-const USUAL_SIZES = { writeBufferSize: 8 << 20 };
+const USUAL_SIZES = { writeBufferSize: 4 << 20 };
 /** LevelDB maps the tables that it has open, and what was read of them counts as memory of the process. It allows no fewer or smaller ones. */
-const SMALL_SIZES = { writeBufferSize: 4 << 20, cacheSize: 1 << 20, maxOpenFiles: 74, maxFileSize: 1 << 20 };
+const SMALL_SIZES = { ...USUAL_SIZES, cacheSize: 1 << 20, maxOpenFiles: 74, maxFileSize: 1 << 20 };
 const RECORDS_PER_READ = 1_000;
 
 /** Folders that this process has open: the lock of a file keeps out other processes alone. */

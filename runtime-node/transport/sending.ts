@@ -175,7 +175,7 @@ export function openSending({ socket, reader }: Greeted, options: SendingOptions
       if (isOver || isSilent || !hasRoom(body.length)) return;
       small.push(body);
       smallBytes += HEADER_BYTES + PREFIX_BYTES + body.length;
-      if (small.length === 1) queueMicrotask(flush);
+      if (small.length === 1) process.nextTick(flush);
     },
     sendLarge(series, load) {
       if (isOver || isSilent || !hasRoom(load.bytes)) return;

@@ -11,7 +11,13 @@
 import { mixBytes } from '../../collections/digest.js';
 import { EMPTY_LIST, listWith } from '../../collections/list.js';
 import { isBent } from '../../machine/bend.js';
-import { writeNumber, type GroupId, type LogIndex } from '../../machine/units.js';
+import {
+  monotonicMs,
+  writeNumber,
+  type GroupId,
+  type LogIndex,
+  type MonotonicMs,
+} from '../../machine/units.js';
 import type { ValueReference } from '../../partition/value-reference.js';
 import { encodeChunk, FIRST_CHUNK } from '../../wire/records/snapshot-chunk.js';
 import { store } from '../outbox.js';
@@ -104,9 +110,17 @@ function begin(turn: Turn, own: BackgroundWriter, group: GroupId): void {
 }
 
 function goOn(turn: Turn, own: BackgroundWriter, writing: SnapshotWriting): void {
-  const { raft } = groupView(turn, writing.group);
+  const { raft, partition } = groupView(turn, writing.group);
   const overtaken = (raft.snapshot?.index ?? 0) >= writing.state.applied;
   if (!overtaken && writing.write > turn.durableWrite) return;
+  const { pause } = writing;
+  if (
+    !overtaken &&
+    pause !== undefined &&
+    turn.now.monotonic < pause.until &&
+    partition.applied < pause.applied + PAUSE_ENTRIES
+  )
+    return;
   own.writing = own.writing.filter((known) => known !== writing);
   if (overtaken) store(turn, dropChunks(writing.group, writing.number));
   else writeChunk(turn, own, writing);
@@ -143,5 +157,40 @@ function writeChunk(turn: Turn, own: BackgroundWriter, writing: SnapshotWriting)
     digest,
     next,
     write,
+    ...pauseAfter(turn, own, writing),
   });
+}
+
+const PAUSE_MS = 30;
+const PAUSE_ENTRIES = 32;
+
+/**
+ * The log waits for the write of each chunk. So a partition that is being written pauses between them, until it has applied some entries.
+ * It does not while large values come in: those fill the memory until the checkpoint is complete.
+ */
+function pauseAfter(
+  turn: Turn,
+  own: BackgroundWriter,
+  { group, state }: SnapshotWriting,
+): Pick<SnapshotWriting, 'pause'> {
+  const { applied } = groupView(turn, group).partition;
+  const { snapshotEveryEntries, snapshotChunkBytes } = turn.options;
+  const isLarge = snapshotEveryEntries >= STAGGERED_FROM && applied >= snapshotEveryEntries;
+  if (
+    !isLarge ||
+    applied === state.applied ||
+    (knownValues(own, group)?.appliedBytes ?? 0) > snapshotChunkBytes
+  )
+    return {};
+  return { pause: { until: monotonicMs(turn.now.monotonic + PAUSE_MS), applied } };
+}
+
+/** When a checkpoint of the group that pauses continues at the latest; undefined for none. */
+export function endOfPause(
+  { now }: Turn,
+  { writing }: BackgroundWriter,
+  group: GroupId,
+): MonotonicMs | undefined {
+  const until = writing.find((each) => each.group === group)?.pause?.until;
+  return until !== undefined && until > now.monotonic ? until : undefined;
 }

@@ -52,6 +52,8 @@ export interface SnapshotWriting {
   readonly next: ChunkPlace;
   /** The write that has the newest chunk: the next one is made when it is durable. */
   readonly write: WriteNumber;
+  /** The next one also waits until this time, or until some entries after this index are applied. */
+  readonly pause?: { readonly until: MonotonicMs; readonly applied: LogIndex };
 }
 
 /** A snapshot on its way to a follower; see `snapshot-sending.ts`. */

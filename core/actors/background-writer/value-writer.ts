@@ -77,6 +77,8 @@ export function applied(
     }
   }
   for (const { page, bytes } of written) keep(own, group, page.versions.index, bytes);
+  if (!turn.isMuted && written.some(({ page }) => (page.versions.index + 1) % PAGES_PER_WRITE === 0))
+    writeArchived(turn, own, group);
   for (const page of removed) {
     forEachOfPage(page, (reference) => supersede(turn, own, group, index, reference));
   }
@@ -86,6 +88,16 @@ export function applied(
     if (was === undefined || is === undefined || is === was) continue;
     forEachDropped(was, is, written, (reference) => supersede(turn, own, group, index, reference));
   }
+}
+
+const PAGES_PER_WRITE = 64;
+
+/** Pages of archived revisions are hardly ever dropped soon, so nothing is gained by keeping them until a checkpoint. */
+function writeArchived(turn: Turn, own: BackgroundWriter, group: GroupId): void {
+  radixVisitFrom(presentValues(own, group).unwritten, FIRST_PAGE, (_, index) => {
+    writeValue(turn, own, group, logIndex(index));
+    return true;
+  });
 }
 
 const NO_PAGES: PastChange = { written: [], removed: [] };

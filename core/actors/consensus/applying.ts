@@ -73,11 +73,10 @@ export function applyCommitted(turn: Turn, own: Consensus, opened: OpenGroup): v
     if (command === undefined || opened.ledIn === undefined) continue;
     tellActors(turn, opened, command, before, { index, term: entry.term, outcome: given.outcome });
   }
-  if (opened.partition.paged === undefined) return;
+  if (opened.partition.keys.stale === undefined && opened.partition.past?.pages.stale === undefined) return;
   const { contents, pages } = takeStalePages(opened.partition);
   opened.partition = contents;
-  if (pages.length > 0)
-    send(turn, { to: 'background-writer', type: 'DropPages', group, pages, index: contents.applied });
+  send(turn, { to: 'background-writer', type: 'DropPages', group, pages, index: contents.applied });
 }
 
 const ENTRIES_PER_TURN = 1_024;
