@@ -11,6 +11,7 @@ import { LIMITS } from './bugs/limits.js';
 import { LIVENESS } from './bugs/liveness.js';
 import { MEMBERSHIP } from './bugs/membership.js';
 import { NODE } from './bugs/node.js';
+import { PAGING } from './bugs/paging.js';
 import { PASTS } from './bugs/pasts.js';
 import { QUIESCENCES } from './bugs/quiescence.js';
 import { READS } from './bugs/reads.js';
@@ -19,6 +20,7 @@ import { RECOVERY } from './bugs/recovery.js';
 import { REPLICATIONS } from './bugs/replication.js';
 import { SEQUENCE_BUGS } from './bugs/sequences.js';
 import { SERVICES } from './bugs/services.js';
+import { SHORT_COMMITS } from './bugs/short-commits.js';
 import { SNAPSHOTS } from './bugs/snapshots.js';
 import { STATE_MACHINE } from './bugs/state-machine.js';
 import { TRANSACTION_BUGS } from './bugs/transactions.js';
@@ -51,5 +53,7 @@ export const BUGS: readonly Bug[] = [
   ...PASTS,
   ...ENTITIES,
   ...VALUES,
+  ...PAGING,
   ...TRANSACTION_BUGS,
+  ...SHORT_COMMITS,
 ];

@@ -317,9 +317,10 @@ const MOST_DROPS = 1_024;
 /** The records to which the snapshot does not refer, but which are not removed yet: to be looked for after a crash. */
 export function stillSuperseded(own: BackgroundWriter, { raft }: GroupView): readonly LogIndex[] {
   const superseded = knownValues(own, raft.group)?.superseded;
-  const taken = raft.snapshot?.index ?? 0;
   if (superseded === undefined) return EMPTY_LIST;
-  return fifoToArray(superseded).flatMap(({ at, index }) => (at <= taken ? [index] : []));
+  return fifoToArray(superseded).flatMap(({ at, index }) =>
+    at <= (raft.snapshot?.index ?? 0) ? [index] : [],
+  );
 }
 
 /** The places of the states that something of the group still looks at. */

@@ -24,6 +24,7 @@ export type Category =
   | 'services'
   | 'pasts'
   | 'values'
+  | 'paging'
   | 'transactions'
   | 'entities'
   | 'legal';

@@ -28,8 +28,8 @@ export const NODE: readonly Bug[] = [
     ),
     edit(
       'core/actors/consensus/proposals.ts',
-      "import { findRetry } from '../../partition/retry-table.js';",
-      "import { applyCommand } from '../../partition/partition.js';\nimport { findRetry } from '../../partition/retry-table.js';",
+      "import { propose } from '../../raft/replication.js';",
+      "import { applyCommand } from '../../partition/partition.js';\nimport { propose } from '../../raft/replication.js';",
     ),
   ),
   bug(
@@ -143,8 +143,8 @@ export const NODE: readonly Bug[] = [
     'reads that are confirmed together are answered from the first of them',
     edit(
       'core/actors/consensus/execute.ts',
-      'for (const number of tokens) serveConfirmed(turn, opened, takeRead(own, number));',
-      'let first;\n    for (const number of tokens) {\n      const read = takeRead(own, number);\n      const { execution } = read;\n      first ??= execution.operation;\n      const same = first.type === execution.operation.type && first.mode === execution.operation.mode;\n      serveConfirmed(turn, opened, same ? { ...read, execution: { ...execution, operation: first } } : read);\n    }',
+      'for (const number of tokens) {\n      const read = takeRead(own, number);',
+      'let first;\n    for (const number of tokens) {\n      const taken = takeRead(own, number);\n      const { execution } = taken;\n      first ??= execution.operation;\n      const same = first.type === execution.operation.type && first.mode === execution.operation.mode;\n      const read = same ? { ...taken, execution: { ...execution, operation: first } } : taken;',
     ),
   ),
   bug(

@@ -83,8 +83,13 @@ export const SPECIAL_READS: readonly Bug[] = [
     edit(FOLLOWER_READS, '=> index <= raft.commit;', '=> index <= raft.commit + 1;'),
     edit(
       'core/actors/consensus/execute.ts',
-      '      partition.applied >= index,',
-      '      partition.applied + 1 >= index,',
+      '      partition.applied >= index ||',
+      '      partition.applied + 1 >= index ||',
+    ),
+    edit(
+      'core/actors/consensus/execute.ts',
+      'partition.applied >= index &&',
+      'partition.applied + 1 >= index &&',
     ),
   ),
   bug(

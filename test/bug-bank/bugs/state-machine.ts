@@ -74,8 +74,8 @@ export const STATE_MACHINE: readonly Bug[] = [
     'a delete does not raise the revision',
     edit(
       'core/partition/keys.ts',
-      'superseding(current, true, fresh, FOR_EVER, hasPages(apart));',
-      '((made) => ({ ...made, entry: { ...made.entry, revision: current.revision } }))(superseding(current, true, fresh, FOR_EVER, hasPages(apart)));',
+      'superseding(current, true, fresh, FOR_EVER, apart);',
+      '((made) => ({ ...made, entry: { ...made.entry, revision: current.revision } }))(superseding(current, true, fresh, FOR_EVER, apart));',
     ),
   ),
   bug(
@@ -110,7 +110,7 @@ export const STATE_MACHINE: readonly Bug[] = [
       'return { contents, outcome: outcomeOf(KeyValueCode.notSet, current) };',
       `if (current === undefined) return { contents, outcome: outcomeOf(KeyValueCode.notSet, current) };
     const same = { value: current.value, deleted: current.deleted, lastModified: nextStamp(contents, command.stampedAt) };
-    const raised = superseding(current, true, same, current, hasPages(apart));
+    const raised = superseding(current, true, same, current, apart);
     return withVersion(contents, operation.key, KeyValueCode.notSet, raised, apart);`,
     ),
   ),
@@ -137,12 +137,12 @@ export const STATE_MACHINE: readonly Bug[] = [
     'a partition has no memory of the requests that it has applied',
     edit(
       PARTITION,
-      'const earlier = isRead(operation) ? undefined : findRetry(retries, requestId);',
+      'const earlier = isRead(operation)\n    ? undefined\n    : findRetry(retries, requestId, apart.retryCodec, command.basis);',
       'const earlier = undefined;',
     ),
     edit(
       'core/actors/consensus/proposals.ts',
-      'const earlier = findRetry(opened.partition.retries, requestId);',
+      'const earlier = findStoredRetry(opened.partition.retries, requestId, execution.basis);',
       'const earlier = undefined;',
     ),
   ),
@@ -170,8 +170,8 @@ export const STATE_MACHINE: readonly Bug[] = [
     'a request that was refused is not remembered, and may succeed when it is repeated',
     edit(
       PARTITION,
-      'retries: isRemembered(operation, outcome) ?',
-      'retries: isRemembered(operation, outcome) && lastModified !== state.lastModified ?',
+      'retries: isRemembered(operation, outcome)',
+      'retries: isRemembered(operation, outcome) && lastModified !== state.lastModified',
     ),
   ),
   bug(

@@ -195,8 +195,8 @@ const MISTAKES: readonly Bug[] = [
     'whom a lock kept from a commit at once is told that it is aborted, though its request may still come',
     edit(
       COMMIT,
-      '    if (!mayCome) return conclude(turn',
-      '    if (!mayCome || blocker !== undefined) return conclude(turn',
+      '    if (!mayCome && phase.isShort !== true)',
+      '    if ((!mayCome || blocker !== undefined) && phase.isShort !== true)',
     ),
   ),
   bug(
@@ -230,8 +230,8 @@ const APART = bug(
   'a separated value stays on the disk when a transaction supersedes it',
   edit(
     'core/actors/background-writer/value-writer.ts',
-    '      return writtenBy(before, operation).map(({ key }) => key);',
-    '      return [];',
+    "write.type === 'Set' && write.noRevision === true",
+    'false',
   ),
 );
 
@@ -288,7 +288,7 @@ const LINES: readonly Bug[] = [
     'a committed session goes on renewing the locks that it has released, until it is finished',
     edit(
       'core/transactions/locks.ts',
-      '  session.locks = emptyOrderedMap();\n  delete session.renewAt;\n',
+      '  session.locks = emptyOrderedMap();\n  if (session.renewAt !== undefined) delete session.renewAt;\n',
       '',
     ),
   ),

@@ -83,20 +83,23 @@ it('messages are proposed without waiting for each other, and answered after the
   expect(leader.state.entities && radixGet(leader.state.entities.partitions, 1)?.active.size).toBe(0);
 });
 
-it('a new owner finds all timers without a message, and counts them from the start', () => {
-  const cluster = startReadyCluster(3, { entities });
-  for (let i = 0; i < 70; i += 1) answerTo(cluster, call('later', `${i}`, KEY + i));
-  const { id } = cluster.leader();
-  const isOfOthers = ({ from, to }: InFlight) => from !== id && to !== id;
-  cluster.succeed(1, isOfOthers);
-  cluster.pass(200, isOfOthers);
-  const { applied } = cluster.leader().group();
+it.each([1e9, 0])(
+  'a new owner with %d bytes for keys finds all timers without a message, and counts them from the start',
+  (maxKeyBytesInMemory) => {
+    const cluster = startReadyCluster(3, { entities, maxKeyBytesInMemory });
+    for (let i = 0; i < 70; i += 1) answerTo(cluster, call('later', `${i}`, KEY + i));
+    const { id } = cluster.leader();
+    const isOfOthers = ({ from, to }: InFlight) => from !== id && to !== id;
+    cluster.succeed(1, isOfOthers);
+    cluster.pass(200, isOfOthers);
+    const { applied } = cluster.leader().group();
 
-  cluster.pass(9_700, isOfOthers);
-  expect(cluster.leader().group().applied).toBe(applied);
-  cluster.pass(2_000, isOfOthers);
-  expect(cluster.leader().group().applied).toBe(applied + 70);
-});
+    cluster.pass(9_700, isOfOthers);
+    expect(cluster.leader().group().applied).toBe(applied);
+    cluster.pass(2_000, isOfOthers);
+    expect(cluster.leader().group().applied).toBe(applied + 70);
+  },
+);
 
 it.each([
   ['hosts no entity "other" (it hosts: counter)', call('add', '1', entityKey('other', 'a'))],

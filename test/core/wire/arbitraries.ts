@@ -290,13 +290,16 @@ const transactionOperation: fc.Arbitrary<TransactionOperation> = fc.oneof(
   ),
   withOptional(
     { type: fc.constant('CommitAtOnce' as const), ...inTransaction, writes: stagedWrites, reads },
-    { since, ephemeral },
+    { since, ephemeral, participants, notBefore: madeTimestamp, finishes: inTransaction.transaction },
   ),
   withOptional(
     { type: fc.constant('Validate' as const), ...inTransaction, reads },
     { at: madeTimestamp, ephemeral },
   ),
-  withOptional({ type: fc.constant('Decide' as const), ...inTransaction, decision }, { participants, since }),
+  withOptional(
+    { type: fc.constant('Decide' as const), ...inTransaction, decision },
+    { participants, since, show: fc.constant(true as const) },
+  ),
   withOptional({ type: fc.constant('Settle' as const), ...inTransaction, decision }, { ephemeral }),
   fc.record({ type: fc.constantFrom('Finish' as const, 'GetDecision' as const), ...inTransaction }),
   withOptional(

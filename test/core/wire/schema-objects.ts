@@ -370,7 +370,10 @@ const TRANSACTION_TYPES: readonly TransactionOperation['type'][] = [
 function transactionObject(operation: TransactionOperation): SchemaObject {
   const decision = 'decision' in operation ? operation.decision : undefined;
   return {
-    ...without(without(operation, 'decision'), 'at'),
+    ...without(without(without(operation, 'decision'), 'at'), 'notBefore'),
+    ...('notBefore' in operation && operation.notBefore !== undefined
+      ? timestampField('at', operation.notBefore)
+      : {}),
     type: TRANSACTION_TYPES.indexOf(operation.type) + 1,
     ...('writes' in operation ? { writes: operation.writes.map(stagedObject) } : {}),
     ...('reads' in operation ? { reads: operation.reads.map(observationObject) } : {}),

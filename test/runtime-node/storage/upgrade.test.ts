@@ -7,10 +7,13 @@ import { cp, readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
+import { Level } from 'level';
 import { describe, expect, it } from 'vitest';
 
 import { startEmbedded } from '../../../runtime-node/embedded/index.js';
 import { temporaryFolder } from '../support/temporary-folder.js';
+import { replaceLogIdentity } from '../../../runtime-node/storage/log-folder.js';
+import { IDENTITY_KEY, sealRecord } from '../../../runtime-node/storage/record.js';
 
 const WRITTEN = fileURLToPath(new URL('format-2', import.meta.url));
 
@@ -71,3 +74,30 @@ describe('a data folder of format 2', () => {
     expect(after).toEqual(before);
   });
 });
+
+it.each([3, 4])(
+  'a folder whose log has format 3 and whose database has format %d gets format 4 in both',
+  async (format) => {
+    const folder = await copyOfFormat2();
+    const greeting = async () => {
+      await using node = await startEmbedded({ folder, partitions: 2 });
+      return await node.keys.getText('late-9');
+    };
+    await greeting();
+    const database = new Level(folder);
+    const identity = await database.get(IDENTITY_KEY);
+    await database.put(IDENTITY_KEY, identity.replace('"format":4', `"format":${format}`));
+    await database.close();
+    await replaceLogIdentity(
+      folder,
+      sealRecord(IDENTITY_KEY, Buffer.from(identity.replace('"format":4', '"format":3'))),
+    );
+
+    expect(await greeting()).toBe('late value 9');
+
+    await database.open();
+    expect(await database.get(IDENTITY_KEY)).toContain('"format":4');
+    await database.close();
+    expect(await readFile(join(folder, 'wal/identity'), 'latin1')).toContain('"format":4');
+  },
+);
