@@ -97,7 +97,8 @@ export async function persist<A extends Ask>(
       }
       if (got.type === 'Failed') {
         // An attempt that the deadline cut short says less of a node than what it answered before.
-        if (deadline > performance.now() || !troubles.has(endpoint)) troubles.set(endpoint, got.reason);
+        if (deadline - EARLY_TIMER_MS > performance.now() || !troubles.has(endpoint))
+          troubles.set(endpoint, got.reason);
         mayHaveHappened ||= got.sent;
         hopeless += got.isHopeless === true ? 1 : 0;
         if (got.sent && !mayRepeat && isWrite && !isEnded()) throw gaveUp('its answer was lost');
@@ -151,3 +152,6 @@ export async function sleepUnlessAborted(ms: number, signal: AbortSignal | undef
 export function signalOf(signal: AbortSignal | undefined): { readonly signal?: AbortSignal } {
   return signal === undefined ? {} : { signal };
 }
+
+/** Timers count whole milliseconds, so one may fire a little before its deadline. */
+const EARLY_TIMER_MS = 5;
