@@ -478,6 +478,7 @@ function forEachChanged(
   visit: (known: GroupState | undefined, group: GroupState, id: number) => void,
 ): void {
   const { groups } = after;
+  if (before?.groups === groups) return;
   const known = before === undefined ? emptyRadixArray<GroupState>() : before.groups;
   let id = radixFirstDifference(known, groups, 0);
   for (; id !== undefined; id = radixFirstDifference(known, groups, id + 1)) {
@@ -590,6 +591,8 @@ function catchUp(
   }
 }
 
+const WHOLE_CHECKPOINT_EVERY = 8;
+
 /** What a replica and its snapshot hold is what the committed commands led to. */
 function checkPartition(
   reference: Reference,
@@ -606,6 +609,9 @@ function checkPartition(
   }
   const { snapshot } = raft;
   if (snapshot !== undefined && snapshot !== before?.raft.snapshot && snapshot.state !== partition) {
+    // A checkpoint is a state whose changes were compared step by step, so only some are compared as a whole.
+    const isCheckpoint = before !== undefined && snapshot.index <= before.partition.applied;
+    if (isCheckpoint && snapshot.index % WHOLE_CHECKPOINT_EVERY !== 0) return;
     compareAll(reference, raft.self, whole(snapshot.state));
   }
 }

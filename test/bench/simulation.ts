@@ -33,6 +33,7 @@ export function benchSimulation(): Section {
         '1000 : 1',
       ]),
       ['storms a second', (STORMS / seconds).toFixed(1), ''],
+      ['storms a second of processor time', (STORMS / cpuSeconds).toFixed(1), ''],
       ['memory of the process, MiB', Math.round(process.memoryUsage.rss() / (1 << 20)), ''],
     ],
     notes: [`${STORMS} storms, ${events} events; median of ${REPETITIONS} runs.`],
