@@ -70,8 +70,11 @@ export interface SessionOptions {
    * either case.
    */
   readonly asyncRelease: boolean;
-  /** For scripts that only set keys, without conditions: keys are neither locked nor read, and any conflict aborts the commit at once. */
-  readonly blind?: true;
+  /**
+   * For scripts that only set keys, without conditions. The commit tells the revision of the last write. `blind`: keys are neither locked
+   * nor read, and any conflict aborts the commit at once.
+   */
+  readonly onlySets?: 'blind' | 'locked';
   readonly priority: TransactionPriority;
 }
 
@@ -151,7 +154,7 @@ export interface SessionAnswer {
   readonly holder?: Timestamp;
   /** After a commit: to be sent with a repetition. */
   readonly anchorKey?: string;
-  /** After the commit of a blind transaction: the revision of the key that it wrote last. */
+  /** After the commit of a script that only sets keys: the revision of the key that it wrote last. */
   readonly revision?: number;
   /** The outcome of an operation on keys, if the code is `operated`. */
   readonly outcome?: KeyValueOutcome | PageOutcome;

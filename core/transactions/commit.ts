@@ -132,7 +132,7 @@ function operationOf(
       const participants = participantsOf(phase);
       const decided = { type: 'Decide', group: anchor, transaction, decision, ...sinceThen } as const;
       return decision.type === 'Abort'
-        ? { ...decided, participants, ...(options.blind && { show: true }) }
+        ? { ...decided, participants, ...(options.onlySets && { show: true }) }
         : decided;
     }
     case 'Settling':
@@ -279,7 +279,7 @@ function validated(
 
 /** Whether to try again after a conflict with another transaction's write intent or lock. */
 function mayWait(turn: SessionTurn, job: Job | undefined, blocker: TransactionId | undefined): boolean {
-  if (job === undefined || blocker === undefined || turn.session.options.blind === true) return false;
+  if (job === undefined || blocker === undefined || turn.session.options.onlySets === 'blind') return false;
   const other = timestampOf(blocker);
   const isOlder = other === undefined || compareTimestamps(turn.session.stamp, other) < 0;
   return job.attempt < (isOlder ? MAX_TRIES_OF_THE_OLDER : MAX_TRIES_OF_THE_YOUNGER);

@@ -134,8 +134,8 @@ function write(turn: SessionTurn, id: string, operation: SessionWrite, isLocked:
     const reason = 'a durable transaction cannot write what is kept in memory alone';
     return abandon(turn, { type: 'Aborted', reason });
   }
-  if (options.blind === true) {
-    session.lastKey = key;
+  if (options.onlySets !== undefined && !isLocked) session.lastKey = key;
+  if (options.onlySets === 'blind') {
     const unread = { key, participant: participantOf(turn, key, operation), base: UNREAD, observed: false };
     return executeWrite(turn, id, operation, viewOf(turn, key, operation) ?? unread, null);
   }

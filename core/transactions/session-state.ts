@@ -66,7 +66,7 @@ export interface SessionState {
   /** Ranges that were read, by participant, range and time. */
   readonly ranges: OrderedMap<RangeSeen>;
   readonly stagedBytes: number;
-  /** In a blind transaction: the key that was written last. It is the anchor, because the commit there returns its revision. */
+  /** With `onlySets`: the key that was written last. It is the anchor, because the commit there returns its revision. */
   readonly lastKey?: string;
   /** Locks that the session holds, as far as it knows, by `nameOfLock`. */
   readonly locks: OrderedMap<HeldLock>;

@@ -10,7 +10,7 @@ export const MAX_ADMISSION_WAIT_MS = 30_000;
 /** What is wrong with a request to start a session, as text; undefined for a valid one. */
 export function problemWithStart({ coordinatorKey, options }: StartTransaction): string | undefined {
   if (coordinatorKey === '') return 'the coordinator key is empty';
-  if (options.blind === true) return 'only the transactions of scripts can be blind';
+  if (options.onlySets !== undefined) return 'onlySets is for the transactions of scripts: leave it out';
   const { locking, readValidation, decisionDurability, readTimestamp } = options;
   if (locking !== 'pessimistic' && locking !== 'optimistic') return unknown('locking', locking);
   if (readValidation !== 'none' && readValidation !== 'trackAndValidate') {

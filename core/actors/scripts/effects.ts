@@ -15,6 +15,7 @@ import type {
 } from '../../operations/command.js';
 import { problemWith } from '../../operations/validate.js';
 import { ScriptCode, type BeginEffect, type Effect } from '../../script/effects.js';
+import { onlySets } from '../../script/planner.js';
 import {
   SessionCode,
   type LockInTransaction,
@@ -99,7 +100,8 @@ function admitted(
     ...(snapshotMs !== undefined && { readTimestamp: endOf(snapshotMs) }),
     asyncRelease,
     priority: priority ?? run.priority,
-    ...(run.blind && { blind: true }),
+    ...(turn.options.shortCommits === 1 &&
+      onlySets(run.evaluation.plan) && { onlySets: run.blind === undefined ? 'locked' : 'blind' }),
   };
   send(turn, { to: 'coordinator', type: 'BeginSession', site, options, admittedAs });
 }

@@ -119,7 +119,7 @@ const BODY = oneOf<Body>({
     3,
     message<BodyOf<'StartTransaction'>>('StartTransaction', {
       type: 'StartTransaction',
-      options: within<Omit<SessionOptions, 'blind'>>({
+      options: within<Omit<SessionOptions, 'onlySets'>>({
         locking: choice(1, ['pessimistic', 'optimistic']),
         timeoutMs: signed(2),
         admissionWaitMs: signed(3),

@@ -34,7 +34,7 @@ export const SHORT_COMMITS: readonly Bug[] = [
   bug(
     'reading-script-blind',
     'a script that reads keys runs as a blind transaction',
-    edit('core/actors/scripts/scripts.ts', 'onlySets(prepared.plan)', 'true'),
+    edit('core/script/planner.ts', 'return code.every(', 'return [].every('),
     edit('core/transactions/operate.ts', 'viewOf(turn, key, operation) ?? unread', 'unread'),
   ),
 ].map((mistake) => under('short-commits', mistake));

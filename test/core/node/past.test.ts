@@ -34,6 +34,7 @@ import { FIRST, staged, tx } from './transacting.js';
 
 /** Everything goes to the disk, and memory lets go of it; values of 8 bytes and more are apart from their versions. */
 const COLD = {
+  hotRevisions: MAX_HISTORY,
   separateValuesFrom: 8,
   maxValueBytesInMemory: 0,
   snapshotEveryEntries: 1_000_000,
@@ -307,6 +308,7 @@ describe('a leader whose options bound the past', () => {
 
   it('has all replicas do so, alike', () => {
     const cluster = startReadyCluster(3, {
+      hotRevisions: MAX_HISTORY,
       persistentRevisionRetentionCount: 1,
       persistentRevisionCleanupMs: 500,
     });

@@ -67,7 +67,7 @@ it.each([
 
 it.each([A, B])('a script without locks is aborted by a lock on %s, and writes nothing', (key) => {
   const driver = new Driver(1);
-  const holder = driver.start(1);
+  const holder = driver.start(1, { locking: 'pessimistic' });
   driver.do(1, holder, put(key, 'held'));
 
   const answer = run(driver, BOTH);

@@ -406,7 +406,7 @@ describe('the record of a value', () => {
   });
 
   it('of a version of the history stays as long as the version', () => {
-    const node = ready(SNAPPY);
+    const node = ready({ ...SNAPPY, hotRevisions: 16 });
     for (let i = 0; i < 20; i += 1) write(node, 'k', `value ${i}`);
 
     expect(coldKeys(node)).toHaveLength(20);

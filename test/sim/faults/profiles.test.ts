@@ -67,16 +67,19 @@ describe('the default sweep', () => {
     Array.from({ length: count }, (_, i) => 1 + i * step);
   const met = (picked: readonly number[]): ReadonlySet<ProfileName> => new Set(picked.map(profileOfSeed));
 
+  // These two are added to the scenarios of others.
+  const inTurn = profileNames.filter((name) => name !== 'cold-keys' && name !== 'short-commits');
+
   it('takes turns at all profiles, each at least twice within 150 seeds', () => {
     const times = new Map<ProfileName, number>();
     for (const seed of seeds(150)) times.set(profileOfSeed(seed), (times.get(profileOfSeed(seed)) ?? 0) + 1);
 
-    expect([...times.keys()].sort()).toEqual([...profileNames].sort());
+    expect([...times.keys()].sort()).toEqual([...inTurn].sort());
     expect(Math.min(...times.values())).toBeGreaterThanOrEqual(2);
   });
 
   it('meets all of them in every shard, too', () => {
-    for (const shards of [2, 64, 65]) expect(met(seeds(2_000, shards)).size).toBe(profileNames.length);
+    for (const shards of [2, 64, 65]) expect(met(seeds(2_000, shards)).size).toBe(inTurn.length);
   });
 
   it('gives the scenario of the profile whose turn it is, most of them at half their length', () => {
@@ -85,10 +88,18 @@ describe('the default sweep', () => {
       const [given, whole] = [scenarioOf('all', seed), scenarioOf(name, seed)];
       const isShort = !['storm', 'membership'].includes(name) && whole.calm.atMs > 20_000;
 
-      expect(given.settings).toEqual(whole.settings);
+      const { shortCommits, maxKeyBytesInMemory, hotRevisions } = given.settings.node;
+      expect([shortCommits === 1, maxKeyBytesInMemory !== undefined]).toEqual([
+        seed % 2 === 0,
+        seed % 8 === 0,
+      ]);
+      expect(given.settings).toEqual({
+        ...whole.settings,
+        node: { ...whole.settings.node, shortCommits, maxKeyBytesInMemory, hotRevisions },
+      });
       expect(given.calm.atMs).toBe(isShort ? Math.floor(whole.calm.atMs / 2) : whole.calm.atMs);
       expect(parseScenario(given).ok).toBe(true);
-      if (!isShort) expect(given).toEqual(whole);
+      if (!isShort && seed % 2 === 1) expect(given).toEqual(whole);
     }
   });
 });
