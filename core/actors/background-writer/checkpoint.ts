@@ -60,8 +60,10 @@ function isDue(turn: Turn, own: BackgroundWriter, group: GroupId): boolean {
   const { snapshotEveryEntries, snapshotEveryValueBytes, snapshotPercentOfRecords } = turn.options;
   // The log has the separated values too: it is cut sooner, so that memory has room for others.
   const appliedBytes = knownValues(own, group)?.appliedBytes ?? 0;
-  if (since < snapshotEveryEntries && appliedBytes < snapshotEveryValueBytes) return false;
   const { keys, locks, sequences, retries, paged } = partition;
+  const pages = (paged?.written ?? 0) - (raft.snapshot?.state.paged?.written ?? 0);
+  if (since < snapshotEveryEntries && appliedBytes < snapshotEveryValueBytes && pages < REPLAYED_PAGES)
+    return false;
   const records =
     keys.size +
     locks.size +
@@ -70,6 +72,7 @@ function isDue(turn: Turn, own: BackgroundWriter, group: GroupId): boolean {
     (partition.past?.pages.size ?? 0) -
     (paged?.saved ?? 0);
   const share = (records * snapshotPercentOfRecords) / 100;
+  if (Math.min(since, pages) >= Math.max(REPLAYED_PAGES, share / ENTRIES_PER_PAGE)) return true;
   if (since >= snapshotEveryEntries && since >= share)
     return isItsTurn(turn, group, since, Math.max(snapshotEveryEntries, share));
 
@@ -89,6 +92,12 @@ function isItsTurn(turn: Turn, group: GroupId, since: number, interval: number):
 
 /** Checkpoints that follow each other more closely are small. */
 const STAGGERED_FROM = 5_000;
+
+/** A restart loads and writes again the pages that the entries after the checkpoint changed. So writes of cold keys make it due sooner. */
+const REPLAYED_PAGES = 2_500;
+
+/** A write of a cold key costs about as much as so many other entries. */
+const ENTRIES_PER_PAGE = 8;
 
 /** About what a record of a snapshot takes. */
 const RECORD_BYTES = 128;

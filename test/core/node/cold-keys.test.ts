@@ -219,3 +219,14 @@ it('a long log is applied over several turns', () => {
 
   expect(node.group().applied).toBe(node.group().commit);
 });
+
+it.each([
+  ['cold', NO_MEMORY, true],
+  ['hot', {}, false],
+])('only cold keys bring a checkpoint forward: 2,600 writes of a %s key', (_, options, isTaken) => {
+  const cluster = startReadyCluster(1, options);
+
+  for (const i of range(2_600)) answers(cluster, [set('k', `${i}`)]);
+
+  expect(groupOf(cluster.node(1).state, 1).raft.snapshot !== undefined).toBe(isTaken);
+});
