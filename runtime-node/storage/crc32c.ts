@@ -3,8 +3,8 @@
 const POLYNOMIAL = 0x82f63b78;
 
 /** Four tables, to take four bytes in one step. */
-const TABLES = [0, 1, 2, 3].map(() => new Uint32Array(256));
-const [T0, T1, T2, T3] = TABLES as [Uint32Array, Uint32Array, Uint32Array, Uint32Array];
+const TABLES = [0, 1, 2, 3].map(() => new Int32Array(256));
+const [T0, T1, T2, T3] = TABLES as [Int32Array, Int32Array, Int32Array, Int32Array];
 for (let byte = 0; byte < 256; byte += 1) {
   let value = byte;
   for (let bit = 0; bit < 8; bit += 1) value = value & 1 ? (value >>> 1) ^ POLYNOMIAL : value >>> 1;
@@ -21,14 +21,11 @@ function next(value: number): number {
 }
 
 export function crc32c(bytes: Uint8Array): number {
-  let sum = 0xffff_ffff;
+  const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
+  let sum = -1;
   let i = 0;
   for (; i + 4 <= bytes.length; i += 4) {
-    sum ^=
-      (bytes[i] as number) |
-      ((bytes[i + 1] as number) << 8) |
-      ((bytes[i + 2] as number) << 16) |
-      ((bytes[i + 3] as number) << 24);
+    sum ^= view.getInt32(i, true);
     sum =
       (T3[sum & 0xff] as number) ^
       (T2[(sum >>> 8) & 0xff] as number) ^

@@ -6,6 +6,7 @@
  * masked CRC-32C. A manifest's records are edits (`version_edit.cc`): which tables there are, and which journals count.
  */
 
+import { closeSync, openSync, readSync } from 'node:fs';
 import { readdir, readFile, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 
@@ -45,18 +46,39 @@ export async function checkDatabase(folder: string): Promise<DatabaseCheck> {
   if (version === undefined) return damaged(`its file ${manifest} cannot be understood`);
 
   const names = await readdir(folder);
+  const tables = new Map(
+    names.filter((name) => /^\d+\.(ldb|sst)$/.test(name)).map((name) => [Number.parseInt(name, 10), name]),
+  );
+  // One buffer for all tables: a new one for each would cause many garbage collections.
+  let buffer = Buffer.alloc(0);
   let checked = 0;
   for (const [number, bytes] of version.tables) {
-    const name = names.find((each) => Number.parseInt(each, 10) === number && /^\d+\.(ldb|sst)$/.test(each));
+    const name = tables.get(number);
     if (name === undefined) return damaged(`its table ${String(number).padStart(6, '0')}.ldb is missing`);
     const { size } = await stat(join(folder, name));
     if (size !== bytes) return damaged(`its table ${name} has ${size} bytes, but was written with ${bytes}`);
     checked += size;
     if (checked > CHECKED_BYTES) continue;
-    const damage = damageOfTable(await readFile(join(folder, name)));
+    if (buffer.length < size) buffer = Buffer.allocUnsafe(size);
+    const damage = damageOfTable(readInto(buffer, join(folder, name)));
     if (damage !== undefined) return damaged(`its table ${name} ${damage}`);
   }
   return checkJournals(folder, names, version.firstJournal);
+}
+
+/** The part of the buffer that the file has filled. */
+function readInto(buffer: Buffer, path: string): Buffer {
+  const file = openSync(path, 'r');
+  try {
+    let filled = 0;
+    for (;;) {
+      const read = readSync(file, buffer, filled, buffer.length - filled, filled);
+      if (read === 0) return buffer.subarray(0, filled);
+      filled += read;
+    }
+  } finally {
+    closeSync(file);
+  }
 }
 
 async function checkJournals(
