@@ -17,3 +17,11 @@ export function tuneEngine(memoryBytes: number | undefined): void {
   for (const flag of flags)
     if (!given.includes(flag.replace(/^no-|=.*/g, ''))) setFlagsFromString(`--${flag}`);
 }
+
+/** A larger young generation makes a busy node faster. V8 takes its size only when a process starts. */
+export function startFlags(
+  limitBytes: number = memoryLimit(),
+  nodeOptions: string = process.env.NODE_OPTIONS ?? '',
+): string[] {
+  return isLittleMemory(limitBytes) || /semi[-_]space/.test(nodeOptions) ? [] : ['--max-semi-space-size=64'];
+}

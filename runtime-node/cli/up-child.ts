@@ -6,6 +6,7 @@ import { stripVTControlCharacters } from 'node:util';
 
 import { pc } from './colours.js';
 import type { PlannedNode } from './up-plan.js';
+import { startFlags } from './engine.js';
 
 export interface ChildNode {
   readonly planned: PlannedNode;
@@ -35,7 +36,7 @@ export function startChild(
     // channel closes, and the child stops by itself.
     detached: true,
     env: withoutServeSettings(process.env),
-    execArgv: [],
+    execArgv: startFlags(),
   });
   if (child.stderr !== null) {
     createInterface({ input: child.stderr }).on('line', (line) => {
