@@ -13,7 +13,7 @@ export const FIRST_SEEDS: Readonly<Record<string, number>> = {
   'low-disk-refusal-final': 152,
   'snapshot-comes-too-early': 5,
   'lock-of-a-copy-kept': 9,
-  'lock-of-a-copy-after-commit': 622,
+
   'lock-of-a-local-copy-kept': 1865,
   'expiries-fill-the-log': 1814,
   'voter-counted-twice': 205,
@@ -25,9 +25,12 @@ export const FIRST_SEEDS: Readonly<Record<string, number>> = {
   'entity-retry-gets-newest': 1,
   'entity-copy-queued': 1,
   'entity-timer-without-drift': 3,
-  'entity-failed-write-recorded': 43,
+  'entity-failed-write-recorded': 55,
   'entity-timer-dropped': 2,
   'entity-timers-not-searched': 27,
   'entity-newer-state-handled': 24,
   'names-go-back-with-the-clock': 1612,
+  'page-without-its-values': 5,
+  'page-read-too-early': 14,
+  'late-prepare-taken': 10,
 };

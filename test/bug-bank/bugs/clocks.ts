@@ -38,7 +38,7 @@ export const CLOCKS: readonly Bug[] = [
     ),
   ),
   under(
-    'all',
+    'commit-steps',
     bug(
       'names-go-back-with-the-clock',
       'a node that corrects its time gives the name of a transaction twice',
