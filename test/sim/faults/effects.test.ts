@@ -133,12 +133,15 @@ describe('in a run', () => {
 describe('storms', () => {
   it('let every kind of fault strike, and every effect be felt', () => {
     const felt = new Set<string>();
+    const effects = noEffects();
 
     for (const seed of [1, 2, 3, 4, 5, 6, 7, 8, 10, 12, 14, 17, 20, 35, 49, 81]) {
-      for (const name of Object.keys(run(stormScenario(seed)).felt)) felt.add(name);
+      const report = run(stormScenario(seed), seed <= 8 ? { observer: watchEffects(effects) } : {});
+      for (const name of Object.keys(report.felt)) felt.add(name);
     }
 
     expect([...KINDS.map((kind) => `${kind} struck`), ...FELT].filter((name) => !felt.has(name))).toEqual([]);
+    for (const [name, seen] of Object.entries(effects)) expect(seen, name).toBeGreaterThan(0);
   });
 });
 
@@ -200,13 +203,3 @@ const FELT = [
   ...['spare started', 'machine stopped for good', 'Change done', 'Transfer done', 'HandOver done'],
   ...['down', 'isolated', 'deaf', 'mute', 'paused', 'as it is'].map((way) => `calm without one: ${way}`),
 ];
-
-describe('a handful of storms', () => {
-  it('shows every effect there is', () => {
-    const effects = noEffects();
-
-    for (let seed = 1; seed <= 8; seed += 1) run(stormScenario(seed), { observer: watchEffects(effects) });
-
-    for (const [name, seen] of Object.entries(effects)) expect(seen, name).toBeGreaterThan(0);
-  });
-});
