@@ -187,7 +187,7 @@ const MISTAKES: readonly Bug[] = [
     edit(
       COMMIT,
       "      return decide(turn, { type: 'Commit', at: commitAt });",
-      "      announce(turn, committed(commitAt));\n      return decide(turn, { type: 'Commit', at: commitAt });",
+      "      announce(turn, { type: 'Committed', at: commitAt });\n      return decide(turn, { type: 'Commit', at: commitAt });",
     ),
   ),
   bug(
