@@ -2,6 +2,7 @@
 
 import { sha256 } from '../collections/sha256.js';
 import { sizeOf } from '../partition/value-reference.js';
+import { joined } from '../wire/fields.js';
 import { partName, type Manifest, type Part } from './manifest.js';
 import { BackupError } from './outcome.js';
 import { decodeRecord, encodeRecords, type BackupRecord } from './records.js';
@@ -46,17 +47,6 @@ export function* endPart(writer: PartWriter): Task<void> {
   const name = partName(writer.id, writer.parts.length);
   writer.parts.push({ bytes: bytes.length, sha256: sha256(bytes) });
   yield { type: 'Put', name, bytes };
-}
-
-function joined(pieces: readonly Uint8Array[]): Uint8Array {
-  if (pieces.length === 1) return pieces[0] as Uint8Array;
-  const whole = new Uint8Array(pieces.reduce((sum, { length }) => sum + length, 0));
-  let at = 0;
-  for (const piece of pieces) {
-    whole.set(piece, at);
-    at += piece.length;
-  }
-  return whole;
 }
 
 export interface PartReader {

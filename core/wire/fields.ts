@@ -86,7 +86,11 @@ let scratch = new FieldWriter();
 
 /** The bytes of a value, in a buffer of their own. */
 export function encoded<T>(value: T, write: (writer: Writer, value: T) => void): Uint8Array {
-  const pieces = encodedPieces(value, write);
+  return joined(encodedPieces(value, write));
+}
+
+/** The pieces in one buffer. A single piece is not copied. */
+export function joined(pieces: readonly Uint8Array[]): Uint8Array {
   const [first] = pieces;
   if (pieces.length === 1 && first !== undefined) return first;
   const whole = new Uint8Array(pieces.reduce((sum, { length }) => sum + length, 0));
@@ -98,7 +102,7 @@ export function encoded<T>(value: T, write: (writer: Writer, value: T) => void):
   return whole;
 }
 
-/** The same in pieces. Large byte fields of the value are pieces as they are, not copies. */
+/** The bytes of a value in pieces. Large byte fields of the value are pieces as they are, not copies. */
 export function encodedPieces<T>(value: T, write: (writer: Writer, value: T) => void): readonly Uint8Array[] {
   const writer = scratch;
   writer.pos = 0;
