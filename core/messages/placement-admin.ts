@@ -1,0 +1,113 @@
+/**
+ * What operators ask about the placement of replicas, and what they are told. The leader of group 0 answers; any node takes the request.
+ *
+ * Nodes go by their own ids here, never by member ids.
+ */
+
+import type { GroupId, NodeId } from '../machine/units.js';
+
+export type PlacementCommand = SetReplicationFactor | MoveReplica | ReportPlacement;
+
+/** Sets a goal for one partition. The rebalancer moves its replicas later. */
+export interface SetReplicationFactor {
+  readonly type: 'SetReplicationFactor';
+  readonly partition: GroupId;
+  /** 0: the partition has the cluster's replication factor again. */
+  readonly replicationFactor: number;
+}
+
+/** Moves a replica. It is `Done` when the partition map says so; the data follows, and the report shows the move until then. */
+export interface MoveReplica {
+  readonly type: 'MoveReplica';
+  readonly partition: GroupId;
+  readonly from: NodeId;
+  readonly to: NodeId;
+}
+
+/** Where the partitions are, how large and how busy. Changes nothing. */
+export interface ReportPlacement {
+  readonly type: 'ReportPlacement';
+  /** Also plan the next moves, as if the rebalancer and the leader balancer were on. */
+  readonly isDryRun: boolean;
+}
+
+export interface PlacementReport {
+  /** Of the partition map; 0 while there is none. */
+  readonly mapVersion: number;
+  /** 0: every voter has every partition. */
+  readonly replicationFactor: number;
+  readonly isRebalancing: boolean;
+  readonly isBalancingLeaders: boolean;
+  readonly nodes: readonly NodePlacement[];
+  /** The data partitions, in ascending order. */
+  readonly partitions: readonly PartitionPlacement[];
+  /** The answer to a dry run; empty otherwise. */
+  readonly planned: readonly PlannedMove[];
+  /** Moves that are needed and not possible. */
+  readonly blocked: readonly BlockedMove[];
+}
+
+export const NODE_LIVENESSES = ['alive', 'down', 'lost'] as const;
+
+export interface NodePlacement {
+  readonly node: NodeId;
+  /** `down`: it does not answer. `lost`: not for `deadNodeAfterMs`, so its replicas are rebuilt elsewhere. */
+  readonly liveness: (typeof NODE_LIVENESSES)[number];
+  /** It hands over its replicas before it leaves the cluster. */
+  readonly isLeaving: boolean;
+  /** Empty for none. */
+  readonly zone: string;
+  /** Both are 0 when they are not known. */
+  readonly diskBytes: number;
+  readonly freeDiskBytes: number;
+}
+
+export interface PartitionPlacement {
+  readonly partition: GroupId;
+  /** Of its record in the partition map; 0 without one. */
+  readonly generation: number;
+  /** A merge has emptied it, and it will be removed. */
+  readonly isRetiring: boolean;
+  /** Its own, or else that of the cluster. */
+  readonly replicationFactor: number;
+  /** False: it has a replica on every member, and follows the roster. */
+  readonly isPlaced: boolean;
+  readonly replicas: readonly ReplicaPlacement[];
+  /** 0 when no leader has reported it. The numbers below are then the last that are known. */
+  readonly leader: NodeId;
+  /** Tombstones included. */
+  readonly keys: number;
+  /** An estimate. */
+  readonly bytes: number;
+  /** Entries of its log. */
+  readonly writesPerSecond: number;
+  /** Its replicas are not yet those that are wanted. */
+  readonly isMoving: boolean;
+  /** Why its replicas or its leader were last changed; empty if they never were. */
+  readonly reason: string;
+}
+
+export const REPLICA_ROLES = ['voter', 'learner', 'removing'] as const;
+
+export interface ReplicaPlacement {
+  readonly node: NodeId;
+  /** A new replica is a learner until it has caught up. The one that it replaces is `removing` until then. */
+  readonly role: (typeof REPLICA_ROLES)[number];
+}
+
+export const PLANNED_MOVE_KINDS = ['repair', 'drain', 'trim', 'balance', 'leader'] as const;
+
+export interface PlannedMove {
+  readonly partition: GroupId;
+  /** `leader` moves the leadership; the others move, add or remove a replica. */
+  readonly kind: (typeof PLANNED_MOVE_KINDS)[number];
+  /** 0 where a replica is only added, or only removed. */
+  readonly from: NodeId;
+  readonly to: NodeId;
+  readonly reason: string;
+}
+
+export interface BlockedMove {
+  readonly partition: GroupId;
+  readonly reason: string;
+}
