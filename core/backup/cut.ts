@@ -111,7 +111,7 @@ export function followCut(cut: Cut, { state, notices = [] }: Step<NodeState, unk
   cut.now = now;
   for (const notice of notices as readonly ChangeNotice[]) {
     if (notice.type === 'StateReplaced') chooseAgain(cut);
-    else if (cut.chosen !== undefined) note(cut.chosen, notice);
+    else if (notice.type === 'Change' && cut.chosen !== undefined) note(cut.chosen, notice);
   }
   advance(cut);
 }
