@@ -115,3 +115,11 @@ export { forEachLeaf, PageFault, type Page } from './collections/tree-node.js';
 export { withPageLoaded } from './wire/records/leaf-pages.js';
 
 export { findStoredRetry as findRetry } from './wire/records/retry-blocks.js';
+
+export * from './messages/range-admin.js';
+export * from './operations/range-command.js';
+export { isFrozen, ownsKey, type OwnedRange, type Ownership } from './partition/ranges/ownership.js';
+export * from './placement/key-span.js';
+export type * from './placement/map-records.js';
+export * from './placement/partition-map.js';
+export * from './placement/routing.js';

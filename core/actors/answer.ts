@@ -1,6 +1,6 @@
 /** How the result of an operation gets back to whoever asked, and what such a result is. */
 
-import type { GroupId, LogIndex } from '../machine/units.js';
+import { logIndex, NO_NODE, type GroupId, type LogIndex } from '../machine/units.js';
 import type { ReplyAddress } from '../messages/execution.js';
 import type { ForwardResult, TryAgain } from '../messages/node-message.js';
 import type { Answer as PartitionAnswer } from '../partition/contents.js';
@@ -36,8 +36,26 @@ export function answer(
   }
 }
 
-/** What was executed at this point of the partition's history. */
-export function executed({ outcome, reason }: PartitionAnswer, index: LogIndex): ForwardResult {
+/**
+ * What was executed at this point of the partition's history.
+ *
+ * @param basis that of a write, which a move may have refused.
+ */
+export function executed(
+  { outcome, reason, fence }: PartitionAnswer,
+  index: LogIndex,
+  basis = logIndex(0),
+): ForwardResult {
+  if (fence !== undefined) {
+    const isMoved = fence === 'moved';
+    return {
+      type: 'TryAgain',
+      leader: NO_NODE,
+      reason: reason ?? '',
+      overloaded: false,
+      fence: { isMoved, basis, index },
+    };
+  }
   return reason === undefined
     ? { type: 'Executed', outcome, index }
     : { type: 'Executed', outcome, index, reason };

@@ -14,6 +14,7 @@ export function addsData(operation: Operation): boolean {
     case 'AcquireHold':
     case 'CreateSequence':
     case 'UpdateSequence':
+    case 'ImportRange':
       return true;
     case 'Prepare':
     case 'CommitAtOnce':

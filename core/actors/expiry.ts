@@ -29,6 +29,7 @@ import { lapsesIn } from '../partition/expired.js';
 import type { Turn } from './turn.js';
 import { writtenBy } from './written-keys.js';
 import type { LeaderState } from './leader-state.js';
+import { purgedBy } from '../partition/ranges/purge.js';
 
 /** What has expired of all that a persistent operation looks at; undefined for nothing. */
 export function expiriesFor(
@@ -98,6 +99,13 @@ export function leasesAfter(
       for (const { key } of writtenBy(before, operation)) {
         next = noted(turn, next, contents, 'key', key, index);
       }
+      return next;
+    case 'ImportRange':
+      for (const { stored } of operation.keys) next = noted(turn, next, contents, 'key', stored.key, index);
+      return next;
+    case 'PurgeRange':
+      if (contents.keys === before.keys) return next;
+      for (const [key] of purgedBy(before, operation).entries) next = withoutLease(next, 'key', key);
       return next;
     case 'AcquireHold':
       return noted(turn, next, contents, 'hold', holdIdOf(operation.holder, operation.timestamp), index);

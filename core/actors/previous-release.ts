@@ -53,6 +53,11 @@ export function whyCallMustWait(turn: Turn, call: StartTransaction | SessionCall
   return isStatement ? needsFinalizing('statement snapshots') : undefined;
 }
 
+/** The same for the partition map. */
+export function whyMapMustWait(turn: Turn): string | undefined {
+  return isPending(turn) ? needsFinalizing('key ranges and replica placement') : undefined;
+}
+
 function isPending({ published }: Turn): boolean {
   return published.membership.state.upgrade?.phase === 'pending';
 }

@@ -14,7 +14,7 @@ import { hasQuorum, votersOf } from '../raft/configuration.js';
 import type { RaftState } from '../raft/state.js';
 import type { NodeOptions } from './options.js';
 import type { HeardNode, Turn } from './turn.js';
-import { groupBefore } from './views.js';
+import { groupBefore, isHosted } from './views.js';
 
 type Timing = Pick<NodeOptions, 'node' | 'electionTimeoutMs'>;
 
@@ -42,6 +42,7 @@ export function silentVoters(
 
 /** Why a group cannot be asked through this node now, in words; undefined when it can, or may be soon. */
 export function whyCutOff(turn: Turn, group: GroupId): string | undefined {
+  if (!isHosted(turn, group)) return undefined;
   const { options, published, now } = turn;
   const silent = silentVoters(options, published.heard, groupBefore(turn, group), now.monotonic);
   if (silent.length === 0) return undefined;

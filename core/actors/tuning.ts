@@ -370,6 +370,115 @@ export const NODE_TUNING = {
     least: 1,
     about: 'Leaders that a node hands over in one such interval, at most.',
   },
+  rangeSplitThreshold: {
+    default: 1_000,
+    least: 0,
+    about: 'A range of a registered key space is split when it has this many keys; 0 for never.',
+  },
+  rangeSplitMinRangeSize: {
+    default: 10,
+    least: 1,
+    about: 'An automatic split leaves at least this many keys in each half.',
+  },
+  rangeMergeMinSize: {
+    default: 10,
+    least: 0,
+    about:
+      'Two adjacent ranges are merged when each has fewer keys than this, and neither is busy; 0 for never.',
+  },
+  rangeCollectionIntervalMs: {
+    default: 60_000,
+    least: 0,
+    about: 'The sizes of all ranges are checked this often; 0 for never.',
+  },
+  rangeSplitSettleWindowMs: {
+    default: 10_000,
+    least: 0,
+    about: 'After a split or a merge, a range is not split or merged automatically for so long.',
+  },
+  rangeSplitLoadThreshold: {
+    default: 0,
+    least: 0,
+    about:
+      'A range is split when it takes this many writes a second for rangeSplitLoadWindowMs; 0 for never.',
+  },
+  rangeSplitLoadMinQueueDepth: {
+    default: 8,
+    least: 0,
+    about: 'A split by load also needs this many entries that wait in the log of the partition.',
+  },
+  rangeSplitLoadWindowMs: {
+    default: 15_000,
+    least: 1,
+    about: 'A split by load needs the load for so long without a break.',
+  },
+  rangeSplitLoadPollIntervalMs: {
+    default: 5_000,
+    least: 1,
+    about: 'The load of all ranges is checked this often, if rangeSplitLoadThreshold is set.',
+  },
+  rangeMoveSettleTimeoutMs: {
+    default: 10_000,
+    least: 0,
+    about:
+      'A split or a merge waits so long for prepared transactions in the frozen range, and is undone then.',
+  },
+  rangeMoveQuiesceTtlMs: {
+    default: 30_000,
+    least: 1,
+    about: 'A split or a merge is undone when it has made no progress for so long.',
+  },
+  rangeMoveBatchKeys: {
+    default: 256,
+    least: 1,
+    about: 'Keys that a split or a merge copies or deletes with one log entry.',
+  },
+  rangeCommandTimeoutMs: {
+    default: 30_000,
+    least: 1,
+    about: 'A command about ranges is answered after this time at the latest. What it began continues.',
+  },
+  rangeRetireAfterMs: {
+    default: 30_000,
+    least: 0,
+    about: 'A partition that a merge has emptied stays for so long, to answer late requests.',
+  },
+  rangeMaxRangesPerKeySpace: {
+    default: 0,
+    least: 0,
+    about: 'No split gives a key space more ranges than this; 0 for no limit.',
+  },
+  maxPartitions: {
+    default: 0,
+    least: 0,
+    about: 'No split gives the cluster more data partitions than this; 0 for no limit.',
+  },
+  replicationFactor: {
+    default: 0,
+    least: 0,
+    about: 'The voters of each data partition; 0 for all voters of the cluster. The same on every node.',
+  },
+  placementRebalancer: {
+    default: 0,
+    least: 0,
+    most: 1,
+    about: '1: replicas are rebuilt, trimmed and evened out automatically. 0: they move only on command.',
+  },
+  rebalanceIntervalMs: {
+    default: 5_000,
+    least: 1,
+    about: 'The rebalancer plans moves this often.',
+  },
+  deadNodeAfterMs: {
+    default: 30_000,
+    least: 1,
+    about: 'The rebalancer rebuilds the replicas of a node that has been silent for so long.',
+  },
+  drainTimeoutMs: {
+    default: 120_000,
+    least: 1,
+    about: 'A leaving node waits so long for its replicas to move.',
+  },
 } as const satisfies Readonly<Record<string, Tunable>>;
 
 export type TunableName = keyof typeof NODE_TUNING;
@@ -393,6 +502,27 @@ export const OPTIONAL_TUNABLES = [
   'maxTransactionMutations',
   'maxHolds',
   'maxHoldsPerHolder',
+  'rangeSplitThreshold',
+  'rangeSplitMinRangeSize',
+  'rangeMergeMinSize',
+  'rangeCollectionIntervalMs',
+  'rangeSplitSettleWindowMs',
+  'rangeSplitLoadThreshold',
+  'rangeSplitLoadMinQueueDepth',
+  'rangeSplitLoadWindowMs',
+  'rangeSplitLoadPollIntervalMs',
+  'rangeMoveSettleTimeoutMs',
+  'rangeMoveQuiesceTtlMs',
+  'rangeMoveBatchKeys',
+  'rangeCommandTimeoutMs',
+  'rangeRetireAfterMs',
+  'rangeMaxRangesPerKeySpace',
+  'maxPartitions',
+  'replicationFactor',
+  'placementRebalancer',
+  'rebalanceIntervalMs',
+  'deadNodeAfterMs',
+  'drainTimeoutMs',
 ] as const satisfies readonly TunableName[];
 type OptionalTunable = (typeof OPTIONAL_TUNABLES)[number];
 

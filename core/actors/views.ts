@@ -2,10 +2,11 @@
 
 import { radixForEach, radixGet } from '../collections/radix-array.js';
 import { present } from '../machine/assert.js';
-import type { GroupId, NodeId } from '../machine/units.js';
-import { foundingRoster, memberOf, META_GROUP, type Roster } from '../messages/roster.js';
+import { logIndex, NO_NODE, type GroupId, type LogIndex, type NodeId } from '../machine/units.js';
+import { foundingRoster, memberOf, META_GROUP, rosterVoters, type Roster } from '../messages/roster.js';
 import type { RaftState } from '../raft/state.js';
 import type { GroupView, StoredView, Turn } from './turn.js';
+import { mapIn, type PartitionMap } from '../placement/partition-map.js';
 
 /** The group as it is now, if this turn has opened it. */
 export function openView<View extends GroupView>(
@@ -41,7 +42,7 @@ export function forEachGroup(turn: Turn, visit: (group: GroupView, id: GroupId) 
 
 /** The leader of a group as this node knows it now; 0 when it knows none. */
 export function leaderOf(turn: Turn, group: GroupId): NodeId {
-  return groupView(turn, group).raft.leader;
+  return isHosted(turn, group) ? groupView(turn, group).raft.leader : NO_NODE;
 }
 
 /** Whether this node leads the group. */
@@ -78,4 +79,28 @@ export function memberHeardAt(
 export function leadsMeta(turn: Turn): boolean {
   const { raft, partition } = groupView(turn, META_GROUP);
   return raft.role === 'leader' && partition.applied >= raft.termStart;
+}
+
+/** The partition map as far as this node has applied group 0. */
+export function mapOf(turn: Turn): PartitionMap {
+  const { partitions, meta } = turn.options;
+  return mapIn(partitions, meta ? groupView(turn, META_GROUP).partition : undefined);
+}
+
+/** Whether this node has a replica of the group. */
+export function isHosted({ published }: Turn, group: GroupId): boolean {
+  return radixGet(published.consensus.groups, group) !== undefined;
+}
+
+/** An index that the group had applied before now, for `Command.basis`. */
+export function basisOf(turn: Turn, group: GroupId): LogIndex {
+  return isHosted(turn, group) ? groupBefore(turn, group).partition.applied : logIndex(0);
+}
+
+/** The members of a partition that a split creates; see `PartitionRecord`. */
+export function replicasForNew(turn: Turn): {
+  readonly founders: readonly NodeId[];
+  readonly replicas: readonly NodeId[];
+} {
+  return { founders: rosterVoters(rosterOf(turn)), replicas: [] };
 }

@@ -13,6 +13,7 @@ import type { ToLocks } from './to-locks.js';
 import type { ToMembership } from './to-membership.js';
 import type { ToScripts } from './to-scripts.js';
 import type { ToSequences } from './to-sequences.js';
+import type { ToRanges } from './to-ranges.js';
 
 export type ActorMessage =
   | ToGateway
@@ -27,4 +28,5 @@ export type ActorMessage =
   | ToEntities
   | ToScripts
   | ToMembership
+  | ToRanges
   | ToIdentity;

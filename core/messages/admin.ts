@@ -8,11 +8,12 @@ import type { ClientAnswer, ClientCall } from '../operations/command.js';
 import type { TransactionAnswer, TransactionRequest } from '../transactions/calls.js';
 import type { UpgradePhase } from './cluster-version.js';
 import type { Member, Roster } from './roster.js';
+import type { RangeAnswer, RangeRequest } from './range-admin.js';
 
 /** What a client hands to a node. */
-export type NodeRequest = ClientCall | AdminRequest | TransactionRequest;
+export type NodeRequest = ClientCall | AdminRequest | TransactionRequest | RangeRequest;
 /** What a client is told. */
-export type NodeAnswer = ClientAnswer | AdminAnswer | TransactionAnswer;
+export type NodeAnswer = ClientAnswer | AdminAnswer | TransactionAnswer | RangeAnswer;
 
 /** Of the answers to transactions and scripts; plain operations and orders have others. */
 export function isTransactionAnswer(answer: NodeAnswer): answer is TransactionAnswer {
@@ -21,7 +22,11 @@ export function isTransactionAnswer(answer: NodeAnswer): answer is TransactionAn
 
 /** Of the answers to plain operations. */
 export function isClientAnswer(answer: NodeAnswer): answer is ClientAnswer {
-  return !isTransactionAnswer(answer) && !isAdminAnswer(answer);
+  return !isTransactionAnswer(answer) && !isAdminAnswer(answer) && !isRangeAnswer(answer);
+}
+
+export function isRangeAnswer(answer: NodeAnswer): answer is RangeAnswer {
+  return 'family' in answer && answer.family === 'ranges';
 }
 
 export function isAdminAnswer(answer: NodeAnswer): answer is AdminAnswer {

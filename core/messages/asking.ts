@@ -1,9 +1,10 @@
 /** Requests that actors of a node make to partitions, as clients of their own gateway. */
 
 import type { GroupId, Term } from '../machine/units.js';
-import type { ClientAnswer, Operation, RequestId } from '../operations/command.js';
+import type { ClientAnswer, Operation, PageItem, RequestId, ScanOperation } from '../operations/command.js';
 import type { TransactionId } from '../operations/transaction-command.js';
 import type { CallSite } from './call-site.js';
+import type { Timestamp } from '../clock/hybrid-clock.js';
 
 /** The actor that asked, and what it needs to find the request among its own. */
 export type Asker =
@@ -12,7 +13,21 @@ export type Asker =
   /** A script that is a single command, at the place where it asked. */
   | { readonly type: 'Script'; readonly site: CallSite }
   /** The intent resolver of a group that this node leads, in that term, and the item that it works on. */
-  | { readonly type: 'Resolver'; readonly group: GroupId; readonly term: Term; readonly item: string };
+  | { readonly type: 'Resolver'; readonly group: GroupId; readonly term: Term; readonly item: string }
+  /** The ranges actor, under a number that it gave. */
+  | { readonly type: 'Ranges'; readonly number: number }
+  /** The gateway itself, for one range of the scan that has this token. */
+  | { readonly type: 'RangeScan'; readonly token: number; readonly scan: RangeScan };
+
+/** How far a scan of a registered key space has come (`gateway/range-scans.ts`). */
+export interface RangeScan {
+  /** What is still to be read, from the range that is being asked on. */
+  readonly left: ScanOperation;
+  /** The keys of earlier ranges. */
+  readonly found: readonly PageItem[];
+  /** While the time of the scan is being found: the newest one so far. */
+  readonly timing?: Timestamp;
+}
 
 /**
  * Asks a partition. The operation must be valid: nobody checks it. The asker gets exactly one answer, unless the node stops before.

@@ -194,6 +194,16 @@ export interface TryAgain {
   readonly overloaded: boolean;
   /** This node cannot do it, though it may answer for the group: its leader can. Said within a node only. */
   readonly atLeader?: true;
+  /** The keys are moving to another partition, or have moved. */
+  readonly fence?: Fence;
+}
+
+export interface Fence {
+  /** No write with the request's id and this `basis` was applied here, and none ever is. False while the keys are only frozen. */
+  readonly isMoved: boolean;
+  readonly basis: LogIndex;
+  /** The partition's applied index, as a new basis. */
+  readonly index: LogIndex;
 }
 
 /** Executed; `index` is the point of the partition's history that the outcome reflects. */

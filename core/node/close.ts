@@ -226,6 +226,8 @@ function stateOf(turn: NodeTurn, groups: NodeState['groups'], lastWrite: NodeSta
     membership: turn.membership.state,
     identity: turn.identity.state,
   };
+  const ranges = turn.ranges ?? turn.before.ranges;
+  if (ranges !== undefined) Object.assign(state, { ranges });
   return entities === undefined ? state : Object.assign(state, { entities });
 }
 
@@ -265,6 +267,7 @@ function earliestAlarm(turn: NodeTurn): MonotonicMs | undefined {
     (turn.coordinator ?? before.coordination)?.alarms?.at ?? never,
     (turn.scripts ?? before.scripts)?.alarms?.at ?? never,
     (turn.entities ?? before.entities)?.alarms?.at ?? never,
+    (turn.ranges ?? before.ranges)?.wakeAt ?? never,
     membership.state.maintenanceAt ?? never,
     linkAlarm(consensus, options.electionTimeoutMs) ?? never,
   );

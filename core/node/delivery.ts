@@ -20,7 +20,8 @@ import { radixGet } from '../collections/radix-array.js';
 import type { GroupId } from '../machine/units.js';
 import type { ActorMessage } from '../messages/actor-message.js';
 import type { ToIntentResolver } from '../messages/to-intent-resolver.js';
-import { actorsOf, coordinatorOf, entitiesOf, scriptsOf, type NodeTurn } from './turn.js';
+import { actorsOf, coordinatorOf, entitiesOf, rangesActorOf, scriptsOf, type NodeTurn } from './turn.js';
+import { receive as ranges } from '../actors/ranges/ranges.js';
 
 /** More messages than this in one turn mean that actors answer each other for ever. */
 const MOST_MESSAGES = 1_000_000;
@@ -86,6 +87,8 @@ function deliver(turn: NodeTurn, message: ActorMessage): void {
       return entities(turn, entitiesOf(turn), message);
     case 'membership':
       return membership(turn, turn.membership, message);
+    case 'ranges':
+      return ranges(turn, rangesActorOf(turn), message);
     case 'identity':
       return identity(turn, turn.identity, message);
     default:

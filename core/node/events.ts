@@ -50,6 +50,8 @@ function requested(turn: NodeTurn, token: number, request: NodeRequest): void {
       ? send(turn, { to: 'scripts', type: 'ScriptRequested', token, call })
       : send(turn, { to: 'coordinator', type: 'TransactionRequested', token, call });
   }
+  if ('ranges' in request)
+    return send(turn, { to: 'ranges', type: 'RangesRequested', token, command: request.ranges });
   if (!('admin' in request)) return send(turn, { to: 'gateway', type: 'ClientRequested', token, request });
   const { admin: command } = request;
   if (command.type !== 'ReportSpace') {
@@ -157,6 +159,8 @@ function timerFired(turn: NodeTurn): void {
   if (isDue(turn, turn.before.coordination)) send(turn, { to: 'coordinator', type: 'TimerDue' });
   if (isDue(turn, turn.before.scripts)) send(turn, { to: 'scripts', type: 'TimerDue' });
   if (isDue(turn, turn.before.entities)) send(turn, { to: 'entities', type: 'TimerDue' });
+  if ((turn.before.ranges?.wakeAt ?? Infinity) <= turn.now.monotonic)
+    send(turn, { to: 'ranges', type: 'TimerDue' });
   send(turn, { to: 'membership', type: 'TimerDue' });
 }
 

@@ -107,6 +107,7 @@ export function openNode(
     coordinator: undefined,
     scripts: undefined,
     entities: undefined,
+    ranges: undefined,
     membership,
     identity,
   };

@@ -35,6 +35,7 @@ export type {
   SnapshotSending,
   SnapshotWriting,
 } from '../actors/background-writer/state.js';
+import type { Ranges } from '../actors/ranges/state.js';
 export type { PendingRead, Waiter } from '../actors/consensus/state.js';
 export type { ClientRequest } from '../actors/gateway/state.js';
 export type { Addressed } from '../actors/outbox.js';
@@ -93,6 +94,8 @@ export interface NodeState {
   readonly scripts?: ScriptsState | undefined;
   /** Absent on a node that hosts no entities. */
   readonly entities?: Readonly<Entities>;
+  /** Absent while there is no partition map, and nobody has asked for one. */
+  readonly ranges?: Readonly<Ranges>;
   readonly membership: Membership;
   readonly identity?: Identity | undefined;
 }

@@ -1,11 +1,13 @@
 /** What a node knows of its groups, for people and tools. */
 
-import { radixForEach } from '../collections/radix-array.js';
+import { radixForEach, radixGet } from '../collections/radix-array.js';
 import type { GroupId, LogIndex, NodeId, Term } from '../machine/units.js';
 import { EMPTY_VALUE_STORE } from '../actors/background-writer/values.js';
 import type { NodeOptions } from '../actors/options.js';
 import { nodeOfMember } from '../messages/member-id.js';
 import type { NodeState } from './state.js';
+import { META_GROUP } from '../messages/roster.js';
+import { mapIn, type PartitionMap } from '../placement/partition-map.js';
 
 export interface GroupStatus {
   readonly group: GroupId;
@@ -66,4 +68,12 @@ export function describeNode(options: Pick<NodeOptions, 'node'>, state: NodeStat
     readsWaiting: waitingReads,
   };
   return { node: options.node, groups, values };
+}
+
+/** The partition map as far as the node has applied group 0. */
+export function mapOfNode(
+  { partitions }: Pick<NodeOptions, 'partitions'>,
+  state: Pick<NodeState, 'groups'>,
+): PartitionMap {
+  return mapIn(partitions, radixGet(state.groups, META_GROUP)?.partition);
 }

@@ -24,6 +24,7 @@ import type { Sequences } from '../actors/sequences/sequences.js';
 import type { Published, Turn } from '../actors/turn.js';
 import { openView } from '../actors/views.js';
 import type { GroupState, NodeState } from './state.js';
+import { NO_RANGES, type Ranges } from '../actors/ranges/state.js';
 
 export interface NodeTurn extends Turn {
   now: Clocks;
@@ -45,6 +46,7 @@ export interface NodeTurn extends Turn {
   coordinator: Coordinator | undefined;
   scripts: Scripts | undefined;
   entities: Entities | undefined;
+  ranges: Ranges | undefined;
   readonly membership: MembershipActor;
   readonly identity: IdentityActor;
 }
@@ -85,6 +87,11 @@ export function coordinatorOf(turn: NodeTurn): Coordinator {
 export function entitiesOf(turn: NodeTurn): Entities {
   turn.entities ??= { ...(turn.before.entities ?? NO_ENTITIES) };
   return turn.entities;
+}
+
+export function rangesActorOf(turn: NodeTurn): Ranges {
+  turn.ranges ??= { ...(turn.before.ranges ?? NO_RANGES) };
+  return turn.ranges;
 }
 
 export function scriptsOf(turn: NodeTurn): Scripts {

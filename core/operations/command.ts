@@ -13,6 +13,7 @@ import type {
   TransactionRead,
   TransactionWrite,
 } from './transaction-command.js';
+import type { RangeOutcome, RangeRead, RangeWrite } from './range-command.js';
 
 export * from './key-value-command.js';
 
@@ -28,9 +29,9 @@ export const OWN_REQUEST_ID_PREFIX = 'n:';
 /** All operations of clients, and of the coordinators of their transactions. */
 export type Operation = WriteOperation | ReadOperation | TransactionLockOperation | AskEntityOperation;
 export type WriteOperation =
-  KeyValueWrite | LockWrite | SequenceWrite | TransactionWrite | HoldWrite | SetFloorOperation;
+  KeyValueWrite | LockWrite | SequenceWrite | TransactionWrite | HoldWrite | SetFloorOperation | RangeWrite;
 export type ReadOperation =
-  KeyValueRead | GetLockOperation | GetSequenceOperation | TransactionRead | GetFloorOperation;
+  KeyValueRead | GetLockOperation | GetSequenceOperation | TransactionRead | GetFloorOperation | RangeRead;
 
 /** A client's request to a node. */
 export interface ClientCall {
@@ -43,7 +44,13 @@ export interface ClientCall {
 
 /** The outcome of an operation, as the replicated state machine returns it. */
 export type Outcome =
-  KeyValueOutcome | PageOutcome | LockOutcome | SequenceOutcome | TransactionOutcome | HoldOutcome;
+  | KeyValueOutcome
+  | PageOutcome
+  | LockOutcome
+  | SequenceOutcome
+  | TransactionOutcome
+  | HoldOutcome
+  | RangeOutcome;
 
 /** The answer to a client. */
 export type ClientAnswer = Outcome & Told;

@@ -116,6 +116,13 @@ export interface ScanOperation {
   /** Not empty. Also selects the partition, like a key space, unless `group` does. */
   readonly prefix: string;
   readonly group?: GroupId;
+  /**
+   * With `group`, in a read of all partitions: `lastMove` of the partition map that lists them. A partition refuses the read if keys with
+   * the prefix have come or gone with a later move.
+   */
+  readonly afterMove?: number;
+  /** With `group`: the bounds lie in one range of a registered key space, and only keys of that space are shown. */
+  readonly inRange?: true;
   /** Bounds within the prefix; absent for none. */
   readonly from?: KeyBound;
   readonly to?: KeyBound;

@@ -10,6 +10,7 @@ import { nothing } from './hold-outcome.js';
 import { LockCode } from './lock-command.js';
 import { SEQUENCE_KEY_PREFIX, SequenceCode } from './sequence-command.js';
 import { TransactionCode } from './transaction-command.js';
+import { isRangeOperation, RangeCode } from './range-command.js';
 
 /** Whether an operation changes nothing. */
 export function isRead(operation: Operation): operation is ReadOperation {
@@ -22,6 +23,8 @@ export function isRead(operation: Operation): operation is ReadOperation {
     case 'Validate':
     case 'GetDecision':
     case 'GetFloor':
+    case 'ExportRange':
+    case 'MeasureRange':
       return true;
     default:
       return false;
@@ -39,7 +42,7 @@ export function nameIn(operation: Operation): string {
   return operation.type === 'AcquireHold' ? operation.holder : '';
 }
 
-/** The partition that an operation belongs to. */
+/** The partition that an operation belongs to, unless its key space is registered (`placement/routing.ts`). */
 export function groupOfOperation(operation: Operation, partitions: number): GroupId {
   if (isAboutHistoryHold(operation)) return HOLDS_GROUP;
   if ('key' in operation) return partitionOfKey(operation.key, partitions);
@@ -77,6 +80,14 @@ export function valueBytesIn(operation: Operation): number {
         (sum, write) => sum + (write.type === 'Set' ? (write.value?.length ?? 0) : 0),
         0,
       );
+    case 'ImportRange':
+      return operation.keys
+        .flatMap(({ stored: { entry }, pages }) => [
+          entry,
+          ...entry.history,
+          ...pages.flatMap(({ versions }) => versions),
+        ])
+        .reduce((sum, { value }) => sum + (value instanceof Uint8Array ? value.length : 0), 0);
     default:
       return 0;
   }
@@ -126,6 +137,7 @@ export function refusalOf(operation: Operation, why: Refusal): Outcome {
         allocation: null,
       };
     default:
+      if (isRangeOperation(operation)) return { family: 'range', code: RangeCode[why], phase: 'none' };
       return { family: 'transaction', code: TransactionCode[why] };
   }
 }

@@ -20,6 +20,7 @@ import { brokenText, problemWithName, problemWithPlace } from './validate-name.j
 import { problemWithSequence } from './validate-sequence.js';
 import { problemWithTransaction } from './validate-transaction.js';
 import { isAboutHistoryHold } from './hold-command.js';
+import { isRangeOperation } from './range-command.js';
 
 /** The longest request id, in UTF-16 units. */
 export const MAX_REQUEST_ID_LENGTH = 128;
@@ -39,6 +40,7 @@ export function problemWithId(requestId: RequestId): string | undefined {
 
 /** What is wrong with the operation, as text for its sender; undefined for a valid one. */
 export function problemWith(operation: Operation): string | undefined {
+  if (isRangeOperation(operation)) return 'only nodes may move ranges and change the partition map';
   if (operation.type === 'AskEntity') return problemWithEntityKey(operation.key);
   if ('resource' in operation) return problemWithLock(operation);
   if ('name' in operation) return problemWithSequence(operation);
@@ -49,6 +51,7 @@ export function problemWith(operation: Operation): string | undefined {
 
 /** The same outside of transactions and scripts, where the reserved keys of entities may be read. Nodes may also use those of history holds. */
 export function problemWithRequest(operation: Operation, isInternal: boolean = false): string | undefined {
+  if (isInternal && isRangeOperation(operation)) return undefined;
   if (isInternal && isAboutHistoryHold(operation)) {
     if (operation.type === 'Set') return problemWithSet(operation);
     if (operation.type === 'Exists') return problemWithRead(operation);

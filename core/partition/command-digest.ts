@@ -35,6 +35,8 @@ export function mixCommand(digest: number, index: LogIndex, command: Command, ou
       return mixTransactionOutcome(mixed, outcome);
     case 'hold':
       return mixHoldOutcome(mixed, outcome);
+    case 'range':
+      return mixText(mixed, outcome.phase);
     case 'page':
       // A read; it changes only what has expired, which is mixed in already.
       return mixed;
@@ -66,6 +68,17 @@ function mixOperation(digest: number, operation: Operation): number {
       const mixed = mixText(mixText(digest, operation.type), operation.decision.type);
       return operation.decision.type === 'Commit' ? mixTimestamp(mixed, operation.decision.at) : mixed;
     }
+    case 'ImportRange':
+      return operation.keys.reduce(
+        (mixed, { stored }) => mixNumber(mixText(mixed, stored.key), stored.entry.revision),
+        mixNumber(digest, operation.sourceIndex),
+      );
+    case 'ChangeMap':
+      return operation.records.reduce(
+        (mixed, { key, value }) =>
+          value === null ? mixText(mixed, key) : mixBytes(mixText(mixed, key), value),
+        digest,
+      );
     case 'AcquireHold':
     case 'SetFloor':
       return mixTimestamp(mixText(digest, operation.type), operation.timestamp);

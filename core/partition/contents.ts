@@ -11,6 +11,7 @@ import type { Transactions } from './transactions/write-intents.js';
 import type { Retention } from './mvcc/retention.js';
 import type { SequenceEntry } from './sequence-entry.js';
 import type { RetryCodec } from './retry-blocks.js';
+import type { Ownership } from './ranges/ownership.js';
 
 export interface Contents {
   readonly keys: OrderedMap<KeyEntry>;
@@ -28,6 +29,8 @@ export interface Contents {
   readonly past?: Past;
   /** Absent until a leaf of this replica becomes a page (`paging/paged-maps.ts`). */
   readonly paged?: Paged;
+  /** Absent until the partition takes part in the move of a range. */
+  readonly ownership?: Ownership;
 }
 
 export interface Paged {
@@ -60,6 +63,8 @@ export interface Answer {
   readonly reason?: string;
   /** The read needs a page of archived revisions that is not in memory; the outcome is then meaningless. */
   readonly lacks?: true;
+  /** The refusal is because of a move (`ranges/fence.ts`). The gateway tries again. */
+  readonly fence?: 'frozen' | 'moved';
 }
 
 export interface Change extends Answer {
@@ -91,11 +96,12 @@ export function endOfLease(stampedAt: Timestamp, expiresMs: number): Timestamp {
  */
 export function withRetention<T extends object>(
   made: T & OptionalContents,
-  { retention, past, paged }: Contents,
+  { retention, past, paged, ownership }: Contents,
 ): T {
   if (retention !== undefined) made.retention = retention;
   if (past !== undefined) made.past = past;
   if (paged !== undefined) made.paged = paged;
+  if (ownership !== undefined) made.ownership = ownership;
   return made;
 }
 
@@ -103,4 +109,5 @@ interface OptionalContents {
   retention?: Retention;
   past?: Past;
   paged?: Paged;
+  ownership?: Ownership;
 }

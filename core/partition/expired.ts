@@ -13,6 +13,7 @@ import type { LockEntry } from './lock-entry.js';
 import { intentOn } from './transactions/write-intents.js';
 import type { HoldEntry } from './mvcc/retention.js';
 import { walkPage } from './scan.js';
+import { mayChange } from './ranges/ownership.js';
 
 export type HasEnded = (space: Lapse['space'], name: string, entry: Expiring) => boolean;
 type Expiring = KeyEntry | LockEntry | HoldEntry;
@@ -44,13 +45,14 @@ function isHistorical(
   return revision !== undefined || (at !== undefined && compareTimestamps(at, lastModified) <= 0);
 }
 
-/** A key with a write intent does not expire (`endKey`). */
+/** A key with a write intent does not expire, nor one that is moving (`endKey`). */
 function expiryOfKey(
   contents: Contents,
   key: string,
   entry: KeyEntry | undefined,
   hasEnded: HasEnded,
 ): readonly Lapse[] {
+  if (!mayChange(contents, key)) return NONE;
   return intentOn(contents, key) === undefined ? expiryOf('key', key, entry, hasEnded) : NONE;
 }
 

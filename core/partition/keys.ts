@@ -51,6 +51,7 @@ import { intentOn } from './transactions/write-intents.js';
 import { withRetention } from './contents.js';
 import { readPage } from './scan.js';
 import { keptValue, shownValue } from './value-reference.js';
+import { mayChange } from './ranges/ownership.js';
 
 export function writeKey(
   contents: Contents,
@@ -322,6 +323,7 @@ export function endKey(contents: Contents, { name, armedAt }: Lapse, at: Timesta
   const entry = mapGet(contents.keys, name);
   if (entry === undefined || entry.expiresMs === 0 || entry.armedAt !== armedAt) return contents;
   if (intentOn(contents, name) !== undefined) return contents;
+  if (!mayChange(contents, name)) return contents;
   // Later than the time of every page that was already read, so such a page still shows the key.
   const lapsedAt = nextStamp(contents, at);
   const ended = { ...entry, lapsedAt, expiresMs: 0, armedAt: logIndex(0) };

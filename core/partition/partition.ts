@@ -9,7 +9,7 @@
 
 import { ZERO_TIMESTAMP } from '../clock/hybrid-clock.js';
 import { mixNumber } from '../collections/digest.js';
-import { emptyOrderedMap } from '../collections/ordered-map.js';
+import { emptyOrderedMap, mapGet } from '../collections/ordered-map.js';
 import { unreachable } from '../machine/assert.js';
 import { logIndex, type LogIndex } from '../machine/units.js';
 import { comeTo, intentsIn } from './transactions/blocking.js';
@@ -36,6 +36,13 @@ import { readSequence, writeSequence } from './sequences.js';
 import { forgetRecords } from './transactions/transaction-records.js';
 import { trimPast } from './mvcc/trim.js';
 import { readTransaction, writeTransaction, type Moment } from './transactions/two-phase-commit.js';
+import { ownershipAfter } from './ranges/changes.js';
+import { exportRange, type Source } from './ranges/export.js';
+import { fenced } from './ranges/fence.js';
+import { changeMap } from './ranges/map-writes.js';
+import { writeMove } from './ranges/moving.js';
+import { sizeOfSpan } from './ranges/size.js';
+import { RangeCode } from '../operations/range-command.js';
 
 export interface PartitionState extends Contents {
   readonly retries: RetryTable;
@@ -104,7 +111,8 @@ export function applyCommand(
 
   const earlier = isRead(operation)
     ? undefined
-    : findRetry(retries, requestId, apart.retryCodec, command.basis);
+    : (findRetry(retries, requestId, apart.retryCodec, command.basis) ??
+      (state.ownership && mapGet(state.ownership.adopted, requestId)));
   if (earlier !== undefined) {
     const next = applyNothing(state, index, window);
     if (earlier.operation === describeOperation(operation)) return { state: next, outcome: earlier.outcome };
@@ -118,8 +126,16 @@ export function applyCommand(
     apart.isPreviousRelease,
   );
   const change = execute(before, { index, command, window, apart });
-  const { contents, outcome, reason, lacks } = change;
+  const { outcome, reason, lacks, fence } = change;
   const pages = removed.length === 0 ? change.pages : { written: change.pages?.written ?? [], removed };
+  const { contents: after } = change;
+  const contents =
+    after.ownership === undefined
+      ? after
+      : {
+          ...after,
+          ownership: ownershipAfter(after.ownership, { before: state, after, index, command, pages }),
+        };
   const { keys, locks, sequences, lastModified } = contents;
   const record = { requestId, index, operation: describeOperation(operation), outcome };
   const next = {
@@ -141,18 +157,22 @@ export function applyCommand(
     outcome,
     ...(reason === undefined ? {} : { reason }),
     ...(lacks === undefined ? {} : { lacks }),
+    ...(fence === undefined ? {} : { fence }),
     ...(pages === undefined ? {} : { pages }),
   };
 }
 
 /** An operation that was only postponed is not recorded under its request id, so that the client can repeat it. */
-function isRemembered(operation: Operation, { code }: Outcome): boolean {
+function isRemembered(operation: Operation, { code, family }: Outcome): boolean {
+  if (family === 'range') return false;
   return !isRead(operation) && code !== KeyValueCode.mustRetry;
 }
 
 function execute(contents: Contents, moment: Moment): Change {
   const { index, command, apart } = moment;
   const { operation } = command;
+  const refused = fenced(contents, operation, command.basis);
+  if (refused !== undefined) return { contents, ...refused };
   const blockers = intentsIn(contents, operation);
   if (blockers.length > 0) {
     const reason = `${nameIn(operation)} is about to be written by the transaction ${blockers.join(', ')}`;
@@ -197,6 +217,20 @@ function execute(contents: Contents, moment: Moment): Change {
     case 'Settle':
     case 'Finish':
       return writeTransaction(contents, moment, operation);
+    case 'ChangeMap':
+      return changeMap(contents, command, operation);
+    case 'BeginSending':
+    case 'BeginReceiving':
+    case 'ImportRange':
+    case 'FreezeRange':
+    case 'CedeRange':
+    case 'ActivateRange':
+    case 'CancelMove':
+    case 'PurgeRange':
+      return writeMove(contents, moment, operation);
+    case 'ExportRange':
+    case 'MeasureRange':
+      return { contents, outcome: refusalOf(operation, 'errored'), reason: 'this read is not for the log' };
     case 'AskEntity':
       return {
         contents,
@@ -226,11 +260,19 @@ export function executeRead(contents: Contents, operation: ReadOperation): Outco
 
 /** The same, with the reason for a refusal. `atHand` gives access to separated values and archived revisions. */
 export function answerRead(
-  contents: Contents,
+  contents: Source,
   operation: ReadOperation,
   atHand: AtHand = NOTHING_AT_HAND,
 ): Answer {
+  const refused = fenced(contents, operation);
+  if (refused !== undefined) return refused;
   switch (operation.type) {
+    case 'ExportRange':
+      return exportRange(contents, operation, atHand);
+    case 'MeasureRange': {
+      const size = sizeOfSpan(contents, operation.span);
+      return { outcome: { family: 'range', code: RangeCode.done, phase: 'none', size } };
+    }
     case 'Get':
     case 'Exists':
     case 'Scan':

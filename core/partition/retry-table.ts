@@ -26,6 +26,7 @@ import {
   radixForEach,
   radixGet,
   radixSet,
+  radixVisitFrom,
   type RadixArray,
 } from '../collections/radix-array.js';
 import { logIndex, type LogIndex } from '../machine/units.js';
@@ -87,6 +88,22 @@ function hasOneBasis(requestId: RequestId): boolean {
 
 function noCodec(): string {
   return 'the retry table has encoded records, which this reader cannot decode';
+}
+
+/** Calls `visit` for the records above an index, in order, until it returns false. */
+export function forEachRetryAfter(
+  { blocks = [], records, forgotten }: RetryTable,
+  index: number,
+  codec: RetryCodec | undefined,
+  visit: (record: RetryRecord) => boolean,
+): void {
+  const after = Math.max(index, forgotten);
+  for (const { bytes, offsets, indexes } of blocks) {
+    for (let at = countUpTo(indexes, after); at < indexes.length; at += 1) {
+      if (!visit(present(codec, noCodec).decode(bytes.subarray(offsets[at], offsets[at + 1])))) return;
+    }
+  }
+  radixVisitFrom(records, after + 1, visit);
 }
 
 /** How many records the table has. */

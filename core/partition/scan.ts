@@ -19,6 +19,8 @@ import { forEachWithin } from './key-range.js';
 import { refusalOf } from '../operations/operation.js';
 import type { AtHand, VersionsOf } from './mvcc/archived-revisions.js';
 import { shownValue, sizeOf } from './value-reference.js';
+import { bucketNamed, keySpaceOf } from '../placement/partition-of-key.js';
+import { ownsKey } from './ranges/ownership.js';
 
 /** The highest number of keys on a page, whatever limit was requested. */
 export const MAX_PAGE_ITEMS = 4_096;
@@ -44,10 +46,12 @@ export interface Walked {
  * examined) or a limit is reached.
  */
 export function walkPage(
-  { keys }: Contents,
+  contents: Contents,
   operation: ScanOperation,
   visit: (key: string, entry: KeyEntry) => Step,
 ): Walked {
+  const { keys } = contents;
+  const keySpace = operation.inRange && bucketNamed(operation.prefix);
   const items = Math.min(operation.limit, MAX_PAGE_ITEMS);
   const most = keysLookedAt(items);
   let lookedAt = 0;
@@ -57,7 +61,8 @@ export function walkPage(
   forEachWithin(keys, operation, (key, entry) => {
     hasMore = shown === items || lookedAt === most;
     if (hasMore) return false;
-    const step = visit(key, entry);
+    const isServed = ownsKey(contents, key) && (keySpace === undefined || keySpaceOf(key) === keySpace);
+    const step = isServed ? visit(key, entry) : 'passed over';
     hasMore = step === 'stop';
     if (hasMore) return false;
     lookedAt += 1;

@@ -36,6 +36,8 @@ export const SessionCode = {
   mustRetry: 101,
   aborted: 102,
   alreadyLocked: 104,
+  /** A prefix lock on a registered key space. */
+  prefixLockUnsupported: 105,
   admissionRefused: 108,
   /** The operation would write or lock too many keys. It wrote nothing, and the session stays open. */
   mutationLimitReached: 113,

@@ -256,6 +256,11 @@ function committedAtOnce(
     // A lock conflict leaves no trace in the log, so a delayed copy of the request may still arrive when the lock is
     // free. And a new leader may not yet have applied the entry with which the old one committed.
     const isNewLeader = outcome.refusal === 'lostLock';
+    // A frozen range may be released again.
+    if (outcome.refusal === 'rangeQuiesced') {
+      turn.session.phase = { ...phase, tainted: true, refusal };
+      return decide(turn, { type: 'Abort' });
+    }
     const mayCome =
       (blocker !== undefined || isNewLeader || (known?.attempt ?? 0) > 0) &&
       part?.participant.ephemeral !== true;
@@ -303,6 +308,7 @@ function prepared(
   }
   // Without an answer the request may have taken effect, and so may a copy that an earlier leader got.
   if (!isRefused || outcome.refusal === 'lostLock') taint(turn);
+  if (outcome?.refusal === 'rangeQuiesced') taint(turn);
   announce(turn, failure(turn, job, outcome, reason));
   stopWaiting(turn);
   return jobDone(turn, job);
@@ -479,7 +485,9 @@ function decided(
     return wasAtOnce ? endSession(turn) : settle(turn, job, undefined);
   }
   const { attempt } = phase.jobs[job] as Job;
-  if (attempt < MAX_DECIDE_TRIES)
+  // The anchor is removed, with its records.
+  const isGone = outcome?.code === TransactionCode.doesNotExist;
+  if (attempt < MAX_DECIDE_TRIES && !isGone)
     return pause(turn, job, Math.min(20 << Math.min(attempt, 6), MAX_DECIDE_PAUSE_MS));
   // The partition may have removed the record. The leaders of the participants' groups settle what is left.
   announce(turn, {

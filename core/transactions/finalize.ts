@@ -14,7 +14,7 @@ import { mayBeShort, startStep } from './commit.js';
 import { observationOf } from './key-view.js';
 import { checksBefore, locksToCheck, withLockTerms } from './lock-checks.js';
 import type { Caller, Finalizing, Part, Verdict, Waiter } from './session-state.js';
-import { nameOfParticipant, reply, type SessionTurn } from './session-turn.js';
+import { nameOfParticipant, participantOf, reply, type SessionTurn } from './session-turn.js';
 import { answerOf, conclude, endSession } from './verdict.js';
 
 /** A caller asks to commit or to roll back. */
@@ -140,7 +140,8 @@ interface Frozen {
  * Groups the session's reads and writes by participant. The anchor is the partition of the first key written;
  * replicated keys come before ephemeral ones.
  */
-function partsOf({ session, context }: SessionTurn): Frozen {
+function partsOf(turn: SessionTurn): Frozen {
+  const { session, context } = turn;
   const parts = new Map<
     string,
     { readonly participant: Participant; readonly writes: StagedWrite[]; readonly reads: Observation[] }
@@ -155,8 +156,11 @@ function partsOf({ session, context }: SessionTurn): Frozen {
   let anchor: GroupId | undefined;
   // Replicated keys come before ephemeral ones.
   mapForEach(session.keys, (_, view) => {
-    const { participant, staged, observed, key } = view;
+    const { staged, observed, key } = view;
     if (staged === undefined && !observed) return;
+    // Revisions move with their keys, so the present owner can validate what an earlier one has shown.
+    const participant =
+      context.map === undefined ? view.participant : participantOf(turn, key, view.participant);
     const part = partAt(participant);
     if (observed) part.reads.push(observationOf(view));
     if (staged === undefined) return;

@@ -25,6 +25,7 @@ import {
   type InSpace,
   type SessionTurn,
 } from './session-turn.js';
+import { firstLocks, PART_MARK, type LockParts, type NamedNeed } from './lock-parts.js';
 
 type Wanted = Pick<LockInTransaction, 'need' | 'also' | 'leaseMs' | 'once' | 'ephemeral'>;
 
@@ -41,8 +42,12 @@ export function holds(turn: SessionTurn, need: LockNeed, space: InSpace): boolea
   return heldLock(turn, need, space) !== undefined;
 }
 
-function heldLock({ session, context }: SessionTurn, need: LockNeed, space: InSpace): HeldLock | undefined {
-  const held = mapGet(session.locks, nameOfLock(need, space));
+function heldLock(turn: SessionTurn, need: LockNeed, space: InSpace): HeldLock | undefined {
+  return lockNamed(turn, nameOfLock(need, space));
+}
+
+function lockNamed({ session, context }: SessionTurn, name: string): HeldLock | undefined {
+  const held = mapGet(session.locks, name);
   return held?.until === undefined || held.until > context.now.monotonic ? held : undefined;
 }
 
@@ -54,18 +59,40 @@ export function newLocksOf({ session }: SessionTurn, operation: SessionOperation
     .filter((name) => mapGet(session.locks, name) === undefined);
 }
 
-/** Requests the lock that an operation needs. */
+function namedNeeds(wanted: Wanted): readonly NamedNeed[] {
+  return needsOf(wanted).map((need) => ({ need, name: nameOfLock(need, wanted) }));
+}
+
+/** The partition that is asked for the locks, and those that it is asked for. */
+export function requestedLocks(
+  turn: SessionTurn,
+  operation: SessionOperation,
+  locks: LockParts | undefined,
+): Pick<LockParts, 'here'> & { readonly participant: Participant } {
+  if (locks !== undefined) return { participant: { group: locks.group }, here: locks.here };
+  const wanted = wantedBy(operation);
+  return { participant: participantOfLock(turn, wanted.need, wanted), here: namedNeeds(wanted) };
+}
+
+/**
+ * Requests the lock that an operation needs.
+ *
+ * @param left what is still missing of locks that lie in several ranges.
+ */
 export function acquire(
   turn: SessionTurn,
   operationId: string,
   operation: SessionOperation,
   wanted: Wanted,
+  left?: readonly NamedNeed[],
 ): void {
-  const { session } = turn;
+  const { session, context } = turn;
   const { need, leaseMs, once } = wanted;
   const space = spaceOf(wanted);
-  const participant = participantOfLock(turn, need, space);
-  const needs = needsOf(wanted);
+  const locks =
+    context.map && space.ephemeral !== true ? firstLocks(context.map, left ?? namedNeeds(wanted)) : undefined;
+  const { participant, here } = requestedLocks(turn, operation, locks);
+  const needs = here.map((named) => named.need);
   const isShownMore = needs.some((each) => {
     if (each.type !== 'KeyLock') return false;
     const view = viewOf(turn, each.key, space);
@@ -75,7 +102,7 @@ export function acquire(
   session.lockedAt = mapSet(session.lockedAt, nameOfParticipant(participant), participant);
   ask(
     turn,
-    { type: 'ForOperation', operationId, operation, step: 'Lock' },
+    { type: 'ForOperation', operationId, operation, step: 'Lock', ...(locks && { locks }) },
     {
       type: 'AcquireTransactionLocks',
       ...participant,
@@ -100,13 +127,14 @@ export function lockGranted(
   turn: SessionTurn,
   operation: SessionOperation,
   granted: TransactionOutcome,
+  locks?: LockParts,
 ): void {
   const { keys = NO_KEYS } = granted;
   const wanted = wantedBy(operation);
-  const { need, leaseMs } = wanted;
+  const { leaseMs } = wanted;
   const space = spaceOf(wanted);
-  const participant = participantOfLock(turn, need, space);
-  for (const each of needsOf(wanted)) recordLock(turn, each, leaseMs, participant, granted);
+  const { participant, here } = requestedLocks(turn, operation, locks);
+  for (const each of here) recordLock(turn, each, leaseMs, participant, granted);
   if (keys.length === 0) return;
   const { session } = turn;
   const shown = session.nextAsk;
@@ -140,21 +168,22 @@ const NO_KEYS: readonly CommittedKey[] = [];
 
 function recordLock(
   turn: SessionTurn,
-  need: LockNeed,
+  { need, name }: NamedNeed,
   leaseMs: number,
   participant: Participant,
   granted: TransactionOutcome,
 ): void {
   const { session, context } = turn;
-  const name = nameOfLock(need, participant);
-  const wasHeld = holds(turn, need, participant);
+  const known = lockNamed(turn, name);
+  const wasHeld = known !== undefined;
   // A lock for the whole session stays so when a later request asks for a shorter time.
   const lasts = leaseMs === 0 || (wasHeld && mapGet(session.locks, name)?.until === undefined);
   // A new leader grants the lock again, but others may have had it in between.
-  const { lockTerm, grant } = heldLock(turn, need, participant) ?? granted;
+  const { lockTerm, grant } = known ?? granted;
   const held: HeldLock = {
     need,
-    participant,
+    // The same holds for a partition to which the range has moved. The commit asks the one that granted it first.
+    participant: known?.participant ?? participant,
     ...(!lasts && { until: monotonicMs(context.now.monotonic + leaseMs) }),
     ...(lockTerm !== undefined && { lockTerm }),
     ...(grant !== undefined && { grant }),
@@ -213,6 +242,8 @@ export function release(turn: SessionTurn, operationId: string, operation: Unloc
   const { need } = operation;
   const name = nameOfLock(need, operation);
   const held = mapGet(session.locks, name);
+  if (need.type !== 'KeyLock' && releaseParts(turn, operationId, operation, name, held === undefined))
+    return true;
   if (held === undefined) return false;
   if (need.type === 'KeyLock' && viewOf(turn, need.key, operation)?.staged !== undefined) return false;
   session.locks = mapDelete(session.locks, name);
@@ -222,6 +253,31 @@ export function release(turn: SessionTurn, operationId: string, operation: Unloc
     { type: 'ReleaseTransactionLocks', ...held.participant, transaction: session.id, needs: [need] },
   );
   return true;
+}
+
+/** Releases a lock that was taken range by range. Returns whether the operation waits for an answer, which is that of the last part. */
+function releaseParts(
+  turn: SessionTurn,
+  operationId: string,
+  operation: UnlockInTransaction,
+  name: string,
+  mayWait: boolean,
+): boolean {
+  const { session } = turn;
+  const start = name + PART_MARK;
+  const parts: [string, HeldLock][] = [];
+  mapForEach(session.locks, (known, held) => known.startsWith(start) && parts.push([known, held]) > 0, start);
+  parts.forEach(([known, { participant, need }], i) => {
+    session.locks = mapDelete(session.locks, known);
+    ask(
+      turn,
+      mayWait && i === parts.length - 1
+        ? { type: 'ForOperation', operationId, operation, step: 'Unlock' }
+        : { type: 'Renewal' },
+      { type: 'ReleaseTransactionLocks', ...participant, transaction: session.id, needs: [need] },
+    );
+  });
+  return mayWait && parts.length > 0;
 }
 
 /** Renews all locks that last for the whole session. */

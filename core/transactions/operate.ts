@@ -19,6 +19,7 @@ import { groupOfOperation, refusal } from '../operations/operation.js';
 import { TransactionCode, type TransactionOutcome } from '../operations/transaction-command.js';
 import {
   SessionCode,
+  type LockInTransaction,
   type OperateInTransaction,
   type SessionAnswer,
   type SessionOperation,
@@ -26,7 +27,16 @@ import {
 import { digestOf } from './digest.js';
 import { abandon, drained } from './finalize.js';
 import { baseOf, ownValue, readsFirst, readView, sameBase, writeView } from './key-view.js';
-import { acquire, acquireKey, holds, isShown, lockRefused, lockGranted, release } from './locks.js';
+import {
+  acquire,
+  acquireKey,
+  holds,
+  isShown,
+  lockRefused,
+  lockGranted,
+  release,
+  requestedLocks,
+} from './locks.js';
 import { countWrite, refusedLocks, refusedWrite } from './mutation-limit.js';
 import { mergePage } from './page.js';
 import {
@@ -53,6 +63,9 @@ import {
   type SessionTurn,
 } from './session-turn.js';
 import { statementRead } from './statement-snapshot.js';
+import { isRegistered } from '../placement/partition-map.js';
+import { bucketNamed } from '../placement/partition-of-key.js';
+import { firstPart, isOutdated } from '../placement/routing.js';
 
 type PointRead = GetOperation | ExistsOperation;
 type ForOperation = Extract<Asked, { readonly type: 'ForOperation' }>;
@@ -124,7 +137,7 @@ function advance(turn: SessionTurn, id: string, operation: SessionOperation, isL
           'a yielding transaction cannot lock a prefix or a range: read it without a lock, or use the conflict policy "normal"';
         return conclude(turn, id, { family: 'session', code: SessionCode.invalidInput, reason }, 'transient');
       }
-      const refused = refusedLocks(turn, operation);
+      const refused = refusedPrefix(turn, operation) ?? refusedLocks(turn, operation);
       if (refused !== undefined) return conclude(turn, id, refused, 'transient');
       return acquire(turn, id, operation, operation);
     }
@@ -136,6 +149,18 @@ function advance(turn: SessionTurn, id: string, operation: SessionOperation, isL
     default:
       return unreachable(operation);
   }
+}
+
+/** Scripts, which ask only once, get a range lock instead. */
+function refusedPrefix(
+  { context: { map } }: SessionTurn,
+  { need, once, ephemeral }: LockInTransaction,
+): SessionAnswer | undefined {
+  if (map === undefined || need.type !== 'PrefixLock' || once === true || ephemeral === true)
+    return undefined;
+  if (!isRegistered(map, bucketNamed(need.prefix))) return undefined;
+  const reason = `"${bucketNamed(need.prefix)}" is divided into key ranges, and has no prefix lock: take a range lock`;
+  return { family: 'session', code: SessionCode.prefixLockUnsupported, reason };
 }
 
 function write(turn: SessionTurn, id: string, operation: SessionWrite, isLocked: boolean): void {
@@ -268,7 +293,64 @@ function readPast(
   operation: PointRead | ScanOperation,
   { statement: _, ...past }: PointRead | ScanOperation,
 ): void {
-  ask(turn, { type: 'ForOperation', operationId, operation, step: 'Past' }, past);
+  const asked = { type: 'ForOperation', operationId, operation, step: 'Past' } as const;
+  if (operation.statement === true && past.type === 'Scan') askPage(turn, asked, past);
+  else ask(turn, asked, past);
+}
+
+/** A page that the commit validates lies in one partition, so it ends at the border of a range. */
+function askPage(turn: SessionTurn, asked: ForOperation, request: ScanOperation): void {
+  const { map } = turn.context;
+  const first = map && request.group === undefined ? firstPart(map, request) : undefined;
+  if (first === undefined) return ask(turn, asked, request);
+  const part = { ...first.part, group: first.partition, inRange: true } as const;
+  ask(turn, { ...asked, part }, part);
+}
+
+/** The scan as far as it was read. */
+function scanned(operation: ScanOperation, part: ScanOperation | undefined): ScanOperation {
+  return part?.group === undefined
+    ? operation
+    : { ...operation, group: part.group, inRange: true, ...(part.to && { to: part.to }) };
+}
+
+/** Answers a scan. At the border of a range more follows, and a page that has reached no key continues there. */
+function concludePage(
+  turn: SessionTurn,
+  { operationId, part }: ForOperation,
+  operation: ScanOperation,
+  page: PageOutcome,
+): void {
+  const border = part?.to;
+  const isAtBorder =
+    border !== undefined &&
+    !page.hasMore &&
+    (border.key !== operation.to?.key || operation.to.inclusive !== border.inclusive);
+  if (isAtBorder && page.lastKey === '')
+    return scan(turn, operationId, { ...operation, from: { key: border.key, inclusive: true } });
+  conclude(turn, operationId, operated(isAtBorder ? { ...page, hasMore: true } : page), 'read');
+}
+
+/** Whether the request was refused because its keys have moved. This node knows by now where they are. */
+function wasOutdated(turn: SessionTurn, { operation, step, part, locks }: ForOperation): boolean {
+  const { map } = turn.context;
+  if (map === undefined) return false;
+  if (operation.type === 'Scan')
+    return (
+      operation.group === undefined &&
+      (step === 'Read' || operation.statement === true) &&
+      isOutdated(map, part ?? operation)
+    );
+  if (step !== 'Lock') return false;
+  const { participant, here } = requestedLocks(turn, operation, locks);
+  const needs = here.map(({ need }) => need);
+  return isOutdated(map, {
+    type: 'AcquireTransactionLocks',
+    ...participant,
+    transaction: turn.session.id,
+    needs,
+    leaseMs: 0,
+  });
 }
 
 /**
@@ -309,7 +391,7 @@ function scan(turn: SessionTurn, operationId: string, operation: ScanOperation):
     return readPast(turn, operationId, operation, { ...present, at: wanted });
   }
   const asked = mode === undefined || mode === 'stale' ? present : { ...present, mode };
-  ask(turn, { type: 'ForOperation', operationId, operation, step: 'Read' }, asked);
+  askPage(turn, { type: 'ForOperation', operationId, operation, step: 'Read' }, asked);
 }
 
 /**
@@ -333,6 +415,8 @@ export function operationAnswered(turn: SessionTurn, asked: ForOperation, told: 
   const { operationId, operation, step } = asked;
   if (told.type === 'Lost') return answerRetry(turn, operationId, told.reason);
   const { outcome, reason } = told;
+  if (outcome.code === KeyValueCode.mustRetry && wasOutdated(turn, asked))
+    return advance(turn, operationId, operation, false);
   if (outcome.family === 'transaction') return lockAnswered(turn, asked, outcome, reason);
   if (outcome.family !== undefined && outcome.family !== 'page') {
     return answerRetry(turn, operationId, 'the partition answered something else');
@@ -343,11 +427,15 @@ export function operationAnswered(turn: SessionTurn, asked: ForOperation, told: 
     outcome.code === KeyValueCode.exists ||
     outcome.code === KeyValueCode.doesNotExist;
   if (isFound && 'statement' in operation) {
+    if (operation.type === 'Scan') {
+      const page = statementRead(turn, scanned(operation, asked.part), outcome);
+      if (page.family === 'page') return concludePage(turn, asked, operation, page);
+    }
     return conclude(turn, operationId, operated(statementRead(turn, operation, outcome)), 'read');
   }
   if (step === 'Past' || !isFound) return conclude(turn, operationId, operated(outcome, reason), 'read');
   if (outcome.family === 'page') {
-    if (operation.type === 'Scan') pageRead(turn, operationId, operation, outcome);
+    if (operation.type === 'Scan') pageRead(turn, asked, operation, outcome);
     return;
   }
   if ('key' in operation) keyRead(turn, operationId, operation, outcome);
@@ -382,8 +470,9 @@ function moved(turn: SessionTurn, key: string): void {
   abandon(turn, { type: 'Aborted', refusal: 'conflict', reason });
 }
 
-function pageRead(turn: SessionTurn, id: string, operation: ScanOperation, page: PageOutcome): void {
+function pageRead(turn: SessionTurn, asked: ForOperation, whole: ScanOperation, page: PageOutcome): void {
   const { session, context } = turn;
+  const operation = scanned(whole, asked.part);
   const group = groupOfOperation(operation, context.partitions);
   const participant = operation.ephemeral === true ? ({ group, ephemeral: true } as const) : { group };
   const merged = mergePage(session.keys, participant, operation, page, stampNow(turn));
@@ -392,12 +481,12 @@ function pageRead(turn: SessionTurn, id: string, operation: ScanOperation, page:
   const { prefix, from, to, at } = observation;
   const name = JSON.stringify([nameOfParticipant(participant), prefix, from, to, at]);
   session.ranges = mapSet(session.ranges, name, { participant, observation });
-  conclude(turn, id, operated(outcome), 'read');
+  concludePage(turn, asked, whole, outcome);
 }
 
 function lockAnswered(
   turn: SessionTurn,
-  { operationId, operation, step }: ForOperation,
+  { operationId, operation, step, locks }: ForOperation,
   outcome: TransactionOutcome,
   reason: string | undefined,
 ): void {
@@ -406,8 +495,10 @@ function lockAnswered(
   }
   switch (outcome.code) {
     case TransactionCode.locked:
-      if (step === 'Lock') lockGranted(turn, operation, outcome);
+      if (step === 'Lock') lockGranted(turn, operation, outcome, locks);
       if (operation.type === 'LockInTransaction') {
+        if (locks !== undefined && locks.rest.length > 0)
+          return acquire(turn, operationId, operation, operation, locks.rest);
         return conclude(turn, operationId, { family: 'session', code: SessionCode.locked }, 'write');
       }
       return advance(turn, operationId, operation, true);

@@ -15,6 +15,7 @@ import type { Participant, RangeObservation } from '../operations/transaction-co
 import { itemOf } from './key-view.js';
 import type { KeyView } from './session-state.js';
 import { placeOf } from './session-turn.js';
+import { bucketNamed, keySpaceOf } from '../placement/partition-of-key.js';
 
 export type MergedPage =
   | { readonly type: 'Page'; readonly outcome: PageOutcome; readonly observation: RangeObservation }
@@ -68,7 +69,7 @@ function laterOf(a: string, b: string): string {
 function viewsWithin(
   keys: OrderedMap<KeyView>,
   { group, ephemeral }: Participant,
-  { prefix, from, to }: ScanOperation,
+  { prefix, from, to, inRange }: ScanOperation,
 ): readonly KeyView[] {
   const space = ephemeral === true ? { ephemeral } : {};
   const placed = (bound: KeyBound): KeyBound => ({ ...bound, key: placeOf(bound.key, space) });
@@ -79,7 +80,9 @@ function viewsWithin(
   };
   const views: KeyView[] = [];
   forEachWithin(keys, range, (_, view) => {
-    if (view.participant.group === group && !view.key.startsWith(RESERVED_KEY_PREFIX)) views.push(view);
+    const isHere =
+      inRange === true ? keySpaceOf(view.key) === bucketNamed(prefix) : view.participant.group === group;
+    if (isHere && !view.key.startsWith(RESERVED_KEY_PREFIX)) views.push(view);
     return true;
   });
   return views;

@@ -15,7 +15,7 @@ import {
 } from '../operations/key-value-command.js';
 import { MAX_PAGE_ITEMS } from '../partition/scan.js';
 import type { LockNeed } from '../operations/transaction-command.js';
-import { FIRST_PARTITION, partitionOfKey, partitionOfKeySpace } from '../placement/partition-of-key.js';
+import { partitionOfKey, partitionOfKeySpace } from '../placement/partition-of-key.js';
 import {
   ScriptCode,
   type Answer,
@@ -27,6 +27,8 @@ import {
 } from '../script/effects.js';
 import { bucketOf } from '../script/independence.js';
 import type { LockInTransaction } from './calls.js';
+import { headOf, isRegistered, mapIn, partitionsOf, type PartitionMap } from '../placement/partition-map.js';
+import { routeLock } from '../placement/routing.js';
 
 /** The last timestamp within a millisecond. */
 export function endOf(ms: number): Timestamp {
@@ -47,8 +49,12 @@ export type StoreCallStep =
   { readonly type: 'Ask'; readonly call: StoreCall } | { readonly type: 'Done'; readonly answer: Answer };
 
 /** The first store operation. An extension without an end has an expiry of 0, which only sessions accept. */
-export function storeCallOf(asked: StoreOperation, partitions: number): StoreCall {
-  if ('prefix' in asked) return pageCall(asked, partitions);
+export function storeCallOf(
+  asked: StoreOperation,
+  partitions: number,
+  map: PartitionMap = mapIn(partitions),
+): StoreCall {
+  if ('prefix' in asked) return pageCall(asked, map);
   return { asked, next: pointOperation(asked), groups: [], found: [] };
 }
 
@@ -99,21 +105,27 @@ function setOperation(asked: ScriptSet, compareValue: Value): SetOperation {
   };
 }
 
-function pageCall(asked: ScriptPageRead, partitions: number): StoreCall {
-  const groups =
-    asked.type === 'Bucket'
-      ? [partitionOfKeySpace(asked.prefix, partitions)]
-      : Array.from({ length: partitions }, (_, i) => (FIRST_PARTITION + i) as GroupId);
+function pageCall(asked: ScriptPageRead, map: PartitionMap): StoreCall {
+  if (asked.type === 'Bucket' && asked.ephemeral !== true && isRegistered(map, asked.prefix))
+    return { asked, next: scanOperation(asked, {}, undefined), groups: [], found: [] };
+  const groups = asked.type === 'Bucket' ? [partitionOfKeySpace(asked.prefix, map.pool)] : partitionsOf(map);
   const [group, ...others] = groups as [GroupId, ...GroupId[]];
-  return { asked, next: scanOperation(asked, group, undefined), groups: others, found: [] };
+  const place = { group, afterMove: headOf(map).lastMove };
+  return { asked, next: scanOperation(asked, place, undefined), groups: others, found: [] };
 }
 
-function scanOperation(asked: ScriptPageRead, group: GroupId, after: string | undefined): ScanOperation {
+/** All pages of one read go by the same partition map. */
+function scanOperation(
+  asked: ScriptPageRead,
+  { group, afterMove = 0 }: Pick<ScanOperation, 'group' | 'afterMove'>,
+  after: string | undefined,
+): ScanOperation {
   const { type, prefix, asOfMs } = asked;
   return {
     type: 'Scan',
     prefix: type === 'Bucket' ? `${prefix}/` : prefix,
-    group,
+    ...(group !== undefined && { group }),
+    ...(afterMove > 0 && { afterMove }),
     limit: MAX_PAGE_ITEMS,
     ...(after !== undefined && { from: { key: after, inclusive: false } }),
     ...(asOfMs !== undefined && { at: endOf(asOfMs) }),
@@ -190,15 +202,14 @@ function pageAnswered(call: StoreCall, page: PageOutcome, reason: string | undef
   const all = [...found, ...items.map(entryOf)];
   if (all.length < asked.limit) {
     const [group, ...others] = groups;
-    const here = next.group as GroupId;
     if (page.hasMore && page.lastKey !== '') {
       return {
         type: 'Ask',
-        call: { ...call, found: all, next: scanOperation(asked, here, page.lastKey) },
+        call: { ...call, found: all, next: scanOperation(asked, next, page.lastKey) },
       };
     }
     if (group !== undefined) {
-      const there = scanOperation(asked, group, undefined);
+      const there = scanOperation(asked, { ...next, group }, undefined);
       return { type: 'Ask', call: { asked, found: all, groups: others, next: there } };
     }
   }
@@ -218,9 +229,13 @@ const MAX_LOCKS_AT_ONCE = 1_024;
  * The lock requests of a script: one for each participant, one after the other, in an order that is the same for all
  * scripts. So two scripts that need the same locks cannot block each other.
  */
-export function locksInOrder(locks: readonly ScriptLock[], partitions: number): readonly LockInTransaction[] {
+export function locksInOrder(
+  locks: readonly ScriptLock[],
+  partitions: number,
+  map?: PartitionMap,
+): readonly LockInTransaction[] {
   const wanted = locks
-    .map((lock) => ({ group: groupOf(lock, partitions), name: nameOf(lock), lock }))
+    .map((lock) => ({ group: groupOf(lock, partitions, map), name: nameOf(lock), lock }))
     .sort((a, b) => a.group - b.group || (a.name < b.name ? -1 : a.name > b.name ? 1 : 0));
   const asked: LockInTransaction[] = [];
   let from = 0;
@@ -234,7 +249,8 @@ export function locksInOrder(locks: readonly ScriptLock[], partitions: number): 
   return asked;
 }
 
-function groupOf(lock: ScriptLock, partitions: number): GroupId {
+function groupOf(lock: ScriptLock, partitions: number, map: PartitionMap | undefined): GroupId {
+  if (map !== undefined && lock.ephemeral !== true) return routeLock(map, needOf(lock));
   return lock.type === 'Key'
     ? partitionOfKey(lock.key, partitions)
     : partitionOfKeySpace(lock.bucket, partitions);

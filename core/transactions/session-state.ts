@@ -12,7 +12,12 @@ import type { Clocks } from '../machine/machine.js';
 import type { GroupId, LogIndex, MonotonicMs, Term } from '../machine/units.js';
 import type { Outcome } from '../operations/command.js';
 import type { CommitRefusal } from '../operations/commit-refusal.js';
-import type { KeyValueOperation, KeyValueRead, Value } from '../operations/key-value-command.js';
+import type {
+  KeyValueOperation,
+  KeyValueRead,
+  ScanOperation,
+  Value,
+} from '../operations/key-value-command.js';
 import type {
   Decision,
   LockNeed,
@@ -33,6 +38,8 @@ import type {
   SessionOperation,
   SessionOptions,
 } from './calls.js';
+import type { PartitionMap } from '../placement/partition-map.js';
+import type { LockParts } from './lock-parts.js';
 
 /** The highest number of concurrent operations in a session, and of operations in total. */
 export const MAX_PENDING_OPERATIONS = 4_096;
@@ -244,6 +251,10 @@ export type Asked =
       readonly operationId: string;
       readonly operation: SessionOperation;
       readonly step: 'Lock' | 'Read' | 'Past' | 'Unlock';
+      /** Where there is a partition map: the locks that are asked for, and those that follow. */
+      readonly locks?: LockParts;
+      /** For a scan of a registered key space: the part that lies in one range. */
+      readonly part?: ScanOperation;
     }
   | { readonly type: 'ForFinalizing'; readonly step: FinalizingStep; readonly job: number }
   | { readonly type: 'Renewal' };
@@ -291,8 +302,10 @@ export type SessionEffect =
 
 export interface SessionContext {
   readonly now: Clocks;
-  /** The number of partitions in the cluster. */
+  /** The number of hashed partitions. */
   readonly partitions: number;
+  /** Absent while there is none. */
+  readonly map?: PartitionMap | undefined;
   /** Whether commits may be short; see `Finalizing`. */
   readonly shortCommits?: boolean;
   /** The most keys that a session may write, and locks that it may hold; 0 or absent for no limit. */

@@ -3,7 +3,12 @@
 import type { Timestamp } from '../clock/hybrid-clock.js';
 import { mapGet, mapSet } from '../collections/ordered-map.js';
 import { radixSet } from '../collections/radix-array.js';
-import { bucketNamed, partitionOfKey, partitionOfKeySpace } from '../placement/partition-of-key.js';
+import {
+  bucketNamed,
+  keySpaceOf,
+  partitionOfKey,
+  partitionOfKeySpace,
+} from '../placement/partition-of-key.js';
 import type { LockNeed, Participant } from '../operations/transaction-command.js';
 import type { SessionAnswer } from './calls.js';
 import type {
@@ -16,6 +21,7 @@ import type {
   SessionEffect,
   SessionState,
 } from './session-state.js';
+import { routeKey } from '../placement/routing.js';
 
 type Mutable<T> = { -readonly [Field in keyof T]: T[Field] };
 
@@ -50,14 +56,16 @@ export function stampNow({ session, context }: SessionTurn): Timestamp {
 export type InSpace = { readonly ephemeral?: true };
 
 export function participantOf({ context }: SessionTurn, key: string, { ephemeral }: InSpace): Participant {
-  const group = partitionOfKey(key, context.partitions);
+  const { map, partitions } = context;
+  const group =
+    map === undefined || ephemeral === true ? partitionOfKey(key, partitions) : routeKey(map, key);
   return ephemeral === true ? { group, ephemeral } : { group };
 }
 
-/** The partition that stores a lock. */
+/** The hashed partition of a lock. */
 export function participantOfLock(turn: SessionTurn, need: LockNeed, { ephemeral }: InSpace): Participant {
-  if (need.type === 'KeyLock') return participantOf(turn, need.key, { ...(ephemeral && { ephemeral }) });
-  const group = partitionOfKeySpace(bucketNamed(need.prefix), turn.context.partitions);
+  const keySpace = need.type === 'KeyLock' ? keySpaceOf(need.key) : bucketNamed(need.prefix);
+  const group = partitionOfKeySpace(keySpace, turn.context.partitions);
   return ephemeral === true ? { group, ephemeral } : { group };
 }
 

@@ -16,7 +16,7 @@ import {
 import { groupOfOperation } from '../operations/operation.js';
 import type { Participant, RangeObservation } from '../operations/transaction-command.js';
 import { mergePage } from './page.js';
-import { nameOfParticipant, stampNow, viewOf, type SessionTurn } from './session-turn.js';
+import { nameOfParticipant, participantOf, stampNow, viewOf, type SessionTurn } from './session-turn.js';
 
 /** What a statement sees, given what was committed at its time. A key that the transaction has set or deleted needs no such read. */
 export function statementRead(
@@ -24,7 +24,10 @@ export function statementRead(
   operation: KeyValueRead,
   past: KeyValueOutcome | PageOutcome,
 ): KeyValueOutcome | PageOutcome {
-  const group = groupOfOperation(operation, turn.context.partitions);
+  const group =
+    operation.type === 'Scan'
+      ? groupOfOperation(operation, turn.context.partitions)
+      : participantOf(turn, operation.key, operation).group;
   const participant: Participant = operation.ephemeral === true ? { group, ephemeral: true } : { group };
   if (operation.type === 'Scan') {
     assert(past.family === 'page', () => 'a scan was not answered with a page');

@@ -17,6 +17,7 @@ import type { PartitionState } from '../partition/partition.js';
 import { recordOf } from '../partition/transactions/transaction-records.js';
 import { preparedIn } from '../partition/transactions/write-intents.js';
 import { timestampOf } from '../transactions/names.js';
+import type { KeySpan } from '../placement/key-span.js';
 
 export type ChangeKind = 'set' | 'deleted' | 'extended';
 
@@ -48,8 +49,19 @@ export interface StateReplaced {
   readonly lastModified: Timestamp;
 }
 
+/** The entry at `index` has ceded a range, or activated one. */
+export interface RangeMoved {
+  readonly type: 'RangeMoved';
+  readonly partition: GroupId;
+  readonly index: LogIndex;
+  readonly at: Timestamp;
+  readonly move: number;
+  readonly span: KeySpan;
+  readonly phase: 'ceded' | 'active';
+}
+
 /** What a step of a node reports in `Step.notices`. */
-export type ChangeNotice = KeyChange | StateReplaced;
+export type ChangeNotice = KeyChange | StateReplaced | RangeMoved;
 
 /** An entry that was applied for the first time under its request id. */
 export interface AppliedEntry {

@@ -101,7 +101,7 @@ export function followStep(feed: Feed, { state, notices }: NodeStep): void {
   let crowded: ChangeHistory | undefined;
   for (const notice of notices as readonly ChangeNotice[]) {
     if (notice.type === 'StateReplaced') replace(feed, notice);
-    else if (!notice.key.startsWith(RESERVED_KEY_PREFIX)) {
+    else if (notice.type === 'Change' && !notice.key.startsWith(RESERVED_KEY_PREFIX)) {
       const history = historyOf(feed, notice.partition);
       dispatch(feed, appendChange(history, notice));
       feed.bytesSinceTrim += bytesOfChange(notice);

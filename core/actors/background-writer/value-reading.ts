@@ -43,6 +43,7 @@ import {
 } from './values.js';
 import type { Page } from '../../collections/tree-node.js';
 import { isLeafPage } from '../../partition/paging/paged-maps.js';
+import { RETRY_CODEC } from '../../wire/records/retry-blocks.js';
 
 /** Values by the entries that wrote them. */
 type Values = RadixArray<Uint8Array>;
@@ -111,6 +112,7 @@ function tryToAnswer(
   const given = answerRead(image, operation, {
     valueOf: (reference) => bytesOf(reference) ?? NO_BYTES,
     versionsOf: ({ versions }) => versionsIn(bytesOf(versions)),
+    retryCodec: RETRY_CODEC,
   });
   const { loaded, missing } = gather(own, group, references, before);
   return { given, loaded, missing };

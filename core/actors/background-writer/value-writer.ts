@@ -82,6 +82,7 @@ export function applied(
   for (const page of removed) {
     forEachOfPage(page, (reference) => supersede(turn, own, group, index, reference));
   }
+  for (const reference of pages.values ?? EMPTY_LIST) supersede(turn, own, group, index, reference);
   for (const key of keysOf(before, operation)) {
     const was = mapGet(before.keys, key);
     const is = mapGet(after.keys, key);

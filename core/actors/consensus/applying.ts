@@ -31,7 +31,13 @@ import { answerApplied } from './proposals.js';
 import { addKeyBytes, isLeading, setKeyBytes, type Consensus, type OpenGroup, type Waiter } from './state.js';
 import { PageFault, type Page } from '../../collections/tree-node.js';
 import { missingForCommand } from '../../partition/paging/footprint.js';
-import { bytesInMemory, measure, takeStalePages, WRITE_BYTES } from '../../partition/paging/paged-maps.js';
+import {
+  bytesInMemory,
+  KEYS,
+  measure,
+  takeStalePages,
+  WRITE_BYTES,
+} from '../../partition/paging/paged-maps.js';
 import { writtenBy } from '../written-keys.js';
 import { loadForLog } from './page-faults.js';
 import type { StagedWrite } from '../../operations/transaction-command.js';
@@ -62,7 +68,7 @@ export function applyCommitted(turn: Turn, own: Consensus, opened: OpenGroup): v
       const isOff = isOwn && command !== undefined && isPutOff(turn, opened, command, given, waiter.replyTo);
       const read = isOwn && command !== undefined ? readShown(command, given) : undefined;
       const result = isOwn
-        ? executed(given, index)
+        ? executed(given, index, command?.basis)
         : tryAgain(opened, 'another leader put a different entry in place of the write');
       for (const replyTo of isOff ? EMPTY_LIST : waiter.replyTo) {
         if (read === undefined) answerApplied(turn, group, waiter.operation, replyTo, result);
@@ -90,6 +96,8 @@ export function hasAppliedEnough({ partition, before }: OpenGroup): boolean {
 
 /** At most so much more memory is taken by the keys after a command. */
 function addedBy(before: PartitionState, { operation }: Command): number {
+  if (operation.type === 'ImportRange')
+    return operation.keys.reduce((sum, { stored }) => sum + KEYS.weigh(stored.key, stored.entry), 0);
   if (operation.type !== 'CommitAtOnce' && operation.type !== 'Settle') return addedByWrite(operation);
   return writtenBy(before, operation).reduce((sum, write) => sum + addedByWrite(write), 0);
 }
@@ -113,10 +121,11 @@ function isPutOff(
   turn: Turn,
   opened: OpenGroup,
   { requestId, basis, operation }: Command,
-  { outcome }: PartitionAnswer,
+  { outcome, fence }: PartitionAnswer,
   addresses: Waiter['replyTo'],
 ): boolean {
   if (outcome.code !== KeyValueCode.mustRetry || !isLeading(opened)) return false;
+  if (fence !== undefined) return false;
   const [on] = intentsIn(opened.partition, operation);
   if (on === undefined) return false;
   const { group } = opened.raft;
@@ -233,6 +242,19 @@ function applyEntry(turn: Turn, opened: OpenGroup, index: LogIndex, payload: Uin
   if (after.keys !== before.keys && group !== META_GROUP) {
     const entry = { group, command: command.value, outcome: applied.outcome, before, after };
     for (const change of changesOfEntry(entry)) notify(turn, change);
+  }
+  if (after.ownership?.ranges !== before.ownership?.ranges && after.ownership !== undefined) {
+    const { span, phase, move } = after.ownership.transfer;
+    if (phase === 'ceded' || phase === 'active')
+      notify(turn, {
+        type: 'RangeMoved',
+        partition: group,
+        index,
+        at: after.lastModified,
+        move,
+        span,
+        phase,
+      });
   }
   if (after.past !== before.past || (after.keys !== before.keys && !isPlainSet(turn, command.value))) {
     const { operation } = command.value;

@@ -13,7 +13,7 @@ import type { Execution } from '../../messages/execution.js';
 import { intentsIn, isAhead } from '../../partition/transactions/blocking.js';
 import type { Lapse, Outcome, ReadOperation } from '../../operations/command.js';
 import { knowsFloor, setFloor } from '../../partition/mvcc/holds.js';
-import { isRead, refusalOf } from '../../operations/operation.js';
+import { describeOperation, isRead, refusalOf } from '../../operations/operation.js';
 import { requestRead } from '../../raft/read-index.js';
 import { answer, executed, overloaded, tryAgain } from '../answer.js';
 import { whyFull } from '../mailbox.js';
@@ -26,6 +26,9 @@ import { isInBacklog, isRepetition, proposeOperation } from './proposals.js';
 import { isLeading, openGroup, type Consensus, type OpenGroup, type PendingRead } from './state.js';
 import { missingForOperation } from '../../partition/paging/footprint.js';
 import { awaitPages, takeReadyWork } from './page-faults.js';
+import { fenced } from '../../partition/ranges/fence.js';
+import { mapGet } from '../../collections/ordered-map.js';
+import type { Answer as PartitionAnswer } from '../../partition/contents.js';
 
 /** Starts an operation. Its result comes now or in a later turn, unless this node crashes first. */
 export function submit(turn: Turn, own: Consensus, execution: Execution): void {
@@ -115,6 +118,9 @@ export function write(turn: Turn, own: Consensus, opened: OpenGroup, execution: 
   if (isRepetition(turn, opened, execution)) return;
   const { operation } = execution;
   const { partition, raft } = opened;
+  const ofMove = answerOfMove(turn, partition, execution);
+  if (ofMove !== undefined)
+    return answer(turn, execution, executed(ofMove, partition.applied, execution.basis));
   const noRoom = refusedByDisk(turn, own, execution);
   if (noRoom !== undefined) {
     // Until then an entry of an earlier leader may still carry out the request.
@@ -129,6 +135,20 @@ export function write(turn: Turn, own: Consensus, opened: OpenGroup, execution: 
   }
   if (waitsForPages(turn, own, execution, partition)) return;
   send(turn, { to: actorFor(operation), type: 'Execute', execution, term: raft.term, confirmed: false });
+}
+
+/** The answer to a write that another partition has applied, or whose range has moved or is moving. Applying checks both again. */
+function answerOfMove(
+  { options }: Turn,
+  partition: OpenGroup['partition'],
+  { requestId, basis, operation }: Execution,
+): PartitionAnswer | undefined {
+  if (partition.ownership === undefined) return undefined;
+  const adopted = mapGet(partition.ownership.adopted, requestId);
+  if (adopted?.operation === describeOperation(operation)) return { outcome: adopted.outcome };
+  // Only a state that has reached the basis, and still has all retry records since, knows that the write was not applied.
+  const age = partition.applied - basis;
+  return age >= 0 && age < options.retryWindow ? fenced(partition, operation, basis) : undefined;
 }
 
 /** Why a write cannot be taken now; undefined when it can. The cluster's own writes always can. */

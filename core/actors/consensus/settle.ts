@@ -19,6 +19,7 @@ import { releaseWaiters } from './proposals.js';
 import { Stage, type Consensus, type OpenGroup } from './state.js';
 import { evictIfDue } from './eviction.js';
 import { installPages } from './page-faults.js';
+import { mapVersion } from '../../placement/partition-map.js';
 
 export function settle(turn: Turn, own: Consensus): void {
   if (!own.areLinksChecked) {
@@ -63,6 +64,7 @@ function settleGroup(turn: Turn, own: Consensus, opened: OpenGroup): void {
   if (isMeta) {
     tellOfRoster(turn, opened);
     send(turn, { to: 'holds', type: 'MetaSettled' });
+    tellOfMap(turn, opened);
   }
   announceLeader(turn, opened);
   if (opened.ledIn !== undefined) remindActors(turn, opened);
@@ -106,6 +108,13 @@ function announceLeader(turn: Turn, opened: OpenGroup): void {
 /** Group 0 may have applied a new roster. */
 function tellOfRoster(turn: Turn, { partition, before }: OpenGroup): void {
   if (partition.keys !== before.partition.keys) send(turn, { to: 'membership', type: 'MetaApplied' });
+}
+
+function tellOfMap(turn: Turn, { partition, before }: OpenGroup): void {
+  const version = mapVersion(partition);
+  if (version === 0) return;
+  if (version !== mapVersion(before.partition)) send(turn, { to: 'gateway', type: 'MapChanged' });
+  send(turn, { to: 'ranges', type: 'MetaSettled' });
 }
 
 /** From when on the silence of others counts against a group that knows no leader; undefined while it knows one. */

@@ -3,7 +3,7 @@
 import { radixDelete, radixGet, radixSet } from '../../collections/radix-array.js';
 import type { AskerAnswer } from '../../messages/asking.js';
 import { TransactionCode, transactionPrefix } from '../../operations/transaction-command.js';
-import { partitionOfKey } from '../../placement/partition-of-key.js';
+import { routeKey } from '../../placement/routing.js';
 import { SessionCode } from '../../transactions/calls.js';
 import type { SessionCall } from '../../transactions/session-state.js';
 import { answerOf } from '../../transactions/verdict.js';
@@ -11,6 +11,7 @@ import { newNumber } from '../alarms.js';
 import { send, type Turn } from '../turn.js';
 import { refuse, tell, wishOf } from './answers.js';
 import type { CallerPlace, Coordinator } from './state.js';
+import { mapOf } from '../views.js';
 
 const UNKNOWN = { family: 'session', code: SessionCode.errored, refusal: 'unknownTransaction' } as const;
 
@@ -24,7 +25,7 @@ export function callGone(turn: Turn, own: Coordinator, place: CallerPlace, call:
   own.lookups = radixSet(own.lookups, number, { place, wish: wishOf(call), anchorKey });
   const operation = {
     type: 'GetDecision',
-    group: partitionOfKey(anchorKey, turn.options.partitions),
+    group: routeKey(mapOf(turn), anchorKey),
     transaction: transactionPrefix(handle.id),
   } as const;
   const asker = { type: 'Session', session: LOOKUP, step: number } as const;

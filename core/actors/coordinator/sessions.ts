@@ -32,7 +32,7 @@ import type {
 import { answerOf } from '../../transactions/verdict.js';
 import { newNumber, setAlarm, withoutSpentAlarms } from '../alarms.js';
 import { send, type Turn } from '../turn.js';
-import { groupView } from '../views.js';
+import { basisOf, groupView, isHosted, mapOf } from '../views.js';
 import { refuse, tell, tooLate, wishOf } from './answers.js';
 import { probe, type Victim } from './deadlocks.js';
 import { FINISHING_ALARM, finishLater, withFinish } from './finishing.js';
@@ -40,6 +40,7 @@ import { hasReleasedLocks, lockedTooLate, RELEASE_TIMEOUT_MS } from './late-lock
 import { callGone } from './lookups.js';
 import { freePlace } from './starting.js';
 import { MAX_RETAINED, RETAINED_MS, type CallerPlace, type Coordinator } from './state.js';
+import { mapVersion } from '../../placement/partition-map.js';
 
 /** A call for a session that began on this node, and may have ended long ago. */
 export function called(turn: Turn, own: Coordinator, place: CallerPlace, call: SessionCall): void {
@@ -93,12 +94,15 @@ export function discard(turn: Turn, own: Coordinator, { id }: TransactionHandle)
 export function step(turn: Turn, own: Coordinator, number: number, input: SessionInput): void {
   const before = radixGet(own.sessions, number);
   if (before === undefined) return;
+  const map = mapOf(turn);
   const { state, effects } = stepSession(before, input, {
     now: turn.now,
     partitions: turn.options.partitions,
+    map: mapVersion(map) === 0 ? undefined : map,
     shortCommits: turn.options.shortCommits === 1,
     maxMutations: turn.options.maxTransactionMutations,
-    appliedOf: (group) => groupView(turn, group).partition.applied,
+    appliedOf: (group) =>
+      isHosted(turn, group) ? groupView(turn, group).partition.applied : basisOf(turn, group),
   });
   own.sessions = radixSet(own.sessions, number, state);
   if (state.wakeAt !== before.wakeAt) setAlarm(own, number, state.wakeAt);

@@ -10,12 +10,14 @@ import { addDeadline, dropEarliest } from '../../collections/deadlines.js';
 import { EMPTY_LIST, listWith } from '../../collections/list.js';
 import { mapDelete, mapGet, mapSet } from '../../collections/ordered-map.js';
 import { unreachable } from '../../machine/assert.js';
-import { monotonicMs, NO_NODE, type GroupId, type NodeId } from '../../machine/units.js';
-import type { Ask } from '../../messages/asking.js';
-import type { Executed, ForwardAnswer, ForwardResult } from '../../messages/node-message.js';
+import { logIndex, monotonicMs, NO_NODE, type GroupId, type NodeId } from '../../machine/units.js';
+import type { Ask, RangeScan } from '../../messages/asking.js';
+import type { Executed, Fence, ForwardAnswer, ForwardResult } from '../../messages/node-message.js';
 import type { ToGateway } from '../../messages/to-gateway.js';
 import {
   OWN_REQUEST_ID_PREFIX,
+  KeyValueCode,
+  type ScanOperation,
   type ClientAnswer,
   type ClientCall,
   type Operation,
@@ -23,7 +25,6 @@ import {
 } from '../../operations/command.js';
 import {
   describeOperation,
-  groupOfOperation,
   isAboutHolds,
   isRead,
   refusalOf,
@@ -34,12 +35,12 @@ import { withoutSpentAlarms } from '../alarms.js';
 import { isRefusalByDisk } from '../disk-space.js';
 import { whyNotHosted } from '../hosted.js';
 import { whyFull } from '../mailbox.js';
-import { modeOf } from '../operation-kinds.js';
+import { isTransactionLocking, modeOf } from '../operation-kinds.js';
 import { reply, sendAtOnce } from '../outbox.js';
 import { whyRequestMustWait } from '../previous-release.js';
 import { whyCutOff } from '../reach.js';
 import { send, type Turn } from '../turn.js';
-import { groupBefore, isMemberHere, leaderOf } from '../views.js';
+import { basisOf, isMemberHere, leaderOf, mapOf } from '../views.js';
 import {
   enterRequest,
   forEachRequest,
@@ -49,6 +50,10 @@ import {
   type ClientRequest,
   type Gateway,
 } from './state.js';
+import { isRemoved, mapVersion } from '../../placement/partition-map.js';
+import { firstPart, isOutdated, routeOperation } from '../../placement/routing.js';
+import { afterRange, beginScan, requestOfScan } from './range-scans.js';
+import { answerOfRemoved } from './removed.js';
 
 export function receive(turn: Turn, own: Gateway, message: ToGateway): void {
   switch (message.type) {
@@ -62,6 +67,8 @@ export function receive(turn: Turn, own: Gateway, message: ToGateway): void {
       return forwardAnswered(turn, own, message.from, message.answer);
     case 'LeaderLearnt':
       return leaderLearnt(turn, own, message.group);
+    case 'MapChanged':
+      return mapChanged(turn, own);
     case 'TimerDue':
       return timerDue(turn, own);
     default:
@@ -96,7 +103,7 @@ function clientRequested(turn: Turn, own: Gateway, token: number, request: Clien
   const full = whyFull(turn, 'gateway', own.requestCount);
   if (full !== undefined) return reply(turn, token, { ...refusalOf(operation, 'mustRetry'), reason: full });
   const { options, now } = turn;
-  const group = groupOfOperation(operation, options.partitions);
+  const group = routeOperation(mapOf(turn), operation);
   const accepted: ClientRequest = {
     token,
     group,
@@ -104,7 +111,7 @@ function clientRequested(turn: Turn, own: Gateway, token: number, request: Clien
     requestId: isRead(operation)
       ? ownRequestId(turn, token)
       : (request.requestId ?? ownRequestId(turn, token)),
-    basis: groupBefore(turn, group).partition.applied,
+    basis: basisOf(turn, group),
     operation,
     deadline: monotonicMs(now.monotonic + options.requestTimeoutMs + movingMs(operation)),
     retryAt: now.monotonic,
@@ -125,12 +132,12 @@ function asked(turn: Turn, own: Gateway, { operation, asker, requestId, within, 
   const given = before + 1;
   const token = -given;
   own.internal = { requests, given };
-  const group = groupOfOperation(operation, options.partitions);
+  const group = routeOperation(mapOf(turn), operation);
   begin(turn, own, {
     token,
     group,
     requestId: requestId ?? ownRequestId(turn, token),
-    basis: groupBefore(turn, group).partition.applied,
+    basis: basisOf(turn, group),
     operation,
     deadline: monotonicMs(now.monotonic + (timeoutMs ?? options.requestTimeoutMs)),
     retryAt: now.monotonic,
@@ -163,12 +170,101 @@ function begin(turn: Turn, own: Gateway, accepted: ClientRequest): void {
   const clash = others.find((other) => contradicts(own, other, accepted));
   if (clash !== undefined) {
     const reason = `operation id ${accepted.requestId} is under way for another operation of this partition`;
-    tell(turn, accepted, refusedFor(operation, reason));
+    tell(turn, own, accepted, refusedFor(operation, reason));
     return;
   }
   own.tokensOf = mapSet(own.tokensOf, accepted.requestId, listWith(others, token));
-  attempt(turn, own, accepted, leaderOf(turn, group), 0);
+  const map = mapOf(turn);
+  if (mapVersion(map) === 0) return attempt(turn, own, accepted, leaderOf(turn, group), 0);
+  if (isRangeScan(turn, operation)) divide(turn, own, accepted, operation);
+  else attemptAnew(turn, own, accepted);
 }
+
+// Registered key spaces.
+
+function isRangeScan(turn: Turn, operation: Operation): operation is ScanOperation {
+  return (
+    operation.type === 'Scan' &&
+    operation.group === undefined &&
+    firstPart(mapOf(turn), operation) !== undefined
+  );
+}
+
+function divide(turn: Turn, own: Gateway, request: ClientRequest, operation: ScanOperation): void {
+  const { token, deadline } = request;
+  enterRequest(own, { ...request, retryAt: deadline, sentTo: NO_NODE, wasSent: true, isDivided: true });
+  own.requestAlarms = addDeadline(own.requestAlarms, deadline, token);
+  askRange(turn, request, beginScan(mapOf(turn), operation));
+}
+
+function askRange(turn: Turn, { token, deadline, within }: ClientRequest, scan: RangeScan): void {
+  send(turn, {
+    to: 'gateway',
+    type: 'Ask',
+    operation: requestOfScan(mapOf(turn), scan),
+    asker: { type: 'RangeScan', token, scan },
+    timeoutMs: Math.max(0, deadline - turn.now.monotonic),
+    ...(within && { within }),
+  });
+}
+
+function rangeAnswered(
+  turn: Turn,
+  own: Gateway,
+  { asker, operation }: ClientRequest,
+  answer: ClientAnswer,
+): void {
+  if (asker?.type !== 'RangeScan' || operation.type !== 'Scan') return;
+  const whole = requestUnder(own, asker.token);
+  if (whole?.operation.type !== 'Scan' || whole.isDivided !== true) return;
+  if (answer.family !== 'page' || answer.code !== KeyValueCode.got) {
+    const isRepeated = isOutdated(mapOf(turn), operation) && turn.now.monotonic < whole.deadline;
+    return isRepeated ? askRange(turn, whole, asker.scan) : finish(turn, own, whole, answer);
+  }
+  const next = afterRange(whole.operation, asker.scan, operation, answer);
+  if ('left' in next) askRange(turn, whole, next);
+  else finish(turn, own, whole, next);
+}
+
+/** Tries a request again, by the present partition map. */
+function attemptAnew(turn: Turn, own: Gateway, known: ClientRequest, redirects = 0): void {
+  const map = mapOf(turn);
+  const { operation, wasSent } = known;
+  // A write stays with its partition until that has answered: it may have been applied there.
+  const group =
+    mapVersion(map) > 0 && 'key' in operation && (!wasSent || isRead(operation))
+      ? routeOperation(map, operation)
+      : known.group;
+  const request = group === known.group ? known : { ...known, group, basis: basisOf(turn, group) };
+  if (isRemoved(map, group)) return finish(turn, own, request, answerOfRemoved(operation, request.asker));
+  attempt(turn, own, request, leaderOf(turn, group), redirects);
+}
+
+/** The partition does not serve the keys of the request, or did not when the request was made. It has not executed it, and never will. */
+function keysMoved(turn: Turn, own: Gateway, known: ClientRequest, { index }: Fence): void {
+  const { operation, within, redirects } = known;
+  const basis = logIndex(Math.max(known.basis, index));
+  const request = { ...known, basis, sentTo: NO_NODE, wasSent: false, isRepeated: undefined };
+  if (isOutdated(mapOf(turn), operation)) {
+    // A session must know which partitions it has read.
+    if (within === undefined && isRangeScan(turn, operation)) return divide(turn, own, request, operation);
+    const reason = 'keys have moved to another partition, and nothing was executed: ask again';
+    return finish(turn, own, request, { ...refusalOf(operation, 'mustRetry'), reason });
+  }
+  // The new basis may be all that was missing. Else the request waits for a newer map.
+  if (redirects < MAX_REDIRECTS) attemptAnew(turn, own, request, redirects + 1);
+  else keep(turn, own, request, { ...request, redirects: 0 });
+}
+
+function mapChanged(turn: Turn, own: Gateway): void {
+  const waiting: ClientRequest[] = [];
+  forEachRequest(own, (request) => {
+    if (request.sentTo === NO_NODE && request.isDivided !== true) waiting.push(request);
+  });
+  for (const request of waiting) attemptAnew(turn, own, request);
+}
+
+// Attempts.
 
 /** What differs comes first: ids are compared often, and those of one node share the rest. */
 function ownRequestId(turn: Turn, token: number): RequestId {
@@ -275,7 +371,7 @@ function requestDue(turn: Turn, own: Gateway, token: number, at: number): void {
     finish(turn, own, request, { ...refusalOf(request.operation, 'mustRetry'), reason });
     return;
   }
-  attempt(turn, own, request, leaderOf(turn, request.group), 0);
+  attemptAnew(turn, own, request);
 }
 
 function whyGivenUp(turn: Turn, request: ClientRequest): string {
@@ -297,7 +393,7 @@ function leaderLearnt(turn: Turn, own: Gateway, group: GroupId): void {
   const leader = leaderOf(turn, group);
   const moved: ClientRequest[] = [];
   forEachRequest(own, (request) => {
-    if (request.group !== group) return;
+    if (request.group !== group || request.isDivided === true) return;
     if (request.sentTo !== placeOf(turn, request.operation, leader)) moved.push(request);
   });
   for (const request of moved) attempt(turn, own, request, leader, 0);
@@ -329,6 +425,7 @@ function settle(
     if (token < 0) send(turn, { to: 'coordinator', type: 'LateAnswer', answer: { group, result } });
     return;
   }
+  if (request.group !== group || request.isDivided === true) return;
   if (result.type === 'Executed') {
     const isKnown = request.isRepeated !== true || !isRefusalByDisk(request.operation, result.outcome);
     finish(turn, own, request, isKnown ? executedAnswer(group, result) : lateRefusal(request));
@@ -339,7 +436,14 @@ function settle(
     finish(turn, own, request, { ...refusalOf(request.operation, 'mustRetry'), reason: result.reason });
     return;
   }
-  const { leader } = result;
+  const { leader, fence } = result;
+  if (fence?.isMoved === true) {
+    const { operation, basis } = request;
+    // The refusal of an earlier basis says nothing of this attempt.
+    const isOfAttempt = isRead(operation) || isTransactionLocking(operation) || fence.basis === basis;
+    if (isOfAttempt) keysMoved(turn, own, request, fence);
+    return;
+  }
   if (leader !== NO_NODE && leader !== from && request.redirects < MAX_REDIRECTS) {
     attempt(turn, own, { ...request, sentTo: NO_NODE }, leader, request.redirects + 1, result.atLeader);
   } else {
@@ -377,13 +481,20 @@ function finish(turn: Turn, own: Gateway, request: ClientRequest, given: ClientA
     known.length === 1 && known[0] === token ? EMPTY_LIST : known.filter((other) => other !== token);
   own.tokensOf =
     others.length === 0 ? mapDelete(own.tokensOf, requestId) : mapSet(own.tokensOf, requestId, others);
-  tell(turn, request, given);
+  tell(turn, own, request, given);
 }
 
-const ACTOR_OF = { Session: 'coordinator', Script: 'scripts', Resolver: 'intent-resolver' } as const;
+const ACTOR_OF = {
+  Session: 'coordinator',
+  Script: 'scripts',
+  Resolver: 'intent-resolver',
+  Ranges: 'ranges',
+} as const;
 
 /** The end of a request: its client gets the answer, or the actor that asked. */
-function tell(turn: Turn, { token, asker, operation }: ClientRequest, answer: ClientAnswer): void {
+function tell(turn: Turn, own: Gateway, request: ClientRequest, answer: ClientAnswer): void {
+  const { token, asker, operation } = request;
   if (asker === undefined) return reply(turn, token, answer);
+  if (asker.type === 'RangeScan') return rangeAnswered(turn, own, request, answer);
   send(turn, { to: ACTOR_OF[asker.type], type: 'Answered', asker, operation, answer });
 }

@@ -62,6 +62,8 @@ export interface ClientRequest {
   readonly within?: TransactionId | undefined;
   /** The actor of this node that asked; absent for a client. */
   readonly asker?: Asker | undefined;
+  /** A scan of a registered key space. It is not sent anywhere: internal requests read its ranges. */
+  readonly isDivided?: true;
 }
 
 export const NO_INTERNAL_REQUESTS: InternalRequests = {

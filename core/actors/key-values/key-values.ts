@@ -23,13 +23,16 @@ import { leadingState, presentState, withSweepTime } from '../leader-state.js';
 import { send, type Turn } from '../turn.js';
 import { executeEphemeral } from '../ephemeral.js';
 import { expiriesFor, leasesAfter } from '../expiry.js';
-import { executeLocking, refusedByLock, releaseAfter } from './locking.js';
+import { displaceLocks, executeLocking, refusedByLock, releaseAfter } from './locking.js';
 import { refusedByBound } from './prepared-bound.js';
 import { trimIfDue, trimNow, trimProposed } from './retention.js';
 import { newKeyValues, type KeyValues } from './state.js';
 import { findLeases, sweepIfDue, sweepProposed } from '../sweep.js';
-import { resolveBlocker, takeWaiting, wait } from './waiting.js';
+import { resolveBlocker, resolveNow, takeWaiting, wait } from './waiting.js';
 import { missingForOperation } from '../../partition/paging/footprint.js';
+import { fenced } from '../../partition/ranges/fence.js';
+import { intentsInSpan } from '../../partition/ranges/span-keys.js';
+import { loadOf } from './range-load.js';
 
 export function receive(turn: Turn, own: KeyValues, message: ToKeyValues): void {
   switch (message.type) {
@@ -118,6 +121,8 @@ function executeConfirmed(
     return answer(turn, execution, tryAgain(own.group, reason));
   }
   const { applied: index } = own.group.partition;
+  const ofMove = fenced(own.group.partition, operation);
+  if (ofMove !== undefined) return answer(turn, execution, executed(ofMove, index));
   if (isRead(operation) && !isEphemeral(operation)) return read(turn, own, execution, operation);
   if (isTransactionLocking(operation)) {
     return answer(turn, execution, executed(executeLocking(turn, own, operation), index));
@@ -152,6 +157,17 @@ function read(turn: Turn, own: KeyValues, execution: Execution, operation: ReadO
   if (lapsed !== undefined || ahead) {
     // The log gets what has expired before the read is answered, or the time to which the partition has not come yet.
     return send(turn, { to: 'consensus', type: 'ProposeRead', execution, lapsed });
+  }
+  if (operation.type === 'MeasureRange') {
+    const outcome = {
+      ...answerRead(partition, operation).outcome,
+      load: loadOf(turn, own.group, operation.span),
+    };
+    return answer(turn, execution, executed({ outcome }, partition.applied));
+  }
+  if (operation.type === 'ExportRange' && partition.ownership?.transfer.phase === 'frozen') {
+    for (const transaction of intentsInSpan(partition, partition.ownership.transfer.span))
+      resolveNow(turn, own, 'persistent', transaction, false);
   }
   if (operation.type === 'Validate')
     resolveBlocker(turn, own, 'persistent', answerRead(partition, operation).outcome);
@@ -200,6 +216,12 @@ function applied(
   const leases = leasesAfter(turn, state.leases, before, after, index, command);
   if (leases !== state.leases) own.state = withSweepTime(turn, { ...state, leases });
   const { operation } = command;
+  if (
+    operation.type === 'CedeRange' &&
+    after.ownership !== undefined &&
+    after.ownership.ranges !== before.ownership?.ranges
+  )
+    displaceLocks(own, after.ownership.transfer.span);
   if (!isTransactionWrite(operation)) return;
   const { type, transaction } = operation;
   releaseAfter(own, operation, outcome, turn.now.monotonic);

@@ -6,7 +6,7 @@
  * another time than the present one, nor reads that a follower answers.
  */
 
-import type { Interval } from '../../collections/interval-tree.js';
+import { forEachOverlapping, type Interval } from '../../collections/interval-tree.js';
 import type { MonotonicMs } from '../../machine/units.js';
 import type { Execution } from '../../messages/execution.js';
 import type { Operation, Outcome } from '../../operations/command.js';
@@ -32,6 +32,8 @@ import { intervalOfKey, intervalWithin, NO_LOCKS, type HeldLock, type LockTable 
 import type { KeyValues, KeyValuesState, TransactionLocks } from './state.js';
 import { lockAgainstRead, lockAgainstWrite, MAX_LOCKS, releaseLocks } from './transaction-locks.js';
 import { grantLocks, grantOf, takenOver } from './yielding-locks.js';
+import { isInSpan, type KeySpan } from '../../placement/key-span.js';
+import { stretchesOf } from '../../partition/ranges/span-keys.js';
 
 /** Executes an operation on locks now. Must be called only where it is confirmed that this node leads. */
 export function executeLocking(turn: Turn, own: KeyValues, operation: TransactionLockOperation): Answer {
@@ -99,11 +101,31 @@ function proofOf(
 
 /** The answer to a transaction that got its locks from an earlier leader; undefined for any other operation. */
 function refusedByTerm(own: KeyValues, operation: Operation): Answer | undefined {
+  if ('lockTerm' in operation && hasEnded(presentState(own).displaced, operation.transaction)) {
+    return {
+      outcome: { family: 'transaction', code: TransactionCode.aborted, refusal: 'lostLock' },
+      reason: `the transaction has lost locks in partition ${operation.group}, whose keys have moved: run it again`,
+    };
+  }
   if (!('lockTerm' in operation) || operation.lockTerm === presentState(own).term) return undefined;
   return {
     outcome: { family: 'transaction', code: TransactionCode.aborted, refusal: 'lostLock' },
     reason: `the transaction has lost its locks in partition ${operation.group}, whose leader has changed: run it again`,
   };
+}
+
+/** The span is ceded. Its locks do not move with it, so their transactions must not commit as if they had them. */
+export function displaceLocks(own: KeyValues, span: KeySpan): void {
+  const state = presentState(own);
+  let { displaced } = state;
+  for (const { from, before } of stretchesOf(span)) {
+    forEachOverlapping(state.locks?.persistent?.held, { from, to: before }, (lock) => {
+      if (lock.type !== 'KeyLock' || isInSpan(span, lock.interval.from))
+        displaced = withEnded(displaced, lock.transaction);
+      return true;
+    });
+  }
+  if (displaced !== undefined) own.state = { ...state, displaced };
 }
 
 /** It is confirmed that this node leads, so what it shows is the newest. */

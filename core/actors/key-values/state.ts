@@ -14,6 +14,8 @@ export interface KeyValuesState extends LeaderState {
   readonly locks: TransactionLocks | undefined;
   /** Absent until a transaction has ended where there are locks. */
   readonly ended?: EndedTransactions;
+  /** The transactions that had locks in a range when it was ceded; absent for none. */
+  readonly displaced?: EndedTransactions;
   /** Operations that wait for prepared transactions; undefined for none. */
   readonly waiting: Waiting | undefined;
   /** How far the leader has come in looking for revisions that are no longer retained; absent while nothing is archived. */

@@ -53,7 +53,7 @@ export function resolveBlocker(turn: Turn, own: KeyValues, space: IntentSpace, o
   }
 }
 
-function resolveNow(
+export function resolveNow(
   turn: Turn,
   own: KeyValues,
   space: IntentSpace,

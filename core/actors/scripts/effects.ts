@@ -37,6 +37,7 @@ import { enter, moveUp } from '../admission.js';
 import { newNumber } from '../alarms.js';
 import { send, type Turn } from '../turn.js';
 import { answered, newRun, runWaiting, saveRun, saveWait, type ScriptRun, type Scripts } from './state.js';
+import { mapOf } from '../views.js';
 
 type PointRead = GetOperation | ExistsOperation;
 
@@ -51,7 +52,7 @@ export function carryOutEffect(
     case 'Begin':
       return begin(turn, own, site, effect);
     case 'Operate':
-      return callStore(turn, own, site, storeCallOf(effect.operation, turn.options.partitions));
+      return callStore(turn, own, site, storeCallOf(effect.operation, turn.options.partitions, mapOf(turn)));
     case 'Commit':
     case 'Rollback':
       return end(turn, own, site, effect.type);
@@ -138,7 +139,8 @@ export function sessionBegun(turn: Turn, own: Scripts, site: CallSite, handle: T
     if (wait.call !== undefined) operate(turn, own, site, wait.call.next);
     return;
   }
-  const locks = run.blind === undefined ? locksInOrder(wait.effect.locks, turn.options.partitions) : [];
+  const locks =
+    run.blind === undefined ? locksInOrder(wait.effect.locks, turn.options.partitions, mapOf(turn)) : [];
   saveWait(own, begun, site, { locks });
   lockNext(turn, own, site, locks);
 }
@@ -269,6 +271,7 @@ export function sessionAnswered(turn: Turn, own: Scripts, site: CallSite, answer
     default:
       if (answer.refusal === 'lostLock') return stop(ScriptCode.mustRetry);
       if (wait.effect.type === 'Commit' && beginsAgain(turn, own, site, run)) return;
+      if (answer.refusal === 'rangeQuiesced') return stop(ScriptCode.mustRetry);
       return stop(ScriptCode.aborted);
   }
 }

@@ -26,6 +26,7 @@ import { ImpossibleState } from '../../machine/assert.js';
 import { logIndex, type LogIndex, type Revision } from '../../machine/units.js';
 import type { KeyVersion } from '../key-entry.js';
 import { isReference, NOTHING_APART, type ValueOf, type ValueReference } from '../value-reference.js';
+import type { RetryCodec } from '../retry-blocks.js';
 
 export interface Past {
   /** By `pageName`: the pages of a key are adjacent, in the order of its revisions. */
@@ -59,6 +60,8 @@ export interface PastPage {
 export interface PastChange {
   readonly written: readonly WrittenPage[];
   readonly removed: readonly PastPage[];
+  /** The separated values of keys that are purged; absent for none. */
+  readonly values?: readonly ValueReference[];
 }
 
 export interface WrittenPage {
@@ -82,6 +85,8 @@ export type VersionsOf = (page: PastPage) => readonly KeyVersion[] | undefined;
 export interface AtHand {
   readonly valueOf: ValueOf;
   readonly versionsOf: VersionsOf;
+  /** For the export of a range, where the retry table has blocks. */
+  readonly retryCodec?: RetryCodec;
 }
 
 /** For states without separated values or archived revisions. */

@@ -15,6 +15,8 @@ import type { AtHand } from '../mvcc/archived-revisions.js';
 import { visibleVersion, walkPage } from '../scan.js';
 import { preparedIn } from '../transactions/write-intents.js';
 import { KEYS, PAST } from './paged-maps.js';
+import { exportRange } from '../ranges/export.js';
+import { purgedBy } from '../ranges/purge.js';
 
 /** A leader's search through a partition, from a name on. */
 export type Search =
@@ -52,6 +54,16 @@ export function missingForOperation(contents: Contents, operation: Operation): r
       return forObservations(contents, operation.reads);
     case 'Settle':
       return forKeys(contents, preparedIn(contents, operation.transaction)?.writes ?? []);
+    case 'ExportRange':
+      if (operation.part !== 'keys' && operation.part !== 'changes') return NONE;
+      return faultOf(() => exportRange(contents, operation, EMPTY_HANDED));
+    case 'ImportRange':
+      return forKeys(
+        contents,
+        operation.keys.map(({ stored }) => stored),
+      );
+    case 'PurgeRange':
+      return faultOf(() => purgedBy(contents, operation));
     case 'AcquireTransactionLocks':
       return operation.show === true
         ? forKeys(

@@ -10,6 +10,7 @@ import type {
   Executed,
   Forward,
   ForwardAnswer,
+  Fence,
   ForwardResult,
   TryAgain,
 } from '../../messages/node-message.js';
@@ -37,6 +38,8 @@ import { message } from '../schema/message.js';
 import { SEQUENCE_OUTCOME } from '../records/sequence-records.js';
 import { TRANSACTION_OUTCOME } from '../operations/transaction-outcomes.js';
 import { checkedRequestId } from '../values.js';
+import { RANGE_OUTCOME } from '../operations/range-operations.js';
+import { optionalPart } from '../schema/parts.js';
 
 export function writeForward(writer: Writer, message: Forward): void {
   writeText(writer, 10, message.requestId);
@@ -123,12 +126,15 @@ export function readForwardAnswer(reader: Reader): Omit<ForwardAnswer, 'group'> 
   };
 }
 
+const FENCE = message<Fence>('Fence', { isMoved: bool(1), basis: unsigned(2), index: unsigned(3) });
+
 /** `atLeader` is said within a node only. */
 const TRY_AGAIN = message<Omit<TryAgain, 'atLeader'>>('TryAgain', {
   type: 'TryAgain',
   leader: unsigned(1),
   reason: text(2),
   overloaded: bool(3),
+  fence: optionalPart(4, FENCE),
 });
 
 function writeExecuted(writer: Writer, result: Executed): void {
@@ -141,6 +147,7 @@ function writeExecuted(writer: Writer, result: Executed): void {
   if (outcome.family === 'sequence') writeNested(writer, 50, outcome, SEQUENCE_OUTCOME.write);
   if (outcome.family === 'transaction') writeNested(writer, 58, outcome, TRANSACTION_OUTCOME.write);
   if (outcome.family === 'hold') writeNested(writer, 402, outcome, HOLD_OUTCOME.write);
+  if (outcome.family === 'range') writeNested(writer, 410, outcome, RANGE_OUTCOME.write);
 }
 
 function readExecuted(reader: Reader): Executed {
@@ -170,6 +177,9 @@ function readExecuted(reader: Reader): Executed {
         break;
       case 58:
         outcome = readNested(reader, TRANSACTION_OUTCOME.read);
+        break;
+      case 410:
+        outcome = readNested(reader, RANGE_OUTCOME.read);
         break;
       case 402:
         outcome = readNested(reader, HOLD_OUTCOME.read);

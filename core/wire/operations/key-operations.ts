@@ -239,6 +239,8 @@ export const SCAN = message<ScanOperation>('Scan', {
   type: 'Scan',
   prefix: text(1, checkedKey),
   group: optional(unsigned(2)),
+  afterMove: optional(unsigned(7)),
+  inRange: optional(bool(8)),
   from: optionalPart(3, KEY_BOUND),
   to: optionalPart(4, KEY_BOUND),
   limit: unsigned(5, positive),

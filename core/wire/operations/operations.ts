@@ -14,6 +14,7 @@ import {
   UPDATE_SEQUENCE,
 } from './sequence-operations.js';
 import { TRANSACTION_OPERATION } from './transaction-operations.js';
+import { CHANGE_MAP, MOVE_OPERATIONS } from './range-operations.js';
 
 export const OPERATION = oneOf<Operation>({
   Set: [4, SET],
@@ -46,4 +47,15 @@ export const OPERATION = oneOf<Operation>({
   GetFloor: [53, GET_FLOOR],
   SetFloor: [54, SET_FLOOR],
   AskEntity: [56, ASK_ENTITY],
+  ChangeMap: [70, CHANGE_MAP],
+  BeginSending: [71, MOVE_OPERATIONS.BeginSending],
+  BeginReceiving: [72, MOVE_OPERATIONS.BeginReceiving],
+  ExportRange: [73, MOVE_OPERATIONS.ExportRange],
+  ImportRange: [74, MOVE_OPERATIONS.ImportRange],
+  FreezeRange: [75, MOVE_OPERATIONS.FreezeRange],
+  CedeRange: [76, MOVE_OPERATIONS.CedeRange],
+  ActivateRange: [77, MOVE_OPERATIONS.ActivateRange],
+  CancelMove: [78, MOVE_OPERATIONS.CancelMove],
+  PurgeRange: [79, MOVE_OPERATIONS.PurgeRange],
+  MeasureRange: [80, MOVE_OPERATIONS.MeasureRange],
 });

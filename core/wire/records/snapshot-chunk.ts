@@ -1,7 +1,7 @@
 /**
  * The state of a partition in chunks, as it lies on the disk and as a follower that is far behind gets it.
  *
- * A chunk holds the records that come next after a place (keys, then pages of their past, locks, sequences, transactions, holds and
+ * A chunk holds the records that come next after a place (keys, then pages of their past, locks, sequences, transactions, holds, ranges and
  * the retry table) until
  * it has as many bytes as it may; the last one says what there is beside the records. Where a chunk ends depends on the state and the
  * size alone: equal states give equal chunks. A leaf that is on the disk has one record, of its page.
@@ -75,8 +75,20 @@ import { KEYS } from '../../partition/paging/paged-maps.js';
 import { LEAF_PAGE } from './leaf-pages.js';
 import { countUpTo } from '../../partition/retry-blocks.js';
 import { findStoredRetry, RETRY_CODEC } from './retry-blocks.js';
+import { MOVED_RETRY } from '../operations/range-operations.js';
+import {
+  addOwnershipRecord,
+  CHANGED_KEY,
+  NO_OWNERSHIP_RECORDS,
+  OWNED_RANGE,
+  OWNERSHIP_HEAD,
+  OWNERSHIP_TAGS,
+  type OwnershipHead,
+  type OwnershipRecords,
+} from './ownership.js';
 
-type NamedKind = 'keys' | 'past' | 'locks' | 'sequences' | 'prepared' | 'open' | 'closed' | 'holds';
+type NamedKind =
+  'keys' | 'past' | 'locks' | 'sequences' | 'prepared' | 'open' | 'closed' | 'holds' | keyof OwnershipRecords;
 
 /** Between two records of a state: after this one of its kind, and after all records of the kinds before it. */
 export type ChunkPlace =
@@ -154,7 +166,14 @@ const NAMED_RECORDS: readonly NamedRecords[] = [
   records('open', 58, ({ transactions }) => transactions.open, named(TRANSACTION_RECORD)),
   records('closed', 66, ({ transactions }) => transactions.closed, named(TRANSACTION_RECORD)),
   records('holds', 402, liveHolds, named(HOLD_ENTRY)),
+  records('ranges', OWNERSHIP_TAGS.ranges, (state) => ofRanges(state).ranges, unnamed(OWNED_RANGE)),
+  records('changed', OWNERSHIP_TAGS.changed, (state) => ofRanges(state).changed, unnamed(CHANGED_KEY)),
+  records('adopted', OWNERSHIP_TAGS.adopted, (state) => ofRanges(state).adopted, unnamed(MOVED_RETRY)),
 ];
+
+function ofRanges({ ownership }: PartitionState): OwnershipRecords {
+  return ownership ?? NO_OWNERSHIP_RECORDS;
+}
 
 function named<T, Name extends string>({ write }: Codec<Named<T, Name>>): WriteRecord<T> {
   return (writer, name, record) => write(writer, { name: name as Name, record });
@@ -243,6 +262,7 @@ function headOf(state: PartitionState): StateHead {
     recordsSaved: state.paged?.saved ?? 0,
     ...(retention?.type === 'Holds' ? { holdsChangedAt: retention.changedAt } : {}),
     ...(retention?.type === 'Floor' ? { floor: retention } : {}),
+    ...(state.ownership && { ownership: state.ownership }),
   };
 }
 
@@ -258,6 +278,7 @@ export interface PartialState {
   /** Absent until one is read. */
   readonly holds?: ReadHolds;
   readonly past?: ReadPast;
+  readonly owned?: OwnershipRecords;
   readonly retries: RetryTable;
   readonly firstRetry: number;
   readonly lastRetry: number;
@@ -282,6 +303,7 @@ interface StateHead {
   /** When the holds changed last; absent where there never were any. */
   readonly holdsChangedAt?: LogIndex;
   readonly floor?: Floor;
+  readonly ownership?: OwnershipHead;
   /** So many pages of the past were ever written. */
   readonly pagesWritten: number;
   /** See `Paged`. */
@@ -301,6 +323,7 @@ const STATE_HEAD = message<StateHead>(
     recordsSaved: unsigned(54),
     holdsChangedAt: optional(unsigned(50)),
     floor: optionalPart(51, FLOOR),
+    ownership: optionalPart(55, OWNERSHIP_HEAD),
   },
   (reader, { applied, holdsChangedAt, floor }) => {
     if (holdsChangedAt === undefined) return;
@@ -347,7 +370,7 @@ function readChunk(
 ): PartialState {
   if (partial.head !== undefined) malformed(reader, 'it comes after the last one');
   let { keys, lastKey, locks, lastLock, sequences, lastSequence, about, holds, past } = partial;
-  let { retries, firstRetry, lastRetry } = partial;
+  let { retries, firstRetry, lastRetry, owned } = partial;
   let head: StateHead | undefined;
   const names: string[] = [];
   const entries: KeyEntry[] = [];
@@ -428,6 +451,11 @@ function readChunk(
         holds = { live: mapSet(live, id, entry), last: id };
         break;
       }
+      case OWNERSHIP_TAGS.ranges:
+      case OWNERSHIP_TAGS.changed:
+      case OWNERSHIP_TAGS.adopted:
+        owned = addOwnershipRecord(reader, tag, owned);
+        break;
       case 18: {
         const record = readNested(reader, readRetryRecord);
         const { index, requestId } = record;
@@ -453,6 +481,8 @@ function readChunk(
     checkHead(reader, head, firstRetry, lastRetry);
     checkIndexes(reader, about, head.applied, head.forgotten);
     if (past !== undefined) checkPages(reader, keys, past.pages, head.pagesWritten);
+    if (owned !== undefined && head.ownership === undefined)
+      malformed(reader, 'a state has ranges, but StateHead.ownership is missing');
     if (holds !== undefined && head.holdsChangedAt === undefined) {
       malformed(reader, 'a state has holds, but StateHead.holds_changed_at is missing');
     }
@@ -463,6 +493,7 @@ function readChunk(
     ...whole,
     ...(holds === undefined ? {} : { holds }),
     ...(past === undefined ? {} : { past }),
+    ...(owned === undefined ? {} : { owned }),
   };
 }
 
@@ -511,6 +542,7 @@ export function wholeState({
   head,
   holds,
   past,
+  owned = NO_OWNERSHIP_RECORDS,
 }: PartialState): PartitionState | undefined {
   if (head === undefined) return undefined;
   const { applied, lastModified, digest, forgotten } = head;
@@ -530,6 +562,7 @@ export function wholeState({
   return {
     ...state,
     ...(retention === undefined ? {} : { retention }),
+    ...(head.ownership && { ownership: { ...head.ownership, ...owned } }),
     ...(written === 0 ? {} : { past: { pages: past?.pages ?? emptyOrderedMap(), written } }),
     ...(head.leafPagesWritten === 0
       ? {}

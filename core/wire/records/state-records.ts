@@ -36,6 +36,7 @@ import { SEQUENCE_OUTCOME } from './sequence-records.js';
 import { TRANSACTION_OUTCOME } from '../operations/transaction-outcomes.js';
 import { VALUE_REFERENCE } from './value-reference.js';
 import { checkArmed, checkedKey, checkedRequestId, readTimestamp, writeTimestamp } from '../values.js';
+import type { RangeOutcome } from '../../operations/range-command.js';
 
 export function writeKeyEntry(writer: Writer, key: string, entry: KeyEntry): void {
   writeText(writer, 10, key);
@@ -240,7 +241,7 @@ function readVersion(reader: Reader, readBytes: ReadBytes = readKeptValue): KeyV
 }
 
 /** What reads were told is not remembered. */
-const REMEMBERED = oneOf<Exclude<Outcome, PageOutcome>>({
+const REMEMBERED = oneOf<Exclude<Outcome, PageOutcome | RangeOutcome>>({
   key: [4, KEPT_OUTCOME],
   lock: [5, LOCK_OUTCOME],
   sequence: [6, SEQUENCE_OUTCOME],
@@ -255,7 +256,7 @@ export function writeRetryRecord(
   writeText(writer, 10, requestId);
   writeUnsigned(writer, 16, index);
   writeText(writer, 26, operation);
-  if (outcome.family !== 'page') REMEMBERED.write(writer, outcome);
+  if (outcome.family !== 'page' && outcome.family !== 'range') REMEMBERED.write(writer, outcome);
 }
 
 export function readRetryRecord(reader: Reader): RetryRecord {

@@ -1,0 +1,32 @@
+/** The answers of a partition that is removed. It had no keys, no write intents and no open records of transactions. */
+
+import type { Asker } from '../../messages/asking.js';
+import type { ClientAnswer, Operation } from '../../operations/command.js';
+import { refusalOf } from '../../operations/operation.js';
+import { TransactionCode } from '../../operations/transaction-command.js';
+import { RANGE_QUIESCED } from '../../partition/ranges/fence.js';
+
+const reason = 'the partition was merged into another one';
+
+export function answerOfRemoved(operation: Operation, asker: Asker | undefined): ClientAnswer {
+  switch (operation.type) {
+    case 'Prepare':
+    case 'CommitAtOnce':
+    case 'Validate':
+      return { ...RANGE_QUIESCED, reason };
+    case 'Settle':
+    case 'Finish':
+    case 'ReleaseTransactionLocks':
+      return { family: 'transaction', code: TransactionCode.done };
+    case 'Decide':
+    case 'GetDecision': {
+      // The record of a commit stays open while any write intent is left. A coordinator may ask for one that was closed.
+      const code = asker?.type === 'Resolver' ? TransactionCode.aborted : TransactionCode.doesNotExist;
+      return { family: 'transaction', code, reason };
+    }
+    default: {
+      const unknown = 'whether the operation took effect is not known: retry it with the same operation id';
+      return { ...refusalOf(operation, 'mustRetry'), reason: `${reason}; ${unknown}` };
+    }
+  }
+}

@@ -1,0 +1,59 @@
+/** The write load of a range. It is read from the end of the log, so a write pays nothing for it. */
+
+import { logIndex } from '../../machine/units.js';
+import type { Operation } from '../../operations/command.js';
+import type { RangeLoad } from '../../operations/range-command.js';
+import { isInSpan, type KeySpan } from '../../placement/key-span.js';
+import { entryAt } from '../../raft/log.js';
+import { decodeCommand } from '../../wire/index.js';
+import type { GroupView, Turn } from '../turn.js';
+
+/** At most so many entries and bytes are read, and so many keys reported. */
+const MOST_ENTRIES = 512;
+const MOST_BYTES = 4 << 20;
+
+export function loadOf(
+  { options, now }: Turn,
+  { raft: { log }, partition }: GroupView,
+  span: KeySpan,
+): RangeLoad {
+  const windowMs = options.rangeSplitLoadWindowMs;
+  const written: string[] = [];
+  let coveredMs = windowMs;
+  let bytes = 0;
+  let index = partition.applied as number;
+  for (
+    const first = Math.max(log.baseIndex, index - MOST_ENTRIES);
+    index > first && bytes < MOST_BYTES;
+    index -= 1
+  ) {
+    const { payload } = entryAt(log, logIndex(index));
+    const command = payload.length === 0 ? undefined : decodeCommand(payload);
+    if (command?.ok !== true) continue;
+    bytes += payload.length;
+    coveredMs = Math.min(windowMs, Math.max(1, now.wall - command.value.stampedAt.wall));
+    if (coveredMs === windowMs) break;
+    for (const key of keysOf(command.value.operation)) if (isInSpan(span, key)) written.push(key);
+  }
+  // Before the first entry of a partition there were no writes.
+  const writesPerSecond = Math.floor((1_000 * written.length) / (index === 0 ? windowMs : coveredMs));
+  return {
+    writesPerSecond,
+    queue: log.lastIndex - partition.applied,
+    written: written.slice(0, MOST_ENTRIES).reverse(),
+  };
+}
+
+function keysOf(operation: Operation): readonly string[] {
+  switch (operation.type) {
+    case 'Set':
+    case 'Delete':
+    case 'Extend':
+      return [operation.key];
+    case 'Prepare':
+    case 'CommitAtOnce':
+      return operation.writes.map(({ key }) => key);
+    default:
+      return [];
+  }
+}

@@ -1,0 +1,188 @@
+/**
+ * Carries out the move that the partition map has, one request at a time.
+ *
+ * The source decides between ceding and cancelling, in its log. So two leaders of group 0 may drive the same move, and whatever is unexpected
+ * leads to the question whether the move can still be cancelled.
+ */
+
+import { ZERO_TIMESTAMP } from '../../clock/hybrid-clock.js';
+import { present } from '../../machine/assert.js';
+import type { ClientAnswer, Operation } from '../../operations/command.js';
+import { FIRST_CURSOR, RangeCode, type RangeOutcome } from '../../operations/range-command.js';
+import type { MapHead, RangeMove } from '../../placement/map-records.js';
+import { changeOf, type PartitionMap } from '../../placement/partition-map.js';
+import type { Turn } from '../turn.js';
+import { afterAnswer, ask, inMs, mayAsk } from './asking.js';
+import { NOT_QUIET } from './commands.js';
+import { cutOver, ended } from './map-changes.js';
+import { exported, exportOf, FIRST_ROUND, nextRound } from './rounds.js';
+import type { Mover, MoveStep, Ranges, Round } from './state.js';
+
+/** If writers are quicker than the copy, the range is frozen after so many rounds. */
+const MOST_ROUNDS = 8;
+/** The pause between two looks at the write intents of a frozen range. */
+const SETTLE_PAUSE_MS = 5;
+
+export function advanceMover(
+  turn: Turn,
+  own: Ranges,
+  known: Mover | undefined,
+  map: PartitionMap,
+  { move }: MapHead,
+): Mover | undefined {
+  if (move === undefined) return undefined;
+  const mover: Mover =
+    known?.move === move.number
+      ? known
+      : { move: move.number, step: { type: 'Send' }, progressAt: turn.now.monotonic };
+  if (!mayAsk(turn, own, mover)) return mover;
+  const step = stepIn(move, mover.step);
+  return { ...mover, step, ...ask(turn, own, requestOf(turn, map, move, step)) };
+}
+
+/** The map may be further than this leader knows. */
+function stepIn({ phase, kind }: RangeMove, step: MoveStep): MoveStep {
+  if (phase === 'copying' || step.type === 'Purge' || step.type === 'End') return step;
+  if (phase === 'purging') return { type: 'Purge', cursor: FIRST_CURSOR };
+  // The partition that a split has created is removed as a whole.
+  return kind === 'split' ? { type: 'End' } : { type: 'CancelTarget' };
+}
+
+function requestOf({ options }: Turn, map: PartitionMap, planned: RangeMove, step: MoveStep): Operation {
+  const { number: move, span, source, target, phase } = planned;
+  const limit = options.rangeMoveBatchKeys;
+  switch (step.type) {
+    case 'Send':
+      return { type: 'BeginSending', group: source, move, span };
+    case 'Receive': {
+      const { floor } = step;
+      return {
+        type: 'BeginReceiving',
+        group: target,
+        move,
+        span,
+        isExclusive: target > map.pool,
+        ...(floor && { floor }),
+      };
+    }
+    case 'Export':
+      return { type: 'ExportRange', group: source, move, limit, ...exportOf(step.round) };
+    case 'Import':
+      return { type: 'ImportRange', group: target, move, ...step.batch };
+    case 'Freeze':
+      return { type: 'FreezeRange', group: source, move };
+    case 'Cede':
+      return { type: 'CedeRange', group: source, move };
+    case 'Activate':
+      return { type: 'ActivateRange', group: target, move, at: step.at };
+    case 'CutOver':
+      return changeOf(map, cutOver(map, planned));
+    case 'Cancel':
+      return { type: 'CancelMove', group: source, move, span };
+    case 'Undo':
+      return changeOf(map, { head: { move: { ...planned, phase: 'undoing', reason: step.reason } } });
+    case 'CancelTarget':
+      return { type: 'CancelMove', group: target, move, span };
+    case 'Purge':
+      return {
+        type: 'PurgeRange',
+        group: phase === 'purging' ? source : target,
+        move,
+        cursor: step.cursor,
+        limit,
+      };
+    case 'End':
+      return changeOf(map, ended(planned));
+  }
+}
+
+export function moverAnswered(turn: Turn, known: Mover, answer: ClientAnswer): Mover {
+  const mover = { ...known, ...afterAnswer(turn, answer) };
+  if (answer.family !== 'range' || answer.code >= RangeCode.errored) return afterFailure(turn, mover, answer);
+  const step = nextStep(turn, mover, answer);
+  const { monotonic: now } = turn.now;
+  const isWaiting = step.type === 'Export' && step.round.began === undefined && mover.frozenAt !== undefined;
+  return {
+    ...mover,
+    step,
+    progressAt: now,
+    ...(mover.step.type === 'Freeze' && { frozenAt: now }),
+    ...(isWaiting && { pausedUntil: inMs(turn, SETTLE_PAUSE_MS) }),
+  };
+}
+
+const MAY_GIVE_UP: readonly MoveStep['type'][] = ['Send', 'Receive', 'Export', 'Import', 'Freeze'];
+
+/** The step is repeated. Before the source cedes, the move is given up when that takes too long. */
+function afterFailure(
+  { options, now }: Turn,
+  mover: Mover,
+  { code, reason = 'no answer' }: ClientAnswer,
+): Mover {
+  const patienceMs =
+    mover.frozenAt === undefined ? options.rangeMoveQuiesceTtlMs : options.rangeMoveSettleTimeoutMs;
+  const isHopeless = code !== RangeCode.mustRetry || now.monotonic - mover.progressAt >= patienceMs;
+  return isHopeless && MAY_GIVE_UP.includes(mover.step.type)
+    ? { ...mover, step: { type: 'Cancel', reason } }
+    : mover;
+}
+
+/** A new leader does not know what was copied, and would copy all keys while writers wait. */
+const INTERRUPTED: MoveStep = {
+  type: 'Cancel',
+  reason: 'the leader of partition 0 has changed during the move',
+};
+
+function nextStep(turn: Turn, mover: Mover, answer: RangeOutcome & ClientAnswer): MoveStep {
+  const { step } = mover;
+  const { phase, code, next, at = ZERO_TIMESTAMP } = answer;
+  switch (step.type) {
+    case 'Send':
+      return phase === 'sending' ? { type: 'Receive', floor: answer.floor } : INTERRUPTED;
+    case 'Receive':
+      return phase === 'receiving' ? { type: 'Export', round: FIRST_ROUND } : INTERRUPTED;
+    case 'Export': {
+      const { batch, servedAt } = answer;
+      if (batch === undefined) return INTERRUPTED;
+      const sourceIndex = present(servedAt, () => 'an export without its index').index;
+      const then = exported(step.round, answer, sourceIndex);
+      if (batch.keys.length + batch.retries.length === 0) return afterBatch(turn, mover, then);
+      return { type: 'Import', round: step.round, batch: { ...batch, sourceIndex }, then };
+    }
+    case 'Import':
+      if (phase !== 'receiving') return INTERRUPTED;
+      return code === RangeCode.done
+        ? afterBatch(turn, mover, step.then)
+        : { type: 'Export', round: step.round };
+    case 'Freeze':
+      return phase === 'frozen' ? { type: 'Export', round: step.round } : INTERRUPTED;
+    case 'Cede':
+      return phase === 'ceded' ? { type: 'Activate', at } : INTERRUPTED;
+    case 'Cancel':
+      if (phase === 'ceded') return { type: 'Activate', at };
+      return phase === 'cancelled' ? { type: 'Undo', reason: step.reason } : step;
+    case 'Activate':
+      return phase === 'active' ? { type: 'CutOver' } : step;
+    case 'CancelTarget':
+      return { type: 'Purge', cursor: FIRST_CURSOR };
+    case 'Purge':
+      return next === undefined ? { type: 'End' } : { type: 'Purge', cursor: next };
+    case 'CutOver':
+    case 'Undo':
+    case 'End':
+      // The map shows whether it was done.
+      return step;
+  }
+}
+
+function afterBatch({ options, now }: Turn, { frozenAt }: Mover, round: Round): MoveStep {
+  if (round.parts.length > 0) return { type: 'Export', round };
+  if (round.began?.isFinal === true) return { type: 'Cede' };
+  if (frozenAt === undefined) {
+    const isClose = round.copied <= options.rangeMoveBatchKeys || round.number >= MOST_ROUNDS;
+    return { type: isClose ? 'Freeze' : 'Export', round: nextRound(round) };
+  }
+  const { rangeMoveSettleTimeoutMs: ms } = options;
+  if (now.monotonic - frozenAt < ms) return { type: 'Export', round: nextRound(round) };
+  return { type: 'Cancel', reason: `${NOT_QUIET} within ${ms} ms (rangeMoveSettleTimeoutMs)` };
+}

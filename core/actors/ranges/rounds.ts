@@ -1,0 +1,43 @@
+/** What a move has copied, and what it exports next. */
+
+import { logIndex, type LogIndex } from '../../machine/units.js';
+import { FIRST_CURSOR, type ExportRange, type RangeOutcome } from '../../operations/range-command.js';
+import type { Round } from './state.js';
+
+export const FIRST_ROUND: Round = {
+  number: 1,
+  parts: ['keys', 'adopted', 'retries'],
+  cursor: FIRST_CURSOR,
+  keysSince: logIndex(0),
+  retriesSince: logIndex(0),
+  copied: 0,
+};
+
+export function exportOf({
+  parts: [part = 'retries'],
+  cursor,
+  keysSince,
+  retriesSince,
+}: Round): Pick<ExportRange, 'part' | 'cursor' | 'since'> {
+  return { part, cursor, since: part === 'retries' ? retriesSince : keysSince };
+}
+
+/** The round after a batch that the source has read at this index. */
+export function exported(round: Round, { next, batch, isFinal }: RangeOutcome, index: LogIndex): Round {
+  const began = round.began ?? { index, isFinal: isFinal === true };
+  const copied = round.copied + (batch?.keys.length ?? 0);
+  if (next !== undefined) return { ...round, began, copied, cursor: next };
+  const [part, ...parts] = round.parts;
+  const retriesSince = part === 'retries' ? index : round.retriesSince;
+  return { ...round, began, copied, parts, cursor: FIRST_CURSOR, retriesSince };
+}
+
+export function nextRound({ number, began, keysSince, retriesSince }: Round): Round {
+  return {
+    ...FIRST_ROUND,
+    number: number + 1,
+    parts: ['changes', 'retries'],
+    keysSince: began?.index ?? keysSince,
+    retriesSince,
+  };
+}

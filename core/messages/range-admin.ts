@@ -1,0 +1,60 @@
+/** What operators ask about key ranges, and the answers (key range specification, section 2). */
+
+import type { GroupId, NodeId } from '../machine/units.js';
+
+export interface RangeRequest {
+  readonly ranges: RangeCommand;
+}
+
+/** Any node registers and unregisters. Only the leader of group 0 splits and merges. */
+export type RangeCommand =
+  | { readonly type: 'RegisterKeySpace'; readonly keySpace: string }
+  /** Merges all ranges of the space into its hashed partition first. */
+  | { readonly type: 'UnregisterKeySpace'; readonly keySpace: string }
+  | { readonly type: 'SplitRange'; readonly keySpace: string; readonly splitKey: string }
+  /** One pass over all spaces, which merges at most one pair of small and idle ranges in each. */
+  | { readonly type: 'MergeRanges' };
+
+export type RangeStatus =
+  | 'Seeded'
+  | 'AlreadySeeded'
+  | 'Removed'
+  | 'QuiesceWindowOpen'
+  | 'Succeeded'
+  | 'Completed'
+  | 'NotLeader'
+  | 'NoRange'
+  | 'InvalidSplitKey'
+  | 'BelowMinRangeSize'
+  | 'PartitionLimitReached'
+  | 'TransferFailed'
+  | 'QuiesceFailed'
+  | 'ConcurrentSplit'
+  | 'Indeterminate'
+  | 'InvalidInput'
+  | 'KeyRangeDisabled';
+
+export interface RangeAnswer {
+  readonly family: 'ranges';
+  readonly status: RangeStatus;
+  /** For people: why it was not done, and what to do. Empty after a success. */
+  readonly reason: string;
+  /** With `NotLeader`: the node that leads group 0, if it is known. */
+  readonly leader?: NodeId;
+  /** After a split: the partition of the upper half, and the generation of both halves. */
+  readonly partition?: GroupId;
+  readonly generation?: number;
+  readonly merges?: number;
+}
+
+/** The longest name of a registered key space and the longest split key, in UTF-16 units: every node keeps them in memory. */
+export const MAX_BORDER_LENGTH = 4_096;
+
+export function isRangeSuccess(status: RangeStatus): boolean {
+  return ['Seeded', 'AlreadySeeded', 'Removed', 'Succeeded', 'Completed'].includes(status);
+}
+
+/** False if the map may still change because of the command. */
+export function isDeterminate(status: RangeStatus): boolean {
+  return !['TransferFailed', 'QuiesceFailed', 'ConcurrentSplit', 'Indeterminate'].includes(status);
+}

@@ -1,0 +1,236 @@
+/**
+ * What the leader of group 0 asks of partitions to move a range, and the changes of the partition map.
+ *
+ * Every step names its move and may be repeated, also much later or by an earlier leader. So none is in the retry table.
+ */
+
+import type { Timestamp } from '../clock/hybrid-clock.js';
+import type { GroupId, LogIndex } from '../machine/units.js';
+import type { KeyEntry, KeyVersion } from '../partition/key-entry.js';
+import type { Floor } from '../partition/mvcc/retention.js';
+import type { KeySpan } from '../placement/key-span.js';
+import { RESERVED_KEY_PREFIX, type KeyValueOutcome, type Value } from './key-value-command.js';
+
+export const MAP_PREFIX = `${RESERVED_KEY_PREFIX}map/`;
+/** Its revision is the version of the map. */
+export const MAP_HEAD_KEY = `${MAP_PREFIX}head`;
+
+export const RangeCode = {
+  done: 0,
+  /** The map has another version; or the target has newer data than the import. */
+  outdated: 1,
+  /** Write intents are in the range. */
+  busy: 11,
+  errored: 99,
+  invalidInput: 100,
+  mustRetry: 101,
+} as const;
+export type RangeCode = (typeof RangeCode)[keyof typeof RangeCode];
+
+/**
+ * How far a partition is with a move.
+ *
+ * - The source: `sending`, `frozen`, and then `ceded` or `cancelled`.
+ * - The target: `receiving`, and then `active` or `cancelled`.
+ * - `none`: the partition has not begun this move, or has begun a later one.
+ */
+export const MOVE_PHASES = [
+  'none',
+  'sending',
+  'frozen',
+  'ceded',
+  'receiving',
+  'active',
+  'cancelled',
+] as const;
+export type MovePhase = (typeof MOVE_PHASES)[number];
+
+export type RangeOperation = RangeWrite | RangeRead;
+export type RangeWrite = MoveWrite | ChangeMapOperation;
+export type RangeRead = ExportRange | MeasureRange;
+export type MoveWrite =
+  | BeginSending
+  | BeginReceiving
+  | ImportRange
+  | FreezeRange
+  | CedeRange
+  | ActivateRange
+  | CancelMove
+  | PurgeRange;
+
+const RANGE_OPERATIONS: ReadonlySet<string> = new Set<RangeOperation['type']>([
+  'ChangeMap',
+  'BeginSending',
+  'BeginReceiving',
+  'ExportRange',
+  'ImportRange',
+  'FreezeRange',
+  'CedeRange',
+  'ActivateRange',
+  'CancelMove',
+  'PurgeRange',
+  'MeasureRange',
+]);
+
+export function isRangeOperation(operation: { readonly type: string }): operation is RangeOperation {
+  return RANGE_OPERATIONS.has(operation.type);
+}
+
+/** Writes and removes records of the partition map in group 0, if the map has this version. */
+export interface ChangeMapOperation {
+  readonly type: 'ChangeMap';
+  readonly version: number;
+  readonly records: readonly MapWrite[];
+}
+
+export interface MapWrite {
+  readonly key: string;
+  /** Null removes the record. */
+  readonly value: Value;
+}
+
+interface InMove {
+  readonly group: GroupId;
+  /** Numbers of moves grow. */
+  readonly move: number;
+}
+
+/** The source records from now on which keys of the span change. */
+export interface BeginSending extends InMove {
+  readonly type: 'BeginSending';
+  readonly span: KeySpan;
+}
+
+export interface BeginReceiving extends InMove {
+  readonly type: 'BeginReceiving';
+  readonly span: KeySpan;
+  /** The target is no hashed partition: it has only the ranges that it is given. */
+  readonly isExclusive: boolean;
+  /** That of the source, so that the target keeps the history that holds protect. */
+  readonly floor?: Floor;
+}
+
+/**
+ * - `keys`: all keys of the span.
+ * - `changes`: those that changed after the index `since`.
+ * - `adopted`: retry records that came with earlier moves.
+ * - `retries`: those of the source's own entries after the index `since`.
+ */
+export const EXPORT_PARTS = ['keys', 'changes', 'adopted', 'retries'] as const;
+export type ExportPart = (typeof EXPORT_PARTS)[number];
+
+export interface ExportRange extends InMove {
+  readonly type: 'ExportRange';
+  readonly part: ExportPart;
+  readonly since: LogIndex;
+  readonly cursor: Cursor;
+  /** The most keys, pages or records in the outcome. */
+  readonly limit: number;
+}
+
+/** Where a walk continues: at a name, and there at a revision or a log index. */
+export interface Cursor {
+  readonly name: string;
+  readonly number: number;
+}
+
+export const FIRST_CURSOR: Cursor = { name: '', number: 0 };
+
+export interface Batch {
+  readonly keys: readonly MovedKey[];
+  readonly retries: readonly MovedRetry[];
+}
+
+/** A key with some of its archived revisions. It has the bytes of all values. */
+export interface MovedKey {
+  readonly stored: { readonly key: string; readonly entry: KeyEntry };
+  readonly pages: readonly MovedPage[];
+}
+
+/** See `PastPage`. */
+export interface MovedPage {
+  readonly versions: readonly KeyVersion[];
+  readonly before: number;
+  readonly until: Timestamp;
+}
+
+/** The outcome of a client's write, under the id that the client gave. */
+export interface MovedRetry {
+  readonly requestId: string;
+  readonly operation: string;
+  readonly outcome: KeyValueOutcome;
+}
+
+export interface ImportRange extends InMove, Batch {
+  readonly type: 'ImportRange';
+  /** The source's applied index at the export. */
+  readonly sourceIndex: LogIndex;
+}
+
+/** The source accepts no more writes of the span. Its prepared transactions are still settled. */
+export interface FreezeRange extends InMove {
+  readonly type: 'FreezeRange';
+}
+
+/** The source stops serving the span. After this the move cannot be cancelled. */
+export interface CedeRange extends InMove {
+  readonly type: 'CedeRange';
+}
+
+export interface ActivateRange extends InMove {
+  readonly type: 'ActivateRange';
+  /** The source's time when it ceded: all changes at the target are later. */
+  readonly at: Timestamp;
+}
+
+export interface CancelMove extends InMove {
+  readonly type: 'CancelMove';
+  readonly span: KeySpan;
+}
+
+/** Deletes some keys of the span that the partition does not own. */
+export interface PurgeRange extends InMove {
+  readonly type: 'PurgeRange';
+  readonly cursor: Cursor;
+  readonly limit: number;
+}
+
+export interface MeasureRange {
+  readonly type: 'MeasureRange';
+  readonly group: GroupId;
+  readonly span: KeySpan;
+}
+
+export interface RangeOutcome {
+  readonly family: 'range';
+  readonly code: RangeCode;
+  readonly phase: MovePhase;
+  /** The partition's newest timestamp. */
+  readonly at?: Timestamp;
+  readonly floor?: Floor;
+  readonly batch?: Batch;
+  /** Absent at the end of an export or a purge. */
+  readonly next?: Cursor;
+  /** The span is frozen and has no write intents, so it cannot change any more. */
+  readonly isFinal?: true;
+  readonly size?: RangeSize;
+  readonly load?: RangeLoad;
+}
+
+export interface RangeSize {
+  /** Live keys. A page on the disk counts with all its entries. */
+  readonly keys: number;
+  /** The keys below which a half and three quarters of them lie; empty without keys. */
+  readonly middle: string;
+  readonly upperQuarter: string;
+  /** Prepared transactions and open records of the whole partition. */
+  readonly unfinished: number;
+}
+
+export interface RangeLoad {
+  readonly writesPerSecond: number;
+  /** Entries of the partition's log that are not applied yet. */
+  readonly queue: number;
+  /** The keys of the newest writes, oldest first. */
+  readonly written: readonly string[];
+}

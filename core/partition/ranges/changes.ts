@@ -1,0 +1,54 @@
+/** What every command does to a partition's part in moves: the source records changed keys, and old retry records are dropped. */
+
+import { emptyOrderedMap, mapSet } from '../../collections/ordered-map.js';
+import type { LogIndex } from '../../machine/units.js';
+import type { Command } from '../../operations/command.js';
+import { isInSpan } from '../../placement/key-span.js';
+import type { Contents } from '../contents.js';
+import { pageName, type PastChange } from '../mvcc/archived-revisions.js';
+import { preparedIn } from '../transactions/write-intents.js';
+import type { Ownership } from './ownership.js';
+
+export interface Executed {
+  readonly before: Contents;
+  readonly after: Contents;
+  readonly index: LogIndex;
+  readonly command: Command;
+  readonly pages: PastChange | undefined;
+}
+
+export function ownershipAfter(ownership: Ownership, executed: Executed): Ownership {
+  const { phase } = ownership.transfer;
+  const isSending = phase === 'sending' || phase === 'frozen';
+  if (isSending && executed.after.keys !== executed.before.keys) return withChanges(ownership, executed);
+  const isOver =
+    phase !== 'receiving' && ownership.adopted.size > 0 && executed.index > ownership.adoptedUntil;
+  return isOver ? { ...ownership, adopted: emptyOrderedMap() } : ownership;
+}
+
+function withChanges(ownership: Ownership, { before, index, command, pages }: Executed): Ownership {
+  let { changed } = ownership;
+  const note = (key: string, page: number): void => {
+    if (isInSpan(ownership.transfer.span, key))
+      changed = mapSet(changed, pageName(key, page), { key, page, index });
+  };
+  for (const key of keysWritten(before, command)) note(key, 0);
+  for (const { space, name } of command.lapsed ?? []) if (space === 'key') note(name, 0);
+  for (const { page } of pages?.written ?? []) note(page.key, page.oldest + 1);
+  return changed === ownership.changed ? ownership : { ...ownership, changed };
+}
+
+function keysWritten(before: Contents, { operation }: Command): readonly string[] {
+  switch (operation.type) {
+    case 'Set':
+    case 'Delete':
+    case 'Extend':
+      return [operation.key];
+    case 'CommitAtOnce':
+      return operation.writes.map(({ key }) => key);
+    case 'Settle':
+      return preparedIn(before, operation.transaction)?.writes.map(({ key }) => key) ?? [];
+    default:
+      return [];
+  }
+}

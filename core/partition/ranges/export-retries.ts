@@ -1,0 +1,68 @@
+/**
+ * The retry records that move with a range: those of writes whose ids a client gave, because it may repeat them through any node.
+ *
+ * A gateway sends a request of its own to another partition only after the source has said that it never applies it (`fence.ts`).
+ */
+
+import { mapForEach } from '../../collections/ordered-map.js';
+import { OWN_REQUEST_ID_PREFIX } from '../../operations/command.js';
+import type { Cursor, ExportRange, MovedRetry } from '../../operations/range-command.js';
+import { isInSpan, type KeySpan } from '../../placement/key-span.js';
+import type { RetryCodec } from '../retry-blocks.js';
+import { forEachRetryAfter, type RetryTable } from '../retry-table.js';
+import type { Ownership } from './ownership.js';
+
+interface Exported {
+  readonly retries: readonly MovedRetry[];
+  readonly next: Cursor | undefined;
+}
+
+/** Records are small, so a batch looks at this many for each key that it may have. */
+const RECORDS_PER_KEY = 8;
+
+/** @param operation as `describeOperation` writes it. */
+function isWriteIn(span: KeySpan, operation: string): boolean {
+  const blank = operation.indexOf(' ');
+  return (
+    ['set', 'delete', 'extend'].includes(operation.slice(0, blank)) &&
+    isInSpan(span, operation.slice(blank + 1))
+  );
+}
+
+export function exportRetries(
+  table: RetryTable | undefined,
+  span: KeySpan,
+  { since, cursor, limit }: ExportRange,
+  codec: RetryCodec | undefined,
+): Exported {
+  const retries: MovedRetry[] = [];
+  let next: Cursor | undefined;
+  let room = limit * RECORDS_PER_KEY;
+  if (table === undefined) return { retries, next };
+  forEachRetryAfter(
+    table,
+    Math.max(since, cursor.number),
+    codec,
+    ({ requestId, index, operation, outcome }) => {
+      const isOfClient = !requestId.startsWith(OWN_REQUEST_ID_PREFIX);
+      if (isOfClient && outcome.family === undefined && isWriteIn(span, operation))
+        retries.push({ requestId, operation, outcome });
+      if (--room === 0) next = { name: '', number: index };
+      return room > 0;
+    },
+  );
+  return { retries, next };
+}
+
+export function exportAdopted({ adopted, transfer }: Ownership, { cursor, limit }: ExportRange): Exported {
+  const retries: MovedRetry[] = [];
+  let next: Cursor | undefined;
+  let room = limit * RECORDS_PER_KEY;
+  const visit = (name: string, retry: MovedRetry): boolean => {
+    if (room-- === 0) next = { name, number: 0 };
+    else if (isWriteIn(transfer.span, retry.operation)) retries.push(retry);
+    return next === undefined;
+  };
+  mapForEach(adopted, visit, cursor.name);
+  return { retries, next };
+}

@@ -1,0 +1,155 @@
+/**
+ * The source of a move reads a batch of the span's keys, with their history and the bytes of all values.
+ *
+ * What a batch has does not depend on which values are in memory, so the read can be repeated when they have come.
+ */
+
+import { mapForEach, mapGet } from '../../collections/ordered-map.js';
+import {
+  RangeCode,
+  type Cursor,
+  type ExportRange,
+  type MovedKey,
+  type MovedPage,
+} from '../../operations/range-command.js';
+import type { Answer, Contents } from '../contents.js';
+import type { KeyEntry, KeyVersion } from '../key-entry.js';
+import { pageName, type AtHand, type PastPage } from '../mvcc/archived-revisions.js';
+import type { RetryTable } from '../retry-table.js';
+import { isReference, sizeOf } from '../value-reference.js';
+import { exportAdopted, exportRetries } from './export-retries.js';
+import { progressOf } from './outcome.js';
+import type { Ownership } from './ownership.js';
+import { intentsInSpan, walkSpan } from './span-keys.js';
+
+/** A batch ends when it has this many bytes. */
+const BATCH_BYTES = 256 << 10;
+
+/** A batch is one log entry, which must fit into one message. */
+export const MAX_BATCH_BYTES = 60 << 20;
+
+/** So many entries are passed over for each one that a batch may have. */
+const PASSED_PER_ITEM = 16;
+
+export interface Source extends Contents {
+  /** Absent where only the pages of keys matter. */
+  readonly retries?: RetryTable;
+}
+
+export function exportRange(source: Source, operation: ExportRange, atHand: AtHand): Answer {
+  const { ownership, retries: table } = source;
+  const progress = progressOf(source, operation.move);
+  if (ownership === undefined || (progress.phase !== 'sending' && progress.phase !== 'frozen'))
+    return { outcome: progress };
+  const { span } = ownership.transfer;
+  const isFinal = progress.phase === 'frozen' && intentsInSpan(source, span).length === 0;
+  const outcome = isFinal ? { ...progress, isFinal } : progress;
+  const { part } = operation;
+  if (part === 'adopted' || part === 'retries') {
+    const { retries, next } =
+      part === 'adopted'
+        ? exportAdopted(ownership, operation)
+        : exportRetries(table, span, operation, atHand.retryCodec);
+    return { outcome: { ...outcome, batch: { keys: [], retries }, ...(next && { next }) } };
+  }
+  const picking: Picking = { picked: [], room: operation.limit * PASSED_PER_ITEM, bytes: 0, next: undefined };
+  if (part === 'keys') pickAll(source, ownership, operation.cursor, picking);
+  else pickChanged(source, ownership, operation, picking);
+  const { picked, bytes, next } = picking;
+  if (bytes > MAX_BATCH_BYTES) {
+    const reason = `the key "${picked.at(-1)?.key}" has ${bytes} bytes with its recent versions, and at most ${MAX_BATCH_BYTES} can be moved: split so that it stays`;
+    return { outcome: { ...outcome, code: RangeCode.errored }, reason };
+  }
+  const keys = picked.map((one) => movedKey(one, atHand));
+  const whole = { ...outcome, batch: { keys, retries: [] }, ...(next && { next }) };
+  const lacks = picked.some(({ pages }, i) => keys[i]?.pages.length !== pages.length);
+  return lacks ? { outcome: whole, lacks } : { outcome: whole };
+}
+
+interface Picked {
+  readonly key: string;
+  readonly entry: KeyEntry;
+  readonly pages: PastPage[];
+}
+
+interface Picking {
+  readonly picked: Picked[];
+  room: number;
+  bytes: number;
+  next: Cursor | undefined;
+}
+
+/** Whether the batch is full. It then continues at the cursor. */
+function isFull(picking: Picking, name: string, number: number): boolean {
+  if (picking.room > 0 && picking.bytes < BATCH_BYTES) return false;
+  picking.next = { name, number };
+  return true;
+}
+
+/** A page comes with the entry of the same moment, so the target never has a page that is newer than its entry. */
+function pick(picking: Picking, key: string, entry: KeyEntry, page?: PastPage): void {
+  const { picked } = picking;
+  if (picked.at(-1)?.key !== key) {
+    picked.push({ key, entry, pages: [] });
+    picking.bytes += entry.history.reduce(
+      (sum, { value }) => sum + sizeOf(value),
+      key.length + sizeOf(entry.value),
+    );
+  }
+  picking.room -= PASSED_PER_ITEM;
+  if (page === undefined) return;
+  picked.at(-1)?.pages.push(page);
+  picking.bytes += page.values.reduce((sum, { bytes }) => sum + bytes, page.versions.bytes);
+}
+
+/** The cursor's number is 0 for the entry of a key, or one more than the oldest revision of its next page. */
+function pickAll({ keys, past }: Contents, { transfer }: Ownership, cursor: Cursor, picking: Picking): void {
+  walkSpan(keys, transfer.span, cursor.name, (key, entry, isMember) => {
+    const number = key === cursor.name ? cursor.number : 0;
+    if (isFull(picking, key, number)) return false;
+    if (!isMember) picking.room -= 1;
+    else if (number === 0) pick(picking, key, entry);
+    if (!isMember || past === undefined) return true;
+    const visit = (_: string, page: PastPage): boolean => {
+      if (page.key !== key || isFull(picking, key, page.oldest + 1)) return false;
+      pick(picking, key, entry, page);
+      return true;
+    };
+    mapForEach(past.pages, visit, pageName(key, Math.max(0, number - 1)));
+    return picking.next === undefined;
+  });
+}
+
+function pickChanged(
+  { keys, past }: Contents,
+  { changed }: Ownership,
+  { cursor, since }: ExportRange,
+  picking: Picking,
+): void {
+  mapForEach(
+    changed,
+    (name, { key, page, index }) => {
+      if (isFull(picking, name, 0)) return false;
+      const entry = index > since ? mapGet(keys, key) : undefined;
+      if (entry === undefined) picking.room -= 1;
+      else
+        pick(picking, key, entry, page > 0 && past ? mapGet(past.pages, pageName(key, page - 1)) : undefined);
+      return true;
+    },
+    cursor.name,
+  );
+}
+
+/** Leaves out the pages that are not in memory. */
+function movedKey({ key, entry, pages }: Picked, { valueOf, versionsOf }: AtHand): MovedKey {
+  const withBytes = <V extends KeyVersion>(version: V): V =>
+    isReference(version.value) ? { ...version, value: valueOf(version.value) } : version;
+  const moved = pages.flatMap((page): readonly MovedPage[] => {
+    const versions = versionsOf(page)?.map(withBytes);
+    return versions === undefined ? [] : [{ versions, before: page.before, until: page.until }];
+  });
+  return {
+    stored: { key, entry: { ...withBytes(entry), history: entry.history.map(withBytes) } },
+    pages: moved,
+  };
+}

@@ -1,0 +1,19 @@
+/** What a partition says of a move. */
+
+import { RangeCode, type MovePhase, type RangeOutcome } from '../../operations/range-command.js';
+import type { Contents } from '../contents.js';
+
+export function phaseOf({ ownership }: Contents, move: number): MovePhase {
+  return ownership?.transfer.move === move ? ownership.transfer.phase : 'none';
+}
+
+export function progressOf(contents: Contents, move: number): RangeOutcome {
+  const { lastModified, retention } = contents;
+  return {
+    family: 'range',
+    code: RangeCode.done,
+    phase: phaseOf(contents, move),
+    ...(lastModified.node !== 0 && { at: lastModified }),
+    ...(retention?.type === 'Floor' && { floor: retention }),
+  };
+}

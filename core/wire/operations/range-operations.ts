@@ -1,0 +1,143 @@
+/** The steps of a move, changes of the partition map, and their outcomes. */
+
+import type { GroupId } from '../../machine/units.js';
+import { NEVER_WRITTEN } from '../../partition/key-entry.js';
+import {
+  EXPORT_PARTS,
+  MAP_PREFIX,
+  MOVE_PHASES,
+  RangeCode,
+  type Batch,
+  type ChangeMapOperation,
+  type Cursor,
+  type MapWrite,
+  type MovedKey,
+  type MovedPage,
+  type MovedRetry,
+  type RangeLoad,
+  type RangeOperation,
+  type RangeOutcome,
+  type RangeSize,
+} from '../../operations/range-command.js';
+import { isReference } from '../../partition/value-reference.js';
+import { malformed, positive } from '../fields.js';
+import { KEY_SPAN, TEXTS } from '../records/map-records.js';
+import { KEY_VERSION, readKeyEntry, writeKeyEntry } from '../records/state-records.js';
+import type { Codec } from '../schema/field.js';
+import { bool, choice, known, needed, text, unsigned } from '../schema/kinds.js';
+import { message, messages } from '../schema/message.js';
+import { explicitUnsigned, optional, orElse } from '../schema/optional.js';
+import { optionalPart, part, repeated, several } from '../schema/parts.js';
+import { keptValue, timestamp } from '../schema/values.js';
+import { checkedKey, checkedRequestId } from '../values.js';
+import { FLOOR } from './hold-operations.js';
+import { KEPT_OUTCOME } from './outcomes.js';
+
+const MAP_WRITE = message<MapWrite>('MapWrite', { key: text(1), value: keptValue(2) }, (reader, { key }) => {
+  if (!key.startsWith(MAP_PREFIX)) malformed(reader, 'MapWrite.key is no key of the partition map');
+});
+
+export const CHANGE_MAP = message<ChangeMapOperation>('ChangeMap', {
+  type: 'ChangeMap',
+  version: unsigned(1),
+  records: repeated(2, MAP_WRITE),
+});
+
+const CURSOR = message<Cursor>('Cursor', { name: text(1), number: unsigned(2) });
+
+const MOVED_PAGE = message<MovedPage>('MovedPage', {
+  versions: repeated(1, KEY_VERSION),
+  before: orElse(explicitUnsigned<number>(2), NEVER_WRITTEN),
+  until: needed(timestamp(3)),
+});
+
+const STORED_KEY: Codec<MovedKey['stored']> = {
+  read: (reader) => readKeyEntry(reader),
+  write: (writer, { key, entry }) => writeKeyEntry(writer, key, entry),
+};
+
+const MOVED_KEY = message<MovedKey>(
+  'MovedKey',
+  { stored: part(1, STORED_KEY), pages: repeated(2, MOVED_PAGE) },
+  (reader, { stored: { entry }, pages }) => {
+    if (pages.some(({ versions }) => versions.length === 0)) malformed(reader, 'a MovedPage has no versions');
+    const all = [entry, ...entry.history, ...pages.flatMap(({ versions }) => versions)];
+    if (all.some(({ value }) => isReference(value)))
+      malformed(reader, 'a MovedKey lacks the bytes of a value');
+  },
+);
+
+export const MOVED_RETRY = message<MovedRetry>('MovedRetry', {
+  requestId: text(1, checkedRequestId),
+  operation: text(2, checkedKey),
+  outcome: part(3, KEPT_OUTCOME),
+});
+
+const group = unsigned<GroupId>(1, positive);
+const move = unsigned(2, positive);
+const span = part(3, KEY_SPAN);
+const cursor = part(4, CURSOR);
+const limit = unsigned(5, positive);
+
+export const MOVE_OPERATIONS = messages<Exclude<RangeOperation, ChangeMapOperation>>('MoveOperation', {
+  BeginSending: { type: 'BeginSending', group, move, span },
+  BeginReceiving: {
+    type: 'BeginReceiving',
+    group,
+    move,
+    span,
+    isExclusive: bool(6),
+    floor: optionalPart(7, FLOOR),
+  },
+  ExportRange: {
+    type: 'ExportRange',
+    group,
+    move,
+    cursor,
+    limit,
+    part: choice(8, EXPORT_PARTS),
+    since: unsigned(9),
+  },
+  ImportRange: {
+    type: 'ImportRange',
+    group,
+    move,
+    sourceIndex: unsigned(10),
+    keys: repeated(11, MOVED_KEY),
+    retries: repeated(12, MOVED_RETRY),
+  },
+  FreezeRange: { type: 'FreezeRange', group, move },
+  CedeRange: { type: 'CedeRange', group, move },
+  ActivateRange: { type: 'ActivateRange', group, move, at: timestamp(13) },
+  CancelMove: { type: 'CancelMove', group, move, span },
+  PurgeRange: { type: 'PurgeRange', group, move, cursor, limit },
+  MeasureRange: { type: 'MeasureRange', group, span },
+});
+
+const BATCH = message<Batch>('Batch', { keys: repeated(1, MOVED_KEY), retries: repeated(2, MOVED_RETRY) });
+
+const RANGE_SIZE = message<RangeSize>('RangeSize', {
+  keys: unsigned(1),
+  middle: text(2),
+  upperQuarter: text(3),
+  unfinished: unsigned(4),
+});
+
+const RANGE_LOAD = message<RangeLoad>('RangeLoad', {
+  writesPerSecond: unsigned(1),
+  queue: unsigned(2),
+  written: several(3, TEXTS),
+});
+
+export const RANGE_OUTCOME = message<RangeOutcome>('RangeOutcome', {
+  family: 'range',
+  code: unsigned(1, known(RangeCode)),
+  phase: choice(2, MOVE_PHASES),
+  at: optional(timestamp(3)),
+  floor: optionalPart(4, FLOOR),
+  batch: optionalPart(5, BATCH),
+  next: optionalPart(6, CURSOR),
+  isFinal: optional(bool(7)),
+  size: optionalPart(8, RANGE_SIZE),
+  load: optionalPart(9, RANGE_LOAD),
+});
