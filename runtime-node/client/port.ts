@@ -23,6 +23,7 @@ import type {
 } from '../../core/operations/command.js';
 import type { HoldOperation, HoldOutcome, SetFloorOperation } from '../../core/operations/hold-command.js';
 import type { LockOperation, LockOutcome } from '../../core/operations/lock-command.js';
+import type { RangeOperation } from '../../core/operations/range-command.js';
 import type { SequenceOperation, SequenceOutcome } from '../../core/operations/sequence-command.js';
 import type {
   PrefixLock,
@@ -43,7 +44,10 @@ import type { WatchPort } from './watch-port.js';
 export type Ask = PointAsk | BatchAsk | RowsAsk | RangeAsk | SessionAsk;
 
 /** Of one key, lock or sequence, or about holds. */
-export type PointAsk = Exclude<Operation, ScanOperation | SetFloorOperation | TransactionOperation>;
+export type PointAsk = Exclude<
+  Operation,
+  RangeOperation | ScanOperation | SetFloorOperation | TransactionOperation
+>;
 
 /** The same of several keys: each by itself, in no order, and not all or nothing. */
 export type BatchAsk =
