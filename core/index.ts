@@ -123,3 +123,4 @@ export * from './placement/key-span.js';
 export type * from './placement/map-records.js';
 export * from './placement/partition-map.js';
 export * from './placement/routing.js';
+export type { RangeCounts } from './actors/ranges/state.js';

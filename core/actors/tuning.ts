@@ -479,6 +479,22 @@ export const NODE_TUNING = {
     least: 1,
     about: 'A leaving node waits so long for its replicas to move.',
   },
+  leaderBalancer: {
+    default: 0,
+    least: 0,
+    most: 1,
+    about: '1: leaders are moved to even out the load of the nodes. 0: only their number is evened out.',
+  },
+  loadReportIntervalMs: {
+    default: 1_000,
+    least: 1,
+    about: 'Where there is a partition map, each node reports its load to the leader of group 0 this often.',
+  },
+  maxReplicaMoves: {
+    default: 4,
+    least: 1,
+    about: 'The rebalancer begins at most so many moves of replicas at a time.',
+  },
 } as const satisfies Readonly<Record<string, Tunable>>;
 
 export type TunableName = keyof typeof NODE_TUNING;
@@ -523,6 +539,9 @@ export const OPTIONAL_TUNABLES = [
   'rebalanceIntervalMs',
   'deadNodeAfterMs',
   'drainTimeoutMs',
+  'leaderBalancer',
+  'loadReportIntervalMs',
+  'maxReplicaMoves',
 ] as const satisfies readonly TunableName[];
 type OptionalTunable = (typeof OPTIONAL_TUNABLES)[number];
 

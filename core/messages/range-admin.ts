@@ -1,19 +1,22 @@
 /** What operators ask about key ranges, and the answers (key range specification, section 2). */
 
 import type { GroupId, NodeId } from '../machine/units.js';
+import type { RangeDescriptor } from '../placement/map-records.js';
 
 export interface RangeRequest {
   readonly ranges: RangeCommand;
 }
 
-/** Any node registers and unregisters. Only the leader of group 0 splits and merges. */
+/** Any node registers and unregisters. Only the leader of group 0 splits, merges and measures. */
 export type RangeCommand =
   | { readonly type: 'RegisterKeySpace'; readonly keySpace: string }
   /** Merges all ranges of the space into its hashed partition first. */
   | { readonly type: 'UnregisterKeySpace'; readonly keySpace: string }
   | { readonly type: 'SplitRange'; readonly keySpace: string; readonly splitKey: string }
   /** One pass over all spaces, which merges at most one pair of small and idle ranges in each. */
-  | { readonly type: 'MergeRanges' };
+  | { readonly type: 'MergeRanges' }
+  /** A dry run: measures all ranges, and says which ones an automatic pass would split or merge. */
+  | { readonly type: 'MeasureRanges' };
 
 export type RangeStatus =
   | 'Seeded'
@@ -45,6 +48,20 @@ export interface RangeAnswer {
   readonly partition?: GroupId;
   readonly generation?: number;
   readonly merges?: number;
+  /** The answer to `MeasureRanges`, without the ranges whose partitions did not answer. */
+  readonly ranges?: readonly MeasuredRange[];
+}
+
+export interface MeasuredRange extends RangeDescriptor {
+  /** Keys that are only on the disk are estimated. */
+  readonly keys: number;
+  readonly writesPerSecond: number;
+  /** A merge joins the range to the one before it. */
+  readonly planned?: {
+    readonly kind: 'split' | 'merge';
+    readonly reason: string;
+    readonly splitKey?: string;
+  };
 }
 
 /** The longest name of a registered key space and the longest split key, in UTF-16 units: every node keeps them in memory. */

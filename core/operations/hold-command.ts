@@ -31,8 +31,13 @@ export const HOLDS_GROUP = 0 as GroupId;
 /** Keys of that group which store history holds (`watches/hold-records.ts`). */
 export const HISTORY_HOLD_KEY_PREFIX: string = `${RESERVED_KEY_PREFIX}history-hold:`;
 
-export function isAboutHistoryHold(operation: { readonly type: string; readonly key?: string }): boolean {
-  return operation.key?.startsWith(HISTORY_HOLD_KEY_PREFIX) === true;
+/** The same for the leases of nodes that take a backup (`placement/backup-learners.ts`). */
+const BACKUP_LEARNER_KEY_PREFIX = `${RESERVED_KEY_PREFIX}backup-learner:`;
+
+/** Whether the key is one of those leases in group 0. */
+export function isAboutHistoryHold({ key }: { readonly type: string; readonly key?: string }): boolean {
+  if (key?.startsWith(RESERVED_KEY_PREFIX) !== true) return false;
+  return key.startsWith(HISTORY_HOLD_KEY_PREFIX) || key.startsWith(BACKUP_LEARNER_KEY_PREFIX);
 }
 
 export type HoldWrite = AcquireHoldOperation | RenewHoldOperation | ReleaseHoldOperation;

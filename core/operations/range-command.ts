@@ -175,10 +175,14 @@ export interface FreezeRange extends InMove {
 /** The source stops serving the span. After this the move cannot be cancelled. */
 export interface CedeRange extends InMove {
   readonly type: 'CedeRange';
+  /** The target. Watches follow the range to it. */
+  readonly other: GroupId;
 }
 
 export interface ActivateRange extends InMove {
   readonly type: 'ActivateRange';
+  /** The source. */
+  readonly other: GroupId;
   /** The source's time when it ceded: all changes at the target are later. */
   readonly at: Timestamp;
 }

@@ -48,6 +48,8 @@ export interface PartitionRecord {
   readonly generation: number;
   /** The first Raft configuration of a partition that a split has created; empty for a hashed one. */
   readonly founders: readonly NodeId[];
+  /** The version of the roster in which the founders were chosen. A node that was added again later is none of them. */
+  readonly foundedIn: number;
   /** The members that are to vote, in ascending order; empty for those of the roster. */
   readonly replicas: readonly NodeId[];
   /** Overrides the setting; 0 for none. */

@@ -58,10 +58,20 @@ export interface RangeMoved {
   readonly move: number;
   readonly span: KeySpan;
   readonly phase: 'ceded' | 'active';
+  /** The target of a range that is ceded, or the source of one that is activated. */
+  readonly other: GroupId;
+  /** No change of the range at the source is later than this, and all at the target are. */
+  readonly cededAt: Timestamp;
+}
+
+/** This node has no replica of the partition any more. */
+export interface ReplicaDropped {
+  readonly type: 'ReplicaDropped';
+  readonly partition: GroupId;
 }
 
 /** What a step of a node reports in `Step.notices`. */
-export type ChangeNotice = KeyChange | StateReplaced | RangeMoved;
+export type ChangeNotice = KeyChange | StateReplaced | RangeMoved | ReplicaDropped;
 
 /** An entry that was applied for the first time under its request id. */
 export interface AppliedEntry {

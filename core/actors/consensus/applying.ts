@@ -7,7 +7,7 @@ import { added, EMPTY_LIST } from '../../collections/list.js';
 import { mapDelete } from '../../collections/ordered-map.js';
 import { radixDelete, radixGet } from '../../collections/radix-array.js';
 import { assert, present } from '../../machine/assert.js';
-import { logIndex, type LogIndex, type Term } from '../../machine/units.js';
+import { logIndex, type GroupId, type LogIndex, type Term } from '../../machine/units.js';
 import { META_GROUP } from '../../messages/roster.js';
 import { intentsIn } from '../../partition/transactions/blocking.js';
 import {
@@ -243,19 +243,7 @@ function applyEntry(turn: Turn, opened: OpenGroup, index: LogIndex, payload: Uin
     const entry = { group, command: command.value, outcome: applied.outcome, before, after };
     for (const change of changesOfEntry(entry)) notify(turn, change);
   }
-  if (after.ownership?.ranges !== before.ownership?.ranges && after.ownership !== undefined) {
-    const { span, phase, move } = after.ownership.transfer;
-    if (phase === 'ceded' || phase === 'active')
-      notify(turn, {
-        type: 'RangeMoved',
-        partition: group,
-        index,
-        at: after.lastModified,
-        move,
-        span,
-        phase,
-      });
-  }
+  if (after.ownership !== before.ownership) noticeMove(turn, group, command.value, before, after);
   if (after.past !== before.past || (after.keys !== before.keys && !isPlainSet(turn, command.value))) {
     const { operation } = command.value;
     const { pages } = applied;
@@ -271,6 +259,26 @@ function applyEntry(turn: Turn, opened: OpenGroup, index: LogIndex, payload: Uin
     });
   }
   return { command: command.value, given: applied, missing };
+}
+
+function noticeMove(
+  turn: Turn,
+  partition: GroupId,
+  { operation }: Command,
+  before: PartitionState,
+  after: PartitionState,
+): void {
+  const { ownership, applied: index, lastModified: at } = after;
+  if (ownership === undefined || !('other' in operation) || ownership.ranges === before.ownership?.ranges)
+    return;
+  const { span, move } = ownership.transfer;
+  const moved = { type: 'RangeMoved', partition, index, at, move, span, other: operation.other } as const;
+  notify(
+    turn,
+    operation.type === 'CedeRange'
+      ? { ...moved, phase: 'ceded', cededAt: at }
+      : { ...moved, phase: 'active', cededAt: operation.at },
+  );
 }
 
 /** The most frequent write brings in no separated value and drops none, so the background writer need not hear of it. */

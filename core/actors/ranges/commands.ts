@@ -44,7 +44,7 @@ function refusalOf(turn: Turn, own: Ranges, command: RangeCommand): Result | und
 }
 
 function problemWith(command: RangeCommand): string | undefined {
-  if (command.type === 'MergeRanges') return undefined;
+  if (!('keySpace' in command)) return undefined;
   const { keySpace } = command;
   const problem = problemWithBorder('key space', keySpace) ?? problemWithPlace('key spaces', keySpace);
   if (problem !== undefined) return problem;
@@ -60,12 +60,12 @@ function problemWithBorder(what: string, text: string): string | undefined {
 }
 
 function needsLeader({ type }: RangeCommand): boolean {
-  return type === 'SplitRange' || type === 'MergeRanges';
+  return type === 'SplitRange' || type === 'MergeRanges' || type === 'MeasureRanges';
 }
 
 function notLeader(turn: Turn): Result {
   const leader = nodeOfMember(leaderOf(turn, META_GROUP));
-  const why = 'only the leader of partition 0 splits and merges ranges';
+  const why = 'only the leader of partition 0 splits, merges and measures ranges';
   return leader === NO_NODE
     ? { status: 'NotLeader', reason: `${why}, and this node knows none: try again` }
     : { status: 'NotLeader', reason: `${why}: ask node ${leader}`, leader };

@@ -16,7 +16,7 @@ import type { Plan } from './state.js';
 export function planned(
   { version, nextPartition }: MapHead,
   plan: Plan,
-  members: () => Pick<PartitionRecord, 'founders' | 'replicas'>,
+  members: () => Pick<PartitionRecord, 'founders' | 'replicas'> & Partial<PartitionRecord>,
 ): MapChange {
   const { kind, reason, range } = plan;
   const { keySpace, start, end, partition: source } = range;
@@ -25,7 +25,15 @@ export function planned(
     return { head: { move: { ...common, span: { keySpace, start, end }, target: plan.left.partition } } };
   const id = groupId(nextPartition);
   const move = { ...common, span: { keySpace, start: plan.splitKey, end }, target: id };
-  const record = { id, generation: 1, ...members(), replicationFactor: 0, leader: NO_NODE, reason };
+  const record = {
+    id,
+    generation: 1,
+    foundedIn: 0,
+    leader: NO_NODE,
+    ...members(),
+    replicationFactor: 0,
+    reason,
+  };
   return { head: { move, nextPartition: id + 1 }, partitions: [record] };
 }
 

@@ -34,7 +34,7 @@ export function advanceMover(
   const mover: Mover =
     known?.move === move.number
       ? known
-      : { move: move.number, step: { type: 'Send' }, progressAt: turn.now.monotonic };
+      : { move: move.number, kind: move.kind, step: { type: 'Send' }, progressAt: turn.now.monotonic };
   if (!mayAsk(turn, own, mover)) return mover;
   const step = stepIn(move, mover.step);
   return { ...mover, step, ...ask(turn, own, requestOf(turn, map, move, step)) };
@@ -72,9 +72,9 @@ function requestOf({ options }: Turn, map: PartitionMap, planned: RangeMove, ste
     case 'Freeze':
       return { type: 'FreezeRange', group: source, move };
     case 'Cede':
-      return { type: 'CedeRange', group: source, move };
+      return { type: 'CedeRange', group: source, move, other: target };
     case 'Activate':
-      return { type: 'ActivateRange', group: target, move, at: step.at };
+      return { type: 'ActivateRange', group: target, move, other: source, at: step.at };
     case 'CutOver':
       return changeOf(map, cutOver(map, planned));
     case 'Cancel':

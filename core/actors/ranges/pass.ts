@@ -2,24 +2,17 @@
 
 import { mapGet, mapSet } from '../../collections/ordered-map.js';
 import { monotonicMs } from '../../machine/units.js';
-import { rosterVoters } from '../../messages/roster.js';
-import { MAX_BORDER_LENGTH } from '../../messages/range-admin.js';
-import type { MeasureRange, RangeLoad, RangeOutcome, RangeSize } from '../../operations/range-command.js';
+import type { MeasureRange, RangeOutcome } from '../../operations/range-command.js';
 import type { RangeDescriptor } from '../../placement/map-records.js';
 import { rangeAfter, rangeAt, type PartitionMap } from '../../placement/partition-map.js';
-import { splitKeyOf } from '../../placement/split-key.js';
 import type { Turn } from '../turn.js';
-import { rosterOf } from '../views.js';
+import { groupView } from '../views.js';
+import { META_GROUP } from '../../messages/roster.js';
+import { backupLearnersIn } from '../../placement/backup-learners.js';
+import { judgeMerge, judgeRange } from './policy.js';
 import { ask, inMs, isDue, mayAsk } from './asking.js';
 import { changeCommand, commandOf, finish } from './commands.js';
-import type { Lead, Pass, Planner, RangeNote, Ranges } from './state.js';
-
-/** A range whose load comes from one key is not looked at for so long. */
-const HOT_KEY_PAUSE_MS = 300_000;
-/** Without a threshold for splits by load, a range with so many writes a second is not merged. */
-const BUSY_WRITES = 10;
-/** With one, a range is merged only far below it, so that the result is not split again. */
-const BUSY_PART = 4;
+import { count, type Lead, type Pass, type Planner, type Ranges } from './state.js';
 
 export function nameOfRange({ partition, keySpace }: RangeDescriptor): string {
   return `${partition} ${keySpace}`;
@@ -28,10 +21,17 @@ export function nameOfRange({ partition, keySpace }: RangeDescriptor): string {
 export function advancePass(turn: Turn, own: Ranges, known: Planner, map: PartitionMap): Planner {
   const planner = withPass(turn, own, known, map);
   if (planner.pass === undefined) return planner;
+  // A backup chooses its time anew after each move, so automatic ones wait for it.
+  if (planner.pass.token === undefined && backupLearnersIn(groupView(turn, META_GROUP).partition).length > 0)
+    return planner;
   const pass = withMergeCounted(planner.pass, map);
   const range = rangeAfter(map, pass.after);
   if (range === undefined) {
-    finish(turn, own, pass.token, { status: 'Completed', reason: '', merges: pass.merges });
+    finish(turn, own, pass.token, {
+      status: 'Completed',
+      reason: '',
+      ...(pass.report ? { ranges: pass.report } : { merges: pass.merges }),
+    });
     return advancePass(turn, own, { ...planner, pass: undefined }, map);
   }
   const { keySpace, start, end, partition: group } = range;
@@ -48,11 +48,15 @@ function withPass(turn: Turn, own: Ranges, planner: Planner, map: PartitionMap):
   const { pass, sizesAt, loadsAt } = planner;
   if (commandOf(own, pass?.token) !== undefined) return planner;
   const asked = own.commands.find(
-    (one) => one.command.type === 'MergeRanges' && one.isCurrent && mayAsk(turn, own, one),
+    (one) => !('keySpace' in one.command) && one.isCurrent && mayAsk(turn, own, one),
   );
   if (asked !== undefined) {
-    changeCommand(own, asked.token, { wrote: true });
-    return { ...planner, pass: { token: asked.token, checksSizes: true, merges: 0 } };
+    const isDryRun = asked.command.type === 'MeasureRanges';
+    changeCommand(own, asked.token, { wrote: !isDryRun });
+    return {
+      ...planner,
+      pass: { token: asked.token, checksSizes: true, merges: 0, ...(isDryRun && { report: [] }) },
+    };
   }
   if (pass !== undefined || rangeAfter(map) === undefined) return planner;
   const { rangeCollectionIntervalMs, rangeSplitLoadThreshold, rangeSplitLoadPollIntervalMs } = turn.options;
@@ -75,84 +79,58 @@ function withMergeCounted(pass: Pass, map: PartitionMap): Pass {
 
 export function rangeMeasured(
   turn: Turn,
+  own: Ranges,
   { planner, since }: Lead,
   { span }: MeasureRange,
   outcome: RangeOutcome | undefined,
   map: PartitionMap,
 ): Planner {
   const { pass, notes } = planner;
+  if (pass === undefined) return planner;
   const range = rangeAt(map, span.keySpace, span.start);
   const { size, load } = outcome ?? {};
-  if (pass === undefined) return planner;
-  const passed = { ...planner, pass: { ...pass, small: undefined } };
-  if (range === undefined || size === undefined || load === undefined) return passed;
-  const { options, now } = turn;
+  if (range === undefined || size === undefined || load === undefined)
+    return { ...planner, pass: { ...pass, small: undefined } };
+  const { token, report, checksSizes, small: left, mergedSpace } = pass;
   const name = nameOfRange(range);
-  const known = mapGet(notes, name) ?? { settledAt: monotonicMs(since + options.rangeSplitSettleWindowMs) };
-  if (pass.token !== undefined) return merging(turn, passed, pass, range, size, load);
-  const note = withHeat(turn, known, load);
-  const noted = { ...passed, notes: mapSet(notes, name, note) };
-  if (now.monotonic < note.settledAt) return noted;
-  const {
-    rangeSplitThreshold: most,
-    rangeSplitLoadWindowMs: windowMs,
-    rangeSplitMinRangeSize: least,
-  } = options;
-  const split = (splitKey: string, reason: string): Planner =>
-    splitKey <= range.start || splitKey.length > MAX_BORDER_LENGTH
-      ? noted
-      : { ...noted, plan: { kind: 'split', range, splitKey, least, checked: 0, reason } };
-  if (pass.checksSizes && most > 0 && size.keys >= most) {
-    // Keys that share a range with a hot key are spread nevertheless.
-    const splitKey = splitKeyOf(size, load.written) ?? size.middle;
-    return split(splitKey, `the range has ${size.keys} keys (rangeSplitThreshold is ${most})`);
+  const note = mapGet(notes, name) ?? {
+    settledAt: monotonicMs(since + turn.options.rangeSplitSettleWindowMs),
+  };
+  const isMergeCommand = token !== undefined && report === undefined;
+  const checked = {
+    range,
+    size,
+    load,
+    checksSizes,
+    mayMerge: checksSizes && mergedSpace !== range.keySpace,
+    left,
+  };
+  const verdict = isMergeCommand ? judgeMerge(turn, checked) : judgeRange(turn, checked, note);
+  const { plan, skipped } = verdict;
+  const next: Pass = {
+    ...pass,
+    small: verdict.isSmall === true ? range : undefined,
+    ...(plan?.kind === 'merge' && { mergedSpace: range.keySpace }),
+  };
+  if (report !== undefined) {
+    const planned = plan && {
+      kind: plan.kind,
+      reason: plan.reason,
+      ...(plan.kind === 'split' && { splitKey: plan.splitKey }),
+    };
+    const measured = {
+      ...range,
+      keys: size.keys,
+      writesPerSecond: load.writesPerSecond,
+      ...(planned && { planned }),
+    };
+    return { ...planner, pass: { ...next, report: [...report, measured] } };
   }
-  if (note.hotSince !== undefined && now.monotonic - note.hotSince >= windowMs) {
-    const splitKey = splitKeyOf(size, load.written);
-    if (splitKey !== undefined)
-      return split(
-        splitKey,
-        `the range takes ${load.writesPerSecond} writes a second (rangeSplitLoadThreshold is ${options.rangeSplitLoadThreshold})`,
-      );
-    const paused = { settledAt: note.settledAt, loadPausedUntil: inMs(turn, HOT_KEY_PAUSE_MS) };
-    return { ...passed, notes: mapSet(notes, name, paused) };
-  }
-  return pass.checksSizes ? merging(turn, noted, pass, range, size, load) : noted;
-}
-
-/** A split by load is of no use where no other node could lead a half. */
-function withHeat(
-  turn: Turn,
-  { hotSince, ...note }: RangeNote,
-  { writesPerSecond, queue }: RangeLoad,
-): RangeNote {
-  const { rangeSplitLoadThreshold: threshold, rangeSplitLoadMinQueueDepth: depth } = turn.options;
-  const now = turn.now.monotonic;
-  const isOverloaded = threshold > 0 && writesPerSecond >= threshold && queue >= depth;
-  const maySplit = now >= (note.loadPausedUntil ?? now) && rosterVoters(rosterOf(turn)).length > 1;
-  return isOverloaded && maySplit ? { ...note, hotSince: hotSince ?? now } : note;
-}
-
-/** Plans a merge if this range and the one before are small and idle. */
-function merging(
-  { options }: Turn,
-  planner: Planner,
-  pass: Pass,
-  range: RangeDescriptor,
-  size: RangeSize,
-  load: RangeLoad,
-): Planner {
-  const { rangeMergeMinSize: least, rangeSplitLoadThreshold: threshold } = options;
-  const isBusy = load.writesPerSecond >= (threshold > 0 ? threshold / BUSY_PART : BUSY_WRITES);
-  const { keySpace } = range;
-  if (size.keys >= least || isBusy || pass.mergedSpace === keySpace) return planner;
-  const { small: left } = pass;
-  if (left?.keySpace !== keySpace || left.end !== range.start)
-    return { ...planner, pass: { ...pass, small: range } };
-  const reason = `both ranges are idle and have fewer than ${least} keys (rangeMergeMinSize)`;
+  if (skipped !== undefined) count(own, skipped);
   return {
     ...planner,
-    pass: { ...pass, small: undefined, merging: range, mergedSpace: keySpace },
-    plan: { kind: 'merge', left, range, reason },
+    plan,
+    pass: plan?.kind === 'merge' ? { ...next, merging: range } : next,
+    notes: mapSet(notes, name, verdict.note ?? note),
   };
 }

@@ -190,13 +190,16 @@ export function plannerAnswered(
     const map = mapOf(turn);
     return (
       retiringMeasured(turn, own, planner, operation.group, measured?.size, map) ??
-      rangeMeasured(turn, { ...lead, planner }, operation, measured, map)
+      rangeMeasured(turn, own, { ...lead, planner }, operation, measured, map)
     );
   }
   // Only a command waits for a partition that does not answer.
   if (measured?.size === undefined)
     return plan.token === undefined ? { ...planner, plan: undefined } : planner;
   if (measured.size.keys >= plan.least) return { ...planner, plan: { ...plan, checked: plan.checked + 1 } };
+  const { otherKey } = plan;
+  if (otherKey !== undefined)
+    return { ...planner, plan: { ...plan, splitKey: otherKey, otherKey: undefined, checked: 0 } };
   const reason = `the half ${describeSpan(operation.span)} would have no keys: choose a split key between two keys`;
   finish(turn, own, plan.token, { status: 'BelowMinRangeSize', reason });
   return { ...planner, plan: undefined };

@@ -15,7 +15,8 @@ import { inMs } from './asking.js';
 import { advanceCommands, commandAnswered, requested } from './commands.js';
 import { advanceMover, moverAnswered } from './mover.js';
 import { advancePlanner, plannerAnswered } from './planner.js';
-import type { Lead, Ranges } from './state.js';
+import { count, type Lead, type Ranges } from './state.js';
+import { RangeCode } from '../../operations/range-command.js';
 
 export function receive(turn: Turn, own: Ranges, message: ToRanges): void {
   if (message.type === 'RangesRequested') requested(turn, own, message.token, message.command);
@@ -48,6 +49,11 @@ function leadOf(turn: Turn, known: Lead | undefined): Lead | undefined {
 function answered(turn: Turn, own: Ranges, { asker, operation, answer }: AskerAnswer): void {
   if (asker.type !== 'Ranges') return;
   const { lead } = own;
+  if (lead?.mover?.ask === asker.number && answer.code === RangeCode.done) {
+    const { step, kind } = lead.mover;
+    if (step.type === 'CutOver') count(own, kind === 'split' ? 'splits' : 'merges');
+    if (step.type === 'Undo') count(own, 'undone');
+  }
   if (lead?.mover?.ask === asker.number)
     own.lead = { ...lead, mover: moverAnswered(turn, lead.mover, answer) };
   else if (lead?.planner.ask === asker.number)

@@ -3,7 +3,7 @@
 import type { Timestamp } from '../../clock/hybrid-clock.js';
 import type { OrderedMap } from '../../collections/ordered-map.js';
 import type { GroupId, LogIndex, MonotonicMs, Term } from '../../machine/units.js';
-import type { RangeCommand } from '../../messages/range-admin.js';
+import type { MeasuredRange, RangeCommand } from '../../messages/range-admin.js';
 import type { Floor } from '../../partition/mvcc/retention.js';
 import type { Batch, Cursor, ExportPart } from '../../operations/range-command.js';
 import type { KeySpan } from '../../placement/key-span.js';
@@ -17,9 +17,25 @@ export interface Ranges {
   commands: readonly PendingCommand[];
   /** Undefined unless this node leads group 0. A new leader needs nothing of it. */
   lead: Lead | undefined;
+  counts: RangeCounts;
 }
 
-export const NO_RANGES: Readonly<Ranges> = { wakeAt: undefined, nextAsk: 0, commands: [], lead: undefined };
+/** What this node has done and left out as the leader of group 0, since it started. */
+export type RangeCounts = Readonly<Partial<Record<RangeEvent, number>>>;
+export type RangeEvent =
+  'splits' | 'merges' | 'undone' | 'noReliefSkips' | 'indivisibleRefusals' | 'settleSkips' | 'warmSkips';
+
+export function count(own: Ranges, event: RangeEvent): void {
+  own.counts = { ...own.counts, [event]: (own.counts[event] ?? 0) + 1 };
+}
+
+export const NO_RANGES: Readonly<Ranges> = {
+  wakeAt: undefined,
+  nextAsk: 0,
+  commands: [],
+  lead: undefined,
+  counts: {},
+};
 
 /** Something that has one request under way at a time. */
 export interface Asking {
@@ -84,6 +100,8 @@ export interface SplitPlan extends Planned {
   readonly kind: 'split';
   readonly range: RangeDescriptor;
   readonly splitKey: string;
+  /** Is tried if a half would be too small. */
+  readonly otherKey?: string | undefined;
   /** The fewest keys of a half, and how many halves are known to have them. */
   readonly least: number;
   readonly checked: number;
@@ -99,8 +117,10 @@ export interface MergePlan extends Planned {
 
 /** A walk through all ranges, which measures one after the other. */
 export interface Pass {
-  /** The command that asked for it; it then only merges. */
+  /** The command that asked for it; it then does not split. */
   readonly token?: number;
+  /** Only in a dry run: what it has found so far. */
+  readonly report?: readonly MeasuredRange[];
   readonly checksSizes: boolean;
   readonly after?: KeySpan;
   /** The range before, if it may be merged. */
@@ -114,6 +134,7 @@ export interface Pass {
 /** Carries out the move that the map has. */
 export interface Mover extends Asking {
   readonly move: number;
+  readonly kind: Plan['kind'];
   readonly step: MoveStep;
   readonly progressAt: MonotonicMs;
   readonly frozenAt?: MonotonicMs;

@@ -77,6 +77,7 @@ const group = unsigned<GroupId>(1, positive);
 const move = unsigned(2, positive);
 const span = part(3, KEY_SPAN);
 const cursor = part(4, CURSOR);
+const other = unsigned<GroupId>(14, positive);
 const limit = unsigned(5, positive);
 
 export const MOVE_OPERATIONS = messages<Exclude<RangeOperation, ChangeMapOperation>>('MoveOperation', {
@@ -107,8 +108,8 @@ export const MOVE_OPERATIONS = messages<Exclude<RangeOperation, ChangeMapOperati
     retries: repeated(12, MOVED_RETRY),
   },
   FreezeRange: { type: 'FreezeRange', group, move },
-  CedeRange: { type: 'CedeRange', group, move },
-  ActivateRange: { type: 'ActivateRange', group, move, at: timestamp(13) },
+  CedeRange: { type: 'CedeRange', group, move, other },
+  ActivateRange: { type: 'ActivateRange', group, move, other, at: timestamp(13) },
   CancelMove: { type: 'CancelMove', group, move, span },
   PurgeRange: { type: 'PurgeRange', group, move, cursor, limit },
   MeasureRange: { type: 'MeasureRange', group, span },

@@ -44,6 +44,7 @@ export const PARTITION_RECORD = message<PartitionRecord>('PartitionRecord', {
   id: unsigned(1, positive),
   generation: unsigned(2),
   founders: list(3),
+  foundedIn: unsigned(8),
   replicas: list(4),
   replicationFactor: unsigned(5),
   leader: unsigned(6),

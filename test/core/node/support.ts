@@ -14,7 +14,9 @@ import {
 import { monotonicMs, nodeId, revision, wallMs, type WriteNumber } from '../../../core/machine/units.js';
 import {
   isAdminAnswer,
+  isRangeAnswer,
   isTransactionAnswer,
+  type RangeAnswer,
   type AdminAnswer,
   type NodeAnswer,
   type NodeRequest,
@@ -67,6 +69,8 @@ export interface TestNode {
   /** Answers to administrative requests. */
   readonly told: ReadonlyMap<number, AdminAnswer>;
   /** Answers to calls about transactions. */
+  /** The answers to commands about key ranges. */
+  readonly ranged: ReadonlyMap<number, RangeAnswer>;
   readonly said: ReadonlyMap<number, TransactionAnswer>;
   now: number;
   wall: number;
@@ -112,6 +116,7 @@ export function startNode(setup: NodeSetup = {}): TestNode {
   const disk = new Map<string, Stored>((setup.stored ?? []).map(({ key, value }) => [key, value]));
   const answers = new Map<number, ClientAnswer>();
   const told = new Map<number, AdminAnswer>();
+  const ranged = new Map<number, RangeAnswer>();
   const said = new Map<number, TransactionAnswer>();
   let underWay: Effect<'Persist'>[] = [];
   let reading: Effect<'Read'>[] = [];
@@ -126,9 +131,10 @@ export function startNode(setup: NodeSetup = {}): TestNode {
       if (effect.type === 'SetTimer') timerAt = effect.at;
       if (effect.type === 'Reply') {
         const { token, answer } = effect;
-        if (answers.has(token) || told.has(token) || said.has(token))
+        if (answers.has(token) || told.has(token) || said.has(token) || ranged.has(token))
           throw new Error(`token ${token} was answered twice`);
-        if (isTransactionAnswer(answer)) said.set(token, answer);
+        if (isRangeAnswer(answer)) ranged.set(token, answer);
+        else if (isTransactionAnswer(answer)) said.set(token, answer);
         else if (isAdminAnswer(answer)) told.set(token, answer);
         else answers.set(token, answer);
       }
@@ -143,6 +149,7 @@ export function startNode(setup: NodeSetup = {}): TestNode {
     answers,
     told,
     said,
+    ranged,
     get state() {
       return state;
     },
