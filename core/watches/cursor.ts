@@ -4,7 +4,7 @@ import { compareTimestamps, type Timestamp } from '../clock/hybrid-clock.js';
 import { NO_NODE, wallMs, type NodeId } from '../machine/units.js';
 import type { PartitionState } from '../partition/partition.js';
 import { forEachPrepared } from '../partition/transactions/write-intents.js';
-import type { KeyChange } from './change.js';
+import type { HistoryItem } from './history.js';
 
 /** The watcher needs no change up to the timestamp, and none up to the log index. */
 export interface WatchCursor {
@@ -17,7 +17,7 @@ export interface WatchCursor {
 }
 
 /** The watermark of a partition that was never written. Zero would mean "no cursor" on the wire. */
-const BEGINNING: Timestamp = { node: NO_NODE, wall: wallMs(0), counter: 1 };
+export const BEGINNING: Timestamp = { node: NO_NODE, wall: wallMs(0), counter: 1 };
 
 /**
  * The time up to which all changes of the partition are applied. New writes are later than `lastModified`. A prepared transaction may
@@ -32,7 +32,7 @@ export function watermarkOf(state: PartitionState): Timestamp {
   return watermark;
 }
 
-export function isAfter({ commitTimestamp, index }: KeyChange, cursor: WatchCursor): boolean {
+export function isAfter({ commitTimestamp, index }: HistoryItem, cursor: WatchCursor): boolean {
   return index > cursor.index && compareTimestamps(commitTimestamp, cursor.timestamp) > 0;
 }
 
@@ -45,6 +45,10 @@ export function advanced(known: WatchCursor, reached: WatchCursor): WatchCursor 
 
 export function laterOf(a: Timestamp, b: Timestamp): Timestamp {
   return compareTimestamps(a, b) >= 0 ? a : b;
+}
+
+export function earlierOf(a: Timestamp, b: Timestamp): Timestamp {
+  return compareTimestamps(a, b) <= 0 ? a : b;
 }
 
 /** The timestamp directly before or after this one. */

@@ -12,15 +12,17 @@ import {
   successor,
   type IntervalTree,
 } from '../collections/interval-tree.js';
-import { radixGet } from '../collections/radix-array.js';
-import { present } from '../machine/assert.js';
+import { radixForEach, radixGet } from '../collections/radix-array.js';
+import type { Timestamp } from '../clock/hybrid-clock.js';
 import type { Step } from '../machine/machine.js';
+import { META_GROUP } from '../messages/roster.js';
 import type { NodeState } from '../node/state.js';
 import { HOLDS_GROUP } from '../operations/hold-command.js';
 import { RESERVED_KEY_PREFIX } from '../operations/key-value-command.js';
 import { EMPTY_PARTITION, type PartitionState } from '../partition/partition.js';
-import { bytesOfChange, type ChangeNotice, type KeyChange, type StateReplaced } from './change.js';
-import { watermarkOf, type WatchCursor } from './cursor.js';
+import type { KeySpan } from '../placement/key-span.js';
+import { mapVersion } from '../placement/partition-map.js';
+import type { ChangeNotice, KeyChange, StateReplaced } from './change.js';
 import {
   isTerminal,
   LagReason,
@@ -29,18 +31,26 @@ import {
   type WatchRefused,
   type WatchRequest,
 } from './frames.js';
-import { earliestHeld, type HeldTimes } from './hold-records.js';
+import { handoverOf } from './handover.js';
+import { earliestHeld, heldIn, type HeldTimes } from './hold-records.js';
 import {
   appendChange,
+  appendHandover,
+  bytesOfItem,
   cleanAhead,
   historyFrom,
   reachesBackTo,
   trimHistories,
-  type ChangeHistory,
+  type HistoryItem,
   type HistoryLimits,
 } from './history.js';
-import { intervalOfScope, normalScope, partitionsOfWatch, problemWithWatch } from './scope.js';
-import { laggedFrame, nextFrames, offer, type Place, type Watcher } from './watcher.js';
+import { clusterOf, layoutOf, mapOfState, type FeedNode, type Layout } from './layout.js';
+import { allMirrors, mirrorFor, noMirrors, type Mirrors } from './mirrors.js';
+import { planWatch, type Plan } from './opening.js';
+import type { HistoryAsk } from './relay-messages.js';
+import { intervalOfScope, normalScope, problemWithWatch, touches, wholeSpace } from './scope.js';
+import { isReadable, ownedBy, reachedBy, replicaIn, type Source } from './source.js';
+import { begin, isSpent, laggedFrame, newWatcher, nextFrames, offer, type Watcher } from './watcher.js';
 
 export interface FeedLimits extends HistoryLimits {
   readonly watchMaxCapacity: number;
@@ -50,14 +60,23 @@ export interface FeedLimits extends HistoryLimits {
 }
 
 export interface Feed {
+  readonly own: FeedNode;
   readonly limits: FeedLimits;
   /** After the newest step. */
   state: NodeState;
-  /** By partition, the first one at 0. */
-  histories: ChangeHistory[];
+  layout: Layout;
+  /** By partition: the node's replicas, and those that it had of partitions which have ceded all their keys. */
+  replicas: Map<number, Source>;
+  readonly mirrors: Mirrors;
+  /** By partition: the questions of other nodes' mirrors that wait for a change. */
+  readonly waiting: Map<number, readonly WaitingQuestion[]>;
+  /** The partitions whose waiting questions are to be answered. */
+  readonly grown: Set<number>;
   bytesSinceTrim: number;
   held: HeldTimes | undefined;
   readonly watchers: Set<Watcher>;
+  /** Those that wait for mirrors, or for the end of a move. */
+  readonly opening: Map<Watcher, { readonly request: WatchRequest; ticksLeft: number }>;
   byKeys: IntervalTree<Watcher>;
   opened: number;
   /** Watchers that may have new frames, and those that should be read without delay. The host empties both. */
@@ -65,21 +84,37 @@ export interface Feed {
   readonly urgent: Set<Watcher>;
 }
 
+interface WaitingQuestion {
+  readonly node: number;
+  readonly ask: HistoryAsk;
+  ticksLeft: number;
+}
+
 type NodeStep = Step<NodeState, unknown>;
 
 const DEFAULT_CAPACITY = 4_096;
 /** Histories are trimmed whenever they have grown by this part of their limit. */
 const TRIM_EVERY = 1 / 16;
+/** A watch that cannot open within so many ticks of the relay is refused. */
+const OPENING_TICKS = 10;
+/** Of so many partitions that have ceded all their keys, a node keeps the history. */
+const MAX_RETIRED = 256;
 
 /** The feed of a node that has started with this step. */
-export function startFeed(start: NodeStep, partitions: number, limits: FeedLimits): Feed {
+export function startFeed(start: NodeStep, own: FeedNode, limits: FeedLimits): Feed {
   const feed: Feed = {
+    own,
     limits,
     state: start.state,
-    histories: historiesFrom(start.state, partitions),
+    layout: layoutOf(mapOfState(start.state, own.partitions)),
+    replicas: replicasIn(start.state),
+    mirrors: noMirrors(),
+    waiting: new Map(),
+    grown: new Set(),
     bytesSinceTrim: 0,
     held: undefined,
     watchers: new Set(),
+    opening: new Map(),
     byKeys: undefined,
     opened: 0,
     ready: new Set(),
@@ -91,75 +126,110 @@ export function startFeed(start: NodeStep, partitions: number, limits: FeedLimit
 
 /** Must be called for every step of the node. */
 export function followStep(feed: Feed, { state, notices }: NodeStep): void {
-  if (state.identity?.member !== feed.state.identity?.member) {
+  const before = feed.state;
+  if (state.identity?.member !== before.identity?.member) {
     // A node that becomes a new member begins with empty partitions.
-    feed.histories = historiesFrom(state, feed.histories.length);
+    feed.replicas = replicasIn(state);
     endAll(feed, LagReason.stateReplaced);
   }
   feed.state = state;
-  if (notices === undefined) return;
-  let crowded: ChangeHistory | undefined;
-  for (const notice of notices as readonly ChangeNotice[]) {
-    if (notice.type === 'StateReplaced') replace(feed, notice);
-    else if (notice.type === 'Change' && !notice.key.startsWith(RESERVED_KEY_PREFIX)) {
-      const history = historyOf(feed, notice.partition);
-      dispatch(feed, appendChange(history, notice));
-      feed.bytesSinceTrim += bytesOfChange(notice);
-      if (history.ahead.size >= history.cleanAt) crowded = history;
+  let hasMoved = followMap(feed);
+  let written: Source | undefined;
+  for (const notice of (notices ?? NO_NOTICES) as readonly ChangeNotice[]) {
+    if (notice.type === 'StateReplaced') replace(feed, notice, before);
+    else if (notice.type === 'ReplicaDropped') drop(feed, notice.partition, before);
+    else if (notice.type === 'RangeMoved') {
+      append(feed, replicaOf(feed, notice.partition), handoverOf(notice));
+      hasMoved = true;
+    } else if (!notice.key.startsWith(RESERVED_KEY_PREFIX)) {
+      const source = replicaOf(feed, notice.partition);
+      append(feed, source, notice);
+      if (written === undefined || source.history.ahead.size >= source.history.cleanAt) written = source;
     }
   }
-  if (crowded !== undefined) cleanAhead(crowded, reachedIn(feed, crowded.lost.partition).timestamp);
+  if (written !== undefined) tidy(feed, written);
+  if (hasMoved) retryOpenings(feed);
+}
+
+const NO_NOTICES: readonly ChangeNotice[] = [];
+
+/** Adds an item to a history, and hands it to the watchers that read that. */
+export function append(feed: Feed, source: Source, item: HistoryItem): void {
+  feed.bytesSinceTrim += bytesOfItem(item);
+  if (feed.waiting.has(source.partition)) feed.grown.add(source.partition);
+  if (item.type === 'Change') return dispatch(feed, source, appendChange(source.history, item));
+  appendHandover(source.history, item);
+  for (const watcher of watchersOf(feed, item)) {
+    if (watcher.places.get(source.partition)?.source === source)
+      lag(feed, watcher, LagReason.rangeMapChanged, item.cededAt);
+  }
+}
+
+/** Frees memory after items were appended. */
+export function tidy(feed: Feed, source: Source): void {
+  const { history } = source;
+  if (history.ahead.size >= history.cleanAt) cleanAhead(history, reachedBy(feed.state, source).timestamp);
   if (feed.bytesSinceTrim > feed.limits.watchHistoryBytes * TRIM_EVERY) trim(feed);
 }
 
+/** The watch may have to wait before it opens, and may then be refused by its first frame. */
 export function openWatch(feed: Feed, asked: WatchRequest): Watcher | WatchRefused {
   const request = { ...asked, scope: normalScope(asked.scope) };
   const refused = refusalOfWatch(feed, request);
   if (refused !== undefined) return refused;
-  const { scope, capacity = 0, cursors = [], resumeFrom } = request;
-  const places = new Map<number, Place>();
-  const watcher: Watcher = {
-    number: (feed.opened += 1),
-    scope,
-    keysOnly: request.keysOnly === true,
-    capacity: capacity === 0 ? Math.min(DEFAULT_CAPACITY, feed.limits.watchMaxCapacity) : capacity,
-    places,
-    replays: [],
-    queue: [],
-    bytes: 0,
-    replayed: 0,
-    phase: 'new',
-    isProgressDue: true,
-    ending: undefined,
-  };
-  const cluster = feed.state.identity?.cluster ?? '';
-  const given = new Map(cursors.map((cursor) => [cursor.partition, cursor]));
-  for (const partition of partitionsOfWatch(request, feed.histories.length)) {
-    const from = given.get(partition) ?? (resumeFrom && { partition, timestamp: resumeFrom, index: 0 });
-    const place = {
-      cursor: { ...(cluster !== '' && { cluster }), ...(from ?? reachedIn(feed, partition)) },
-      isLive: from === undefined,
-      hasProgress: false,
-    };
-    places.set(partition, place);
-    if (from === undefined) continue;
-    const history = historyOf(feed, partition);
-    // A cluster that was restored or created anew may have the same address, and has another log.
-    const isForeign = cluster !== '' && place.cursor.cluster !== cluster;
-    if (!isForeign && reachesBackTo(history, from))
-      watcher.replays.push({ place, history, next: history.dropped });
-    else watcher.ending ??= { type: 'HistoryUnavailable', partition };
-  }
+  const capacity = request.capacity || Math.min(DEFAULT_CAPACITY, feed.limits.watchMaxCapacity);
+  const watcher = newWatcher((feed.opened += 1), request, capacity);
   feed.watchers.add(watcher);
-  feed.byKeys = intervalAdded(feed.byKeys, intervalOfScope(scope), watcher.number, watcher);
-  feed.urgent.add(watcher);
+  feed.byKeys = intervalAdded(feed.byKeys, intervalOfScope(request.scope), watcher.number, watcher);
+  feed.opening.set(watcher, { request, ticksLeft: OPENING_TICKS });
+  tryToOpen(feed, watcher, request, OPENING_TICKS);
   return watcher;
+}
+
+export function retryOpenings(feed: Feed): void {
+  for (const [watcher, { request, ticksLeft }] of feed.opening) tryToOpen(feed, watcher, request, ticksLeft);
+}
+
+function tryToOpen(feed: Feed, watcher: Watcher, request: WatchRequest, ticksLeft: number): void {
+  const plan = planIn(feed, request);
+  if (plan.type === 'Wait' && ticksLeft > 0) return;
+  feed.opening.delete(watcher);
+  feed.urgent.add(watcher);
+  if (plan.type === 'Wait') watcher.ending = watchRefused('mustRetry', `${plan.reason}; retry`);
+  else begin(watcher, plan, clusterOf(feed.state), (source) => reachedBy(feed.state, source));
+}
+
+function planIn(feed: Feed, request: WatchRequest): Plan {
+  const { state, layout } = feed;
+  return planWatch(
+    {
+      layout,
+      cluster: clusterOf(state),
+      find(partition, from) {
+        const own = ownSource(feed, partition);
+        if (own !== undefined && (from === undefined || reachesBackTo(own.history, from))) return own;
+        // Without a map all nodes have all partitions, and a client can ask the others itself.
+        return layout.version === 0 && own !== undefined
+          ? 'unavailable'
+          : mirrorFor(feed, partition, from, own !== undefined);
+      },
+      standingOf: (source) => ({ reached: reachedBy(state, source), owned: ownedBy(state, source) }),
+    },
+    request,
+  );
+}
+
+/** This node's history of a partition, if it has one that watches may read. */
+export function ownSource(feed: Feed, partition: number): Source | undefined {
+  const known = feed.replicas.get(partition);
+  if (known?.standing !== undefined) return known;
+  return isReadable(feed, partition) ? replicaOf(feed, partition) : undefined;
 }
 
 /** The next batch of frames, which may be empty. A terminal frame closes the watch. */
 export function takeFrames(feed: Feed, watcher: Watcher): readonly WatchFrame[] {
   if (watcher.phase === 'closed') return [];
-  const frames = nextFrames(watcher, (partition) => reachedIn(feed, partition));
+  const frames = nextFrames(watcher, (source) => reachedBy(feed.state, source));
   if (isTerminal(frames.at(-1))) closeWatch(feed, watcher);
   else if (watcher.queue.length > 0 || watcher.replays.length > 0) feed.urgent.add(watcher);
   return frames;
@@ -167,8 +237,10 @@ export function takeFrames(feed: Feed, watcher: Watcher): readonly WatchFrame[] 
 
 /** Harmless when repeated. */
 export function closeWatch(feed: Feed, watcher: Watcher): void {
+  if (watcher.phase === 'closed') return;
   watcher.phase = 'closed';
-  for (const set of [feed.watchers, feed.ready, feed.urgent]) set.delete(watcher);
+  for (const { source } of watcher.places.values()) source.readers -= 1;
+  for (const set of [feed.watchers, feed.opening, feed.ready, feed.urgent]) set.delete(watcher);
   feed.byKeys = intervalRemoved(feed.byKeys, intervalOfScope(watcher.scope).from, watcher.number);
 }
 
@@ -185,18 +257,25 @@ export function endAll(feed: Feed, lagReason: number): void {
   for (const watcher of feed.watchers) lag(feed, watcher, lagReason);
 }
 
-/** How far this replica has applied a partition. */
-export function reachedIn(feed: Feed, partition: number): WatchCursor {
-  const state = partitionIn(feed, partition);
-  return { partition, timestamp: watermarkOf(state), index: state.applied };
+/** The source brings no more changes. */
+export function endReaders(feed: Feed, source: Source, lagReason: number): void {
+  for (const watcher of feed.watchers) {
+    const place = watcher.places.get(source.partition);
+    if (place?.source === source && !isSpent(place)) lag(feed, watcher, lagReason);
+  }
 }
 
 export function partitionIn({ state }: Feed, group: number): PartitionState {
-  return radixGet(state.groups, group)?.partition ?? EMPTY_PARTITION;
+  return replicaIn(state, group);
+}
+
+/** All histories of the node. */
+export function sourcesOf({ replicas, mirrors }: Feed): readonly Source[] {
+  return [...replicas.values(), ...allMirrors(mirrors)];
 }
 
 function refusalOfWatch(
-  { limits, histories, watchers }: Feed,
+  { limits, layout, watchers, state }: Feed,
   request: WatchRequest,
 ): WatchRefused | undefined {
   if (request.ephemeral === true)
@@ -204,7 +283,17 @@ function refusalOfWatch(
       'unsupportedOnEphemeral',
       'ephemeral keys are not in the log and cannot be watched: use persistent keys',
     );
-  const problem = problemWithWatch(request, histories.length, limits.watchMaxCapacity);
+  // A cursor that a watch gave may be of a partition that was made a moment ago.
+  const early = request.cursors?.find(
+    ({ partition, cluster }) =>
+      partition >= layout.nextPartition && (layout.version > 0 || cluster === clusterOf(state)),
+  );
+  if (early !== undefined)
+    return watchRefused(
+      'mustRetry',
+      `this node knows no partition ${early.partition} yet: retry, or use another node`,
+    );
+  const problem = problemWithWatch(request, layout, limits.watchMaxCapacity);
   if (problem !== undefined) return watchRefused('invalidInput', problem);
   if (limits.watchMaxPerNode === 0 || watchers.size < limits.watchMaxPerNode) return undefined;
   return watchRefused(
@@ -213,12 +302,12 @@ function refusalOfWatch(
   );
 }
 
-function dispatch(feed: Feed, change: KeyChange): void {
+function dispatch(feed: Feed, source: Source, change: KeyChange): void {
   if (feed.byKeys === undefined) return;
   forEachOverlapping(feed.byKeys, { from: change.key, to: successor(change.key) }, (watcher) => {
     const place = watcher.places.get(change.partition);
-    if (place?.isLive === true && watcher.ending === undefined && offer(watcher, place, change))
-      queued(feed, watcher);
+    if (place?.source !== source || watcher.ending !== undefined) return true;
+    if (place.isLive && offer(watcher, place, change)) queued(feed, watcher);
     return true;
   });
 }
@@ -238,31 +327,90 @@ function queued(feed: Feed, watcher: Watcher): void {
 
 const URGENT_FILL = 1 / 8;
 
-function lag(feed: Feed, watcher: Watcher, lagReason: number): void {
-  watcher.ending ??= laggedFrame(watcher, lagReason);
+function lag(feed: Feed, watcher: Watcher, lagReason: number, cededAt?: Timestamp): void {
+  watcher.ending ??= feed.opening.delete(watcher)
+    ? watchRefused('mustRetry', 'this node cannot serve watches now: retry, or use another node')
+    : laggedFrame(watcher, lagReason, cededAt);
   feed.urgent.add(watcher);
 }
 
-function replace(feed: Feed, snapshot: StateReplaced): void {
-  const { partition } = snapshot;
-  feed.histories[partition - 1] = historyFrom(partition, snapshot);
-  for (const watcher of feed.watchers) {
-    if (watcher.places.has(partition)) lag(feed, watcher, LagReason.stateReplaced);
+function watchersOf({ watchers }: Feed, span: KeySpan): readonly Watcher[] {
+  return [...watchers].filter(({ scope, phase }) => phase !== 'opening' && touches(scope, span));
+}
+
+/** Says whether the map has changed. */
+function followMap(feed: Feed): boolean {
+  const known = feed.layout;
+  const keys = radixGet(feed.state.groups, META_GROUP)?.partition.keys;
+  if (keys === undefined || keys === known.map.keys) return false;
+  const map = mapOfState(feed.state, feed.own.partitions);
+  const isSame = mapVersion(map) === known.version;
+  feed.layout = isSame ? { ...known, map } : layoutOf(map);
+  if (isSame) return false;
+  const { keySpaces } = feed.layout;
+  for (const keySpace of new Set([...known.keySpaces, ...keySpaces])) {
+    if (known.keySpaces.has(keySpace) === keySpaces.has(keySpace)) continue;
+    for (const watcher of watchersOf(feed, wholeSpace(keySpace)))
+      lag(feed, watcher, LagReason.rangeMapChanged);
   }
+  return true;
+}
+
+/** Who reads the old source gets nothing more from it, not even progress. */
+function retire(feed: Feed, partition: number, before: NodeState): Source | undefined {
+  const source = feed.replicas.get(partition);
+  if (source === undefined) return undefined;
+  endReaders(feed, source, LagReason.stateReplaced);
+  source.standing = { reached: reachedBy(before, source), owned: ownedBy(before, source) };
+  return source;
+}
+
+function replace(feed: Feed, snapshot: StateReplaced, before: NodeState): void {
+  const { partition } = snapshot;
+  retire(feed, partition, before);
+  feed.replicas.set(partition, newSource(partition, snapshot));
+  if (feed.waiting.has(partition)) feed.grown.add(partition);
+}
+
+/** The history of a partition that has ceded all its keys is complete, and resumes need it. */
+function drop(feed: Feed, partition: number, before: NodeState): void {
+  const source = retire(feed, partition, before);
+  const owned = source?.standing?.owned ?? [];
+  const hasCededAll = owned.length > 0 && owned.every(({ isEmpty }) => isEmpty);
+  if (!hasCededAll) return void feed.replicas.delete(partition);
+  const retired = [...feed.replicas.values()].filter(({ standing }) => standing !== undefined);
+  for (const old of retired.slice(0, -MAX_RETIRED)) feed.replicas.delete(old.partition);
 }
 
 function trim(feed: Feed): void {
   feed.bytesSinceTrim = 0;
   feed.held = earliestHeld(partitionIn(feed, HOLDS_GROUP), feed.held);
-  trimHistories(feed.histories, feed.held.byPartition, feed.limits);
-}
-
-function historyOf({ histories }: Feed, partition: number): ChangeHistory {
-  return present(histories[partition - 1], () => `the feed has no partition ${partition}`);
-}
-
-function historiesFrom({ groups }: NodeState, partitions: number): ChangeHistory[] {
-  return Array.from({ length: partitions }, (_, i) =>
-    historyFrom(i + 1, radixGet(groups, i + 1)?.raft.snapshot?.state ?? EMPTY_PARTITION),
+  const sources = sourcesOf(feed);
+  const held = heldIn(feed.held, feed.own.partitions, sources, (source) => ownedBy(feed.state, source));
+  trimHistories(
+    sources.map(({ history }) => history),
+    held,
+    feed.limits,
   );
+}
+
+/** A replica that the node gets while it runs begins empty. */
+function replicaOf({ replicas }: Feed, partition: number): Source {
+  const known = replicas.get(partition);
+  if (known !== undefined && known.standing === undefined) return known;
+  const source = newSource(partition, EMPTY_PARTITION);
+  replicas.set(partition, source);
+  return source;
+}
+
+function replicasIn({ groups }: NodeState): Map<number, Source> {
+  const replicas = new Map<number, Source>();
+  radixForEach(groups, ({ raft }, id) => {
+    if (id !== META_GROUP) replicas.set(id, newSource(id, raft.snapshot?.state ?? EMPTY_PARTITION));
+  });
+  return replicas;
+}
+
+function newSource(partition: number, snapshot: Pick<PartitionState, 'applied' | 'lastModified'>): Source {
+  return { partition, history: historyFrom(partition, snapshot), standing: undefined, readers: 0 };
 }

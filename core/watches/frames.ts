@@ -33,11 +33,11 @@ export const WatchCode = {
   watchLimitReached: 111,
 } as const;
 
-export const LagReason = { overflow: 1, stateReplaced: 2, shutdown: 5 } as const;
+export const LagReason = { overflow: 1, stateReplaced: 2, rangeMapChanged: 4, shutdown: 5 } as const;
 
 export type WatchFrame =
   | KeyChange
-  /** The first frame, with the place where the watch begins in each of its partitions. */
+  /** The first frame, with the place where the watch begins in each of its partitions. They replace all earlier cursors. */
   | { readonly type: 'Opened'; readonly cursors: readonly WatchCursor[] }
   | { readonly type: 'Progress'; readonly cursor: WatchCursor }
   | { readonly type: 'TransactionEnd'; readonly partition: number; readonly transactionId: Timestamp }

@@ -8,10 +8,15 @@ import { compareTimestamps, nextTimestamp, type Timestamp } from '../clock/hybri
 import type { PartitionState } from '../partition/partition.js';
 import { bytesOfChange, type KeyChange } from './change.js';
 import { adjacent, laterOf, type WatchCursor } from './cursor.js';
+import type { RangeHandover } from './handover.js';
+
+export type HistoryItem = KeyChange | RangeHandover;
 
 export interface ChangeHistory {
   /** In log order. */
-  readonly changes: KeyChange[];
+  readonly changes: HistoryItem[];
+  /** The handovers among them. */
+  readonly handovers: RangeHandover[];
   /** How many were dropped from the front. */
   dropped: number;
   bytes: number;
@@ -23,6 +28,8 @@ export interface ChangeHistory {
 }
 
 const LEAST_CLEAN_AT = 4;
+/** About what a handover takes in memory, without its borders. */
+const HANDOVER_BYTES = 200;
 
 /** The history that begins after a snapshot. */
 export function historyFrom(
@@ -31,10 +38,18 @@ export function historyFrom(
 ): ChangeHistory {
   // Extensions do not move `lastModified`, so a watcher with exactly that watermark may have missed some.
   const lost = { partition, index: applied, timestamp: adjacent(lastModified, 1) };
-  return { changes: [], dropped: 0, bytes: 0, lost, ahead: new Map(), cleanAt: LEAST_CLEAN_AT };
+  return {
+    changes: [],
+    handovers: [],
+    dropped: 0,
+    bytes: 0,
+    lost,
+    ahead: new Map(),
+    cleanAt: LEAST_CLEAN_AT,
+  };
 }
 
-export function reachesBackTo({ lost }: ChangeHistory, cursor: WatchCursor): boolean {
+export function reachesBackTo({ lost }: Pick<ChangeHistory, 'lost'>, cursor: WatchCursor): boolean {
   return cursor.index >= lost.index || compareTimestamps(cursor.timestamp, lost.timestamp) >= 0;
 }
 
@@ -54,6 +69,25 @@ export function appendChange(history: ChangeHistory, applied: KeyChange): KeyCha
   history.changes.push(change);
   history.bytes += bytesOfChange(change);
   return change;
+}
+
+export function appendHandover(history: ChangeHistory, handover: RangeHandover): void {
+  history.changes.push(handover);
+  history.handovers.push(handover);
+  history.bytes += bytesOfItem(handover);
+}
+
+export function bytesOfItem(item: HistoryItem): number {
+  return item.type === 'Change' ? bytesOfChange(item) : HANDOVER_BYTES + item.start.length + item.end.length;
+}
+
+/** What a history has lost when the item is dropped too. */
+export function lostWith({ partition, timestamp, index }: WatchCursor, item: HistoryItem): WatchCursor {
+  return {
+    partition,
+    timestamp: laterOf(timestamp, item.commitTimestamp),
+    index: Math.max(index, item.index),
+  };
 }
 
 export function cleanAhead(history: ChangeHistory, watermark: Timestamp): void {
@@ -78,7 +112,7 @@ export function trimHistories(
   held: ReadonlyMap<number, Timestamp>,
   limits: HistoryLimits,
 ): void {
-  const isHeld = ({ partition, commitTimestamp }: KeyChange): boolean => {
+  const isHeld = ({ partition, commitTimestamp }: HistoryItem): boolean => {
     const from = held.get(partition);
     return from !== undefined && compareTimestamps(commitTimestamp, from) > 0;
   };
@@ -92,7 +126,7 @@ const TRIMMED_PART = 1 / 8;
 function trimLargest(
   histories: readonly ChangeHistory[],
   maxBytes: number,
-  mayGo: (change: KeyChange) => boolean,
+  mayGo: (change: HistoryItem) => boolean,
 ): void {
   for (;;) {
     const pool = histories.filter(({ changes: [oldest] }) => oldest !== undefined && mayGo(oldest));
@@ -103,17 +137,19 @@ function trimLargest(
   }
 }
 
-function dropOldest(history: ChangeHistory, keepBytes: number, mayGo: (change: KeyChange) => boolean): void {
-  let { timestamp, index } = history.lost;
+function dropOldest(
+  history: ChangeHistory,
+  keepBytes: number,
+  mayGo: (change: HistoryItem) => boolean,
+): void {
   let count = 0;
   for (const change of history.changes) {
     if (history.bytes <= keepBytes || !mayGo(change)) break;
-    history.bytes -= bytesOfChange(change);
-    timestamp = laterOf(timestamp, change.commitTimestamp);
-    index = Math.max(index, change.index);
+    history.bytes -= bytesOfItem(change);
+    history.lost = lostWith(history.lost, change);
+    if (change.type !== 'Change') history.handovers.shift();
     count += 1;
   }
   history.changes.splice(0, count);
   history.dropped += count;
-  history.lost = { partition: history.lost.partition, timestamp, index };
 }

@@ -5,6 +5,8 @@ import { MAX_HOLDER_LENGTH } from '../operations/hold-command.js';
 import { KeyValueCode, MAX_EXPIRES_MS, type SetOperation } from '../operations/key-value-command.js';
 import { problemWithName } from '../operations/validate-name.js';
 import type { Contents } from '../partition/contents.js';
+import { headOf, mapIn, rangesOf, type PartitionMap } from '../placement/partition-map.js';
+import { partitionOfKeySpace } from '../placement/partition-of-key.js';
 import { isValidTimestamp, laterOf } from './cursor.js';
 import { WatchCode } from './frames.js';
 import {
@@ -63,10 +65,12 @@ export function planHolds(
   partitions: number,
   limits: HistoryHoldLimits,
 ): HoldPlan {
-  const problem = problemWithRequest(request, partitions, limits);
+  const map = mapIn(partitions, meta);
+  const problem = problemWithRequest(request, headOf(map).nextPartition - 1, limits);
   if (problem !== undefined) return refused(KeyValueCode.invalidInput, problem);
   const live = historyHoldsIn(meta);
-  if (request.type === 'Acquire') return acquire(meta, live, request, limits);
+  if (request.type === 'Acquire')
+    return acquire(meta, live, request, limits, homesIn(map, request.partitions));
   if (request.type === 'List') {
     const holds = live.filter(({ holder }) => request.holder === '' || holder === request.holder);
     return { code: KeyValueCode.got, holds, writes: [] };
@@ -94,6 +98,7 @@ function acquire(
   live: readonly HistoryHold[],
   request: Acquire,
   limits: HistoryHoldLimits,
+  homes: ReadonlyMap<number, number>,
 ): HoldPlan {
   const { holder, timestamp } = request;
   const own = live.filter((hold) => hold.holder === holder);
@@ -105,7 +110,8 @@ function acquire(
     if (known !== undefined) return known;
     while (taken.has(slot)) slot += 1;
     taken.add(slot);
-    return { id: nextHoldId(meta, slot), holder, partition, timestamp };
+    const home = homes.get(partition);
+    return { id: nextHoldId(meta, slot), holder, partition, timestamp, ...(home !== undefined && { home }) };
   });
   const counts = [
     ['historyHoldMaxPerHolder', own.length + taken.size - live.length],
@@ -119,6 +125,15 @@ function acquire(
     );
   }
   return writing(meta, holds, request.leaseMs);
+}
+
+/** The hashed partition of the key space of each partition that a split has made. */
+function homesIn(map: PartitionMap, partitions: readonly number[]): ReadonlyMap<number, number> {
+  const ranges = partitions.some((one) => one > map.pool) ? rangesOf(map) : [];
+  const split = ranges.filter(({ partition }) => partition > map.pool);
+  return new Map(
+    split.map(({ partition, keySpace }) => [partition, partitionOfKeySpace(keySpace, map.pool)]),
+  );
 }
 
 function writing(meta: Contents, holds: readonly HoldRecord[], leaseMs: number | undefined): HoldPlan {

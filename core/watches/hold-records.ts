@@ -3,7 +3,7 @@
  * memory. The keys are numbered slots and are used again, because the entry of a key is never removed.
  */
 
-import { compareTimestamps, type Timestamp } from '../clock/hybrid-clock.js';
+import type { Timestamp } from '../clock/hybrid-clock.js';
 import { mapForEach, mapGet } from '../collections/ordered-map.js';
 import { dataCodec, decodeOrThrow } from '../data/codec.js';
 import { HISTORY_HOLD_KEY_PREFIX } from '../operations/hold-command.js';
@@ -11,6 +11,9 @@ import { SetFlag, type SetOperation } from '../operations/key-value-command.js';
 import type { Contents } from '../partition/contents.js';
 import { NEVER_WRITTEN } from '../partition/key-entry.js';
 import { isLive } from '../partition/mvcc/key-history.js';
+import type { KeySpan } from '../placement/key-span.js';
+import { partitionOfKeySpace } from '../placement/partition-of-key.js';
+import { earlierOf } from './cursor.js';
 
 /** Keeps the changes of a partition that are later than the timestamp. */
 export interface HistoryHold extends HoldRecord {
@@ -24,6 +27,8 @@ export interface HoldRecord {
   readonly holder: string;
   readonly partition: number;
   readonly timestamp: Timestamp;
+  /** Of a partition that a split has made: the hashed partition of its key space. */
+  readonly home?: number;
 }
 
 const CODEC = dataCodec<HoldRecord>();
@@ -55,7 +60,7 @@ export function nextHoldId(meta: Contents, slot: number): string {
 /** Writes a hold, or without a lease removes it; but only if its slot is still as in `meta`. */
 export function holdWrite(
   meta: Contents,
-  { id, holder, partition, timestamp }: HoldRecord,
+  { id, holder, partition, timestamp, home }: HoldRecord,
   leaseMs?: number,
 ): SetOperation {
   const slot = slotOf(id);
@@ -69,7 +74,10 @@ export function holdWrite(
     compareValue: null,
     ...(leaseMs === undefined
       ? { value: null }
-      : { value: CODEC.encode({ id, holder, partition, timestamp }), expiresMs: leaseMs }),
+      : {
+          value: CODEC.encode({ id, holder, partition, timestamp, ...(home !== undefined && { home }) }),
+          expiresMs: leaseMs,
+        }),
   };
 }
 
@@ -78,6 +86,7 @@ function revisionOf({ keys }: Contents, slot: number): SetOperation['compareRevi
 }
 
 export interface HeldTimes {
+  /** A hold on a partition that a split has made counts for the hashed partition of its key space too. */
   readonly byPartition: ReadonlyMap<number, Timestamp>;
   /** The keys of group 0 from which they follow. */
   readonly keys: Contents['keys'];
@@ -86,9 +95,28 @@ export interface HeldTimes {
 export function earliestHeld(meta: Contents, known: HeldTimes | undefined): HeldTimes {
   if (known?.keys === meta.keys) return known;
   const byPartition = new Map<number, Timestamp>();
-  for (const { partition, timestamp } of historyHoldsIn(meta)) {
-    if (compareTimestamps(timestamp, byPartition.get(partition) ?? timestamp) <= 0)
-      byPartition.set(partition, timestamp);
+  for (const { partition, home = partition, timestamp } of historyHoldsIn(meta)) {
+    for (const one of [partition, home])
+      byPartition.set(one, earlierOf(timestamp, byPartition.get(one) ?? timestamp));
   }
   return { byPartition, keys: meta.keys };
+}
+
+/**
+ * The earliest held time of each of these partitions. Keys move among a hashed partition and those that were split off it, so a hold on
+ * one of them covers all.
+ */
+export function heldIn<T extends { readonly partition: number }>(
+  { byPartition }: HeldTimes,
+  pool: number,
+  partitions: readonly T[],
+  spansOf: (of: T) => readonly KeySpan[],
+): ReadonlyMap<number, Timestamp> {
+  const held = new Map(byPartition);
+  for (const one of byPartition.size === 0 ? [] : partitions) {
+    const [span] = one.partition > pool ? spansOf(one) : [];
+    const from = span && byPartition.get(partitionOfKeySpace(span.keySpace, pool));
+    if (from !== undefined) held.set(one.partition, earlierOf(from, held.get(one.partition) ?? from));
+  }
+  return held;
 }

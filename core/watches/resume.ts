@@ -17,7 +17,11 @@ export function newResumption(): Resumption {
 
 /** Notes a frame. Returns the change that it is, unless that was received before. */
 export function receiveFrame({ cursors, partial }: Resumption, frame: WatchFrame): KeyChange | undefined {
-  if (frame.type === 'Opened') for (const cursor of frame.cursors) cursors.set(cursor.partition, cursor);
+  if (frame.type === 'Opened') {
+    cursors.clear();
+    for (const cursor of frame.cursors) cursors.set(cursor.partition, cursor);
+    for (const partition of partial.keys()) if (!cursors.has(partition)) partial.delete(partition);
+  }
   if (frame.type === 'Progress') cursors.set(frame.cursor.partition, frame.cursor);
   if (frame.type !== 'Change') return undefined;
   const { partition, index, key } = frame;

@@ -1,15 +1,20 @@
 /** Which keys and partitions a watch covers, and which requests are valid. */
 
-import { intersection, intervalOfPrefix, successor, type Interval } from '../collections/interval-tree.js';
-import { problemWithName, problemWithPlace } from '../operations/validate-name.js';
 import {
-  bucketNamed,
-  keySpaceOf,
-  partitionOfKey,
-  partitionOfKeySpace,
-} from '../placement/partition-of-key.js';
+  intersection,
+  intervalOfPrefix,
+  overlaps,
+  successor,
+  type Interval,
+} from '../collections/interval-tree.js';
+import { problemWithName, problemWithPlace } from '../operations/validate-name.js';
+import { isInSpan, type KeySpan } from '../placement/key-span.js';
+import { rangeAfter, rangeAt } from '../placement/partition-map.js';
+import type { RangeDescriptor } from '../placement/map-records.js';
+import { bucketNamed, keySpaceOf, partitionOfKeySpace } from '../placement/partition-of-key.js';
 import { isValidTimestamp } from './cursor.js';
 import type { WatchRequest, WatchScope } from './frames.js';
+import type { Layout } from './layout.js';
 
 /** A key space may be named with its final slash, as in reads of ranges. */
 export function normalScope(scope: WatchScope): WatchScope {
@@ -34,33 +39,81 @@ export function nameOfScope(scope: WatchScope): string {
   return 'key' in scope ? scope.key : 'prefix' in scope ? scope.prefix : scope.keySpace;
 }
 
-export function partitionsOfWatch(
-  { scope, partitions = [] }: WatchRequest,
-  count: number,
-): readonly number[] {
-  const reached = partitionsOfScope(scope, count);
-  const wanted = new Set(partitions);
-  return wanted.size === 0 ? reached : reached.filter((partition) => wanted.has(partition));
+/** Whether keys of the span can be in the scope. */
+export function touches(scope: WatchScope, span: KeySpan): boolean {
+  if ('key' in scope) return isInSpan(span, scope.key);
+  const { keySpace, start, end } = span;
+  // A key without a slash is its own key space.
+  if (isInSpan(span, keySpace) && covers(scope, keySpace)) return true;
+  const isInReach =
+    'keySpace' in scope ? scope.keySpace === keySpace : !scope.prefix.includes('/', keySpace.length + 1);
+  const keys = intersection(intervalOfPrefix(`${keySpace}/`), {
+    from: start,
+    to: end === '' ? undefined : end,
+  });
+  return isInReach && overlaps(keys, intervalOfScope(scope));
 }
 
-function partitionsOfScope(scope: WatchScope, count: number): readonly number[] {
-  if ('key' in scope) return [partitionOfKey(scope.key, count)];
-  if ('keySpace' in scope) return [partitionOfKeySpace(scope.keySpace, count)];
+export function wholeSpace(keySpace: string): KeySpan {
+  return { keySpace, start: '', end: '' };
+}
+
+/** The ranges in the map that can have keys of the scope. */
+export function rangesOfScope(scope: WatchScope, { map, keySpaces }: Layout): readonly RangeDescriptor[] {
+  const { from, to } = intervalOfScope(scope);
+  const named = 'prefix' in scope ? keySpaces : ['key' in scope ? keySpaceOf(scope.key) : scope.keySpace];
+  const ranges: RangeDescriptor[] = [];
+  for (const keySpace of named) {
+    if (!keySpaces.has(keySpace) || !touches(scope, wholeSpace(keySpace))) continue;
+    for (
+      let range = rangeAt(map, keySpace, from);
+      range?.keySpace === keySpace;
+      range = rangeAfter(map, range)
+    ) {
+      if (to !== undefined && range.start >= to) break;
+      if (touches(scope, range)) ranges.push(range);
+    }
+  }
+  return ranges;
+}
+
+/** Whether the request leaves the partition in. */
+export function isAllowed({ partitions = [] }: Pick<WatchRequest, 'partitions'>, partition: number): boolean {
+  return partitions.length === 0 || partitions.includes(partition);
+}
+
+/** The partitions that have the keys of the watch now. */
+export function partitionsOfWatch(request: WatchRequest, layout: Layout): readonly number[] {
+  return partitionsOfScope(request.scope, layout).filter((partition) => isAllowed(request, partition));
+}
+
+function partitionsOfScope(scope: WatchScope, layout: Layout): readonly number[] {
+  const { pool } = layout.map;
+  const ranged = rangesOfScope(scope, layout).map(({ partition }) => partition);
+  if (!('prefix' in scope)) {
+    const keySpace = 'key' in scope ? keySpaceOf(scope.key) : scope.keySpace;
+    return ranged.length > 0 ? ranged : [partitionOfKeySpace(keySpace, pool)];
+  }
   const namesPlacementGroup = /^[^/]*\|/.test(scope.prefix);
-  if (namesPlacementGroup) return [partitionOfKeySpace(scope.prefix, count)];
-  return Array.from({ length: count }, (_, i) => i + 1);
+  const hashed = namesPlacementGroup
+    ? [partitionOfKeySpace(scope.prefix, pool)]
+    : Array.from({ length: pool }, (_, i) => i + 1);
+  return [...new Set([...hashed, ...ranged])];
 }
 
 /** What is wrong with a request, as text for its sender; undefined for a valid one. */
 export function problemWithWatch(
   request: WatchRequest,
-  count: number,
+  layout: Layout,
   maxCapacity: number,
 ): string | undefined {
   const { scope, capacity = 0, partitions = [], cursors = [], resumeFrom } = request;
   const problem =
     problemWithScope(scope) ??
-    problemWithPartitions([...partitions, ...cursors.map(({ partition }) => partition)], count);
+    problemWithPartitions(
+      [...partitions, ...cursors.map(({ partition }) => partition)],
+      layout.nextPartition - 1,
+    );
   if (problem !== undefined) return problem;
   if (!Number.isInteger(capacity) || capacity < 0 || capacity > maxCapacity)
     return `capacity must be a whole number from 0 to ${maxCapacity} (watchMaxCapacity), but is ${capacity}`;
@@ -71,8 +124,8 @@ export function problemWithWatch(
     );
   if (!areValid)
     return 'a part of a cursor is negative, too large or not whole: use a cursor that a watch gave';
-  if (partitionsOfWatch(request, count).length > 0) return undefined;
-  return `the keys are in partition ${partitionsOfScope(scope, count).join()}, which is not among the partitions: leave those out`;
+  if (partitionsOfWatch(request, layout).length > 0) return undefined;
+  return `the keys are in partition ${partitionsOfScope(scope, layout).join()}, which is not among the partitions: leave those out`;
 }
 
 function problemWithScope(scope: WatchScope): string | undefined {

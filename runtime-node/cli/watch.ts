@@ -46,7 +46,8 @@ export function watchCommand(): Command {
     .addHelpText(
       'after',
       `
-Once it is open, the watch continues on any node that answers, for as long as it takes. Ctrl-C ends it.
+Once it is open, the watch continues on any node that answers, for as long as it takes, and across splits and
+merges. Ctrl-C ends it.
 
 Exit codes: 0 ended, 1 missed changes are no longer kept, 2 bad arguments, 69 the cluster does not answer.
 

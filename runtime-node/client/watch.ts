@@ -38,7 +38,7 @@ export interface WatchOptions {
 export interface Watch extends AsyncIterableIterator<KeyChange>, AsyncDisposable {
   /** Every change that is committed after this has resolved is delivered. Rejects as the iteration would. */
   readonly opened: Promise<void>;
-  /** One for each partition, as plain data. A watch `from` them misses nothing, and may repeat the newest changes. */
+  /** One for each partition, as plain data; splits and merges add and remove some. A watch `from` them misses nothing, and may repeat the newest changes. */
   readonly cursors: readonly WatchCursor[];
   /** Ends the iteration. Harmless when repeated. */
   close(): Promise<void>;
@@ -76,17 +76,24 @@ export function startWatch(
     new WavetankError({ operation: `Watch ${nameOfScope(request.scope)}`, ...ending });
   /** Whether the present stream has brought a change or progress. */
   let hasWorked = false;
+  /** Once any stream has, the cursors say all. The first moment would make a partition that joins later repeat old changes. */
+  let { resumeFrom } = request;
 
   /** Yields undefined when the watch first opens. */
   const stream = async function* (node: number): AsyncGenerator<KeyChange | undefined, Ending> {
     try {
-      for await (const frames of watches.frames({ ...request, cursors: cursors() }, node, signal)) {
+      for await (const frames of watches.frames(
+        { ...request, resumeFrom, cursors: cursors() },
+        node,
+        signal,
+      )) {
         for (const frame of frames) {
           signal.throwIfAborted();
           if (isTerminal(frame)) return endingOf(frame);
           if (frame.type === 'Opened' && frame.cursors.length === 0)
             return { code: 'unexpected', reason: 'the server gives no cursors: it is no Wavetank node' };
           hasWorked ||= frame.type !== 'Opened';
+          if (hasWorked) resumeFrom = undefined;
           const isFirst = !wasOpened();
           const change = receiveFrame(resumption, frame);
           if (isFirst || change !== undefined) yield change;
@@ -165,7 +172,8 @@ const FINAL: readonly string[] = ['invalidInput', 'unexpected', 'unauthenticated
 
 const LAG_WORDS: Readonly<Record<number, string>> = {
   [LagReason.overflow]: 'changes came faster than they were read: read faster, or raise the capacity',
-  [LagReason.stateReplaced]: 'the node was far behind, and took a snapshot in place of the changes',
+  [LagReason.stateReplaced]: 'the node has given up its replica, or took a snapshot in place of the changes',
+  [LagReason.rangeMapChanged]: 'the watched keys were split, merged or registered: resume from the cursors',
   [LagReason.shutdown]: 'the node is stopping, or is cut off from the others',
 };
 

@@ -20,7 +20,8 @@ import {
   LagReason,
   openWatch,
   partitionIn,
-  reachedIn,
+  reachedBy,
+  sourcesOf,
   startFeed,
   takeFrames,
   tickFeed,
@@ -35,6 +36,8 @@ import {
 } from '../../core/watches/index.js';
 import { renderMetrics } from '../observe/exposition.js';
 import { createHoldKeeper } from './hold-keeper.js';
+import type { RelayChannel } from './relay-channel.js';
+import { driveRelay, type RelayDriver } from './relay-driver.js';
 import type { WatchSettings } from './settings.js';
 
 export interface WatchService {
@@ -70,15 +73,18 @@ export interface WatchedNode {
 
 const GATHER_MS_PER_CONNECTION = 1;
 
+/** @param channel to the other nodes; absent for a node without any. */
 export function createWatchService(
   node: WatchedNode,
   options: NodeOptions,
   settings: WatchSettings,
+  channel?: RelayChannel,
 ): WatchService {
   const readers = new WeakMap<Watcher, WatchReader>();
   /** Partitions whose tick is under way. */
   const ticking = new Set<number>();
   let feed: Feed | undefined;
+  let relay: RelayDriver | undefined;
   let isClosed = false;
   let isDue = false;
   let gathering: NodeJS.Timeout | undefined;
@@ -87,6 +93,7 @@ export function createWatchService(
   let lagged = 0;
 
   function schedule(own: Feed): void {
+    relay?.attend();
     if (isDue || (own.urgent.size === 0 && (own.ready.size === 0 || gathering !== undefined))) return;
     isDue = true;
     setImmediate(serve, own);
@@ -123,8 +130,10 @@ export function createWatchService(
   /** A read at a time that a partition has not reached goes through its log, and moves its time there. */
   function advanceIdle(own: Feed): void {
     const at = { node: options.node, wall: wallMs(Date.now() - settings.watchProgressMs), counter: 0 };
-    for (const partition of new Set([...own.watchers].flatMap(({ places }) => [...places.keys()]))) {
-      if (ticking.has(partition) || reachedIn(own, partition).timestamp.wall >= at.wall) continue;
+    const places = [...own.watchers].flatMap((watcher) => [...watcher.places.values()]);
+    for (const source of new Set(places.filter(({ isOwner }) => isOwner).map((place) => place.source))) {
+      const { partition } = source;
+      if (ticking.has(partition) || reachedBy(own.state, source).timestamp.wall >= at.wall) continue;
       ticking.add(partition);
       const done = (): void => void ticking.delete(partition);
       node
@@ -163,7 +172,14 @@ export function createWatchService(
     around: (machine) => ({
       start(boot) {
         const step = machine.start(boot);
-        feed = startFeed(step, options.partitions, settings);
+        const own = startFeed(step, options, settings);
+        feed = own;
+        relay = driveRelay(
+          own,
+          channel,
+          () => node.whyNotReady() === undefined,
+          () => schedule(own),
+        );
         ticker = setInterval(tick, settings.watchProgressMs, feed).unref();
         return step;
       },
@@ -179,6 +195,7 @@ export function createWatchService(
     metrics: () => watchMetrics(feed, lagged),
     close() {
       isClosed = true;
+      relay?.close();
       clearInterval(ticker);
       clearTimeout(gathering);
       if (feed === undefined) return;
@@ -189,11 +206,18 @@ export function createWatchService(
 }
 
 function watchMetrics(feed: Feed | undefined, lagged: number): string {
-  const bytes = feed?.histories.reduce((sum, history) => sum + history.bytes, 0) ?? 0;
+  const bytes = (feed ? sourcesOf(feed) : []).reduce((sum, { history }) => sum + history.bytes, 0);
+  const relayed = feed?.mirrors.byPartition.size ?? 0;
   const rows = [
     ['wavetank_watches', 'gauge', 'Open watches.', feed?.watchers.size ?? 0],
     ['wavetank_watches_lagged_total', 'counter', 'Watches that ended with "lagged".', lagged],
     ['wavetank_watch_history_bytes', 'gauge', 'Memory of the changes from which watches can resume.', bytes],
+    [
+      'wavetank_watch_relayed_partitions',
+      'gauge',
+      'Partitions whose changes come from another node.',
+      relayed,
+    ],
   ] as const;
   return renderMetrics(rows.map(([name, type, help, value]) => ({ name, type, help, samples: [{ value }] })));
 }

@@ -1,10 +1,17 @@
 /**
  * What watchers received, compared with the reference model of the committed logs: no change is invented, lost or reordered, also across
- * resumes. A change may come twice only after a resume, and only if it is later than the watermark.
+ * resumes, splits and merges. A change may come twice only after a resume, and only if it is later than the watermark.
  */
 
 import { compareTimestamps, RESERVED_KEY_PREFIX, type Timestamp } from '../../core/index.js';
-import type { ChangeKind, KeyChange, WatchCursor, WatchFrame, WatchScope } from '../../core/watches/index.js';
+import {
+  WatchCode,
+  type ChangeKind,
+  type KeyChange,
+  type WatchCursor,
+  type WatchFrame,
+  type WatchScope,
+} from '../../core/watches/index.js';
 import { PropertyBroken } from '../world/world.js';
 import type { Reference } from './reference.js';
 import type { KeyFact } from './reference/keys.js';
@@ -17,11 +24,16 @@ export interface WatchHistory {
   /** It resumes as our client does, and must give out each change once. Otherwise by watermarks alone, as Kahuna's clients do. */
   readonly knowsIndexes: boolean;
   readonly received: { readonly node: number; readonly frame: WatchFrame; readonly isGivenOut: boolean }[];
+  /** By partition: the newest change that any node had applied when the watch first opened. */
+  readonly committedBefore: (number | undefined)[];
   /** What its node had applied when the watch had read everything; empty if it was not open at the end. */
   readonly owed: Omit<WatchCursor, 'timestamp'>[];
 }
 
 interface Committed {
+  readonly partition: number;
+  /** The newest move that had brought keys to the partition. A key's changes are in the order of this, then of the index. */
+  readonly move: number;
   readonly key: string;
   readonly index: number;
   readonly kind: ChangeKind;
@@ -35,16 +47,60 @@ export function checkWatches(
   histories: readonly WatchHistory[],
   references: readonly (Reference | undefined)[],
 ): void {
-  for (const reference of references.slice(1)) {
-    if (reference === undefined) continue;
-    const committed = committedIn(reference);
-    for (const history of histories)
-      checkPartition(
-        history,
-        reference.group,
-        committed.filter(({ key }) => isWatched(history.scope, key)),
-      );
+  const partitions = references.slice(1).filter((reference) => reference !== undefined);
+  const logs = partitions.map(committedIn);
+  for (const history of histories) {
+    const watched = logs.map((log) => log.filter(({ key }) => isWatched(history.scope, key)));
+    partitions.forEach(({ group }, i) => checkPartition(history, group, watched[i] ?? []));
+    const hasReadAll =
+      history.owed.length > 0 &&
+      history.owed.every(({ partition, index }) => index >= (references[partition]?.effects.length ?? 0) - 1);
+    checkKeys(history, watched.flat(), hasReadAll);
   }
+}
+
+/** What holds across partitions, whichever of them the watch reads. */
+function checkKeys(history: WatchHistory, committed: readonly Committed[], hasReadAll: boolean): void {
+  const byPlace = new Map<string, Committed>();
+  const previous = new Map<Committed, Committed | undefined>();
+  const last = new Map<string, Committed>();
+  for (const change of committed.toSorted((a, b) => a.move - b.move || a.index - b.index)) {
+    byPlace.set(`${change.partition} ${change.index} ${change.key}`, change);
+    previous.set(change, last.get(change.key));
+    last.set(change.key, change);
+  }
+  const isOwed = ({ partition, index }: Committed): boolean =>
+    index > (history.committedBefore[partition] ?? 0);
+  const missing = new Set(committed.filter(isOwed));
+  const seen = new Set<Committed>();
+  const newest = new Map<string, Committed>();
+
+  function broken(property: string, { key, index, partition }: Committed, what: string): never {
+    throw new PropertyBroken(
+      property,
+      `the watch of ${JSON.stringify(history.scope)}: the change of "${key}" at index ${index} of partition ${partition} ${what}`,
+    );
+  }
+
+  for (const { frame } of history.received) {
+    if (frame.type === 'Lagged') {
+      for (const change of missing)
+        if (isBy(change, frame.watermark))
+          broken('watermarks hold', change, 'had not come when the watch lagged behind it');
+    }
+    if (frame.type !== 'Change') continue;
+    const change = byPlace.get(`${frame.partition} ${frame.index} ${frame.key}`);
+    if (change === undefined || seen.has(change)) continue;
+    const before = previous.get(change);
+    const known = newest.get(change.key);
+    if (known === undefined ? before !== undefined && isOwed(before) : known !== before)
+      broken('watches keep the order', change, 'does not follow the previous change of its key');
+    newest.set(change.key, change);
+    seen.add(change);
+    missing.delete(change);
+  }
+  const [lost] = missing;
+  if (hasReadAll && lost !== undefined) broken('watches lose nothing', lost, 'never came');
 }
 
 function checkPartition(history: WatchHistory, partition: number, committed: readonly Committed[]): void {
@@ -109,7 +165,7 @@ function checkPartition(history: WatchHistory, partition: number, committed: rea
 
   for (const { node, frame, isGivenOut } of history.received) {
     at = node;
-    if (frame.type === 'Refused')
+    if (frame.type === 'Refused' && frame.code !== WatchCode.mustRetry)
       throw new PropertyBroken('answers make sense', `node ${node} refused a watch: ${frame.reason}`);
     if (frame.type === 'Change' && frame.partition === partition) checkChange(frame, isGivenOut);
     else if (frame.type === 'Progress' && frame.cursor.partition === partition) {
@@ -123,12 +179,20 @@ function checkPartition(history: WatchHistory, partition: number, committed: rea
     } else if (frame.type === 'Opened') {
       newest.clear();
       const start = frame.cursors.find((cursor) => cursor.partition === partition);
+      // A partition that has ceded the keys leaves the watch. It may join again, after the time at which it gets keys.
+      if (start === undefined) watermark = undefined;
       if (watermark !== undefined || start === undefined) continue;
       watermark = start.timestamp;
-      next = committed.filter(({ index }) => index <= start.index).length;
+      next =
+        committed.findLastIndex((change) => change.index <= start.index || isBy(change, start.timestamp)) + 1;
     }
   }
   hasAllThrough(history.owed.find((owed) => owed.partition === partition)?.index ?? 0);
+}
+
+/** The time of an extension is not in the model. */
+function isBy({ fact, wasExtended }: Committed, time: Timestamp): boolean {
+  return !wasExtended && compareTimestamps(fact.lastModified, time) <= 0;
 }
 
 function isFaithful(change: KeyChange, { kind, fact, wasExtended }: Committed, keysOnly: boolean): boolean {
@@ -143,18 +207,19 @@ function isFaithful(change: KeyChange, { kind, fact, wasExtended }: Committed, k
 }
 
 /** In log order. */
-function committedIn({ keys }: Reference): readonly Committed[] {
+function committedIn({ group: partition, keys }: Reference): readonly Committed[] {
   const committed: Committed[] = [];
   for (const [key, moments] of keys) {
     if (key.startsWith(RESERVED_KEY_PREFIX)) continue;
     let revision = -1;
     let wasExtended = false;
     for (const { index, state: fact } of moments) {
+      const place = { partition, move: 0, key, index, fact };
       if (fact.revision !== revision)
-        committed.push({ key, index, kind: fact.deleted ? 'deleted' : 'set', fact, wasExtended });
+        committed.push({ ...place, kind: fact.deleted ? 'deleted' : 'set', wasExtended });
       else if (fact.armedAt === index) {
         wasExtended = true;
-        committed.push({ key, index, kind: 'extended', fact, wasExtended });
+        committed.push({ ...place, kind: 'extended', wasExtended });
       }
       ({ revision } = fact);
     }

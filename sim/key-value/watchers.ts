@@ -1,18 +1,19 @@
 /**
  * Simulated watchers. They read slowly or not at all, lose their connections in the middle of a batch, and resume on other nodes.
  *
- * Every node has the real feed, with small limits. The watchers act between the steps of nodes and have a random stream of their own, so a
+ * Every node has the real feed, with small limits and a relay that loses, repeats and reorders messages. The watchers act between the steps of nodes and have a random stream of their own, so a
  * run is the same with and without them.
  */
 
-import { isMuted } from '../../core/index.js';
+import { isMuted, type Step } from '../../core/index.js';
+import type { ChangeNotice } from '../../core/watches/change.js';
 import {
   closeWatch,
   followStep,
   isTerminal,
   newResumption,
   openWatch,
-  partitionIn,
+  reachedBy,
   receiveFrame,
   startFeed,
   takeFrames,
@@ -27,6 +28,7 @@ import {
 import type { NodeObserver } from '../check/node-rules.js';
 import type { WatchHistory } from '../check/watch-rules.js';
 import { drawBelow, streamOf } from '../world/chance.js';
+import { createRelayNetwork } from './watch-relay.js';
 
 export interface Watchers {
   /** The observer, which also drives the watchers. */
@@ -52,6 +54,10 @@ export function createWatchers(seed: number, partitions: number): Watchers {
   const below = (bound: number): number => drawBelow(random, bound, (draws += 1));
   const oneOf = <T>(choices: readonly T[]): T => choices[below(choices.length)] as T;
   const feeds = new Map<number, Feed>();
+  const relay = createRelayNetwork(seed, feeds);
+  const voters: number[] = [];
+  /** By partition: the index of the newest change that any node has applied. */
+  const applied: number[] = [];
   const histories: WatchHistory[] = [];
   const clients: (Client | undefined)[] = [];
 
@@ -65,7 +71,9 @@ export function createWatchers(seed: number, partitions: number): Watchers {
 
   /** Around a key that is in use. */
   function drawScope(feed: Feed): WatchScope {
-    const key = oneOf(feed.histories).changes.at(-1)?.key ?? 'key-0';
+    const replicas = [...feed.replicas.values()];
+    const changes = replicas.length === 0 ? [] : oneOf(replicas).history.changes;
+    const key = changes.findLast((change) => change.type === 'Change')?.key ?? 'key-0';
     const keySpace = key.replace(/\/[^/]*$/, '');
     return oneOf([{ key }, { prefix: key.slice(0, -1) }, { keySpace, start: key }, { keySpace, end: key }]);
   }
@@ -77,6 +85,7 @@ export function createWatchers(seed: number, partitions: number): Watchers {
       keysOnly: below(8) === 0,
       knowsIndexes: number !== 1,
       received: [],
+      committedBefore: [],
       owed: [],
     };
     histories.push(history);
@@ -100,13 +109,22 @@ export function createWatchers(seed: number, partitions: number): Watchers {
   }
 
   function receive(client: Client, node: number, frames: readonly WatchFrame[]): void {
+    const { committedBefore } = client.history;
     for (const frame of frames) {
+      if (frame.type === 'Opened' && client.resumption.cursors.size === 0) committedBefore.push(...applied);
       client.history.received.push({
         node,
         frame,
         isGivenOut: receiveFrame(client.resumption, frame) !== undefined,
       });
       if (isTerminal(frame)) client.stream = undefined;
+    }
+  }
+
+  function noteApplied({ notices }: Step<unknown, unknown>): void {
+    for (const notice of (notices ?? []) as readonly ChangeNotice[]) {
+      if (notice.type === 'Change')
+        applied[notice.partition] = Math.max(applied[notice.partition] ?? 0, notice.index);
     }
   }
 
@@ -143,22 +161,25 @@ export function createWatchers(seed: number, partitions: number): Watchers {
     const { node, feed, watcher } = client.stream;
     while (feed.ready.delete(watcher) || feed.urgent.delete(watcher))
       receive(client, node, takeFrames(feed, watcher));
-    if (isTerminal(client.history.received.at(-1)?.frame)) return;
-    for (let partition = 1; partition <= partitions; partition += 1)
-      client.history.owed.push({ partition, index: partitionIn(feed, partition).applied });
+    if (watcher.phase !== 'open') return;
+    for (const { source } of watcher.places.values()) client.history.owed.push(reachedBy(feed.state, source));
   }
 
   return {
     around: (observer) => ({
       started(node, boot, step, version) {
         observer.started(node, boot, step, version);
-        feeds.set(node, startFeed(step, partitions, drawLimits()));
+        if (!voters.includes(node)) voters.push(node);
+        noteApplied(step);
+        feeds.set(node, startFeed(step, { node, partitions, voters }, drawLimits()));
       },
       stepped(node, before, turn, step, bent) {
         observer.stepped(node, before, turn, step, bent);
         // The rules do not look at what a node applied in the step in which it halted.
         if (step.state.halted) return;
+        noteApplied(step);
         followStep(feeds.get(node) as Feed, step);
+        relay.advance();
         if (step.notices !== undefined || below(32) === 0) act(below(CLIENTS));
       },
       synced: (node, writes) => observer.synced(node, writes),
@@ -169,6 +190,7 @@ export function createWatchers(seed: number, partitions: number): Watchers {
       },
     }),
     finish() {
+      relay.flush();
       for (const client of clients) if (client !== undefined) readRest(client);
       return histories;
     },

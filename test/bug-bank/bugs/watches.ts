@@ -20,18 +20,14 @@ export const WATCHES: readonly Bug[] = [
   bug(
     'watch-skips-snapshot',
     'a watch continues over an installed snapshot',
-    edit(FEED, 'watcher.places.has(partition)', 'false'),
+    edit(FEED, 'endReaders(feed, source, LagReason.stateReplaced);', ''),
   ),
   bug(
     'watch-resumes-with-gap',
     'a watch resumes from before the history',
-    edit(FEED, 'reachesBackTo(history, from)', 'true'),
+    edit(FEED, 'reachesBackTo(own.history, from)', 'true'),
   ),
-  bug(
-    'watch-live-during-replay',
-    'new changes overtake a replay',
-    edit(FEED, 'place?.isLive === true', 'place !== undefined'),
-  ),
+  bug('watch-live-during-replay', 'new changes overtake a replay', edit(FEED, 'place.isLive', 'true')),
   bug(
     'watch-replay-overtaken',
     'a replay continues although its next changes were dropped',

@@ -1,0 +1,50 @@
+/**
+ * What feeds say to each other. A node that lacks a partition's history asks a node that has it, one question at a time. Each question
+ * says where to continue, so any replica can answer it, and lost or repeated messages do no harm.
+ */
+
+import type { WatchCursor } from './cursor.js';
+import type { HistoryItem } from './history.js';
+import type { OwnedSpan } from './layout.js';
+
+export type RelayMessage = HistoryAsk | HistoryAnswer | HistoryRefusal;
+
+export interface HistoryAsk {
+  readonly type: 'HistoryAsk';
+  /** No other question of any run of the node has it. */
+  readonly id: string;
+  readonly cluster: string;
+  readonly partition: number;
+  /** Absent for "from now on". */
+  readonly after?: WatchCursor;
+  /** The asker has all up to the cursor's index, and wants all after it. Otherwise the answer says where it begins. */
+  readonly continues: boolean;
+  /** The asker was up to date, so the answer may wait for a change. */
+  readonly mayWait: boolean;
+}
+
+export interface HistoryAnswer {
+  readonly type: 'HistoryAnswer';
+  readonly id: string;
+  /** As in a history; only when the question does not continue. */
+  readonly lost?: WatchCursor;
+  /** Whole log entries. */
+  readonly items: readonly HistoryItem[];
+  readonly reached: WatchCursor;
+  readonly hasMore: boolean;
+  /** At `reached`. Absent while there is more, and when the asker was up to date and no handover is among the items. */
+  readonly owned?: readonly OwnedSpan[];
+}
+
+export interface HistoryRefusal {
+  readonly type: 'HistoryRefusal';
+  readonly id: string;
+  /** The node has a history that does not reach back so far. Otherwise it has none, or cannot serve now. */
+  readonly isLost: boolean;
+}
+
+export interface RelayMail {
+  /** The id of a node, not of a member. */
+  readonly to: number;
+  readonly message: RelayMessage;
+}
