@@ -8,6 +8,11 @@
 
 import {
   answerRead,
+  bucketNamed,
+  isRangeOperation,
+  keySpaceOf,
+  type PageOutcome,
+  type ScanOperation,
   compareTimestamps,
   groupMessagesOf,
   HoldCode,
@@ -29,6 +34,8 @@ import {
   type ReadWait,
   type PendingRead,
 } from '../../core/index.js';
+import type { RangeRules } from './range-rules.js';
+import { wrongRangePage } from './reference/range-scans.js';
 import { isQuorum } from './raft/quorum.js';
 import { PropertyBroken } from '../world/world.js';
 import { floorNow, holdNow } from './reference/holds.js';
@@ -52,8 +59,8 @@ interface Asked {
   readonly requestId: string | undefined;
   readonly operation: Operation;
   readonly atUs: number;
-  /** What was committed in the key's group then. */
-  readonly floor: number;
+  /** By group: what was committed then. */
+  readonly floors: readonly (number | undefined)[];
   answered: boolean;
   /** The places in the group's history at which it was seen to wait for values, rightly. */
   readonly rested: Set<number>;
@@ -92,6 +99,8 @@ export interface AnswerDesk {
   readonly partitions: number;
   referenceOf(group: number): Reference;
   lastCommitted(group: number): number;
+  /** Absent for a cluster without a partition map. */
+  readonly ranges?: Pick<RangeRules, 'cluster' | 'spaces' | 'serving'>;
   /** Whether clocks keep to what leases rest on. */
   readonly trustsLeases: boolean;
   /** Whether the disk of the node whose turn it is has little free space. */
@@ -158,11 +167,28 @@ export function createAnswerRules(desk: AnswerDesk): AnswerRules {
   /** By leader, follower and batch: when it was asked, and what was committed then. */
   const asks = new Map<string, { readonly atUs: number; readonly floor: number }>();
 
+  /** The keys of a space that was ever registered may be in any partition. */
+  const isOfRanges = (operation: Operation): boolean => {
+    if (desk.ranges === undefined || desk.ranges.spaces.size === 0 || isEphemeral(operation)) return false;
+    if (operation.type === 'Scan')
+      return operation.group === undefined && desk.ranges.spaces.has(bucketNamed(operation.prefix));
+    return 'key' in operation && desk.ranges.spaces.has(keySpaceOf(operation.key));
+  };
+
+  const floorsFor = (operation: Operation): Asked['floors'] => {
+    if (desk.ranges !== undefined && isOfRanges(operation))
+      return desk.ranges.cluster.references.map((_, group) => desk.lastCommitted(group));
+    const floors: number[] = [];
+    const group = groupOfOperation(operation, desk.partitions);
+    floors[group] = desk.lastCommitted(group);
+    return floors;
+  };
+
   const note = (requestId: string | undefined, operation: Operation): Asked => ({
     requestId,
     operation,
     atUs: desk.nowUs(),
-    floor: desk.lastCommitted(groupOfOperation(operation, desk.partitions)),
+    floors: floorsFor(operation),
     answered: false,
     rested: new Set(),
     isConfirmed: false,
@@ -262,7 +288,7 @@ export function createAnswerRules(desk: AnswerDesk): AnswerRules {
     if (operation.type !== 'AcquireHold' || told.family !== 'hold' || told.code !== HoldCode.set) return;
     const hold = holdNow(desk.referenceOf(HOLDS_GROUP).pasts, told.hold);
     if (hold === undefined) return;
-    for (let group = 1; group <= desk.partitions; group += 1) {
+    for (const group of desk.ranges?.serving() ?? Array.from({ length: desk.partitions }, (_, i) => i + 1)) {
       const floor = floorNow(desk.referenceOf(group).pasts);
       if (floor !== undefined && compareTimestamps(floor, hold.timestamp) <= 0) continue;
       throw new PropertyBroken(
@@ -330,13 +356,16 @@ export function createAnswerRules(desk: AnswerDesk): AnswerRules {
         `node ${node} answered from index ${index}, not committed`,
       );
     }
-    if (groupOfOperation(operation, desk.partitions) !== group) {
+    if (!isOfRanges(operation) && groupOfOperation(operation, desk.partitions) !== group) {
       throw new PropertyBroken(
         'keys have one place',
         `node ${node} answers for ${nameIn(operation)} from group ${group}`,
       );
     }
     if (isEphemeral(operation) || isLocking(operation) || isPutOff(told)) return;
+    // The steps of a move are judged by what they lead to.
+    if (isRangeOperation(operation))
+      return isRead(operation) ? checkFresh(node, known, group, index) : undefined;
     const reference = desk.referenceOf(group);
     const isLogged = isOfRequest(reference, index, requestId, operation);
     if (isInvalid(told) && !isLogged) return;
@@ -353,13 +382,13 @@ export function createAnswerRules(desk: AnswerDesk): AnswerRules {
     if (obstacle !== undefined && !isLogged) return desk.reach(obstacle);
     if (isRead(operation)) {
       if (isLogged) desk.reach('read answered from the log');
-      else checkFresh(node, known, index);
+      else checkFresh(node, known, group, index);
       checkRead(reference, node, operation, index, told);
     } else if (operation.type === 'ReserveSequence' && !isLogged && told.family === 'sequence') {
       // A relayed answer was judged when its leader gave it.
       if (isRelayed) return;
       desk.reach('values served from a block');
-      checkFresh(node, known, index);
+      checkFresh(node, known, group, index);
       checkGift(reference, node, requestId, operation, index, told);
     } else if (operation.type === 'SetFloor' && !isLogged) {
       checkKnownFloor(reference, node, operation, index);
@@ -384,10 +413,36 @@ export function createAnswerRules(desk: AnswerDesk): AnswerRules {
     );
   };
 
-  const checkFresh = (node: number, { operation, floor }: Asked, index: number): void => {
+  const mayBeOld = (operation: Operation): boolean => {
     const mode = 'mode' in operation ? operation.mode : undefined;
-    const mayBeOld = mode === 'stale' || (mode === 'lease' && !desk.trustsLeases);
-    if (index >= floor || mayBeOld) return;
+    return mode === 'stale' || (mode === 'lease' && !desk.trustsLeases);
+  };
+
+  /** The gateway puts such a page together from the pages of partitions. */
+  const checkRangePage = (
+    node: number,
+    { floors }: Asked,
+    operation: ScanOperation,
+    page: PageOutcome,
+  ): void => {
+    if (desk.ranges === undefined || operation.mode === 'stale' || isPutOff(page) || isInvalid(page)) return;
+    const wrong = wrongRangePage(
+      desk.ranges.cluster,
+      operation,
+      page,
+      mayBeOld(operation) ? undefined : floors,
+    );
+    if (wrong === undefined) return desk.reach('a page of a registered key space');
+    const shown = page.items.map(({ key, revision }) => `${key} at revision ${revision}`).join(', ');
+    throw new PropertyBroken(
+      'scans are of one time',
+      `node ${node} answers a scan of ${operation.prefix} with code ${page.code} and [${shown}]; ${wrong}`,
+    );
+  };
+
+  const checkFresh = (node: number, { operation, floors }: Asked, group: number, index: number): void => {
+    const floor = floors[group] ?? 0;
+    if (index >= floor || mayBeOld(operation)) return;
     throw new PropertyBroken(
       'reads are fresh',
       `node ${node} answered a read from index ${index}, but ${floor} was committed before it was asked`,
@@ -397,7 +452,7 @@ export function createAnswerRules(desk: AnswerDesk): AnswerRules {
   return {
     heard(node, event) {
       if (event.type === 'RequestReceived') {
-        if ('admin' in event.request || 'transaction' in event.request) return;
+        if (!('operation' in event.request)) return;
         const { requestId, operation }: ClientCall = event.request;
         let own = asked.get(node);
         if (own === undefined) asked.set(node, (own = new Map()));
@@ -479,6 +534,9 @@ export function createAnswerRules(desk: AnswerDesk): AnswerRules {
           `node ${node} answers with code ${answer.code} from no place in the log`,
         );
       }
+      const { operation } = known;
+      if (operation.type === 'Scan' && answer.family === 'page' && isOfRanges(operation))
+        return checkRangePage(node, known, operation, answer);
       const { group, index } = servedAt;
       const handedOn = turn.events.some(
         (event) =>

@@ -14,6 +14,7 @@ import {
   emptyRadixArray,
   fifoToArray,
   groupMessagesOf,
+  keySpaceOf,
   linkAlarm,
   META_GROUP,
   NODE_TUNING,
@@ -30,6 +31,7 @@ import {
   type NodeId,
   type NodeMessage,
   type NodeState,
+  type Operation,
   type PartitionState,
   type RaftMessage,
   type RaftState,
@@ -47,6 +49,7 @@ import {
   type SnapshotLimits,
 } from './snapshot-rules.js';
 import { createAnswerRules, type Served } from './answers.js';
+import { createRangeRules, type RangeRules } from './range-rules.js';
 import { createReachRules } from './reach-rules.js';
 import { createValueRules, newReads } from './value-rules.js';
 import { createClockRules, type ClockLimits } from './clock-rules.js';
@@ -92,6 +95,7 @@ import {
   checkForgotten,
   compareAll,
   compareChanges,
+  createCluster,
   createReference,
   execute,
   type Reference,
@@ -187,6 +191,7 @@ export function createNodeRules(
   pages: KeyPages = createKeyPages(),
   /** By group; filled as commands are committed. */
   references: Reference[] = [],
+  ranges: RangeRules = createRangeRules(createCluster(settings.partitions, references), desk),
 ): NodeObserver {
   const { partitions, retryWindow = RETRY_WINDOW } = settings;
   const versions = settings.versions.map(nodeLimitsOf);
@@ -215,7 +220,7 @@ export function createNodeRules(
     }
   };
   const referenceOf = (group: number): Reference =>
-    (references[group] ??= createReference(group, group !== META_GROUP));
+    (references[group] ??= createReference(group, group !== META_GROUP, ranges.cluster));
   const conductOf = (node: number, group: number): Conduct => {
     const { conducts } = runs.get(node) as Run;
     let conduct = conducts.get(group);
@@ -232,6 +237,7 @@ export function createNodeRules(
     nowUs: () => desk.nowUs(),
     partitions,
     referenceOf,
+    ranges,
     lastCommitted: (group) => lastCommitted(historyOf(group)),
     trustsLeases: leases !== undefined,
     isDiskLow: () => settings.isDiskLow?.() === true,
@@ -278,7 +284,7 @@ export function createNodeRules(
       if (!after.halted) checkUpToDate(group, after, nowMs);
       checkWaiting(known, group);
       const reference = referenceOf(id);
-      catchUp(reference, historyOf(id), partitions, retryWindow, transactions);
+      catchUp(reference, historyOf(id), retryWindow, transactions, ranges);
       keeping.check(known, group);
       if (known?.partition !== group.partition) clocks?.checkPartition(group.raft.self, id, group.partition);
       ends.noted(known, group, nowMs);
@@ -602,9 +608,9 @@ function checkWaiting(before: GroupState | undefined, { raft, waiting }: GroupSt
 function catchUp(
   reference: Reference,
   history: GroupHistory,
-  partitions: number,
   window: number,
   transactions: TransactionRules,
+  ranges: RangeRules,
 ): void {
   for (let index = reference.effects.length; index <= lastCommitted(history); index += 1) {
     const payload = history.committed[index]?.payload;
@@ -615,12 +621,7 @@ function catchUp(
         `group ${reference.group}: index ${index}: ${command.reason}`,
       );
     }
-    if (
-      command !== undefined &&
-      (nameIn(command.value.operation) === ROSTER_KEY
-        ? META_GROUP
-        : groupOfOperation(command.value.operation, partitions)) !== reference.group
-    ) {
+    if (command !== undefined && !mayCommit(reference, command.value.operation, ranges)) {
       throw new PropertyBroken(
         'keys have one place',
         `group ${reference.group} has committed a write of ${nameIn(command.value.operation)}, which is not its own`,
@@ -633,8 +634,17 @@ function catchUp(
       );
     }
     execute(reference, command?.value, window);
-    if (command !== undefined) transactions.executed(reference, index, command.value);
+    if (command === undefined) continue;
+    transactions.executed(reference, index, command.value);
+    ranges.executed(reference, index, command.value);
   }
+}
+
+/** A key of a registered space may reach any log. The reference knows whether it has an effect there. */
+function mayCommit({ group, cluster }: Reference, operation: Operation, { spaces }: RangeRules): boolean {
+  if (nameIn(operation) === ROSTER_KEY) return group === META_GROUP;
+  const isOfRanges = group !== META_GROUP && 'key' in operation && spaces.has(keySpaceOf(operation.key));
+  return isOfRanges || groupOfOperation(operation, cluster.pool) === group;
 }
 
 const WHOLE_CHECKPOINT_EVERY = 8;

@@ -11,4 +11,12 @@ export {
   isPutOff,
 } from './reference/answers.js';
 export { checkForgotten, compareAll, compareChanges } from './reference/compare.js';
-export { armedBy, createReference, execute, shownUntil, type Reference } from './reference/reference.js';
+export {
+  armedBy,
+  createCluster,
+  createReference,
+  type Cluster,
+  execute,
+  shownUntil,
+  type Reference,
+} from './reference/reference.js';

@@ -103,12 +103,12 @@ export function nodeModel({ nodes, disk, bounds, writes, reads }: NodeBound): No
       sometimesHolds('something is committed', ({ history }) => history.value.group.committed.length > 1),
     ],
     describeMessage,
-    describeRequest: (request) =>
-      'admin' in request
-        ? request.admin.type
-        : 'transaction' in request
-          ? request.transaction.type
-          : `${request.operation.type.toLowerCase()} ${nameIn(request.operation)}`,
+    describeRequest(request) {
+      if ('admin' in request) return request.admin.type;
+      if ('ranges' in request) return request.ranges.type;
+      if ('transaction' in request) return request.transaction.type;
+      return `${request.operation.type.toLowerCase()} ${nameIn(request.operation)}`;
+    },
   });
 }
 

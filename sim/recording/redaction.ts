@@ -9,6 +9,7 @@
 import {
   emptyRadixArray,
   isAdminAnswer,
+  isRangeAnswer,
   radixFirstDifference,
   radixGet,
   type GroupState,
@@ -128,9 +129,11 @@ function redactMessage(message: NodeMessage): RedactedMessage {
 
 function kindOf(request: NodeRequest): string {
   if ('admin' in request) return request.admin.type;
+  if ('ranges' in request) return request.ranges.type;
   return 'transaction' in request ? request.transaction.type : request.operation.type;
 }
 
 function codeOf(answer: NodeAnswer): string {
+  if (isRangeAnswer(answer)) return answer.status;
   return isAdminAnswer(answer) ? answer.outcome : nameOfCode(answer.family, answer.code);
 }

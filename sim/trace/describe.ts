@@ -3,6 +3,8 @@
 import {
   describeEntityKey,
   isAdminAnswer,
+  isRangeAnswer,
+  isRangeOperation,
   isTransactionAnswer,
   KeyValueCode,
   TransactionCode,
@@ -27,6 +29,7 @@ import {
 } from '../../core/index.js';
 import { tellEffect, tellEvent, type Words } from './host-words.js';
 import { nameOfCode, tellBytes, tellJson } from './words.js';
+import { tellRangeCommand, tellRangeOperation } from './range-words.js';
 
 const WORDS: Words<NodeMessage, NodeRequest, NodeAnswer, Stored> = {
   message: describeMessage,
@@ -53,6 +56,7 @@ function describeAnswer(answer: NodeAnswer): string {
     const { outcome, refusal, reason } = answer;
     return `${outcome}${refusal === undefined ? '' : ` (${refusal})`}, ${reason}`;
   }
+  if (isRangeAnswer(answer)) return `${answer.status}${answer.reason === '' ? '' : `, ${answer.reason}`}`;
   const { reason } = answer;
   return `${describeOutcome(answer)}${reason === undefined ? '' : `, ${reason}`}`;
 }
@@ -142,6 +146,7 @@ function describeRoster({ members }: Roster): string {
 
 function describeRequest(request: NodeRequest): string {
   if ('admin' in request) return describeCommand(request.admin);
+  if ('ranges' in request) return tellRangeCommand(request.ranges);
   if ('transaction' in request) return describeCall(request.transaction);
   return tellOperation(request.operation);
 }
@@ -259,6 +264,8 @@ export function describeOutcome(outcome: Outcome): string {
     }
     case 'hold':
       return said;
+    case 'range':
+      return outcome.phase === 'none' ? said : `${said}, ${outcome.phase}`;
   }
 }
 
@@ -272,6 +279,7 @@ export function tellOperation(operation: Operation): string {
 }
 
 function tellAsked(operation: Operation): string {
+  if (isRangeOperation(operation)) return tellRangeOperation(operation);
   switch (operation.type) {
     case 'Set':
       return tellSet(operation);

@@ -46,6 +46,7 @@ export const decodeTurn = nodeNotation.turnOf as (line: TurnLine) => Parameters<
 
 function writeRequest(token: number, request: NodeRequest): RequestEvent {
   if ('admin' in request) return { token, admin: request.admin };
+  if ('ranges' in request) return { token, ranges: request.ranges };
   if ('transaction' in request) {
     return { token, transaction: toBase64(encodeTransactionCall(request.transaction)) };
   }
@@ -55,6 +56,7 @@ function writeRequest(token: number, request: NodeRequest): RequestEvent {
 
 function readRequest(event: RequestEvent): NodeRequest {
   if ('admin' in event) return { admin: event.admin };
+  if ('ranges' in event) return { ranges: event.ranges };
   if ('transaction' in event) {
     return { transaction: valueOf(decodeTransactionCall(bytesOf(event.transaction))) };
   }

@@ -6,7 +6,7 @@
  * node can write the same format: nothing in a line is known only to the simulator.
  */
 
-import type { AdminRequest, Operation } from '../../core/index.js';
+import type { AdminRequest, RangeRequest, Operation } from '../../core/index.js';
 import type { NodeObserver } from '../check/node-rules.js';
 import type { Scenario } from '../faults/scenario.js';
 import type { KeyValueScenario } from '../key-value/settings.js';
@@ -95,6 +95,7 @@ export type TraceEvent =
   /** `sent` is the line in which the message left, where the recorder could tell. */
   | { readonly message: string; readonly from: number; readonly sent?: number }
   | { readonly token: number; readonly admin: AdminRequest['admin'] }
+  | { readonly token: number; readonly ranges: RangeRequest['ranges'] }
   /** A call about a transaction, as its bytes in base64. */
   | { readonly token: number; readonly transaction: string }
   | { readonly token: number; readonly requestId: string | null; readonly operation: TraceOperation }

@@ -4,6 +4,7 @@ import {
   HoldCode,
   KeyValueCode,
   LockCode,
+  RangeCode,
   ScriptCode,
   SequenceCode,
   SessionCode,
@@ -22,6 +23,7 @@ const CODES: Readonly<Record<Family, Readonly<Record<string, number>>>> = {
   sequence: SequenceCode,
   transaction: TransactionCode,
   hold: HoldCode,
+  range: RangeCode,
   session: SessionCode,
   script: ScriptCode,
 };

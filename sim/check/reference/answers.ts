@@ -1,12 +1,14 @@
 /** Answers held against the reference: each is what the entry, or the state, that it names led to. */
 
 import {
+  bucketNamed,
   describeOperation,
   isRead,
   KeyValueCode,
   nameIn,
   SequenceCode,
   ZERO_TIMESTAMP,
+  type KeyValueRead,
   type Operation,
   type Outcome,
   type ReadOperation,
@@ -19,6 +21,7 @@ import {
 import { hasFloorFrom, wrongFloorRead } from './holds.js';
 import { wrongRead } from './keys.js';
 import { wrongLockRead } from './locks.js';
+import { ownsAllAt, ownsAt } from './ownership.js';
 import { broken, NO_EFFECT, type Reference } from './reference.js';
 import { tellSequence, wrongGift } from './sequences.js';
 import { stateAt } from './timeline.js';
@@ -43,7 +46,15 @@ function wrongAnswer(
     case 'Get':
     case 'Exists':
     case 'Scan':
-      return blockedRead(reference, index, operation, told) ?? wrongRead(keys, index, operation, told);
+      return (
+        notOwned(reference, index, operation) ??
+        blockedRead(reference, index, operation, told) ??
+        wrongRead(keys, index, operation, told, (key) => ownsAt(reference, key, index))
+      );
+    case 'ExportRange':
+    case 'MeasureRange':
+      // What is exported is judged when the target activates it.
+      return undefined;
     case 'Validate':
     case 'GetDecision':
       return told.family === 'transaction'
@@ -61,6 +72,15 @@ function wrongAnswer(
     case 'GetFloor':
       return wrongFloorRead(reference.pasts, index, told);
   }
+}
+
+/** Why the partition must not answer the read; undefined if it may. A scan that names a partition asks for the keys which that has. */
+function notOwned(reference: Reference, index: number, operation: KeyValueRead): string | undefined {
+  if (operation.type !== 'Scan')
+    return ownsAt(reference, operation.key, index) ? undefined : 'the partition did not own the key';
+  const isOfRange = operation.group === undefined || operation.inRange === true;
+  if (!isOfRange || ownsAllAt(reference, bucketNamed(operation.prefix), operation, index)) return undefined;
+  return 'the partition did not own all of the range';
 }
 
 /** All of an outcome that its family promises, as a text. */
@@ -87,6 +107,8 @@ function tell(outcome: Outcome): string {
       const values = allocation && [allocation.start, allocation.end, allocation.count, allocation.revision];
       return `code ${code}, ${values?.join(' ') ?? 'no values'}, ${tellRecord(record)}`;
     }
+    case 'range':
+      return `code ${outcome.code}, ${outcome.phase}`;
     case 'hold':
       return `code ${outcome.code}, hold ${outcome.hold} until ${stamp(outcome.expires)}, ${outcome.live} from ${stamp(outcome.floor)}`;
   }
@@ -106,6 +128,10 @@ export function checkWritten(
 ): void {
   const effect = reference.effects[index];
   if (effect === undefined || isPutOff(told)) return;
+  const first = reference.cluster.writes.get(requestId ?? '');
+  // A partition answers from a retry record that came with a range.
+  if (first !== undefined && first.reference !== reference && effect.requestId !== requestId)
+    return checkWritten(first.reference, node, requestId, first.index, told);
   const isOther = requestId !== undefined && effect.requestId !== requestId;
   const wrong = isOther
     ? `there stands request ${effect.requestId ?? 'none'}`

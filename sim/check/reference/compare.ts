@@ -3,8 +3,11 @@
 import {
   findRetry,
   forEachPageOf,
+  isReference,
   liveHolds,
+  mapForEach,
   mapGet,
+  ownsKey,
   type Command,
   type PartitionState,
   type PastPage,
@@ -13,9 +16,10 @@ import { wrongOutcome } from './answers.js';
 import { holdsAt, wrongFloor, wrongHold } from './holds.js';
 import { wrongEntry } from './keys.js';
 import { wrongLock } from './locks.js';
+import { liesIn, ownsAt, stageAt } from './ownership.js';
 import { broken, NO_EFFECT, type Place, type Reference } from './reference.js';
 import { wrongSequence } from './sequences.js';
-import { stateAt } from './timeline.js';
+import { sameBytes, stateAt } from './timeline.js';
 import { wrongTransaction } from './transactions.js';
 
 /** Compares what a replica changed by applying everything after `from`, up to where it is. */
@@ -36,8 +40,13 @@ export function compareChanges(
 export function compareAll(reference: Reference, node: number, state: PartitionState): void {
   const { keys, locks, sequences } = reference;
   const { applied } = state;
+  const copies = countCopies(reference, node, state);
+  const isOwned = (name: string): boolean => ownsAt(reference, name, applied);
+  const records = [...reference.map.keys()].filter((name) => stateAt(reference.map, name, applied)?.value);
+  for (const name of records) comparePlace(reference, node, { space: 'map', name }, state);
+  comparePlace(reference, node, { space: 'move', name: '' }, state);
   const all = [
-    { space: 'key', facts: keys, size: state.keys.size, isHeld: () => true },
+    { space: 'key', facts: keys, size: state.keys.size - copies.keys - records.length, isHeld: isOwned },
     { space: 'lock', facts: locks, size: state.locks.size, isHeld: () => true },
     {
       space: 'sequence',
@@ -59,8 +68,8 @@ export function compareAll(reference: Reference, node: number, state: PartitionS
       broken('replicas are right', reference, detail);
     }
   }
-  let pages = 0;
-  for (const name of keys.keys()) pages += pagesIn(reference, state, name)?.length ?? 0;
+  let { pages } = copies;
+  for (const name of keys.keys()) if (isOwned(name)) pages += pagesIn(reference, state, name)?.length ?? 0;
   const size = state.past?.pages.size ?? 0;
   if (size !== pages) {
     const detail = `node ${node} has ${size} pages of the past at index ${applied}, but ${pages} of keys that were written`;
@@ -76,6 +85,44 @@ export function compareAll(reference: Reference, node: number, state: PartitionS
   }
 }
 
+/** The keys that a replica has and its partition does not own. They belong to its newest move: those of earlier ones are purged. */
+function countCopies(
+  reference: Reference,
+  node: number,
+  state: PartitionState,
+): { keys: number; pages: number } {
+  const copies = { keys: 0, pages: 0 };
+  const stage = stageAt(reference, state.applied);
+  if (stage === undefined) return copies;
+  mapForEach(state.keys, (key) => {
+    if (ownsAt(reference, key, state.applied)) return;
+    if (!liesIn(stage.span, key))
+      broken('moved keys are purged', reference, `at index ${state.applied} node ${node} still has ${key}`);
+    copies.keys += 1;
+    copies.pages += pagesIn(reference, state, key)?.length ?? 0;
+  });
+  return copies;
+}
+
+/** What is wrong with a replica's part in moves, or with its record of the map; undefined for nothing. */
+function wrongPlacement(
+  reference: Reference,
+  { space, name }: Place,
+  state: PartitionState,
+): string | undefined {
+  if (space === 'map') {
+    const value = mapGet(state.keys, name)?.value ?? null;
+    const right = stateAt(reference.map, name, state.applied)?.value ?? null;
+    return !isReference(value) && sameBytes(value, right)
+      ? undefined
+      : `another record ${name} than was written`;
+  }
+  const [found, right] = [state.ownership?.transfer, stageAt(reference, state.applied)].map((stage) =>
+    stage === undefined ? 'no move' : `move ${stage.move} as ${stage.phase}`,
+  );
+  return found === right ? undefined : `${found}, but it must be ${right}`;
+}
+
 function comparePlace(
   reference: Reference,
   node: number,
@@ -84,6 +131,19 @@ function comparePlace(
 ): void {
   const { keys, locks, sequences, transactions, pasts } = reference;
   const { applied } = state;
+  if (space === 'map' || space === 'move') {
+    const wrong = wrongPlacement(reference, { space, name }, state);
+    if (wrong === undefined) return;
+    broken('replicas are right', reference, `at index ${applied} node ${node} has ${wrong}`);
+  }
+  if (space === 'key' && reference.stages.length > 0) {
+    const isOwned = ownsAt(reference, name, applied);
+    if (ownsKey(state, name) !== isOwned && stageAt(reference, applied)?.phase !== undefined) {
+      const detail = `at index ${applied} node ${node} ${isOwned ? 'does not serve' : 'serves'} ${name}`;
+      broken('a key has one owner', reference, detail);
+    }
+    if (!isOwned) return;
+  }
   if (space === 'hold' || space === 'floor') {
     const wrong = space === 'hold' ? wrongHold(pasts, name, state) : wrongFloor(pasts, state);
     if (wrong === undefined) return;

@@ -15,7 +15,6 @@ import {
   type HoldWrite,
   type Outcome,
   type PartitionState,
-  type SetFloorOperation,
   type Timestamp,
 } from '../../../core/index.js';
 import { later, type Moment } from './keys.js';
@@ -89,7 +88,7 @@ export function endHold({ holds }: Pasts, { index }: Moment, id: string, armedAt
 }
 
 /** A floor counts from when it comes, unless one that follows from later holds has come before. */
-export function writeFloor({ floor }: Pasts, { index }: Moment, operation: SetFloorOperation): HoldOutcome {
+export function writeFloor({ floor }: Pasts, { index }: Moment, operation: FloorFact): HoldOutcome {
   const { timestamp, position } = operation;
   if ((latest(floor, FLOOR)?.position ?? -1) < position) put(floor, FLOOR, index, { timestamp, position });
   return told(HoldCode.set);

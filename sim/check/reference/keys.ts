@@ -44,6 +44,8 @@ export interface KeyFact {
   readonly kept: readonly KeyFact[];
   /** Those of them up to this revision may have been trimmed; -1 for none. */
   readonly mayBeGone: number;
+  /** It has come from another partition, so the versions that may be gone need not be the oldest ones. */
+  readonly wasMoved?: true | undefined;
 }
 
 /** What a key was before, and before that, for ever: a replica keeps only some of it. */
@@ -162,6 +164,7 @@ function supersede(fact: KeyFact | undefined, archived: boolean, moment: Moment)
     before: fact === undefined ? undefined : { fact, older: fact.before },
     kept: fact === undefined ? [] : archived ? keptAfter(fact, moment) : fact.kept,
     mayBeGone: fact?.mayBeGone ?? -1,
+    wasMoved: fact?.wasMoved,
   };
 }
 
@@ -222,6 +225,10 @@ function wrongPages(fact: KeyFact, inHistory: number, pages: readonly PastPage[]
   let rest = fact.kept.slice(inHistory);
   let newer = fact.kept[inHistory - 1] ?? fact;
   for (const page of pages) {
+    while (fact.wasMoved && rest[0] && rest[0].revision > page.newest && rest[0].revision <= fact.mayBeGone) {
+      newer = rest[0];
+      rest = rest.slice(1);
+    }
     const count = rest.findIndex(({ revision }) => revision < page.oldest);
     const versions = count < 0 ? rest : rest.slice(0, count);
     const newest = versions[0];
@@ -366,10 +373,11 @@ export function wrongRead(
   index: number,
   operation: KeyValueRead,
   outcome: Outcome,
+  isServed: (key: string) => boolean = () => true,
 ): string | undefined {
   if (operation.type === 'Scan') {
     if (outcome.family !== 'page') return 'a page was asked for';
-    return wrongPage(keys, index, operation, outcome);
+    return wrongPage(keys, index, operation, outcome, isServed);
   }
   if (outcome.family !== undefined) return 'no key/value outcome';
   const now = stateAt(keys, operation.key, index);
@@ -394,12 +402,15 @@ function wrongPage(
   index: number,
   operation: ScanOperation,
   outcome: PageOutcome,
+  isServed: (key: string) => boolean,
 ): string | undefined {
   const { at, limit, prefix, from, to } = operation;
   const { code, items, hasMore, lastKey } = outcome;
   const isAsked = (key: string): boolean =>
     key.startsWith(prefix) && isAfter(key, from) && isBefore(key, to) && (!hasMore || key <= lastKey);
-  const names = [...keys.keys()].filter(isAsked).sort((a, b) => (a < b ? -1 : 1));
+  const names = [...keys.keys()]
+    .filter((key) => isAsked(key) && isServed(key))
+    .sort((a, b) => (a < b ? -1 : 1));
   const truths = names.map((key) => {
     const now = stateAt(keys, key, index);
     return {

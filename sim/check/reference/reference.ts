@@ -7,31 +7,54 @@
  */
 
 import {
+  bucketNamed,
+  mayMatch,
+  type KeyValueRead,
+  type ValidateOperation,
   compareTimestamps,
+  isRangeOperation,
   isRead,
+  MAP_HEAD_KEY,
   KeyValueCode,
   LockCode,
   nameIn,
   nextTimestamp,
+  OWN_REQUEST_ID_PREFIX,
+  partitionOfKey,
   refusalOf,
   ZERO_TIMESTAMP,
+  type ChangeMapOperation,
   type Command,
+  type KeyValueWrite,
   type Lapse,
   type Operation,
   type Outcome,
   type ReadOperation,
   type Timestamp,
+  type Value,
 } from '../../../core/index.js';
 import { PropertyBroken } from '../../world/world.js';
 import { endKey, trimKeys, writeKey, type Keys, type Moment } from './keys.js';
 import { createPasts, endHold, floorNow, idOfHold, writeFloor, writeHold, type Pasts } from './holds.js';
 import { endLock, writeLock, type Locks } from './locks.js';
 import { createSequences, writeSequence, type Sequences } from './sequences.js';
-import { stateAt } from './timeline.js';
+import { writeMove, type Receiving } from './moves.js';
+import {
+  canValidate,
+  ownsAllAt,
+  ownsAt,
+  isOlderThanRange,
+  isWritable,
+  type Handover,
+  type MoveStage,
+  type Owner,
+} from './ownership.js';
+import { latest, put, stateAt, type Timeline } from './timeline.js';
 import {
   createTransactionFacts,
   intentOf,
   writeTransaction,
+  type Course,
   type PreparedFact,
   type TransactionFacts,
 } from './transactions.js';
@@ -52,12 +75,38 @@ export interface Effect {
 }
 
 export interface Place {
-  readonly space: 'key' | 'lock' | 'sequence' | 'transaction' | 'hold' | 'floor';
+  readonly space: 'key' | 'lock' | 'sequence' | 'transaction' | 'hold' | 'floor' | 'map' | 'move';
   readonly name: string;
 }
 
-export interface Reference {
+/** What the references of one cluster share. */
+export interface Cluster {
+  /** The number of hashed partitions; 0 for a partition on its own, which has all keys. */
+  readonly pool: number;
+  /** By group. */
+  readonly references: readonly (Reference | undefined)[];
+  /** By request id: the partition and the entry in which a write of a key took effect. */
+  readonly writes: Map<string, { readonly reference: Reference; readonly index: number }>;
+}
+
+export function createCluster(pool = 0, references: Cluster['references'] = []): Cluster {
+  return { pool, references, writes: new Map() };
+}
+
+/** A record of the partition map; without a value when it is removed. */
+export interface MapFact {
+  readonly value: Value;
+  readonly revision: number;
+}
+
+export interface Reference extends Owner {
   readonly group: number;
+  readonly cluster: Cluster;
+  readonly moves: Handover[];
+  readonly stages: MoveStage[];
+  readonly receiving: Receiving;
+  /** In group 0. */
+  readonly map: Timeline<MapFact>;
   /** Whether what keys have no room for goes into pages of the past, and is not forgotten. */
   readonly paged: boolean;
   /** By index, from 1; place 0 is not used. */
@@ -81,9 +130,22 @@ export const NO_EFFECT: Effect = {
   first: 0,
 };
 
-export function createReference(group: number, paged = false): Reference {
+export function createReference(group: number, paged = false, cluster: Cluster = createCluster()): Reference {
+  const { pool } = cluster;
+  const homes = new Map<string, boolean>();
   return {
     group,
+    cluster,
+    isHome(key) {
+      let isHome = homes.get(key);
+      if (isHome === undefined)
+        homes.set(key, (isHome = pool === 0 || group === 0 || partitionOfKey(key, pool) === group));
+      return isHome;
+    },
+    moves: [],
+    stages: [],
+    receiving: { sourceIndex: 0, imports: new Map(), trims: [] },
+    map: new Map(),
     paged,
     effects: [NO_EFFECT],
     keys: new Map(),
@@ -117,6 +179,11 @@ export function execute(reference: Reference, command: Command | undefined, wind
     effects.push({ requestId, touched: [], outcome, read, first: earlier.index });
     return;
   }
+  const elsewhere = isKeyWrite(operation) ? doneElsewhere(reference, command, operation) : undefined;
+  if (elsewhere !== undefined) {
+    effects.push({ requestId, touched: [], outcome: elsewhere, read: undefined, first: 0 });
+    return;
+  }
   const { lapsed = [] } = command;
   const touched: Place[] = lapsed.map(({ space, name }) => ({ space, name }));
   const moment = momentOf(reference, index, command);
@@ -124,17 +191,23 @@ export function execute(reference: Reference, command: Command | undefined, wind
     if (space === 'lock') endLock(reference.locks, moment, name, armedAt);
     else if (space === 'hold') endHold(reference.pasts, moment, name, armedAt);
     // Who waits for an intent to be settled sees to the end of the key afterwards.
-    else if (intentOf(reference, name, index) === undefined) endKey(reference.keys, moment, name, armedAt);
+    else if (intentOf(reference, name, index) === undefined && isWritable(reference, name))
+      endKey(reference.keys, moment, name, armedAt);
   }
   if (command.trim !== undefined) {
+    if (reference.stages.at(-1)?.phase === 'receiving')
+      reference.receiving.trims.push({ trim: command.trim, floor: moment.floor });
     for (const name of trimKeys(reference.keys, moment, command.trim)) touched.push({ space: 'key', name });
   }
   const { outcome, wrote, settled } = write(reference, { ...moment, window }, command);
   for (const name of wrote) touched.push({ space: 'key', name });
-  if (!isRead(operation)) touched.push(placeOf(operation));
+  if (operation.type === 'ChangeMap')
+    for (const { key } of operation.records) touched.push({ space: 'map', name: key });
+  else if (!isRead(operation)) touched.push(placeOf(operation));
   // What was only put off is not done under its name.
   const isKept = outcome !== undefined && !isMustRetry(outcome);
   if (!isRead(operation) && isKept) firstOf.set(requestId, { index, operation: meaning });
+  if (isKept && isKeyWrite(operation)) reference.cluster.writes.set(requestId, { reference, index });
   // What a read was told is judged where its answer is.
   effects.push({
     requestId,
@@ -146,11 +219,48 @@ export function execute(reference: Reference, command: Command | undefined, wind
   });
 }
 
+function isKeyWrite(operation: Operation): operation is KeyValueWrite {
+  return operation.type === 'Set' || operation.type === 'Delete' || operation.type === 'Extend';
+}
+
+/** Whether a write may change its key: the partition owns it, and did when the request was made. */
+function isAdmitted(reference: Reference, { key }: KeyValueWrite, basis: number): boolean {
+  return isWritable(reference, key) && !isOlderThanRange(reference, key, basis);
+}
+
+/** The outcome that the request had in another partition, from which its key has moved here. */
+function doneElsewhere(
+  reference: Reference,
+  { requestId, basis }: Command,
+  operation: KeyValueWrite,
+): Outcome | undefined {
+  const first = reference.cluster.writes.get(requestId);
+  if (first === undefined || first.reference === reference) return undefined;
+  if (first.reference.firstOf.get(requestId)?.operation !== `${operation.type} ${operation.key}`)
+    return undefined;
+  if (!isAdmitted(reference, operation, basis)) return undefined;
+  // Their records do not move, so the gateway must not send them on.
+  if (requestId.startsWith(OWN_REQUEST_ID_PREFIX))
+    broken(
+      'writes are applied once',
+      reference,
+      `${requestId} took effect in group ${first.reference.group} before`,
+    );
+  return first.reference.effects[first.index]?.outcome;
+}
+
+function changeMap({ map }: Reference, moment: Moment, { version, records }: ChangeMapOperation): void {
+  if ((latest(map, MAP_HEAD_KEY)?.revision ?? 0) !== version) return;
+  moment.stamp();
+  for (const { key, value } of records) put(map, key, moment.index, { value, revision: version + 1 });
+}
+
 function isMustRetry({ family, code }: Outcome): boolean {
   return (family === undefined || family === 'transaction') && code === KeyValueCode.mustRetry;
 }
 
 function placeOf(operation: Operation): Place {
+  if (isRangeOperation(operation)) return { space: 'move', name: '' };
   switch (operation.type) {
     case 'AcquireHold':
     case 'RenewHold':
@@ -190,14 +300,16 @@ interface Written extends Pick<Effect, 'outcome' | 'settled'> {
 function write(
   reference: Reference,
   moment: Moment & { readonly window: number },
-  { operation, requestId, take }: Command,
+  { operation, requestId, take, basis }: Command,
 ): Written {
+  const course = (): Course => ({ ...moment, comeTo: (at) => comeTo(reference, at) });
   switch (operation.type) {
     case 'Set':
     case 'Delete':
     case 'Extend':
       return only(
-        intentOf(reference, operation.key, moment.index) === undefined
+        intentOf(reference, operation.key, moment.index) === undefined &&
+          isAdmitted(reference, operation, basis)
           ? writeKey(reference.keys, moment, operation)
           : refusalOf(operation, 'mustRetry'),
       );
@@ -219,13 +331,29 @@ function write(
     case 'Decide':
     case 'Settle':
     case 'Finish':
-      return writeTransaction(reference, { ...moment, comeTo: (at) => comeTo(reference, at) }, operation);
+      return writeTransaction(reference, course(), operation);
+    case 'BeginSending':
+    case 'BeginReceiving':
+    case 'ImportRange':
+    case 'FreezeRange':
+    case 'CedeRange':
+    case 'ActivateRange':
+    case 'CancelMove':
+    case 'PurgeRange':
+      return { outcome: undefined, wrote: writeMove(reference, course(), operation) };
+    case 'ChangeMap':
+      changeMap(reference, moment, operation);
+      return only(undefined);
+    case 'ExportRange':
+    case 'MeasureRange':
+      return only(undefined);
     case 'Get':
     case 'Exists':
     case 'Scan':
     case 'Validate':
       // After that nothing is written at the time that it shows, or before.
-      if (operation.at !== undefined) comeTo(reference, operation.at);
+      if (operation.at !== undefined && isServed(reference, operation, moment.index))
+        comeTo(reference, operation.at);
       return only(undefined);
     case 'GetLock':
     case 'GetSequence':
@@ -246,6 +374,16 @@ function write(
   }
 }
 
+function isServed(reference: Reference, operation: KeyValueRead | ValidateOperation, index: number): boolean {
+  if (operation.type === 'Validate')
+    return operation.reads.every((read) => canValidate(reference, read, index));
+  if (operation.type !== 'Scan') return ownsAt(reference, operation.key, index);
+  const { group, inRange, prefix, afterMove = 0 } = operation;
+  if (group === undefined || inRange === true)
+    return ownsAllAt(reference, bucketNamed(prefix), operation, index);
+  return reference.moves.every(({ move, keySpace }) => move <= afterMove || !mayMatch(keySpace, prefix));
+}
+
 function only(outcome: Outcome | undefined): Written {
   return { outcome, wrote: [] };
 }
@@ -260,9 +398,12 @@ export function broken(property: string, { group }: Reference, detail: string): 
 
 /** The time to live in milliseconds that the entry at an index gave a key or a lock; undefined where it gave none. */
 export function armedBy(
-  { keys, locks, pasts }: Reference,
+  { keys, locks, pasts, receiving }: Reference,
   { space, name, armedAt }: Lapse,
 ): number | undefined {
+  const imported =
+    space === 'key' ? receiving.imports.get(name)?.find(({ index }) => index === armedAt) : undefined;
+  if (imported !== undefined) return imported.expiresMs > 0 ? imported.expiresMs : undefined;
   const fact = stateAt<{ readonly armedAt: number; readonly expiresMs: number } | null>(
     space === 'key' ? keys : space === 'lock' ? locks : pasts.holds,
     name,

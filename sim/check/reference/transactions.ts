@@ -20,6 +20,7 @@ import {
   type TransactionWrite,
 } from '../../../core/index.js';
 import { isThere, publishKey, type Keys, type Moment } from './keys.js';
+import { canValidate, isWritable, ownsAt, type Owner } from './ownership.js';
 import { latest, put, stateAt, type Timeline } from './timeline.js';
 
 /** A part of a transaction that is prepared here. */
@@ -51,7 +52,7 @@ export function createTransactionFacts(): TransactionFacts {
   return { prepared: new Map(), intents: new Map(), records: new Map() };
 }
 
-export interface HasFacts {
+export interface HasFacts extends Owner {
   readonly keys: Keys;
   readonly transactions: TransactionFacts;
 }
@@ -83,6 +84,12 @@ export function writeTransaction(facts: HasFacts, course: Course, operation: Tra
   const { index, window } = course;
   const newest = latest(records, transaction);
   const record = newest !== undefined && isForgotten(newest, index, window) ? undefined : newest;
+  if ('writes' in operation && part === undefined && record === undefined) {
+    const isServed =
+      operation.writes.every(({ key }) => isWritable(facts, key)) &&
+      operation.reads.every((read) => canValidate(facts, read, index));
+    if (!isServed) return told('aborted');
+  }
   switch (operation.type) {
     case 'Prepare': {
       if (part !== undefined) return told('prepared', { at: part.at });
@@ -216,12 +223,8 @@ function isInTheWay(
 }
 
 /** Whether what was seen is so in the state at an index, and nobody else is about to change it. */
-function holds(
-  { keys, transactions }: HasFacts,
-  index: number,
-  transaction: string,
-  observation: Observation,
-): boolean {
+function holds(facts: HasFacts, index: number, transaction: string, observation: Observation): boolean {
+  const { keys, transactions } = facts;
   const isForeign = (key: string): boolean => {
     const holder = stateAt(transactions.intents, key, index) ?? transaction;
     return holder !== transaction;
@@ -232,7 +235,7 @@ function holds(
     return !isForeign(key) && (fact?.revision ?? -1) === revision && isThere(fact) === exists;
   }
   const { prefix, from, to, at } = observation;
-  const isMeant = (key: string): boolean => isWithin({ prefix, from, to }, key);
+  const isMeant = (key: string): boolean => isWithin({ prefix, from, to }, key) && ownsAt(facts, key, index);
   for (const key of transactions.intents.keys()) if (isMeant(key) && isForeign(key)) return false;
   for (const key of keys.keys()) {
     if (!isMeant(key)) continue;
@@ -294,7 +297,9 @@ export function wrongTransactionRead(
 ): string | undefined {
   const { code } = outcome;
   if (operation.type === 'Validate') {
-    const isSo = operation.reads.every((read) => holds(facts, index, operation.transaction, read));
+    const isSo = operation.reads.every(
+      (read) => canValidate(facts, read, index) && holds(facts, index, operation.transaction, read),
+    );
     const right = isSo ? TransactionCode.done : TransactionCode.aborted;
     return code === right ? undefined : `what it had seen ${isSo ? 'still held' : 'held no more'}`;
   }

@@ -1,0 +1,26 @@
+/** The commands about key ranges and the steps of a move, in few words. */
+
+import { describeSpan, type RangeCommand, type RangeOperation } from '../../core/index.js';
+
+export function tellRangeCommand(command: RangeCommand): string {
+  switch (command.type) {
+    case 'RegisterKeySpace':
+      return `register the key space ${command.keySpace}`;
+    case 'UnregisterKeySpace':
+      return `unregister the key space ${command.keySpace}`;
+    case 'SplitRange':
+      return `split ${command.keySpace} at ${command.splitKey}`;
+    case 'MergeRanges':
+      return 'merge small ranges';
+  }
+}
+
+export function tellRangeOperation(operation: RangeOperation): string {
+  if (operation.type === 'ChangeMap') return `change version ${operation.version} of the partition map`;
+  if (operation.type === 'MeasureRange') return `measure ${describeSpan(operation.span)}`;
+  const step = `${operation.type} of move ${operation.move}`;
+  if ('span' in operation) return `${step}, ${describeSpan(operation.span)}`;
+  if (operation.type === 'ExportRange') return `${step}, ${operation.part}`;
+  if (operation.type !== 'ImportRange') return step;
+  return `${step}, ${operation.keys.length} keys and ${operation.retries.length} retry records`;
+}
