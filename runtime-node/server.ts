@@ -25,7 +25,6 @@ import {
   type ClientAnswer,
   type ClientCall,
   type NodeId,
-  type NodeMessage,
   type NodeOptions,
   type NodeState,
   type Roster,
@@ -65,10 +64,10 @@ import { openSecurity, type SecurityFiles } from './security/security.js';
 import { createFace, type NodeHost, type Surroundings } from './server-face.js';
 import { untilSessionsEnd } from './session-drain.js';
 import { openData } from './storage/index.js';
-import { openTransport } from './transport/index.js';
 import type { NodeAuth } from './transport/node-auth.js';
 import { joinsPreviousVersion } from './upgrades/joining.js';
 import { nodeUpgrade } from './upgrades/node-upgrade.js';
+import { openSharedTransport } from './watches/relay-channel.js';
 import { createWatchService } from './watches/service.js';
 import { watchSettingsOf } from './watches/settings.js';
 
@@ -188,7 +187,7 @@ export async function startServer(options: ServerOptions): Promise<Server> {
     let client = options.clientAddress;
     const ownClientUrl = (): string => options.clientUrl ?? urlOf(client, security.tls !== undefined);
     let stopHost = (): void => undefined;
-    const transport = await openTransport<NodeMessage>({
+    const transport = await openSharedTransport({
       cluster,
       node,
       partitions,
@@ -224,7 +223,7 @@ export async function startServer(options: ServerOptions): Promise<Server> {
       id === node ? ownClientUrl() : transport.clientUrlOf(id),
     );
     const watchSettings = watchSettingsOf(options.limits ?? {}, memoryLimit(options.memoryBytes));
-    const feed = createWatchService(face, nodeOptions, watchSettings);
+    const feed = createWatchService(face, nodeOptions, watchSettings, transport.relay);
     const backups =
       options.backups &&
       (await createBackupService(options.backups, { ...options, storage, request: face.request, log }));
