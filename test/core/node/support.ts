@@ -68,9 +68,9 @@ export interface TestNode {
   readonly answers: ReadonlyMap<number, ClientAnswer>;
   /** Answers to administrative requests. */
   readonly told: ReadonlyMap<number, AdminAnswer>;
-  /** Answers to calls about transactions. */
-  /** The answers to commands about key ranges. */
+  /** Answers to commands about key ranges. */
   readonly ranged: ReadonlyMap<number, RangeAnswer>;
+  /** Answers to calls about transactions. */
   readonly said: ReadonlyMap<number, TransactionAnswer>;
   now: number;
   wall: number;

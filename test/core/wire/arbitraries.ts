@@ -80,6 +80,18 @@ import {
 import type { KeyedAllocation } from '../../../core/partition/sequence-entry.js';
 import type { Configuration } from '../../../core/raft/configuration.js';
 import type { Entry } from '../../../core/raft/messages.js';
+import {
+  EXPORT_PARTS,
+  MAP_PREFIX,
+  MOVE_PHASES,
+  RangeCode,
+  type MovedKey,
+  type RangeOperation,
+  type RangeOutcome,
+} from '../../../core/operations/range-command.js';
+import { pageName } from '../../../core/partition/mvcc/archived-revisions.js';
+import type { Ownership } from '../../../core/partition/ranges/ownership.js';
+import type { MapHead, PartitionRecord, RangeDescriptor } from '../../../core/placement/map-records.js';
 
 const MAX = Number.MAX_SAFE_INTEGER;
 
@@ -180,6 +192,8 @@ const keyOperation: fc.Arbitrary<KeyValueOperation> = fc.oneof(
     { type: fc.constant('Scan' as const), prefix: key, limit: numbers(1) },
     {
       group: numbers(1) as fc.Arbitrary<GroupId>,
+      afterMove: numbers(1),
+      inRange: fc.constant(true as const),
       from: fc.record({ key: text, inclusive: fc.boolean() }),
       to: fc.record({ key: text, inclusive: fc.boolean() }),
       at: madeTimestamp,
@@ -360,15 +374,6 @@ const holdOperation: fc.Arbitrary<Operation> = fc.oneof(
   }),
 );
 
-export const operation: fc.Arbitrary<Operation> = fc.oneof(
-  keyOperation,
-  lockOperation,
-  sequenceOperation,
-  transactionOperation,
-  holdOperation,
-  fc.record({ type: fc.constant('AskEntity' as const), key, message: fc.uint8Array({ minLength: 1 }) }),
-);
-
 const keyValueOutcome: fc.Arbitrary<KeyValueOutcome> = withOptional(
   {
     code: fc.constantFrom(...Object.values(KeyValueCode)),
@@ -378,6 +383,177 @@ const keyValueOutcome: fc.Arbitrary<KeyValueOutcome> = withOptional(
   },
   { expires: madeTimestamp },
 );
+const reference: fc.Arbitrary<ValueReference> = fc.record({
+  index: numbers(1) as fc.Arbitrary<LogIndex>,
+  bytes: fc.nat(MAX_VALUE_BYTES),
+  digest: fc
+    .uint8Array({ minLength: 32, maxLength: 32 })
+    .map((digest) => [...digest].map((byte) => byte.toString(16).padStart(2, '0')).join('')),
+});
+
+const keyVersion: fc.Arbitrary<KeyVersion> = fc
+  .record({
+    value: fc.oneof({ arbitrary: value, weight: 3 }, { arbitrary: reference, weight: 1 }),
+    revision,
+    deleted: fc.boolean(),
+    lastModified: madeTimestamp,
+    expires: timestamp,
+    lapsedAt: timestamp,
+  })
+  .map((each) => (each.deleted ? { ...each, value: null } : each))
+  .chain((each) => {
+    if (each.revision < 1) return fc.constant(each);
+    const many = fc.integer({ min: 2, max: each.revision + 1 > MAX ? MAX : each.revision + 1 });
+    return fc.oneof(
+      { arbitrary: fc.constant(each), weight: 3 },
+      { arbitrary: many.map((revisions) => ({ ...each, revisions })), weight: 1 },
+    );
+  });
+
+const armedAt = numbers(1) as fc.Arbitrary<LogIndex>;
+
+const keyEntry: fc.Arbitrary<KeyEntry> = withOptional(
+  {
+    version: keyVersion,
+    expiresMs,
+    armedAt,
+    history: fc.uniqueArray(keyVersion, { selector: (each) => each.revision, maxLength: 5 }),
+  },
+  { forgotten: revision },
+).map(({ version, expiresMs: ms, armedAt: at, history, forgotten }) => {
+  const over = version.deleted || version.lapsedAt.node !== 0;
+  return {
+    ...version,
+    expiresMs: over ? 0 : ms,
+    armedAt: over ? (0 as LogIndex) : at,
+    history: history
+      .filter((each) => each.revision < version.revision)
+      .sort((a, b) => b.revision - a.revision),
+    ...(forgotten === undefined ? {} : { forgotten }),
+  };
+});
+
+const span = { keySpace: key, start: text, end: text };
+const cursor = fc.record({ name: text, number: numbers(0) });
+const floor = fc.record({
+  type: fc.constant('Floor' as const),
+  timestamp: heldTimeOrNone,
+  position: armedAt,
+});
+const movedRetry = fc.record({ requestId, operation: key, outcome: keyValueOutcome });
+const withBytes = <V extends KeyVersion>(version: V): V =>
+  version.value === null || version.value instanceof Uint8Array
+    ? version
+    : { ...version, value: Uint8Array.of(1) };
+const movedKey: fc.Arbitrary<MovedKey> = fc.record({
+  stored: fc.record({
+    key,
+    entry: keyEntry.map((one) => ({ ...withBytes(one), history: one.history.map(withBytes) })),
+  }),
+  pages: fc.array(
+    fc.record({
+      versions: fc.array(keyVersion.map(withBytes), { minLength: 1, maxLength: 2 }),
+      before: fc.integer({ min: -1, max: 500 }),
+      until: madeTimestamp,
+    }),
+    { maxLength: 2 },
+  ),
+});
+const batch = { keys: fc.array(movedKey, { maxLength: 2 }), retries: fc.array(movedRetry, { maxLength: 2 }) };
+const inMove = { group: someGroup, move: numbers(1) };
+const rangeOperation: fc.Arbitrary<RangeOperation> = fc.oneof(
+  fc.record({
+    type: fc.constant('ChangeMap' as const),
+    version: numbers(0),
+    records: fc.array(fc.record({ key: text.map((name) => MAP_PREFIX + name), value }), { maxLength: 3 }),
+  }),
+  fc.record({
+    type: fc.constantFrom('BeginSending' as const, 'CancelMove' as const),
+    ...inMove,
+    span: fc.record(span),
+  }),
+  withOptional(
+    {
+      type: fc.constant('BeginReceiving' as const),
+      ...inMove,
+      span: fc.record(span),
+      isExclusive: fc.boolean(),
+    },
+    { floor },
+  ),
+  fc.record({
+    type: fc.constant('ExportRange' as const),
+    ...inMove,
+    part: fc.constantFrom(...EXPORT_PARTS),
+    since,
+    cursor,
+    limit: numbers(1),
+  }),
+  fc.record({ type: fc.constant('ImportRange' as const), ...inMove, sourceIndex: index, ...batch }),
+  fc.record({ type: fc.constant('FreezeRange' as const), ...inMove }),
+  fc.record({ type: fc.constant('CedeRange' as const), ...inMove, other: someGroup }),
+  fc.record({ type: fc.constant('ActivateRange' as const), ...inMove, other: someGroup, at: madeTimestamp }),
+  fc.record({ type: fc.constant('PurgeRange' as const), ...inMove, cursor, limit: numbers(1) }),
+  fc.record({ type: fc.constant('MeasureRange' as const), group: someGroup, span: fc.record(span) }),
+);
+const rangeOutcome: fc.Arbitrary<RangeOutcome> = withOptional(
+  {
+    family: fc.constant('range' as const),
+    code: fc.constantFrom(...Object.values(RangeCode)),
+    phase: fc.constantFrom(...MOVE_PHASES),
+  },
+  {
+    at: madeTimestamp,
+    floor,
+    batch: fc.record(batch),
+    next: cursor,
+    isFinal: fc.constant(true as const),
+    size: fc.record({ keys: numbers(0), middle: text, upperQuarter: text, unfinished: numbers(0) }),
+    load: fc.record({
+      writesPerSecond: numbers(0),
+      queue: numbers(0),
+      written: fc.array(key, { maxLength: 3 }),
+    }),
+  },
+);
+const ownership: fc.Arbitrary<Ownership> = fc.record({
+  isExclusive: fc.boolean(),
+  transfer: fc.record({
+    move: numbers(1),
+    span: fc.record(span),
+    phase: fc.constantFrom(...MOVE_PHASES),
+    sourceIndex: index,
+  }),
+  ranges: fc
+    .array(
+      fc.record({
+        ...span,
+        isEmpty: fc.boolean(),
+        move: numbers(0),
+        activatedIndex: index,
+        activatedAt: timestamp,
+        cededAt: timestamp,
+      }),
+      { maxLength: 3 },
+    )
+    .map((all) => mapOf(all.map((one) => [one.keySpace, one]))),
+  changed: fc
+    .array(fc.record({ key, page: fc.nat(500), index: armedAt }), { maxLength: 3 })
+    .map((all) => mapOf(all.map((one) => [pageName(one.key, one.page), one]))),
+  adopted: batch.retries.map((all) => mapOf(all.map((one) => [one.requestId, one]))),
+  adoptedUntil: index,
+});
+
+export const operation: fc.Arbitrary<Operation> = fc.oneof(
+  keyOperation,
+  lockOperation,
+  sequenceOperation,
+  transactionOperation,
+  holdOperation,
+  rangeOperation,
+  fc.record({ type: fc.constant('AskEntity' as const), key, message: fc.uint8Array({ minLength: 1 }) }),
+);
+
 const pageOutcome: fc.Arbitrary<PageOutcome> = fc.record({
   family: fc.constant('page' as const),
   code: fc.constantFrom(...Object.values(KeyValueCode)),
@@ -452,7 +628,7 @@ const remembered: fc.Arbitrary<Outcome> = fc.oneof(
   transactionOutcome,
   holdOutcome,
 );
-const outcome: fc.Arbitrary<Outcome> = fc.oneof(remembered, pageOutcome);
+const outcome: fc.Arbitrary<Outcome> = fc.oneof(remembered, pageOutcome, rangeOutcome);
 
 const lapse: fc.Arbitrary<Lapse> = fc.record({
   space: fc.constantFrom('key' as const, 'lock' as const, 'hold' as const),
@@ -510,56 +686,6 @@ const entry: fc.Arbitrary<Entry> = fc.oneof(
   { arbitrary: fc.record({ term: entryTerm, payload: noPayload, config: configuration }), weight: 1 },
 );
 const entries = fc.array(entry, { maxLength: 8 });
-
-const reference: fc.Arbitrary<ValueReference> = fc.record({
-  index: numbers(1) as fc.Arbitrary<LogIndex>,
-  bytes: fc.nat(MAX_VALUE_BYTES),
-  digest: fc
-    .uint8Array({ minLength: 32, maxLength: 32 })
-    .map((digest) => [...digest].map((byte) => byte.toString(16).padStart(2, '0')).join('')),
-});
-
-const keyVersion: fc.Arbitrary<KeyVersion> = fc
-  .record({
-    value: fc.oneof({ arbitrary: value, weight: 3 }, { arbitrary: reference, weight: 1 }),
-    revision,
-    deleted: fc.boolean(),
-    lastModified: madeTimestamp,
-    expires: timestamp,
-    lapsedAt: timestamp,
-  })
-  .map((each) => (each.deleted ? { ...each, value: null } : each))
-  .chain((each) => {
-    if (each.revision < 1) return fc.constant(each);
-    const many = fc.integer({ min: 2, max: each.revision + 1 > MAX ? MAX : each.revision + 1 });
-    return fc.oneof(
-      { arbitrary: fc.constant(each), weight: 3 },
-      { arbitrary: many.map((revisions) => ({ ...each, revisions })), weight: 1 },
-    );
-  });
-
-const armedAt = numbers(1) as fc.Arbitrary<LogIndex>;
-
-const keyEntry: fc.Arbitrary<KeyEntry> = withOptional(
-  {
-    version: keyVersion,
-    expiresMs,
-    armedAt,
-    history: fc.uniqueArray(keyVersion, { selector: (each) => each.revision, maxLength: 5 }),
-  },
-  { forgotten: revision },
-).map(({ version, expiresMs: ms, armedAt: at, history, forgotten }) => {
-  const over = version.deleted || version.lapsedAt.node !== 0;
-  return {
-    ...version,
-    expiresMs: over ? 0 : ms,
-    armedAt: over ? (0 as LogIndex) : at,
-    history: history
-      .filter((each) => each.revision < version.revision)
-      .sort((a, b) => b.revision - a.revision),
-    ...(forgotten === undefined ? {} : { forgotten }),
-  };
-});
 
 const lockEntry: fc.Arbitrary<LockEntry> = fc
   .record({
@@ -721,6 +847,7 @@ export const partitionState: fc.Arbitrary<PartitionState> = fc
     forgotten: fc.oneof(fc.nat(500), fc.constantFrom(0, 0x1_0000_0000, MAX - 100_000)),
     behind: fc.integer({ min: 1, max: 1000 }),
     retention,
+    ownership: fc.option(ownership, { nil: undefined }),
     pages: fc.array(loosePage, { maxLength: 5 }),
     trimmed: fc.nat(5),
     lastModified: timestamp,
@@ -752,6 +879,7 @@ export const partitionState: fc.Arbitrary<PartitionState> = fc
       lastModified,
       digest,
       ...(past === undefined ? {} : { past }),
+      ...(rest.ownership && { ownership: rest.ownership }),
     };
     if (kept === undefined) return state;
     const held = 'type' in kept ? kept : { type: 'Holds' as const, live: mapOf(kept), changedAt: applied };
@@ -1102,12 +1230,15 @@ const plainMessage: fc.Arbitrary<NodeMessage> = fc.oneof(
           { type: fc.constant('Executed' as const), outcome, index, reason: text },
           { requiredKeys: ['type', 'outcome', 'index'] },
         ),
-        fc.record({
-          type: fc.constant('TryAgain' as const),
-          leader: nodeOrNone,
-          reason: text,
-          overloaded: fc.boolean(),
-        }),
+        withOptional(
+          {
+            type: fc.constant('TryAgain' as const),
+            leader: nodeOrNone,
+            reason: text,
+            overloaded: fc.boolean(),
+          },
+          { fence: fc.record({ isMoved: fc.boolean(), basis: index, index }) },
+        ),
       ),
     }),
   },
@@ -1168,4 +1299,45 @@ export const stored: fc.Arbitrary<Stored> = fc.oneof(
     since: numbers(0),
     isStale: fc.boolean(),
   }),
+);
+
+export const rangeDescriptor: fc.Arbitrary<RangeDescriptor> = fc.record({
+  ...span,
+  partition: someGroup,
+  generation: numbers(1),
+});
+
+export const partitionRecord: fc.Arbitrary<PartitionRecord> = fc.record({
+  id: someGroup,
+  generation: numbers(0),
+  founders: nodeList,
+  foundedIn: numbers(0),
+  replicas: nodeList,
+  replicationFactor: numbers(0),
+  leader: nodeOrNone,
+  reason: text,
+});
+
+const someGroups = fc.array(someGroup, { maxLength: 3 });
+
+export const mapHead: fc.Arbitrary<MapHead> = withOptional(
+  {
+    version: numbers(1),
+    nextPartition: numbers(1),
+    lastMove: numbers(0),
+    changed: someGroups,
+    retiring: someGroups,
+    unregistering: fc.array(key, { maxLength: 2 }),
+  },
+  {
+    move: fc.record({
+      number: numbers(1),
+      kind: fc.constantFrom('split' as const, 'merge' as const),
+      span: fc.record(span),
+      source: someGroup,
+      target: someGroup,
+      phase: fc.constantFrom('copying' as const, 'purging' as const, 'undoing' as const),
+      reason: text,
+    }),
+  },
 );

@@ -25,6 +25,7 @@ import { FIRST_PAGE } from '../../../core/partition/mvcc/archived-revisions.js';
 import { decodeVersions } from '../../../core/wire/records/archived-revisions.js';
 import { decodeChunk, NO_CHUNKS } from '../../../core/wire/records/snapshot-chunk.js';
 import * as any from './arbitraries.js';
+import { RangeCode } from '../../../core/operations/range-command.js';
 
 // Properties try hundreds of values each; a busy machine may need longer than the usual five seconds.
 vi.setConfig({ testTimeout: 60_000 });
@@ -87,6 +88,7 @@ function codesOf(outcome: object): readonly number[] {
   if (!('family' in outcome) || outcome.family === 'page') return Object.values(KeyValueCode);
   if (outcome.family === 'transaction') return Object.values(TransactionCode);
   if (outcome.family === 'session') return Object.values(SessionCode);
+  if (outcome.family === 'range') return Object.values(RangeCode);
   if (outcome.family === 'hold') return Object.values(HoldCode);
   return Object.values(outcome.family === 'lock' ? LockCode : SequenceCode);
 }
@@ -108,8 +110,8 @@ function expectValid(value: unknown, name = ''): void {
     for (const each of value) expectValid(each, name);
   } else if (typeof value === 'object' && value !== null) {
     if ('code' in value) expect(codesOf(value)).toContain(value.code);
-    // The bound of a scan may be the empty text; the lease that a session asks for is judged by the node that has the session.
-    const isBound = 'inclusive' in value;
+    // The bound of a scan and the cursor of a move may be the empty text; the lease that a session asks for is judged by the node that has the session.
+    const isBound = 'inclusive' in value || name === 'cursor' || name === 'next';
     const isAsked = 'type' in value && value.type === 'LockInTransaction';
     for (const [field, each] of Object.entries(value)) {
       expectValid(each, isBound ? 'bound' : isAsked && field === 'leaseMs' ? 'askedMs' : field);

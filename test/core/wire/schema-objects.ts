@@ -47,6 +47,16 @@ import type {
   TransactionOperation,
 } from '../../../core/operations/transaction-command.js';
 import { isReference, type KeptValue, type ValueReference } from '../../../core/partition/value-reference.js';
+import {
+  EXPORT_PARTS,
+  isRangeOperation,
+  MOVE_PHASES,
+  type Batch,
+  type MovedRetry,
+  type RangeOperation,
+  type RangeOutcome,
+} from '../../../core/operations/range-command.js';
+import type { KeyEntry } from '../../../core/partition/key-entry.js';
 
 type SchemaObject = Record<string, unknown>;
 
@@ -95,8 +105,11 @@ export function nodeMessageObject(message: NodeMessage): SchemaObject {
     case 'ForwardAnswer': {
       const { group, requestId, result } = message;
       if (result.type === 'TryAgain') {
-        const { leader, reason, overloaded } = result;
-        return { group, forwardAnswer: { requestId, tryAgain: { leader, reason, overloaded } } };
+        const { leader, reason, overloaded, fence } = result;
+        return {
+          group,
+          forwardAnswer: { requestId, tryAgain: { leader, reason, overloaded, ...(fence && { fence }) } },
+        };
       }
       const { outcome, index, reason } = result;
       const executed = {
@@ -326,6 +339,7 @@ const MODES: Readonly<Record<ReadMode, number>> = { linearizable: 0, lease: 1, f
 function operationObject(operation: Operation): SchemaObject {
   const { type, ...fields } = operation;
   const field = `${type[0]?.toLowerCase()}${type.slice(1)}`;
+  if (isRangeOperation(operation)) return { [field]: rangeOperationObject(operation) };
   switch (operation.type) {
     case 'Get':
     case 'Exists':
@@ -486,6 +500,8 @@ function outcomeField(outcome: Outcome): SchemaObject {
         },
       };
     }
+    case 'range':
+      return { range: rangeOutcomeObject(outcome) };
     case 'hold': {
       const { code, hold, expires, floor, live } = outcome;
       const times = { ...timestampField('expires', expires), ...timestampField('floor', floor) };
@@ -527,18 +543,7 @@ function versionObject(version: KeyVersion): SchemaObject {
 /** A state in a single chunk. */
 export function partitionStateObject(state: PartitionState): SchemaObject {
   const keys: SchemaObject[] = [];
-  mapForEach(state.keys, (key, entry) => {
-    const { expiresMs, armedAt, history, forgotten } = entry;
-    const rest = forgotten === undefined ? {} : { forgotten };
-    keys.push({
-      key,
-      ...versionObject(entry),
-      expiresMs,
-      armedAt,
-      history: history.map(versionObject),
-      ...rest,
-    });
-  });
+  mapForEach(state.keys, (key, entry) => void keys.push(keyEntryObject(key, entry)));
   const locks: SchemaObject[] = [];
   mapForEach(state.locks, (resource, { owner, expires, lastModified, ...rest }) => {
     locks.push({
@@ -586,7 +591,82 @@ export function partitionStateObject(state: PartitionState): SchemaObject {
   };
   const past: SchemaObject[] = [];
   mapForEach(state.past?.pages ?? emptyOrderedMap<PastPage>(), (_, page) => void past.push(pageObject(page)));
-  return { keys, past, locks, sequences, prepared, open, closed, holds, retries, head };
+  const records = { keys, past, locks, sequences, prepared, open, closed, holds, retries };
+  if (state.ownership === undefined) return { ...records, head };
+  const { ranges, changed, adopted, transfer, ...ownership } = state.ownership;
+  const owned = {
+    ranges: [] as SchemaObject[],
+    changed: [] as SchemaObject[],
+    adopted: [] as SchemaObject[],
+  };
+  mapForEach(ranges, (_, { activatedAt, cededAt, ...rest }) => {
+    owned.ranges.push({
+      ...rest,
+      ...timestampField('activatedAt', activatedAt),
+      ...timestampField('cededAt', cededAt),
+    });
+  });
+  mapForEach(changed, (_, change) => void owned.changed.push({ ...change }));
+  mapForEach(adopted, (_, retry) => void owned.adopted.push(movedRetryObject(retry)));
+  const phase = MOVE_PHASES.indexOf(transfer.phase);
+  return {
+    ...records,
+    ...owned,
+    head: { ...head, ownership: { ...ownership, transfer: { ...transfer, phase } } },
+  };
+}
+
+function keyEntryObject(key: string, entry: KeyEntry): SchemaObject {
+  const { expiresMs, armedAt, history, forgotten } = entry;
+  const rest = forgotten === undefined ? {} : { forgotten };
+  return { key, ...versionObject(entry), expiresMs, armedAt, history: history.map(versionObject), ...rest };
+}
+
+function movedRetryObject({ outcome, ...rest }: MovedRetry): SchemaObject {
+  return { ...rest, ...outcomeField(outcome) };
+}
+
+function batchObject({ keys, retries }: Batch): SchemaObject {
+  return {
+    keys: keys.map(({ stored, pages }) => ({
+      stored: keyEntryObject(stored.key, stored.entry),
+      pages: pages.map(({ versions, before, until }) => ({
+        versions: versions.map(versionObject),
+        ...(before >= 0 && { before }),
+        until,
+      })),
+    })),
+    retries: retries.map(movedRetryObject),
+  };
+}
+
+function rangeOperationObject(operation: RangeOperation): SchemaObject {
+  const fields = without(operation, 'type');
+  switch (operation.type) {
+    case 'ChangeMap':
+      return {
+        ...fields,
+        records: operation.records.map(({ key, value }) => ({ key, ...valueField('value', value) })),
+      };
+    case 'BeginReceiving':
+      return { ...fields, ...(operation.floor && { floor: floorObject(operation.floor) }) };
+    case 'ExportRange':
+      return { ...fields, part: EXPORT_PARTS.indexOf(operation.part) };
+    case 'ImportRange':
+      return { ...fields, ...batchObject(operation) };
+    default:
+      return fields;
+  }
+}
+
+function rangeOutcomeObject(outcome: RangeOutcome): SchemaObject {
+  const { phase, floor, batch } = outcome;
+  return {
+    ...without(outcome, 'family'),
+    phase: MOVE_PHASES.indexOf(phase),
+    ...(floor && { floor: floorObject(floor) }),
+    ...(batch && { batch: batchObject(batch) }),
+  };
 }
 
 function pageObject({ before, since, until, versions, values, ...rest }: PastPage): SchemaObject {

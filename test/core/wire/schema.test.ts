@@ -36,6 +36,9 @@ import {
   storedObject,
   versionsObject,
 } from './schema-objects.js';
+import { decoded, encoded } from '../../../core/wire/fields.js';
+import { MAP_HEAD, PARTITION_RECORD, RANGE_DESCRIPTOR } from '../../../core/wire/records/map-records.js';
+import type { Codec as Table } from '../../../core/wire/schema/field.js';
 
 // Properties try hundreds of values each; a busy machine may need longer than the usual five seconds.
 vi.setConfig({ testTimeout: 60_000 });
@@ -74,9 +77,9 @@ function agree<T>(typeName: string, values: fc.Arbitrary<T>, { encode, decode, t
     fc.assert(
       fc.property(values, (value) => {
         const bytes = type.encode(type.fromObject(toObject(value))).finish();
-        const decoded = decode(bytes);
+        const read = decode(bytes);
 
-        expect(decoded.ok ? toObject(decoded.value) : decoded.reason).toEqual(toObject(value));
+        expect(read.ok ? toObject(read.value) : read.reason).toEqual(toObject(value));
       }),
     );
   });
@@ -123,6 +126,32 @@ describe('the schema and the codecs agree', () => {
     },
   });
 
+  const ofTable = <T extends object>(
+    { read, write }: Table<T>,
+    toObject = (value: T) => ({ ...value }) as Record<string, unknown>,
+  ): Codec<T> => ({
+    encode: (value) => encoded(value, write),
+    decode: (bytes) => decoded(bytes, 'a record', read),
+    toObject,
+  });
+
+  agree('RangeDescriptor', any.rangeDescriptor, ofTable(RANGE_DESCRIPTOR));
+  agree('PartitionRecord', any.partitionRecord, ofTable(PARTITION_RECORD));
+  agree(
+    'MapHead',
+    any.mapHead,
+    ofTable(MAP_HEAD, ({ move, ...head }) => ({
+      ...head,
+      ...(move && {
+        move: {
+          ...move,
+          kind: ['split', 'merge'].indexOf(move.kind),
+          phase: ['copying', 'purging', 'undoing'].indexOf(move.phase),
+        },
+      }),
+    })),
+  );
+
   it('every message of the schema is reached from one of those', () => {
     const reached = new Set<string>();
     const visit = (type: protobufjs.Type): void => {
@@ -133,7 +162,17 @@ describe('the schema and the codecs agree', () => {
         if (fieldType instanceof protobufjs.Type) visit(fieldType);
       }
     };
-    for (const name of ['Frame', 'Stored', 'StateChunk', 'Command', 'PageVersions', 'EntityRecord'])
+    for (const name of [
+      'Frame',
+      'Stored',
+      'StateChunk',
+      'Command',
+      'PageVersions',
+      'EntityRecord',
+      'MapHead',
+      'RangeDescriptor',
+      'PartitionRecord',
+    ])
       visit(root.lookupType(`wavetank.v1.${name}`));
     const all = root.lookup('wavetank.v1') as protobufjs.Namespace;
 
