@@ -12,6 +12,8 @@ export function tellRangeCommand(command: RangeCommand): string {
       return `split ${command.keySpace} at ${command.splitKey}`;
     case 'MergeRanges':
       return 'merge small ranges';
+    case 'MeasureRanges':
+      return 'measure the ranges';
   }
 }
 
