@@ -8,7 +8,7 @@ import { StartRefused } from '../host/start-refused.js';
 import { damagedFolder } from './damage.js';
 
 /** Grows when what this program writes cannot be read by older ones. */
-export const FORMAT_VERSION = 6;
+export const FORMAT_VERSION = 7;
 /** The first that has the log in files of its own. Later ones only add kinds of records. */
 export const FORMAT_WITH_LOG = 3;
 /** The oldest that this program reads: that of release 0.1.0. Version 1 held a snapshot in a single record. */

@@ -6,7 +6,7 @@
 import type { Decoded } from '../host/codec.js';
 
 /** Grows when a node of the one version cannot read the messages of the other. */
-export const PROTOCOL_VERSION = 7;
+export const PROTOCOL_VERSION = 8;
 /** That of release 0.1.0, which a node speaks too until its upgrade is finalized (`previous-protocol.ts`). */
 export const PREVIOUS_PROTOCOL_VERSION = 3;
 

@@ -97,7 +97,7 @@ test('a cluster under load is upgraded, downgraded, upgraded again and finalized
     ],
     release,
   );
-  expect(refused.text).toContain('has format version 6');
+  expect(refused.text).toContain('has format version 7');
   while (!cluster.logs().includes('it runs release 0.1.0')) await pause();
   await restart(1, CURRENT);
   expect(existsSync(join(cluster.folderOf(1), 'wal'))).toBe(true);

@@ -79,9 +79,10 @@ it.each([
   [3, 3],
   [4, 4],
   [5, 5],
-  [5, 6],
+  [6, 6],
+  [6, 7],
 ])(
-  'a folder whose log has format %d and whose database has format %d gets format 6 in both',
+  'a folder whose log has format %d and whose database has format %d gets format 7 in both',
   async (ofLog, format) => {
     const folder = await copyOfFormat2();
     const greeting = async () => {
@@ -91,18 +92,18 @@ it.each([
     await greeting();
     const database = new Level(folder);
     const identity = await database.get(IDENTITY_KEY);
-    await database.put(IDENTITY_KEY, identity.replace('"format":6', `"format":${format}`));
+    await database.put(IDENTITY_KEY, identity.replace('"format":7', `"format":${format}`));
     await database.close();
     await replaceLogIdentity(
       folder,
-      sealRecord(IDENTITY_KEY, Buffer.from(identity.replace('"format":6', `"format":${ofLog}`))),
+      sealRecord(IDENTITY_KEY, Buffer.from(identity.replace('"format":7', `"format":${ofLog}`))),
     );
 
     expect(await greeting()).toBe('late value 9');
 
     await database.open();
-    expect(await database.get(IDENTITY_KEY)).toContain('"format":6');
+    expect(await database.get(IDENTITY_KEY)).toContain('"format":7');
     await database.close();
-    expect(await readFile(join(folder, 'wal/identity'), 'latin1')).toContain('"format":6');
+    expect(await readFile(join(folder, 'wal/identity'), 'latin1')).toContain('"format":7');
   },
 );
