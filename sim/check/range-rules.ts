@@ -11,6 +11,8 @@ export interface RangeRules {
   /** The key spaces that were ever registered. */
   readonly spaces: ReadonlySet<string>;
   map(): KnownMap;
+  /** By version. */
+  readonly versions: readonly KnownMap[];
   /** The hashed partitions, and those that own a range. */
   serving(): readonly number[];
   /** The reference of a group has executed the command at an index. */
@@ -40,6 +42,7 @@ export function createRangeRules(
 ): RangeRules {
   const spaces = new Set<string>();
   let map = readMap(cluster, undefined);
+  const versions = [map];
 
   const did = (step: RangeStep, { head }: KnownMap): void => {
     if (head.move === undefined) return;
@@ -50,6 +53,7 @@ export function createRangeRules(
   const mapChanged = (meta: Reference): void => {
     const before = map;
     map = readMap(cluster, meta);
+    versions.push(map);
     checkMap(cluster, before, map);
     for (const { keySpace } of map.ranges) spaces.add(keySpace);
     const [was, is] = [before.head.move, map.head.move];
@@ -65,6 +69,7 @@ export function createRangeRules(
     cluster,
     spaces,
     map: () => map,
+    versions,
     serving: () =>
       cluster.references.flatMap((_, group) =>
         group !== META_GROUP && (group <= cluster.pool || ownsRange(cluster.references[group], map))
@@ -73,7 +78,7 @@ export function createRangeRules(
       ),
     executed(reference, index, { operation }) {
       if (operation.type === 'ChangeMap') {
-        if (latest(reference.map, MAP_HEAD_KEY)?.revision !== map.head.version) mapChanged(reference);
+        if ((latest(reference.map, MAP_HEAD_KEY)?.revision ?? 0) !== map.head.version) mapChanged(reference);
         return;
       }
       if (reference.effects[index]?.first === 0) desk.reach('a write was repeated after its key had moved');

@@ -7,6 +7,7 @@
 import { withTrueDrift } from '../key-value/leases.js';
 import { membershipStorm, stormScenario } from '../key-value/storm.js';
 import type { KeyValueScenario, ServiceKind } from '../key-value/settings.js';
+import { placeReplicas, splitAndMerge, splitUnderTransactions } from '../ranges/scenarios.js';
 import { drawBelow, drawBetween, drawOne, streamOf } from '../world/chance.js';
 import type { Fault } from './fault.js';
 import { suggest } from './shape.js';
@@ -161,6 +162,24 @@ const PROFILES = {
       'Other profiles in turn, with an operator who takes backups. Each is restored and compared with the logs.',
     change: ({ seed }): KeyValueScenario => takeBackups(seed),
   },
+  ranges: {
+    // The default sweep gives these three the seeds of others; see `profileOfSeed`.
+    share: 0,
+    about:
+      'Ranges are split and merged under writes, expiries, held pasts and scans, with crashes between the steps.',
+    change: splitAndMerge,
+  },
+  'range-transactions': {
+    share: 0,
+    about: 'Ranges are split and merged under sessions, scripts and range locks that cross their borders.',
+    change: splitUnderTransactions,
+  },
+  placement: {
+    share: 0,
+    about:
+      'Partitions have replicas on some nodes. Replicas move, ranges split, and nodes join, leave and die.',
+    change: placeReplicas,
+  },
   big: {
     about: 'A storm with many clients on many keys.',
     change: (storm) => ({
@@ -228,6 +247,9 @@ export const FLAVOURS: readonly ProfileName[] = profileNames.filter(
       'short-commits',
       'yielding',
       'backups',
+      'ranges',
+      'range-transactions',
+      'placement',
     ].includes(name),
 );
 

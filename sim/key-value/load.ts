@@ -14,6 +14,7 @@ import type { KeyValueInput, KeyValueOutput, Operation as Done } from '../check/
 import { isErrored, isInvalid, isPutOff } from '../check/reference.js';
 import { isRefusedForSpace } from '../check/space-rules.js';
 import { noteStamp, type Stamps } from '../check/stamps.js';
+import { BUCKET_KEYS, plainKey } from '../ranges/keys.js';
 import type { Drawn, Load } from '../workload/clients.js';
 import { drawBelow } from '../world/chance.js';
 import { PropertyBroken } from '../world/world.js';
@@ -47,7 +48,7 @@ export function keyValueLoad(
   stamps: Stamps,
   perform?: KeyValueLoad['perform'],
 ): KeyValueLoad {
-  const keys = Array.from({ length: settings.keys }, (_, i) => `key-${i}`);
+  const keys = Array.from({ length: settings.keys }, (_, i) => (settings.ranges ? plainKey(i) : `key-${i}`));
   const memories = new Map<number, Memory>();
   const memoryOf = (client: number): Memory => {
     let memory = memories.get(client);
@@ -63,7 +64,14 @@ export function keyValueLoad(
       if (drawBelow(stream, 100, number, 30) >= (settings.services ?? 0)) {
         return drawOperation(stream, number, client, keys, settings, seen);
       }
-      const operation = drawService(stream, number, client, held, settings.serviceKind);
+      const operation = drawService(
+        stream,
+        number,
+        client,
+        held,
+        settings.serviceKind,
+        settings.ranges && BUCKET_KEYS,
+      );
       return { key: '', input: { type: 'service', operation } };
     },
     toRequest: ({ key, input }, name) => ({

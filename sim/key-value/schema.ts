@@ -12,6 +12,7 @@ import {
 import { count, milliseconds } from '../faults/fault-shapes.js';
 import type { SystemRules } from '../faults/schema.js';
 import type { Shape } from '../faults/shape.js';
+import { RANGES_SHAPE } from '../ranges/settings.js';
 import {
   ALL_TRANSACTION_KINDS,
   ALL_SERVICE_KINDS,
@@ -88,6 +89,7 @@ const fields: Readonly<Record<keyof KeyValueSettings, Shape>> = {
     optional: ['kind', 'orderly', 'yielding'],
   },
   backups: { type: 'truth', about: 'An operator takes backups, which are restored and checked at the end.' },
+  ranges: RANGES_SHAPE,
 };
 
 export const keyValueRules: SystemRules = {
@@ -95,7 +97,7 @@ export const keyValueRules: SystemRules = {
     type: 'record',
     about: 'What the nodes and clients of the key/value store are told.',
     fields,
-    optional: ['services', 'serviceKind', 'transactions', 'backups'],
+    optional: ['services', 'serviceKind', 'transactions', 'backups', 'ranges'],
   },
   groups: (settings) => (settings as KeyValueSettings).partitions,
   versions: 2,

@@ -46,6 +46,7 @@ export function drawService(
   client: number,
   held: Held,
   only?: ServiceKind,
+  keys = 3,
 ): Operation {
   const dice: Dice = {
     below: (sides, salt) => drawBelow(stream, sides, number, salt),
@@ -57,7 +58,7 @@ export function drawService(
   if (kind < 35) return drawLock(dice, client, held, false);
   if (kind < 42) return drawLock(dice, client, held, true);
   if (kind < 70) return drawSequence(dice, client);
-  return drawKey(dice, `${client}-${number}`, held, kind >= 94);
+  return drawKey(dice, `${client}-${number}`, held, kind >= 94, keys);
 }
 
 /** Of every hundred operations, which are of a kind. */
@@ -110,8 +111,8 @@ function drawSequence(dice: Dice, client: number): Operation {
   return { type: 'ReserveSequence', name, count: usual, idempotencyKey: `k-${client}-${key}` };
 }
 
-function drawKey(dice: Dice, name: string, held: Held, ephemeral: boolean): Operation {
-  const key = `${ephemeral ? 'fleeting' : BUCKET}/${dice.below(3, 48)}`;
+function drawKey(dice: Dice, name: string, held: Held, ephemeral: boolean, keys: number): Operation {
+  const key = `${ephemeral ? 'fleeting' : BUCKET}/${dice.below(keys, 48)}`;
   const kept = ephemeral ? ({ ephemeral } as const) : {};
   const expiresMs = dice.one(LEASES_MS, 49);
   const what = dice.below(100, 50);

@@ -2,6 +2,7 @@
 
 import type { NodeOptions } from '../../core/index.js';
 import type { Scenario } from '../faults/scenario.js';
+import type { RangeSettings } from '../ranges/settings.js';
 
 export interface KeyValueSettings {
   readonly partitions: number;
@@ -20,6 +21,8 @@ export interface KeyValueSettings {
   readonly transactions?: TransactionSettings;
   /** An operator takes backups, which are restored and checked at the end; absent for none. */
   readonly backups?: boolean;
+  /** An operator changes ranges and replicas; absent for none. */
+  readonly ranges?: RangeSettings;
 }
 
 export interface TransactionSettings {

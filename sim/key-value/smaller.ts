@@ -19,6 +19,7 @@ export function smallerKeyValue(scenario: KeyValueScenario): readonly KeyValueSc
   const told = (changed: Partial<NodeSettings>): KeyValueScenario =>
     change({ node: { ...node, ...changed } });
   return [
+    ...plainerRanges(settings).map(change),
     ...(partitions > 1 ? [onePartition(scenario)] : []),
     ...(keys > 1 ? [change({ keys: 1 })] : []),
     ...(readPercent > 0 && readPercent < 100 ? [change({ readPercent: 0 })] : []),
@@ -35,6 +36,21 @@ export function smallerKeyValue(scenario: KeyValueScenario): readonly KeyValueSc
     ...(node.snapshotChunkBytes < 65_536 ? [told({ snapshotChunkBytes: 65_536 })] : []),
     ...(node.maxInflightChunks > 1 ? [told({ maxInflightChunks: 1 })] : []),
     ...(node.maxUncommittedBytes < 1_000_000 ? [told({ maxUncommittedBytes: 1_000_000 })] : []),
+  ];
+}
+
+/** No strikes, no automatic moves, and one command or strike fewer. */
+function plainerRanges({ ranges, node }: KeyValueSettings): readonly Partial<KeyValueSettings>[] {
+  if (ranges === undefined) return [];
+  const { commands, strikes } = ranges;
+  const isAutomatic = node.rangeCollectionIntervalMs !== 0;
+  return [
+    ...(strikes.length > 1 ? [{ ranges: { commands, strikes: [] } }] : []),
+    ...(isAutomatic
+      ? [{ node: { ...node, rangeCollectionIntervalMs: 0, rangeSplitLoadPollIntervalMs: 60_000 } }]
+      : []),
+    ...commands.map((_, i) => ({ ranges: { strikes, commands: commands.toSpliced(-1 - i, 1) } })),
+    ...strikes.map((_, i) => ({ ranges: { commands, strikes: strikes.toSpliced(i, 1) } })),
   ];
 }
 

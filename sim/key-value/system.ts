@@ -28,6 +28,7 @@ import { createNodeRules, type NodeObserver } from '../check/node-rules.js';
 import { checkStamps, createStamps } from '../check/stamps.js';
 import { createSpaceRules } from '../check/space-rules.js';
 import { checkNothingLeft } from '../check/value-rules.js';
+import { createRangeTrial } from '../ranges/trial.js';
 import { runSystem, type Report } from '../system/run.js';
 import type { System, Trial } from '../system/system.js';
 import { createRecorder, type TraceLine } from '../trace/record.js';
@@ -133,6 +134,7 @@ export function keyValueSystem(
       const pages = createKeyPages();
       const references: Reference[] = [];
       const watchers = createWatchers(scenario.seed, settings.partitions);
+      const ranges = createRangeTrial(scenario, references, desk);
       const backups =
         settings.backups === true ? createBackupOperator(scenario, references, desk) : undefined;
       let world: NodeWorld | undefined;
@@ -163,14 +165,14 @@ export function keyValueSystem(
         desk,
         pages,
         references,
+        ranges.rules,
       );
       const founders = foundersOf(scenario.nodes);
       const isChecked = settings.node.checksIdentity === true;
       const forgetting = createForgetting();
       const watch = settings.node.meta ? watchMembers(founders, forgetting.holders) : undefined;
       const shown = isChecked ? showMembers(rules, desk, forgetting) : rules;
-      const groups = groupsOf(settings);
-      const members = space.watch(watch === undefined ? shown : watched(shown, watch));
+      const members = ranges.around(space.watch(watch === undefined ? shown : watched(shown, watch)));
       const { transactions: own } = settings;
       const owners = {
         nowUs: desk.nowUs,
@@ -214,17 +216,18 @@ export function keyValueSystem(
           const perform = ownWork?.perform;
           clients = startClients(opened, scenario.workload, keyValueLoad(settings, stamps, perform));
           backups?.start(opened);
+          ranges.start(opened);
         },
         unfinished: () => (clients?.unfinished ?? 0) + (backups?.unfinished() ?? 0),
         settled: (healed) =>
           (watch === undefined
             ? isSettled(nodes(), healed, settings.partitions)
-            : unsettled(nodes(), healed, groups) === undefined) &&
+            : (ranges.unsettled() ?? unsettled(nodes(), healed, ranges.groups())) === undefined) &&
           (ownWork === undefined || leftBehind(nodes(), healed, desk.nowUs()) === undefined),
         describe: (healed) => {
-          const why = watch === undefined ? undefined : unsettled(nodes(), healed, groups);
+          const why = watch === undefined ? undefined : unsettled(nodes(), healed, ranges.groups());
           const left = ownWork === undefined ? undefined : leftBehind(nodes(), healed, desk.nowUs());
-          return [why, left, describeReplicas(nodes(), healed)]
+          return [ranges.unsettled(), why, left, describeReplicas(nodes(), healed)]
             .filter((words) => words !== undefined)
             .join('; ');
         },
@@ -233,10 +236,11 @@ export function keyValueSystem(
           const whole = pages.wholeNodes(nodes());
           const clocks = { keepToDrift: keepsToDrift(scenario), mayDifferMs: wallSpreadOf(scenario) };
           // Where too much was destroyed, what the replicas that are left hold is not all that was committed (seed 16169).
-          const final = scenario.expect === 'refusal' ? [] : finalKeys(whole);
+          const final = scenario.expect === 'refusal' ? [] : finalKeys(whole, references);
           const failure =
             failureBy(() => checkConvergence(whole), desk.nowUs()) ??
             failureBy(() => checkRecords(whole), desk.nowUs()) ??
+            failureBy(() => ranges.checkPurged(whole), desk.nowUs()) ??
             failureBy(() => checkStamps(stamps), desk.nowUs()) ??
             failureBy(() => checkServices(serviceHistory(history), clocks), desk.nowUs()) ??
             failureBy(() => checkTransactions(ownWork?.attempts ?? [], final, desk.nowUs()), desk.nowUs()) ??
@@ -285,11 +289,6 @@ function changesOf({ node }: KeyValueSettings, version: number): Partial<NodeOpt
     snapshotEveryEntries: 11,
     keepEntries: 5,
   };
-}
-
-function groupsOf({ partitions, node }: KeyValueSettings): readonly number[] {
-  const first = node.meta ? 0 : 1;
-  return Array.from({ length: partitions + 1 - first }, (_, i) => first + i);
 }
 
 /** Of separated values, no disk holds more than its node may need. */

@@ -7,11 +7,16 @@ import {
   type NodeState,
   type PartitionState,
 } from '../../../core/index.js';
+import type { Reference } from '../../check/reference.js';
+import { ownsAt } from '../../check/reference/ownership.js';
 import { toText } from '../text.js';
 import type { FinalKey } from './judge.js';
 
 /** Keys whose values are separated from the state are left out: only a disk has them. */
-export function finalKeys(nodes: readonly { readonly state: NodeState | undefined }[]): readonly FinalKey[] {
+export function finalKeys(
+  nodes: readonly { readonly state: NodeState | undefined }[],
+  references: readonly (Reference | undefined)[] = [],
+): readonly FinalKey[] {
   const newest = new Map<number, PartitionState>();
   for (const { state } of nodes) {
     if (state === undefined) continue;
@@ -21,9 +26,12 @@ export function finalKeys(nodes: readonly { readonly state: NodeState | undefine
     });
   }
   const all: FinalKey[] = [];
-  for (const { keys } of newest.values()) {
+  for (const [group, { keys, applied }] of newest) {
+    const reference = references[group];
     mapForEach(keys, (key, { deleted, lapsedAt, value }) => {
       if (deleted || lapsedAt.node !== 0 || isReference(value)) return;
+      if (reference !== undefined && !(ownsAt(reference, key, applied) && ownsAt(reference, key, Infinity)))
+        return;
       all.push({ key, value: toText(value) });
     });
   }

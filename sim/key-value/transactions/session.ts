@@ -135,6 +135,13 @@ export function runSession(front: Shorefront, plan: SessionPlan, done: () => voi
         case SessionCode.locked:
           watch?.given(attempt, lockedBy(operation));
           return goOn(undefined);
+        case SessionCode.prefixLockUnsupported: {
+          if (!('need' in operation) || operation.need.type !== 'PrefixLock')
+            return refused(operation.type, answer);
+          front.reach('a prefix lock was refused in a registered key space');
+          const need = { type: 'RangeLock', prefix: operation.need.prefix, mode: 'exclusive' } as const;
+          return () => operate(handle, number + 1, { ...operation, need });
+        }
         case SessionCode.unlocked:
           return goOn(undefined);
         case SessionCode.alreadyLocked:
