@@ -5,14 +5,15 @@
 
 import { compareTimestamps, ZERO_TIMESTAMP, type Timestamp } from '../clock/hybrid-clock.js';
 import { mapForEach, mapGet, type OrderedMap } from '../collections/ordered-map.js';
-import { groupId, revision } from '../machine/units.js';
+import { groupId, revision, type GroupId } from '../machine/units.js';
 import { NEVER_WRITTEN, type KeyEntry, type KeyVersion } from '../partition/key-entry.js';
 import { revisionBefore } from '../partition/mvcc/key-history.js';
 import { isReference } from '../partition/value-reference.js';
 import type { KeyChange } from '../watches/change.js';
-import { STORED_KEYS } from '../wire/records/leaf-pages.js';
 import { endOfMillisecond, type Images } from './cut.js';
-import { bytesOf, entryOf, forEachArchived, forEachEntry, openImage, type Image } from './image.js';
+import { forEachHashedKey } from './hashed-keys.js';
+import { bytesOf, entryOf, forEachArchived, openImage, type Image } from './image.js';
+import { spacesByHome, splitSpacesOf } from './layout.js';
 import { withChecksum, type Manifest, type ManifestBody } from './manifest.js';
 import { endPart, PART_BYTES, startParts, writeRecord, type PartWriter } from './parts.js';
 import { sequenceAt } from './sequence-at.js';
@@ -35,40 +36,45 @@ interface Capture {
   /** The parent's timestamp; zero for a full backup. */
   readonly since: Timestamp;
   readonly writer: PartWriter;
-  keys: number;
+  readonly counts: { keys: number };
 }
 
-const KEYS_BETWEEN_PAUSES = 1_024;
+const LOCKS_BETWEEN_PAUSES = 1_024;
 
 /** @returns the manifest, which the host writes when it has made sure that the parts are there. */
 export function* captureBackup(images: Images, plan: BackupPlan): Task<Manifest> {
   const { parent, partBytes = PART_BYTES } = plan;
   const since = parent === undefined ? ZERO_TIMESTAMP : endOfMillisecond(parent.timeMs);
   const writer = startParts(plan.id, partBytes);
-  let keys = 0;
-  for (let number = 1; number <= images.partitions; number += 1) {
-    const before = openImage('before', images.before, groupId(number));
-    const after = openImage('after', images.after, groupId(number));
-    const capture: Capture = { images, before, after, since, writer, keys: 0 };
+  const { layout } = images;
+  const spaces = spacesByHome(layout);
+  const counts = { keys: 0 };
+  const open = (group: GroupId): Image => openImage('after', images.after, group);
+  const captureOf = (after: Image): Capture => {
+    const before = openImage('before', images.before, after.group);
+    return { images, before, after, since, writer, counts };
+  };
+  for (let number = 1; number <= layout.partitions; number += 1) {
+    const home = groupId(number);
     yield* writeRecord(writer, { type: 'Partition', number });
-    let seen = 0;
-    yield* forEachEntry(after, STORED_KEYS, '', function* (key, entry) {
-      yield* captureKey(capture, key, entry);
-      if ((seen += 1) % KEYS_BETWEEN_PAUSES === 0) yield PAUSE;
-      return true;
+    const hashed = captureOf(open(home));
+    let capture = hashed;
+    yield* forEachHashedKey({ layout, home, open }, spaces.get(home) ?? [], (image, key, entry) => {
+      if (image !== capture.after) capture = captureOf(image);
+      return captureKey(capture, key, entry);
     });
-    yield* captureLocks(capture);
-    yield* captureSequences(capture);
-    keys += capture.keys;
+    yield* captureLocks(hashed);
+    yield* captureSequences(hashed);
   }
   yield* endPart(writer);
   return withChecksum({
     ...plan,
     parent: parent ?? null,
     clusterId: images.after.identity?.cluster ?? '',
-    partitions: images.partitions,
+    partitions: layout.partitions,
+    keySpaces: splitSpacesOf(layout),
     timeMs: images.at.wall,
-    keys,
+    keys: counts.keys,
     parts: writer.parts,
   });
 }
@@ -80,7 +86,7 @@ function* captureKey(capture: Capture, name: string, entry: KeyEntry): Task<void
   let isBegun = false;
   function* begin(): Task<void> {
     isBegun = true;
-    capture.keys += 1;
+    capture.counts.keys += 1;
     yield* writeRecord(writer, {
       type: 'Key',
       name,
@@ -171,8 +177,8 @@ function* captureSequences({ images, before, after, writer }: Capture): Task<voi
 function* batchesOf<V>(map: OrderedMap<V>): Generator<readonly (readonly [string, V])[]> {
   for (let from: string | undefined = ''; from !== undefined;) {
     const batch: (readonly [string, V])[] = [];
-    mapForEach(map, (name, value) => batch.push([name, value]) <= KEYS_BETWEEN_PAUSES, from);
-    from = batch.length > KEYS_BETWEEN_PAUSES ? batch.pop()?.[0] : undefined;
+    mapForEach(map, (name, value) => batch.push([name, value]) <= LOCKS_BETWEEN_PAUSES, from);
+    from = batch.length > LOCKS_BETWEEN_PAUSES ? batch.pop()?.[0] : undefined;
     yield batch;
   }
 }

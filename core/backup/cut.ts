@@ -10,6 +10,9 @@
  * `after` has the history of each key. But an extension, or a set without revision, destroys what the key was. So the changes between the
  * two images are noted: they lead from `before` to the timestamp.
  *
+ * Key ranges have the same owners in both images: those of this node's partition map. The cut waits while a replica disagrees with the map,
+ * and begins again at step 2 when a range gets another owner. A range that is still being copied is read from its source.
+ *
  * Like the feed of watches, a cut follows the steps of a node from outside, and is changed in place.
  */
 
@@ -18,30 +21,38 @@ import { radixGet } from '../collections/radix-array.js';
 import { present } from '../machine/assert.js';
 import type { Clocks, Step } from '../machine/machine.js';
 import { groupId, nodeId, wallMs, type GroupId } from '../machine/units.js';
+import { META_GROUP } from '../messages/roster.js';
 import type { NodeState } from '../node/state.js';
 import { timeOfTurn } from '../node/turn.js';
-import type { ClientAnswer } from '../operations/command.js';
-import {
-  TransactionCode,
-  type TransactionId,
-  type ValidateOperation,
-} from '../operations/transaction-command.js';
+import { KeyValueCode, type ClientAnswer, type ClientCall } from '../operations/command.js';
+import { TransactionCode, type TransactionId } from '../operations/transaction-command.js';
 import type { PartitionState } from '../partition/partition.js';
 import { forEachUnfinished } from '../partition/transactions/transaction-records.js';
+import { BACKUP_LEARNER_KEY_PREFIX } from '../placement/backup-learners.js';
+import { partitionOfKey } from '../placement/partition-of-key.js';
 import type { ChangeNotice, KeyChange } from '../watches/change.js';
 import { watermarkOf } from '../watches/cursor.js';
+import { rangeOfKey, type Layout } from './layout.js';
 import { BackupError } from './outcome.js';
+import { agreesWithMap, hasSameRanges, ownersIn, type Owners } from './owners.js';
 import type { ImageName } from './task.js';
 
-export interface Cut {
+export interface CutOptions {
+  /** The size of the hash pool. */
   readonly partitions: number;
+  /** Whether group 0 is read too. Only then is it certain that the backup has every registered key space. */
+  readonly readsMap: boolean;
+}
+
+export interface Cut extends CutOptions {
   /** Has the host keep the cold records that are durable now, in place of those that it kept under this name before. */
   readonly pin: (image: ImageName) => void;
   state: NodeState;
   now: Clocks;
   /** By group: the index that this node must apply before the timestamp is chosen. */
   readonly readIndexes: Map<GroupId, number>;
-  /** The first group that does not meet the condition of the present phase. */
+  owners: Owners;
+  /** The place in `owners.groups` of the first group that does not meet the condition of the present phase. */
   waitsFor: number;
   lastRefusal: string | undefined;
   chosen: Chosen | undefined;
@@ -61,7 +72,7 @@ interface Chosen {
 
 /** A complete cut. */
 export interface Images extends Omit<Chosen, 'confirmed'> {
-  readonly partitions: number;
+  readonly layout: Layout;
   readonly after: NodeState;
 }
 
@@ -70,34 +81,62 @@ export function endOfMillisecond(ms: number): Timestamp {
   return { node: nodeId(0x7fff_ffff), wall: wallMs(ms), counter: 0xffff_ffff };
 }
 
-export function startCut(state: NodeState, now: Clocks, partitions: number, pin: Cut['pin']): Cut {
+export function startCut(state: NodeState, now: Clocks, options: CutOptions, pin: Cut['pin']): Cut {
+  // Until its upgrade is finalized, a cluster has no map, and refuses the read.
+  const readsMap = options.readsMap && state.membership.upgrade?.phase !== 'pending';
+  const { partitions } = options;
   return {
     partitions,
+    readsMap,
     pin,
     state,
     now,
     readIndexes: new Map(),
-    waitsFor: 1,
+    owners: ownersIn(state, { partitions, readsMap }),
+    waitsFor: 0,
     lastRefusal: undefined,
     chosen: undefined,
     images: undefined,
   };
 }
 
+/** A linearizable read of a group. */
+export interface CutRequest {
+  readonly group: GroupId;
+  /** The timestamp that it takes through the log. */
+  readonly at?: Timestamp;
+  readonly call: ClientCall;
+}
+
+const READ_OF_META: CutRequest = {
+  group: META_GROUP,
+  call: { operation: { type: 'Exists', key: BACKUP_LEARNER_KEY_PREFIX }, isInternal: true },
+};
+
 /** What the host must ask of its node, again and again until the cut has its images. A validation of nothing reads no key. */
-export function requestsOfCut({ partitions, readIndexes, chosen }: Cut): readonly ValidateOperation[] {
-  const requests: ValidateOperation[] = [];
-  for (let number = 1; number <= partitions; number += 1) {
-    const group = groupId(number);
+export function requestsOfCut({ owners, readIndexes, chosen }: Cut): readonly CutRequest[] {
+  const requests: CutRequest[] = [];
+  for (const group of owners.groups) {
     const read = { type: 'Validate', group, transaction: 'backup' as TransactionId, reads: [] } as const;
-    if (!readIndexes.has(group)) requests.push(read);
-    else if (chosen !== undefined && !chosen.confirmed.has(group)) requests.push({ ...read, at: chosen.at });
+    if (!readIndexes.has(group))
+      requests.push(group === META_GROUP ? READ_OF_META : { group, call: { operation: read } });
+    else if (chosen !== undefined && group !== META_GROUP && !chosen.confirmed.has(group))
+      requests.push({ group, at: chosen.at, call: { operation: { ...read, at: chosen.at } } });
   }
   return requests;
 }
 
-export function answerCut(cut: Cut, { group, at }: ValidateOperation, answer: ClientAnswer): void {
-  if (answer.code !== TransactionCode.done || answer.servedAt === undefined) cut.lastRefusal = answer.reason;
+/**
+ * Whether the host should hold the lease of `placement/backup-learners.ts` until the cut has its images. The lease brings the replicas
+ * that this node lacks, and pauses automatic splits and merges. A cut is correct without it, but may never end.
+ */
+export function needsLease({ owners, state }: Cut): boolean {
+  return owners.mapVersion > 0 || owners.groups.some((group) => radixGet(state.groups, group) === undefined);
+}
+
+export function answerCut(cut: Cut, { group, at }: CutRequest, answer: ClientAnswer): void {
+  const done = group === META_GROUP ? KeyValueCode.doesNotExist : TransactionCode.done;
+  if (answer.code !== done || answer.servedAt === undefined) cut.lastRefusal = answer.reason;
   else if (at === undefined) cut.readIndexes.set(group, answer.servedAt.index);
   else if (at === cut.chosen?.at) cut.chosen.confirmed.add(group);
   advance(cut);
@@ -109,56 +148,75 @@ export function followCut(cut: Cut, { state, notices = [] }: Step<NodeState, unk
   if (state.identity?.member !== cut.state.identity?.member) chooseAgain(cut);
   cut.state = state;
   cut.now = now;
+  const owners = ownersIn(state, cut, cut.owners);
+  if (owners.layout !== cut.owners.layout) chooseAgain(cut);
+  cut.owners = owners;
   for (const notice of notices as readonly ChangeNotice[]) {
     if (notice.type === 'StateReplaced') chooseAgain(cut);
-    else if (notice.type === 'Change' && cut.chosen !== undefined) note(cut.chosen, notice);
+    else if (notice.type === 'Change' && cut.chosen !== undefined) note(cut.chosen, owners.layout, notice);
   }
   advance(cut);
 }
 
-/** The node has skipped changes, so they are unknown. */
+/** The changes that lead from the first image to the timestamp are unknown. */
 function chooseAgain(cut: Cut): void {
   cut.chosen = undefined;
-  cut.waitsFor = 1;
+  cut.waitsFor = 0;
 }
 
-function note({ at, early, late }: Chosen, change: KeyChange): void {
-  const { key, commitTimestamp } = change;
+function note({ at, before, early, late }: Chosen, layout: Layout, change: KeyChange): void {
+  const { key, commitTimestamp, partition, index } = change;
+  // This node's replica of an earlier owner may be far behind. And a replica that was dropped applies its log again when it returns.
+  const owner = rangeOfKey(layout, key)?.partition ?? partitionOfKey(key, layout.partitions);
+  if (partition !== owner || index <= (early.get(key)?.at(-1)?.index ?? partitionOf(before, owner).applied))
+    return;
   if (compareTimestamps(commitTimestamp, at) > 0) late.add(key);
   else if (early.get(key)?.push(change) === undefined) early.set(key, [change]);
 }
 
 function advance(cut: Cut): void {
-  const { state, partitions } = cut;
+  const { state, owners } = cut;
+  const { groups, layout } = owners;
   if (cut.images !== undefined) return;
-  while (cut.waitsFor <= partitions && hasReached(cut, groupId(cut.waitsFor))) cut.waitsFor += 1;
-  if (cut.waitsFor <= partitions) return;
+  while (cut.waitsFor < groups.length && hasReached(cut, groups[cut.waitsFor] as GroupId)) cut.waitsFor += 1;
+  if (cut.waitsFor < groups.length) return;
+  // A group that was passed in an earlier step may have ceded a range since, or have left this node.
+  cut.waitsFor = groups.findIndex((group) => !hasReached(cut, group));
+  if (cut.waitsFor >= 0) return;
+  cut.waitsFor = 0;
   if (cut.chosen === undefined) {
     cut.pin('before');
     const at = endOfMillisecond(latestMs(cut));
     cut.chosen = { at, before: state, early: new Map(), late: new Set(), confirmed: new Set() };
-    cut.waitsFor = 1;
     return advance(cut);
   }
-  cut.pin('after');
   const { at, before, early, late } = cut.chosen;
-  cut.images = { at, before, early, late, partitions, after: state };
+  // A range may have left and returned while this node's map was behind.
+  if (groups.every((group) => hasSameRanges(partitionOf(before, group), partitionOf(state, group)))) {
+    cut.pin('after');
+    cut.images = { at, before, early, late, layout, after: state };
+    return;
+  }
+  chooseAgain(cut);
+  advance(cut);
 }
 
-function hasReached({ state, readIndexes, chosen }: Cut, group: GroupId): boolean {
-  const partition = partitionOf(state, group);
+function hasReached({ state, owners, readIndexes, chosen }: Cut, group: GroupId): boolean {
+  const partition = radixGet(state.groups, group)?.partition;
+  if (partition === undefined || partition.applied < (readIndexes.get(group) ?? Infinity)) return false;
+  if (group === META_GROUP) return true;
+  if (!agreesWithMap(owners, group, partition)) return false;
   if (chosen !== undefined) return compareTimestamps(watermarkOf(partition), chosen.at) >= 0;
   // The values of a snapshot that has just come are neither in memory nor durable.
   const readableFrom = state.values && radixGet(state.values.groups, group)?.readableFrom;
-  if (readableFrom !== undefined && readableFrom > state.durableWrite) return false;
-  return partition.applied >= (readIndexes.get(group) ?? Infinity);
+  return readableFrom === undefined || readableFrom <= state.durableWrite;
 }
 
 /** Not before the cluster's clock, nor before any write, nor before any commit that is decided but not settled. */
-function latestMs({ state, now, partitions }: Cut): number {
+function latestMs({ state, now, owners }: Cut): number {
   let latest: number = timeOfTurn(state.time, now).wall;
-  for (let group = 1; group <= partitions; group += 1) {
-    const partition = partitionOf(state, groupId(group));
+  for (const group of owners.ranges.keys()) {
+    const partition = partitionOf(state, group);
     latest = Math.max(latest, partition.lastModified.wall);
     forEachUnfinished(partition, (_, { at }) => void (latest = Math.max(latest, at.wall)));
   }
@@ -166,8 +224,8 @@ function latestMs({ state, now, partitions }: Cut): number {
 }
 
 /** Whether the cluster lacks what an earlier backup saw: every cut moves all partitions to its time. Its folders may be older copies. */
-export function isBehind({ before, partitions }: Images, timeMs: number): boolean {
-  const groups = Array.from({ length: partitions }, (_, i) => groupId(i + 1));
+export function isBehind({ before, layout }: Images, timeMs: number): boolean {
+  const groups = Array.from({ length: layout.partitions }, (_, i) => groupId(i + 1));
   return groups.some((group) => partitionOf(before, group).lastModified.wall < timeMs);
 }
 
@@ -177,19 +235,23 @@ export function partitionOf({ groups }: NodeState, group: GroupId): PartitionSta
 
 /** The error of a cut for which the host waits no longer. */
 export function cutTimedOut(cut: Cut, waitedMs: number): BackupError {
-  const group = groupId(cut.waitsFor);
+  const { state, owners, chosen, readIndexes } = cut;
+  const group = owners.groups[cut.waitsFor] as GroupId;
+  const partition = radixGet(state.groups, group)?.partition;
   const within = `within ${waitedMs / 1_000} s`;
   const remedy = 'Nothing was written: try again, or ask another node';
-  const isAnswered = cut.chosen?.confirmed.has(group) ?? cut.readIndexes.has(group);
-  if (!isAnswered) {
+  const failed = (what: string): BackupError =>
+    new BackupError('PartitionCaptureFailed', `${what}. ${remedy}`);
+  if (!(chosen?.confirmed.has(group) ?? readIndexes.has(group))) {
     const why = cut.lastRefusal === undefined ? '' : ` (${cut.lastRefusal})`;
-    const message = `the leader of partition ${group} did not answer ${within}${why}. ${remedy}`;
-    return new BackupError('PartitionCaptureFailed', message);
+    return failed(`the leader of partition ${group} did not answer ${within}${why}`);
   }
-  if (cut.chosen === undefined || partitionOf(cut.state, group).lastModified.wall < cut.chosen.at.wall) {
-    const message = `this node did not catch up with the log of partition ${group} ${within}. ${remedy}`;
-    return new BackupError('PartitionCaptureFailed', message);
-  }
+  if (partition === undefined) return failed(`this node got no replica of partition ${group} ${within}`);
+  const isCaughtUp = partition.applied >= (readIndexes.get(group) ?? 0);
+  if (isCaughtUp && !agreesWithMap(owners, group, partition))
+    return failed(`a split or merge of partition ${group} did not end ${within}`);
+  if (chosen === undefined || partition.lastModified.wall < chosen.at.wall)
+    return failed(`this node did not catch up with the log of partition ${group} ${within}`);
   const message = `a prepared transaction in partition ${group} was not decided ${within}. ${remedy}`;
   return new BackupError('CutUnverified', message);
 }

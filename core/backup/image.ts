@@ -34,25 +34,43 @@ export function openImage(name: ImageName, state: NodeState, group: GroupId): Im
   return { name, group, partition: partitionOf(state, group), values, leaves: new Map() };
 }
 
-/** Calls `visit` for the entries from `from` on, in order, until it returns false. */
-export function* forEachEntry<V>(
-  image: Image,
-  kind: StoredMap<V>,
-  from: string,
-  visit: (key: string, value: V) => Task<boolean>,
-): Task<void> {
-  const { root, size } = kind.of(image.partition);
-  for (let next = size === 0 ? undefined : from; next !== undefined;) {
+/** A position in a map of an image. It is before the first entry until `nextEntry` is called. */
+export interface Cursor<V> {
+  readonly image: Image;
+  readonly kind: StoredMap<V>;
+  key: string;
+  value: V | undefined;
+  leaf: Leaf<V>;
+  /** Of the next entry in the leaf. */
+  place: number;
+  /** Where the next leaf is looked for; undefined after the last one. */
+  from: string | undefined;
+}
+
+export function openCursor<V>(image: Image, kind: StoredMap<V>, from: string): Cursor<V> {
+  const isEmpty = kind.of(image.partition).size === 0;
+  const leaf = { keys: [], values: [] };
+  return { image, kind, key: '', value: undefined, leaf, place: 0, from: isEmpty ? undefined : from };
+}
+
+/** @returns false at the end. */
+export function* nextEntry<V>(cursor: Cursor<V>): Task<boolean> {
+  const { image, kind } = cursor;
+  while (cursor.place === cursor.leaf.keys.length) {
+    const { from } = cursor;
+    if (from === undefined) return false;
     const two: (Leaf<V> | Page)[] = [];
-    forEachLeaf(root, next, (leaf) => two.push(leaf) < 2);
+    forEachLeaf(kind.of(image.partition).root, from, (leaf) => two.push(leaf) < 2);
     const [first, second] = two;
-    if (first === undefined) return;
-    const { keys, values } = yield* loadLeaf(image, kind, first);
-    for (let i = countBelow(keys, next); i < keys.length; i += 1) {
-      if (!(yield* visit(keys[i] as string, values[i] as V))) return;
-    }
-    next = second && smallestKey(second);
+    if (first === undefined) return false;
+    cursor.leaf = yield* loadLeaf(image, kind, first);
+    cursor.place = countBelow(cursor.leaf.keys, from);
+    cursor.from = second && smallestKey(second);
   }
+  cursor.key = cursor.leaf.keys[cursor.place] as string;
+  cursor.value = cursor.leaf.values[cursor.place];
+  cursor.place += 1;
+  return true;
 }
 
 export function* entryOf(image: Image, key: string): Task<KeyEntry | undefined> {
@@ -67,13 +85,12 @@ export function* forEachArchived(
   isWanted: (page: PastPage) => boolean,
   visit: (version: KeyVersion) => Task<void>,
 ): Task<void> {
-  yield* forEachEntry(image, STORED_PAST, pageName(key, 0), function* (_, page) {
-    if (page.key !== key) return false;
-    if (!isWanted(page)) return true;
-    const versions = intact(image, decodeVersions(yield* bytesOf(image, page.versions)));
+  const pages = openCursor(image, STORED_PAST, pageName(key, 0));
+  while ((yield* nextEntry(pages)) && pages.value?.key === key) {
+    if (!isWanted(pages.value)) continue;
+    const versions = intact(image, decodeVersions(yield* bytesOf(image, pages.value.versions)));
     for (const version of versions.toReversed()) yield* visit(version);
-    return true;
-  });
+  }
 }
 
 export function* bytesOf(image: Image, reference: ValueReference): Task<Uint8Array> {

@@ -5,6 +5,7 @@ export * from './catalog.js';
 export * from './choose-chain.js';
 export * from './cut.js';
 export * from './founding.js';
+export * from './layout.js';
 export * from './manifest.js';
 export * from './outcome.js';
 export * from './restore.js';

@@ -9,9 +9,11 @@ import { bytesToHex } from '@noble/hashes/utils.js';
 
 import { sha256 } from '../collections/sha256.js';
 import { utf8Bytes } from '../collections/utf8.js';
+import type { SplitSpace } from './layout.js';
 import { BackupError } from './outcome.js';
 
-export const BACKUP_FORMAT = 1;
+/** The newest format. It adds `keySpaces`, so a backup without any still has format 1. */
+export const BACKUP_FORMAT = 2;
 
 export type BackupKind = 'Full' | 'Coordinated' | 'Incremental';
 
@@ -26,7 +28,10 @@ export interface ManifestBody {
   readonly cluster: string;
   readonly clusterId: string;
   readonly node: number;
+  /** The size of the hash pool. */
   readonly partitions: number;
+  /** The registered key spaces, in ascending order. */
+  readonly keySpaces: readonly SplitSpace[];
   /** By the node's clock, when the backup began. */
   readonly createdMs: number;
   /** The backup has every commit up to the end of this millisecond. */
@@ -66,11 +71,21 @@ export function bytesOfBackup({ parts }: ManifestBody): number {
   return parts.reduce((sum, { bytes }) => sum + bytes, 0);
 }
 
-/** The fields in a fixed order: the checksum does not depend on how the file is laid out. */
-function canonical(body: ManifestBody): ManifestBody & { readonly format: number } {
+export function formatOf({ keySpaces }: ManifestBody): number {
+  return keySpaces.length === 0 ? 1 : 2;
+}
+
+/** The hash pool, and the partitions that splits have made. */
+export function partitionCountOf({ partitions, keySpaces }: ManifestBody): number {
+  return keySpaces.reduce((sum, { splitKeys }) => sum + splitKeys.length, partitions);
+}
+
+/** The fields of the file in a fixed order: the checksum does not depend on how the file is laid out. */
+function canonical(body: ManifestBody): Omit<ManifestBody, 'keySpaces'> & { readonly format: number } {
+  const keySpaces = body.keySpaces.map(({ name, splitKeys }) => ({ name, splitKeys }));
   const { id, parent, requested, substitution, cluster, clusterId, node, partitions } = body;
   return {
-    format: BACKUP_FORMAT,
+    format: formatOf(body),
     id,
     parent: parent && { id: parent.id, checksum: parent.checksum },
     requested,
@@ -79,6 +94,7 @@ function canonical(body: ManifestBody): ManifestBody & { readonly format: number
     clusterId,
     node,
     partitions,
+    ...(keySpaces.length === 0 ? {} : { keySpaces }),
     createdMs: body.createdMs,
     timeMs: body.timeMs,
     keys: body.keys,
@@ -88,7 +104,7 @@ function canonical(body: ManifestBody): ManifestBody & { readonly format: number
 
 export function withChecksum(body: ManifestBody): Manifest {
   const fields = canonical(body);
-  return { ...fields, checksum: sha256(utf8Bytes(JSON.stringify(fields))) };
+  return { ...fields, keySpaces: body.keySpaces, checksum: sha256(utf8Bytes(JSON.stringify(fields))) };
 }
 
 /** @param key with it the manifest is signed. */
@@ -105,19 +121,21 @@ export function encodeManifest(manifest: Manifest, key: Uint8Array | undefined):
 export function parseManifest(id: string, text: string, key: Uint8Array | undefined): Manifest {
   const corrupt = (what: string): BackupError =>
     new BackupError('CorruptArtifact', `${manifestName(id)} ${what}`);
-  const found = objectIn(text);
-  if (found === undefined) throw corrupt('is cut short, or is no JSON');
-  const { format, checksum, signature } = found;
-  if (format !== BACKUP_FORMAT) {
+  const fields = objectIn(text);
+  if (fields === undefined) throw corrupt('is cut short, or is no JSON');
+  const { format, checksum, signature } = fields;
+  if (format !== 1 && format !== 2) {
     const message = isWhole(format)
-      ? `the backup ${id} has format ${format}, but this program reads format ${BACKUP_FORMAT}: use the version that wrote it`
+      ? `the backup ${id} has format ${format}, but this program reads formats 1 and ${BACKUP_FORMAT}: use the version that wrote it`
       : `${manifestName(id)} is no manifest of a Wavetank backup`;
     throw new BackupError('UnsupportedFormat', message);
   }
+  const found: Fields = { keySpaces: [], ...fields };
   const wrong = Object.entries(FIELDS).find(([name, isValid]) => !isValid(found[name]));
   if (wrong !== undefined) throw corrupt(`has no valid "${wrong[0]}"`);
   const manifest = withChecksum(found as unknown as ManifestBody);
-  if (manifest.checksum !== checksum) throw corrupt('was changed: its checksum does not match');
+  if (manifest.checksum !== checksum || formatOf(manifest) !== format)
+    throw corrupt('was changed: its checksum does not match');
   if (manifest.id !== id) throw corrupt(`is that of the backup ${manifest.id}: give its folder that name`);
   if (key === undefined) return manifest;
   if (typeof signature !== 'string') throw corrupt('is not signed, but a backup key is set');
@@ -150,6 +168,9 @@ const isDigest = (value: unknown): boolean => isText(value) && DIGEST.test(value
 /** Up to the end of what a date can be. */
 const isTime = (value: unknown): boolean => isWhole(value) && value <= 8.64e15;
 
+const isAscending = (value: unknown): boolean =>
+  Array.isArray(value) && value.every((text, i) => isText(text) && text > (i === 0 ? '' : value[i - 1]));
+
 const FIELDS: Readonly<Record<keyof ManifestBody, (value: unknown) => boolean>> = {
   id: isId,
   parent: (value) => value === null || (isObject(value) && isId(value['id']) && isDigest(value['checksum'])),
@@ -159,6 +180,10 @@ const FIELDS: Readonly<Record<keyof ManifestBody, (value: unknown) => boolean>> 
   clusterId: isText,
   node: isWhole,
   partitions: (value) => isWhole(value) && value > 0,
+  keySpaces: (value) =>
+    Array.isArray(value) &&
+    value.every((space) => isObject(space) && isAscending(space['splitKeys'])) &&
+    isAscending(value.map((space: Fields) => space['name'])),
   createdMs: isTime,
   timeMs: isTime,
   keys: isWhole,

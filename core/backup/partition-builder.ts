@@ -19,6 +19,7 @@ import type { LockEntry } from '../partition/lock-entry.js';
 import { pageName, type PastPage } from '../partition/mvcc/archived-revisions.js';
 import { isLive, pagedAfter } from '../partition/mvcc/key-history.js';
 import { EMPTY_PARTITION, type PartitionState } from '../partition/partition.js';
+import type { Ownership } from '../partition/ranges/ownership.js';
 import type { SequenceEntry } from '../partition/sequence-entry.js';
 import { isReference, keptValue } from '../partition/value-reference.js';
 import { encodeVersions } from '../wire/records/archived-revisions.js';
@@ -46,8 +47,13 @@ export interface PartitionBuilder {
   readonly written: { values: number; past: number; leaves: number };
   /** See `Paged.saved`. */
   saved: number;
+  readonly unwritten: Unwritten;
+}
+
+/** The records that wait for the next write. Builders that are open at the same time share them. */
+export interface Unwritten {
   readonly changes: StorageChange<Stored>[];
-  changedBytes: number;
+  bytes: number;
 }
 
 /** Entries in ascending order: pages, and then a leaf that is not full yet. */
@@ -62,7 +68,7 @@ function emptyRun<V>(): Run<V> {
   return { pages: [], keys: [], values: [], weight: 0 };
 }
 
-export function startPartition(group: GroupId, at: Timestamp): PartitionBuilder {
+export function startPartition(group: GroupId, at: Timestamp, unwritten: Unwritten): PartitionBuilder {
   return {
     group,
     at,
@@ -73,8 +79,7 @@ export function startPartition(group: GroupId, at: Timestamp): PartitionBuilder 
     sequences: emptyOrderedMap(),
     written: { values: 0, past: 0, leaves: 0 },
     saved: 0,
-    changes: [],
-    changedBytes: 0,
+    unwritten,
   };
 }
 
@@ -125,8 +130,12 @@ export function addSequence(builder: PartitionBuilder, entry: SequenceEntry): vo
   builder.sequences = mapSet(builder.sequences, entry.record.name, entry);
 }
 
-export function* endPartition(builder: PartitionBuilder, voters: readonly NodeId[]): Task<void> {
-  const { group, at, locks, sequences, written, saved } = builder;
+export function* endPartition(
+  builder: PartitionBuilder,
+  voters: readonly NodeId[],
+  ownership: Ownership | undefined,
+): Task<void> {
+  const { group, at, locks, sequences, written, saved, unwritten } = builder;
   const runs = [...builder.past].sort(([a], [b]) => a - b).map(([, run]) => run);
   // A separated value is named by the index of its entry, so the log continues after the last name.
   const applied = logIndex(Math.max(1, written.values));
@@ -141,9 +150,11 @@ export function* endPartition(builder: PartitionBuilder, voters: readonly NodeId
     digest: mixNumber(0, applied),
     ...(written.past === 0 ? {} : { past: { pages: mapOf(runs), written: written.past } }),
     ...(written.leaves === 0 ? {} : { paged: { written: written.leaves, saved } }),
+    ...(ownership === undefined ? {} : { ownership }),
   };
+  unwritten.bytes = 0;
   for (const { changes } of snapshotChanges(group, state, voters))
-    yield { type: 'Write', changes: [...builder.changes.splice(0), ...changes] };
+    yield { type: 'Write', changes: [...unwritten.changes.splice(0), ...changes] };
 }
 
 function mapOf<V>(runs: readonly Run<V>[]): OrderedMap<V> {
@@ -174,10 +185,10 @@ function* append<V>(
   }
 }
 
-function* store(builder: PartitionBuilder, index: LogIndex, bytes: Uint8Array): Task<void> {
-  builder.changes.push(putValue(builder.group, 0, index, bytes));
-  builder.changedBytes += bytes.length;
-  if (builder.changedBytes < WRITE_BYTES) return;
-  builder.changedBytes = 0;
-  yield { type: 'Write', changes: builder.changes.splice(0) };
+function* store({ group, unwritten }: PartitionBuilder, index: LogIndex, bytes: Uint8Array): Task<void> {
+  unwritten.changes.push(putValue(group, 0, index, bytes));
+  unwritten.bytes += bytes.length;
+  if (unwritten.bytes < WRITE_BYTES) return;
+  unwritten.bytes = 0;
+  yield { type: 'Write', changes: unwritten.changes.splice(0) };
 }

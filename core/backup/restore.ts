@@ -13,16 +13,10 @@ import type { SequenceEntry } from '../partition/sequence-entry.js';
 import { withoutLaterExpiry } from './capture.js';
 import { leafOf, type Chain } from './catalog.js';
 import { endOfMillisecond } from './cut.js';
+import { newLayout } from './layout.js';
+import { builderOf, endHashed, startHashed, startLayout, writeMap } from './layout-builder.js';
 import { BackupError } from './outcome.js';
-import {
-  addLock,
-  addSequence,
-  addVersion,
-  endKey,
-  endPartition,
-  startPartition,
-  type PartitionBuilder,
-} from './partition-builder.js';
+import { addLock, addSequence, addVersion, endKey, type PartitionBuilder } from './partition-builder.js';
 import { placeOf, readRecord, startReading, type PartReader } from './parts.js';
 import type { KeyRecord } from './records.js';
 import { sequenceAt } from './sequence-at.js';
@@ -45,6 +39,9 @@ export interface RestoreCounts {
   versions: number;
   locks: number;
   sequences: number;
+  /** Of all registered key spaces; and the partitions that the ranges add to the hash pool. */
+  ranges: number;
+  splits: number;
 }
 
 interface Merge {
@@ -77,20 +74,26 @@ export function* restoreChain(plan: RestorePlan): Task<RestoreCounts> {
     at: endOfMillisecond(timeMs),
     readers: chain.map(startReading),
     covering: chain.findIndex((link) => link.timeMs >= timeMs),
-    counts: { keys: 0, versions: 0, locks: 0, sequences: 0 },
+    counts: { keys: 0, versions: 0, locks: 0, sequences: 0, ranges: 0, splits: 0 },
   };
   for (const reader of merge.readers) yield* readRecord(reader);
+  const layout = newLayout(chain[0].partitions, chain[merge.covering]?.keySpaces ?? []);
+  merge.counts.ranges = [...layout.spaces.values()].flat().length;
+  merge.counts.splits = merge.counts.ranges - layout.spaces.size;
+  const cluster = startLayout(layout, merge.at, voters);
   for (let group = 1; group <= chain[0].partitions; group += 1) {
-    const builder = startPartition(groupId(group), merge.at);
+    const hashed = startHashed(cluster, groupId(group));
     // Each reader is at the record of this partition.
     for (const reader of merge.readers) yield* readRecord(reader);
     for (let links = nextLinks(merge); links.length > 0; links = nextLinks(merge)) {
       const { record } = merge.readers[links[0] as number] as PartReader;
-      if (record?.type === 'Key') yield* mergeKey(merge, builder, record.name, links);
-      else yield* mergeOther(merge, builder, links);
+      if (record?.type === 'Key')
+        yield* mergeKey(merge, yield* builderOf(hashed, record.name), record.name, links);
+      else yield* mergeOther(merge, hashed.home, links);
     }
-    yield* endPartition(builder, voters);
+    yield* endHashed(hashed);
   }
+  yield* writeMap(cluster);
   return merge.counts;
 }
 

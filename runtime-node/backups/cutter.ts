@@ -7,6 +7,7 @@ import {
   BackupError,
   cutTimedOut,
   followCut,
+  needsLease,
   requestsOfCut,
   startCut,
   type Cut,
@@ -14,15 +15,19 @@ import {
   type Images,
 } from '../../core/backup/index.js';
 import type { ClientAnswer, ClientCall, Clocks, NodeMachine, NodeState, Stored } from '../../core/index.js';
+import { nodeId } from '../../core/machine/units.js';
 import { timeOfTurn } from '../../core/node/turn.js';
 import { machineSenses } from '../host/senses.js';
 import type { PinnedStorage, Storage } from '../storage/open.js';
 import { reasonOf } from '../storage/trouble.js';
+import { createLease } from './lease.js';
 import type { Surroundings } from './run-task.js';
 import { cancelled } from './store.js';
 
 export interface CutNode {
+  readonly node: number;
   readonly partitions: number;
+  readonly tuning?: { readonly meta?: boolean } | undefined;
   readonly storage: Pick<Storage<Stored>, 'pin'>;
   /** Rejects with `HostStopped` when there will be no answer. */
   request(call: ClientCall): Promise<ClientAnswer>;
@@ -49,26 +54,36 @@ const MOST_REQUESTS = 64;
 
 export function createCutter(node: CutNode, timeoutMs: number): Cutter {
   const senses = machineSenses();
+  const lease = createLease(node);
+  const options = { partitions: node.partitions, readsMap: node.tuning?.meta !== false };
   let state: NodeState | undefined;
   let now: Clocks | undefined;
   let cut: Cut | undefined;
 
   async function complete(own: Cut, signal: AbortSignal): Promise<Images> {
-    const deadline = performance.now() + timeoutMs;
+    let deadline = performance.now() + timeoutMs;
+    const received = new Map<number, number>();
     const asking = new Set<number>();
     while (own.images === undefined) {
       if (signal.aborted) throw cancelled(signal);
+      if (needsLease(own)) lease.hold(own.state.identity?.member ?? nodeId(node.node));
+      // Replicas that this node lacks may take long to come. The time counts from the last progress of their transfer.
+      for (const { group, chunks } of own.state.receiving) {
+        if (chunks <= (received.get(group) ?? -1)) continue;
+        received.set(group, chunks);
+        deadline = performance.now() + timeoutMs;
+      }
       if (performance.now() > deadline) throw cutTimedOut(own, timeoutMs);
-      for (const operation of requestsOfCut(own)) {
-        if (asking.has(operation.group) || asking.size === MOST_REQUESTS) continue;
-        asking.add(operation.group);
-        const done = (): void => void asking.delete(operation.group);
+      for (const request of requestsOfCut(own)) {
+        if (asking.has(request.group) || asking.size === MOST_REQUESTS) continue;
+        asking.add(request.group);
+        const done = (): void => void asking.delete(request.group);
         const answered = (answer: ClientAnswer): void => {
-          if (cut === own) answerCut(own, operation, answer);
+          if (cut === own) answerCut(own, request, answer);
           if (answer.reason === undefined) done();
           else setTimeout(done, ASK_AGAIN_MS).unref();
         };
-        node.request({ operation }).then(answered).catch(done);
+        node.request(request.call).then(answered).catch(done);
       }
       await sleep(LOOK_EVERY_MS);
     }
@@ -109,8 +124,8 @@ export function createCutter(node: CutNode, timeoutMs: number): Cutter {
         return record?.type === 'Value' ? record.bytes : undefined;
       };
       try {
-        cut = startCut(state, now, node.partitions, (image) => all.push((pins[image] = node.storage.pin())));
-        const images = await complete(cut, signal);
+        cut = startCut(state, now, options, (image) => all.push((pins[image] = node.storage.pin())));
+        const images = await complete(cut, signal).finally(lease.release);
         return await use(images, load);
       } finally {
         cut = undefined;

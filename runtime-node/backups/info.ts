@@ -1,12 +1,13 @@
 /** Backups as Kahuna's clients know them (REST specification, section 12), with four more fields at the end. */
 
 import {
-  BACKUP_FORMAT,
   BackupError,
   bytesOfBackup,
   endOfMillisecond,
+  formatOf,
   isOfCluster,
   manifestsIn,
+  partitionCountOf,
   tryChain,
   type Catalog,
   type CatalogEntry,
@@ -53,11 +54,11 @@ export function infoOf(manifest: Manifest, start: number | BackupError, own?: Cl
   const isInvalid = start instanceof BackupError;
   return {
     backupId: id,
-    formatVersion: BACKUP_FORMAT,
+    formatVersion: formatOf(manifest),
     type: typeOf(manifest),
     createdAtUtc: new Date(manifest.createdMs).toISOString(),
     parentBackupId: parent?.id ?? null,
-    partitionCount: manifest.partitions,
+    partitionCount: partitionCountOf(manifest),
     clusterId: manifest.clusterId === '' ? null : manifest.clusterId,
     coordinatorNode: `node-${manifest.node}`,
     clusterSnapshotNode: at.node,

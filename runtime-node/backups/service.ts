@@ -62,7 +62,6 @@ export interface RestoreAnswer {
 
 export interface BackupNode extends CutNode {
   readonly cluster: string;
-  readonly node: number;
   readonly dataFolder: string;
   readonly log: Log;
 }
@@ -170,7 +169,7 @@ export async function createBackupService(options: BackupOptions, node: BackupNo
     log.info({ event: 'backup-restored', backup: id, target }, `restored the backup ${id} into ${target}`);
     return {
       targetDir: target,
-      partitionsRestored: restored.partitions,
+      partitionsRestored: restored.partitions + restored.splits,
       entriesApplied: restored.versions,
       lastAppliedPhysicalMs: restored.timeMs,
       chain: infosOfChain(chain),

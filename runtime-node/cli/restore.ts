@@ -110,7 +110,7 @@ function requestOf(flags: Flags, command: Command): Omit<RestoreRequest, 'chain'
 }
 
 function describe(restored: Restored, id: string, { to, nodes, id: node }: Flags): string {
-  const { cluster, partitions, timeMs, keys, sequences } = restored;
+  const { cluster, partitions, timeMs, keys, sequences, ranges, splits } = restored;
   const same = [
     '--cluster',
     cluster,
@@ -122,6 +122,9 @@ function describe(restored: Restored, id: string, { to, nodes, id: node }: Flags
   const up = shellLine(['up', '--data', to, '--nodes', `${nodes}`, ...same]);
   const lines = [
     `restored ${count(keys, 'key')} and ${count(sequences, 'sequence')} as of ${new Date(timeMs).toISOString()} from the backup ${id}`,
+    ...(ranges === 0
+      ? []
+      : [`It has ${count(ranges, 'range')} in ${count(ranges - splits, 'registered key space')}.`]),
     ...(node === undefined && nodes % 2 === 1 ? ['Start the cluster on this machine:', `  ${up}`] : []),
     node === undefined
       ? 'To run it elsewhere, move each folder to its machine, and start its node like this:'

@@ -13,7 +13,7 @@ import {
   followCut,
   isBehind,
   manifestName,
-  partitionOf,
+  needsLease,
   requestsOfCut,
   startCut,
   type Cut,
@@ -22,7 +22,9 @@ import {
 } from '../../core/backup/index.js';
 import { hexadecimal } from '../../core/collections/hexadecimal.js';
 import {
-  groupId,
+  META_GROUP,
+  radixForEach,
+  radixGet,
   revision,
   SetFlag,
   type ClientAnswer,
@@ -31,6 +33,8 @@ import {
   type NodeState,
   type Operation,
 } from '../../core/index.js';
+import { backupLearnerWrite } from '../../core/placement/backup-learners.js';
+import { headOf, mapIn, partitionsOf, rangesOf } from '../../core/placement/partition-map.js';
 import type { NodeObserver } from '../check/node-rules.js';
 import type { Reference } from '../check/reference.js';
 import type { NodeWorld } from '../key-value/replicas.js';
@@ -61,11 +65,14 @@ interface Attempt {
   readonly askAgainUs: Map<number, number>;
   readonly giveUpUs: number;
   readonly isLast: boolean;
+  /** When the lease is renewed; 0 while it was not taken. */
+  renewUs: number;
 }
 
 const MS = 1_000;
 const ASK_AGAIN_MS = 500;
 const CUT_TIMEOUT_MS = 8_000;
+const LEASE_MS = 4_000;
 const BACKUPS_PER_RUN = 20;
 const OWN_KEYS = 4;
 const CLUSTER = 'simulated';
@@ -101,13 +108,22 @@ export function createBackupOperator(
     const now = node && clocks.get(node.id);
     if (node?.state === undefined || now === undefined) return rest();
     const host = memoryHost(files);
-    const cut = startCut(node.state, now, partitions, (image) => {
+    const cut = startCut(node.state, now, { partitions, readsMap: false }, (image) => {
       host.pins[image] = new Map(nodeOf(world, node.id).disk.durable);
     });
-    const committed = references.map((reference) => (reference?.effects.length ?? 1) - 1);
+    const committed = Array.from(references, (reference) => (reference?.effects.length ?? 1) - 1);
     // Slow disks and links stay slow after the faults.
     const giveUpUs = world.nowUs + (world.calm ? 4 : 1) * CUT_TIMEOUT_MS * MS;
-    attempt = { node: node.id, cut, host, committed, askAgainUs: new Map(), giveUpUs, isLast: world.calm };
+    attempt = {
+      node: node.id,
+      cut,
+      host,
+      committed,
+      askAgainUs: new Map(),
+      giveUpUs,
+      isLast: world.calm,
+      renewUs: 0,
+    };
     poll(attempt, 0);
   }
 
@@ -116,16 +132,25 @@ export function createBackupOperator(
     const { node, cut, askAgainUs } = own;
     if (attempt !== own || (cut.images === undefined && world.nowUs > own.giveUpUs)) return rest();
     if (cut.images !== undefined) return capture(own, cut.images);
-    for (const operation of requestsOfCut(cut)) {
-      if (world.nowUs < (askAgainUs.get(operation.group) ?? 0)) continue;
-      askAgainUs.set(operation.group, world.nowUs + ASK_AGAIN_MS * MS);
-      ask(world, node, { operation }, (answer) => {
-        if (answer.reason === undefined) askAgainUs.delete(operation.group);
-        if (attempt === own) answerCut(cut, operation, answer as ClientAnswer);
+    for (const request of requestsOfCut(cut)) {
+      if (world.nowUs < (askAgainUs.get(request.group) ?? 0)) continue;
+      askAgainUs.set(request.group, world.nowUs + ASK_AGAIN_MS * MS);
+      ask(world, node, request.call, (answer) => {
+        if (answer.reason === undefined) askAgainUs.delete(request.group);
+        if (attempt === own) answerCut(cut, request, answer as ClientAnswer);
       });
+    }
+    if (needsLease(cut) && world.nowUs >= own.renewUs) {
+      own.renewUs = world.nowUs + (LEASE_MS / 4) * MS;
+      writeLease(own, LEASE_MS);
     }
     if (!world.calm) ask(world, node, { operation: drawWrite() }, () => undefined);
     later(1 + below(2 + ((round * round) >>> 2)), () => poll(own, round + 1));
+  }
+
+  function writeLease({ node, cut }: Attempt, leaseMs?: number): void {
+    const operation = backupLearnerWrite(cut.state.identity?.member ?? node, leaseMs);
+    ask(world, node, { operation, isInternal: true }, () => undefined);
   }
 
   function drawWrite(): Operation {
@@ -142,6 +167,7 @@ export function createBackupOperator(
   }
 
   function capture(own: Attempt, images: Images): void {
+    if (own.renewUs > 0) writeLease(own);
     const identity = { cluster: CLUSTER, clusterId: images.after.identity?.cluster ?? '' };
     const choice = below(4) === 0 ? undefined : chooseParent(catalogOf(files), identity, undefined);
     if (choice?.parent !== undefined && isBehind(images, choice.parent.timeMs))
@@ -177,11 +203,17 @@ export function createBackupOperator(
 
   function publish({ committed, isLast }: Attempt, images: Images, manifest: Manifest): void {
     files.set(manifestName(manifest.id), encodeManifest(manifest, undefined));
-    const indexes = (state: NodeState): readonly number[] =>
-      Array.from({ length: partitions + 1 }, (_, group) =>
-        group === 0 ? 0 : partitionOf(state, groupId(group)).applied,
-      );
-    taken.push({ manifest, committed, before: indexes(images.before), after: indexes(images.after) });
+    const { before, after } = images;
+    const map = mapIn(partitions, radixGet(after.groups, META_GROUP)?.partition);
+    taken.push({
+      manifest,
+      committed,
+      before: indexesOf(before),
+      after: indexesOf(after),
+      ranges: rangesOf(map),
+    });
+    if (headOf(map).move !== undefined) desk.reach('backup during a move');
+    if (partitionsOf(map).length > partitions) desk.reach('backup of split ranges');
     desk.reach(manifest.parent === null ? 'full backup' : 'incremental backup');
     if (images.late.size > 0) desk.reach('key changed during a cut');
     isDone = isLast;
@@ -212,4 +244,11 @@ export function createBackupOperator(
     unfinished: () => Number(!isDone),
     check: () => checkBackups({ files, taken, references, below, reach: (feature) => desk.reach(feature) }),
   };
+}
+
+/** By group: what the node has applied. */
+function indexesOf({ groups }: NodeState): readonly number[] {
+  const indexes: number[] = [];
+  radixForEach(groups, ({ partition }, group) => void (indexes[group] = partition.applied));
+  return indexes;
 }

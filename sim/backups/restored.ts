@@ -4,7 +4,7 @@ import { foundingIdentity, partitionOf, restoreChain, type RestorePlan } from '.
 import {
   createNode,
   DEFAULT_NODE_OPTIONS,
-  groupId,
+  META_GROUP,
   isReference,
   isValueOf,
   mapForEach,
@@ -13,6 +13,7 @@ import {
   wallMs,
   writeNumber,
   forEachPageOf,
+  type GroupId,
   type KeyEntry,
   type KeyVersion,
   type NodeId,
@@ -20,6 +21,7 @@ import {
   type Value,
   type ValueReference,
 } from '../../core/index.js';
+import { mapIn, partitionsOf, type PartitionMap } from '../../core/placement/partition-map.js';
 import { decodeVersions } from '../../core/wire/records/archived-revisions.js';
 import { createKeyPages } from '../check/key-pages.js';
 import { applyWrite, bootRecords } from '../world/disk.js';
@@ -37,8 +39,14 @@ export interface RestoredKey {
   readonly versions: readonly (KeyVersion & { readonly value: Value })[];
 }
 
-/** @returns the partitions, the first at 0. @throws BackupError */
-export function restoreAndStart(files: MemoryHost['files'], plan: RestorePlan): readonly RestoredPartition[] {
+export interface RestoredCluster {
+  readonly map: PartitionMap;
+  /** The data partitions of the map. */
+  readonly partitions: ReadonlyMap<GroupId, RestoredPartition>;
+}
+
+/** @throws BackupError */
+export function restoreAndStart(files: MemoryHost['files'], plan: RestorePlan): RestoredCluster {
   const { voters, chain } = plan;
   const { partitions } = chain[0];
   const node = voters.at(-1) as NodeId;
@@ -57,8 +65,7 @@ export function restoreAndStart(files: MemoryHost['files'], plan: RestorePlan): 
   const changes = [...host.disk.durable].map(([key, value]) => ({ type: 'Put', key, value }) as const);
   pages.note([{ type: 'Persist', write: writeNumber(1), changes }]);
 
-  return Array.from({ length: partitions }, (_, i): RestoredPartition => {
-    const group = groupId(i + 1);
+  const read = (group: GroupId): RestoredPartition => {
     const whole = pages.whole(partitionOf(state, group));
     const bytesOf = (reference: ValueReference): Uint8Array => {
       const record = host.disk.durable.get(valueKey(group, 0, reference.index));
@@ -69,8 +76,8 @@ export function restoreAndStart(files: MemoryHost['files'], plan: RestorePlan): 
     mapForEach(whole.keys, (key, entry) => {
       const archived: KeyVersion[] = [];
       forEachPageOf(whole.past, key, (page) => {
-        const read = decodeVersions(bytesOf(page.versions));
-        if (read.ok) archived.unshift(...read.value);
+        const decoded = decodeVersions(bytesOf(page.versions));
+        if (decoded.ok) archived.unshift(...decoded.value);
       });
       const versions = [entry, ...entry.history, ...archived].map((version) => ({
         ...version,
@@ -79,5 +86,7 @@ export function restoreAndStart(files: MemoryHost['files'], plan: RestorePlan): 
       keys.set(key, { entry, versions });
     });
     return { state: whole, keys };
-  });
+  };
+  const map = mapIn(partitions, partitionOf(state, META_GROUP));
+  return { map, partitions: new Map(partitionsOf(map).map((group) => [group, read(group)])) };
 }

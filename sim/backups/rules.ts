@@ -4,13 +4,31 @@
  */
 
 import { BackupError, chainOf, endOfMillisecond, type Manifest } from '../../core/backup/index.js';
-import { compareTimestamps, mapGet, nodeId, ZERO_TIMESTAMP, type Timestamp } from '../../core/index.js';
+import {
+  compareTimestamps,
+  groupId,
+  mapGet,
+  nodeId,
+  partitionOfKey,
+  ZERO_TIMESTAMP,
+  type Timestamp,
+} from '../../core/index.js';
+import { ownsKey } from '../../core/partition/ranges/ownership.js';
+import { describeSpan, type KeySpan } from '../../core/placement/key-span.js';
+import { rangesOf, type PartitionMap } from '../../core/placement/partition-map.js';
+import { routeKey } from '../../core/placement/routing.js';
 import type { Reference } from '../check/reference.js';
 import type { KeyFact } from '../check/reference/keys.js';
-import { sameBytes, stateAt, type Moment } from '../check/reference/timeline.js';
+import { sameBytes, stateAt } from '../check/reference/timeline.js';
 import { PropertyBroken } from '../world/world.js';
+import { historiesOf, lastWithin, type History, type KeyMoment } from './key-histories.js';
 import { catalogOf, type MemoryHost } from './memory-host.js';
-import { restoreAndStart, type RestoredKey, type RestoredPartition } from './restored.js';
+import {
+  restoreAndStart,
+  type RestoredCluster,
+  type RestoredKey,
+  type RestoredPartition,
+} from './restored.js';
 
 export interface TakenBackup {
   readonly manifest: Manifest;
@@ -18,6 +36,8 @@ export interface TakenBackup {
   readonly committed: readonly number[];
   readonly before: readonly number[];
   readonly after: readonly number[];
+  /** Those of the node's partition map at the second image. */
+  readonly ranges: readonly KeySpan[];
 }
 
 export interface BackupRun {
@@ -28,15 +48,12 @@ export interface BackupRun {
   reach(feature: string): void;
 }
 
-/** One partition of one restore. */
+/** One restore. */
 interface Case {
   readonly backup: TakenBackup;
   readonly at: Timestamp;
-  readonly reference: Reference;
-  readonly restored: RestoredPartition;
+  readonly fail: (property: string, what: string) => never;
 }
-
-type History = readonly Moment<KeyFact>[];
 
 const FENCING_GAP = 1_000;
 
@@ -44,6 +61,7 @@ const FENCING_GAP = 1_000;
 export function checkBackups(run: BackupRun): void {
   const catalog = catalogOf(run.files);
   const references = run.references.slice(1).flatMap((reference) => reference ?? []);
+  const histories = historiesOf(references);
   for (const backup of run.taken) {
     const { id, timeMs: end } = backup.manifest;
     const chain = asProperty(() => chainOf(catalog, id));
@@ -51,9 +69,8 @@ export function checkBackups(run: BackupRun): void {
     for (const timeMs of new Set([end, drawTime(run, references, start, end), start])) {
       const at = endOfMillisecond(timeMs);
       const voters = Array.from({ length: 1 + run.below(5) }, (_, i) => nodeId(i + 1));
-      const mayBeUnknown =
-        timeMs > start && timeMs < end && references.some((each) => losesHistory(each, at));
-      const partitions = asProperty(() => {
+      const mayBeUnknown = timeMs > start && timeMs < end && losesHistory(histories, at);
+      const restored = asProperty(() => {
         try {
           return restoreAndStart(run.files, { chain, timeMs, voters, fencingGap: FENCING_GAP });
         } catch (error) {
@@ -63,10 +80,19 @@ export function checkBackups(run: BackupRun): void {
         }
       });
       if (timeMs > start && timeMs < end)
-        run.reach(`restore to a time${partitions === undefined ? ' refused' : ''}`);
+        run.reach(`restore to a time${restored === undefined ? ' refused' : ''}`);
+      if (restored === undefined) continue;
+      const fail = (property: string, what: string): never => {
+        const which = `the backup ${id} of node ${backup.manifest.node}, restored at ${timeMs} ms`;
+        throw new PropertyBroken(property, `${which}: ${what}`);
+      };
+      const given = { backup, at, fail };
+      checkRanges(given, restored);
+      checkKeys(given, histories, restored);
       for (const reference of references) {
-        const restored = partitions?.[reference.group - 1];
-        if (restored !== undefined) checkPartition({ backup, at, reference, restored });
+        const partition =
+          reference.group <= restored.map.pool && restored.partitions.get(groupId(reference.group));
+        if (partition) checkCounters(given, reference, partition);
       }
     }
   }
@@ -97,8 +123,8 @@ function drawTime(
 }
 
 /** Whether a version is lost that was written after the time, or was the newest then. */
-function losesHistory({ keys }: Reference, at: Timestamp): boolean {
-  return [...keys.values()].some((history) =>
+function losesHistory(histories: ReadonlyMap<string, History>, at: Timestamp): boolean {
+  return [...histories.values()].some((history) =>
     history.some(({ state }) => {
       const superseded = state.before?.fact;
       if (superseded === undefined || !isAfter(state.lastModified, at)) return false;
@@ -108,31 +134,57 @@ function losesHistory({ keys }: Reference, at: Timestamp): boolean {
 }
 
 function mayBeLost(history: History, revision: number): boolean {
-  const { state: last } = history.at(-1) as Moment<KeyFact>;
+  const { state: last } = history.at(-1) as KeyMoment;
   if (revision === last.revision) return false;
   return revision <= last.mayBeGone || !last.kept.some((kept) => kept.revision === revision);
 }
 
-function checkPartition(given: Case): void {
-  const { backup, at, reference, restored } = given;
-  const { group, keys } = reference;
-  const fail = (property: string, what: string): never => {
-    const which = `the backup ${backup.manifest.id} of node ${backup.manifest.node}, restored at ${at.wall} ms`;
-    throw new PropertyBroken(property, `${which}, group ${group}: ${what}`);
-  };
-  for (const key of new Set([...keys.keys(), ...restored.keys.keys()])) {
-    const history = keys.get(key) ?? [];
-    const last = stateAt(keys, key, backup.committed[group] ?? 0);
+/** The new cluster has the same borders, and each key in exactly the partition that serves it. */
+function checkRanges({ backup, at, fail }: Case, { map, partitions }: RestoredCluster): void {
+  const [found, wanted] = [rangesOf(map), backup.ranges].map((ranges) => ranges.map(describeSpan).join(', '));
+  if (at.wall === backup.manifest.timeMs && found !== wanted)
+    fail('restores keep the ranges', `it has the ranges ${found || 'none'}, not ${wanted || 'none'}`);
+  for (const [group, { state, keys }] of partitions) {
+    if (isAfter(at, state.lastModified))
+      fail('restores equal the store', `new writes of group ${group} may be dated before old ones`);
+    for (const key of keys.keys()) {
+      if (routeKey(map, key) !== group || !ownsKey(state, key))
+        fail('restores keep the ranges', `group ${group} has the key "${key}", but does not serve it`);
+      const other = [...partitions].find(([id, each]) => id !== group && isRival(map, id, each, key));
+      if (other !== undefined)
+        fail('restores keep the ranges', `groups ${group} and ${other[0]} serve the key "${key}"`);
+    }
+  }
+}
+
+/** A hashed partition is asked only for the keys that hash to it. */
+function isRival({ pool }: PartitionMap, group: number, { state }: RestoredPartition, key: string): boolean {
+  return (group > pool || group === partitionOfKey(key, pool)) && ownsKey(state, key);
+}
+
+function checkKeys(
+  given: Case,
+  histories: ReadonlyMap<string, History>,
+  { partitions }: RestoredCluster,
+): void {
+  const { backup, fail } = given;
+  const restored = new Map([...partitions.values()].flatMap(({ keys }) => [...keys]));
+  for (const key of new Set([...histories.keys(), ...restored.keys()])) {
+    const history = histories.get(key) ?? [];
+    const last = history[lastWithin(history, backup.committed)]?.state;
     if (last !== undefined && last.lastModified.wall > backup.manifest.timeMs)
       fail(
         'backups have all earlier commits',
         `revision ${last.revision} of "${key}" is later than the backup`,
       );
-    const wrong = wrongKey(given, history, restored.keys.get(key));
+    const wrong = wrongKey(given, history, restored.get(key));
     if (wrong !== undefined) fail('restores equal the store', `the key "${key}" ${wrong}`);
   }
-  if (isAfter(at, restored.state.lastModified))
-    fail('restores equal the store', 'new writes may be dated before old ones');
+}
+
+function checkCounters(given: Case, reference: Reference, restored: RestoredPartition): void {
+  const { backup, fail } = given;
+  const { group } = reference;
   for (const name of reference.locks.keys()) {
     const token = stateAt(reference.locks, name, backup.before[group] ?? 0)?.token;
     const lock = mapGet(restored.state.locks, name);
@@ -144,7 +196,7 @@ function checkPartition(given: Case): void {
       );
   }
   for (const name of reference.sequences.facts.keys()) {
-    const wrong = wrongSequence(given, name);
+    const wrong = wrongSequence(given, reference, restored, name);
     if (wrong !== undefined) fail('restored sequences repeat nothing', `the sequence "${name}" ${wrong}`);
   }
 }
@@ -181,19 +233,16 @@ function wrongKey(given: Case, history: History, found: RestoredKey | undefined)
 }
 
 /** The expiries that a version may have. Only a restore at the backup's own time takes extensions back. */
-function expiriesOf(
-  { backup, at, reference }: Case,
-  history: History,
-  { revision }: KeyFact,
-): readonly Timestamp[] {
+function expiriesOf({ backup, at }: Case, history: History, { revision }: KeyFact): readonly Timestamp[] {
   const all = history.filter(({ state }) => state.revision === revision);
   const armed = all.filter(({ index, state }, i) => i === 0 || state.armedAt === index);
   if (at.wall !== backup.manifest.timeMs) return armed.map(({ state }) => state.expires);
+  const seen = lastWithin(history, backup.before);
   const certain = Math.max(
     0,
-    armed.findLastIndex(({ index }) => index <= (backup.before[reference.group] ?? 0)),
+    armed.findLastIndex((moment) => history.indexOf(moment) <= seen),
   );
-  const mayBeEarly = ({ index, state }: Moment<KeyFact>): boolean =>
+  const mayBeEarly = ({ index, state, reference }: KeyMoment): boolean =>
     state.expires.wall - state.expiresMs <= at.wall || reference.effects[index]?.settled !== undefined;
   return armed
     .filter((moment, i) => i === certain || (i > certain && mayBeEarly(moment)))
@@ -201,7 +250,12 @@ function expiriesOf(
 }
 
 /** Of a sequence that was neither updated nor deleted between the time and the end of the cut. */
-function wrongSequence({ backup, at, reference, restored }: Case, name: string): string | undefined {
+function wrongSequence(
+  { backup, at }: Case,
+  reference: Reference,
+  restored: RestoredPartition,
+  name: string,
+): string | undefined {
   const { facts } = reference.sequences;
   const then = facts
     .get(name)

@@ -48,7 +48,7 @@ function newCut(pins: string[] = []): Cut {
     partitions: 1,
   });
   const { state } = machine.start({ now, entropy: 1, incarnation: 'test', stored: [] });
-  return startCut(state, now, 1, (image) => pins.push(image));
+  return startCut(state, now, { partitions: 1, readsMap: false }, (image) => pins.push(image));
 }
 
 function apply(cut: Cut, operation: Operation, ms = 50): void {
@@ -75,7 +75,7 @@ function answer(cut: Cut, index: number): Operation {
     code: TransactionCode.done,
     servedAt: { group, index: logIndex(index) },
   });
-  return request;
+  return request.call.operation;
 }
 
 function waitsFor(cut: Cut): string {

@@ -57,7 +57,14 @@ export function addBackup(
   for (const record of [{ type: 'Partition', number: 1 } as const, ...records])
     finishTask(host, writeRecord(writer, record));
   finishTask(host, endPart(writer));
-  const plain = { requested: 'Full', substitution: null, node: 1, partitions: 1, keys: 1 } as const;
+  const plain = {
+    requested: 'Full',
+    substitution: null,
+    node: 1,
+    partitions: 1,
+    keySpaces: [],
+    keys: 1,
+  } as const;
   const manifest = withChecksum({
     ...plain,
     ...OWN,

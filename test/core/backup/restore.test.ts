@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 
 import type { BackupRecord } from '../../../core/backup/records.js';
-import { mapGet, nodeId, type SequenceRecord } from '../../../core/index.js';
+import { groupId, mapGet, nodeId, type SequenceRecord } from '../../../core/index.js';
 import { restoreAndStart, type RestoredPartition } from '../../../sim/backups/restored.js';
 import { addBackup, idOf, keyRecords, refusalOf, stamp, version } from './made-up.js';
 
@@ -14,7 +14,9 @@ function restorer(
   const first = addBackup(files, 100, null, full);
   const chain = [first, addBackup(files, 200, first, incremental)] as const;
   return (timeMs) =>
-    restoreAndStart(files, { chain, timeMs, voters: [nodeId(1)], fencingGap: 1_000 })[0] as RestoredPartition;
+    restoreAndStart(files, { chain, timeMs, voters: [nodeId(1)], fencingGap: 1_000 }).partitions.get(
+      groupId(1),
+    ) as RestoredPartition;
 }
 
 const revisions = ({ keys }: RestoredPartition): unknown =>

@@ -214,7 +214,7 @@ describe('a node', () => {
     });
 
     expect(answer.status).toBe(503);
-    expect(await answer.text()).toMatch(/PartitionCaptureFailed.*the leader of partition 1 did not answer/);
+    expect(await answer.text()).toMatch(/PartitionCaptureFailed.*the leader of partition 0 did not answer/);
     expect(await readdir(folder)).toEqual(['data']);
   });
 

@@ -1,0 +1,79 @@
+/** Distributes the keys of a restore over the partitions of the new cluster. They come by hashed partition, and there in ascending order. */
+
+import type { Timestamp } from '../clock/hybrid-clock.js';
+import type { GroupId, NodeId } from '../machine/units.js';
+import { META_GROUP } from '../messages/roster.js';
+import { EMPTY_PARTITION } from '../partition/partition.js';
+import { foundingOwnership, withFoundingMap } from './founding-ranges.js';
+import { snapshotChanges } from './founding.js';
+import { rangeOfKey, rangesByPartition, spacesByHome, type Layout, type PlacedRange } from './layout.js';
+import { endPartition, startPartition, type PartitionBuilder, type Unwritten } from './partition-builder.js';
+import type { Task } from './task.js';
+
+export interface LayoutBuilder {
+  readonly layout: Layout;
+  readonly at: Timestamp;
+  readonly voters: readonly NodeId[];
+  readonly owned: ReturnType<typeof rangesByPartition>;
+  readonly homes: ReturnType<typeof spacesByHome>;
+  readonly unwritten: Unwritten;
+}
+
+/** A hashed partition, and the partitions with the other ranges of its key spaces. */
+export interface HashedBuilder {
+  readonly cluster: LayoutBuilder;
+  readonly home: PartitionBuilder;
+  /** By key space. Only one of its ranges is being built at a time. */
+  readonly spaces: Map<string, { builder: PartitionBuilder; readonly later: PlacedRange[] }>;
+}
+
+export function startLayout(layout: Layout, at: Timestamp, voters: readonly NodeId[]): LayoutBuilder {
+  const unwritten = { changes: [], bytes: 0 };
+  return { layout, at, voters, owned: rangesByPartition(layout), homes: spacesByHome(layout), unwritten };
+}
+
+export function startHashed(cluster: LayoutBuilder, group: GroupId): HashedBuilder {
+  const home = startPartition(group, cluster.at, cluster.unwritten);
+  const spaces: HashedBuilder['spaces'] = new Map();
+  for (const [first, ...later] of cluster.homes.get(group) ?? [])
+    spaces.set((first as PlacedRange).keySpace, { builder: home, later: later.reverse() });
+  return { cluster, home, spaces };
+}
+
+/** The builder of the partition that gets the key. */
+export function* builderOf(hashed: HashedBuilder, key: string): Task<PartitionBuilder> {
+  const range = rangeOfKey(hashed.cluster.layout, key);
+  return range === undefined ? hashed.home : yield* advanceTo(hashed, range.keySpace, range.partition);
+}
+
+export function* endHashed(hashed: HashedBuilder): Task<void> {
+  for (const keySpace of hashed.spaces.keys()) yield* advanceTo(hashed, keySpace, undefined);
+  yield* end(hashed.cluster, hashed.home);
+}
+
+/** Ends the ranges of a space that come before this partition's, also those without keys; all of them without a partition. */
+function* advanceTo(
+  { cluster, home, spaces }: HashedBuilder,
+  keySpace: string,
+  partition: GroupId | undefined,
+): Task<PartitionBuilder> {
+  const space = spaces.get(keySpace);
+  while (space !== undefined && space.builder.group !== partition) {
+    if (space.builder !== home) yield* end(cluster, space.builder);
+    const next = space.later.pop();
+    space.builder = next === undefined ? home : startPartition(next.partition, cluster.at, cluster.unwritten);
+    if (next === undefined) break;
+  }
+  return space?.builder ?? home;
+}
+
+function end({ layout, owned, voters }: LayoutBuilder, builder: PartitionBuilder): Task<void> {
+  const { group } = builder;
+  return endPartition(builder, voters, foundingOwnership(group <= layout.partitions, owned.get(group) ?? []));
+}
+
+/** Group 0 begins empty unless a key space is registered. */
+export function* writeMap({ layout, at, voters }: LayoutBuilder): Task<void> {
+  const meta = withFoundingMap({ ...EMPTY_PARTITION, lastModified: at }, { layout, voters });
+  for (const { changes } of snapshotChanges(META_GROUP, meta, voters)) yield { type: 'Write', changes };
+}
