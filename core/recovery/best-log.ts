@@ -22,6 +22,8 @@ export interface BestLog extends Replica {
   readonly present: readonly NodeId[];
   /** The log has everything that was ever committed. */
   readonly isComplete: boolean;
+  /** No folder has a replica, and the partition may have had data. */
+  readonly isLost: boolean;
 }
 
 interface Replica {
@@ -51,12 +53,14 @@ export function bestLog(group: GroupId, survivors: readonly Survivor[]): BestLog
 
   const { config } = best.raft;
   const isPresent = (voter: NodeId): boolean => survivors.some(({ member }) => member === voter);
+  const isComplete = hasQuorum(config, isPresent) && replicas.every((other) => compareLogs(best, other) >= 0);
   return {
     ...best,
     committed,
     voters: votersOf(config),
     present: votersOf(config).filter(isPresent),
-    isComplete: hasQuorum(config, isPresent) && replicas.every((other) => compareLogs(best, other) >= 0),
+    isComplete,
+    isLost: !isComplete && best.raft.log.lastIndex === 0,
   };
 }
 

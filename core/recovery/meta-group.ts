@@ -1,15 +1,21 @@
 /** What ties the partitions to the old cluster's group 0, and must not reach the new one. */
 
-import { mapDelete } from '../collections/ordered-map.js';
+import { mapDelete, mapForEach } from '../collections/ordered-map.js';
 import { logIndex } from '../machine/units.js';
 import { ROSTER_KEY } from '../messages/roster.js';
+import { MAP_PREFIX } from '../operations/range-command.js';
 import type { PartitionState } from '../partition/partition.js';
 import { EMPTY_RETRY_TABLE } from '../partition/retry-table.js';
+import { BACKUP_LEARNER_KEY_PREFIX } from '../placement/backup-learners.js';
 
-/** Group 0 without the old members, and without the records of the requests that wrote them. Holds stay. */
-export function withoutRoster(meta: PartitionState): PartitionState {
+/** Group 0 without all that names old members, and without the records of the requests that wrote it. Holds stay. */
+export function withoutMembers(meta: PartitionState): PartitionState {
   const retries = { ...EMPTY_RETRY_TABLE, forgotten: meta.retries.forgotten };
-  return { ...meta, keys: mapDelete(meta.keys, ROSTER_KEY), retries };
+  let keys = mapDelete(meta.keys, ROSTER_KEY);
+  mapForEach(meta.keys, (key) => {
+    if (key.startsWith(MAP_PREFIX) || key.startsWith(BACKUP_LEARNER_KEY_PREFIX)) keys = mapDelete(keys, key);
+  });
+  return { ...meta, keys, retries };
 }
 
 /** A floor that follows from lost entries of group 0 would count as newer than the next ones. So it loses its position. */

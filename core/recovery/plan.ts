@@ -1,12 +1,25 @@
 /** From the folders that are left of a cluster to the states with which a new one begins, and a report of what may be lost. */
 
-import { groupId, logIndex, NO_NODE, type GroupId, type LogIndex } from '../machine/units.js';
+import { withFoundingMap } from '../backup/founding-ranges.js';
+import type { Layout } from '../backup/layout.js';
+import { mapGet } from '../collections/ordered-map.js';
+import { logIndex, NO_NODE, type GroupId, type LogIndex, type NodeId } from '../machine/units.js';
 import { nodeOfMember } from '../messages/member-id.js';
+import { META_GROUP } from '../messages/roster.js';
+import {
+  headOf,
+  isRemoved,
+  mapIn,
+  partitionRecords,
+  partitionsOf,
+  type PartitionMap,
+} from '../placement/partition-map.js';
 import { bestLog } from './best-log.js';
 import { skipCounters, type SkippedLock, type SkippedSequence } from './counters.js';
-import { withFloorOf, withoutRoster } from './meta-group.js';
+import { withFloorOf, withoutMembers } from './meta-group.js';
+import { settleRanges, type DamagedRange } from './ranges.js';
 import { replay, type Reading, type Replayed, type ReplayTuning } from './replay.js';
-import { survivorsOf, type Folder } from './survivors.js';
+import { survivorsOf, type Folder, type Survivor } from './survivors.js';
 import { endTransaction, judgeTransactions, type TransactionFate } from './transactions.js';
 
 export interface RecoveryOptions {
@@ -18,8 +31,11 @@ export interface RecoveryOptions {
 }
 
 export interface RecoveryPlan {
-  /** By group, from 0. No transaction is under way in them. */
+  /** In ascending order of groups, from 0. No transaction and no move is under way in them. Group 0 lacks the map: see `statesOf`. */
   readonly partitions: readonly Replayed[];
+  readonly layout: Layout;
+  /** The replication factors that operators have set for single partitions. */
+  readonly factors: ReadonlyMap<GroupId, number>;
   readonly report: RecoveryReport;
 }
 
@@ -32,6 +48,7 @@ export interface RecoveryReport {
     readonly isOlderCopy: boolean;
   }[];
   readonly partitions: readonly PartitionReport[];
+  readonly ranges: readonly DamagedRange[];
   readonly transactions: readonly TransactionFate[];
   readonly locks: readonly SkippedLock[];
   readonly sequences: readonly SkippedSequence[];
@@ -40,6 +57,8 @@ export interface RecoveryReport {
 export interface PartitionReport {
   readonly group: GroupId;
   readonly isComplete: boolean;
+  /** No replica is left. The partition begins empty. */
+  readonly isLost: boolean;
   /** Node ids: the voters, those of them whose current folders are there, and the one whose log is used. */
   readonly voters: readonly number[];
   readonly present: readonly number[];
@@ -56,15 +75,20 @@ export interface PartitionReport {
 /** @throws RecoveryRefused */
 export function* planRecovery(folders: readonly Folder[], options: RecoveryOptions): Reading<RecoveryPlan> {
   const survivors = survivorsOf(folders);
-  const partitions: Replayed[] = [];
-  for (let group = 0; group <= (folders[0] as Folder).partitions; group += 1) {
-    const log = bestLog(groupId(group), survivors);
-    partitions.push(yield* replay(log, log.raft.log.lastIndex, options.tuning));
-  }
+  const replayAll = (group: GroupId): Reading<Replayed> => {
+    const log = bestLog(group, survivors);
+    return replay(log, log.raft.log.lastIndex, options.tuning);
+  };
+  const meta = yield* replayAll(META_GROUP);
+  const map = mapIn((folders[0] as Folder).partitions, meta.state);
+  const found = [meta];
+  for (const group of groupsOf(map, survivors)) found.push(yield* replayAll(group));
+  const partitions = found.filter((partition) => !isUnusedTarget(map, partition, found));
   const transactions = options.isAtomic ? yield* cutBack(partitions) : judgeTransactions(partitions);
   const reports = partitions.map(reportOf);
+  const byGroup = new Map(partitions.map((partition) => [partition.group, partition]));
   for (const fate of transactions) {
-    for (const { group } of fate.parts) yield* endTransaction(partitions[group] as Replayed, fate);
+    for (const { group } of fate.parts) yield* endTransaction(byGroup.get(group) as Replayed, fate);
   }
   const skipped = partitions
     .filter((partition) => !isComplete(partition))
@@ -73,22 +97,56 @@ export function* planRecovery(folders: readonly Folder[], options: RecoveryOptio
       partition.state = counters.state;
       return counters;
     });
-  const [meta, ...others] = partitions as [Replayed, ...Replayed[]];
-  meta.state = withoutRoster(meta.state);
+  const { layout, partitions: others, damaged } = yield* settleRanges(map, partitions.slice(1));
+  meta.state = withoutMembers(meta.state);
   for (const partition of others) partition.state = withFloorOf(meta.state, partition.state);
   const report: RecoveryReport = {
-    isComplete: partitions.every(isComplete),
+    isComplete: partitions.every(isComplete) && damaged.length === 0,
     folders: survivors.map(({ folder: { name, node }, member }) => ({
       name,
       node,
       isOlderCopy: member === NO_NODE,
     })),
     partitions: reports,
+    ranges: damaged,
     transactions,
     locks: skipped.flatMap(({ locks }) => locks),
     sequences: skipped.flatMap(({ sequences }) => sequences),
   };
-  return { partitions, report };
+  const overrides = partitionRecords(map).filter(({ replicationFactor }) => replicationFactor > 0);
+  const factors = new Map(overrides.map(({ id, replicationFactor }) => [id, replicationFactor]));
+  return { partitions: [meta, ...others], layout, factors, report };
+}
+
+/** The partitions of a new cluster with these members, each of which gets a replica of all of them. */
+export function statesOf(
+  { partitions, layout, factors }: RecoveryPlan,
+  voters: readonly NodeId[],
+): readonly Replayed[] {
+  return partitions.map((partition) =>
+    partition.group === META_GROUP
+      ? { ...partition, state: withFoundingMap(partition.state, { layout, voters, factors }) }
+      : partition,
+  );
+}
+
+/** The data partitions of the map, and those that were made after its log ends. */
+function groupsOf(map: PartitionMap, survivors: readonly Survivor[]): readonly GroupId[] {
+  const stored = survivors.flatMap(({ groups }) => [...groups.keys()]);
+  const groups = new Set([
+    ...partitionsOf(map),
+    ...stored.filter((id) => id !== META_GROUP && !isRemoved(map, id)),
+  ]);
+  return [...groups].sort((a, b) => a - b);
+}
+
+/** The new partition of a split has nothing of its own while it is certain that the source still has the keys. */
+function isUnusedTarget(map: PartitionMap, { group }: Replayed, all: readonly Replayed[]): boolean {
+  const { move } = headOf(map);
+  if (move?.kind !== 'split' || move.target !== group) return false;
+  const source = all.find((partition) => partition.group === move.source);
+  const owned = source?.state.ownership && mapGet(source.state.ownership.ranges, move.span.keySpace);
+  return source?.log.isComplete === true && (owned?.move ?? 0) < move.number;
 }
 
 /** Ends logs before the entries that published torn transactions. That can tear others, so it repeats. No log ends before its snapshot. */
@@ -103,9 +161,9 @@ function* cutBack(partitions: Replayed[]): Reading<readonly TransactionFate[]> {
         ends.set(group, Math.min(ends.get(group) ?? Number.POSITIVE_INFINITY, publishedAt - 1));
     }
     if (ends.size === 0) return fates;
-    for (const [group, end] of ends) {
-      const { log, tuning } = partitions[group] as Replayed;
-      partitions[group] = yield* replay(log, logIndex(end), tuning);
+    for (const [place, { group, log, tuning }] of partitions.entries()) {
+      const end = ends.get(group);
+      if (end !== undefined) partitions[place] = yield* replay(log, logIndex(end), tuning);
     }
   }
 }
@@ -119,6 +177,7 @@ function reportOf(partition: Replayed): PartitionReport {
   return {
     group: log.raft.group,
     isComplete: isComplete(partition),
+    isLost: log.isLost,
     voters: log.voters.map(nodeOfMember),
     present: log.present.map(nodeOfMember),
     source: log.survivor.folder.node,

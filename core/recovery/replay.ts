@@ -2,12 +2,19 @@
 
 import { valueKey } from '../actors/background-writer/value-records.js';
 import type { FullTuning } from '../actors/tuning.js';
+import type { Timestamp } from '../clock/hybrid-clock.js';
 import { mapForEach } from '../collections/ordered-map.js';
 import { PageFault, type Page } from '../collections/tree-node.js';
-import { logIndex, type LogIndex } from '../machine/units.js';
+import { logIndex, type GroupId, type LogIndex } from '../machine/units.js';
 import type { Stored } from '../messages/disk.js';
 import { META_GROUP } from '../messages/roster.js';
-import type { Command } from '../operations/command.js';
+import {
+  OWN_REQUEST_ID_PREFIX,
+  type Command,
+  type Operation,
+  type Outcome,
+  type RequestId,
+} from '../operations/command.js';
 import type { Decision, TransactionId } from '../operations/transaction-command.js';
 import { NOTHING_KEPT_APART, type KeptApart } from '../partition/contents.js';
 import { missingForCommand } from '../partition/paging/footprint.js';
@@ -21,6 +28,7 @@ import {
   type TransactionRecord,
 } from '../partition/transactions/write-intents.js';
 import { isValueOf, type ValueReference } from '../partition/value-reference.js';
+import type { KeySpan } from '../placement/key-span.js';
 import { entryAt } from '../raft/log.js';
 import { decodeCommand } from '../wire/index.js';
 import { encodeVersions } from '../wire/records/archived-revisions.js';
@@ -42,6 +50,8 @@ export type Reading<Result> = Generator<ColdRead, Result, Stored | undefined>;
 
 /** A partition that is being rebuilt. */
 export interface Replayed {
+  /** That of the log, unless the recovery has made this partition from a range of another one. */
+  readonly group: GroupId;
   readonly log: BestLog;
   readonly tuning: ReplayTuning;
   /** The last entry of the log that was applied. */
@@ -51,6 +61,8 @@ export interface Replayed {
   readonly written: Map<number, Uint8Array>;
   /** Every transaction that the snapshot or the log mentions, also those that the state has forgotten since. */
   readonly sightings: Map<TransactionId, Sighting>;
+  /** The ranges that the log gives away, each with the last state that had it. */
+  readonly ceded: { readonly span: KeySpan; readonly move: number; readonly state: PartitionState }[];
 }
 
 export interface Sighting {
@@ -66,7 +78,16 @@ export interface Sighting {
 export function* replay(log: BestLog, through: LogIndex, tuning: ReplayTuning): Reading<Replayed> {
   const { raft, survivor } = log;
   const state = raft.snapshot?.state ?? EMPTY_PARTITION;
-  const partition: Replayed = { log, tuning, through, state, written: new Map(), sightings: new Map() };
+  const partition: Replayed = {
+    group: raft.group,
+    log,
+    tuning,
+    through,
+    state,
+    written: new Map(),
+    sightings: new Map(),
+    ceded: [],
+  };
   const see = (name: string): void => void sight(partition, name as TransactionId);
   forEachPrepared(state, see);
   for (const records of [state.transactions.open, state.transactions.closed]) mapForEach(records, see);
@@ -83,35 +104,48 @@ export function* replay(log: BestLog, through: LogIndex, tuning: ReplayTuning): 
     const before = partition.state;
     yield* applyNext(partition, command.value);
     noteTransaction(partition, before, command.value);
+    const { ranges, transfer } = partition.state.ownership ?? {};
+    if (transfer?.phase === 'ceded' && ranges !== before.ownership?.ranges)
+      partition.ceded.push({ span: transfer.span, move: transfer.move, state: before });
   }
   return partition;
 }
 
-/** Applies a command as the next entry. */
-export function* applyNext(partition: Replayed, command: Command): Reading<void> {
-  for (let missing = tryToApply(partition, command); missing.length > 0;) {
-    for (const page of missing) {
-      const bytes = yield* readReference(partition, page);
-      partition.state = withPageLoaded(partition.state, { page, bytes }, 0).contents;
+/** Applies an operation of the recovery as the next entry. @param at its time; that of the partition when absent. */
+export function applyOwn(partition: Replayed, operation: Operation, at?: Timestamp): Reading<Outcome> {
+  const { applied, lastModified } = partition.state;
+  const requestId = `${OWN_REQUEST_ID_PREFIX}recovery-${applied}` as RequestId;
+  return applyNext(partition, { requestId, basis: applied, stampedAt: at ?? lastModified, operation });
+}
+
+function applyNext(partition: Replayed, command: Command): Reading<Outcome> {
+  return withPages(partition, () => tryToApply(partition, command));
+}
+
+/** Repeats the work until the partition's state has all pages that it needs. */
+export function* withPages<Result>(partition: Replayed, work: () => Result): Reading<Result> {
+  for (;;) {
+    let page: Page;
+    try {
+      return work();
+    } catch (error) {
+      if (!(error instanceof PageFault)) throw error;
+      ({ page } = error);
     }
-    missing = tryToApply(partition, command);
+    const bytes = yield* readReference(partition, page);
+    partition.state = withPageLoaded(partition.state, { page, bytes }, 0).contents;
   }
 }
 
-/** @returns the pages that must be loaded first; none if it was applied. */
-function tryToApply(partition: Replayed, command: Command): readonly Page[] {
+/** @throws PageFault; it has changed nothing then. */
+function tryToApply(partition: Replayed, command: Command): Outcome {
   const { state, tuning, written } = partition;
-  const missing = missingForCommand(state, command);
-  if (missing.length > 0) return missing;
+  const [missing] = missingForCommand(state, command);
+  if (missing !== undefined) throw new PageFault(missing);
   const index = logIndex(state.applied + 1);
-  try {
-    const applied = applyCommand(state, index, command, tuning.retryWindow, keptApart(partition));
-    partition.state = takeStalePages(applied.state).contents;
-    for (const { page, bytes } of applied.pages?.written ?? []) written.set(page.versions.index, bytes);
-  } catch (error) {
-    if (error instanceof PageFault) return [error.page];
-    throw error;
-  }
+  const applied = applyCommand(state, index, command, tuning.retryWindow, keptApart(partition));
+  partition.state = takeStalePages(applied.state).contents;
+  for (const { page, bytes } of applied.pages?.written ?? []) written.set(page.versions.index, bytes);
   const { operation } = command;
   if (
     operation.type === 'Set' &&
@@ -119,7 +153,7 @@ function tryToApply(partition: Replayed, command: Command): readonly Page[] {
     operation.value.length >= tuning.separateValuesFrom
   )
     written.set(index, operation.value);
-  return [];
+  return applied.outcome;
 }
 
 function keptApart({ log, tuning: { separateValuesFrom, hotRevisions } }: Replayed): KeptApart {

@@ -8,18 +8,12 @@
 import { compareTimestamps, type Timestamp } from '../clock/hybrid-clock.js';
 import { mapForEach, mapGet, mapSet } from '../collections/ordered-map.js';
 import { logIndex, type GroupId, type LogIndex } from '../machine/units.js';
-import { OWN_REQUEST_ID_PREFIX, type RequestId } from '../operations/command.js';
-import type {
-  Decision,
-  FinishOperation,
-  SettleOperation,
-  TransactionId,
-} from '../operations/transaction-command.js';
+import type { Decision, TransactionId } from '../operations/transaction-command.js';
 import { EMPTY_PARTITION, type PartitionState } from '../partition/partition.js';
 import { decisionOf } from '../partition/transactions/transaction-records.js';
 import { preparedIn } from '../partition/transactions/write-intents.js';
 import { timestampOf } from '../transactions/names.js';
-import { applyNext, type Reading, type Replayed, type Sighting } from './replay.js';
+import { applyOwn, type Reading, type Replayed, type Sighting } from './replay.js';
 
 export interface TransactionFate {
   readonly transaction: TransactionId;
@@ -45,14 +39,14 @@ export interface Part {
   readonly publishedAt: LogIndex;
 }
 
-/** All transactions that are not finished in every partition, in the order of their ids. `partitions` is indexed by group. */
+/** All transactions that are not finished in every partition, in the order of their ids. */
 export function judgeTransactions(partitions: readonly Replayed[]): readonly TransactionFate[] {
   const seenIn = new Map<TransactionId, Replayed[]>();
   for (const partition of partitions) {
     for (const transaction of partition.sightings.keys())
-      seenIn.set(transaction, [...(seenIn.get(transaction) ?? []), partition]);
+      if (seenIn.get(transaction)?.push(partition) === undefined) seenIn.set(transaction, [partition]);
   }
-  const recordsFrom = Math.max(...partitions.map(recordsSince));
+  const recordsFrom = partitions.reduce((latest, each) => Math.max(latest, recordsSince(each)), 0);
   return [...seenIn]
     .flatMap(([transaction, witnesses]) => judge(transaction, witnesses, partitions, recordsFrom) ?? [])
     .sort((a, b) => (a.transaction < b.transaction ? -1 : 1));
@@ -132,7 +126,7 @@ function mayHaveForgotten(sightings: readonly Sighting[], partitions: readonly R
   if (sightings.some(({ record }) => record?.state === 'Undecided')) return false;
   return sightings.some(({ prepared }) => {
     if (prepared === undefined) return false;
-    const { retries, lastModified } = snapshotOf(partitions[prepared.anchor]);
+    const { retries, lastModified } = snapshotOf(partitions.find(({ group }) => group === prepared.anchor));
     return retries.forgotten > 0 && compareTimestamps(lastModified, prepared.preparedAt) >= 0;
   });
 }
@@ -177,9 +171,9 @@ export function* endTransaction(partition: Replayed, fate: TransactionFate): Rea
   const decision: Decision = at !== undefined && isKept ? { type: 'Commit', at } : { type: 'Abort' };
   partition.state = withDecision(partition.state, transaction, decision);
   if (preparedIn(partition.state, transaction) !== undefined)
-    yield* apply(partition, { type: 'Settle', group, transaction, decision }, at);
+    yield* applyOwn(partition, { type: 'Settle', group, transaction, decision }, at);
   if (mapGet(partition.state.transactions.open, transaction) !== undefined)
-    yield* apply(partition, { type: 'Finish', group, transaction }, at);
+    yield* applyOwn(partition, { type: 'Finish', group, transaction }, at);
 }
 
 /** Overwrites the record, if this partition has it. No command may do that. */
@@ -196,14 +190,4 @@ function withDecision(state: PartitionState, transaction: TransactionId, decisio
     ...state,
     transactions: { ...transactions, [map]: mapSet(transactions[map], transaction, decided) },
   };
-}
-
-function apply(
-  partition: Replayed,
-  operation: SettleOperation | FinishOperation,
-  at: Timestamp | undefined,
-): Reading<void> {
-  const { applied, lastModified } = partition.state;
-  const requestId = `${OWN_REQUEST_ID_PREFIX}recovery-${applied}` as RequestId;
-  return applyNext(partition, { requestId, basis: applied, stampedAt: at ?? lastModified, operation });
 }

@@ -25,6 +25,7 @@ interface RecoverFlags {
   readonly cluster?: string;
   readonly skip: number;
   readonly atomic?: boolean;
+  readonly allowLostPartitions?: boolean;
   readonly set: Settings;
   readonly yes?: boolean;
   readonly json?: boolean;
@@ -60,6 +61,10 @@ export function recoverCommand(): Command {
       DEFAULT_SKIP,
     )
     .option('--atomic', 'without a majority: drop the newest entries until no transaction is cut in half')
+    .option(
+      '--allow-lost-partitions',
+      'go on although no folder has a replica of some partitions: they begin empty',
+    )
     .addOption(
       new Option('--set <name=number>', 'the settings of the old nodes, as `serve` had them')
         .env('WAVETANK_SET')
@@ -182,13 +187,19 @@ async function reportAndWrite(recovery: Recovery, flags: RecoverFlags, command: 
     process.stderr.write(
       `warning: ${path} is read-only, so it cannot be locked. Make sure that its node is stopped.\n`,
     );
-  const { reportText } = await import('../recovery/report-text.js');
+  const { lostText, reportText } = await import('../recovery/report-text.js');
   const print = (text: string): void => void (json || process.stdout.write(text));
   print(reportText(recovery.report));
 
-  const isConfirmed = to !== undefined && (flags.yes === true || (!json && (await confirm(to))));
+  const lost = flags.allowLostPartitions === true ? undefined : lostText(recovery.report);
+  const isConfirmed =
+    to !== undefined && lost === undefined && (flags.yes === true || (!json && (await confirm(to))));
   if (to === undefined || peers === undefined || !isConfirmed) {
     if (json) process.stdout.write(`${JSON.stringify(recovery.report)}\n`);
+    if (to !== undefined && lost !== undefined)
+      refuse(
+        `${lost}, so nothing was written. Add the folders of other nodes, restore a backup, or accept the loss with --allow-lost-partitions.`,
+      );
     if (to !== undefined)
       refuse('not confirmed, so nothing was written. Add --yes to go on without the question.');
     return print('\nNothing was changed. Add --to and --peers to make the folders of a new cluster.\n');

@@ -2,7 +2,13 @@
 
 import { join } from 'node:path';
 
-import { planRecovery, type RecoveryOptions, type RecoveryReport } from '../../core/recovery/plan.js';
+import { nodeId } from '../../core/index.js';
+import {
+  planRecovery,
+  statesOf,
+  type RecoveryOptions,
+  type RecoveryReport,
+} from '../../core/recovery/plan.js';
 import { readReference, type Reading } from '../../core/recovery/replay.js';
 import { writeNewCluster } from '../backups/new-cluster.js';
 import { openOldFolder, type OldFolder } from './old-folder.js';
@@ -44,8 +50,8 @@ export async function openRecovery(
       unlocked: folders.filter(({ isLocked }) => !isLocked).map(({ name }) => name),
       async write(target, cluster, voters) {
         const made = await writeNewCluster({ target, cluster, partitions, voters }, async (writer) => {
-          for (const partition of plan.partitions) {
-            await writer.copyState(partition.log.raft.group, partition.state, (reference) =>
+          for (const partition of statesOf(plan, voters.toSorted((a, b) => a - b).map(nodeId))) {
+            await writer.copyState(partition.group, partition.state, (reference) =>
               perform(readReference(partition, reference)),
             );
           }

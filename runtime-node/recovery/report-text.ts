@@ -3,6 +3,7 @@
 import { listed } from '../../core/index.js';
 import type { SkippedLock } from '../../core/recovery/counters.js';
 import type { PartitionReport, RecoveryReport } from '../../core/recovery/plan.js';
+import type { DamagedRange } from '../../core/recovery/ranges.js';
 import type { Part, TransactionFate } from '../../core/recovery/transactions.js';
 import { table } from '../cli/table.js';
 
@@ -23,6 +24,7 @@ export function reportText(report: RecoveryReport): string {
       ['partition', 'voters left', 'log of', 'known committed', 'uncertain', 'newest change', 'result'],
       report.partitions.map(partitionRow),
     ),
+    list('Key ranges whose last owner is lost', report.ranges, rangeText),
     ...transactionSections(report.transactions),
     counterSection('Fencing tokens that lost nodes may have handed out are skipped', report.locks, () => ''),
     counterSection(
@@ -37,6 +39,7 @@ export function reportText(report: RecoveryReport): string {
 
 function partitionRow(partition: PartitionReport): readonly string[] {
   const { group, present, voters, source, committed, last, kept, newestChangeMs, isComplete } = partition;
+  if (partition.isLost) return [String(group), '-', '-', '-', '-', '-', 'LOST: no replica is left'];
   const cut = kept < last ? `; entries ${kept + 1} to ${last} are dropped` : '';
   return [
     String(group),
@@ -47,6 +50,22 @@ function partitionRow(partition: PartitionReport): readonly string[] {
     newestChangeMs === 0 ? '-' : new Date(newestChangeMs).toISOString(),
     (isComplete ? 'complete' : 'later writes may be lost') + cut,
   ];
+}
+
+function rangeText({ keySpace, start, end, result, asOfMs = 0 }: DamagedRange): string {
+  const span = quote(keySpace) + (start && ` from ${quote(start)}`) + (end && ` below ${quote(end)}`);
+  if (result === 'older') return `${span}: as its earlier owner had it at ${new Date(asOfMs).toISOString()}`;
+  return `${span}: ${result === 'lost' ? 'all keys are lost' : 'only the keys that an unfinished move had copied'}`;
+}
+
+/** Undefined unless partitions or key ranges are lost as a whole. */
+export function lostText({ partitions, ranges }: RecoveryReport): string | undefined {
+  const lost = partitions.filter(({ isLost }) => isLost).map(({ group }) => group);
+  if (lost.length > 0)
+    return `no folder has a replica of partition${lost.length === 1 ? '' : 's'} ${listed(lost)}`;
+  return ranges.some(({ result }) => result !== 'older')
+    ? 'no folder has all keys of some key ranges'
+    : undefined;
 }
 
 const FATES: Readonly<Record<TransactionFate['fate'], string>> = {
@@ -104,7 +123,9 @@ function list<Item>(title: string, items: readonly Item[], line: (item: Item) =>
   return `${title} (${items.length}):\n${lines.map((text) => `  ${text}\n`).join('')}`;
 }
 
-function verdict({ isComplete, partitions, transactions }: RecoveryReport): string {
+function verdict(report: RecoveryReport): string {
+  const { isComplete, partitions, transactions } = report;
+  const lost = lostText(report);
   if (isComplete) return 'No acknowledged write is lost: the folders are a majority in every partition.\n';
   const missing = partitions.flatMap(({ voters, present }) =>
     voters.filter((node) => !present.includes(node)),
@@ -115,6 +136,9 @@ function verdict({ isComplete, partitions, transactions }: RecoveryReport): stri
       fate === 'torn' && parts.every(({ state, publishedAt }) => state !== 'published' || publishedAt > 0),
   );
   return [
+    ...(lost === undefined
+      ? []
+      : [`DATA IS LOST: ${lost}. Add the folders of other nodes, or restore a backup.`]),
     'ACKNOWLEDGED WRITES MAY BE LOST: the folders are no majority.' +
       (nodes.length === 0
         ? ''

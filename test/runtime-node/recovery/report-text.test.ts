@@ -5,7 +5,15 @@ import { reportText } from '../../../runtime-node/recovery/report-text.js';
 
 const textOf = (rest: object) =>
   reportText({
-    ...{ isComplete: false, folders: [], partitions: [], transactions: [], locks: [], sequences: [] },
+    ...{
+      isComplete: false,
+      folders: [],
+      partitions: [],
+      ranges: [],
+      transactions: [],
+      locks: [],
+      sequences: [],
+    },
     ...rest,
   } as RecoveryReport);
 
