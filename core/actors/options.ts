@@ -42,8 +42,10 @@ export interface NodeOptions extends NodeTuning {
    * its leaders are spread. The same on every node.
    */
   readonly meta: boolean;
-  /** Number of data partitions; fixed for the cluster's life. They are groups 1 … partitions. */
+  /** Number of hashed partitions; fixed for the cluster's life. They are groups 1 … partitions. Splits create further ones. */
   readonly partitions: number;
+  /** Nodes that may fail together have the same zone. The replicas of a partition go to different zones where possible. */
+  readonly zone?: string;
   /** The user-defined entities that this node hosts; absent for none. */
   readonly entities?: HostedEntities;
   /**
@@ -72,6 +74,17 @@ export function withDefaultTuning(options: NodeOptions): FullNodeOptions {
 export function limitsHistory(options: NodeOptions): boolean {
   return options.persistentRevisionRetentionCount > 0 || options.persistentRevisionRetentionAgeMs > 0;
 }
+
+/** Whether the settings ask for more than a replica of every partition on every node, with leaders by the roster. */
+export function configuresPlacement({
+  replicationFactor,
+  placementRebalancer,
+  leaderBalancer,
+}: FullNodeOptions): boolean {
+  return replicationFactor > 0 || placementRebalancer === 1 || leaderBalancer === 1;
+}
+
+const MAX_ZONE_LENGTH = 100;
 
 /** What is wrong with these options, in words; empty when nothing is. */
 export function checkNodeOptions(given: NodeOptions): readonly string[] {
@@ -108,7 +121,14 @@ export function checkNodeOptions(given: NodeOptions): readonly string[] {
       );
     }
   }
-  const { voters, addresses, meta } = options;
+  const { voters, addresses, meta, zone = '' } = options;
+  if (zone.length > MAX_ZONE_LENGTH)
+    problems.push(`zone must have at most ${MAX_ZONE_LENGTH} characters, but has ${zone.length}`);
+  if (!meta && configuresPlacement(options)) {
+    problems.push(
+      'replicationFactor, placementRebalancer and leaderBalancer need meta: group 0 has the partition map',
+    );
+  }
   const joins = voters.length === 0 && meta;
   if (options.checksIdentity === true) {
     if (!meta) problems.push('checksIdentity needs meta: the roster records whose storage is whose');

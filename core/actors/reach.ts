@@ -13,8 +13,8 @@ import type { PartitionState } from '../partition/partition.js';
 import { hasQuorum, votersOf } from '../raft/configuration.js';
 import type { RaftState } from '../raft/state.js';
 import type { NodeOptions } from './options.js';
-import type { HeardNode, Turn } from './turn.js';
-import { groupBefore, isHosted } from './views.js';
+import type { HeardNode, HostingView, Turn } from './turn.js';
+import { groupBefore, isHosted, isServing } from './views.js';
 
 type Timing = Pick<NodeOptions, 'node' | 'electionTimeoutMs'>;
 
@@ -52,7 +52,15 @@ export function whyCutOff(turn: Turn, group: GroupId): string | undefined {
 /** Why a whole node should be asked nothing that needs a leader; undefined when it can be asked. For health checks and logs. */
 export function whyNotServing(
   options: Timing & Pick<NodeOptions, 'requestTimeoutMs'>,
-  { groups, heard }: { readonly groups: RadixArray<Reached>; readonly heard: readonly HeardNode[] },
+  {
+    groups,
+    heard,
+    hosting,
+  }: {
+    readonly groups: RadixArray<Reached>;
+    readonly heard: readonly HeardNode[];
+    readonly hosting?: HostingView;
+  },
   now: MonotonicMs,
 ): string | undefined {
   const silent = new Set<NodeId>();
@@ -60,6 +68,7 @@ export function whyNotServing(
   const leaderless: GroupId[] = [];
   radixForEach(groups, (group) => {
     const { silenceCountsFrom: from, raft } = group;
+    if (!isServing(hosting, raft)) return;
     const voters = silentVoters(options, heard, group, now);
     for (const voter of voters) silent.add(voter);
     if (voters.length > 0) cutOff.push(raft.group);

@@ -9,7 +9,7 @@ import { added } from '../collections/list.js';
 import type { RadixArray } from '../collections/radix-array.js';
 import type { Bend } from '../machine/bend.js';
 import type { Clocks } from '../machine/machine.js';
-import type { GroupId, MonotonicMs, NodeId, WriteNumber } from '../machine/units.js';
+import type { GroupId, LogIndex, MonotonicMs, NodeId, Term, WriteNumber } from '../machine/units.js';
 import type { ActorMessage } from '../messages/actor-message.js';
 import type { Upgrade } from '../messages/cluster-version.js';
 import type { Tally } from '../messages/node-message.js';
@@ -18,6 +18,8 @@ import type { PartitionState } from '../partition/partition.js';
 import type { RaftState } from '../raft/state.js';
 import type { FullNodeOptions } from './options.js';
 import type { HybridClock, Outbox } from './outbox.js';
+import type { StoredReplica } from '../messages/disk.js';
+import type { LedPartition, LoadReport } from '../messages/placement-messages.js';
 
 export interface Turn {
   readonly options: FullNodeOptions;
@@ -54,6 +56,9 @@ export interface Published {
   readonly writer: WriterView;
   readonly membership: { readonly state: MembershipView };
   readonly identity: { readonly state: IdentityView | undefined };
+  readonly hosting: { readonly state: HostingView | undefined };
+  readonly routing: { readonly state: RoutingView | undefined };
+  readonly placement: { readonly state: PlacementView | undefined };
 }
 
 export interface WriterView {
@@ -109,6 +114,77 @@ export interface MembershipView {
 export interface IdentityView {
   readonly phase: 'seeking' | 'checking' | 'running' | 'refused';
   readonly cluster: string;
+  /** The version of the roster in which this storage began to take part. */
+  readonly since: number;
+}
+
+export interface HostingView {
+  /** The replicas that the partition map has created or taken away on this node, by group. */
+  readonly replicas: RadixArray<ReplicaView>;
+  /** For each partition whose replicas the map names: whether this node is to be one of them. */
+  readonly placed: RadixArray<boolean>;
+  /** See `placement/backup-learners.ts`. */
+  readonly backupLearners: readonly NodeId[];
+}
+
+export interface ReplicaView {
+  readonly record: StoredReplica;
+  /** While it is purged: what a new replica continues with, and the write that removes the old one. */
+  readonly purge?: {
+    readonly term: Term;
+    readonly vote: NodeId;
+    readonly nextSnapshot: number;
+    readonly write: WriteNumber;
+  };
+}
+
+export interface RoutingView {
+  readonly routes: RadixArray<Route>;
+}
+
+/** What this node knows of a partition that it does not host (`routing/routing.ts`). */
+export interface Route {
+  /** The node that last said that it leads, and in which term; 0 for none. */
+  readonly leader: NodeId;
+  readonly term: Term;
+  /** The highest index that a leader has reported as applied. */
+  readonly applied: LogIndex;
+  /** When the leader last answered. */
+  readonly confirmedAt: MonotonicMs | undefined;
+  /** The replica that last answered, for stale reads; 0 for none. */
+  readonly replica: NodeId;
+  /** When it was last needed, to within a heartbeat interval; undefined while it is not kept up to date. */
+  readonly usedAt: MonotonicMs | undefined;
+  /** Questions since the last answer of a leader. */
+  readonly unanswered: number;
+}
+
+export interface PlacementView {
+  /** Only on the leader of group 0. */
+  readonly survey: SurveyView | undefined;
+}
+
+export interface SurveyView {
+  readonly nodes: readonly NodeLoad[];
+  readonly loads: RadixArray<PartitionLoad>;
+  /** When the record of each partition was last seen to change. */
+  readonly changedAt: RadixArray<MonotonicMs>;
+  /** The members that hand over their replicas, and when they cease to. */
+  readonly drain: { readonly members: readonly NodeId[]; readonly until: MonotonicMs } | undefined;
+}
+
+export interface NodeLoad extends Pick<LoadReport, 'zone' | 'diskBytes' | 'freeDiskBytes'> {
+  readonly node: NodeId;
+  readonly firstAskedAt: MonotonicMs;
+  readonly reportedAt: MonotonicMs | undefined;
+}
+
+export interface PartitionLoad extends LedPartition {
+  readonly leader: NodeId;
+  readonly reportedAt: MonotonicMs;
+  readonly writesPerSecond: number;
+  /** The report from which the next rate is measured. */
+  readonly sample: { readonly at: MonotonicMs; readonly commit: LogIndex };
 }
 
 /** When another node was last heard, to within a heartbeat interval, so that not every message changes it. */

@@ -5,7 +5,8 @@ import { present } from '../machine/assert.js';
 import { logIndex, NO_NODE, type GroupId, type LogIndex, type NodeId } from '../machine/units.js';
 import { foundingRoster, memberOf, META_GROUP, rosterVoters, type Roster } from '../messages/roster.js';
 import type { RaftState } from '../raft/state.js';
-import type { GroupView, StoredView, Turn } from './turn.js';
+import { hasVote } from '../raft/configuration.js';
+import { send, type GroupView, type HostingView, type Route, type StoredView, type Turn } from './turn.js';
 import { mapIn, type PartitionMap } from '../placement/partition-map.js';
 
 /** The group as it is now, if this turn has opened it. */
@@ -42,12 +43,14 @@ export function forEachGroup(turn: Turn, visit: (group: GroupView, id: GroupId) 
 
 /** The leader of a group as this node knows it now; 0 when it knows none. */
 export function leaderOf(turn: Turn, group: GroupId): NodeId {
-  return isHosted(turn, group) ? groupView(turn, group).raft.leader : NO_NODE;
+  return isHosted(turn, group)
+    ? groupView(turn, group).raft.leader
+    : (confirmedRoute(turn, group)?.leader ?? NO_NODE);
 }
 
 /** Whether this node leads the group. */
 export function leads(turn: Turn, group: GroupId): boolean {
-  return groupView(turn, group).raft.role === 'leader';
+  return hasGroup(turn, group) && groupView(turn, group).raft.role === 'leader';
 }
 
 /** The roster that counts for this node. */
@@ -87,14 +90,66 @@ export function mapOf(turn: Turn): PartitionMap {
   return mapIn(partitions, meta ? groupView(turn, META_GROUP).partition : undefined);
 }
 
-/** Whether this node has a replica of the group. */
-export function isHosted({ published }: Turn, group: GroupId): boolean {
+/** Whether this node has the group at all. The replica may be empty, or about to be purged. */
+export function hasGroup({ published }: Turn, group: GroupId): boolean {
   return radixGet(published.consensus.groups, group) !== undefined;
 }
 
-/** An index that the group had applied before now, for `Command.basis`. */
+/** Whether this node has a replica of the group that can be read, and that knows the leader. */
+export function isHosted(turn: Turn, group: GroupId): boolean {
+  const { consensus, hosting } = turn.published;
+  const stored = radixGet(consensus.groups, group);
+  if (stored === undefined || hosting.state === undefined) return stored !== undefined;
+  return isServing(hosting.state, (openView(consensus, group) ?? stored).raft);
+}
+
+/** Of a partition whose replicas the map names, only the leader and the wanted voters serve. */
+export function isServing(
+  hosting: Pick<HostingView, 'placed'> | undefined,
+  raft: GroupView['raft'],
+): boolean {
+  const isWanted = hosting === undefined ? undefined : radixGet(hosting.placed, raft.group);
+  return isWanted === undefined || raft.role === 'leader' || (isWanted && hasVote(raft.config, raft.self));
+}
+
+function routeOf({ published }: Turn, group: GroupId): Route | undefined {
+  const { state } = published.routing;
+  return state === undefined ? undefined : radixGet(state.routes, group);
+}
+
+/** A leader's answer counts for so many heartbeat intervals. */
+const ROUTE_LIFE = 4;
+
+function confirmedRoute(turn: Turn, group: GroupId): Route | undefined {
+  const route = routeOf(turn, group);
+  const since = turn.now.monotonic - ROUTE_LIFE * turn.options.heartbeatIntervalMs;
+  return (route?.confirmedAt ?? since) > since ? route : undefined;
+}
+
+/** Has the leader of a group that is not hosted here found, and kept up to date. Whoever sends something there calls it each time. */
+export function useRoute(turn: Turn, group: GroupId): void {
+  const usedAt = routeOf(turn, group)?.usedAt;
+  if (usedAt !== undefined && turn.now.monotonic - usedAt < turn.options.heartbeatIntervalMs) return;
+  send(turn, { to: 'routing', type: 'RouteNeeded', group });
+}
+
+/** A node that can answer stale reads of a group that is not hosted here; 0 when none is known. */
+export function replicaOf(turn: Turn, group: GroupId): NodeId {
+  const leader = leaderOf(turn, group);
+  return leader === NO_NODE ? (routeOf(turn, group)?.replica ?? NO_NODE) : leader;
+}
+
+/**
+ * An index that the group had applied before now, for `Command.basis`. An old one is safe, but the request may be refused: it is recent
+ * whenever `leaderOf` knows a leader.
+ */
 export function basisOf(turn: Turn, group: GroupId): LogIndex {
-  return isHosted(turn, group) ? groupBefore(turn, group).partition.applied : logIndex(0);
+  if (isHosted(turn, group)) return groupBefore(turn, group).partition.applied;
+  return routeOf(turn, group)?.applied ?? logIndex(0);
+}
+
+export function hasRecentIndex(turn: Turn, group: GroupId): boolean {
+  return isHosted(turn, group) || confirmedRoute(turn, group) !== undefined;
 }
 
 /** The members of a partition that a split creates; see `PartitionRecord`. */

@@ -14,6 +14,9 @@ import type { ToMembership } from './to-membership.js';
 import type { ToScripts } from './to-scripts.js';
 import type { ToSequences } from './to-sequences.js';
 import type { ToRanges } from './to-ranges.js';
+import type { ToHosting } from './to-hosting.js';
+import type { ToPlacement } from './to-placement.js';
+import type { ToRouting } from './to-routing.js';
 
 export type ActorMessage =
   | ToGateway
@@ -29,4 +32,7 @@ export type ActorMessage =
   | ToScripts
   | ToMembership
   | ToRanges
+  | ToHosting
+  | ToRouting
+  | ToPlacement
   | ToIdentity;

@@ -9,6 +9,7 @@ import type { TransactionAnswer, TransactionRequest } from '../transactions/call
 import type { UpgradePhase } from './cluster-version.js';
 import type { Member, Roster } from './roster.js';
 import type { RangeAnswer, RangeRequest } from './range-admin.js';
+import type { PlacementCommand, PlacementReport } from './placement-admin.js';
 
 /** What a client hands to a node. */
 export type NodeRequest = ClientCall | AdminRequest | TransactionRequest | RangeRequest;
@@ -44,7 +45,8 @@ export interface ReportSpace {
   readonly totalBytes: number;
 }
 
-export type AdminCommand = ListMembers | ChangeMembers | TransferLeadership | HandOver | FinalizeUpgrade;
+export type AdminCommand =
+  ListMembers | ChangeMembers | TransferLeadership | HandOver | FinalizeUpgrade | PlacementCommand;
 
 /** Who belongs to the cluster, and how they are. */
 export interface ListMembers {
@@ -116,6 +118,10 @@ export const ADMIN_REFUSALS = [
   'NotAVoter',
   'UnknownGroup',
   'NotUpgraded',
+  // The node that is to be removed hands over its replicas first: ask again.
+  'Draining',
+  // Another node does.
+  'DrainInProgress',
 ] as const;
 export type AdminRefusal = (typeof ADMIN_REFUSALS)[number];
 
@@ -128,12 +134,16 @@ export interface AdminAnswer {
   readonly version: number;
   /** The answer to `ListMembers`. */
   readonly report?: MembersReport;
+  /** The answer to `ReportPlacement`. */
+  readonly placement?: PlacementReport;
+  /** Of the partition's record, in the answers to `SetReplicationFactor` and `MoveReplica`. */
+  readonly generation?: number;
 }
 
 export interface MembersReport {
   readonly roster: Roster;
   readonly members: readonly MemberReport[];
-  /** Groups on every node, group 0 included. */
+  /** All groups of the cluster, group 0 included. */
   readonly groups: number;
   /** Groups that nobody is known to lead. */
   readonly leaderless: readonly GroupId[];

@@ -16,6 +16,7 @@ export type Stored =
   | StoredSnapshot
   | StoredChunk
   | StoredValue
+  | StoredReplica
   | StoredIdentity
   | StoredClusterVersion;
 
@@ -29,6 +30,21 @@ export interface StoredHardState {
   readonly type: 'HardState';
   readonly term: Term;
   readonly vote: NodeId;
+}
+
+/** A replica that the partition map has created or taken away. After a purge only this record and the hard state remain. */
+export interface StoredReplica {
+  readonly type: 'Replica';
+  readonly isPurged: boolean;
+  /** The voters of its first configuration; empty for a replica that joined later. */
+  readonly founders: readonly NodeId[];
+  /** Older versions of the map say nothing about it any more. */
+  readonly mapVersion: number;
+  /** What its purged logs have added to `Identity.progress`. */
+  readonly progress: number;
+  /** The end of its purged log (`raft/purged-log.ts`); 0 for none. */
+  readonly lastIndex: LogIndex;
+  readonly lastTerm: Term;
 }
 
 /** So much of a group's log was committed when this was written, which is some time later. */

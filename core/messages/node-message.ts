@@ -13,6 +13,8 @@ import type { AdminAnswer, ChangeMembers, GroupReport, TransferLeadership } from
 import type { IdentityMessage } from './identity.js';
 import type { UpgradePhase } from './cluster-version.js';
 import type { Roster } from './roster.js';
+import type { PlacementCommand } from './placement-admin.js';
+import type { PlacementMessage } from './placement-messages.js';
 
 export type NodeMessage =
   | GroupMessage
@@ -25,6 +27,7 @@ export type NodeMessage =
   | ClusterMessage
   | SessionMessage
   | IdentityMessage
+  | PlacementMessage
   | MemberMessage;
 
 /** What nodes say to each other about the cluster's members. */
@@ -254,7 +257,7 @@ export interface AdminForward {
 }
 
 /** The commands that are carried out by a group's leader; the others concern the node that is asked. */
-export type ForwardedCommand = ChangeMembers | TransferLeadership;
+export type ForwardedCommand = ChangeMembers | TransferLeadership | PlacementCommand;
 
 export interface AdminForwarded {
   readonly type: 'AdminForwarded';

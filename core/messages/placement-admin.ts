@@ -5,6 +5,7 @@
  */
 
 import type { GroupId, NodeId } from '../machine/units.js';
+import { MAX_MEMBERS } from './roster.js';
 
 export type PlacementCommand = SetReplicationFactor | MoveReplica | ReportPlacement;
 
@@ -29,6 +30,24 @@ export interface ReportPlacement {
   readonly type: 'ReportPlacement';
   /** Also plan the next moves, as if the rebalancer and the leader balancer were on. */
   readonly isDryRun: boolean;
+}
+
+/** What is wrong with the command, whatever the cluster is; undefined when nothing is. */
+export function problemWithPlacementCommand(command: PlacementCommand): string | undefined {
+  if (command.type === 'ReportPlacement') return undefined;
+  const isId = (id: number): boolean => Number.isSafeInteger(id) && id >= 1;
+  if (!isId(command.partition))
+    return `a partition is a whole number of 1 or more, but is ${command.partition}; group 0 is on every node`;
+  if (command.type === 'SetReplicationFactor') {
+    const { replicationFactor: factor } = command;
+    if (Number.isSafeInteger(factor) && factor >= 0 && factor <= MAX_MEMBERS) return undefined;
+    return `a replication factor is a whole number from 1 to ${MAX_MEMBERS}, or 0 for that of the cluster, but is ${factor}`;
+  }
+  const wrong = [command.from, command.to].find((node) => !isId(node));
+  if (wrong !== undefined) return `a node id is a whole number of 1 or more, but one is ${wrong}`;
+  return command.from === command.to
+    ? `node ${command.to} is both source and target; name two nodes`
+    : undefined;
 }
 
 export interface PlacementReport {

@@ -220,6 +220,8 @@ type Other =
       readonly work: WaitingWork;
     }
   | { readonly to: 'consensus'; readonly type: 'TimerDue' }
+  /** The group is purged when this turn closes: end its leadership, and refuse what waits for it. */
+  | { readonly to: 'consensus'; readonly type: 'Resign'; readonly group: GroupId }
   | {
       readonly to: 'consensus';
       readonly type: 'WriteCompleted';

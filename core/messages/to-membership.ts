@@ -2,7 +2,7 @@
 
 import type { GroupId, MonotonicMs, NodeId } from '../machine/units.js';
 import type { TransferStart } from '../raft/transfer.js';
-import type { AdminCommand } from './admin.js';
+import type { AdminAnswer, AdminCommand } from './admin.js';
 import type { ClusterMessage, ForwardResult } from './node-message.js';
 import type { Roster } from './roster.js';
 
@@ -25,6 +25,16 @@ export type ToMembership =
   | { readonly to: 'membership'; readonly type: 'MetaApplied' }
   /** This node leads the group anew, or its members have changed. */
   | { readonly to: 'membership'; readonly type: 'GroupChanged'; readonly group: GroupId }
+  /** The partition map may want other members or another leader for a group that this node leads. */
+  | { readonly to: 'membership'; readonly type: 'RecordChanged'; readonly group: GroupId }
+  /** Placement has proposed the change that the request asks for. */
+  | { readonly to: 'membership'; readonly type: 'PlacementProposed'; readonly task: number }
+  | {
+      readonly to: 'membership';
+      readonly type: 'PlacementAnswered';
+      readonly task: number;
+      readonly answer: AdminAnswer;
+    }
   /** No leader of group 0 is known any more. */
   | { readonly to: 'membership'; readonly type: 'MetaLeaderLost' }
   /** The answer to `Reconcile`. Settled: the members are what the roster says. */

@@ -39,6 +39,7 @@ import type { GroupState, NodeState } from './state.js';
 import type { NodeTurn, PartitionActors } from './turn.js';
 import type { NodeEffect } from './host.js';
 import { upgradedMail } from './upgrade-mail.js';
+import { createReplica, purgeReplica } from './replicas.js';
 
 /** What the groups of a turn have for the host together. */
 interface Closing {
@@ -61,7 +62,12 @@ export function close(turn: NodeTurn): Step<NodeState, NodeEffect> {
     committed: EMPTY_LIST,
   };
   const { consensus, writer, outbox, identity } = turn;
-  for (const opened of consensus.open) closeGroup(closing, opened);
+  const { creating, purging } = turn.hosting;
+  for (const opened of consensus.open) {
+    if (purging.includes(opened.raft.group)) purgeReplica(closing, opened);
+    else closeGroup(closing, opened);
+  }
+  for (const replica of creating) createReplica(closing, replica);
   if (writer.values !== undefined && !turn.isMuted) evictValues(turn, writer);
   setBeatAlarm(consensus);
   const isSpeaking = consensus.bundles.length > 0 || consensus.beatIsDue;
@@ -228,6 +234,9 @@ function stateOf(turn: NodeTurn, groups: NodeState['groups'], lastWrite: NodeSta
   };
   const ranges = turn.ranges ?? turn.before.ranges;
   if (ranges !== undefined) Object.assign(state, { ranges });
+  if (turn.hosting.state !== undefined) Object.assign(state, { hosting: turn.hosting.state });
+  if (turn.routing.state !== undefined) Object.assign(state, { routing: turn.routing.state });
+  if (turn.placement.state !== undefined) Object.assign(state, { placement: turn.placement.state });
   return entities === undefined ? state : Object.assign(state, { entities });
 }
 
@@ -268,6 +277,9 @@ function earliestAlarm(turn: NodeTurn): MonotonicMs | undefined {
     (turn.scripts ?? before.scripts)?.alarms?.at ?? never,
     (turn.entities ?? before.entities)?.alarms?.at ?? never,
     (turn.ranges ?? before.ranges)?.wakeAt ?? never,
+    (isMuted ? undefined : turn.hosting.state?.wakeAt) ?? never,
+    (isMuted ? undefined : turn.routing.state?.wakeAt) ?? never,
+    turn.placement.state?.wakeAt ?? never,
     membership.state.maintenanceAt ?? never,
     linkAlarm(consensus, options.electionTimeoutMs) ?? never,
   );

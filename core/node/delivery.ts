@@ -22,6 +22,9 @@ import type { ActorMessage } from '../messages/actor-message.js';
 import type { ToIntentResolver } from '../messages/to-intent-resolver.js';
 import { actorsOf, coordinatorOf, entitiesOf, rangesActorOf, scriptsOf, type NodeTurn } from './turn.js';
 import { receive as ranges } from '../actors/ranges/ranges.js';
+import { receive as hosting } from '../actors/hosting/hosting.js';
+import { receive as placement } from '../actors/placement/placement.js';
+import { receive as routing } from '../actors/routing/routing.js';
 
 /** More messages than this in one turn mean that actors answer each other for ever. */
 const MOST_MESSAGES = 1_000_000;
@@ -89,6 +92,12 @@ function deliver(turn: NodeTurn, message: ActorMessage): void {
       return membership(turn, turn.membership, message);
     case 'ranges':
       return ranges(turn, rangesActorOf(turn), message);
+    case 'hosting':
+      return hosting(turn, turn.hosting, message);
+    case 'routing':
+      return routing(turn, turn.routing, message);
+    case 'placement':
+      return placement(turn, turn.placement, message);
     case 'identity':
       return identity(turn, turn.identity, message);
     default:

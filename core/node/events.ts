@@ -59,6 +59,8 @@ function requested(turn: NodeTurn, token: number, request: NodeRequest): void {
   }
   const { freeBytes, totalBytes } = command;
   send(turn, { to: 'consensus', type: 'SpaceReported', freeBytes, totalBytes });
+  if (turn.placement.state !== undefined)
+    send(turn, { to: 'placement', type: 'SpaceReported', freeBytes, totalBytes });
   reply(turn, token, { outcome: 'Done', reason: '', version: rosterOf(turn).version });
 }
 
@@ -120,6 +122,12 @@ function messageReceived(turn: NodeTurn, from: NodeId, message: NodeMessage): vo
     case 'WaitProbe':
     case 'Condemn':
       return send(turn, { to: 'coordinator', type: 'MessageReceived', from, message });
+    case 'RouteAsk':
+    case 'RouteAnswer':
+      return send(turn, { to: 'routing', type: 'MessageReceived', from, message });
+    case 'LoadAsk':
+    case 'LoadReport':
+      return send(turn, { to: 'placement', type: 'MessageReceived', from, message });
     case 'IdentityAsk':
     case 'IdentityAnswer':
     case 'ProgressNote':
@@ -162,6 +170,10 @@ function timerFired(turn: NodeTurn): void {
   if ((turn.before.ranges?.wakeAt ?? Infinity) <= turn.now.monotonic)
     send(turn, { to: 'ranges', type: 'TimerDue' });
   send(turn, { to: 'membership', type: 'TimerDue' });
+  for (const to of ['hosting', 'routing', 'placement'] as const) {
+    if (!turn.isMuted && (turn[to].state?.wakeAt ?? Infinity) <= turn.now.monotonic)
+      send(turn, { to, type: 'TimerDue' });
+  }
 }
 
 function isDue({ now }: NodeTurn, alarms: Readonly<Alarms> | undefined): boolean {

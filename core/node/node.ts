@@ -13,13 +13,7 @@ import type { Boot, Step, Turn } from '../machine/machine.js';
 import { groupId, monotonicMs, type NodeId } from '../machine/units.js';
 import { openGroup } from '../actors/consensus/state.js';
 import { identityStarted } from '../actors/identity/identifying.js';
-import {
-  isMuted,
-  optionsOfMember,
-  progressOf,
-  recoverIdentity,
-  type Identity,
-} from '../actors/identity/state.js';
+import { isMuted, optionsOfMember, recoverIdentity, type Identity } from '../actors/identity/state.js';
 import {
   checkNodeOptions,
   withDefaultTuning,
@@ -38,9 +32,13 @@ import { happen } from './events.js';
 import type { NodeEffect, NodeEvent, NodeMachine } from './host.js';
 import { openNode } from './open.js';
 import { inFixedOrder } from './option-order.js';
-import { patienceOf, restoreNode } from './restore.js';
+import { patienceOf, restoredProgress, restoreNode } from './restore.js';
 import type { NodeState } from './state.js';
 import type { NodeTurn } from './turn.js';
+import { finishPurges } from './replicas.js';
+import { send } from '../actors/turn.js';
+import { mapOf } from '../actors/views.js';
+import { mapVersion } from '../placement/partition-map.js';
 
 /**
  * The machine of one node of the cluster.
@@ -69,7 +67,9 @@ function withoutIdentity(options: FullNodeOptions): NodeMachine {
   return {
     start: (boot) => {
       const state = restoreNode(options, boot);
-      return finish(openNode(options, state, boot.now, boot.entropy));
+      const turn = openNode(options, state, boot.now, boot.entropy);
+      finishPurges(turn);
+      return finish(turn);
     },
     step: (state, turn) => stepNode(options, state, turn),
   };
@@ -109,8 +109,7 @@ function startMember(
   const own = optionsOf(identity);
   const isKept = identity.phase === 'checking';
   const restored = restoreNode(own, isKept ? boot : { ...boot, stored: [] });
-  let progress = 0;
-  radixForEach(restored.groups, ({ raft, journal }) => (progress += progressOf(raft, journal)));
+  const progress = restoredProgress(restored);
   const askAt = identity.phase === 'refused' ? undefined : boot.now.monotonic;
   // A folder that speaks for no member is not restored, but it still knows of the upgrade.
   const upgrade = recoverUpgrade(options, boot.stored);
@@ -173,6 +172,8 @@ function enter(
     if (partition.applied > raft.log.baseIndex || partition.applied < raft.commit)
       openGroup(turn, turn.consensus, groupId(id));
   });
+  finishPurges(turn);
+  if (mapVersion(mapOf(turn)) > 0) send(turn, { to: 'hosting', type: 'MetaApplied' });
   const next = finish(turn);
   const notices = [...(wasMember ? (step.notices ?? []) : []), ...(next.notices ?? [])];
   return withFields(step, { state: next.state, effects: [...step.effects, ...next.effects], notices });

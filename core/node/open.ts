@@ -12,6 +12,9 @@ import type { MembershipActor } from '../actors/membership/state.js';
 import type { FullNodeOptions } from '../actors/options.js';
 import type { NodeState } from './state.js';
 import { timeOfTurn, type NodeTurn } from './turn.js';
+import type { HostingActor } from '../actors/hosting/state.js';
+import type { PlacementActor } from '../actors/placement/state.js';
+import type { RoutingActor } from '../actors/routing/routing.js';
 
 /**
  * The next multiple of the interval by the node's clock: when the heartbeats of all its groups are due, so that they travel together.
@@ -68,6 +71,9 @@ export function openNode(
   };
   const membership: MembershipActor = { state: state.membership };
   const identity: IdentityActor = { state: state.identity };
+  const hosting: HostingActor = { state: state.hosting, creating: EMPTY_LIST, purging: EMPTY_LIST };
+  const routing: RoutingActor = { state: state.routing };
+  const placement: PlacementActor = { state: state.placement };
   return {
     options,
     incarnation: state.incarnation,
@@ -79,7 +85,7 @@ export function openNode(
     durableWrite: state.durableWrite,
     bend,
     clock: { newest: state.clock },
-    published: { heard: state.heard, consensus, writer, membership, identity },
+    published: { heard: state.heard, consensus, writer, membership, identity, hosting, routing, placement },
     outbox: {
       messages: EMPTY_LIST,
       heldMessages: EMPTY_LIST,
@@ -110,5 +116,8 @@ export function openNode(
     ranges: undefined,
     membership,
     identity,
+    hosting,
+    routing,
+    placement,
   };
 }

@@ -10,6 +10,7 @@ const WITHOUT_DEFAULTS: Partial<Record<keyof FullNodeOptions, undefined>> = {
   storages: undefined,
   checksIdentity: undefined,
   bootstrapWithout: undefined,
+  zone: undefined,
   entities: undefined,
   clusterVersion: undefined,
 };

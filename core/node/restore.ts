@@ -7,7 +7,7 @@ import { mixNumber } from '../collections/digest.js';
 import { emptyFifo, fifoFrom } from '../collections/fifo.js';
 import { EMPTY_LIST } from '../collections/list.js';
 import { emptyOrderedMap } from '../collections/ordered-map.js';
-import { emptyRadixArray, radixGet, radixSet } from '../collections/radix-array.js';
+import { emptyRadixArray, radixForEach, radixGet, radixSet } from '../collections/radix-array.js';
 import type { Boot } from '../machine/machine.js';
 import {
   groupId,
@@ -17,6 +17,7 @@ import {
   term,
   writeNumber,
   type GroupId,
+  type MonotonicMs,
 } from '../machine/units.js';
 import { emptyJournal, recoverGroups, type RecoveredGroup } from '../actors/background-writer/journal.js';
 import { EMPTY_VALUE_STORE, emptyGroupValues, type GroupValues } from '../actors/background-writer/values.js';
@@ -33,6 +34,9 @@ import { nextDeadline, restoreRaft } from '../raft/state.js';
 import { drawPatience } from '../raft/turn.js';
 import type { GroupState, NodeState } from './state.js';
 import { bytesInMemory, measure } from '../partition/paging/paged-maps.js';
+import { NO_HOSTING, type Hosting } from '../actors/hosting/state.js';
+import { progressOf } from '../actors/identity/state.js';
+import { mapIn, mapVersion, partitionRecord } from '../placement/partition-map.js';
 
 export function patienceOf(
   { electionTimeoutMs, node }: NodeOptions,
@@ -49,12 +53,12 @@ export function restoreNode(options: NodeOptions, boot: Boot<Stored>): NodeState
   let values = emptyRadixArray<GroupValues>();
   let groupAlarms: NodeState['groupAlarms'];
   let allKeyBytes = 0;
-  for (let number = options.meta ? 0 : 1; number <= options.partitions; number += 1) {
-    const id = groupId(number);
+  for (const id of groupsToRestore(options, recovered)) {
     const known = recovered.get(id);
+    const voters = known?.replica?.founders ?? (id <= options.partitions ? options.voters : EMPTY_LIST);
     const image = known?.image ?? { term: term(0), vote: NO_NODE, snapshot: undefined, entries: [] };
     const raft = restoreRaft(
-      { group: id, self: options.node, voters: options.voters },
+      { group: id, self: options.node, voters },
       image,
       boot.now.monotonic,
       patienceOf(options, boot.entropy, id),
@@ -63,26 +67,11 @@ export function restoreNode(options: NodeOptions, boot: Boot<Stored>): NodeState
     if (alarmAt !== undefined) groupAlarms = addDeadline(groupAlarms, alarmAt, id);
     const kept = known === undefined ? undefined : recoveredValues(known);
     if (kept !== undefined) values = radixSet(values, id, kept);
-    const partition = image.snapshot?.state ?? EMPTY_PARTITION;
-    const keyBytes = id === META_GROUP ? 0 : bytesInMemory(measure(partition, 0));
-    allKeyBytes += keyBytes;
-    groups = radixSet<GroupState>(groups, id, {
-      raft,
-      partition,
-      waiting: emptyRadixArray(),
-      proposed: emptyOrderedMap(),
-      ledIn: undefined,
-      alarmAt,
-      silenceCountsFrom: monotonicMs(boot.now.monotonic + 2 * options.electionTimeoutMs),
-      keyBytes,
-      paging: undefined,
-      journal: known?.journal ?? emptyJournal(id),
-      keyValues: undefined,
-      locks: undefined,
-      sequences: undefined,
-      resolver: undefined,
-    });
+    const group = startingGroup(options, boot.now.monotonic, raft, known?.journal ?? emptyJournal(id));
+    allKeyBytes += group.keyBytes;
+    groups = radixSet(groups, id, group);
   }
+  const hosting = restoreHosting(recovered, boot.now.monotonic);
   // The same fields in the same order as at the end of a turn (`close.ts`), so that all states have one hidden class.
   return {
     incarnation: boot.incarnation,
@@ -118,7 +107,79 @@ export function restoreNode(options: NodeOptions, boot: Boot<Stored>): NodeState
     scripts: undefined,
     membership: restoreMembership(options, boot, groups, recovered.get(META_GROUP)?.image.entries ?? []),
     identity: undefined,
+    ...(hosting && { hosting }),
   };
+}
+
+type Recovered = ReadonlyMap<GroupId, RecoveredGroup>;
+
+/** The storage says which groups the node has. The partition map cannot: group 0 may not have applied all of it again. */
+function groupsToRestore({ meta, partitions }: NodeOptions, recovered: Recovered): readonly GroupId[] {
+  const first = meta ? 0 : 1;
+  const pool = Array.from({ length: partitions + 1 - first }, (_, i) => groupId(first + i));
+  const map = mapIn(partitions, recovered.get(META_GROUP)?.image.snapshot?.state);
+  const made = [...recovered]
+    .filter(
+      ([id, { replica }]) =>
+        id > partitions && (replica !== undefined || partitionRecord(map, id) !== undefined),
+    )
+    .map(([id]) => id);
+  return [...pool, ...made].filter((id) => recovered.get(id)?.replica?.isPurged !== true);
+}
+
+/** A group that has applied only its snapshot. */
+export function startingGroup(
+  { electionTimeoutMs }: NodeOptions,
+  now: MonotonicMs,
+  raft: GroupState['raft'],
+  journal: GroupState['journal'],
+): GroupState {
+  const partition = raft.snapshot?.state ?? EMPTY_PARTITION;
+  return {
+    raft,
+    partition,
+    waiting: emptyRadixArray(),
+    proposed: emptyOrderedMap(),
+    ledIn: undefined,
+    alarmAt: nextDeadline(raft),
+    silenceCountsFrom: monotonicMs(now + 2 * electionTimeoutMs),
+    keyBytes: raft.group === META_GROUP ? 0 : bytesInMemory(measure(partition, 0)),
+    paging: undefined,
+    journal,
+    keyValues: undefined,
+    locks: undefined,
+    sequences: undefined,
+    resolver: undefined,
+  };
+}
+
+function restoreHosting(recovered: Recovered, now: MonotonicMs): Hosting | undefined {
+  let { replicas } = NO_HOSTING;
+  for (const [id, { replica: record, image, journal }] of recovered) {
+    if (record === undefined) continue;
+    const purge = {
+      term: image.term,
+      vote: image.vote,
+      nextSnapshot: journal.nextSnapshot,
+      write: writeNumber(0),
+    };
+    replicas = radixSet(replicas, id, record.isPurged ? { record, purge } : { record });
+  }
+  const meta = recovered.get(META_GROUP)?.image.snapshot?.state ?? EMPTY_PARTITION;
+  return replicas.root === undefined && mapVersion(meta) === 0
+    ? undefined
+    : { ...NO_HOSTING, replicas, wakeAt: now };
+}
+
+/** `Identity.progress` of a node that starts. */
+export function restoredProgress({ groups, hosting = NO_HOSTING }: NodeState): number {
+  let progress = 0;
+  radixForEach(groups, ({ raft, journal }) => (progress += progressOf(raft, journal)));
+  radixForEach(hosting.replicas, ({ record, purge }) => {
+    progress += record.progress;
+    if (purge !== undefined) progress += progressOf({ ...purge, snapshot: undefined }, { nextSegment: 0 });
+  });
+  return progress;
 }
 
 /** What is known of the separated values of a group: all of them are on the disk. */

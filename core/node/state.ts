@@ -19,6 +19,9 @@ import type { Coordination } from '../actors/coordinator/state.js';
 import type { Entities } from '../actors/entities/state.js';
 import type { ClientRequest, InternalRequests } from '../actors/gateway/state.js';
 import type { Acquired, Floors } from '../actors/holds/holds.js';
+import type { Hosting } from '../actors/hosting/state.js';
+import type { Placement } from '../actors/placement/state.js';
+import type { Routing } from '../actors/routing/routing.js';
 import type { Identity } from '../actors/identity/state.js';
 import type { ResolverState } from '../actors/intent-resolver/resolver.js';
 import type { KeyValuesState } from '../actors/key-values/state.js';
@@ -58,7 +61,7 @@ export interface NodeState {
   /** What the wall clocks of the cluster show. */
   readonly time: ClusterTime;
 
-  /** The actors of each partition, by group id. */
+  /** The actors of each partition that this node has, by group id. */
   readonly groups: RadixArray<GroupState>;
 
   // Gateway.
@@ -96,6 +99,10 @@ export interface NodeState {
   readonly entities?: Readonly<Entities>;
   /** Absent while there is no partition map, and nobody has asked for one. */
   readonly ranges?: Readonly<Ranges>;
+  /** These three are absent while there is no partition map, and nobody has asked about placement. */
+  readonly hosting?: Hosting;
+  readonly routing?: Routing;
+  readonly placement?: Placement;
   readonly membership: Membership;
   readonly identity?: Identity | undefined;
 }

@@ -1,13 +1,14 @@
 /** What a node knows of its groups, for people and tools. */
 
 import { radixForEach, radixGet } from '../collections/radix-array.js';
-import type { GroupId, LogIndex, NodeId, Term } from '../machine/units.js';
+import { NO_NODE, type GroupId, type LogIndex, type NodeId, type Term } from '../machine/units.js';
 import { EMPTY_VALUE_STORE } from '../actors/background-writer/values.js';
 import type { NodeOptions } from '../actors/options.js';
 import { nodeOfMember } from '../messages/member-id.js';
 import type { NodeState } from './state.js';
 import { META_GROUP } from '../messages/roster.js';
-import { mapIn, type PartitionMap } from '../placement/partition-map.js';
+import { mapIn, partitionRecord, type PartitionMap } from '../placement/partition-map.js';
+import { isServing } from '../actors/views.js';
 
 export interface GroupStatus {
   readonly group: GroupId;
@@ -76,4 +77,27 @@ export function mapOfNode(
   state: Pick<NodeState, 'groups'>,
 ): PartitionMap {
   return mapIn(partitions, radixGet(state.groups, META_GROUP)?.partition);
+}
+
+/** Whether the node has a replica of the group that can be read: not one that is still empty, or on its way out. */
+export function isHostedBy(
+  { groups, hosting }: Pick<NodeState, 'groups' | 'hosting'>,
+  group: GroupId,
+): boolean {
+  const known = radixGet(groups, group);
+  return known !== undefined && isServing(hosting, known.raft);
+}
+
+/** The node that most likely leads a group, hosted here or not; 0 when nothing is known. It is only a hint. */
+export function leaderHintOf(
+  options: Pick<NodeOptions, 'partitions'>,
+  state: NodeState,
+  group: GroupId,
+): NodeId {
+  if (isHostedBy(state, group)) return nodeOfMember(radixGet(state.groups, group)?.raft.leader ?? NO_NODE);
+  const route = state.routing === undefined ? undefined : radixGet(state.routing.routes, group);
+  const { leader: last = NO_NODE, usedAt } = route ?? {};
+  if (last !== NO_NODE && usedAt !== undefined) return nodeOfMember(last);
+  const { leader = NO_NODE, replicas = [] } = partitionRecord(mapOfNode(options, state), group) ?? {};
+  return nodeOfMember([leader, last].find((node) => replicas.includes(node)) ?? replicas[0] ?? NO_NODE);
 }

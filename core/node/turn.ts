@@ -25,6 +25,9 @@ import type { Published, Turn } from '../actors/turn.js';
 import { openView } from '../actors/views.js';
 import type { GroupState, NodeState } from './state.js';
 import { NO_RANGES, type Ranges } from '../actors/ranges/state.js';
+import type { HostingActor } from '../actors/hosting/state.js';
+import type { PlacementActor } from '../actors/placement/state.js';
+import type { RoutingActor } from '../actors/routing/routing.js';
 
 export interface NodeTurn extends Turn {
   now: Clocks;
@@ -49,6 +52,9 @@ export interface NodeTurn extends Turn {
   ranges: Ranges | undefined;
   readonly membership: MembershipActor;
   readonly identity: IdentityActor;
+  readonly hosting: HostingActor;
+  readonly routing: RoutingActor;
+  readonly placement: PlacementActor;
 }
 
 /** The other actors of a partition, opened for the turn. */

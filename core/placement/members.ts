@@ -3,7 +3,8 @@
 import type { NodeId } from '../machine/units.js';
 import { isJoint, type Configuration } from '../raft/configuration.js';
 import type { Members } from '../raft/reconfigure.js';
-import { rosterLearners, rosterVoters, type Roster } from '../messages/roster.js';
+import { memberOfNode, rosterLearners, rosterVoters, type Roster } from '../messages/roster.js';
+import { nodeOfMember } from '../messages/member-id.js';
 
 /** The members that every group should have. */
 export function membersWanted(roster: Roster): Members {
@@ -17,4 +18,11 @@ export function isAsWanted(config: Configuration, { voters, learners }: Members)
 
 export function sameNodes(some: readonly NodeId[], others: readonly NodeId[]): boolean {
   return some.length === others.length && some.every((node, i) => node === others[i]);
+}
+
+/** The members that these nodes are now, in ascending order: one that has lost its storage has a new id. One that has left stays as it is. */
+export function currentMembers(roster: Roster, members: readonly NodeId[]): readonly NodeId[] {
+  return members
+    .map((member) => memberOfNode(roster, nodeOfMember(member))?.node ?? member)
+    .sort((a, b) => a - b);
 }

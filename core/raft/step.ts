@@ -53,6 +53,7 @@ import { newestOf } from './state.js';
 import type { RaftState } from './state.js';
 import { transferLeadership, transferTick, type TransferStart } from './transfer.js';
 import { afterHardState, openTurn, send, type Outgoing, type RaftTurn, type TurnContext } from './turn.js';
+import { countsOnPurgedLog, isBehindPurgedLog, type LogEnd } from './purged-log.js';
 
 export type RaftInput<Image> =
   | { readonly type: 'Tick' }
@@ -138,6 +139,7 @@ export function tick<Image>(turn: RaftTurn<Image>): void {
 export function receive<Image>(turn: RaftTurn<Image>, from: NodeId, message: RaftMessage<Image>): void {
   const { raft } = turn;
   if (from === raft.self || isLeftOut(turn, from, message)) return;
+  if (turn.context.purged !== undefined && reliesOnPurgedLog(turn, message, turn.context.purged)) return;
   if (raft.rest.asleep && !staysQuiescent(raft, message)) wokenBy(turn, from);
   if (message.term > raft.term && !adoptLaterTerm(turn, from, message)) return;
   if (message.term < raft.term) {
@@ -181,6 +183,20 @@ export function receive<Image>(turn: RaftTurn<Image>, from: NodeId, message: Raf
     default:
       return unreachable(message);
   }
+}
+
+/**
+ * Whether a message must be ignored because of the log that this member has purged. A leader that counts on that log is answered with a
+ * later term, as any deposed leader is.
+ */
+function reliesOnPurgedLog<Image>(
+  turn: RaftTurn<Image>,
+  message: RaftMessage<Image>,
+  purged: LogEnd,
+): boolean {
+  if (!countsOnPurgedLog(message, turn.raft.log)) return isBehindPurgedLog(message, purged);
+  if (message.term >= turn.raft.term) becomeFollower(turn, (message.term + 1) as Term, NO_NODE);
+  return false;
 }
 
 /**

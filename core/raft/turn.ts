@@ -23,6 +23,7 @@ import { truncateFrom } from './log.js';
 import type { RaftMessage, Snapshot } from './messages.js';
 import { newestOf, type RaftOptions, type RaftState } from './state.js';
 import type { ReadAsk, ReadyReads } from './read-state.js';
+import type { LogEnd } from './purged-log.js';
 
 type Mutable<T> = { -readonly [Field in keyof T]: T[Field] };
 
@@ -34,6 +35,8 @@ export interface TurnContext {
   readonly write: WriteNumber;
   /** When the heartbeats of all groups of this node are due next; one interval from now when absent. */
   readonly heartbeatAt?: MonotonicMs;
+  /** The end of the log that this member has purged, while its new log is behind it (`purged-log.ts`). */
+  readonly purged?: LogEnd;
   /** This node prefers other leaders: it gives them time to be elected before it campaigns. */
   readonly reluctant?: boolean;
   /** Only in a simulator. */

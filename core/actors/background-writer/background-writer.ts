@@ -5,6 +5,8 @@
  * on the disk. Nothing waits for it but reads of values that are not in memory.
  */
 
+import { fifoFrom, fifoToArray } from '../../collections/fifo.js';
+import { radixDelete, radixForEach } from '../../collections/radix-array.js';
 import { present, unreachable } from '../../machine/assert.js';
 import type { GroupId, LogIndex } from '../../machine/units.js';
 import type { ToBackgroundWriter } from '../../messages/to-background-writer.js';
@@ -18,7 +20,7 @@ import { recordWrite } from './journal.js';
 import { chunkReceived } from './snapshot-receiving.js';
 import { snapshotAnswered, snapshotConfirmed, valuesLoaded } from './snapshot-sending.js';
 import { openRecords, setSnapshotRecords, snapshotRecords, type BackgroundWriter } from './state.js';
-import { loadPages, refuseReads, show, valueRead } from './value-reading.js';
+import { dropWait, loadPages, refuseReads, show, valueRead } from './value-reading.js';
 import { generationOf } from './value-records.js';
 import {
   applied,
@@ -29,7 +31,7 @@ import {
   valuesReplaced,
   writePages,
 } from './value-writer.js';
-import { knownValues } from './values.js';
+import { knownValues, openStore } from './values.js';
 
 export function receive(turn: Turn, own: BackgroundWriter, message: ToBackgroundWriter): void {
   switch (message.type) {
@@ -74,6 +76,25 @@ function snapshotInstalled(turn: Turn, own: BackgroundWriter, group: GroupId, st
   setSnapshotRecords(own, group, state, { ...snapshot, generation });
   valuesReplaced(own, group, generation, turn.write);
   refuseReads(turn, own, group);
+}
+
+/** The group is purged: its snapshots under way end, and its values leave the memory. Reads that wait for them are repeated by their gateways. */
+export function forgetGroup(turn: Turn, own: BackgroundWriter, group: GroupId): void {
+  const isOther = (one: { readonly group: GroupId }): boolean => one.group !== group;
+  own.writing = own.writing.filter(isOther);
+  own.sending = own.sending.filter(isOther);
+  own.receiving = own.receiving.filter(isOther);
+  own.valuesWritten = own.valuesWritten.filter(isOther);
+  if (knownValues(own, group) === undefined) return;
+  valuesReplaced(own, group, 0, turn.write);
+  const values = openStore(own);
+  radixForEach(values.waits, (wait, number) => {
+    if (!isOther(wait)) dropWait(own, number);
+  });
+  values.writing = fifoFrom(
+    fifoToArray(values.writing).map(({ write, places }) => ({ write, places: places.filter(isOther) })),
+  );
+  values.groups = radixDelete(values.groups, group);
 }
 
 /** Puts what Raft must have durable into this turn's write; part of the closing of a group. */

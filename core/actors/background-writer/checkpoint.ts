@@ -87,7 +87,11 @@ function isItsTurn(turn: Turn, group: GroupId, since: number, interval: number):
   const { partitions, node } = turn.options;
   if (interval < STAGGERED_FROM || partitions === 1 || groupView(turn, group).raft.snapshot !== undefined)
     return true;
-  return since >= interval * (1 + (group - 1 + ((node - 1) % 3) / 3) / partitions);
+  return (
+    since >=
+    interval *
+      (1 + ((group > partitions ? group % partitions : group - 1) + ((node - 1) % 3) / 3) / partitions)
+  );
 }
 
 /** Checkpoints that follow each other more closely are small. */

@@ -3,6 +3,7 @@
  *
  *     group/00000001/hard                      term and vote
  *     group/00000001/commit                    how much of the log was committed some time ago
+ *     group/00000001/replica                   only where the partition map has created or purged the replica
  *     group/00000001/segment/000000000000002a  entries that one turn appended; segments are numbered in order
  *     group/00000001/snapshot                  which snapshot counts, and the first segment that still counts
  *     group/00000001/snapshot/0000000000000007/00000003   a chunk of the snapshot number 7
@@ -41,6 +42,7 @@ import {
   type SnapshotRecords,
   type Stored,
   type StoredHardState,
+  type StoredReplica,
   type StoredSegment,
   type StoredSnapshot,
 } from '../../messages/disk.js';
@@ -105,6 +107,33 @@ export function dropChunks(group: GroupId, number: number): StorageChange<Stored
 
 function dropSnapshots(group: GroupId, from: number, before: number): StorageChange<Stored> {
   return { type: 'DropRange', from: snapshotKey(group, from), before: snapshotKey(group, before) };
+}
+
+export function putReplica(group: GroupId, value: StoredReplica): StorageChange<Stored> {
+  return { type: 'Put', key: `${groupPrefix(group)}replica`, value };
+}
+
+/** Removes all that a group has stored but its term and vote. */
+export function purgeRecords(
+  group: GroupId,
+  hardState: Omit<StoredHardState, 'type'>,
+): readonly StorageChange<Stored>[] {
+  const prefix = groupPrefix(group);
+  return [
+    { type: 'Put', key: `${prefix}hard`, value: { type: 'HardState', ...hardState } },
+    { type: 'Drop', key: `${prefix}commit` },
+    { type: 'Drop', key: `${prefix}snapshot` },
+    { type: 'DropRange', from: segmentKey(group, 0), before: segmentKey(group, Number.MAX_SAFE_INTEGER) },
+    ...purgeState(group),
+  ];
+}
+
+/** The part of a purge that is in the state store. A crash may undo it. */
+export function purgeState(group: GroupId): readonly StorageChange<Stored>[] {
+  return [
+    dropSnapshots(group, 0, Number.MAX_SAFE_INTEGER),
+    dropGenerations(group, 0, Number.MAX_SAFE_INTEGER),
+  ];
 }
 
 export interface JournalStep {
@@ -218,6 +247,8 @@ export interface RecoveredGroup {
   readonly generation: number | undefined;
   /** Values to which its snapshot refers no more, though their records may be there. */
   readonly superseded: readonly LogIndex[];
+  /** Absent for a hashed partition that this node has had from its first start on. */
+  readonly replica?: StoredReplica;
 }
 
 /** What the storage holds of each group, by group id. Storage that contradicts itself fails an assertion. */
@@ -234,6 +265,9 @@ export function recoverGroups(stored: readonly StoredRecord<Stored>[]): Readonly
     switch (value.type) {
       case 'HardState':
         part.hard = value;
+        break;
+      case 'Replica':
+        part.replica = value;
         break;
       case 'Commit':
         part.commit = value.index;
@@ -264,6 +298,7 @@ export function recoverGroups(stored: readonly StoredRecord<Stored>[]): Readonly
 }
 
 interface GroupParts {
+  replica?: StoredReplica;
   hard: StoredHardState | undefined;
   commit: LogIndex | undefined;
   snapshot: StoredSnapshot | undefined;
@@ -314,6 +349,7 @@ function recoverGroup(group: GroupId, parts: GroupParts): RecoveredGroup {
     journal: { group, firstSegment, nextSegment, nextSnapshot: unusedNumber(parts), segmentEnds },
     generation: generation ?? (superseded.length > 0 ? 0 : undefined),
     superseded,
+    ...(parts.replica && { replica: parts.replica }),
   };
 }
 

@@ -5,7 +5,7 @@
  */
 
 import { dropEarliest } from '../../collections/deadlines.js';
-import { radixGet } from '../../collections/radix-array.js';
+import { radixDelete, radixForEach, radixGet } from '../../collections/radix-array.js';
 import { unreachable } from '../../machine/assert.js';
 import { groupId, NO_NODE, type GroupId, type NodeId, type WriteNumber } from '../../machine/units.js';
 import type { Forward, SnapshotAnswer, SnapshotChunk, SpokenMessage } from '../../messages/node-message.js';
@@ -19,17 +19,19 @@ import { receive as raftReceive, tick } from '../../raft/step.js';
 import { afterHardState } from '../../raft/turn.js';
 import { answer } from '../answer.js';
 import { send, type Turn } from '../turn.js';
-import { openView } from '../views.js';
+import { groupView, hasGroup, isHosted, openView } from '../views.js';
 import { confirm, proposeRead, reserve, submit, write } from './execute.js';
 import { heartbeatsAnswered, heartbeatsReceived } from './heartbeats.js';
 import { wakeToLead } from './leadership.js';
 import { countQuiescence } from './liveness.js';
 import { isInFlight, proposeOperation, proposeOwn } from './proposals.js';
 import { handOver, moveLeader, reconcile, transfer, yieldTo } from './reconcile.js';
-import { openGroup, type Consensus } from './state.js';
+import { openGroup, setKeyBytes, type Consensus, type OpenGroup } from './state.js';
 import { added } from '../../collections/list.js';
 import { planWriteBack } from './eviction.js';
 import { awaitPages } from './page-faults.js';
+import type { Execution } from '../../messages/execution.js';
+import { becomeFollower } from '../../raft/role.js';
 
 export function receive(turn: Turn, own: Consensus, message: ToConsensus): void {
   switch (message.type) {
@@ -44,7 +46,7 @@ export function receive(turn: Turn, own: Consensus, message: ToConsensus): void 
     case 'ChunkReceived':
       return chunkReceived(turn, own, message.from, message.chunk);
     case 'Submit':
-      return submit(turn, own, message.execution);
+      return submitIfHosted(turn, own, message.execution);
     case 'Resume':
       return write(turn, own, openGroup(turn, own, message.execution.group), message.execution);
     case 'ResumeReservation':
@@ -121,6 +123,8 @@ export function receive(turn: Turn, own: Consensus, message: ToConsensus): void 
       return timerDue(turn, own);
     case 'WriteCompleted':
       return writeCompleted(turn, own, message.groups, message.write);
+    case 'Resign':
+      return resign(openGroup(turn, own, message.group));
     case 'Wake':
       return wakeFor(turn, own, message.then);
     case 'SpaceReported':
@@ -137,7 +141,7 @@ function raftReceived(
   group: GroupId,
   message: SpokenMessage,
 ): void {
-  // Nothing is known of a group beyond the configured ones: such a message is of another cluster, or garbage.
+  // The group is not created yet, or purged. Raft repeats what matters.
   if (radixGet(own.groups, group) === undefined) return;
   const opened = openGroup(turn, own, group);
   raftReceive(opened.raftTurn, from, message);
@@ -155,11 +159,37 @@ function forwarded(turn: Turn, own: Consensus, from: NodeId, forward: Forward): 
   }
   const problem = problemWithRequest(operation, true);
   if (problem === undefined)
-    return submit(turn, own, { group, requestId, basis, operation, replyTo, within });
+    return submitIfHosted(turn, own, { group, requestId, basis, operation, replyTo, within });
   // The sender should have refused it; perhaps it is of another version.
   const outcome = refusalOf(operation, 'invalidInput');
   const index = known.partition.applied;
   answer(turn, { group, replyTo }, { type: 'Executed', outcome, index, reason: problem });
+}
+
+/** A replica that is still empty, or on its way out, answers nothing. */
+function submitIfHosted(turn: Turn, own: Consensus, execution: Execution): void {
+  const { group } = execution;
+  if (isHosted(turn, group)) return submit(turn, own, execution);
+  const leader = hasGroup(turn, group) ? groupView(turn, group).raft.leader : NO_NODE;
+  const reason = `this node has no partition ${group}`;
+  answer(turn, execution, { type: 'TryAgain', leader, reason, overloaded: false });
+}
+
+function resign({ raftTurn, raft }: OpenGroup): void {
+  becomeFollower(raftTurn, raft.term, NO_NODE);
+}
+
+/** The group is purged. Reads that still wait for it are dropped: their gateways repeat them. */
+export function forgetGroup(turn: Turn, own: Consensus, opened: OpenGroup): void {
+  resign(opened);
+  countQuiescence(turn, own, opened);
+  setKeyBytes(own, opened, 0);
+  own.openReads -= opened.paging?.waits.filter(({ work }) => work.type !== 'Search').length ?? 0;
+  radixForEach(own.reads, ({ execution }, number) => {
+    if (execution.group !== opened.raft.group) return;
+    own.reads = radixDelete(own.reads, number);
+    own.openReads -= 1;
+  });
 }
 
 /** A part of a snapshot arrived, or the question how much has arrived. It counts if it comes from the leader and the group lacks it. */
@@ -194,7 +224,8 @@ function timerDue(turn: Turn, own: Consensus): void {
 }
 
 function writeCompleted(turn: Turn, own: Consensus, groups: readonly GroupId[], write: WriteNumber): void {
-  for (const id of groups) writesCompleted(openGroup(turn, own, id).raftTurn, write);
+  // A group may have been purged since its write was issued.
+  for (const id of groups) if (hasGroup(turn, id)) writesCompleted(openGroup(turn, own, id).raftTurn, write);
 }
 
 function wakeFor(turn: Turn, own: Consensus, then: LeaderWork): void {

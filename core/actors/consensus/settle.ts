@@ -9,7 +9,7 @@ import { monotonicMs, NO_NODE, type MonotonicMs } from '../../machine/units.js';
 import { META_GROUP } from '../../messages/roster.js';
 import { closeReads, settleMembers } from '../../raft/step.js';
 import { isSweepDue } from '../leader-state.js';
-import { limitsHistory } from '../options.js';
+import { configuresPlacement, limitsHistory } from '../options.js';
 import { send, type Turn } from '../turn.js';
 import { applyCommitted } from './applying.js';
 import { resumeWork, serveReads } from './execute.js';
@@ -112,7 +112,9 @@ function tellOfRoster(turn: Turn, { partition, before }: OpenGroup): void {
 
 function tellOfMap(turn: Turn, { partition, before }: OpenGroup): void {
   const version = mapVersion(partition);
+  if (version > 0 || configuresPlacement(turn.options)) send(turn, { to: 'placement', type: 'MetaSettled' });
   if (version === 0) return;
+  if (partition.keys !== before.partition.keys) send(turn, { to: 'hosting', type: 'MetaApplied' });
   if (version !== mapVersion(before.partition)) send(turn, { to: 'gateway', type: 'MapChanged' });
   send(turn, { to: 'ranges', type: 'MetaSettled' });
 }

@@ -19,6 +19,7 @@ import { openView } from '../views.js';
 import type { PageRecord } from '../../messages/disk.js';
 import { META_GROUP } from '../../messages/roster.js';
 import type { WaitingWork } from '../../messages/to-consensus.js';
+import { isBehind } from '../../raft/purged-log.js';
 
 /** Consensus, opened for a turn. */
 export interface Consensus {
@@ -155,7 +156,7 @@ export function openGroup(turn: Turn, own: Consensus, id: GroupId): OpenGroup {
   }
   const before = radixGet(own.groups, id);
   if (before === undefined) throw new ImpossibleState(`this node has no group ${id}`);
-  const raftTurn = openTurn(before.raft, own.raftContext);
+  const raftTurn = openTurn(before.raft, contextOf(turn, own, before.raft));
   const opened: OpenGroup = {
     raftTurn,
     raft: raftTurn.raft,
@@ -181,6 +182,16 @@ export function openGroup(turn: Turn, own: Consensus, id: GroupId): OpenGroup {
     own.openById = new Map(own.open.map((one) => [one.raft.group, one]));
   }
   return opened;
+}
+
+function contextOf(
+  { published }: Turn,
+  { raftContext }: Consensus,
+  { group, log }: ConsensusGroup['raft'],
+): TurnContext {
+  const { state } = published.hosting;
+  const purged = state === undefined ? undefined : radixGet(state.replicas, group)?.record;
+  return purged !== undefined && isBehind(log, purged) ? { ...raftContext, purged } : raftContext;
 }
 
 /** A quiescent group learns when its members were last heard: their nodes have spoken for them. */

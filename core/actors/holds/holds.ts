@@ -47,7 +47,8 @@ import { answer, overloaded, tryAgain } from '../answer.js';
 import { whyFull } from '../mailbox.js';
 import { sendAtOnce } from '../outbox.js';
 import { send, type Turn } from '../turn.js';
-import { groupView } from '../views.js';
+import { basisOf, groupView, isHosted, leaderOf, mapOf, useRoute } from '../views.js';
+import { headOf, mapVersion, partitionsOf } from '../../placement/partition-map.js';
 
 export interface Holds {
   /** What the leader of group 0 knows of the floors of the partitions; undefined where there is nothing, and on other nodes. */
@@ -70,6 +71,8 @@ export interface Floors {
   readonly seen: LogIndex;
   /** When to send a higher one; undefined while there is none. */
   readonly raiseAt: MonotonicMs | undefined;
+  /** The partition map whose partitions were last counted; absent while there is none. */
+  readonly map?: { readonly version: number; readonly nextPartition: number };
 }
 
 /** A hold that was acquired. If its client waits too long, the gateway tells it so; the hold exists nevertheless. */
@@ -123,7 +126,33 @@ function metaSettled(turn: Turn, own: Holds): void {
       begin(turn, own, wanted, retention.changedAt);
     else if (compareTimestamps(wanted, known.timestamp) !== 0) raiseLater(turn, own);
   }
+  followMap(turn, own);
   answerAcquired(turn, own);
+}
+
+/** New partitions need the floor too, and nobody waits for those that are removed. */
+function followMap(turn: Turn, own: Holds): void {
+  const { floors } = own;
+  const map = mapOf(turn);
+  if (floors === undefined || floors.position === 0 || mapVersion(map) === (floors.map?.version ?? 0)) return;
+  const { version, nextPartition } = headOf(map);
+  const firstNew = floors.map?.nextPartition ?? map.pool + 1;
+  const groups = partitionsOf(map).filter(
+    (group) => group >= firstNew || radixGet(floors.missing, group) === true,
+  );
+  const sendAt = nextPartition > firstNew ? turn.now.monotonic : floors.sendAt;
+  own.floors = {
+    ...floors,
+    missing: setOf(groups),
+    lacking: groups.length,
+    sendAt,
+    map: { version, nextPartition },
+  };
+  if (groups.length > 0) wakeAt(turn, sendAt);
+}
+
+function setOf(groups: readonly GroupId[]): RadixArray<true> {
+  return groups.reduce((set, group) => radixSet(set, group, true), emptyRadixArray<true>());
 }
 
 /** No time at all is above all times. */
@@ -171,13 +200,15 @@ function answerAcquired(turn: Turn, own: Holds): void {
 
 /** A new floor for all partitions; it is sent when the timer is due. */
 function begin(turn: Turn, own: Holds, timestamp: Timestamp, position: LogIndex): void {
-  const { now, options } = turn;
-  let missing = emptyRadixArray<true>();
-  for (let group = 1; group <= options.partitions; group += 1) missing = radixSet(missing, group, true);
+  const { now } = turn;
+  const groups = partitionsOf(mapOf(turn));
+  const missing = setOf(groups);
   const { term: inTerm, seen } = own.floors ?? NO_FLOORS;
   const sendAt = now.monotonic;
-  const lacking = options.partitions;
+  const lacking = groups.length;
   own.floors = { term: inTerm, timestamp, position, missing, lacking, sendAt, seen, raiseAt: undefined };
+  const { version, nextPartition } = headOf(mapOf(turn));
+  if (version > 0) own.floors = { ...own.floors, map: { version, nextPartition } };
   wakeAt(turn, now.monotonic);
 }
 
@@ -233,17 +264,19 @@ function raiseIfDue(turn: Turn, own: Holds): void {
 
 /** @returns false when nobody is known to lead the partition. */
 function sendTo(turn: Turn, group: GroupId, { timestamp, position }: Floors): boolean {
-  const { raft, partition } = groupView(turn, group);
-  if (raft.leader === NO_NODE) return false;
+  const isHere = isHosted(turn, group);
+  if (!isHere) useRoute(turn, group);
+  const leader = leaderOf(turn, group);
+  if (leader === NO_NODE) return false;
   const requestId = floorRequestId(position, group);
   const operation: Operation = { type: 'SetFloor', group, timestamp, position };
-  const basis = partition.applied;
-  if (raft.leader === turn.options.node) {
+  const basis = isHere ? groupView(turn, group).partition.applied : basisOf(turn, group);
+  if (leader === turn.options.node) {
     const replyTo: ReplyAddress = { type: 'Floor', position };
     const execution = { group, requestId, basis, operation, replyTo };
     send(turn, { to: 'consensus', type: 'Submit', execution });
   } else {
-    sendAtOnce(turn, raft.leader, { type: 'Forward', group, requestId, basis, operation });
+    sendAtOnce(turn, leader, { type: 'Forward', group, requestId, basis, operation });
   }
   return true;
 }

@@ -297,21 +297,28 @@ function heardMsAgo(node: NodeId, led: ReadonlyMap<GroupId, Led>): number | unde
   return least;
 }
 
-/** The members and how they are, put together from what they say. */
+/**
+ * The members and how they are, put together from what they say.
+ *
+ * @param membersOf the members that a group should have.
+ */
 export function membersReport(
   roster: Roster,
   surveys: readonly MemberSurvey[],
   groups: readonly GroupId[],
+  membersOf: (group: GroupId) => Roster = () => roster,
 ): MembersReport {
   const led = newestReports(surveys);
   return {
     roster: rosterOfNodes(roster),
     members: roster.members
-      .map((member) => describeMember(member, surveys, led))
+      .map((member) => describeMember(member, surveys, led, membersOf))
       .sort((a, b) => a.node - b.node),
     groups: groups.length,
     leaderless: groups.filter((group) => !led.has(group)),
-    unsettled: [...led].filter(([, { report }]) => !isDone(report, roster)).map(([group]) => group),
+    unsettled: [...led]
+      .filter(([group, { report }]) => !isDone(report, membersOf(group)))
+      .map(([group]) => group),
   };
 }
 
@@ -319,6 +326,7 @@ function describeMember(
   member: Member,
   surveys: readonly MemberSurvey[],
   led: ReadonlyMap<GroupId, Led>,
+  membersOf: (group: GroupId) => Roster,
 ): MemberReport {
   const { node } = member;
   let leads = 0;
@@ -330,6 +338,7 @@ function describeMember(
     if (leader === node) leads += 1;
     if (report.voters.includes(node)) votesIn += 1;
     if (report.learners.includes(node)) learnsIn += 1;
+    if (memberOf(membersOf(group), node) === undefined) continue;
     const behind = leader === node ? 0 : lagIn(report, node);
     if (lag === undefined || behind > lag) {
       lag = behind;

@@ -8,22 +8,35 @@
 
 import { unreachable } from '../../machine/assert.js';
 import { monotonicMs, NO_NODE, type GroupId, type NodeId } from '../../machine/units.js';
-import type { AdminCommand, AdminRefusal, ChangeMembers, TransferLeadership } from '../../messages/admin.js';
+import type { AdminAnswer, AdminCommand, AdminRefusal } from '../../messages/admin.js';
 import { nodeOfMember } from '../../messages/member-id.js';
-import type { AdminForward, AdminForwarded } from '../../messages/node-message.js';
-import { META_GROUP } from '../../messages/roster.js';
+import type { AdminForward, AdminForwarded, ForwardedCommand } from '../../messages/node-message.js';
+import { memberOf, META_GROUP, type Roster } from '../../messages/roster.js';
 import { whyFull } from '../mailbox.js';
 import { sendAtOnce } from '../outbox.js';
 import { send, type Turn } from '../turn.js';
-import { forEachGroup, isMemberHere, leaderOf, leads, rosterOf } from '../views.js';
+import { forEachGroup, isHosted, isMemberHere, leaderOf, leads, rosterOf, useRoute } from '../views.js';
 import { membersReport, problemWithChange } from './admin-rules.js';
 import { changeMembers } from './change-members.js';
 import { beginToDrain, maintainAt } from './groups-to-reconcile.js';
 import type { AdminOrigin, AdminStage, AdminTask, MembershipActor } from './state.js';
 import { askAgain, beginSurvey, describeMissing, groupsOf, progressOf, type SurveyStage } from './survey.js';
-import { dropTask, finish, keep, nameOf, refusedAnswer, takeNumber, taskNamed } from './tasks.js';
+import {
+  dropTask,
+  finish,
+  keep,
+  nameOf,
+  refusedAnswer,
+  saveTask,
+  takeNumber,
+  taskNamed,
+  taskNumbered,
+} from './tasks.js';
 import { beginTransfer, transferDue } from './transfer.js';
 import { finalizeSurveyed, withUpgrades } from './upgrade.js';
+import { problemWithPlacementCommand, type PlacementCommand } from '../../messages/placement-admin.js';
+import { isPlaced, membersOfGroup } from '../group-rosters.js';
+import { whyMapMustWait } from '../previous-release.js';
 
 /** A client of this node asks. */
 export function adminRequested(turn: Turn, own: MembershipActor, token: number, command: AdminCommand): void {
@@ -72,9 +85,10 @@ function begin(turn: Turn, own: MembershipActor, origin: AdminOrigin, command: A
 }
 
 function problemWith(
-  { options }: Turn,
+  turn: Turn,
   command: AdminCommand,
 ): { readonly refusal: AdminRefusal; readonly reason: string } | undefined {
+  const { options } = turn;
   switch (command.type) {
     case 'ChangeMembers': {
       if (!options.meta) {
@@ -88,12 +102,19 @@ function problemWith(
     case 'TransferLeadership': {
       const { group } = command;
       const first = options.meta ? 0 : 1;
-      if (Number.isSafeInteger(group) && group >= first && group <= options.partitions) return undefined;
+      const groups = groupsOf(turn);
+      if (groups.includes(group)) return undefined;
+      const made = groups.filter((id) => id > options.partitions).length;
+      const more = made === 0 ? '' : `, and ${made} that splits have created`;
       return {
         refusal: 'UnknownGroup',
-        reason: `there is no group ${group}; there are ${first} to ${options.partitions}`,
+        reason: `there is no group ${group}; there are ${first} to ${options.partitions}${more}`,
       };
     }
+    case 'SetReplicationFactor':
+    case 'MoveReplica':
+    case 'ReportPlacement':
+      return problemWithPlacement(turn, command);
     case 'ListMembers':
     case 'FinalizeUpgrade':
     case 'HandOver':
@@ -101,6 +122,18 @@ function problemWith(
     default:
       return unreachable(command);
   }
+}
+
+function problemWithPlacement(turn: Turn, command: PlacementCommand): ReturnType<typeof problemWith> {
+  if (!turn.options.meta) {
+    const reason =
+      'every node of this cluster has every partition: its nodes were started without a group for the partition map';
+    return { refusal: 'FixedMembership', reason };
+  }
+  const tooEarly = whyMapMustWait(turn);
+  if (tooEarly !== undefined) return { refusal: 'NotUpgraded', reason: tooEarly };
+  const reason = problemWithPlacementCommand(command);
+  return reason === undefined ? undefined : { refusal: 'InvalidInput', reason };
 }
 
 /** Does what can be done now. Maintenance looks at the request again. */
@@ -120,9 +153,37 @@ function pursue(turn: Turn, own: MembershipActor, task: AdminTask): void {
       return leads(turn, command.group)
         ? beginTransfer(turn, own, task, command)
         : forward(turn, own, task, command.group, command);
+    case 'SetReplicationFactor':
+    case 'MoveReplica':
+    case 'ReportPlacement':
+      return leads(turn, META_GROUP)
+        ? askPlacement(turn, own, task, command)
+        : forward(turn, own, task, META_GROUP, command);
     default:
       return unreachable(command);
   }
+}
+
+function askPlacement(turn: Turn, own: MembershipActor, task: AdminTask, command: PlacementCommand): void {
+  const { number, deadline, wrote } = task;
+  const since = monotonicMs(deadline - turn.options.requestTimeoutMs);
+  keep(turn, own, task, { type: 'Seek' });
+  send(turn, { to: 'placement', type: 'Command', task: number, command, since, wrote });
+}
+
+export function placementProposed(own: MembershipActor, number: number): void {
+  const task = taskNumbered(own, number);
+  if (task !== undefined) saveTask(own, { ...task, wrote: true });
+}
+
+export function placementAnswered(
+  turn: Turn,
+  own: MembershipActor,
+  number: number,
+  answer: AdminAnswer,
+): void {
+  const task = taskNumbered(own, number);
+  if (task !== undefined) finish(turn, own, task, answer);
 }
 
 function forward(
@@ -130,7 +191,7 @@ function forward(
   own: MembershipActor,
   task: AdminTask,
   group: GroupId,
-  command: ChangeMembers | TransferLeadership,
+  command: ForwardedCommand,
 ): void {
   if (task.origin.type === 'Node') {
     // It was forwarded once; the node that did so finds the leader itself.
@@ -139,6 +200,7 @@ function forward(
     return sendAtOnce(turn, node, { type: 'AdminForwarded', id, answer: undefined });
   }
   const { options, now } = turn;
+  if (!isHosted(turn, group)) useRoute(turn, group);
   const leader = leaderOf(turn, group);
   if (leader === NO_NODE || leader === options.node) return keep(turn, own, task, { type: 'Seek' });
   const retryAt = monotonicMs(now.monotonic + options.forwardTimeoutMs);
@@ -191,7 +253,11 @@ function surveyDue(turn: Turn, own: MembershipActor, task: AdminTask, stage: Sur
   const { reports } = stage;
   if (command.type === 'ListMembers') {
     const roster = rosterOf(turn);
-    const report = withUpgrades(own, membersReport(roster, reports, groupsOf(turn)), reports);
+    const report = withUpgrades(
+      own,
+      membersReport(roster, reports, groupsOf(turn), wantedMembers(turn)),
+      reports,
+    );
     const answer = { outcome: 'Done', reason: '', version: roster.version, report } as const;
     if (!turn.isMuted || origin.type === 'Node') return finish(turn, own, task, answer);
     // A node that takes no part says why: perhaps no other node can say it.
@@ -203,6 +269,16 @@ function surveyDue(turn: Turn, own: MembershipActor, task: AdminTask, stage: Sur
   // An election under way leaves a group without a report; then the members are asked anew.
   if (!isCovered || !leads(turn, META_GROUP)) return pursue(turn, own, task);
   changeMembers(turn, own, task, command, reports);
+}
+
+/** A replica on a node that has left is not wanted, even while the partition map names it. */
+function wantedMembers(turn: Turn): (group: GroupId) => Roster {
+  const roster = rosterOf(turn);
+  return (group) => {
+    if (!isPlaced(turn, group)) return roster;
+    const { members } = membersOfGroup(turn, group);
+    return { ...roster, members: members.filter(({ node }) => memberOf(roster, node) !== undefined) };
+  };
 }
 
 function giveUp(turn: Turn, own: MembershipActor, task: AdminTask, stage: AdminStage): void {

@@ -14,6 +14,7 @@ import { knowsNewestRoster, writeRoster } from './roster-writing.js';
 import type { AdminTask, MemberSurvey, MembershipActor } from './state.js';
 import { finish, keep, saveTask, taskNumbered } from './tasks.js';
 import { undoneChange } from './undoing.js';
+import { drainFor, withoutPlaced } from './draining.js';
 
 export function changeMembers(
   turn: Turn,
@@ -27,14 +28,22 @@ export function changeMembers(
   if (partition.applied < raft.termStart) return keep(turn, own, task, { type: 'Seek' });
   const roster = rosterOf(turn);
   const command = changeOfMembers(roster, asked);
-  const undone = undoneChange(roster, command, reports, partition, turn.options);
+  const unplaced = withoutPlaced(turn, reports);
+  const undone = undoneChange(roster, command, unplaced, partition, turn.options);
   const judged = undone ?? changedRoster(roster, command);
   if (judged.type !== 'Change') return conclude(turn, own, task, judged, roster);
   const obstacle =
     undone === undefined
-      ? obstacleTo(roster, judged.roster, command, reports, turn.options.maxPromotionLag)
+      ? obstacleTo(roster, judged.roster, command, unplaced, turn.options.maxPromotionLag)
       : undefined;
   if (obstacle !== undefined) return conclude(turn, own, task, obstacle, roster);
+  const draining = drainFor(turn, command, reports);
+  if (draining !== undefined) {
+    const waits =
+      draining.refusal === 'Draining' &&
+      task.deadline - turn.now.monotonic > turn.options.requestTimeoutMs / 2;
+    return waits ? keep(turn, own, task, { type: 'Seek' }) : finish(turn, own, task, draining);
+  }
 
   if (!knowsNewestRoster(turn)) return keep(turn, own, task, { type: 'Seek' });
   saveTask(own, { ...task, stage: { type: 'Writing' }, wrote: true });

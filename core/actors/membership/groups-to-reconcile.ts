@@ -3,12 +3,12 @@
  */
 
 import { withFields } from '../../collections/with-fields.js';
-import { radixSet } from '../../collections/radix-array.js';
+import { radixGet, radixSet } from '../../collections/radix-array.js';
 import type { GroupId, MonotonicMs, NodeId } from '../../machine/units.js';
 import { memberOf, type Roster } from '../../messages/roster.js';
 import type { Turn } from '../turn.js';
 import { forEachGroup } from '../views.js';
-import type { MembershipActor } from './state.js';
+import type { GroupWork, MembershipActor } from './state.js';
 
 /** Whether other nodes should lead rather than this one. */
 export function isReluctant(draining: boolean, roster: Roster | undefined, node: NodeId): boolean {
@@ -44,11 +44,19 @@ function noteAllLed(turn: Turn, own: MembershipActor): void {
 }
 
 /** The group is to be looked at, soon. */
-export function noteGroup({ now, options }: Turn, own: MembershipActor, group: GroupId): void {
+export function noteGroup(
+  { now, options }: Turn,
+  own: MembershipActor,
+  group: GroupId,
+  isUrgent = false,
+): void {
   const { state } = own;
   // Where the members are fixed, nothing is ever to be done beyond handing over.
   if (!options.meta && !state.draining) return;
-  own.state = { ...state, work: radixSet(state.work, group, { since: now.monotonic }) };
+  const since = now.monotonic;
+  const work: GroupWork =
+    isUrgent || radixGet(state.work, group)?.isUrgent === true ? { since, isUrgent: true } : { since };
+  own.state = { ...state, work: radixSet(state.work, group, work) };
   maintainAt(own, now.monotonic);
 }
 

@@ -21,11 +21,13 @@ import { isMisplaced, isOutranked } from '../../placement/leaders.js';
 import { membersOf } from '../../raft/configuration.js';
 import { sendAtOnce } from '../outbox.js';
 import { send, type Turn } from '../turn.js';
-import { groupView, isMemberHere, leaderOf, rosterOf } from '../views.js';
+import { groupView, isMemberHere, leaderOf, leads, mapOf, rosterOf } from '../views.js';
 import { tasksDue } from './admin.js';
 import { maintainAt, takeRoster } from './groups-to-reconcile.js';
 import { rosterIn } from './roster-in-log.js';
 import type { GroupWork, MembershipActor } from './state.js';
+import { mapVersion } from '../../placement/partition-map.js';
+import { isPlaced, membersOfGroup, rosterOfGroup } from '../group-rosters.js';
 
 // The roster.
 
@@ -143,9 +145,9 @@ function lookAtGroups(turn: Turn, own: MembershipActor): void {
 
 function lookAtGroup(turn: Turn, own: MembershipActor, group: GroupId): void {
   const { options, now } = turn;
+  if (!leads(turn, group)) return forget(own, group);
   const { raft } = groupView(turn, group);
-  if (raft.role !== 'leader') return forget(own, group);
-  const roster = rosterOf(turn);
+  const roster = rosterOfGroup(turn, group);
   const { draining, book } = own.state;
   const soon = monotonicMs(now.monotonic + options.heartbeatIntervalMs);
   if (raft.transfer !== undefined) return maintainAt(own, soon);
@@ -156,7 +158,21 @@ function lookAtGroup(turn: Turn, own: MembershipActor, group: GroupId): void {
   }
   // A newer roster is in this node's log, agreed or not: with the older one a group might return to members that are gone.
   if ((book?.version ?? 0) > roster.version) return maintainAt(own, soon);
+  if (isAheadOfMap(turn, group)) return maintainAt(own, soon);
+  // A node that has left the cluster gets no newer map, so it would never see the record that replaces it.
+  if (isPlaced(turn, group) && !isMemberHere(turn)) {
+    maintainAt(own, soon);
+    return send(turn, { to: 'consensus', type: 'HandOver', group, roster, leaving: leavingNow(turn, own) });
+  }
   send(turn, { to: 'consensus', type: 'Reconcile', group, roster });
+}
+
+/** After a restart group 0 may not have applied the record again that created the replica. */
+function isAheadOfMap(turn: Turn, group: GroupId): boolean {
+  const { state } = turn.published.hosting;
+  return (
+    state !== undefined && (radixGet(state.replicas, group)?.record.mapVersion ?? 0) > mapVersion(mapOf(turn))
+  );
 }
 
 function leavingNow({ now }: Turn, { state }: MembershipActor): readonly NodeId[] {
@@ -170,12 +186,12 @@ export function reconciled(turn: Turn, own: MembershipActor, group: GroupId, isS
   if (known === undefined) return;
   const inMs = (ms: number): void => maintainAt(own, monotonicMs(now.monotonic + ms));
   if (!isSettled) return inMs(options.heartbeatIntervalMs);
-  const roster = rosterOf(turn);
+  const roster = rosterOfGroup(turn, group);
   const self = options.node;
   if (options.placementIntervalMs === 0 || !isMisplaced(roster, group, self)) return forget(own, group);
   const settledAt = monotonicMs(known.since + options.placementSettleMs);
-  if (now.monotonic < settledAt) return maintainAt(own, settledAt);
-  if (!isOutranked(roster, self) && hasEphemeral(turn, group)) {
+  if (now.monotonic < settledAt && known.isUrgent !== true) return maintainAt(own, settledAt);
+  if (!isOutranked(membersOfGroup(turn, group), self) && hasEphemeral(turn, group)) {
     return inMs(Math.max(options.placementSettleMs, options.placementIntervalMs));
   }
   inMs(options.placementIntervalMs);

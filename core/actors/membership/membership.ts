@@ -5,7 +5,13 @@ import { monotonicMs, type NodeId } from '../../machine/units.js';
 import type { ClusterMessage } from '../../messages/node-message.js';
 import type { ToMembership } from '../../messages/to-membership.js';
 import type { Turn } from '../turn.js';
-import { adminForwarded, adminRequested, forwardedAnswered } from './admin.js';
+import {
+  adminForwarded,
+  adminRequested,
+  forwardedAnswered,
+  placementAnswered,
+  placementProposed,
+} from './admin.js';
 import { rosterWritten } from './change-members.js';
 import { maintainAt, noteGroup } from './groups-to-reconcile.js';
 import { leaderMoved, maintain, metaApplied, reconciled, rosterAsked, rosterNews } from './maintenance.js';
@@ -28,6 +34,12 @@ export function receive(turn: Turn, own: MembershipActor, message: ToMembership)
       return metaApplied(turn, own);
     case 'GroupChanged':
       return noteGroup(turn, own, message.group);
+    case 'RecordChanged':
+      return noteGroup(turn, own, message.group, true);
+    case 'PlacementProposed':
+      return placementProposed(own, message.task);
+    case 'PlacementAnswered':
+      return placementAnswered(turn, own, message.task, message.answer);
     case 'MetaLeaderLost':
       return maintainAt(own, monotonicMs(turn.now.monotonic + turn.options.electionTimeoutMs));
     case 'Reconciled':

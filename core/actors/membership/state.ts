@@ -50,6 +50,8 @@ export interface Leaving {
 export interface GroupWork {
   /** Since when this node leads the group with these members, or when it last tried to hand it over. */
   readonly since: MonotonicMs;
+  /** The partition map has just chosen its leader, so it need not wait for `placementSettleMs`. */
+  readonly isUrgent?: true;
 }
 
 /** An administrative request under way, of a client of this node or of another node that forwarded it. */

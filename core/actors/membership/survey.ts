@@ -3,16 +3,17 @@
 import { monotonicMs, NO_NODE, type GroupId, type NodeId } from '../../machine/units.js';
 import type { GroupReport } from '../../messages/admin.js';
 import type { SurveyAnswer, SurveyAsk } from '../../messages/node-message.js';
-import { listed } from '../../messages/roster.js';
+import { listed, META_GROUP } from '../../messages/roster.js';
 import { newestOf } from '../../raft/state.js';
 import { sendAtOnce } from '../outbox.js';
 import type { Turn } from '../turn.js';
-import { forEachGroup, leaderOf, memberHeardAt, rosterOf } from '../views.js';
+import { forEachGroup, leaderOf, mapOf, memberHeardAt, rosterOf } from '../views.js';
 import { newestReports } from './admin-rules.js';
 import { maintainAt } from './groups-to-reconcile.js';
 import type { AdminStage, AdminTask, MemberSurvey, MembershipActor } from './state.js';
 import { keep, takeNumber, taskNumbered } from './tasks.js';
 import { reportedUpgrade } from './upgrade.js';
+import { partitionsOf } from '../../placement/partition-map.js';
 
 export type SurveyStage = Extract<AdminStage, { readonly type: 'Survey' }>;
 
@@ -115,9 +116,9 @@ export function askAgain(turn: Turn, own: MembershipActor, task: AdminTask, stag
   askMembers(turn, task, stage.number, stage.reports);
 }
 
-export function groupsOf({ options }: Turn): readonly GroupId[] {
-  const first = options.meta ? 0 : 1;
-  return Array.from({ length: options.partitions + 1 - first }, (_, i) => (first + i) as GroupId);
+export function groupsOf(turn: Turn): readonly GroupId[] {
+  const partitions = partitionsOf(mapOf(turn));
+  return turn.options.meta ? [META_GROUP, ...partitions] : partitions;
 }
 
 function missingGroups(turn: Turn, reports: readonly MemberSurvey[]): readonly GroupId[] {

@@ -7,9 +7,10 @@ import { nodeOfMember } from '../../messages/member-id.js';
 import { memberOfNode, nameNodes } from '../../messages/roster.js';
 import type { ToMembership } from '../../messages/to-membership.js';
 import { send, type Turn } from '../turn.js';
-import { groupView, leaderOf, leads, rosterOf } from '../views.js';
+import { groupView, isHosted, leaderOf, leads, rosterOf, useRoute } from '../views.js';
 import type { AdminStage, AdminTask, MembershipActor } from './state.js';
 import { finish, keep, refusedAnswer, saveTask, taskNumbered } from './tasks.js';
+import { rosterOfGroup } from '../group-rosters.js';
 
 export function beginTransfer(
   turn: Turn,
@@ -21,7 +22,14 @@ export function beginTransfer(
   const named = memberOfNode(roster, wanted)?.node ?? wanted;
   const target = wanted === NO_NODE ? undefined : named;
   saveTask(own, { ...task, stage: { type: 'Seek' } });
-  send(turn, { to: 'consensus', type: 'Transfer', group, target, roster, task: task.number });
+  send(turn, {
+    to: 'consensus',
+    type: 'Transfer',
+    group,
+    target,
+    roster: rosterOfGroup(turn, group),
+    task: task.number,
+  });
 }
 
 /** The leader has begun to hand over, or says why not. */
@@ -79,6 +87,7 @@ export function transferDue(
     const reason = `node ${nodeOfMember(target)} leads group ${group}`;
     return finish(turn, own, task, { outcome: 'Done', reason, version });
   }
+  if (!isHosted(turn, group)) useRoute(turn, group);
   if (leads(turn, group)) send(turn, { to: 'consensus', type: 'CheckTransfer', group });
   if (leads(turn, group) && groupView(turn, group).raft.transfer === undefined) {
     const reason = `node ${nodeOfMember(target)} did not take over group ${group} in time; node ${nodeOfMember(leader)} still leads it. Try again`;

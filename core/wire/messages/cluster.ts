@@ -26,9 +26,10 @@ import { ROSTER } from '../records/roster.js';
 import { bool, called, choice, either, list, text, unsigned } from '../schema/kinds.js';
 import { message } from '../schema/message.js';
 import { one, oneOf, type Alternatives } from '../schema/one-of.js';
-import { optional, orElse } from '../schema/optional.js';
+import { explicitUnsigned, optional, orElse } from '../schema/optional.js';
 import { optionalPart, part, repeated } from '../schema/parts.js';
 import { checkedRequestId } from '../values.js';
+import { PLACEMENT_COMMANDS, PLACEMENT_REPORT } from './placement.js';
 
 const ROSTER_ASK = message<RosterAsk>('RosterAsk', {
   type: 'RosterAsk',
@@ -93,6 +94,7 @@ const TRANSFER_LEADERSHIP = message<TransferLeadership>('TransferLeadership', {
 const COMMAND = oneOf<ForwardedCommand>({
   ChangeMembers: [2, CHANGE_MEMBERS],
   TransferLeadership: [3, TRANSFER_LEADERSHIP],
+  ...PLACEMENT_COMMANDS,
 });
 
 const ADMIN_FORWARD = message<AdminForward>('AdminForward', {
@@ -101,12 +103,14 @@ const ADMIN_FORWARD = message<AdminForward>('AdminForward', {
   command: one(COMMAND, 'AdminForward holds no command that this version knows'),
 });
 
-/** Reports stay on the node that makes them. */
+/** Reports of the members stay on the node that makes them. */
 const ADMIN_ANSWER = message<Omit<AdminAnswer, 'report'>>('AdminAnswer', {
   outcome: choice(1, ADMIN_OUTCOMES),
   refusal: optional(choice(2, ADMIN_REFUSALS, 1)),
   reason: text(3),
   version: unsigned(4),
+  placement: optionalPart(5, PLACEMENT_REPORT),
+  generation: explicitUnsigned(6),
 });
 
 const ADMIN_FORWARDED = message<AdminForwarded>('AdminForwarded', {

@@ -40,6 +40,8 @@ import { readRaftMessage, writeRaftMessage } from './raft-message.js';
 import { oneOf } from '../schema/one-of.js';
 import { SESSION_MESSAGES } from './session.js';
 import { SNAPSHOT_ANSWER, SNAPSHOT_CHUNK } from './snapshot-message.js';
+import type { PlacementMessage } from '../../messages/placement-messages.js';
+import { PLACEMENT_MESSAGES } from './placement.js';
 
 /** The bytes of one message. Equal messages give equal bytes. */
 export function encodeNodeMessage(message: NodeMessage): Uint8Array {
@@ -117,10 +119,11 @@ function writeNodeMessage(writer: Writer, message: NodeMessage): void {
 }
 
 /** What is about no group. */
-const OF_NODES = oneOf<ClusterMessage | SessionMessage | IdentityMessage>({
+const OF_NODES = oneOf<ClusterMessage | SessionMessage | IdentityMessage | PlacementMessage>({
   ...CLUSTER_MESSAGES,
   ...SESSION_MESSAGES,
   ...IDENTITY_MESSAGES,
+  ...PLACEMENT_MESSAGES,
 });
 
 /** A message without its group. */
@@ -135,6 +138,7 @@ type Body =
   | ClusterMessage
   | SessionMessage
   | IdentityMessage
+  | PlacementMessage
   | MemberMessage;
 
 /** @param isWithin another message, which none that holds a message itself may be. */
@@ -253,6 +257,10 @@ function inGroup(group: GroupId, body: Exclude<Body, Heartbeats | HeartbeatAnswe
     case 'IdentityAsk':
     case 'IdentityAnswer':
     case 'ProgressNote':
+    case 'RouteAsk':
+    case 'RouteAnswer':
+    case 'LoadAsk':
+    case 'LoadReport':
     case 'MemberMessage':
       return body;
     default:

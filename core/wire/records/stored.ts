@@ -7,6 +7,7 @@ import type {
   StoredChunk,
   StoredCommit,
   StoredHardState,
+  StoredReplica,
   StoredSegment,
   StoredSnapshot,
   StoredValue,
@@ -29,7 +30,7 @@ import {
 } from '../fields.js';
 import { STORED_IDENTITY } from '../messages/identity.js';
 import { payloadHome, readEntry, writeEntries, type PayloadHome } from './log-entries.js';
-import { digest, list, unsigned } from '../schema/kinds.js';
+import { bool, digest, list, unsigned } from '../schema/kinds.js';
 import { message } from '../schema/message.js';
 import { oneOf } from '../schema/one-of.js';
 import { optional } from '../schema/optional.js';
@@ -104,6 +105,16 @@ const CLUSTER_VERSION = message<StoredClusterVersion>('StoredClusterVersion', {
   version: unsigned(1),
 });
 
+const REPLICA = message<StoredReplica>('StoredReplica', {
+  type: 'Replica',
+  isPurged: bool(1),
+  founders: list(2, eachPositive),
+  mapVersion: unsigned(3),
+  progress: unsigned(4),
+  lastIndex: unsigned(5),
+  lastTerm: unsigned(6),
+});
+
 function writeSegment(writer: Writer, { firstIndex, entries }: StoredSegment): void {
   writeUnsigned(writer, 8, firstIndex);
   writeEntries(writer, 18, entries);
@@ -147,4 +158,5 @@ const STORED = oneOf<Stored>({
   Identity: [6, STORED_IDENTITY],
   Commit: [7, COMMIT],
   ClusterVersion: [8, CLUSTER_VERSION],
+  Replica: [9, REPLICA],
 });

@@ -1,0 +1,201 @@
+/** The cluster as the planner sees it: the partition map and the roster, with the load that nodes have reported to the leader of group 0. */
+
+import { radixGet } from '../collections/radix-array.js';
+import { groupId, NO_NODE, type GroupId, type NodeId } from '../machine/units.js';
+import { memberOf, META_GROUP, rosterVoters } from '../messages/roster.js';
+import type { PartitionRecord } from '../placement/map-records.js';
+import { currentMembers, sameNodes } from '../placement/members.js';
+import { headOf, partitionRecord, partitionRecords, partitionsOf } from '../placement/partition-map.js';
+import type {
+  Liveness,
+  PlannerCluster,
+  PlannerNode,
+  PlannerPartition,
+  ReplicaChange,
+} from '../placement/planner-types.js';
+import { placePartitions } from '../placement/planner.js';
+import type { FullNodeOptions } from './options.js';
+import type { PartitionLoad, Turn } from './turn.js';
+import { groupView, mapOf, rosterOf } from './views.js';
+
+/** The newest report on a partition; undefined for none, and on other nodes than the leader of group 0. */
+export function loadOf({ published }: Turn, partition: GroupId): PartitionLoad | undefined {
+  const survey = published.placement.state?.survey;
+  return survey === undefined ? undefined : radixGet(survey.loads, partition);
+}
+
+/** The record of a partition; that of a hashed partition which is on every member, if it has none. */
+export function recordOf(turn: Turn, id: GroupId): PartitionRecord {
+  return (
+    partitionRecord(mapOf(turn), id) ?? {
+      id,
+      generation: 0,
+      founders: [],
+      foundedIn: 0,
+      replicas: [],
+      replicationFactor: 0,
+      leader: NO_NODE,
+      reason: '',
+    }
+  );
+}
+
+/** 0 for every voter. */
+export function replicationFactorOf({ options }: Turn, { replicationFactor }: PartitionRecord): number {
+  return replicationFactor === 0 ? options.replicationFactor : replicationFactor;
+}
+
+export function wantedVoters(turn: Turn, { replicas }: PartitionRecord): readonly NodeId[] {
+  const roster = rosterOf(turn);
+  return replicas.length === 0 ? rosterVoters(roster) : currentMembers(roster, replicas);
+}
+
+/** Whether the partition is known to have other voters than it should. */
+export function isMoving(turn: Turn, record: PartitionRecord): boolean {
+  const load = loadOf(turn, record.id);
+  return load !== undefined && !(load.isCommitted && sameNodes(load.voters, wantedVoters(turn, record)));
+}
+
+export function balancesLeaders({ leaderBalancer }: FullNodeOptions): boolean {
+  return leaderBalancer === 1;
+}
+
+/** A report is missed when it has not come for so long. */
+export function silenceMs({ loadReportIntervalMs, electionTimeoutMs }: FullNodeOptions): number {
+  return loadReportIntervalMs + electionTimeoutMs;
+}
+
+function livenessOf(turn: Turn, member: NodeId): Liveness {
+  const { options, now, published } = turn;
+  const survey = published.placement.state?.survey;
+  if (survey === undefined || member === options.node) return 'alive';
+  const heardAt = survey.nodes.find(({ node }) => node === member)?.reportedAt;
+  const askedAt = survey.nodes.find(({ node }) => node === member)?.firstAskedAt ?? now.monotonic;
+  const silentMs = now.monotonic - (heardAt ?? askedAt);
+  if (heardAt !== undefined && silentMs <= silenceMs(options)) return 'alive';
+  return silentMs >= options.deadNodeAfterMs ? 'lost' : 'down';
+}
+
+export function plannerNodes(turn: Turn): readonly PlannerNode[] {
+  const survey = turn.published.placement.state?.survey;
+  return rosterOf(turn)
+    .members.filter(({ role }) => role === 'voter')
+    .map(({ node, priority }) => {
+      const {
+        zone = '',
+        diskBytes = 0,
+        freeDiskBytes = 0,
+      } = survey?.nodes.find((one) => one.node === node) ?? {};
+      const isLeaving = survey?.drain?.members.includes(node) === true;
+      return { node, liveness: livenessOf(turn, node), isLeaving, zone, priority, diskBytes, freeDiskBytes };
+    });
+}
+
+export function plannerCluster(turn: Turn): PlannerCluster {
+  const map = mapOf(turn);
+  const { retiring } = headOf(map);
+  const nodes = plannerNodes(turn);
+  const partitions = partitionsOf(map)
+    .filter((id) => !retiring.includes(id))
+    .map((id) => plannerPartition(turn, nodes, recordOf(turn, id)));
+  return { nodes, partitions };
+}
+
+function plannerPartition(
+  turn: Turn,
+  nodes: readonly PlannerNode[],
+  record: PartitionRecord,
+): PlannerPartition {
+  const { options, now, published } = turn;
+  const { id } = record;
+  const load = loadOf(turn, id);
+  const replicas = wantedVoters(turn, record);
+  const survey = published.placement.state?.survey;
+  const changedAt = survey === undefined ? undefined : radixGet(survey.changedAt, id);
+  const isRecent = changedAt !== undefined && now.monotonic - changedAt < 2 * options.rebalanceIntervalMs;
+  const [preferred] = currentMembers(rosterOf(turn), [record.leader]);
+  const candidates = isRecent ? [preferred, load?.leader] : [load?.leader, preferred];
+  const rangeMove = headOf(mapOf(turn)).move;
+  return {
+    id,
+    replicas,
+    leader: candidates.find((node) => node !== undefined && replicas.includes(node)),
+    bytes: load?.bytes ?? 0,
+    load: load?.writesPerSecond ?? 0,
+    replicationFactor: replicationFactorOf(turn, record),
+    move: load !== undefined && isMoving(turn, record) ? changeUnderWay(nodes, replicas, load) : undefined,
+    isCoolingDown: isRecent || load === undefined || rangeMove?.source === id || rangeMove?.target === id,
+  };
+}
+
+/** It follows from the map and the reports, so a new leader of group 0 knows it too. */
+function changeUnderWay(
+  nodes: readonly PlannerNode[],
+  replicas: readonly NodeId[],
+  { voters }: PartitionLoad,
+): ReplicaChange {
+  const add = replicas.find((node) => !voters.includes(node));
+  const remove = voters.find((node) => !replicas.includes(node));
+  if (add === undefined) return { kind: 'trim', add, remove };
+  const removed = nodes.find(({ node }) => node === remove);
+  if (removed === undefined || removed.liveness === 'lost') return { kind: 'repair', add, remove };
+  return { kind: removed.isLeaving ? 'drain' : 'balance', add, remove };
+}
+
+export type NewReplicas = Pick<
+  PartitionRecord,
+  'founders' | 'foundedIn' | 'replicas' | 'replicationFactor' | 'leader'
+>;
+
+/**
+ * The members of a partition that a split creates. Only the leader of group 0 may ask.
+ *
+ * @param source the partition that is split: the new one gets its replication factor, and is expected to take half of its load.
+ */
+export function replicasForNew(turn: Turn, source: GroupId): NewReplicas {
+  const roster = rosterOf(turn);
+  const record = recordOf(turn, source);
+  const { replicationFactor } = record;
+  const factor = replicationFactorOf(turn, record);
+  const load = loadOf(turn, source);
+  const wanted = {
+    id: groupId(headOf(mapOf(turn)).nextPartition),
+    bytes: Math.floor((load?.bytes ?? 0) / 2),
+    load: Math.floor((load?.writesPerSecond ?? 0) / 2),
+    replicationFactor: factor,
+  };
+  const cluster = plannerCluster(turn);
+  const [placed] = placePartitions(cluster, [wanted]);
+  // A member that is still joining may never come, so only those found the group that vote in group 0.
+  const voters = rosterVoters(roster);
+  const running = groupView(turn, META_GROUP).raft.config.voters.filter((node) => voters.includes(node));
+  const founders = running.length > 0 ? running : voters;
+  const leader = placed?.leader ?? NO_NODE;
+  const foundedIn = roster.version;
+  if (factor === 0)
+    return {
+      founders,
+      foundedIn,
+      replicas: [],
+      replicationFactor,
+      leader: balancesLeaders(turn.options) ? leader : NO_NODE,
+    };
+  // With too few live nodes, others make up the number.
+  const chosen = new Set([...(placed?.replicas ?? []), ...founders]);
+  const replicas = [...chosen].slice(0, factor).sort((a, b) => a - b);
+  return { founders: replicas, foundedIn, replicas, replicationFactor, leader };
+}
+
+/** Whether the map names a replica on a node that has left the cluster. */
+export function hasStrayReplicas(turn: Turn, record: PartitionRecord): boolean {
+  const roster = rosterOf(turn);
+  return currentMembers(roster, record.replicas).some((node) => memberOf(roster, node) === undefined);
+}
+
+/** The partitions of which the map gives one of these members a replica. */
+export function partitionsOn(turn: Turn, members: readonly NodeId[]): readonly PartitionRecord[] {
+  const roster = rosterOf(turn);
+  return partitionRecords(mapOf(turn)).filter(({ replicas }) =>
+    currentMembers(roster, replicas).some((node) => members.includes(node)),
+  );
+}

@@ -1,0 +1,26 @@
+/** The members that each group should have now. */
+
+import { NO_NODE, type GroupId } from '../machine/units.js';
+import type { Roster } from '../messages/roster.js';
+import { rosterOfPartition, withPreferredLeader } from '../placement/group-roster.js';
+import { partitionRecord } from '../placement/partition-map.js';
+import type { Turn } from './turn.js';
+import { mapOf, rosterOf } from './views.js';
+
+/** Whether the partition map names the replicas of the group. Otherwise it has one on every member. */
+export function isPlaced(turn: Turn, group: GroupId): boolean {
+  return (partitionRecord(mapOf(turn), group)?.replicas.length ?? 0) > 0;
+}
+
+/** With the priorities that operators have set. */
+export function membersOfGroup(turn: Turn, group: GroupId): Roster {
+  const learners = turn.published.hosting.state?.backupLearners ?? [];
+  return rosterOfPartition(rosterOf(turn), partitionRecord(mapOf(turn), group), learners);
+}
+
+/** With the leader that the partition map prefers. */
+export function rosterOfGroup(turn: Turn, group: GroupId): Roster {
+  const members = membersOfGroup(turn, group);
+  const leader = partitionRecord(mapOf(turn), group)?.leader ?? NO_NODE;
+  return leader === NO_NODE ? members : withPreferredLeader(members, leader);
+}

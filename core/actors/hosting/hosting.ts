@@ -1,0 +1,156 @@
+/**
+ * Hosting: a node's groups follow the partition map.
+ *
+ * A group is created when the map gives this node a replica. It is purged when its partition has left the map, or when the map has taken the
+ * replica away and the group's leader has confirmed the removal. The map alone is not enough for that: it says what is wanted, and the group
+ * may still need this replica to get there.
+ */
+
+import { added } from '../../collections/list.js';
+import { radixDelete, radixForEach, radixGet, radixSet } from '../../collections/radix-array.js';
+import { unreachable } from '../../machine/assert.js';
+import { groupId, monotonicMs, NO_NODE, type GroupId } from '../../machine/units.js';
+import { nodeOfMember } from '../../messages/member-id.js';
+import { memberOf, META_GROUP } from '../../messages/roster.js';
+import type { ToHosting } from '../../messages/to-hosting.js';
+import { backupLearnersIn } from '../../placement/backup-learners.js';
+import type { PartitionRecord } from '../../placement/map-records.js';
+import { sameNodes } from '../../placement/members.js';
+import {
+  headOf,
+  isRemoved,
+  mapVersion,
+  partitionRecord,
+  partitionsOf,
+} from '../../placement/partition-map.js';
+import { isBehind, type LogEnd } from '../../raft/purged-log.js';
+import { send, type Turn } from '../turn.js';
+import { groupView, hasGroup, leads, mapOf, rosterOf } from '../views.js';
+import { NO_HOSTING, type Hosting, type HostingActor } from './state.js';
+
+export function receive(turn: Turn, own: HostingActor, message: ToHosting): void {
+  switch (message.type) {
+    case 'MetaApplied':
+      return followMap(turn, own);
+    case 'RemovalCommitted':
+      return removalCommitted(turn, own, message.group, { lastIndex: message.index, lastTerm: message.term });
+    case 'TimerDue':
+      return timerDue(turn, own);
+    default:
+      return unreachable(message);
+  }
+}
+
+function change(own: HostingActor, fields: Partial<Hosting>): void {
+  own.state = { ...(own.state ?? NO_HOSTING), ...fields };
+}
+
+function timerDue(turn: Turn, own: HostingActor): void {
+  const { unsettled } = own.state ?? NO_HOSTING;
+  change(own, { wakeAt: undefined, unsettled: [] });
+  followMap(turn, own);
+  for (const group of unsettled) lookAt(turn, own, group);
+}
+
+/** Looks at the partitions that may have changed since the last look. */
+function followMap(turn: Turn, own: HostingActor): void {
+  const before = own.state ?? NO_HOSTING;
+  const map = mapOf(turn);
+  const version = mapVersion(map);
+  const backupLearners = backupLearnersIn(groupView(turn, META_GROUP).partition);
+  const hasSameLearners = sameNodes(backupLearners, before.backupLearners);
+  if (version === before.mapVersion && hasSameLearners) return;
+  change(own, { mapVersion: version, backupLearners });
+  const isNext = hasSameLearners && before.mapVersion > 0 && version === before.mapVersion + 1;
+  for (const group of isNext ? headOf(map).changed : allPartitions(turn)) {
+    lookAt(turn, own, group);
+    if (leads(turn, group)) send(turn, { to: 'membership', type: 'RecordChanged', group });
+  }
+}
+
+/** Those of the map, and those of this node. */
+function allPartitions(turn: Turn): ReadonlySet<GroupId> {
+  const groups = new Set(partitionsOf(mapOf(turn)));
+  radixForEach(turn.published.consensus.groups, (_, id) => void groups.add(groupId(id)));
+  groups.delete(META_GROUP);
+  return groups;
+}
+
+function lookAt(turn: Turn, own: HostingActor, group: GroupId): void {
+  const map = mapOf(turn);
+  const known = radixGet((own.state ?? NO_HOSTING).replicas, group);
+  // After a restart group 0 passes through old versions of the map again.
+  if (mapVersion(map) < (known?.record.mapVersion ?? 0)) return lookAgain(turn, own, group);
+  if (isRemoved(map, group)) return purge(turn, own, group);
+  const record = partitionRecord(map, group);
+  if (record === undefined) return;
+  notePlacement(turn, own, record);
+  const isWanted = wants(turn, own, group);
+  if (hasGroup(turn, group)) {
+    if (own.purging.includes(group)) return lookAgain(turn, own, group);
+    if (isWanted) return;
+    send(turn, { to: 'routing', type: 'RouteNeeded', group });
+    return lookAgain(turn, own, group);
+  }
+  // A founder is needed for the first election, even if the map has moved its replica since.
+  const isFounding = known === undefined && isFounder(turn, record);
+  if (!isWanted && !isFounding) return;
+  // New records could otherwise overwrite those that a crash would bring back.
+  if ((known?.purge?.write ?? 0) > turn.durableWrite) return lookAgain(turn, own, group);
+  create(turn, own, record, isFounding);
+  if (!isWanted) lookAgain(turn, own, group);
+}
+
+function notePlacement({ options }: Turn, own: HostingActor, { id, replicas }: PartitionRecord): void {
+  const { placed } = own.state ?? NO_HOSTING;
+  // A member that has lost its storage inherits the replicas of its node.
+  const isHere = replicas.some((member) => nodeOfMember(member) === nodeOfMember(options.node));
+  if (radixGet(placed, id) === (replicas.length === 0 ? undefined : isHere)) return;
+  change(own, { placed: replicas.length === 0 ? radixDelete(placed, id) : radixSet(placed, id, isHere) });
+}
+
+function wants({ options }: Turn, { state = NO_HOSTING }: HostingActor, group: GroupId): boolean {
+  return radixGet(state.placed, group) !== false || state.backupLearners.includes(options.node);
+}
+
+/** A node that was removed and added again has the same id, but not the storage that founded the group. */
+function isFounder(turn: Turn, { founders, foundedIn }: PartitionRecord): boolean {
+  const { options, published } = turn;
+  const since = Math.max(
+    memberOf(rosterOf(turn), options.node)?.since ?? 0,
+    published.identity.state?.since ?? 0,
+  );
+  return founders.includes(options.node) && since <= foundedIn;
+}
+
+function create({ options }: Turn, own: HostingActor, record: PartitionRecord, isFounding: boolean): void {
+  const { id: group, founders, leader } = record;
+  if (own.creating.some((one) => one.group === group)) return;
+  const first = leader === NO_NODE ? founders[group % founders.length] : leader;
+  own.creating = added(own.creating, {
+    group,
+    founders: isFounding ? founders : [],
+    isFirstCandidate: isFounding && first === options.node,
+  });
+}
+
+function lookAgain({ now, options }: Turn, own: HostingActor, group: GroupId): void {
+  const { unsettled, wakeAt } = own.state ?? NO_HOSTING;
+  change(own, {
+    unsettled: unsettled.includes(group) ? unsettled : [...unsettled, group],
+    wakeAt: wakeAt ?? monotonicMs(now.monotonic + options.heartbeatIntervalMs),
+  });
+}
+
+/** The confirmation may be old. It counts only if the log has nothing newer: the node may have been added again. */
+function removalCommitted(turn: Turn, own: HostingActor, group: GroupId, removal: LogEnd): void {
+  if (!hasGroup(turn, group) || wants(turn, own, group)) return;
+  if (!isBehind(removal, groupView(turn, group).raft.log)) purge(turn, own, group);
+}
+
+function purge(turn: Turn, own: HostingActor, group: GroupId): void {
+  own.creating = own.creating.filter((one) => one.group !== group);
+  if (!hasGroup(turn, group) || own.purging.includes(group)) return;
+  own.purging = added(own.purging, group);
+  send(turn, { to: 'consensus', type: 'Resign', group });
+}

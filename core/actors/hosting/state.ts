@@ -1,0 +1,39 @@
+/** What the hosting actor owns: which groups this node should have, and what it remembers of those that it had. */
+
+import { EMPTY_LIST } from '../../collections/list.js';
+import { emptyRadixArray } from '../../collections/radix-array.js';
+import type { GroupId, MonotonicMs } from '../../machine/units.js';
+import type { StoredReplica } from '../../messages/disk.js';
+import type { HostingView } from '../turn.js';
+
+/** The hosting actor, opened for a turn. The node creates and purges the groups when the turn closes (`node/replicas.ts`). */
+export interface HostingActor {
+  /** Undefined while there is no partition map. */
+  state: Hosting | undefined;
+  creating: readonly NewReplica[];
+  purging: readonly GroupId[];
+}
+
+export interface Hosting extends HostingView {
+  /** Of the map that was last compared with the groups; 0 for none in this run. */
+  readonly mapVersion: number;
+  /** Groups that are not yet as the map says: their removal is not confirmed, or their purge not durable. */
+  readonly unsettled: readonly GroupId[];
+  readonly wakeAt: MonotonicMs | undefined;
+}
+
+export interface NewReplica {
+  readonly group: GroupId;
+  readonly founders: StoredReplica['founders'];
+  /** It campaigns before the other founders do. */
+  readonly isFirstCandidate: boolean;
+}
+
+export const NO_HOSTING: Hosting = {
+  replicas: emptyRadixArray(),
+  placed: emptyRadixArray(),
+  backupLearners: EMPTY_LIST,
+  mapVersion: 0,
+  unsettled: EMPTY_LIST,
+  wakeAt: undefined,
+};

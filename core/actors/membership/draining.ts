@@ -1,0 +1,80 @@
+/** A node that is to be removed hands over its replicas first, if it can. */
+
+import type { GroupId, NodeId } from '../../machine/units.js';
+import type { AdminAnswer, ChangeMembers } from '../../messages/admin.js';
+import { memberOf, nameNodes } from '../../messages/roster.js';
+import { sameNodes } from '../../placement/members.js';
+import { partitionsOn, wantedVoters } from '../cluster-load.js';
+import { isPlaced } from '../group-rosters.js';
+import { send, type Turn } from '../turn.js';
+import { rosterOf } from '../views.js';
+import { newestReports } from './admin-rules.js';
+import type { MemberSurvey } from './state.js';
+import { refusedAnswer } from './tasks.js';
+
+/** The reports on the groups that have a replica on every member. Only those change with the roster. */
+export function withoutPlaced(turn: Turn, reports: readonly MemberSurvey[]): readonly MemberSurvey[] {
+  return reports.map((report) => ({
+    ...report,
+    groups: report.groups.filter(({ group }) => !isPlaced(turn, group)),
+  }));
+}
+
+/**
+ * Begins or continues the drain that the change needs, and says how far it is; undefined when the change may be made.
+ *
+ * A node that does not answer has nothing to hand over: its replicas are rebuilt when it is gone. A node that is replaced serves its groups until
+ * the new replicas have caught up, so it is drained only if a partition has no other replica.
+ */
+export function drainFor(
+  turn: Turn,
+  { add, remove }: ChangeMembers,
+  reports: readonly MemberSurvey[],
+): AdminAnswer | undefined {
+  const members = remove
+    .filter((node) => memberOf(rosterOf(turn), node) !== undefined)
+    .filter((node) => reports.some((report) => report.node === node && !report.isMuted))
+    .sort((a, b) => a - b);
+  const left = partitionsLeft(turn, members, add.length > 0, reports);
+  if (left.size === 0) return undefined;
+  const other = turn.published.placement.state?.survey?.drain;
+  const isOther =
+    other !== undefined &&
+    turn.now.monotonic < other.until &&
+    !sameNodes(other.members, members) &&
+    other.members.some((node) => memberOf(rosterOf(turn), node) !== undefined);
+  if (isOther)
+    return refusedAnswer(
+      turn,
+      'DrainInProgress',
+      `the replicas of ${nameNodes(other.members)} are being moved away, and one drain runs at a time; try again later`,
+    );
+  send(turn, { to: 'placement', type: 'Drain', members });
+  const count = `${left.size} partition${left.size === 1 ? '' : 's'}`;
+  const reason = `the replicas of ${nameNodes(members)} are being moved away first, with ${count} to go; ask again. The report of placement shows moves that are blocked`;
+  return refusedAnswer(turn, 'Draining', reason);
+}
+
+function partitionsLeft(
+  turn: Turn,
+  members: readonly NodeId[],
+  isReplaced: boolean,
+  reports: readonly MemberSurvey[],
+): ReadonlySet<GroupId> {
+  const left = new Set<GroupId>();
+  if (members.length === 0) return left;
+  const needsThem = (voters: readonly NodeId[]): boolean =>
+    isReplaced
+      ? voters.every((node) => members.includes(node))
+      : voters.some((node) => members.includes(node));
+  for (const record of partitionsOn(turn, members))
+    if (needsThem(wantedVoters(turn, record))) left.add(record.id);
+  for (const [group, { report }] of newestReports(reports)) {
+    const isChanging = !report.committed || report.outgoing.length > 0;
+    const isNeeded =
+      needsThem(report.voters) ||
+      (isChanging && !isReplaced && report.outgoing.some((node) => members.includes(node)));
+    if (isNeeded && isPlaced(turn, group)) left.add(group);
+  }
+  return left;
+}

@@ -1,0 +1,91 @@
+/** Load reports: the leader of group 0 asks, and every node says how large and busy the partitions are that it leads. */
+
+import { radixGet, radixSet } from '../../collections/radix-array.js';
+import type { MonotonicMs, NodeId } from '../../machine/units.js';
+import type { LedPartition, LoadReport } from '../../messages/placement-messages.js';
+import { META_GROUP } from '../../messages/roster.js';
+import { estimateBytes } from '../../partition/size-estimate.js';
+import { isRemoved } from '../../placement/partition-map.js';
+import { isJoint, votersOf } from '../../raft/configuration.js';
+import { newestOf } from '../../raft/state.js';
+import { sendAtOnce } from '../outbox.js';
+import type { NodeLoad, PartitionLoad, Turn } from '../turn.js';
+import { forEachGroup, mapOf, rosterOf } from '../views.js';
+import { changeSurvey, NO_PLACEMENT, type PlacementActor, type Survey } from './state.js';
+
+export function ownReport(turn: Turn, { state = NO_PLACEMENT }: PlacementActor): LoadReport {
+  const partitions: LedPartition[] = [];
+  forEachGroup(turn, ({ raft, partition }, group) => {
+    if (raft.role !== 'leader' || group === META_GROUP || raft.commit < raft.termStart) return;
+    const { config, index } = newestOf(raft.configs);
+    partitions.push({
+      group,
+      term: raft.term,
+      commit: raft.commit,
+      keys: partition.keys.size,
+      bytes: estimateBytes(partition),
+      voters: votersOf(config),
+      learners: config.learners,
+      isCommitted: index <= raft.commit && !isJoint(config),
+    });
+  });
+  const { diskBytes, freeDiskBytes } = state;
+  return { type: 'LoadReport', zone: turn.options.zone ?? '', diskBytes, freeDiskBytes, partitions };
+}
+
+export function askForReports(turn: Turn, own: PlacementActor, survey: Survey): void {
+  const { options, now } = turn;
+  const nodes = rosterOf(turn).members.map(
+    ({ node }): NodeLoad =>
+      survey.nodes.find((known) => known.node === node) ?? {
+        node,
+        firstAskedAt: now.monotonic,
+        reportedAt: undefined,
+        zone: '',
+        diskBytes: 0,
+        freeDiskBytes: 0,
+      },
+  );
+  changeSurvey(own, { nodes, askedAt: now.monotonic });
+  for (const { node } of nodes) if (node !== options.node) sendAtOnce(turn, node, { type: 'LoadAsk' });
+  takeReport(turn, own, options.node, ownReport(turn, own));
+}
+
+export function takeReport(turn: Turn, own: PlacementActor, from: NodeId, report: LoadReport): void {
+  const survey = own.state?.survey;
+  if (survey === undefined) return;
+  const reportedAt = turn.now.monotonic;
+  const { zone, diskBytes, freeDiskBytes } = report;
+  const nodes = survey.nodes.map((one) =>
+    one.node === from ? { ...one, reportedAt, zone, diskBytes, freeDiskBytes } : one,
+  );
+  let { loads } = survey;
+  for (const led of report.partitions) {
+    const known = radixGet(loads, led.group);
+    const isOlder = known !== undefined && (led.term < known.term || led.commit < known.commit);
+    if (isOlder || isRemoved(mapOf(turn), led.group)) continue;
+    const rate = measureRate(known, led, reportedAt, turn.options.loadReportIntervalMs);
+    loads = radixSet(loads, led.group, { ...led, ...rate, leader: from, reportedAt });
+  }
+  changeSurvey(own, { nodes, loads });
+}
+
+/** Each measurement spans most of an interval, and counts as much as all earlier ones together. */
+function measureRate(
+  known: PartitionLoad | undefined,
+  { commit }: LedPartition,
+  at: MonotonicMs,
+  intervalMs: number,
+): Pick<PartitionLoad, 'writesPerSecond' | 'sample'> {
+  if (known === undefined) return { writesPerSecond: 0, sample: { at, commit } };
+  const { writesPerSecond, sample } = known;
+  if (2 * (at - sample.at) <= intervalMs) return { writesPerSecond, sample };
+  const rate = (1_000 * (commit - sample.commit)) / (at - sample.at);
+  return { writesPerSecond: Math.floor((writesPerSecond + rate) / 2), sample: { at, commit } };
+}
+
+/** Whether every node has reported since that time, or has had the time to. */
+export function hasReportsSince({ options, now }: Turn, { nodes }: Survey, since: MonotonicMs): boolean {
+  const patienceMs = Math.min(options.electionTimeoutMs, options.requestTimeoutMs >>> 2);
+  return now.monotonic - since >= patienceMs || nodes.every(({ reportedAt = -1 }) => reportedAt >= since);
+}

@@ -1,0 +1,124 @@
+/** One pass of the rebalancer: the planner chooses moves, and they become records of the partition map. */
+
+import { NO_NODE, type GroupId, type NodeId } from '../../machine/units.js';
+import { nodeOfMember } from '../../messages/member-id.js';
+import { memberOf, rosterVoters } from '../../messages/roster.js';
+import type { PartitionRecord } from '../../placement/map-records.js';
+import { currentMembers, sameNodes } from '../../placement/members.js';
+import {
+  DEFAULT_PLANNER_LIMITS,
+  type Plan,
+  type PlannerCluster,
+  type PlannerLimits,
+  type PlannerPartition,
+} from '../../placement/planner-types.js';
+import { placePartitions, planPlacement } from '../../placement/planner.js';
+import { balancesLeaders, loadOf, plannerCluster, recordOf } from '../cluster-load.js';
+import type { Turn } from '../turn.js';
+import { rosterOf } from '../views.js';
+
+/** What may be planned. Without the rebalancer, replicas move only off nodes that leave or have left. */
+export interface Switches {
+  readonly replicas: boolean;
+  readonly leaders: boolean;
+}
+
+export function switchesOf({ options }: Turn): Switches {
+  return { replicas: options.placementRebalancer === 1, leaders: balancesLeaders(options) };
+}
+
+export function plan(turn: Turn, cluster: PlannerCluster, { replicas, leaders }: Switches): Plan {
+  const { maxReplicaMoves, placementIntervalMs } = turn.options;
+  const { atOnce, leaderMovesPerPass } = DEFAULT_PLANNER_LIMITS;
+  const limits: PlannerLimits = {
+    ...DEFAULT_PLANNER_LIMITS,
+    atOnce: replicas ? atOnce : { ...atOnce, balance: 0 },
+    movesPerPass: maxReplicaMoves,
+    leaderMovesPerPass: leaders && placementIntervalMs > 0 ? leaderMovesPerPass : 0,
+  };
+  const follows = ({ id, replicationFactor }: PlannerPartition): boolean =>
+    recordOf(turn, id).replicas.length === 0 && (replicationFactor === 0 || !replicas);
+  const staying = cluster.nodes.filter(({ isLeaving }) => !isLeaving).map(({ node }) => node);
+  const partitions = cluster.partitions.map((partition): PlannerPartition => {
+    // Its replicas change with the roster, so the planner may only choose its leader.
+    if (follows(partition)) return { ...partition, replicas: staying, replicationFactor: 0, move: undefined };
+    if (replicas) return partition;
+    const count = partition.replicas.length;
+    return { ...partition, replicationFactor: count };
+  });
+  const nodes = replicas
+    ? cluster.nodes
+    : cluster.nodes.map((node) => (node.liveness === 'lost' ? { ...node, liveness: 'down' as const } : node));
+  const planned = planPlacement({ nodes, partitions }, limits);
+  const fixed = new Set(cluster.partitions.filter(follows).map(({ id }) => id));
+  const isFree = ({ partition }: { readonly partition: GroupId }): boolean => !fixed.has(partition);
+  return {
+    ...planned,
+    replicaMoves: planned.replicaMoves.filter(isFree),
+    blocked: planned.blocked.filter(isFree),
+  };
+}
+
+/** The records that are to change now. */
+export function nextRecords(turn: Turn): readonly PartitionRecord[] {
+  const cluster = plannerCluster(turn);
+  const first = firstPlacement(turn, cluster);
+  if (first.length > 0) return first;
+  const switches = switchesOf(turn);
+  const { replicaMoves, leaderMoves } = plan(turn, cluster, switches);
+  const records = new Map<GroupId, PartitionRecord>();
+  for (const partition of cluster.partitions) {
+    const record = tidied(turn, partition, switches);
+    if (record !== undefined) records.set(partition.id, record);
+  }
+  for (const { partition, replicas, leader = NO_NODE, reason } of replicaMoves)
+    records.set(partition, { ...recordOf(turn, partition), replicas, leader, reason });
+  for (const { partition, to, reason } of leaderMoves)
+    records.set(partition, { ...(records.get(partition) ?? recordOf(turn, partition)), leader: to, reason });
+  return [...records.values()];
+}
+
+/** A partition with a shorter log than this counts as new: it is placed at once, also without the rebalancer. */
+const NEW_PARTITION_ENTRIES = 1_000;
+
+/** The hashed partitions of a new cluster begin on every node, because the map can only be written when group 0 runs. */
+function firstPlacement(turn: Turn, { nodes, partitions }: PlannerCluster): readonly PartitionRecord[] {
+  const { replicationFactor } = turn.options;
+  if (replicationFactor === 0 || nodes.some(({ liveness }) => liveness !== 'alive')) return [];
+  const isNew = ({ id }: PlannerPartition): boolean =>
+    recordOf(turn, id).generation === 0 &&
+    id <= turn.options.partitions &&
+    (loadOf(turn, id)?.commit ?? 0) < NEW_PARTITION_ENTRIES;
+  const others = partitions.filter((partition) => !isNew(partition));
+  return placePartitions({ nodes, partitions: others }, partitions.filter(isNew))
+    .filter(({ replicas }) => replicas.length === Math.min(replicationFactor, nodes.length))
+    .map(({ partition, replicas, leader = NO_NODE }) => ({
+      ...recordOf(turn, partition),
+      replicas,
+      leader,
+      reason: `first placement, with replication factor ${replicationFactor}`,
+    }));
+}
+
+/** The record of a partition that needs no move, but must say the same in another way; undefined if it need not. */
+function tidied(turn: Turn, partition: PlannerPartition, switches: Switches): PartitionRecord | undefined {
+  const record = recordOf(turn, partition.id);
+  const roster = rosterOf(turn);
+  const voters = rosterVoters(roster);
+  if (record.replicas.length === 0) {
+    if (!switches.replicas || partition.replicationFactor === 0) return undefined;
+    return {
+      ...record,
+      replicas: voters,
+      reason: 'it no longer follows the roster: it has a replication factor',
+    };
+  }
+  if (partition.replicationFactor === 0 && sameNodes(partition.replicas, voters))
+    return { ...record, replicas: [], reason: 'it is on every voter again, and follows the roster' };
+  const replicas = currentMembers(roster, record.replicas);
+  const lost = record.replicas.filter(
+    (node: NodeId) => memberOf(roster, node) === undefined && !replicas.includes(node),
+  );
+  if (lost.length === 0) return undefined;
+  return { ...record, replicas, reason: `node ${lost.map(nodeOfMember).join(' and ')} has lost its storage` };
+}

@@ -1,0 +1,55 @@
+/** What nodes say to each other about where partitions are, and how large and busy. */
+
+import type { GroupId, LogIndex, NodeId, Term } from '../machine/units.js';
+
+export type PlacementMessage = RouteAsk | RouteAnswer | LoadAsk | LoadReport;
+
+/** Do you lead these groups? Asked by a node that has no replica of them, or is to give its replica up. */
+export interface RouteAsk {
+  readonly type: 'RouteAsk';
+  readonly groups: readonly GroupId[];
+}
+
+export interface RouteAnswer {
+  readonly type: 'RouteAnswer';
+  /** Those of the groups of which the sender has a replica that can be read. */
+  readonly replicas: readonly ReplicaStatus[];
+}
+
+export interface ReplicaStatus {
+  readonly group: GroupId;
+  readonly term: Term;
+  readonly isLeader: boolean;
+  readonly applied: LogIndex;
+  /** A committed entry of this term, at which the asker is no member. 0 while it may be one, and from a follower. */
+  readonly removedAt: LogIndex;
+}
+
+/** The leader of group 0 asks a node for its load. */
+export interface LoadAsk {
+  readonly type: 'LoadAsk';
+}
+
+export interface LoadReport {
+  readonly type: 'LoadReport';
+  readonly zone: string;
+  /** Both are 0 when they are not known. */
+  readonly diskBytes: number;
+  readonly freeDiskBytes: number;
+  /** The data partitions that the sender leads. */
+  readonly partitions: readonly LedPartition[];
+}
+
+export interface LedPartition {
+  readonly group: GroupId;
+  readonly term: Term;
+  /** The receiver computes the rate of writes from it, so the rate outlasts a change of leader. */
+  readonly commit: LogIndex;
+  readonly keys: number;
+  readonly bytes: number;
+  /** Those of both halves of a joint configuration. */
+  readonly voters: readonly NodeId[];
+  readonly learners: readonly NodeId[];
+  /** The configuration is simple and committed. */
+  readonly isCommitted: boolean;
+}

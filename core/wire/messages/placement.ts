@@ -1,0 +1,144 @@
+/** Where partitions are: messages between nodes (fields 90 to 93 of a `NodeMessage`), and the commands and the report of operators. */
+
+import {
+  NODE_LIVENESSES,
+  PLANNED_MOVE_KINDS,
+  REPLICA_ROLES,
+  type BlockedMove,
+  type MoveReplica,
+  type NodePlacement,
+  type PartitionPlacement,
+  type PlacementCommand,
+  type PlacementReport,
+  type PlannedMove,
+  type ReplicaPlacement,
+  type ReportPlacement,
+  type SetReplicationFactor,
+} from '../../messages/placement-admin.js';
+import type {
+  LedPartition,
+  LoadAsk,
+  LoadReport,
+  PlacementMessage,
+  ReplicaStatus,
+  RouteAnswer,
+  RouteAsk,
+} from '../../messages/placement-messages.js';
+import { positive } from '../fields.js';
+import { bool, choice, list, text, unsigned } from '../schema/kinds.js';
+import { message } from '../schema/message.js';
+import type { Alternatives } from '../schema/one-of.js';
+import { repeated } from '../schema/parts.js';
+
+const REPLICA_STATUS = message<ReplicaStatus>('ReplicaStatus', {
+  group: unsigned(1, positive),
+  term: unsigned(2),
+  isLeader: bool(3),
+  applied: unsigned(4),
+  removedAt: unsigned(5),
+});
+
+const LED_PARTITION = message<LedPartition>('LedPartition', {
+  group: unsigned(1, positive),
+  term: unsigned(2),
+  commit: unsigned(3),
+  keys: unsigned(4),
+  bytes: unsigned(5),
+  voters: list(6),
+  learners: list(7),
+  isCommitted: bool(8),
+});
+
+const LOAD_REPORT = message<LoadReport>('LoadReport', {
+  type: 'LoadReport',
+  zone: text(1),
+  diskBytes: unsigned(2),
+  freeDiskBytes: unsigned(3),
+  partitions: repeated(4, LED_PARTITION),
+});
+
+export const PLACEMENT_MESSAGES: Alternatives<PlacementMessage> = {
+  RouteAsk: [90, message<RouteAsk>('RouteAsk', { type: 'RouteAsk', groups: list(1) })],
+  RouteAnswer: [
+    91,
+    message<RouteAnswer>('RouteAnswer', { type: 'RouteAnswer', replicas: repeated(1, REPLICA_STATUS) }),
+  ],
+  LoadAsk: [92, message<LoadAsk>('LoadAsk', { type: 'LoadAsk' })],
+  LoadReport: [93, LOAD_REPORT],
+};
+
+const SET_REPLICATION_FACTOR = message<SetReplicationFactor>('SetReplicationFactor', {
+  type: 'SetReplicationFactor',
+  partition: unsigned(1),
+  replicationFactor: unsigned(2),
+});
+
+const MOVE_REPLICA = message<MoveReplica>('MoveReplica', {
+  type: 'MoveReplica',
+  partition: unsigned(1),
+  from: unsigned(2),
+  to: unsigned(3),
+});
+
+/** Fields of an `AdminForward`. */
+export const PLACEMENT_COMMANDS: Alternatives<PlacementCommand> = {
+  SetReplicationFactor: [4, SET_REPLICATION_FACTOR],
+  MoveReplica: [5, MOVE_REPLICA],
+  ReportPlacement: [
+    6,
+    message<ReportPlacement>('ReportPlacement', { type: 'ReportPlacement', isDryRun: bool(1) }),
+  ],
+};
+
+const NODE_PLACEMENT = message<NodePlacement>('NodePlacement', {
+  node: unsigned(1, positive),
+  liveness: choice(2, NODE_LIVENESSES),
+  isLeaving: bool(3),
+  zone: text(4),
+  diskBytes: unsigned(5),
+  freeDiskBytes: unsigned(6),
+});
+
+const REPLICA_PLACEMENT = message<ReplicaPlacement>('ReplicaPlacement', {
+  node: unsigned(1, positive),
+  role: choice(2, REPLICA_ROLES),
+});
+
+const PARTITION_PLACEMENT = message<PartitionPlacement>('PartitionPlacement', {
+  partition: unsigned(1, positive),
+  generation: unsigned(2),
+  isRetiring: bool(3),
+  replicationFactor: unsigned(4),
+  isPlaced: bool(5),
+  replicas: repeated(6, REPLICA_PLACEMENT),
+  leader: unsigned(7),
+  keys: unsigned(8),
+  bytes: unsigned(9),
+  writesPerSecond: unsigned(10),
+  isMoving: bool(11),
+  reason: text(12),
+});
+
+const PLANNED_MOVE = message<PlannedMove>('PlannedMove', {
+  partition: unsigned(1, positive),
+  kind: choice(2, PLANNED_MOVE_KINDS),
+  from: unsigned(3),
+  to: unsigned(4),
+  reason: text(5),
+});
+
+const BLOCKED_MOVE = message<BlockedMove>('BlockedMove', {
+  partition: unsigned(1, positive),
+  reason: text(2),
+});
+
+export const PLACEMENT_REPORT = message<PlacementReport>('PlacementReport', {
+  mapVersion: unsigned(1),
+  replicationFactor: unsigned(2),
+  isRebalancing: bool(3),
+  isBalancingLeaders: bool(4),
+  nodes: repeated(5, NODE_PLACEMENT),
+  partitions: repeated(6, PARTITION_PLACEMENT),
+  planned: repeated(7, PLANNED_MOVE),
+  blocked: repeated(8, BLOCKED_MOVE),
+});
