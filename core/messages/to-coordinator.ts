@@ -7,7 +7,7 @@ import type {
   TransactionHandle,
   TransactionPriority,
 } from '../transactions/calls.js';
-import type { SessionCall } from '../transactions/session-state.js';
+import type { SessionCall, SessionInput } from '../transactions/session-state.js';
 import type { AskerAnswer } from './asking.js';
 import type { CallSite } from './call-site.js';
 import type { ForwardAnswer, SessionMessage } from './node-message.js';
@@ -26,6 +26,13 @@ export type ToCoordinator =
       readonly type: 'MessageReceived';
       readonly from: NodeId;
       readonly message: SessionMessage;
+    }
+  /** A step of a session that has waited for the indexes of partitions on other nodes. */
+  | {
+      readonly to: 'coordinator';
+      readonly type: 'RoutesKnown';
+      readonly session: number;
+      readonly input: SessionInput;
     }
   | ({ readonly to: 'coordinator'; readonly type: 'Answered' } & AskerAnswer)
   /** A leader answers a request that this node does not wait for: a copy of it was executed late. */

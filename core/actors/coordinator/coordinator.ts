@@ -32,6 +32,8 @@ export function receive(turn: Turn, own: Coordinator, message: ToCoordinator): v
       return messageReceived(turn, own, message.from, message.message);
     case 'Answered':
       return partitionAnswered(turn, own, message);
+    case 'RoutesKnown':
+      return step(turn, own, message.session, message.input, false);
     case 'LateAnswer':
       return lateAnswer(turn, own, message.answer);
     case 'BeginSession':

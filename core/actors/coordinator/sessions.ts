@@ -9,7 +9,7 @@ import { fifoPeek, fifoPop, fifoPush } from '../../collections/fifo.js';
 import { mapDelete, mapGet, mapSet } from '../../collections/ordered-map.js';
 import { radixDelete, radixGet, radixSet } from '../../collections/radix-array.js';
 import { unreachable } from '../../machine/assert.js';
-import { monotonicMs } from '../../machine/units.js';
+import { monotonicMs, type GroupId } from '../../machine/units.js';
 import type { AskerAnswer } from '../../messages/asking.js';
 import {
   OWN_REQUEST_ID_PREFIX,
@@ -32,7 +32,7 @@ import type {
 import { answerOf } from '../../transactions/verdict.js';
 import { newNumber, setAlarm, withoutSpentAlarms } from '../alarms.js';
 import { send, type Turn } from '../turn.js';
-import { basisOf, groupView, isHosted, mapOf } from '../views.js';
+import { basisOf, groupView, hasRecentIndex, isHosted, mapOf } from '../views.js';
 import { refuse, tell, tooLate, wishOf } from './answers.js';
 import { probe, type Victim } from './deadlocks.js';
 import { FINISHING_ALARM, finishLater, withFinish } from './finishing.js';
@@ -90,20 +90,39 @@ export function discard(turn: Turn, own: Coordinator, { id }: TransactionHandle)
   if (number !== undefined) abort(turn, own, { number, reason: 'its script is over' });
 }
 
-/** One step of a session, and what follows from it. */
-export function step(turn: Turn, own: Coordinator, number: number, input: SessionInput): void {
+/**
+ * One step of a session, and what follows from it.
+ *
+ * A commit needs a recent index of each of its partitions (`Since`). If one is on other nodes and its index is not known, the step is discarded,
+ * and repeated when it is.
+ */
+export function step(
+  turn: Turn,
+  own: Coordinator,
+  number: number,
+  input: SessionInput,
+  mayWait = true,
+): void {
   const before = radixGet(own.sessions, number);
   if (before === undefined) return;
   const map = mapOf(turn);
+  const unknown: GroupId[] = [];
   const { state, effects } = stepSession(before, input, {
     now: turn.now,
     partitions: turn.options.partitions,
     map: mapVersion(map) === 0 ? undefined : map,
     shortCommits: turn.options.shortCommits === 1,
     maxMutations: turn.options.maxTransactionMutations,
-    appliedOf: (group) =>
-      isHosted(turn, group) ? groupView(turn, group).partition.applied : basisOf(turn, group),
+    appliedOf: (group) => {
+      if (isHosted(turn, group)) return groupView(turn, group).partition.applied;
+      if (!hasRecentIndex(turn, group)) unknown.push(group);
+      return basisOf(turn, group);
+    },
   });
+  if (mayWait && unknown.length > 0) {
+    const then = { to: 'coordinator', type: 'RoutesKnown', session: number, input } as const;
+    return send(turn, { to: 'routing', type: 'AwaitRoutes', groups: unknown, then });
+  }
   own.sessions = radixSet(own.sessions, number, state);
   if (state.wakeAt !== before.wakeAt) setAlarm(own, number, state.wakeAt);
   for (const effect of effects) carryOut(turn, own, number, state, effect);

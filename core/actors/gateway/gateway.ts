@@ -40,7 +40,7 @@ import { reply, sendAtOnce } from '../outbox.js';
 import { whyRequestMustWait } from '../previous-release.js';
 import { whyCutOff } from '../reach.js';
 import { send, type Turn } from '../turn.js';
-import { basisOf, isMemberHere, leaderOf, mapOf } from '../views.js';
+import { basisOf, isHosted, isMemberHere, leaderOf, mapOf, replicaOf, useRoute } from '../views.js';
 import {
   enterRequest,
   forEachRequest,
@@ -151,7 +151,7 @@ function asked(turn: Turn, own: Gateway, { operation, asker, requestId, within, 
 
 /** Why no node can execute the request now, nor soon; undefined while there is hope. */
 function whyNobody(turn: Turn, { operation, group }: ClientRequest): string | undefined {
-  const isWaiting = placeOf(turn, operation, leaderOf(turn, group)) === NO_NODE;
+  const isWaiting = placeOf(turn, group, operation, leaderOf(turn, group)) === NO_NODE;
   return isWaiting ? whyCutOff(turn, group) : undefined;
 }
 
@@ -283,8 +283,9 @@ function contradicts(own: Gateway, token: number, request: ClientRequest): boole
 }
 
 /** The node that is to execute an operation, given who leads; 0 for none yet. */
-function placeOf(turn: Turn, operation: Operation, leader: NodeId): NodeId {
+function placeOf(turn: Turn, group: GroupId, operation: Operation, leader: NodeId): NodeId {
   const mode = modeOf(operation);
+  if (!isHosted(turn, group)) return mode === 'stale' ? replicaOf(turn, group) : leader;
   if (mode === 'stale') return turn.options.node;
   return mode === 'follower' && leader !== NO_NODE ? turn.options.node : leader;
 }
@@ -293,13 +294,15 @@ function placeOf(turn: Turn, operation: Operation, leader: NodeId): NodeId {
 function attempt(
   turn: Turn,
   own: Gateway,
-  request: ClientRequest,
+  known: ClientRequest,
   leader: NodeId,
   redirects: number,
   atLeader = false,
 ): void {
+  const request = turn.published.routing.state === undefined ? known : withRecentBasis(turn, known);
   const { token, group, requestId, basis, operation, wasSent, isRepeated, sentTo, within } = request;
-  const place = atLeader ? leader : placeOf(turn, operation, leader);
+  if (!isHosted(turn, group)) useRoute(turn, group);
+  const place = atLeader ? leader : placeOf(turn, group, operation, leader);
   keep(turn, own, request, {
     sentTo: place,
     redirects,
@@ -314,6 +317,13 @@ function attempt(
   } else {
     sendAtOnce(turn, place, { type: 'Forward', group, requestId, basis, operation, within });
   }
+}
+
+/** The index of a partition on other nodes is learnt after the request has come. Once a request may take effect, its basis never changes. */
+function withRecentBasis(turn: Turn, request: ClientRequest): ClientRequest {
+  if (request.wasSent) return request;
+  const basis = basisOf(turn, request.group);
+  return basis > request.basis ? { ...request, basis } : request;
 }
 
 /** Notes which node has a request, and when to look at it again. That is soon where no node has it. */
@@ -394,7 +404,7 @@ function leaderLearnt(turn: Turn, own: Gateway, group: GroupId): void {
   const moved: ClientRequest[] = [];
   forEachRequest(own, (request) => {
     if (request.group !== group || request.isDivided === true) return;
-    if (request.sentTo !== placeOf(turn, request.operation, leader)) moved.push(request);
+    if (request.sentTo !== placeOf(turn, group, request.operation, leader)) moved.push(request);
   });
   for (const request of moved) attempt(turn, own, request, leader, 0);
 }

@@ -1,7 +1,7 @@
 /** What the steps of a split and a merge change in the partition map. Keys always move from the upper end of a range, or to it. */
 
 import { present } from '../../machine/assert.js';
-import { groupId, NO_NODE } from '../../machine/units.js';
+import { groupId } from '../../machine/units.js';
 import type { MapHead, PartitionRecord, RangeMove } from '../../placement/map-records.js';
 import {
   headOf,
@@ -16,7 +16,7 @@ import type { Plan } from './state.js';
 export function planned(
   { version, nextPartition }: MapHead,
   plan: Plan,
-  members: () => Pick<PartitionRecord, 'founders' | 'replicas'> & Partial<PartitionRecord>,
+  members: () => Omit<PartitionRecord, 'id' | 'generation' | 'reason'>,
 ): MapChange {
   const { kind, reason, range } = plan;
   const { keySpace, start, end, partition: source } = range;
@@ -28,10 +28,7 @@ export function planned(
   const record = {
     id,
     generation: 1,
-    foundedIn: 0,
-    leader: NO_NODE,
     ...members(),
-    replicationFactor: 0,
     reason,
   };
   return { head: { move, nextPartition: id + 1 }, partitions: [record] };

@@ -15,7 +15,8 @@ import {
 } from '../../placement/partition-map.js';
 import { keySpaceOf } from '../../placement/partition-of-key.js';
 import type { Turn } from '../turn.js';
-import { mapOf, replicasForNew } from '../views.js';
+import { replicasForNew } from '../cluster-load.js';
+import { mapOf } from '../views.js';
 import { afterAnswer, ask, inMs, mayAsk, wakeAt } from './asking.js';
 import { changeCommand, commandOf, finish, type Result } from './commands.js';
 import { planned } from './map-changes.js';
@@ -141,7 +142,7 @@ function propose(
   }
   const request = changeOf(
     map,
-    planned(head, plan, () => replicasForNew(turn)),
+    planned(head, plan, () => replicasForNew(turn, plan.range.partition)),
   );
   return { ...planner, plan: { ...plan, proposed: head.version + 1 }, ...ask(turn, own, request) };
 }

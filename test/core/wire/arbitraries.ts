@@ -92,6 +92,11 @@ import {
 import { pageName } from '../../../core/partition/mvcc/archived-revisions.js';
 import type { Ownership } from '../../../core/partition/ranges/ownership.js';
 import type { MapHead, PartitionRecord, RangeDescriptor } from '../../../core/placement/map-records.js';
+  placementCommand,
+  placementMessage,
+  placementReport,
+  storedReplica,
+} from './placement-arbitraries.js';
 
 const MAX = Number.MAX_SAFE_INTEGER;
 
@@ -1021,6 +1026,8 @@ const adminAnswer: fc.Arbitrary<AdminAnswer> = fc.record(
     refusal: fc.constantFrom(...ADMIN_REFUSALS),
     reason: text,
     version: numbers(0),
+    placement: placementReport,
+    generation: numbers(0),
   },
   { requiredKeys: ['outcome', 'reason', 'version'] },
 );
@@ -1050,6 +1057,7 @@ export const clusterMessage: fc.Arbitrary<ClusterMessage> = fc.oneof(
         priorities: fc.array(fc.record({ node, priority: numbers(0) }), { maxLength: 3 }),
       }),
       fc.record({ type: fc.constant('TransferLeadership' as const), group, target: nodeOrNone }),
+      placementCommand,
     ),
   }),
   fc.record({
@@ -1145,6 +1153,7 @@ const clockReading = withOptional(
 );
 
 const plainMessage: fc.Arbitrary<NodeMessage> = fc.oneof(
+  placementMessage,
   {
     weight: 2,
     arbitrary: withOptional(
@@ -1264,6 +1273,7 @@ export const nodeMessage: fc.Arbitrary<NodeMessage> = fc.oneof(
 export const frame: fc.Arbitrary<readonly NodeMessage[]> = fc.array(nodeMessage, { maxLength: 6 });
 
 export const stored: fc.Arbitrary<Stored> = fc.oneof(
+  storedReplica,
   fc.record({ type: fc.constant('HardState' as const), term, vote: nodeOrNone }),
   fc.record({ type: fc.constant('ClusterVersion' as const), version: numbers(0) }),
   fc.record({ type: fc.constant('Commit' as const), index: numbers(0) as fc.Arbitrary<LogIndex> }),

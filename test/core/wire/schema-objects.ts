@@ -57,6 +57,7 @@ import {
   type RangeOutcome,
 } from '../../../core/operations/range-command.js';
 import type { KeyEntry } from '../../../core/partition/key-entry.js';
+import { placementField, placementReportObject } from './placement-arbitraries.js';
 
 type SchemaObject = Record<string, unknown>;
 
@@ -119,6 +120,11 @@ export function nodeMessageObject(message: NodeMessage): SchemaObject {
       };
       return { group, forwardAnswer: { requestId, executed } };
     }
+    case 'RouteAsk':
+    case 'RouteAnswer':
+    case 'LoadAsk':
+    case 'LoadReport':
+      return placementField(message);
     case 'RosterAsk':
       return { rosterAsk: { version: message.version, draining: message.draining } };
     case 'RosterNews':
@@ -139,10 +145,12 @@ export function nodeMessageObject(message: NodeMessage): SchemaObject {
     case 'AdminForwarded': {
       const { id, answer } = message;
       if (answer === undefined) return { adminForwarded: { id } };
-      const { outcome, refusal, reason, version } = answer;
+      const { outcome, refusal, reason, version, placement, generation } = answer;
       const codes = {
         outcome: ADMIN_OUTCOMES.indexOf(outcome),
         refusal: refusal === undefined ? 0 : ADMIN_REFUSALS.indexOf(refusal) + 1,
+        ...(placement && { placement: placementReportObject(placement) }),
+        ...(generation !== undefined && { generation }),
       };
       return { adminForwarded: { id, answer: { ...codes, reason, version } } };
     }
@@ -266,6 +274,7 @@ function commandFieldOf(command: ForwardedCommand): SchemaObject {
     const { group, target } = command;
     return { transferLeadership: { group, target } };
   }
+  if (command.type !== 'ChangeMembers') return placementField(command);
   const { add, promote, remove, priorities } = command;
   const joining = add.map(({ role, ...rest }) => ({ ...rest, voter: role === 'voter' }));
   return { changeMembers: { add: joining, promote, remove, priorities } };
@@ -297,6 +306,8 @@ export function storedObject(stored: Stored): SchemaObject {
       return { value: { bytes: stored.bytes } };
     case 'Commit':
       return { commit: { index: stored.index } };
+    case 'Replica':
+      return { replica: fieldsOf(stored) };
     case 'ClusterVersion':
       return { clusterVersion: { version: stored.version } };
     case 'Identity':
