@@ -38,6 +38,7 @@ import {
   type Persist,
   type Step,
   type Stored,
+  type Term,
   type Turn,
 } from '../../core/index.js';
 import type { Desk } from '../system/system.js';
@@ -50,6 +51,7 @@ import {
 } from './snapshot-rules.js';
 import { createAnswerRules, type Served } from './answers.js';
 import { createRangeRules, type RangeRules } from './range-rules.js';
+import { createReplicaRules } from './replica-rules.js';
 import { createReachRules } from './reach-rules.js';
 import { createValueRules, newReads } from './value-rules.js';
 import { createClockRules, type ClockLimits } from './clock-rules.js';
@@ -250,6 +252,7 @@ export function createNodeRules(
     maxValueReads: settings.maxValueReads ?? NODE_TUNING.maxValueReads.default,
   });
   const keeping = createLeadRules(leases !== undefined, () => desk.nowUs());
+  const replicas = createReplicaRules(ranges, reach);
   const contexts: StateContext[] = [];
   const contextOf = (group: number): StateContext => contexts[group] ?? addContext(group);
   const addContext = (group: number): StateContext =>
@@ -275,6 +278,7 @@ export function createNodeRules(
       const { maxPromotionLag } = ofNode;
       checkGroupBounds(known, group, ofNode);
       checkConfigurations(historyOf(id), known?.raft, group.raft, maxPromotionLag);
+      replicas.noteChanges(historyOf(id), id);
       checkVoteAsked(historyOf(id), known?.raft, group.raft);
       checkDue(known?.raft, group.raft);
       if (known?.raft !== group.raft && group.raft.rest.asleep) {
@@ -364,7 +368,17 @@ export function createNodeRules(
           answers.said(node, effect.to, message, turn);
           checkMessageBounds(node, message, limits.get(node) as NodeLimits);
           for (const { group, message: said } of inTermsOfRaft(message)) {
-            const { raft } = radixGet(state.groups, group) as GroupState;
+            const raft = radixGet(state.groups, group)?.raft;
+            if (raft === undefined) {
+              checkLastWords(
+                historyOf(group),
+                viewOf(node, group),
+                replicas.lastOf(node, group),
+                effect.to,
+                said,
+              );
+              continue;
+            }
             leases?.said(node, group, effect.to, said);
             checkLateAcceptance(viewOf(node, group), raft, said);
             checkMessage(historyOf(group), viewOf(node, group), raft, effect.to, said, turn.before(group));
@@ -427,7 +441,11 @@ export function createNodeRules(
       checkChunksTaken(node, before, step.state, turn.events);
       checkPartsKept(node, before, step.state, step.effects);
       clocks?.read(node, turn.now);
-      const changed = changedGroups(before, step.state);
+      const changed = changedGroups(before, step.state, ({ raft }) => {
+        replicas.purged(historyOf(raft.group), raft);
+        runs.get(node)?.conducts.delete(raft.group);
+      });
+      for (const { known, group } of changed) if (known === undefined) replicas.created(group.raft);
       checkGroups(changed, step.state, nowMs);
       clocks?.checkNode(node, step.state);
       checkNodeBounds(node, before, step.state, limits.get(node) as NodeLimits);
@@ -449,7 +467,8 @@ export function createNodeRules(
       }
       checkEffects(node, before, step.state, changed, turn.events, step.effects, nowMs);
       for (const { id, messages } of heard) {
-        const { raft } = radixGet(step.state.groups, id) as GroupState;
+        const raft = radixGet(step.state.groups, id)?.raft;
+        if (raft === undefined) continue;
         noteLeaders(conductOf(node, id), raft, messages, nowMs);
         const only = turn.events.length === 1 ? messages[0] : undefined;
         const known = radixGet(before.groups, id)?.raft;
@@ -525,8 +544,30 @@ export function saidTo(
     .flatMap((said) => (said.group === group ? [said.message] : []));
 }
 
+/** A message of a replica that was purged while the message waited for the disk. */
+function checkLastWords(
+  history: GroupHistory,
+  view: DurableView,
+  raft: RaftState<PartitionState> | undefined,
+  to: NodeId,
+  message: RaftMessage<PartitionState>,
+): void {
+  if (raft === undefined)
+    throw new PropertyBroken(
+      'only replicas speak',
+      `${message.type} to node ${to} is of a group that its sender never had`,
+    );
+  if (message.type === 'AppendAccepted')
+    checkLateAcceptance(view, { ...raft, term: Infinity as Term }, message);
+  else checkMessage(history, view, raft, to, message);
+}
+
 /** The groups that a step changed: the others cost nothing, however many there are. */
-function changedGroups(before: NodeState | undefined, { groups }: NodeState): readonly Changed[] {
+function changedGroups(
+  before: NodeState | undefined,
+  { groups }: NodeState,
+  onPurged?: (group: GroupState) => void,
+): readonly Changed[] {
   const changed: Changed[] = [];
   if (before?.groups === groups) return changed;
   const known = before === undefined ? emptyRadixArray<GroupState>() : before.groups;
@@ -534,6 +575,7 @@ function changedGroups(before: NodeState | undefined, { groups }: NodeState): re
   for (; id !== undefined; id = radixFirstDifference(known, groups, id + 1)) {
     const group = radixGet(groups, id);
     if (group !== undefined) changed.push({ id, known: radixGet(known, id), group });
+    else onPurged?.(radixGet(known, id) as GroupState);
   }
   return changed;
 }

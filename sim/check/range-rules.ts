@@ -15,6 +15,7 @@ export interface RangeRules {
   readonly versions: readonly KnownMap[];
   /** The hashed partitions, and those that own a range. */
   serving(): readonly number[];
+  replicaStep(step: ReplicaStep): void;
   /** The reference of a group has executed the command at an index. */
   executed(reference: Reference, index: number, command: Command): void;
 }
@@ -35,10 +36,20 @@ export const RANGE_STEPS = [
 ] as const satisfies readonly (MovePhase | 'planned' | 'imported' | 'cut over' | 'purged' | 'ended')[];
 export type RangeStep = (typeof RANGE_STEPS)[number];
 
+/** What the leader of a group has just committed, or a node has just done, in the move of a replica. */
+export const REPLICA_STEPS = [
+  'replicas planned',
+  'replica created',
+  'learner added',
+  'voters changed',
+  'replica dropped',
+] as const;
+export type ReplicaStep = (typeof REPLICA_STEPS)[number];
+
 export function createRangeRules(
   cluster: Cluster,
   desk: Pick<Desk, 'reach'>,
-  onStep?: (kind: 'split' | 'merge', step: RangeStep) => void,
+  onStep?: (name: string, step: RangeStep | ReplicaStep) => void,
 ): RangeRules {
   const spaces = new Set<string>();
   let map = readMap(cluster, undefined);
@@ -47,7 +58,12 @@ export function createRangeRules(
   const did = (step: RangeStep, { head }: KnownMap): void => {
     if (head.move === undefined) return;
     desk.reach(`${head.move.kind} ${step}`);
-    onStep?.(head.move.kind, step);
+    onStep?.(`${head.move.kind} ${step}`, step);
+  };
+
+  const replicaStep = (step: ReplicaStep): void => {
+    desk.reach(step);
+    onStep?.(step, step);
   };
 
   const mapChanged = (meta: Reference): void => {
@@ -60,6 +76,10 @@ export function createRangeRules(
     if (map.head.lastMove !== before.head.lastMove) did('cut over', before);
     if (was !== undefined && was.number !== is?.number) did('ended', before);
     if (is !== undefined && was?.number !== is.number) did('planned', map);
+    const replicasIn = ({ partitions }: KnownMap, id: number): string =>
+      partitions.find((one) => one.id === id)?.replicas.join() ?? '';
+    if (map.partitions.some(({ id }) => replicasIn(map, id) !== replicasIn(before, id)))
+      replicaStep('replicas planned');
     if (map.partitions.length < before.partitions.length) desk.reach('partition removed');
     const isGone = (keySpace: string): boolean => !map.ranges.some((range) => range.keySpace === keySpace);
     if (before.ranges.some(({ keySpace }) => isGone(keySpace))) desk.reach('key space unregistered');
@@ -70,6 +90,7 @@ export function createRangeRules(
     spaces,
     map: () => map,
     versions,
+    replicaStep,
     serving: () =>
       cluster.references.flatMap((_, group) =>
         group !== META_GROUP && (group <= cluster.pool || ownsRange(cluster.references[group], map))

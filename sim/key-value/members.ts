@@ -207,7 +207,13 @@ export function spaceReport(isLow: boolean): NodeRequest {
 }
 
 /** Refusals that time may heal. */
-const PASSING: readonly AdminAnswer['refusal'][] = ['ChangeInProgress', 'NotCaughtUp', 'WouldLoseQuorum'];
+const PASSING: readonly AdminAnswer['refusal'][] = [
+  'ChangeInProgress',
+  'NotCaughtUp',
+  'WouldLoseQuorum',
+  'Draining',
+  'DrainInProgress',
+];
 
 /** What our nodes' answer to a wish comes to. */
 export function hearOrder(answer: NodeAnswer): ReturnType<NodeOrders['hear']> {
@@ -229,6 +235,7 @@ export function unsettled(
   nodes: Nodes,
   healed: readonly NodeId[],
   groups: readonly number[],
+  wantedOf?: (group: number) => Roster,
 ): string | undefined {
   const well = nodes.filter(({ id }) => healed.includes(id));
   const roster = newestRoster(well);
@@ -243,13 +250,13 @@ export function unsettled(
   }
   const members = well.map(({ id, state }) => memberOn(id, state) as NodeId);
   for (const group of groups) {
-    const problem = unsettledGroup(well, group, roster, members);
+    const problem = unsettledGroup(well, group, wantedOf?.(group) ?? roster, members);
     if (problem !== undefined) return `group ${group}: ${problem}`;
   }
   return undefined;
 }
 
-function newestRoster(nodes: Nodes): Roster | undefined {
+export function newestRoster(nodes: Nodes): Roster | undefined {
   let newest: Roster | undefined;
   for (const { state } of nodes) {
     const roster = state?.membership.roster;

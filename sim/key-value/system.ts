@@ -42,7 +42,7 @@ import { clockSlackOf, keepsToDrift, wallSpreadOf } from './leases.js';
 import { createForgetting, showMembers } from './identities.js';
 import { hasManualTransaction } from './manual.js';
 import { isNoticed } from './older-copies.js';
-import { hearOrder, spaceReport, toCommand, unsettled, watched, watchMembers } from './members.js';
+import { hearOrder, spaceReport, toCommand, watched, watchMembers } from './members.js';
 import { bytesOf, kindOf } from './parcels.js';
 import { checkConvergence, describeReplicas, hashFinal, isSettled, type NodeWorld } from './replicas.js';
 import type { KeyValueScenario, KeyValueSettings } from './settings.js';
@@ -199,7 +199,10 @@ export function keyValueSystem(
           electorates: (wishes) =>
             isChecked && !forgetting.isFounded(founders)
               ? founders.map((node) => [node])
-              : (watch?.electorates(wishes) ?? [founders]),
+              : [
+                  ...(watch?.electorates(wishes) ?? [founders]),
+                  ...ranges.electorates().map(forgetting.holders),
+                ],
           ...(isChecked ? { forgets } : {}),
         },
         reportSpace: spaceReport,
@@ -222,12 +225,12 @@ export function keyValueSystem(
         settled: (healed) =>
           (watch === undefined
             ? isSettled(nodes(), healed, settings.partitions)
-            : (ranges.unsettled() ?? unsettled(nodes(), healed, ranges.groups())) === undefined) &&
+            : ranges.unsettled(nodes(), healed) === undefined) &&
           (ownWork === undefined || leftBehind(nodes(), healed, desk.nowUs()) === undefined),
         describe: (healed) => {
-          const why = watch === undefined ? undefined : unsettled(nodes(), healed, ranges.groups());
+          const why = watch === undefined ? undefined : ranges.unsettled(nodes(), healed);
           const left = ownWork === undefined ? undefined : leftBehind(nodes(), healed, desk.nowUs());
-          return [ranges.unsettled(), why, left, describeReplicas(nodes(), healed)]
+          return [why, left, describeReplicas(nodes(), healed)]
             .filter((words) => words !== undefined)
             .join('; ');
         },

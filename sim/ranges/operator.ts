@@ -1,8 +1,11 @@
 /** An operator who gives the commands of a scenario through any node, follows hints to the leader, and checks what the answers promise. */
 
 import {
+  isAdminAnswer,
   isRangeAnswer,
   nodeId,
+  nodeOfMember,
+  type GroupId,
   type NodeAnswer,
   type NodeRequest,
   type RangeAnswer,
@@ -10,6 +13,7 @@ import {
   type RangeStatus,
 } from '../../core/index.js';
 import type { RangeRules } from '../check/range-rules.js';
+import { hearOrder } from '../key-value/members.js';
 import type { NodeWorld } from '../key-value/replicas.js';
 import type { Desk } from '../system/system.js';
 import { drawOne, streamOf } from '../world/chance.js';
@@ -46,14 +50,19 @@ export function startOperator(
       const mine = (attempts += 1);
       const again = (ms: number, hint?: number): void =>
         callAt(world, world.nowUs + ms * MS, () => void (mine === attempts && attempt(hint)));
-      const request = requestOf(command);
-      if (request === undefined) return;
+      const request = requestOf(command, rules, world);
+      if (request === undefined) return again(PATIENCE_MS);
       const since = rules.map().head.version;
       ask(
         world,
         nodeId(leader ?? drawOne(stream, nodesInUse(world), mine).id),
         request,
         (answer: NodeAnswer) => {
+          if (isAdminAnswer(answer)) {
+            desk.reach(`${command.type}: ${answer.refusal ?? answer.outcome}`);
+            if (hearOrder(answer) === 'again') again(AGAIN_MS * mine);
+            else isOver = true;
+          }
           if (!isRangeAnswer(answer) || !('ranges' in request)) return;
           desk.reach(`${command.type}: ${answer.status}`);
           checkAnswer(request.ranges, answer, rules, since);
@@ -67,7 +76,7 @@ export function startOperator(
   }
 }
 
-function requestOf(command: OperatorCommand): NodeRequest | undefined {
+function requestOf(command: OperatorCommand, rules: RangeRules, world: NodeWorld): NodeRequest | undefined {
   const { type } = command;
   switch (type) {
     case 'RegisterKeySpace':
@@ -77,10 +86,23 @@ function requestOf(command: OperatorCommand): NodeRequest | undefined {
       return { ranges: { type, keySpace: command.keySpace, splitKey: command.splitKey } };
     case 'MergeRanges':
       return { ranges: { type } };
-    case 'SetReplicationFactor':
-    case 'MoveReplica':
-      return undefined;
+    case 'SetReplicationFactor': {
+      const partition = picked(rules.serving(), command.pick) as GroupId;
+      return { admin: { type, partition, replicationFactor: command.replicationFactor } };
+    }
+    case 'MoveReplica': {
+      const placed = rules.map().partitions.filter(({ replicas }) => replicas.length > 0);
+      const record = picked(placed, command.pick);
+      const hosts = record?.replicas.map(nodeOfMember) ?? [];
+      const others = nodesInUse(world).filter(({ id }) => !hosts.includes(id));
+      const [from, to] = [picked(hosts, command.pick >>> 2), picked(others, command.pick >>> 4)?.id];
+      return record && from && to && { admin: { type, partition: record.id, from, to } };
+    }
   }
+}
+
+function picked<T>(choices: readonly T[], pick: number): T | undefined {
+  return choices[pick % choices.length];
 }
 
 /** Some version of the map since the command was given must show what the answer says. */

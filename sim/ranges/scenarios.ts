@@ -5,11 +5,11 @@
  */
 
 import { drawFaults, sizesOf, type FaultKind } from '../faults/storm.js';
-import { RANGE_STEPS } from '../check/range-rules.js';
+import { RANGE_STEPS, REPLICA_STEPS } from '../check/range-rules.js';
 import type { KeyValueScenario, KeyValueSettings, NodeSettings } from '../key-value/settings.js';
 import { accountKey, ACCOUNTS, listKey, registerKey } from '../key-value/transactions/programs.js';
 import { drawBetween, drawOne, streamOf } from '../world/chance.js';
-import { REPLICA_STEPS, type OperatorCommand, type StepName, type StepStrike } from './settings.js';
+import type { OperatorCommand, StepName, StepStrike } from './settings.js';
 import { BUCKET_KEYS, plainKey } from './keys.js';
 
 const CALM_AT_MS = 9_000;
@@ -254,7 +254,19 @@ export function placeReplicas(storm: KeyValueScenario): KeyValueScenario {
     rebalanceIntervalMs: 600,
     deadNodeAfterMs: pick('dead after', [1_000, 3_000]),
   };
-  return { ...scenario, settings: { ...scenario.settings, node, ranges } };
+  const death = {
+    type: 'LoseDisk',
+    atMs: drawBetween(stream, 2_000, CALM_AT_MS - 1, 0, 4),
+    node: drawBetween(stream, 1, scenario.nodes, 0, 5),
+  } as const;
+  const deaths = pick('a node dies', [false, false, true]) ? [death] : [];
+  return {
+    ...scenario,
+    settings: { ...scenario.settings, node, ranges },
+    faults: [...scenario.faults, ...deaths].sort((a, b) => a.atMs - b.atMs),
+    // The rebalancer may give a replica to any node that answers, so no fixed majority would be enough.
+    calm: { ...scenario.calm, heal: 'all' },
+  };
 }
 
 /** Locks and sequences stay in their partition, and move with its replicas. */

@@ -1,6 +1,6 @@
 /** What a scenario says about key ranges and replica placement, and the same as shapes. */
 
-import { RANGE_STEPS } from '../check/range-rules.js';
+import { RANGE_STEPS, REPLICA_STEPS } from '../check/range-rules.js';
 import { count, milliseconds } from '../faults/fault-shapes.js';
 import type { RecordShape, Shape } from '../faults/shape.js';
 
@@ -18,15 +18,6 @@ export type OperatorCommand = { readonly atMs: number } & (
   | { readonly type: 'SetReplicationFactor'; readonly pick: number; readonly replicationFactor: number }
   | { readonly type: 'MoveReplica'; readonly pick: number }
 );
-
-/** What the leader of a group has just committed, or a node has just done, in the move of a replica. */
-export const REPLICA_STEPS = [
-  'replicas planned',
-  'replica created',
-  'learner added',
-  'voters changed',
-  'replica dropped',
-] as const;
 
 export const STEPS = [...RANGE_STEPS, ...REPLICA_STEPS] as const;
 export type StepName = (typeof STEPS)[number];

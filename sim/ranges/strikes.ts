@@ -14,9 +14,9 @@ export function armStrikes(
   world: NodeWorld,
   strikes: readonly StepStrike[],
   desk: Desk,
-): (actor: NodeId, kind: string, step: StepName) => void {
+): (actor: NodeId, name: string, step: StepName) => void {
   const waiting = [...strikes];
-  return (actor, kind, step) => {
+  return (actor, name, step) => {
     const place = waiting.findIndex(({ after, atMs }) => after === step && atMs * MS <= world.nowUs);
     const [strike] = place < 0 || world.calm ? [] : waiting.splice(place, 1);
     if (strike === undefined) return;
@@ -24,7 +24,7 @@ export function armStrikes(
       const victims = world.calm ? [] : victimsOf(world, strike, actor);
       if (victims.length === 0) return;
       feel(world.felt, `${strike.how} between steps`);
-      desk.reach(`${strike.how} after: ${kind} ${step}`);
+      desk.reach(`${strike.how} after: ${name}`);
       const untilUs = world.nowUs + strike.downMs * MS;
       for (const node of victims) {
         if (strike.how === 'pause') pauseNode(world, node, untilUs);

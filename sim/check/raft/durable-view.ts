@@ -30,6 +30,8 @@ export interface DurableView {
   readonly chunks: Map<number, number>;
   /** Every entry that it ever held, by index and term. */
   readonly ever: Set<number>;
+  /** The highest index of a log that the node has purged; 0 for none. */
+  purgedIndex: number;
 }
 
 export function createDurableView(): DurableView {
@@ -42,6 +44,7 @@ export function createDurableView(): DurableView {
     segments: [],
     chunks: new Map(),
     ever: new Set(),
+    purgedIndex: 0,
   };
 }
 
@@ -62,7 +65,7 @@ export function holdsDurably(view: DurableView, index: number, term: number): bo
 
 /** Whether the disk ever held an entry of this index and of this term or an older one, or what covers it. */
 export function everHeld(view: DurableView, index: number, upToTerm: number): boolean {
-  if (index <= lastDurableIndex(view)) return true;
+  if (index <= Math.max(lastDurableIndex(view), view.purgedIndex)) return true;
   for (let term = upToTerm; term > 0; term -= 1) if (view.ever.has(placeOf(index, term))) return true;
   return false;
 }
@@ -106,6 +109,11 @@ export function noteChange(viewOf: (group: number) => DurableView, change: Stora
       view.chunks.set(number, (view.chunks.get(number) ?? 0) + 1);
       return;
     }
+    case 'Replica':
+      if (!value.isPurged) return;
+      view.purgedIndex = Math.max(view.purgedIndex, lastDurableIndex(view));
+      view.terms.length = view.segments.length = view.baseIndex = view.baseTerm = 0;
+      return;
     case 'Value':
     case 'Identity':
     case 'ClusterVersion':

@@ -252,6 +252,8 @@ function checkLeader(context: StateContext, before: Raft | undefined, after: Raf
       broken('windows', after, `node ${peer}: what it accepted up to ${match} still counts as in flight`);
     }
     const view = context.viewOf(peer);
+    // An acknowledgement may arrive after its sender has purged the log.
+    if (match <= view.purgedIndex) continue;
     if (view.term <= after.term && lastDurableIndex(view) < match) {
       broken(
         'match is durable',
