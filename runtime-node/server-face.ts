@@ -7,10 +7,10 @@ import {
   clockStatusOf,
   describeIdentity,
   describeNode,
+  leaderHintOf,
+  mapVersion,
   memberOfNode,
   NO_NODE,
-  nodeOfMember,
-  radixGet,
   rosterOfNodes,
   rosterVoters,
   whyNotServing,
@@ -36,9 +36,11 @@ import {
 } from './api/index.js';
 import { HostStopped, type Host } from './host/index.js';
 import type { DiskWatch } from './observe/disk-watch.js';
+import { SILENT_LOG, type Log } from './observe/log.js';
 import { isOut } from './observe/member-watch.js';
 import { metricsPage } from './observe/metrics.js';
 import { createRequestMetrics } from './observe/request-metrics.js';
+import { createRangeService, type RangeService } from './ranges/service.js';
 import { STOPPING } from './session-drain.js';
 import { clusterVersionOf } from './upgrades/node-upgrade.js';
 
@@ -47,6 +49,7 @@ const LOOK_EVERY_MS = 50;
 export type NodeHost = Host<NodeState, NodeRequest, NodeAnswer>;
 
 export interface ServerFace extends ApiBackend {
+  readonly ranges: RangeService;
   /** From here on there is a machine to ask. */
   attach(host: NodeHost): void;
   /** Who knows how much room the disk has. */
@@ -69,13 +72,15 @@ export function createFace(
   options: NodeOptions,
   surroundings: () => Surroundings,
   clientUrlOf: (node: NodeId) => string | undefined,
+  log: Log = SILENT_LOG,
 ): ServerFace {
   const startedAt = performance.now();
   const requests = createRequestMetrics();
   let host: NodeHost | undefined;
+  const ranges = createRangeService(options, () => host, log, clientUrlOf);
   let disk: DiskWatch['space'] = () => undefined;
   let isLeaving = false;
-  /** Whether every partition had a leader once; a later election is no reason to take a node out of service. */
+  /** Whether every partition of this node had a leader once; a later election is no reason to take a node out of service. */
   let initialized = false;
   let lookout: NodeJS.Timeout | undefined;
   /** The last hint for each partition: the same object as long as it says the same. */
@@ -99,8 +104,7 @@ export function createFace(
   }
 
   function leaderOf(group: GroupId): NodeId {
-    const known = host === undefined ? undefined : radixGet(host.state().groups, group);
-    return nodeOfMember(known?.raft.leader ?? NO_NODE);
+    return host === undefined ? NO_NODE : leaderHintOf(options, host.state(), group);
   }
 
   function routeOf(group: GroupId): RouteHint | undefined {
@@ -165,6 +169,7 @@ export function createFace(
     underWay: () => host?.waiting() ?? 0,
     isLeaving: () => isLeaving,
     partitions: options.partitions,
+    ranges,
     routeOf,
     clientUrl: () => clientUrlOf(options.node) ?? '',
     async untilOut(timeoutMs) {
@@ -186,6 +191,7 @@ export function createFace(
         groups: groups(),
         ...(host === undefined ? {} : { clock: clockStatusOf(host.state().time) }),
         ...(host === undefined ? {} : { clusterVersion: clusterVersionOf(host.state()) }),
+        mapVersion: mapVersion(ranges.map()),
         ...(notReady === undefined ? {} : { notReady }),
       };
     },
@@ -193,7 +199,7 @@ export function createFace(
     whyNotReady,
     metrics: () => {
       const node = host === undefined ? undefined : { state: host.state(), waiting: host.waiting() };
-      return metricsPage({ requests, node, isReady: whyNotReady() === undefined, disk: disk() });
+      return metricsPage({ requests, node, ranges, isReady: whyNotReady() === undefined, disk: disk() });
     },
     setDisk(space) {
       disk = space;

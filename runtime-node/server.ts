@@ -57,6 +57,7 @@ import { hosting } from './host/entities.js';
 import { MESSAGE_ORDER } from './message-order.js';
 import { serveLivePage, type PageOptions } from './page/live-server.js';
 import { createMonitor } from './page/monitor.js';
+import { followPlacement } from './page/placement-tables.js';
 import { nodeCapture } from './recorder/capture.js';
 import type { RecordOptions } from './recorder/options.js';
 import { openRecorder } from './recorder/recorder.js';
@@ -97,7 +98,10 @@ export interface ServerOptions {
   /** Certificates that are renewed from their files, access control, and the audit log. */
   readonly security?: SecurityFiles;
   readonly dataFolder: string;
+  /** The hashed partitions; fixed for the cluster's life. */
   readonly partitions: number;
+  /** Where this node stands, such as a rack or a data centre. The replicas of a partition are spread over zones. */
+  readonly zone?: string | undefined;
   /** Nodes in `peers` that need not answer when the cluster is created. The operator says that they hold no data. */
   readonly bootstrapWithout?: readonly number[];
   /** The user-defined entities that this node hosts. Every node of a cluster needs the same ones. */
@@ -219,8 +223,11 @@ export async function startServer(options: ServerOptions): Promise<Server> {
       peerAddress: formatAddress(transport.address),
       ...security.status(),
     });
-    const face = createFace(nodeOptions, surroundings, (id) =>
-      id === node ? ownClientUrl() : transport.clientUrlOf(id),
+    const face = createFace(
+      nodeOptions,
+      surroundings,
+      (id) => (id === node ? ownClientUrl() : transport.clientUrlOf(id)),
+      log,
     );
     const watchSettings = watchSettingsOf(options.limits ?? {}, memoryLimit(options.memoryBytes));
     const feed = createWatchService(face, nodeOptions, watchSettings, transport.relay);
@@ -258,6 +265,7 @@ export async function startServer(options: ServerOptions): Promise<Server> {
       watch(state) {
         upgrade.follow(state, transport);
         followPeers(state);
+        face.ranges.moves.follow(state);
       },
     });
     stopHost = host.stop;
@@ -265,7 +273,8 @@ export async function startServer(options: ServerOptions): Promise<Server> {
     face.attach(host);
     const disk = watchDisk(storage.folder, host, log);
     face.setDisk(disk.space);
-    report = () => monitor?.report(nodeOptions, host, disk.space());
+    const placement = followPlacement(face);
+    report = () => monitor && { ...monitor.report(nodeOptions, host, disk.space()), placement: placement() };
     const watches = [
       watchLeadership(host.state, log),
       watchMembership(nodeOptions, host.state, log),
@@ -361,6 +370,7 @@ function nodeOptionsOf(options: ServerOptions, founders: readonly number[]): Nod
     voters,
     addresses: voters.map((id) => formatKnown(options.peers.get(id))),
     partitions: options.partitions,
+    ...(options.zone ? { zone: options.zone } : {}),
   };
   const problems = checkNodeOptions(nodeOptions);
   if (problems.length > 0)

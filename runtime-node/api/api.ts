@@ -37,8 +37,8 @@ import { addEntityRoutes } from './entities.js';
 import { answerError, answerNotFound, WANTS_JSON } from './errors.js';
 import { readBody } from './fields.js';
 import type { LargeStrings } from './large-strings.js';
+import { addPartitioningRoutes, PARTITIONING_ROUTES } from './partitioning.js';
 import { BadRequest } from './problem.js';
-import { addRangeRoutes, RANGE_METHODS } from './ranges.js';
 import { REST_LOOKS, REST_ROUTES, type RestRoute } from './rest.js';
 import { routingMap } from './routing.js';
 import { createSend, sendJson, type Send } from './send.js';
@@ -79,7 +79,7 @@ const METHODS: Readonly<Record<string, string>> = {
   '/v1/cluster/routing': 'GET',
   [WATCH_PATH]: 'POST',
   ...CLUSTER_METHODS,
-  ...RANGE_METHODS,
+  ...Object.fromEntries(Object.entries(PARTITIONING_ROUTES).map(([path, { method }]) => [path, method])),
   ...BACKUP_METHODS,
   ...ACCESS_METHODS,
   ...Object.fromEntries(Object.keys(REST_LOOKS).map((path) => [path, 'GET'])),
@@ -154,9 +154,11 @@ export async function createApi(
     // A node exits at a fatal fault, so it never has one to report.
     return sendJson(reply.code(health.ready ? 200 : 503), JSON.stringify({ ...health, fatalFault: null }));
   });
-  app.get('/v1/cluster/routing', (_request, reply) => sendJson(reply, JSON.stringify(routingMap(backend))));
+  app.get('/v1/cluster/routing', ({ query }, reply) =>
+    sendJson(reply, JSON.stringify(routingMap(backend, readBody(JSON.stringify(query))))),
+  );
   addClusterRoutes(app, backend, sendJson);
-  addRangeRoutes(app, backend, sendJson);
+  addPartitioningRoutes(app, backend, sendJson);
   addBackupRoutes(app, sendJson, backend);
   addAccessRoutes(app, security, callerOf);
   addEntityRoutes(app, backendOf, entities, send);

@@ -5,7 +5,10 @@ import { HostStopped } from '../host/host.js';
 import type { ClusterBackend } from './cluster.js';
 
 /** A node that stops while it is asked is one that does not answer. */
-export async function askAdmin(backend: ClusterBackend, command: AdminCommand): Promise<AdminAnswer> {
+export async function askAdmin(
+  backend: Pick<ClusterBackend, 'admin'>,
+  command: AdminCommand,
+): Promise<AdminAnswer> {
   try {
     return await backend.admin(command);
   } catch (error) {

@@ -1,8 +1,10 @@
 /** What the API speaks for, and how it asks. */
 
 import {
-  groupOfOperation,
+  keySpaceOf,
+  rangeAt,
   refusalOf,
+  routeOperation,
   type ClientAnswer,
   type ClientCall,
   type GroupId,
@@ -18,6 +20,7 @@ import type { ClusterBackend } from './cluster.js';
 import { operate, type SessionedAnswer } from './calls/session.js';
 import { operationIn, refused, type Asked } from './requests/asked.js';
 import type { Tracing } from '../observe/tracing.js';
+import { mapOf } from '../ranges/service.js';
 import type { WatchService } from '../watches/service.js';
 
 export interface ApiBackend extends ClusterBackend {
@@ -137,7 +140,25 @@ function routeOf(
   { operation }: ClientCall,
   answer: ClientAnswer,
 ): RouteHint | undefined {
-  if (answer.servedAt !== undefined) return backend.routeOf(answer.servedAt.group);
-  if (answer.reason !== undefined) return undefined;
-  return backend.routeOf(groupOfOperation(operation, backend.partitions));
+  if (answer.servedAt === undefined && answer.reason !== undefined) return undefined;
+  const map = mapOf(backend);
+  const hint = backend.routeOf(answer.servedAt?.group ?? routeOperation(map, operation));
+  if (
+    hint === undefined ||
+    !('key' in operation) ||
+    ('ephemeral' in operation && operation.ephemeral === true)
+  )
+    return hint;
+  const range = rangeAt(map, keySpaceOf(operation.key), operation.key);
+  return range?.partition === hint.partitionId ? withGeneration(hint, range.generation) : hint;
+}
+
+/** Equal hints stay one object, because batches and writers of JSON tell them apart by identity. */
+const rangeHints = new WeakMap<RouteHint, Map<number, RouteHint>>();
+
+function withGeneration(hint: RouteHint, generation: number): RouteHint {
+  const known = rangeHints.get(hint) ?? new Map<number, RouteHint>();
+  const ranged = known.get(generation) ?? { ...hint, generation };
+  rangeHints.set(hint, known.set(generation, ranged));
+  return ranged;
 }

@@ -15,12 +15,11 @@ import {
   type MembersReport,
   type NodeId,
 } from '../../core/index.js';
+import type { RangeService } from '../ranges/service.js';
 import { upgradeReport } from '../upgrades/report.js';
-import { readBody } from './fields.js';
 import { askAdmin } from './ask-admin.js';
 import { leave, LEAVE_STATUS } from './leave.js';
-import { setReplicationFactor } from './replication-factor.js';
-import { bodyOf, jsonOf, readChange, readId } from './requests/members.js';
+import { bodyOf, readChange, readId } from './requests/members.js';
 import type { HealthStatus, LocalRole, ServerStatus } from './server-status.js';
 
 export interface ClusterBackend {
@@ -32,8 +31,9 @@ export interface ClusterBackend {
   health(): HealthStatus;
   /** Why this node should get no requests now, in words; undefined when it takes them. */
   whyNotReady(): string | undefined;
-  /** Data partitions, numbered from 1. */
+  /** The hashed partitions, numbered from 1. Splits add others. */
   readonly partitions: number;
+  readonly ranges?: RangeService;
 }
 
 type Send = (reply: FastifyReply, json: string) => FastifyReply;
@@ -42,13 +42,11 @@ type Send = (reply: FastifyReply, json: string) => FastifyReply;
 export const CLUSTER_METHODS: Readonly<Record<string, string>> = {
   '/v1/cluster/membership': 'GET',
   '/v1/cluster/members': 'GET',
-  '/v1/cluster/placement': 'GET',
   '/v1/cluster/change': 'POST',
   '/v1/cluster/transfer': 'POST',
   '/v1/cluster/leave': 'POST',
   '/v1/cluster/upgrade': 'GET',
   '/v1/cluster/upgrade/finalize': 'POST',
-  '/v1/cluster/replication-factor': 'POST',
 };
 
 export function addClusterRoutes(app: FastifyInstance, backend: ClusterBackend, send: Send): void {
@@ -59,9 +57,6 @@ export function addClusterRoutes(app: FastifyInstance, backend: ClusterBackend, 
     const answer = await askAdmin(backend, { type: 'ListMembers' });
     return send(reply.code(statusOf(answer)), JSON.stringify(describeReport(answer)));
   });
-  app.get('/v1/cluster/placement', async (_request, reply) =>
-    send(reply, JSON.stringify(await describePlacement(backend))),
-  );
   app.post('/v1/cluster/change', async (request, reply) => {
     const answer = await askAdmin(backend, readChange(bodyOf(request)));
     return send(reply.code(statusOf(answer)), JSON.stringify(describeAnswer(answer)));
@@ -81,10 +76,6 @@ export function addClusterRoutes(app: FastifyInstance, backend: ClusterBackend, 
   app.post('/v1/cluster/upgrade/finalize', async (_request, reply) => {
     const answer = await askAdmin(backend, { type: 'FinalizeUpgrade' });
     return send(reply.code(statusOf(answer)), JSON.stringify(describeAnswer(answer)));
-  });
-  app.post('/v1/cluster/replication-factor', (request, reply) => {
-    const answer = setReplicationFactor(backend, readBody(jsonOf(request)));
-    return send(reply.code(answer.success ? 200 : 409), JSON.stringify(answer));
   });
   app.post('/v1/cluster/leave', async (_request, reply) => {
     const left = await leave(backend);
@@ -145,11 +136,13 @@ export interface ChangeAnswer {
   readonly retryable: boolean;
 }
 
-function describeAnswer({ outcome, refusal, reason, version }: AdminAnswer): ChangeAnswer {
+export function describeAnswer({ outcome, refusal, reason, version }: AdminAnswer): ChangeAnswer {
   const retryable =
     outcome === 'Unavailable' ||
     outcome === 'Unknown' ||
     refusal === 'ChangeInProgress' ||
+    refusal === 'Draining' ||
+    refusal === 'DrainInProgress' ||
     refusal === 'NotCaughtUp';
   return { outcome, refusal: refusal ?? null, reason, membershipVersion: version, retryable };
 }
@@ -207,54 +200,5 @@ function describeReport(answer: AdminAnswer): MembersAnswer {
     groups: report?.groups ?? 0,
     leaderless: report?.leaderless ?? [],
     unsettled: report?.unsettled ?? [],
-  };
-}
-
-/** What `/v1/cluster/placement` answers. */
-export interface Placement {
-  /** 0: every member has all. */
-  readonly replicationFactor: number;
-  readonly rebalancerEnabled: boolean;
-  readonly initialized: boolean;
-  readonly localEndpoint: string;
-  readonly hostedPartitionCount: number;
-  readonly partitions: readonly PartitionPlacement[];
-}
-
-export interface PartitionPlacement {
-  readonly partitionId: number;
-  readonly state: 'Active' | 'Moving';
-  readonly generation: number;
-  readonly effectiveReplicationFactor: number;
-  readonly hostedLocally: boolean;
-  readonly replicas: readonly { readonly endpoint: string; readonly role: 'Voter' | 'Learner' }[];
-}
-
-/** Every node hosts every partition; what differs is who votes already. */
-export async function describePlacement(backend: ClusterBackend): Promise<Placement> {
-  const report = await reportOf(backend);
-  const { initialized } = backend.health();
-  const { groups, peerAddress } = backend.status();
-  const members = report?.roster.members ?? [];
-  const partitions = groups
-    .filter(({ group }) => group > 0)
-    .map(({ group }): PartitionPlacement => ({
-      partitionId: group,
-      state: report?.unsettled.includes(group) === true ? 'Moving' : 'Active',
-      generation: 1,
-      effectiveReplicationFactor: 0,
-      hostedLocally: true,
-      replicas: members.map(({ address, role }) => ({
-        endpoint: address,
-        role: role === 'voter' ? 'Voter' : 'Learner',
-      })),
-    }));
-  return {
-    replicationFactor: 0,
-    rebalancerEnabled: false,
-    initialized,
-    localEndpoint: peerAddress,
-    hostedPartitionCount: partitions.length,
-    partitions,
   };
 }

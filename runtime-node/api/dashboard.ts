@@ -4,6 +4,8 @@ import { readdir } from 'node:fs/promises';
 
 import type { FastifyInstance } from 'fastify';
 
+import { partitionsOf } from '../../core/index.js';
+import { mapOf } from '../ranges/service.js';
 import type { ApiBackend } from './backend.js';
 import { describeMembership } from './cluster.js';
 import { metricRows } from './metric-rows.js';
@@ -47,9 +49,9 @@ async function summaryOf(backend: ApiBackend): Promise<Summary> {
     ...backend.health(),
     clusterMode: members.length > 1,
     backupConfigured: backend.backups !== undefined,
-    totalPartitions: backend.partitions,
+    totalPartitions: partitionsOf(mapOf(backend)).length,
     memberCount: members.length,
-    replicationFactor: 0,
+    replicationFactor: backend.ranges?.replicationFactor ?? 0,
     // Only Linux lists them.
     threadCount: (await readdir('/proc/self/task').catch(() => [])).length,
     refreshSeconds: REFRESH_SECONDS,

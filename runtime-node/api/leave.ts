@@ -1,6 +1,8 @@
-/** A node that is told to leave its cluster: it is taken out of the roster, and then out of every partition. */
+/** A node that is told to leave its cluster: its placed replicas move to other nodes, then it is taken out of the roster and of every partition. */
 
-import type { NodeId } from '../../core/index.js';
+import { setTimeout as sleep } from 'node:timers/promises';
+
+import type { AdminAnswer, NodeId } from '../../core/index.js';
 import { askAdmin } from './ask-admin.js';
 import type { ClusterBackend } from './cluster.js';
 
@@ -39,6 +41,7 @@ export const LEAVE_STATUS: Readonly<Record<LeaveOutcome, number>> = {
 
 /** What a node that leaves is given to be out of every partition. */
 const LEAVE_TIMEOUT_MS = 30_000;
+const DRAIN_PAUSE_MS = 100;
 
 export async function leave(backend: ClusterBackend): Promise<Left> {
   const { node } = backend.status();
@@ -53,7 +56,16 @@ export async function leave(backend: ClusterBackend): Promise<Left> {
     remove: [node as NodeId],
     priorities: [],
   } as const;
-  const { outcome, refusal, reason, version } = await askAdmin(backend, change);
+  const drainTimeoutMs = backend.ranges?.drainTimeoutMs ?? 0;
+  const deadline = performance.now() + drainTimeoutMs;
+  let answer = await askAdmin(backend, change);
+  const isDrain = answer.refusal === 'Draining';
+  // An election in partition 0 does not end a drain.
+  while (isDrain && (answer.refusal === 'Draining' || isInDoubt(answer)) && performance.now() < deadline) {
+    await sleep(DRAIN_PAUSE_MS);
+    answer = await askAdmin(backend, change);
+  }
+  const { outcome, refusal, reason, version } = answer;
   switch (outcome) {
     case 'Done':
     case 'Unchanged':
@@ -61,7 +73,13 @@ export async function leave(backend: ClusterBackend): Promise<Left> {
         ? leaveAnswer('Committed', version, `node ${node} is out; it may be stopped`)
         : leaveAnswer('DrainTimedOut', version, `node ${node} is leaving, and is still in some partitions`);
     case 'Refused':
-      return refusal === 'ChangeInProgress'
+      if (refusal === 'Draining')
+        return leaveAnswer(
+          'DrainTimedOut',
+          version,
+          `node ${node} is still a member after ${drainTimeoutMs} ms; ask again to continue: ${reason}`,
+        );
+      return refusal === 'ChangeInProgress' || refusal === 'DrainInProgress'
         ? leaveAnswer('RefusedDrainInProgress', version, reason)
         : leaveAnswer('RefusedInsufficientVoters', version, reason);
     case 'Unavailable':
@@ -69,6 +87,10 @@ export async function leave(backend: ClusterBackend): Promise<Left> {
     case 'Unknown':
       return leaveAnswer('Timeout', version, reason);
   }
+}
+
+function isInDoubt({ outcome }: AdminAnswer): boolean {
+  return outcome === 'Unavailable' || outcome === 'Unknown';
 }
 
 function leaveAnswer(outcome: LeaveOutcome, membershipVersion: number, reason: string): Left {

@@ -1,84 +1,159 @@
-/**
- * Key ranges (REST specification, section 11). In this version every key space is placed by its hash, so the range map is
- * empty, and what would change it is refused with the name that the contract has for that.
- */
+/** Key ranges: the map, and the calls that change it (REST specification, section 11). */
 
-import type { FastifyInstance, FastifyReply } from 'fastify';
-
-import type { ClusterBackend } from './cluster.js';
-import { readBody } from './fields.js';
+import {
+  isDeterminate,
+  isRangeSuccess,
+  rangesOf,
+  type PartitionMap,
+  type RangeAnswer,
+  type RangeCommand,
+  type RangeDescriptor as MapRange,
+} from '../../core/index.js';
+import type {
+  KeySpaceRanges,
+  MergeAnswer,
+  RangeDescriptor,
+  RangeMap,
+  RangePlan,
+  RegisterAnswer,
+  SplitAnswer,
+  UnregisterAnswer,
+} from '../ranges/answers.js';
+import { mapOf } from '../ranges/service.js';
+import type { PlacementBackend } from './placement.js';
 import type { RequestReader } from './request-reader.js';
-import { jsonOf } from './requests/members.js';
 
-export interface RangeMap {
-  readonly initialized: boolean;
-  readonly localEndpoint: string;
-  readonly keySpaces: readonly never[];
+export function rangeMap(backend: PlacementBackend, reader: RequestReader): RangeMap {
+  const keySpaces = keySpacesOf(mapOf(backend), reader.text('keySpace'));
+  return {
+    initialized: backend.health().initialized,
+    localEndpoint: backend.status().peerAddress,
+    keySpaces,
+  };
 }
 
-export interface RangeAnswer {
-  readonly success: boolean;
-  readonly status: 'Completed' | 'InvalidInput' | 'KeyRangeDisabled';
-  readonly reason: string | null;
-}
-
-type Send = (reply: FastifyReply, json: string) => FastifyReply;
-
-/** The method of each path. */
-export const RANGE_METHODS: Readonly<Record<string, string>> = {
-  '/v1/ranges': 'GET',
-  '/v1/ranges/register': 'POST',
-  '/v1/ranges/unregister': 'POST',
-  '/v1/ranges/split': 'POST',
-  '/v1/ranges/merge': 'POST',
-};
-
-export function addRangeRoutes(app: FastifyInstance, backend: ClusterBackend, send: Send): void {
-  app.get('/v1/ranges', (_request, reply) => send(reply, JSON.stringify(rangeMap(backend))));
-  const routes = { register: registerRange, unregister: unregisterRange, split: splitRange };
-  for (const [name, run] of Object.entries(routes)) {
-    app.post(`/v1/ranges/${name}`, (request, reply) => {
-      const answer = run(readBody(jsonOf(request)));
-      return send(reply.code(answer.status === 'InvalidInput' ? 400 : 409), JSON.stringify(answer));
-    });
+/** The registered key spaces. @param only empty for all. */
+export function keySpacesOf(map: PartitionMap, only: string): readonly KeySpaceRanges[] {
+  const spaces = new Map<string, RangeDescriptor[]>();
+  for (const range of rangesOf(map, only === '' ? undefined : only)) {
+    const descriptors = spaces.get(range.keySpace) ?? [];
+    descriptors.push(descriptorOf(range));
+    spaces.set(range.keySpace, descriptors);
   }
-  app.post('/v1/ranges/merge', (_request, reply) => send(reply, JSON.stringify(mergeRanges())));
+  return [...spaces]
+    .sort(([a], [b]) => (a < b ? -1 : 1))
+    .map(([keySpace, descriptors]) => ({ keySpace, routingMode: 'KeyRange', descriptors }));
 }
 
-export function rangeMap(backend: ClusterBackend): RangeMap {
-  const { initialized } = backend.health();
-  return { initialized, localEndpoint: backend.status().peerAddress, keySpaces: [] };
+function descriptorOf({ start, end, partition, generation }: MapRange): RangeDescriptor {
+  return {
+    startKey: start === '' ? null : start,
+    endKey: end === '' ? null : end,
+    partitionId: partition,
+    generation,
+  };
 }
 
-const DISABLED = 'key ranges are not in this version: every key space is placed by its hash';
-
-export function registerRange(reader: RequestReader) {
-  return { ...unregisterRange(reader), seeded: false };
-}
-
-export function unregisterRange(reader: RequestReader) {
+export async function registerRange(
+  backend: PlacementBackend,
+  reader: RequestReader,
+): Promise<RegisterAnswer> {
   const keySpace = reader.text('keySpace');
-  let problem: string | undefined;
-  if (keySpace === '') problem = 'keySpace is empty';
-  else if (keySpace.endsWith('/meta')) problem = `keySpace must not end in "/meta", but is "${keySpace}"`;
-  return { ...refused(problem), routingMode: 'Hash', descriptorCount: 0 } as const;
+  const answer = await ask(backend, { type: 'RegisterKeySpace', keySpace });
+  return {
+    ...outcomeOf<RegisterAnswer>(answer),
+    seeded: answer.status === 'Seeded',
+    ...routingOf(backend, keySpace),
+  };
 }
 
-export function splitRange(reader: RequestReader) {
-  let problem: string | undefined;
-  if (reader.text('keySpace') === '') problem = 'keySpace is empty';
-  else if (reader.text('splitKey') === '') problem = 'splitKey is empty';
-  const nothing = { determinate: true, newPartitionId: 0, newGeneration: 0, leaderHint: null };
-  return { ...refused(problem), ...nothing } as const;
+export async function unregisterRange(
+  backend: PlacementBackend,
+  reader: RequestReader,
+): Promise<UnregisterAnswer> {
+  const keySpace = reader.text('keySpace');
+  const answer = await ask(backend, { type: 'UnregisterKeySpace', keySpace });
+  return { ...outcomeOf<UnregisterAnswer>(answer), ...routingOf(backend, keySpace) };
 }
 
-/** There is nothing to merge, and so it is done. */
-export function mergeRanges() {
-  const done: RangeAnswer = { success: true, status: 'Completed', reason: null };
-  return { ...done, determinate: true, merges: 0, leaderHint: null } as const;
+export async function splitRange(backend: PlacementBackend, reader: RequestReader): Promise<SplitAnswer> {
+  const answer = await ask(backend, {
+    type: 'SplitRange',
+    keySpace: reader.text('keySpace'),
+    splitKey: reader.text('splitKey'),
+  });
+  const { partition: newPartitionId = 0, generation: newGeneration = 0 } = answer;
+  return {
+    ...outcomeOf<SplitAnswer>(answer),
+    newPartitionId,
+    newGeneration,
+    ...moveOutcomeOf(backend, answer),
+  };
 }
 
-function refused(problem: string | undefined): RangeAnswer {
-  if (problem !== undefined) return { success: false, status: 'InvalidInput', reason: problem };
-  return { success: false, status: 'KeyRangeDisabled', reason: DISABLED };
+export async function mergeRanges(backend: PlacementBackend): Promise<MergeAnswer> {
+  const asked = await ask(backend, { type: 'MergeRanges' });
+  // Where no space can be registered there is nothing to merge.
+  const answer: RangeAnswer =
+    asked.status === 'KeyRangeDisabled' ? { ...asked, status: 'Completed', reason: '' } : asked;
+  return { ...outcomeOf<MergeAnswer>(answer), merges: answer.merges ?? 0, ...moveOutcomeOf(backend, answer) };
+}
+
+export async function planRanges(backend: PlacementBackend): Promise<RangePlan> {
+  const answer = await ask(backend, { type: 'MeasureRanges' });
+  const ranges = (answer.ranges ?? []).map(({ keys, writesPerSecond, planned, ...range }) => ({
+    keySpace: range.keySpace,
+    ...descriptorOf(range),
+    keys,
+    writesPerSecond,
+    planned: planned === undefined ? null : { splitKey: null, ...planned },
+  }));
+  const { leaderUrl } = moveOutcomeOf(backend, answer);
+  return { ...outcomeOf<RangePlan>(answer), ranges, ...(leaderUrl === undefined ? {} : { leaderUrl }) };
+}
+
+async function ask({ ranges }: PlacementBackend, command: RangeCommand): Promise<RangeAnswer> {
+  const problem = problemWith(command);
+  if (problem !== undefined) return { family: 'ranges', status: 'InvalidInput', reason: problem };
+  if (ranges === undefined)
+    return { family: 'ranges', status: 'KeyRangeDisabled', reason: 'this node has no partition map' };
+  return ranges.ask(command);
+}
+
+function problemWith(command: RangeCommand): string | undefined {
+  if (!('keySpace' in command)) return undefined;
+  const { keySpace } = command;
+  if (keySpace === '') return 'keySpace is empty';
+  if (keySpace.endsWith('/meta')) return 'keySpace must not end in "/meta"';
+  return command.type === 'SplitRange' && command.splitKey === '' ? 'splitKey is empty' : undefined;
+}
+
+/** Each command has only some of the statuses. */
+function outcomeOf<Answer extends { readonly status: string }>({
+  status,
+  reason,
+}: RangeAnswer): {
+  readonly success: boolean;
+  readonly status: Answer['status'];
+  readonly reason: string | null;
+} {
+  return { success: isRangeSuccess(status), status, reason: reason === '' ? null : reason };
+}
+
+function routingOf(
+  backend: PlacementBackend,
+  keySpace: string,
+): Pick<RegisterAnswer, 'routingMode' | 'descriptorCount'> {
+  const descriptorCount = rangesOf(mapOf(backend), keySpace).length;
+  return { routingMode: descriptorCount === 0 ? 'Hash' : 'KeyRange', descriptorCount };
+}
+
+function moveOutcomeOf(
+  { ranges }: PlacementBackend,
+  { status }: RangeAnswer,
+): Pick<SplitAnswer, 'determinate' | 'leaderHint' | 'leaderUrl'> {
+  const determinate = isDeterminate(status);
+  if (status !== 'NotLeader') return { determinate, leaderHint: null };
+  const leader = ranges?.otherLeader();
+  return { determinate, leaderHint: leader?.endpoint ?? null, leaderUrl: leader?.url ?? null };
 }

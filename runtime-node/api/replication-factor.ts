@@ -1,37 +1,49 @@
-/**
- * How many nodes have a partition. Here every member has all of them, which a factor of 0 says; so a partition can be told
- * to be as it is, and everything else is refused with the reason.
- */
+/** The replication factor of one partition (REST specification, section 10). */
 
-import type { ClusterBackend } from './cluster.js';
+import { mapVersion, partitionsOf, type GroupId } from '../../core/index.js';
+import type { ReplicationFactorAnswer } from '../ranges/answers.js';
+import { mapOf } from '../ranges/service.js';
+import { askAdmin } from './ask-admin.js';
+import { placementGeneration, type PlacementBackend } from './placement.js';
 import { INT32, type RequestReader } from './request-reader.js';
 
-export interface ReplicationFactorAnswer {
-  readonly success: boolean;
-  readonly status: 'Success' | 'InvalidInput' | 'Refused';
-  /** Of the partition's placement; 0 when it was refused. */
-  readonly generation: number;
-  readonly reason: string | null;
-}
-
 /** @throws BadRequest for what cannot be read. */
-export function setReplicationFactor(
-  { partitions }: ClusterBackend,
+export async function setReplicationFactor(
+  backend: PlacementBackend,
   reader: RequestReader,
-): ReplicationFactorAnswer {
-  const partition = reader.integer('partitionId', INT32, 0);
+): Promise<ReplicationFactorAnswer> {
+  const partition = reader.integer('partitionId', INT32, 0) as GroupId;
   const factor = reader.integer('replicationFactor', INT32, 0);
   if (partition <= 0) return refused('InvalidInput', `partitionId must be 1 or more, but is ${partition}`);
   if (factor < 0) return refused('InvalidInput', `replicationFactor must not be negative, but is ${factor}`);
-  if (partition > partitions)
-    return refused('Refused', `there is no partition ${partition}: they are numbered 1 to ${partitions}`);
-  if (factor > 0) {
-    const reason =
-      'every member of this cluster has every partition: partitions with fewer replicas are not in this version; ' +
-      'a factor of 0 leaves it so';
-    return refused('Refused', reason);
+  const map = mapOf(backend);
+  // Any node says that there is nothing to clear, as in release 0.1.0, also while an upgrade is pending.
+  if (factor === 0 && partition <= map.pool && mapVersion(map) === 0) return succeeded(0);
+  const leader = backend.ranges?.otherLeader();
+  if (leader !== undefined) {
+    const who = leader.node === null ? 'no leader is known: try again' : `ask node ${leader.node}`;
+    return { ...refused('Refused', `this node does not lead partition 0; ${who}`), leaderUrl: leader.url };
   }
-  return { success: true, status: 'Success', generation: 1, reason: null };
+  if (!partitionsOf(map).includes(partition))
+    return refused('Refused', `there is no partition ${partition}: \`wavetank placement\` lists them`);
+  const answer = await askAdmin(backend, {
+    type: 'SetReplicationFactor',
+    partition,
+    replicationFactor: factor,
+  });
+  if (answer.outcome === 'Done' || answer.outcome === 'Unchanged') return succeeded(answer.generation ?? 0);
+  const refusal = refused(answer.refusal === 'InvalidInput' ? 'InvalidInput' : 'Refused', answer.reason);
+  // The leadership is lost, or in doubt. The call may be repeated.
+  return answer.outcome === 'Refused' ? refusal : { ...refusal, leaderUrl: null };
+}
+
+function succeeded(recordGeneration: number): ReplicationFactorAnswer {
+  return {
+    success: true,
+    status: 'Success',
+    generation: placementGeneration(recordGeneration),
+    reason: null,
+  };
 }
 
 function refused(status: 'InvalidInput' | 'Refused', reason: string): ReplicationFactorAnswer {

@@ -2,12 +2,17 @@
 
 import {
   FIRST_PARTITION,
-  groupId,
+  mapVersion,
+  partitionsOf,
   RESERVED_KEY_PREFIX,
   SEQUENCE_KEY_PREFIX,
   xxHash32,
 } from '../../core/index.js';
+import type { RangeDescriptor, RoutingMode } from '../ranges/answers.js';
+import { mapOf } from '../ranges/service.js';
 import type { ApiBackend } from './backend.js';
+import { keySpacesOf } from './ranges.js';
+import type { RequestReader } from './request-reader.js';
 
 export interface RoutingMap {
   /** Whether it is worth anything. */
@@ -21,12 +26,18 @@ export interface RoutingMap {
   readonly sequenceStorageKeyFormat: string;
   readonly reservedKeyPrefix: string;
   readonly localEndpoint: string;
-  /** Another map has another one. */
+  /** It differs when a leader does, and grows with the version of the partition map. */
   readonly snapshotVersion: number;
   readonly coherent: boolean;
-  /** None: all names are placed by their hash. */
-  readonly keySpaces: readonly never[];
+  /** Those that are placed by ranges. */
+  readonly keySpaces: readonly RoutedKeySpace[];
   readonly leaders: readonly PartitionLeader[];
+}
+
+export interface RoutedKeySpace {
+  readonly keySpace: string;
+  readonly routingMode: RoutingMode;
+  readonly ranges: readonly RangeDescriptor[];
 }
 
 export interface PartitionLeader {
@@ -35,11 +46,19 @@ export interface PartitionLeader {
   readonly endpoint: string;
 }
 
-export function routingMap(backend: ApiBackend): RoutingMap {
-  const leaders = Array.from({ length: backend.partitions }, (_, index): PartitionLeader => {
-    const group = groupId(FIRST_PARTITION + index);
-    return { partitionId: group, endpoint: backend.routeOf(group)?.endpoint ?? '' };
-  });
+/** Of the `snapshotVersion`, which must stay below 2^53. */
+const LEADER_BITS = 24;
+
+export function routingMap(backend: ApiBackend, reader: RequestReader): RoutingMap {
+  const map = mapOf(backend);
+  const leaders = partitionsOf(map).map((group): PartitionLeader => ({
+    partitionId: group,
+    endpoint: backend.routeOf(group)?.endpoint ?? '',
+  }));
+  const keySpaces = keySpacesOf(map, reader.text('keySpace')).map(({ descriptors: ranges, ...space }) => ({
+    ...space,
+    ranges,
+  }));
   const content = leaders.map(({ endpoint }) => endpoint).join('\n');
   return {
     initialized: backend.health().initialized,
@@ -52,9 +71,11 @@ export function routingMap(backend: ApiBackend): RoutingMap {
     sequenceStorageKeyFormat: `${SEQUENCE_KEY_PREFIX}{0}`,
     reservedKeyPrefix: RESERVED_KEY_PREFIX,
     localEndpoint: backend.clientUrl(),
-    snapshotVersion: xxHash32(new TextEncoder().encode(content), 0),
+    snapshotVersion:
+      mapVersion(map) * 2 ** LEADER_BITS +
+      (xxHash32(new TextEncoder().encode(content), 0) >>> (32 - LEADER_BITS)),
     coherent: true,
-    keySpaces: [],
+    keySpaces,
     leaders,
   };
 }

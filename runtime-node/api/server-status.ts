@@ -14,11 +14,14 @@ export interface ServerStatus {
   readonly voters: readonly number[];
   /** Which cluster the data folder belongs to, and what the node waits for; absent from nodes that do not check it. */
   readonly identity?: IdentityStatus;
+  /** Those of which it has a replica. */
   readonly groups: readonly GroupStatus[];
   /** Absent while the node starts. */
   readonly clock?: ClockStatus;
   /** 1 while an upgrade is pending, else 2. Absent while the node starts, and from release 0.1.0. */
   readonly clusterVersion?: number;
+  /** Of its partition map; 0 without range spaces and placed replicas. Absent from release 0.1.0. */
+  readonly mapVersion?: number;
   /** Why it takes no requests now; absent when it does. */
   readonly notReady?: string;
   /** About open ports, certificates that expire, and refused files; absent for none. */

@@ -6,6 +6,7 @@ import { HoldCode } from '../../core/operations/hold-command.js';
 import { LockCode } from '../../core/operations/lock-command.js';
 import { SequenceCode } from '../../core/operations/sequence-command.js';
 import type { LockNeed } from '../../core/operations/transaction-command.js';
+import { SessionCode } from '../../core/transactions/calls.js';
 import { WavetankError } from './error.js';
 import type { Ask, SessionAsk, Settled } from './port.js';
 
@@ -91,6 +92,7 @@ function failureOf(ask: Ask, code: number): keyof typeof WORDS | 'unexpected' {
   }
   switch (code) {
     case KeyValueCode.invalidInput:
+    case SessionCode.prefixLockUnsupported:
       return 'invalidInput';
     case KeyValueCode.errored:
       return 'errored';

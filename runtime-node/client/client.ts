@@ -7,6 +7,7 @@ import { createHistoryHolds, type HistoryHolds } from './history-holds.js';
 import { createHolds, type Holds } from './holds.js';
 import { createKeys, type Keys } from './keys.js';
 import { createLocks, type Locks } from './locks.js';
+import { createPartitioning, type Partitioning } from './partitioning.js';
 import type { ClientPort } from './port.js';
 import { createScripts, type Scripts } from './scripts.js';
 import { createSequences, type Sequences } from './sequences.js';
@@ -19,6 +20,8 @@ export interface ClientOptions extends CommonOptions {
   readonly tls?: TlsOptions;
   /** For nodes with an access file, as `wavetank access token` prints it. A client certificate in `tls` does as well. */
   readonly token?: string | undefined;
+  /** For nodes with `--admin-api-key-file`. It is sent only with changes of key ranges and placement. */
+  readonly adminApiKey?: string | undefined;
   /**
    * Whether operations go straight to the node that leads what they ask for, as soon as the nodes have said which one that is.
    * It must be one of the endpoints, spelled as the nodes are told to spell themselves. Default true.
@@ -40,7 +43,7 @@ export interface CommonOptions {
  * Locks, key/values, sequences, holds, transactions and scripts: of a cluster (`createClient`), or of a node in this process
  * (`startEmbedded`).
  */
-export interface WavetankClient extends Transactions, Scripts, Entities, AsyncDisposable {
+export interface WavetankClient extends Transactions, Scripts, Entities, Partitioning, AsyncDisposable {
   readonly locks: Locks;
   readonly keys: Keys;
   readonly sequences: Sequences;
@@ -66,12 +69,19 @@ export interface WavetankClient extends Transactions, Scripts, Entities, AsyncDi
  *
  * @throws TypeError for no endpoint, or one that is no URL, and for credentials that cannot be used.
  */
-export function createClient({ endpoints, tls, token, routed, ...common }: ClientOptions): WavetankClient {
+export function createClient({
+  endpoints,
+  tls,
+  token,
+  routed,
+  adminApiKey,
+  ...common
+}: ClientOptions): WavetankClient {
   const options = {
     tls: { ...tls, ...(token === undefined ? {} : { token }) },
     ...(routed === undefined ? {} : { routed }),
   };
-  return clientOver(createHttpPort({ endpoints, ...options }), common);
+  return clientOver(createHttpPort({ endpoints, adminApiKey, ...options }), common);
 }
 
 const TIMEOUT_MS = 10_000;
@@ -88,6 +98,7 @@ export function clientOver(port: ClientPort, options: CommonOptions): WavetankCl
     ...createTransactions({ port, timeoutMs, onBackgroundError }),
     ...createScripts(port, timeoutMs),
     ...createEntities(port, timeoutMs),
+    ...createPartitioning(port, timeoutMs),
     close,
     [Symbol.asyncDispose]: close,
   };

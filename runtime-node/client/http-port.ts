@@ -12,6 +12,7 @@ import type { AnswerTo, Ask, Attempt, AttemptLimits, BeginAsk, ClientPort, Prepa
 import { parseObject, type Fields } from './rest-fields.js';
 import { routeOf } from './rest.js';
 import { createRoutes } from './routes.js';
+import { createHttpAdminPort } from './http-admin-port.js';
 import { createHttpWatchPort } from './http-watch-port.js';
 
 export interface HttpPortOptions {
@@ -20,6 +21,7 @@ export interface HttpPortOptions {
   readonly tls?: ConnectionOptions;
   /** Whether to find out who leads what. Default true. */
   readonly routed?: boolean;
+  readonly adminApiKey?: string | undefined;
 }
 
 /** The routing map is asked for beside all that is under way, and may take its time. */
@@ -32,7 +34,7 @@ const SLOWEST_BYTES_PER_MS = 10_000;
 const LEAVING_MS = 5_000;
 
 /** @throws TypeError for no endpoint, or one that is no URL. */
-export function createHttpPort({ endpoints, tls, routed = true }: HttpPortOptions): ClientPort {
+export function createHttpPort({ endpoints, tls, routed = true, adminApiKey }: HttpPortOptions): ClientPort {
   checkEndpoints(endpoints);
   const connections = openConnections(tls);
   const closing = new AbortController();
@@ -86,7 +88,7 @@ export function createHttpPort({ endpoints, tls, routed = true }: HttpPortOption
       if (got.type === 'Answered' && got.isClosing === true)
         leavingUntil[here] = performance.now() + LEAVING_MS;
       const result = understand(got, endpoint, (fields) => {
-        routes?.learn(fields);
+        routes?.learn(fields, ask);
         return read(fields);
       });
       const isGood = result.type === 'Answered' && !isMustRetry(ask, result.answer);
@@ -106,6 +108,7 @@ export function createHttpPort({ endpoints, tls, routed = true }: HttpPortOption
     breadth: endpoints.length,
     prepare,
     watches: createHttpWatchPort(endpoints, closing.signal, tls),
+    admin: createHttpAdminPort({ endpoints, connections, adminApiKey, closing: closing.signal }),
     isClosed: () => closing.signal.aborted,
     close() {
       closing.abort();

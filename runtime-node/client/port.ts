@@ -38,6 +38,7 @@ import type {
   TransactionHandle,
   UnlockInTransaction,
 } from '../../core/transactions/calls.js';
+import type { AdminPort } from './admin-port.js';
 import type { WatchPort } from './watch-port.js';
 
 /** What a client asks. */
@@ -196,6 +197,7 @@ export interface ClientPort {
   prepare<A extends Ask>(ask: A, near?: string): Prepared<A>;
   /** Absent in a session. */
   readonly watches?: WatchPort;
+  readonly admin?: AdminPort;
   isClosed(): boolean;
   close(): Promise<void>;
 }

@@ -43,8 +43,8 @@ export interface Page {
 /**
  * Reads of many keys, by what their names begin with.
  *
- * A bucket is the text before the last `/` of a key, and lives in one partition; `getByBucket`, `range` and `iterate` ask
- * that partition alone, so they are given the bucket: `menu` or `menu/` for `menu/mon`. Only `scan` asks them all.
+ * A bucket is the text before the last `/` of a key, and lives in one partition unless it is placed by ranges; `getByBucket`, `range` and `iterate` ask
+ * its partitions alone, so they are given the bucket: `menu` or `menu/` for `menu/mon`. Only `scan` asks them all.
  *
  * @example
  * ```ts

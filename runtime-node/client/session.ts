@@ -78,7 +78,7 @@ export interface Session extends SessionKeys, AsyncDisposable {
   setAll(items: readonly SetItem[], options?: CallOptions): Promise<SetAllResult>;
   /** Exclusive, until the session ends. @throws WavetankError */
   lock(key: string, options?: SessionLockOptions): Promise<void>;
-  /** All keys of a bucket, also those that are not there. @throws WavetankError */
+  /** All keys of a bucket, also those that are not there. A key space that is placed by ranges needs `lockRange`. @throws WavetankError */
   lockBucket(prefix: string, options?: SessionLockOptions): Promise<void>;
   unlockBucket(prefix: string, options?: SpaceOptions): Promise<void>;
   /** All keys between two bounds, also those that are not there. @throws WavetankError */
@@ -165,10 +165,22 @@ export function createSession(context: SessionContext): Session {
     const name = JSON.stringify([need, options.ephemeral === true]);
     const known = locks.get(name);
     if (known !== undefined) return known;
-    const taken = lock(need, options);
+    const taken = need.type === 'PrefixLock' ? lockBucketToRead(need, options) : lock(need, options);
     locks.set(name, taken);
     taken.catch(() => locks.delete(name));
     return taken;
+  }
+
+  /** A key space that is placed by ranges has no prefix locks. A range lock without bounds covers the same keys. */
+  async function lockBucketToRead(
+    need: LockNeed & { readonly prefix: string },
+    options: SessionLockOptions,
+  ): Promise<void> {
+    const ask: LockAsk = { type: 'LockInTransaction', need, leaseMs: 0, ...spaceOf(options) };
+    const settled = await persist(sessionPort, ask, callOptions(options));
+    if (settled.answer.code === SessionCode.prefixLockUnsupported)
+      return lock(rangeNeed(need.prefix, {}), options);
+    if (settled.answer.code !== SessionCode.locked) throw unexpectedAnswer(ask, settled);
   }
 
   async function lock(need: LockNeed, options: SessionLockOptions): Promise<void> {

@@ -25,6 +25,7 @@ import { WavetankError } from '../client/error.js';
 import { HostStopped } from '../host/index.js';
 import { CLIENT_LIMITS } from '../limits/settings.js';
 import { createTurns, type Turns } from '../limits/turns.js';
+import { mapOf, type RangeService } from '../ranges/service.js';
 import { problemWithWrites } from '../api/requests/batch.js';
 import { withOwnBytes } from './copies.js';
 import { asRead } from './as-read.js';
@@ -33,6 +34,7 @@ import { answerSession, type TransactingNode } from './sessions.js';
 
 export interface InProcessNode extends TransactingNode {
   readonly partitions: number;
+  readonly ranges?: RangeService;
   /** Rejects with `HostStopped` when there will be no answer. */
   request(call: ClientCall): Promise<ClientAnswer>;
   stop(): Promise<void>;
@@ -117,7 +119,7 @@ function answerTo(node: InProcessNode, turns: Turns, ask: Ask, requestId: Reques
     case 'Bucket':
       return bucketRows(scan, ask);
     case 'ScanAll':
-      return scanRows(scan, ask, node.partitions);
+      return scanRows(scan, ask, () => mapOf(node));
     case 'Range':
       return rangePage(scan, ask);
     case 'Begin':

@@ -1,6 +1,6 @@
 /** Reads of many keys, as the API makes them, in the words of the client's port. */
 
-import { KeyValueCode } from '../../core/index.js';
+import { KeyValueCode, type PartitionMap } from '../../core/index.js';
 import { orNoBucket, readAllRows, readRows, type AskPage, type RowsDone } from '../api/calls/range.js';
 import { EPHEMERAL, PERSISTENT } from '../api/requests/asked.js';
 import { resume } from '../api/requests/cursor.js';
@@ -22,8 +22,12 @@ export async function bucketRows(
 }
 
 /** All keys with the prefix; each partition as it is when it is asked. */
-export async function scanRows(ask: AskPage, asked: RowsAsk, partitions: number): Promise<AnswerTo<RowsAsk>> {
-  return rowsOf(await readAllRows(ask, { ...asked, limit: Infinity }, partitions));
+export async function scanRows(
+  ask: AskPage,
+  asked: RowsAsk,
+  map: () => PartitionMap,
+): Promise<AnswerTo<RowsAsk>> {
+  return rowsOf(await readAllRows(ask, { ...asked, limit: Infinity }, map));
 }
 
 /** One page, and what to ask the next one with. */

@@ -12,6 +12,7 @@ import {
   isStateKey,
   NO_NODE,
   nodeId,
+  type AdminAnswer,
   type AnyEntity,
   type ClientAnswer,
   type NodeOptions,
@@ -30,11 +31,13 @@ import { SILENT_LOG, type Log } from '../observe/log.js';
 import { watchDisk } from '../observe/disk-watch.js';
 import { metricsPage } from '../observe/metrics.js';
 import { createRequestMetrics } from '../observe/request-metrics.js';
+import { createRangeService } from '../ranges/service.js';
 import type { NodeHost } from '../server-face.js';
 import { openData } from '../storage/index.js';
 import { memoryLimit } from '../limits/memory.js';
 import { createWatchService } from '../watches/service.js';
 import { watchSettingsOf, type WatchSettings } from '../watches/settings.js';
+import { createInProcessAdminPort } from './admin-port.js';
 import { createInProcessPort } from './in-process-port.js';
 import { createMemoryStorage } from './memory-storage.js';
 import { createInProcessWatchPort } from './watch-port.js';
@@ -42,7 +45,7 @@ import { createInProcessWatchPort } from './watch-port.js';
 export interface EmbeddedOptions extends CommonOptions {
   /** Where LevelDB keeps all that is not ephemeral; nothing outlives the process when absent. */
   readonly folder?: string;
-  /** Data partitions; fixed for a folder's life. Default 4. */
+  /** Hashed partitions; fixed for a folder's life. Default 4. */
   readonly partitions?: number;
   /** The name of the cluster in the folder. Default `embedded`. */
   readonly cluster?: string;
@@ -83,6 +86,7 @@ export async function startNode(options: EmbeddedOptions): Promise<RunningNode> 
   let host: NodeHost;
   let fatal: string | undefined;
   const closing = new AbortController();
+  const ranges = createRangeService(nodeOptions, () => host, log);
   const watches = createWatchService(
     { request: (call) => host.request(call) as Promise<ClientAnswer>, whyNotReady: () => fatal },
     nodeOptions,
@@ -102,6 +106,7 @@ export async function startNode(options: EmbeddedOptions): Promise<RunningNode> 
         onFatal(reason);
       },
       watch: (state) => {
+        ranges.moves.follow(state);
         if (!led.isSettled() && isLed(nodeOptions, state)) led.come();
       },
     });
@@ -113,6 +118,7 @@ export async function startNode(options: EmbeddedOptions): Promise<RunningNode> 
   }
   const port = createInProcessPort({
     partitions: nodeOptions.partitions,
+    ranges,
     // The machine answers each kind of request with its own kind of answer.
     request: (call) => requests.measure(call, host.request(call) as Promise<ClientAnswer>),
     transact: (call) =>
@@ -127,14 +133,25 @@ export async function startNode(options: EmbeddedOptions): Promise<RunningNode> 
     },
   });
   const disk = options.folder === undefined ? undefined : watchDisk(options.folder, host, log);
+  const admin = createInProcessAdminPort(
+    {
+      admin: (command) => host.request({ admin: command }) as Promise<AdminAnswer>,
+      partitions: nodeOptions.partitions,
+      ranges,
+      health: () => ({ initialized: true }),
+      status: () => ({ peerAddress: '', groups: describeNode(nodeOptions, host.state()).groups }),
+    },
+    closing.signal,
+  );
   return {
-    port: { ...port, watches: createInProcessWatchPort(watches, closing.signal, () => fatal) },
+    port: { ...port, admin, watches: createInProcessWatchPort(watches, closing.signal, () => fatal) },
     status: () => describeNode(nodeOptions, host.state()),
     metrics: () => {
       const node = { state: host.state(), waiting: host.waiting() };
       const page = metricsPage({
         requests,
         node,
+        ranges,
         isReady: !port.isClosed() && fatal === undefined,
         disk: disk?.space(),
       });

@@ -2,10 +2,12 @@
 
 import type { ApiBackend } from '../api/backend.js';
 import type { IsWanted } from '../api/calls/batch.js';
-import { describeMembership, describePlacement } from '../api/cluster.js';
+import { describeMembership } from '../api/cluster.js';
 import { leave } from '../api/leave.js';
+import { describePlacement } from '../api/placement.js';
 import { mergeRanges, rangeMap, registerRange, splitRange, unregisterRange } from '../api/ranges.js';
 import { setReplicationFactor } from '../api/replication-factor.js';
+import type { RequestReader } from '../api/request-reader.js';
 import { routingMap } from '../api/routing.js';
 import { readMessage, type Message } from './message-reader.js';
 
@@ -23,20 +25,36 @@ export const CLUSTER_CALLS: Readonly<Record<string, UnaryCall>> = {
     const left = await leave(backend);
     return { ...named({ ...left }), Outcome: LEAVE_OUTCOMES[left.outcome] };
   },
-  '/Cluster/SetReplicationFactor': (backend, request) =>
-    Promise.resolve(named({ ...setReplicationFactor(backend, readMessage(request)) })),
-  '/Cluster/GetRanges': (backend) => Promise.resolve(named({ ...rangeMap(backend) })),
-  '/Cluster/SplitRange': (_backend, request) => Promise.resolve(named(splitRange(readMessage(request)))),
-  '/Cluster/MergeRanges': () => Promise.resolve(named(mergeRanges())),
-  '/Cluster/GetRoutingMetadata': (backend) => {
-    const { leaders, ...map } = routingMap(backend);
-    return Promise.resolve({ ...named(map), Leaders: leaders.map((leader) => named({ ...leader })) });
+  '/Cluster/SetReplicationFactor': flat(setReplicationFactor),
+  '/Cluster/GetRanges': async (backend, request) => {
+    const { keySpaces, ...map } = rangeMap(backend, readMessage(request));
+    return {
+      ...named(map),
+      KeySpaces: keySpaces.map(({ descriptors, ...space }) => ({
+        ...named(space),
+        Descriptors: rows(descriptors),
+      })),
+    };
   },
-  '/KeyValuer/RegisterKeyRange': (_backend, request) =>
-    Promise.resolve(named(registerRange(readMessage(request)))),
-  '/KeyValuer/RemoveKeyRange': (_backend, request) =>
-    Promise.resolve(named(unregisterRange(readMessage(request)))),
+  '/Cluster/SplitRange': flat(splitRange),
+  '/Cluster/MergeRanges': flat(mergeRanges),
+  '/Cluster/GetRoutingMetadata': async (backend, request) => {
+    const { leaders, keySpaces, ...map } = routingMap(backend, readMessage(request));
+    const spaces = keySpaces.map(({ ranges, ...space }) => ({ ...named(space), Ranges: rows(ranges) }));
+    return { ...named(map), KeySpaces: spaces, Leaders: rows(leaders) };
+  },
+  '/KeyValuer/RegisterKeyRange': flat(registerRange),
+  '/KeyValuer/RemoveKeyRange': flat(unregisterRange),
 };
+
+/** A call whose answer has no lists. */
+function flat(call: (backend: ApiBackend, reader: RequestReader) => Promise<object>): UnaryCall {
+  return async (backend, request) => named({ ...(await call(backend, readMessage(request))) });
+}
+
+function rows(items: readonly object[]): readonly Message[] {
+  return items.map((item) => named({ ...item }));
+}
 
 const LEAVE_OUTCOMES = {
   Committed: 0,
@@ -50,7 +68,7 @@ const LEAVE_OUTCOMES = {
 } as const;
 
 const ROLES = { Learner: 0, Voter: 1, Leaving: 2, NotMember: 3 } as const;
-const REPLICA_ROLES = { Voter: 0, Learner: 1 } as const;
+const REPLICA_ROLES = { Voter: 0, Learner: 1, Removing: 2 } as const;
 
 async function membership(backend: ApiBackend): Promise<Message> {
   const { members, localRole, ...rest } = await describeMembership(backend);

@@ -1,5 +1,7 @@
 /** All that a node tells Prometheus, at `GET /metrics`. */
 
+import { rangeFamilies } from '../ranges/metrics.js';
+import type { RangeService } from '../ranges/service.js';
 import type { DiskSpace } from '../storage/disk-space.js';
 import { upgradeFamilies } from '../upgrades/metrics.js';
 import { gauge, nodeFamilies, processFamilies, type NodeReadings } from './node-metrics.js';
@@ -11,19 +13,21 @@ export interface Readings {
   readonly requests: RequestMetrics;
   /** Undefined before the machine runs. */
   readonly node: NodeReadings | undefined;
+  readonly ranges?: RangeService;
   /** Whether the node takes requests, as `/v1/cluster/health` says it too. */
   readonly isReady: boolean;
   /** Undefined where it is not known, or nothing is kept on a disk. */
   readonly disk?: DiskSpace | undefined;
 }
 
-export function metricsPage({ requests, node, isReady, disk }: Readings): string {
+export function metricsPage({ requests, node, ranges, isReady, disk }: Readings): string {
   return renderMetrics([
     gauge('wavetank_ready', 'Whether this node takes requests.', isReady ? 1 : 0),
     ...requests.families(),
     ...(node === undefined
       ? []
       : [...nodeFamilies(node), ...entityFamilies(node.state), ...upgradeFamilies(node.state)]),
+    ...(node && ranges ? rangeFamilies(node.state, ranges) : []),
     ...(disk === undefined ? [] : diskFamilies(disk, node?.state.isDiskLow === true)),
     ...processFamilies(),
   ]);

@@ -18,7 +18,8 @@ const GET_RULES: Rules = [
   [/^\/(livez|readyz)$/, 'open'],
   [/^\/v1\/(cluster\/routing|ranges|access\/self)$/, 'user'],
   [/^\/(metrics|v1\/status|v1\/cluster\/health|v1\/dashboard\/(summary|metrics))?$/, 'monitoring:read'],
-  [/^\/v1\/cluster\/(membership|members|placement)$/, 'members:read'],
+  [/^\/v1\/cluster\/(membership|members|placement(\/report|\/plan)?)$/, 'members:read'],
+  [/^\/v1\/ranges\/plan$/, 'members:read'],
   [/^\/v1\/cluster\//, 'upgrades:read'],
   [/^\/v1\/access$/, 'permissions:read'],
   [/^\/v1\/backups(\/|$)/, 'backups:read'],
@@ -28,7 +29,7 @@ const GET_RULES: Rules = [
 const CHANGE_RULES: Rules = [
   [/^\/v1\/(kv|locks|sequences|entities)\//, 'data'],
   [/^\/v1\/ask$/, 'machine:ask'],
-  [/^\/v1\/cluster\/(change|transfer|leave)$/, 'members:write'],
+  [/^\/v1\/cluster\/(change|transfer|leave|placement\/move)$/, 'members:write'],
   [/^\/v1\/(cluster\/replication-factor$|ranges\/)/, 'settings:write'],
   [/^\/v1\/cluster\//, 'upgrades:write'],
   [/^\/v1\/access\/reload$/, 'permissions:write'],

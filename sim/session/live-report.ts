@@ -8,8 +8,10 @@ export interface LiveReport {
   /** The node's wall clock. */
   readonly atMs: number;
   readonly members: readonly LiveMember[];
-  /** Partition 0 holds the list of members. */
+  /** Those of this node. Partition 0 holds the list of members. */
   readonly partitions: readonly LivePartition[];
+  /** Ranges, replicas and moves of the whole cluster. Empty until the leader of partition 0 has answered. */
+  readonly placement?: readonly LiveTable[];
   /** Of recent requests of this node's own clients, the most frequent first. */
   readonly hotKeys: readonly HotKey[];
   readonly latencies: readonly Latency[];
@@ -37,6 +39,14 @@ export interface LivePartition {
   readonly appliedIndex: number;
   /** Empty unless this node leads. `lag` counts entries. */
   readonly followers: readonly { readonly node: number; readonly matchIndex: number; readonly lag: number }[];
+}
+
+export interface LiveTable {
+  readonly title: string;
+  readonly head: readonly string[];
+  readonly rows: readonly (readonly string[])[];
+  /** Rows that were left out at the end. */
+  readonly omitted: number;
 }
 
 export interface HotKey {

@@ -61,8 +61,9 @@ function changesOf(before: LiveReport, after: LiveReport): readonly Pick<Mark, '
   const lost = after.members.filter(
     ({ isReachable }, i) => isReachable === false && before.members[i]?.isReachable !== false,
   );
+  const leaders = new Map(before.partitions.map(({ partition, leader }) => [partition, leader]));
   const led = after.partitions.filter(
-    ({ leader }, i) => leader !== null && leader !== before.partitions[i]?.leader,
+    ({ partition, leader }) => leader !== null && leader !== leaders.get(partition),
   );
   return [
     ...lost.map(({ node }) => ({ type: 'crash', text: `node ${node} cannot be reached` }) as const),

@@ -1,17 +1,20 @@
 /** Reading many keys by their prefix: one partition page by page, or all partitions at once. */
 
+import { setTimeout as sleep } from 'node:timers/promises';
+
 import {
-  FIRST_PARTITION,
-  groupId,
+  headOf,
   KeyValueCode,
+  partitionsOf,
   ZERO_TIMESTAMP,
   type ClientAnswer,
-  type GroupId,
   type PageItem,
+  type PartitionMap,
   type ScanOperation,
   type Timestamp,
 } from '../../../core/index.js';
 import { CLIENT_LIMITS } from '../../limits/settings.js';
+import { mapOf } from '../../ranges/service.js';
 import { limitsOf, requestOf, type ApiBackend } from '../backend.js';
 import { pagesOf, type KeyCode, type SessionedPage } from './session.js';
 import { EPHEMERAL, PERSISTENT } from '../requests/asked.js';
@@ -58,12 +61,12 @@ export async function readRows(
   ask: AskPage,
   range: Range,
   space: AnswerSpace = answerSpace(),
-  group?: GroupId,
+  place: Pick<ScanOperation, 'group' | 'afterMove'> = {},
 ): Promise<RowsDone> {
   const items: PageItem[] = [];
   const { prefix, to, ephemeral, mode, statement, session } = range;
   const kind = {
-    ...(group === undefined ? {} : { group }),
+    ...place,
     ...(to === undefined ? {} : { to }),
     ...(ephemeral === undefined ? {} : { ephemeral }),
     ...(mode === undefined ? {} : { mode }),
@@ -123,16 +126,40 @@ function tooManyBytes({ most }: AnswerSpace): string {
 /**
  * The same prefix in every partition, each read at its own moment, merged in the order of the keys. Either all
  * partitions answer or none counts: half of the keys would look like all of them.
+ *
+ * All are read by one version of the map. If keys move meanwhile, a partition refuses, and the read begins again.
  */
 export async function readAllRows(
   ask: AskPage,
   range: Range,
-  partitions: number,
+  map: () => PartitionMap,
   space: AnswerSpace = answerSpace(),
 ): Promise<RowsDone> {
-  const groups = Array.from({ length: partitions }, (_, index) => groupId(FIRST_PARTITION + index));
+  const deadline = performance.now() + MOVE_PATIENCE_MS;
+  for (;;) {
+    const pinned = map();
+    const done = await readPartitions(ask, range, pinned, { ...space });
+    if (done.code !== KeyValueCode.mustRetry || performance.now() > deadline) return done;
+    const { version, move } = headOf(map());
+    if (move === undefined && version === headOf(pinned).version) return done;
+    await sleep(MOVE_PAUSE_MS);
+  }
+}
+
+/** A read of all partitions is repeated for so long while ranges move: clients repeat it only for milliseconds. */
+const MOVE_PATIENCE_MS = 2_000;
+const MOVE_PAUSE_MS = 10;
+
+async function readPartitions(
+  ask: AskPage,
+  range: Range,
+  map: PartitionMap,
+  space: AnswerSpace,
+): Promise<RowsDone> {
+  const { lastMove } = headOf(map);
+  const pin = lastMove === 0 ? {} : { afterMove: lastMove };
   const parts = await Promise.all(
-    groups.map((group) => readRows(ask, { ...range, isWhole: true }, space, group)),
+    partitionsOf(map).map((group) => readRows(ask, { ...range, isWhole: true }, space, { group, ...pin })),
   );
   const failed = parts.find(({ code }) => code !== KeyValueCode.got);
   if (failed !== undefined) return failed;
@@ -169,7 +196,7 @@ export async function doScanAll(backend: ApiBackend, asked: RangeAsked): Promise
   if (asked.type === 'RangeRefused') return noRows(KeyValueCode.invalidInput, asked.reason);
   const ask: AskPage = (operation) => requestOf(backend, { operation });
   const space = answerSpace(backend.admission?.maxResponseBytes);
-  return readAllRows(ask, asked.range, backend.partitions, space);
+  return readAllRows(ask, asked.range, () => mapOf(backend), space);
 }
 
 function timeOf(at: Timestamp | undefined): { readonly at?: Timestamp } {

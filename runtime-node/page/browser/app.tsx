@@ -10,7 +10,7 @@ import { FailurePanel } from './failure.js';
 import { Header } from './header.js';
 import { CallsPanel, FlightsPanel, StatePanel, StepPanel } from './inspector.js';
 import { LessonPanel } from './lesson.js';
-import { LoadPanels, PartitionsPanel } from './live.js';
+import { LoadPanels, PartitionsPanel, PlacementPanels } from './live.js';
 import { Choice, Panel } from './parts.js';
 import { look, type Player } from './player.js';
 import { Timeline } from './timeline.js';
@@ -68,6 +68,7 @@ function Panels({ frame, view }: { readonly frame: Frame; readonly view: View })
           </Panel>
           {run?.comparison && <ComparisonPanel comparison={run.comparison} node={view.node} />}
           {live && <PartitionsPanel live={live} />}
+          {live && <PlacementPanels live={live} />}
           {run && <SpaceTime run={run} n={frame.n} nodes={cluster.nodes.map(({ node }) => node)} />}
           {run?.step && <StepPanel step={run.step} n={frame.n} />}
         </div>

@@ -27,6 +27,19 @@ export function PartitionsPanel({ live: { partitions, node } }: { readonly live:
   );
 }
 
+export function PlacementPanels({ live: { placement = [] } }: { readonly live: LiveReport }): VNode {
+  return (
+    <>
+      {placement.map(({ title, head, rows, omitted }) => (
+        <Panel key={title} title={title} kind="wraps">
+          <Table title={title} head={head} rows={rows} />
+          {omitted > 0 && <p class="faint">{omitted} more rows are not shown. The command line shows all.</p>}
+        </Panel>
+      ))}
+    </>
+  );
+}
+
 export function LoadPanels({
   live: { latencies, hotKeys, disk, events },
 }: {

@@ -29,6 +29,7 @@ beforeEach(async () => {
   isInitialized = true;
   const groups = [0, 1, 2].map((group) => ({ group: groupId(group) }));
   fake = await grpcFake({
+    partitions: 2,
     admin: (command) => Promise.resolve(command.type === 'ListMembers' ? listed : answer),
     health: () => ({
       ready: isInitialized,
@@ -114,7 +115,6 @@ describe('where partitions are', () => {
 
   it.each([
     [{ partitionId: 2, replicationFactor: 0 }, 200, 'Success', ''],
-    [{ partitionId: 2, replicationFactor: 3 }, 409, 'Refused', 'every member of this cluster has every'],
     [{ partitionId: 9, replicationFactor: 0 }, 409, 'Refused', 'there is no partition 9'],
     [{ partitionId: 0, replicationFactor: 1 }, 409, 'InvalidInput', 'partitionId must be 1 or more'],
     [{ partitionId: 1, replicationFactor: -1 }, 409, 'InvalidInput', 'must not be negative'],
@@ -148,6 +148,8 @@ describe('a node that is told to leave by gRPC', () => {
   it.each([
     ['Refused', 'LastVoter', 2, false],
     ['Refused', 'ChangeInProgress', 6, true],
+    ['Refused', 'DrainInProgress', 6, true],
+    ['Refused', 'Draining', 7, true],
     ['Unavailable', undefined, 4, true],
     ['Unknown', undefined, 5, true],
   ] as const)('passes on that it is %s (%s)', async (outcome, refusal, number, retryable) => {
@@ -157,7 +159,7 @@ describe('a node that is told to leave by gRPC', () => {
       Left: false,
       Outcome: number,
       Retryable: retryable,
-      Reason: 'why',
+      Reason: expect.stringContaining('why') as string,
     });
   });
 
@@ -172,7 +174,7 @@ describe('a node that is told to leave by gRPC', () => {
   });
 });
 
-describe('key ranges', () => {
+describe('key ranges of a node without a partition map', () => {
   it('there are none', async () => {
     expect(await rest('GET', 'ranges?keySpace=users')).toMatchObject({
       status: 200,

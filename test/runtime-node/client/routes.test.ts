@@ -117,6 +117,54 @@ describe('routes', () => {
     expect(routes.placeOf({ ...get('a/1'), mode: 'lease' })).toBe(1);
   });
 
+  describe('of a range space', () => {
+    const leaders = [9, 10, partitionOfKeySpace('k', PARTITIONS)].map((partitionId, i) => ({
+      partitionId,
+      endpoint: NODES[i],
+    }));
+    const lower = { startKey: null, endKey: 'k/3', partitionId: 9, generation: 2 };
+    const upper = { startKey: 'k/3', endKey: null, partitionId: 10, generation: 2 };
+    const spacesWith = (...ranges: readonly object[]) => [{ keySpace: 'k', routingMode: 'KeyRange', ranges }];
+
+    async function learned(map: object): Promise<Trial> {
+      const one = trial(map);
+      one.routes.learn({ route: hint('k/1', NODES[2] as string) });
+      await turn();
+      return one;
+    }
+
+    it('follow the borders for persistent keys, and the hash for all else', async () => {
+      const { routes } = await learned({ ...MAP, leaders, keySpaces: spacesWith(lower, upper) });
+
+      expect(['k/', 'k/20', 'k/3', 'k/4'].map((key) => routes.placeOf(get(key)))).toEqual([0, 0, 1, 1]);
+      expect(
+        routes.placeOf({ type: 'Range', prefix: 'k', from: { key: 'k/5', inclusive: true }, limit: 1 }),
+      ).toBe(1);
+      expect(routes.placeOf({ ...get('k/4'), ephemeral: true })).toBe(2);
+      expect(routes.placeOf({ type: 'GetLock', resource: 'k/4' })).toBe(2);
+    });
+
+    it('are read again when a hint contradicts them, but not for each such hint', async () => {
+      const map = { ...MAP, leaders, keySpaces: spacesWith({ ...lower, endKey: null, generation: 1 }) };
+      const one = await learned(map);
+      const tell = (partitionId: number, generation: number): void =>
+        one.routes.learn(
+          { route: { partitionId, generation, provenance: 2, endpoint: NODES[partitionId - 9] } },
+          get('k/4'),
+        );
+      one.now = 1_000;
+      tell(9, 1);
+      expect([one.asked, one.routes.placeOf(get('k/4'))]).toEqual([1, 0]);
+
+      map.keySpaces = spacesWith(lower, upper);
+      tell(10, 2);
+      tell(10, 2);
+      await turn();
+
+      expect([one.asked, one.routes.placeOf(get('k/4'))]).toEqual([2, 1]);
+    });
+  });
+
   it('avoid a node that did not answer, for 5 seconds or until it does', async () => {
     const one = trial(MAP);
     const { routes } = one;

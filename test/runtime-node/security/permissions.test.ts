@@ -243,6 +243,8 @@ const LISTED: readonly Case[] = [
     false,
   ]),
   ...gets('members:read', '/v1/cluster/members', '/v1/cluster/membership', '/v1/cluster/placement'),
+  ...gets('members:read', '/v1/cluster/placement/report', '/v1/cluster/placement/plan', '/v1/ranges/plan'),
+  ...posts('members:write', '/v1/cluster/placement/move'),
   ...calls('members:read', 'Cluster', 'GetMembership', 'GetPlacement'),
   ...posts('members:write', '/v1/cluster/change', '/v1/cluster/transfer', '/v1/cluster/leave'),
   ...calls('members:write', 'Cluster', 'Leave'),

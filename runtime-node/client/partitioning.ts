@@ -1,0 +1,134 @@
+/** Key ranges and the placement of replicas. */
+
+import type { ChangeAnswer } from '../api/cluster.js';
+import type {
+  MergeAnswer,
+  Placement,
+  RangeMap,
+  RangePlan,
+  RegisterAnswer,
+  ReplicationFactorAnswer,
+  SplitAnswer,
+  UnregisterAnswer,
+} from '../ranges/answers.js';
+import type { PlacementReport } from '../ranges/report.js';
+import type { AdminCall, AdminOptions } from './admin-port.js';
+import { WavetankError } from './error.js';
+import type { ClientPort } from './port.js';
+
+export interface ReplicaMove {
+  readonly partitionId: number;
+  readonly fromNodeId: number;
+  readonly toNodeId: number;
+}
+
+/**
+ * A refusal is an answer with `success: false`, a `status` and a `reason`. Calls throw a `WavetankError` when no node answers, and when
+ * the credentials do not allow them. The client finds the leader of partition 0 for those that need it.
+ *
+ * @example
+ * ```ts
+ * await client.registerKeyRange('users');
+ * for (let id = 10; id < 50; id += 1) await client.keys.set(`users/${id}`, 'Ada');
+ * console.log((await client.splitRange('users', 'users/30')).status); //=> Succeeded
+ *
+ * const { keySpaces } = await client.getRanges('users');
+ * console.log(keySpaces[0]?.descriptors.map(({ startKey }) => startKey)); //=> [ null, 'users/30' ]
+ * ```
+ */
+export interface Partitioning {
+  /** From now on the keys of this space are placed by ranges. No key moves. */
+  registerKeyRange(keySpace: string, options?: AdminOptions): Promise<RegisterAnswer>;
+  /** The space is placed by its hash again. Its keys are kept. */
+  removeKeyRange(keySpace: string, options?: AdminOptions): Promise<UnregisterAnswer>;
+  /** The ranges of one space or of all, as the asked node has them. */
+  getRanges(keySpace?: string, options?: AdminOptions): Promise<RangeMap>;
+  /** Moves the keys of one range, from `splitKey` on, to a new partition. Once a node has the call, it is waited for up to two minutes. */
+  splitRange(keySpace: string, splitKey: string, options?: AdminOptions): Promise<SplitAnswer>;
+  /** Joins at most one pair of small, quiet neighbours in each space. It is waited for like a split. */
+  mergeRanges(options?: AdminOptions): Promise<MergeAnswer>;
+  /** A dry run: the keys and writes of each range, and the splits and merges that they call for. */
+  planRanges(options?: AdminOptions): Promise<RangePlan>;
+  /** Which node has which partition, in Kahuna's form. */
+  getClusterPlacement(options?: AdminOptions): Promise<Placement>;
+  /** Ranges, replicas, sizes, load and moves. With `dryRun`, also the moves that would begin next. */
+  getPlacementReport(options?: AdminOptions & { readonly dryRun?: boolean }): Promise<PlacementReport>;
+  /** Sets a goal, which the rebalancer reaches later. 0 gives the partition the factor of the cluster again. */
+  setReplicationFactor(
+    partitionId: number,
+    replicationFactor: number,
+    options?: AdminOptions,
+  ): Promise<ReplicationFactorAnswer>;
+  /** The outcome is `Done` when the move is agreed. The report shows the partition as `Moving` until the data has followed. */
+  moveReplica(move: ReplicaMove, options?: AdminOptions): Promise<ChangeAnswer>;
+}
+
+export function createPartitioning({ admin }: ClientPort, timeoutMs: number): Partitioning {
+  async function call<Answer>(asked: AdminCall, options: AdminOptions | undefined): Promise<Answer> {
+    if (admin === undefined) throw new TypeError(`${asked.operation} cannot be called through this port`);
+    return (await admin.call(asked, { timeoutMs, ...options })) as Answer;
+  }
+  const ofSpace = (name: string, path: string, keySpace: string): Omit<AdminCall, 'kind'> => ({
+    operation: `${name} ${keySpace}`.trimEnd(),
+    path,
+    fields: { keySpace },
+  });
+
+  return {
+    registerKeyRange: (keySpace, options) =>
+      call({ ...ofSpace('RegisterKeyRange', '/v1/ranges/register', keySpace), kind: 'change' }, options),
+    removeKeyRange: (keySpace, options) =>
+      call({ ...ofSpace('RemoveKeyRange', '/v1/ranges/unregister', keySpace), kind: 'change' }, options),
+    getRanges: (keySpace = '', options) =>
+      call({ ...ofSpace('GetRanges', '/v1/ranges', keySpace), kind: 'read' }, options),
+    splitRange: (keySpace, splitKey, options) =>
+      call(
+        {
+          ...ofSpace('SplitRange', '/v1/ranges/split', keySpace),
+          fields: { keySpace, splitKey },
+          kind: 'move',
+        },
+        options,
+      ),
+    mergeRanges: (options) =>
+      call({ operation: 'MergeRanges', path: '/v1/ranges/merge', fields: {}, kind: 'move' }, options),
+    planRanges: (options) =>
+      call({ operation: 'PlanRanges', path: '/v1/ranges/plan', fields: {}, kind: 'read' }, options),
+    getClusterPlacement: (options) =>
+      call({ operation: 'GetPlacement', path: '/v1/cluster/placement', fields: {}, kind: 'read' }, options),
+    async getPlacementReport(options) {
+      const operation = 'GetPlacementReport';
+      const path = `/v1/cluster/placement/${options?.dryRun === true ? 'plan' : 'report'}`;
+      const answer = await call<PlacementReport | ChangeAnswer>(
+        { operation, path, fields: {}, kind: 'read' },
+        options,
+      );
+      if (!('outcome' in answer)) return answer;
+      throw new WavetankError({
+        operation,
+        code: answer.retryable ? 'mustRetry' : 'invalidInput',
+        reason: answer.reason,
+      });
+    },
+    setReplicationFactor: (partitionId, replicationFactor, options) =>
+      call(
+        {
+          operation: `SetReplicationFactor ${partitionId}`,
+          path: '/v1/cluster/replication-factor',
+          fields: { partitionId, replicationFactor },
+          kind: 'change',
+        },
+        options,
+      ),
+    moveReplica: (move, options) =>
+      call(
+        {
+          operation: `MoveReplica ${move.partitionId}`,
+          path: '/v1/cluster/placement/move',
+          fields: { ...move },
+          kind: 'change',
+        },
+        options,
+      ),
+  };
+}

@@ -1,0 +1,43 @@
+/** The key ranges of a routing map: which partition has a key of a range space (gRPC specification, section 7). */
+
+import { asObjects, numberIn, textIn, type Fields } from './rest-fields.js';
+
+export interface RoutedRange {
+  /** Empty for an open end. */
+  readonly start: string;
+  readonly end: string;
+  readonly partition: number;
+  readonly generation: number;
+}
+
+/** By key space, in the order of the keys. */
+export type RangeRoutes = ReadonlyMap<string, readonly RoutedRange[]>;
+
+export function readRangeRoutes(map: Fields): RangeRoutes {
+  const spaces = asObjects(map['keySpaces']).filter((space) => space['routingMode'] !== 'Hash');
+  return new Map(
+    spaces.map((space) => [textIn(space, 'keySpace'), asObjects(space['ranges']).map(readRange)]),
+  );
+}
+
+function readRange(range: Fields): RoutedRange {
+  return {
+    start: textIn(range, 'startKey'),
+    end: textIn(range, 'endKey'),
+    partition: numberIn(range, 'partitionId'),
+    generation: numberIn(range, 'generation'),
+  };
+}
+
+/** Undefined where the ranges have a gap. */
+export function rangeOfKey(ranges: readonly RoutedRange[], key: string): RoutedRange | undefined {
+  let low = 0;
+  let high = ranges.length;
+  while (low < high) {
+    const middle = (low + high) >>> 1;
+    if ((ranges[middle] as RoutedRange).start <= key) low = middle + 1;
+    else high = middle;
+  }
+  const range = ranges[low - 1];
+  return range !== undefined && (range.end === '' || key < range.end) ? range : undefined;
+}

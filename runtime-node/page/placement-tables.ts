@@ -1,0 +1,55 @@
+/** Ranges, replicas and moves for the live page. The cluster is asked only while somebody looks, and never waited for. */
+
+import type { LiveTable } from '../../sim/session/live-report.js';
+import { reportPlacement } from '../api/placement-report.js';
+import type { PlacementBackend } from '../api/placement.js';
+import type { PlacementReport } from '../ranges/report.js';
+import { moveTable, nodeTable, partitionTable, planTable, rangeTable } from '../ranges/tables.js';
+
+const ASK_EVERY_MS = 900;
+/** An older report is not shown. */
+const REPORT_LIFE_MS = 5_000;
+/** The page keeps half an hour of reports. */
+const MOST_ROWS = 200;
+
+/** @returns gives the newest tables, and asks for the next ones. */
+export function followPlacement(backend: PlacementBackend): () => readonly LiveTable[] {
+  let tables: readonly LiveTable[] = [];
+  let answeredAt = -Infinity;
+  let nextAt = 0;
+
+  async function ask(): Promise<void> {
+    const askedAt = performance.now();
+    nextAt = Infinity;
+    const report = await reportPlacement(backend, true);
+    nextAt = askedAt + ASK_EVERY_MS;
+    if ('outcome' in report) return;
+    tables = tablesOf(report);
+    answeredAt = performance.now();
+  }
+
+  return () => {
+    if (performance.now() >= nextAt) void ask();
+    return performance.now() - answeredAt < REPORT_LIFE_MS ? tables : [];
+  };
+}
+
+function tablesOf(report: PlacementReport): readonly LiveTable[] {
+  const all = {
+    'Key ranges': rangeTable(report),
+    Moves: moveTable(report),
+    [report.rebalancerEnabled ? 'Planned moves' : 'Planned moves (the rebalancer is off)']: planTable(
+      report.plannedMoves,
+    ),
+    Replicas: partitionTable(report),
+    Nodes: nodeTable(report),
+  };
+  return Object.entries(all)
+    .filter(([, { rows }]) => rows.length > 0)
+    .map(([title, { head, rows }]) => ({
+      title,
+      head,
+      rows: rows.slice(0, MOST_ROWS),
+      omitted: Math.max(0, rows.length - MOST_ROWS),
+    }));
+}

@@ -1,0 +1,133 @@
+/** What nodes answer about key ranges and placement, and clients return (REST specification, sections 10 and 11). */
+
+export type RoutingMode = 'Hash' | 'KeyRange';
+
+/** The keys from `startKey` up to, but without, `endKey`. Null is an open end. */
+export interface RangeDescriptor {
+  readonly startKey: string | null;
+  readonly endKey: string | null;
+  readonly partitionId: number;
+  /** Grows whenever the bounds change. */
+  readonly generation: number;
+}
+
+export interface KeySpaceRanges {
+  readonly keySpace: string;
+  readonly routingMode: RoutingMode;
+  /** In the order of their keys. */
+  readonly descriptors: readonly RangeDescriptor[];
+}
+
+/** The range map, as one node has it. */
+export interface RangeMap {
+  readonly initialized: boolean;
+  readonly localEndpoint: string;
+  readonly keySpaces: readonly KeySpaceRanges[];
+}
+
+interface Outcome<Status extends string> {
+  readonly success: boolean;
+  readonly status: Status;
+  readonly reason: string | null;
+}
+
+/** Of the calls that only the leader of partition 0 takes. */
+export interface LeaderOnly {
+  /** Only from a node that does not lead: the base URL of the one that does, or null while it is unknown. */
+  readonly leaderUrl?: string | null;
+}
+
+type Refusal = 'Indeterminate' | 'InvalidInput' | 'KeyRangeDisabled';
+
+export interface RegisterAnswer extends Outcome<'Seeded' | 'AlreadySeeded' | Refusal> {
+  /** This call made the first range. */
+  readonly seeded: boolean;
+  readonly routingMode: RoutingMode;
+  readonly descriptorCount: number;
+}
+
+export interface UnregisterAnswer extends Outcome<'Removed' | 'QuiesceWindowOpen' | Refusal> {
+  readonly routingMode: RoutingMode;
+  readonly descriptorCount: number;
+}
+
+export type SplitStatus =
+  | 'Succeeded'
+  | 'NotLeader'
+  | 'NoRange'
+  | 'InvalidSplitKey'
+  | 'BelowMinRangeSize'
+  | 'PartitionLimitReached'
+  | 'PartitionCreationFailed'
+  | 'TransferFailed'
+  | 'QuiesceFailed'
+  | 'CutoverFailed'
+  | 'ConcurrentSplit'
+  | Refusal;
+
+interface MoveOutcome<Status extends string> extends Outcome<Status>, LeaderOnly {
+  /** False: the map may still change, so read it again. */
+  readonly determinate: boolean;
+  /** With `NotLeader`: the leader's `endpoint` in the list of members. */
+  readonly leaderHint: string | null;
+}
+
+export interface SplitAnswer extends MoveOutcome<SplitStatus> {
+  /** It has the keys from the split key on. 0 unless the split succeeded. */
+  readonly newPartitionId: number;
+  readonly newGeneration: number;
+}
+
+export interface MergeAnswer extends MoveOutcome<'Completed' | 'NotLeader' | 'Indeterminate'> {
+  /** Pairs of ranges that became one. */
+  readonly merges: number;
+}
+
+/** A dry run of the automatic splits and merges. */
+export interface RangePlan
+  extends Outcome<'Completed' | 'NotLeader' | 'Indeterminate' | 'KeyRangeDisabled'>, LeaderOnly {
+  /** Without those whose partitions did not answer. */
+  readonly ranges: readonly MeasuredRange[];
+}
+
+export interface MeasuredRange extends RangeDescriptor {
+  readonly keySpace: string;
+  /** Keys that are only on the disk are estimated. */
+  readonly keys: number;
+  readonly writesPerSecond: number;
+  /** A merge joins the range to the one before it, and has no split key. */
+  readonly planned: {
+    readonly kind: 'split' | 'merge';
+    readonly splitKey: string | null;
+    readonly reason: string;
+  } | null;
+}
+
+export interface ReplicationFactorAnswer extends Outcome<'Success' | 'InvalidInput' | 'Refused'>, LeaderOnly {
+  /** Of the partition's placement; 0 when it was refused. */
+  readonly generation: number;
+}
+
+/** What `/v1/cluster/placement` answers. */
+export interface Placement {
+  /** 0: every member has all. */
+  readonly replicationFactor: number;
+  readonly rebalancerEnabled: boolean;
+  readonly initialized: boolean;
+  readonly localEndpoint: string;
+  readonly hostedPartitionCount: number;
+  readonly partitions: readonly PartitionPlacement[];
+}
+
+/** `Moving`: its replicas are not yet those that are wanted. `Draining`: a merge has emptied it, and it will be removed. */
+export type PartitionState = 'Active' | 'Moving' | 'Draining';
+export type ReplicaRole = 'Voter' | 'Learner' | 'Removing';
+
+export interface PartitionPlacement {
+  readonly partitionId: number;
+  readonly state: PartitionState;
+  readonly generation: number;
+  readonly effectiveReplicationFactor: number;
+  readonly hostedLocally: boolean;
+  readonly replicas: readonly { readonly endpoint: string; readonly role: ReplicaRole }[];
+}
