@@ -216,7 +216,7 @@ async function change(command: Command, wanted: MembersChange): Promise<void> {
   // `members` itself has options of the same names, and commander may give it what was written for its subcommand.
   const { json, wait, waitTimeout, ...flags } = command.optsWithGlobals<ChangeFlags>();
   const ask = askOf(flags);
-  const result = await changeMembers(ask, wanted);
+  const result = await changeAfterDrain(ask, wanted, wait ? waitTimeout : 0);
   const isAgreed = result.type === 'Answered' && result.answer.refusal === null;
   if (!isAgreed || !wait) return tell(result, json === true);
   const settled = await waitUntilSettled(ask, json !== true && process.stderr.isTTY, waitTimeout);
@@ -233,6 +233,25 @@ async function change(command: Command, wanted: MembersChange): Promise<void> {
     return tell({ ...result, answer }, json === true);
   }
   tell(result, json === true);
+}
+
+/** A node with placed replicas hands them over before it is removed. The cluster continues with that as long as it is asked. */
+async function changeAfterDrain(
+  ask: ClusterAsk,
+  wanted: MembersChange,
+  waitTimeoutMs: number,
+): Promise<ClusterResult> {
+  const deadline = performance.now() + waitTimeoutMs;
+  for (let told = ''; ;) {
+    const result = await changeMembers(ask, wanted);
+    if (result.type !== 'Answered' || result.answer.refusal !== 'Draining') return result;
+    const { reason } = result.answer;
+    if (performance.now() >= deadline)
+      return { type: 'Unknown', reason: `${reason}. Run the command again to finish the removal` };
+    if (reason !== told && process.stderr.isTTY) process.stderr.write(`${pc.dim(reason)}\n`);
+    told = reason;
+    await new Promise((resolve) => setTimeout(resolve, POLL_EVERY_MS));
+  }
 }
 
 /** Whether those are members that were to come, and those are none that were to go. */

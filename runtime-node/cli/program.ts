@@ -13,6 +13,8 @@ export const COMMANDS: Readonly<Record<string, () => Promise<Command>>> = {
   status: async () => (await import('./status.js')).statusCommand(),
   members: async () => (await import('./members.js')).membersCommand(),
   'transfer-leader': async () => (await import('./members.js')).transferLeaderCommand(),
+  ranges: async () => (await import('./ranges.js')).rangesCommand(),
+  placement: async () => (await import('./placement.js')).placementCommand(),
   backup: async () => (await import('./backup.js')).backupCommand(),
   restore: async () => (await import('./restore.js')).restoreCommand(),
   recover: async () => (await import('./recover.js')).recoverCommand(),

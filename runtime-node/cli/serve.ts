@@ -15,6 +15,13 @@ import { enlargeYoungGeneration, tuneEngine } from './engine.js';
 import { ExitCode } from './exit-codes.js';
 import { addNodeAuthOptions, nodeAuthOf, type NodeAuthFlags } from './node-auth-flags.js';
 import { defaultPageAddress, refusePageOfMachine } from './page-flag.js';
+import {
+  rebalanceOption,
+  replicationFactorOption,
+  settingsOf,
+  zoneOption,
+  type PlacementFlags,
+} from './placement-flags.js';
 import { addRecordOptions, recordOptionsOf, type RecordFlags } from './record-flags.js';
 import { reasonOf, refuse, refuseArguments } from './refuse.js';
 import { addSecurityOptions, securityFilesOf, type SecurityFlags } from './security-flags.js';
@@ -25,7 +32,14 @@ import { logStrayRejections } from './stray-promises.js';
 import { otlpOption, tracingOf, type TracingFlags } from './tracing-flags.js';
 
 interface ServeFlags
-  extends BackupFlags, AdminKeyFlags, NodeAuthFlags, SecurityFlags, RecordFlags, TracingFlags {
+  extends
+    BackupFlags,
+    AdminKeyFlags,
+    NodeAuthFlags,
+    SecurityFlags,
+    RecordFlags,
+    TracingFlags,
+    PlacementFlags {
   readonly id: number;
   readonly client: Address;
   readonly listen?: Address;
@@ -38,6 +52,7 @@ interface ServeFlags
   readonly system?: string;
   readonly cluster: string;
   readonly partitions: number;
+  readonly zone?: string;
   readonly memory?: number;
   readonly page?: Address | true;
   readonly set: Settings;
@@ -121,7 +136,10 @@ export function serveCommand(): Command {
         .default(DEFAULT_CLUSTER),
     )
     .addOption(
-      new Option('--partitions <number>', "fixed for the cluster's life")
+      new Option(
+        '--partitions <number>',
+        "hashed partitions, fixed for the cluster's life; splits add others",
+      )
         .env('WAVETANK_PARTITIONS')
         .argParser(wholeNumber('--partitions', 1))
         .default(DEFAULT_PARTITIONS),
@@ -142,6 +160,9 @@ export function serveCommand(): Command {
         .env('WAVETANK_PAGE')
         .argParser(hostAndPort('--page')),
     )
+    .addOption(zoneOption())
+    .addOption(replicationFactorOption().env('WAVETANK_REPLICATION_FACTOR'))
+    .addOption(rebalanceOption())
     .addOption(systemOption().env('WAVETANK_SYSTEM'))
     .addOption(adminKeyOption('node'))
     .addOption(otlpOption())
@@ -241,7 +262,8 @@ async function serve(flags: ServeFlags, command: Command): Promise<void> {
       dataFolder: flags.data ?? `${dataFolderFor(service)}/node-${flags.id}`,
       entities: service?.entities ?? [],
       partitions: flags.partitions,
-      ...splitSettings(flags.set),
+      zone: flags.zone,
+      ...splitSettings(settingsOf(flags)),
       ...(memoryBytes === undefined ? {} : { memoryBytes }),
       ...(page === undefined ? {} : { page: { address: page } }),
       ...(record === undefined ? {} : { record }),

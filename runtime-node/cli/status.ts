@@ -4,14 +4,16 @@ import { Command } from 'commander';
 
 import { PREVIOUS_CLUSTER_VERSION } from '../../core/messages/cluster-version.js';
 import { CLOCK_REMEDY, distanceInWords } from '../observe/clock-words.js';
-import { askStatus, type NodeReport } from '../client/index.js';
+import { askStatus, createClient, type NodeReport, type PlacementReport } from '../client/index.js';
+import { moveTable, partitionTable, rangeTable } from '../ranges/tables.js';
 import { codeOfRefusal } from '../security/refusal.js';
 import { endpointsOption } from './addresses.js';
 import { wholeNumber } from './arguments.js';
 import { viewPartitions, type PartitionView } from './cluster-view.js';
 import { pc } from './colours.js';
 import { ExitCode } from './exit-codes.js';
-import { table } from './table.js';
+import { reportIfAny } from './ranges.js';
+import { table, tables } from './table.js';
 import { tlsOf, withTlsOptions, type TlsFlags } from './tls-options.js';
 
 interface StatusFlags extends TlsFlags {
@@ -31,7 +33,7 @@ export function statusCommand(): Command {
       'after',
       `
 Partition 0 holds the list of members; it is not for keys. "agree" means: replicas that applied the same entries are the same. A partition's commit and applied index are shown
-for each node, in the order of the nodes.
+for each node that has a replica, in the order of the nodes. A cluster with key ranges or placed replicas also shows those, with sizes, load and moves.
 
 Exit codes: 0 every partition has a leader and no replicas differ, 1 otherwise, 2 bad arguments, 69 no node answers.
 
@@ -46,10 +48,30 @@ Examples:
 async function status({ endpoints, timeout, json, ...flags }: StatusFlags): Promise<void> {
   const reports = await askStatus(endpoints, timeout, tlsOf(flags));
   const partitions = viewPartitions(reports);
+  const placement = await placementOf(reports, flags);
+  const more =
+    placement === undefined
+      ? ''
+      : `\n${tables(partitionTable(placement), rangeTable(placement), moveTable(placement))}`;
   process.stdout.write(
-    json === true ? `${JSON.stringify(describe(reports, partitions))}\n` : render(reports, partitions),
+    json === true
+      ? `${JSON.stringify({ ...describe(reports, partitions), placement })}\n`
+      : render(reports, partitions) + more,
   );
   process.exitCode = exitCodeOf(reports, partitions);
+}
+
+/** Only of a cluster with range spaces or placed replicas. */
+async function placementOf(
+  reports: readonly NodeReport[],
+  flags: TlsFlags,
+): Promise<PlacementReport | undefined> {
+  const endpoints = reports.flatMap((one) =>
+    one.type === 'Reached' && (one.status.mapVersion ?? 0) > 0 ? one.endpoint : [],
+  );
+  if (endpoints.length === 0) return undefined;
+  await using client = createClient({ endpoints, tls: tlsOf(flags) });
+  return await reportIfAny(client);
 }
 
 function exitCodeOf(reports: readonly NodeReport[], partitions: readonly PartitionView[]): number {
@@ -59,7 +81,7 @@ function exitCodeOf(reports: readonly NodeReport[], partitions: readonly Partiti
   return isSound ? ExitCode.ok : ExitCode.no;
 }
 
-function describe(reports: readonly NodeReport[], partitions: readonly PartitionView[]): unknown {
+function describe(reports: readonly NodeReport[], partitions: readonly PartitionView[]): object {
   const nodes = reports.map((report) => {
     if (report.type === 'Unreachable')
       return { endpoint: report.endpoint, reachable: false, reason: report.reason };

@@ -2,6 +2,8 @@
 
 import { stripVTControlCharacters } from 'node:util';
 
+import type { TextTable } from '../ranges/tables.js';
+
 export function table(head: readonly string[], rows: readonly (readonly string[])[]): string {
   const widths = head.map((title, column) =>
     Math.max(title.length, ...rows.map((row) => visibleLength(row[column] ?? ''))),
@@ -12,6 +14,11 @@ export function table(head: readonly string[], rows: readonly (readonly string[]
       .join('  ')
       .trimEnd();
   return [head, ...rows].map((cells) => `${line(cells)}\n`).join('');
+}
+
+/** Tables with an empty line between them; those without rows are left out. */
+export function tables(...all: readonly TextTable[]): string {
+  return all.flatMap(({ head, rows }) => (rows.length === 0 ? [] : table(head, rows))).join('\n');
 }
 
 function visibleLength(text: string): number {

@@ -19,6 +19,12 @@ import { pc } from './colours.js';
 import { describeWait } from './up-wait.js';
 import { ExitCode } from './exit-codes.js';
 import { refusePageOfMachine } from './page-flag.js';
+import {
+  rebalanceOption,
+  replicationFactorOption,
+  settingsOf,
+  type PlacementFlags,
+} from './placement-flags.js';
 import { addRecordOptions, recordOptionsOf, type RecordFlags } from './record-flags.js';
 import { refuse, refuseArguments } from './refuse.js';
 import {
@@ -34,7 +40,7 @@ import { stopOnSignals } from './signals.js';
 import { describeEnd, startChild, type ChildNode } from './up-child.js';
 import { lastPort, planCluster, shellLine, type PlannedNode } from './up-plan.js';
 
-interface UpFlags extends BackupFlags, AdminKeyFlags, SecurityFlags, RecordFlags {
+interface UpFlags extends BackupFlags, AdminKeyFlags, SecurityFlags, RecordFlags, PlacementFlags {
   readonly nodes: number;
   readonly clientPort: number;
   readonly data: string;
@@ -69,7 +75,7 @@ export function upCommand(): Command {
     .option('--data <folder>', 'where the nodes keep their data, in node-1, node-2 …', '.wavetank')
     .option(
       '--partitions <number>',
-      "fixed for the cluster's life",
+      "hashed partitions, fixed for the cluster's life; splits add others",
       wholeNumber('--partitions', 1),
       DEFAULT_PARTITIONS,
     )
@@ -77,6 +83,8 @@ export function upCommand(): Command {
       '--cluster <name>',
       'the name of the cluster, as `wavetank restore` printed it (default: wavetank)',
     )
+    .addOption(replicationFactorOption())
+    .addOption(rebalanceOption())
     .addOption(systemOption())
     .addOption(adminKeyOption('node'))
     .addOption(setOption())
@@ -127,7 +135,7 @@ async function up(flags: UpFlags, command: Command): Promise<void> {
   const tls = tlsFilesOf(flags, command);
   await refuseBadSecurity(flags, flags.nodes, command);
   const data = command.getOptionValueSource('data') === 'default' ? dataFolderFor(service) : flags.data;
-  const plan = planCluster({ ...flags, data, ...(tls === undefined ? {} : { tls }) });
+  const plan = planCluster({ ...flags, set: settingsOf(flags), data, ...(tls === undefined ? {} : { tls }) });
   await refuseTakenPorts(plan);
   if (record !== undefined)
     process.stdout.write(`The nodes record their inputs: ${shellLine(['replay', record.folder ?? data])}\n`);
