@@ -207,15 +207,18 @@ function isFaithful(change: KeyChange, { kind, fact, wasExtended }: Committed, k
 }
 
 /** In log order. */
-function committedIn({ group: partition, keys }: Reference): readonly Committed[] {
+function committedIn({ group: partition, keys, moves }: Reference): readonly Committed[] {
   const committed: Committed[] = [];
   for (const [key, moments] of keys) {
     if (key.startsWith(RESERVED_KEY_PREFIX)) continue;
     let revision = -1;
     let wasExtended = false;
     for (const { index, state: fact } of moments) {
-      const place = { partition, move: 0, key, index, fact };
-      if (fact.revision !== revision)
+      const arrival = moves.findLast((one) => one.type === 'arrived' && one.index <= index);
+      const place = { partition, move: arrival?.move ?? 0, key, index, fact };
+      // The key may have been extended in the partition that it comes from.
+      if (arrival?.index === index) wasExtended ||= fact.expiresMs > 0;
+      else if (fact.revision !== revision)
         committed.push({ ...place, kind: fact.deleted ? 'deleted' : 'set', wasExtended });
       else if (fact.armedAt === index) {
         wasExtended = true;
