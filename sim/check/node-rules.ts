@@ -441,12 +441,14 @@ export function createNodeRules(
       checkChunksTaken(node, before, step.state, turn.events);
       checkPartsKept(node, before, step.state, step.effects);
       clocks?.read(node, turn.now);
-      const changed = changedGroups(before, step.state, ({ raft }) => {
+      const purged: GroupState[] = [];
+      const changed = changedGroups(before, step.state, purged);
+      checkGroups(changed, step.state, nowMs);
+      for (const { known, group } of changed) if (known === undefined) replicas.created(group.raft);
+      for (const { raft } of purged) {
         replicas.purged(historyOf(raft.group), raft);
         runs.get(node)?.conducts.delete(raft.group);
-      });
-      for (const { known, group } of changed) if (known === undefined) replicas.created(group.raft);
-      checkGroups(changed, step.state, nowMs);
+      }
       clocks?.checkNode(node, step.state);
       checkNodeBounds(node, before, step.state, limits.get(node) as NodeLimits);
       const ofNode = limits.get(node) as GroupLimits;
@@ -566,7 +568,7 @@ function checkLastWords(
 function changedGroups(
   before: NodeState | undefined,
   { groups }: NodeState,
-  onPurged?: (group: GroupState) => void,
+  purged?: GroupState[],
 ): readonly Changed[] {
   const changed: Changed[] = [];
   if (before?.groups === groups) return changed;
@@ -575,7 +577,7 @@ function changedGroups(
   for (; id !== undefined; id = radixFirstDifference(known, groups, id + 1)) {
     const group = radixGet(groups, id);
     if (group !== undefined) changed.push({ id, known: radixGet(known, id), group });
-    else onPurged?.(radixGet(known, id) as GroupState);
+    else purged?.push(radixGet(known, id) as GroupState);
   }
   return changed;
 }

@@ -65,6 +65,7 @@ export type NodeSettings = Omit<
   | 'node'
   | 'voters'
   | 'addresses'
+  | 'zone'
   | 'storages'
   | 'bootstrapWithout'
   | 'partitions'

@@ -101,6 +101,16 @@ export function describeMessage(message: NodeMessage): string {
           : `try again (leader ${result.leader})`;
       return `answer ${message.requestId}: ${said}`;
     }
+    case 'RouteAsk':
+      return `asks who leads ${message.groups.join(', ')}`;
+    case 'RouteAnswer':
+      return message.replicas
+        .map(({ group, isLeader }) => `${isLeader ? 'leads' : 'follows'} ${group}`)
+        .join(', ');
+    case 'LoadAsk':
+      return 'asks for its load';
+    case 'LoadReport':
+      return `reports the load of ${message.partitions.map(({ group }) => group).join(', ') || 'nothing'}`;
     case 'RosterAsk':
       return `${message.draining ? 'hands over, and ' : ''}asks for a roster after version ${message.version}`;
     case 'RosterNews':
@@ -174,6 +184,12 @@ function describeCommand(command: AdminRequest['admin']): string {
   switch (command.type) {
     case 'ListMembers':
       return 'list the members';
+    case 'SetReplicationFactor':
+      return `give partition ${command.partition} replication factor ${command.replicationFactor}`;
+    case 'MoveReplica':
+      return `move partition ${command.partition} from node ${command.from} to node ${command.to}`;
+    case 'ReportPlacement':
+      return command.isDryRun ? 'plan moves' : 'report the placement';
     case 'FinalizeUpgrade':
       return 'finalize the upgrade';
     case 'ReportSpace':
