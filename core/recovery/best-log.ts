@@ -3,6 +3,8 @@
  *
  * It is the most up-to-date one, as in an election (Raft section 5.4.1). If the survivors are a quorum of its configuration, it
  * could have won one, so it has every committed entry. Otherwise nobody can tell what the others committed after it.
+ *
+ * A node that has purged its replica still knows where that log ended. A log that is behind it is that of a replica which has moved away.
  */
 
 import type { RecoveredGroup } from '../actors/background-writer/journal.js';
@@ -11,6 +13,7 @@ import type { PartitionState } from '../partition/partition.js';
 import { valuesEqual } from '../partition/value-reference.js';
 import { hasQuorum, votersOf } from '../raft/configuration.js';
 import { entryAt, termAt } from '../raft/log.js';
+import { isBehind } from '../raft/purged-log.js';
 import { restoreRaft, type RaftState } from '../raft/state.js';
 import { ofTwoClusters, type Survivor } from './survivors.js';
 
@@ -33,9 +36,18 @@ interface Replica {
 
 const NO_IMAGE: RecoveredGroup['image'] = { term: term(0), vote: NO_NODE, snapshot: undefined, entries: [] };
 
-/** @throws RecoveryRefused if two logs cannot be of one cluster. */
-export function bestLog(group: GroupId, survivors: readonly Survivor[]): BestLog {
-  const voters = survivors.find(({ founders }) => founders.length > 0)?.founders ?? [];
+/**
+ * @param planned the first voters of a partition that a split has made, if the map has it.
+ * @throws RecoveryRefused if two logs cannot be of one cluster.
+ */
+export function bestLog(
+  group: GroupId,
+  survivors: readonly Survivor[],
+  planned: readonly NodeId[] = [],
+): BestLog {
+  const foundersIn = ({ folder, founders, groups }: Survivor): readonly NodeId[] =>
+    group <= folder.partitions ? founders : (groups.get(group)?.replica?.founders ?? []);
+  const voters = survivors.map(foundersIn).find(({ length }) => length > 0) ?? planned;
   const replicas = survivors.map((survivor): Replica => {
     const image = survivor.groups.get(group)?.image ?? NO_IMAGE;
     return {
@@ -52,8 +64,17 @@ export function bestLog(group: GroupId, survivors: readonly Survivor[]): BestLog
   for (const other of replicas) if (other !== best) checkAgreement(best, other);
 
   const { config } = best.raft;
-  const isPresent = (voter: NodeId): boolean => survivors.some(({ member }) => member === voter);
-  const isComplete = hasQuorum(config, isPresent) && replicas.every((other) => compareLogs(best, other) >= 0);
+  const isAhead = ({ groups }: Survivor): boolean => {
+    const purged = groups.get(group)?.replica;
+    return purged !== undefined && isBehind(best.raft.log, purged);
+  };
+  const isPresent = (voter: NodeId): boolean =>
+    survivors.some((one) => one.member === voter && !isAhead(one));
+  const isComplete =
+    votersOf(config).length > 0 &&
+    !survivors.some(isAhead) &&
+    hasQuorum(config, isPresent) &&
+    replicas.every((other) => compareLogs(best, other) >= 0);
   return {
     ...best,
     committed,

@@ -10,6 +10,7 @@ import {
   headOf,
   isRemoved,
   mapIn,
+  partitionRecord,
   partitionRecords,
   partitionsOf,
   type PartitionMap,
@@ -59,7 +60,7 @@ export interface PartitionReport {
   readonly isComplete: boolean;
   /** No replica is left. The partition begins empty. */
   readonly isLost: boolean;
-  /** Node ids: the voters, those of them whose current folders are there, and the one whose log is used. */
+  /** Node ids: the voters, those of them whose current folders are there, and the one whose log is used. Those of a lost partition are from the map. */
   readonly voters: readonly number[];
   readonly present: readonly number[];
   readonly source: number;
@@ -75,17 +76,18 @@ export interface PartitionReport {
 /** @throws RecoveryRefused */
 export function* planRecovery(folders: readonly Folder[], options: RecoveryOptions): Reading<RecoveryPlan> {
   const survivors = survivorsOf(folders);
-  const replayAll = (group: GroupId): Reading<Replayed> => {
-    const log = bestLog(group, survivors);
+  const replayAll = (group: GroupId, founders?: readonly NodeId[]): Reading<Replayed> => {
+    const log = bestLog(group, survivors, founders);
     return replay(log, log.raft.log.lastIndex, options.tuning);
   };
   const meta = yield* replayAll(META_GROUP);
   const map = mapIn((folders[0] as Folder).partitions, meta.state);
   const found = [meta];
-  for (const group of groupsOf(map, survivors)) found.push(yield* replayAll(group));
+  for (const group of groupsOf(map, survivors))
+    found.push(yield* replayAll(group, partitionRecord(map, group)?.founders));
   const partitions = found.filter((partition) => !isUnusedTarget(map, partition, found));
   const transactions = options.isAtomic ? yield* cutBack(partitions) : judgeTransactions(partitions);
-  const reports = partitions.map(reportOf);
+  const reports = partitions.map((partition) => reportOf(partition, map));
   const byGroup = new Map(partitions.map((partition) => [partition.group, partition]));
   for (const fate of transactions) {
     for (const { group } of fate.parts) yield* endTransaction(byGroup.get(group) as Replayed, fate);
@@ -172,14 +174,15 @@ function isComplete({ log, through }: Replayed): boolean {
   return log.isComplete && through === log.raft.log.lastIndex;
 }
 
-function reportOf(partition: Replayed): PartitionReport {
-  const { log, through, state } = partition;
+function reportOf(partition: Replayed, map: PartitionMap): PartitionReport {
+  const { group, log, through, state } = partition;
+  const { replicas = [] } = partitionRecord(map, group) ?? {};
   return {
-    group: log.raft.group,
+    group,
     isComplete: isComplete(partition),
     isLost: log.isLost,
-    voters: log.voters.map(nodeOfMember),
-    present: log.present.map(nodeOfMember),
+    voters: (log.isLost && replicas.length > 0 ? replicas : log.voters).map(nodeOfMember),
+    present: (log.isLost ? [] : log.present).map(nodeOfMember),
     source: log.survivor.folder.node,
     committed: log.committed,
     last: log.raft.log.lastIndex,

@@ -53,7 +53,7 @@ export function* settleRanges(map: PartitionMap, given: readonly Replayed[]): Re
     for (const piece of pieces) {
       const { span, claim } = piece;
       // Only the hashed partition ever has the first keys of a space.
-      let owner = span.start === '' ? home : claim?.kind === 'older' ? undefined : claim?.partition;
+      let owner = span.start === '' ? home : isCurrent(claim) ? claim?.partition : undefined;
       const last = ranges.at(-1)?.partition === owner?.group ? ranges.pop() : undefined;
       // A partition has one interval of a space, so another piece of it needs a new partition.
       if (owner === undefined || (last === undefined && placed.has(owner.group))) {
@@ -81,7 +81,15 @@ export function* settleRanges(map: PartitionMap, given: readonly Replayed[]): Re
 
 /** A state that never applied an entry would not be written. */
 function datedAt(state: PartitionState, at: Timestamp): PartitionState {
-  return { ...state, applied: logIndex(Math.max(1, state.applied)), lastModified: at };
+  return {
+    ...state,
+    applied: logIndex(Math.max(1, state.applied)),
+    lastModified: laterOf(state.lastModified, at),
+  };
+}
+
+function isCurrent(claim: Claim | undefined): boolean {
+  return claim?.kind === 'owned' || claim?.kind === 'received';
 }
 
 function damageOf({ span, claim }: Piece): readonly DamagedRange[] {
@@ -96,10 +104,13 @@ function* copyOfSpan({ partition, state = partition.state }: Claim, span: KeySpa
   let keys = emptyOrderedMap<KeyEntry>();
   let pages = emptyOrderedMap<PastPage>();
   let reached = '';
+  // Imports do not advance the time of a partition.
+  let { lastModified } = state;
   const copy = (key: string, entry: KeyEntry, isMember: boolean): boolean => {
     reached = key;
     if (!isMember) return true;
     keys = mapSet(keys, key, entry);
+    lastModified = laterOf(lastModified, entry.lastModified);
     forEachPageOf(
       source.state.past,
       key,
@@ -108,7 +119,7 @@ function* copyOfSpan({ partition, state = partition.state }: Claim, span: KeySpa
     return true;
   };
   yield* withPages(source, () => walkSpan(source.state.keys, span, reached, copy));
-  const { applied, lastModified, past, retention } = state;
+  const { applied, past, retention } = state;
   return {
     ...EMPTY_PARTITION,
     keys,

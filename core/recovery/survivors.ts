@@ -46,7 +46,7 @@ export function survivorsOf(folders: readonly Folder[]): readonly Survivor[] {
     // A folder without ids is a member under the node's own id.
     const member = identity?.member ?? nodeId(folder.node);
     const progress = [...groups.values()].reduce(
-      (sum, { image, journal }) => sum + progressOf(image, journal),
+      (sum, { image, journal, replica }) => sum + progressOf(image, journal) + (replica?.progress ?? 0),
       0,
     );
     const isOlder = heard.some((mark) => mark.member === member && mark.progress > progress);

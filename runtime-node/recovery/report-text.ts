@@ -39,7 +39,8 @@ export function reportText(report: RecoveryReport): string {
 
 function partitionRow(partition: PartitionReport): readonly string[] {
   const { group, present, voters, source, committed, last, kept, newestChangeMs, isComplete } = partition;
-  if (partition.isLost) return [String(group), '-', '-', '-', '-', '-', 'LOST: no replica is left'];
+  if (partition.isLost)
+    return [String(group), `0 of ${voters.length}`, '-', '-', '-', '-', 'LOST: no replica is left'];
   const cut = kept < last ? `; entries ${kept + 1} to ${last} are dropped` : '';
   return [
     String(group),
@@ -124,12 +125,13 @@ function list<Item>(title: string, items: readonly Item[], line: (item: Item) =>
 }
 
 function verdict(report: RecoveryReport): string {
-  const { isComplete, partitions, transactions } = report;
+  const { isComplete, folders, partitions, transactions } = report;
   const lost = lostText(report);
   if (isComplete) return 'No acknowledged write is lost: the folders are a majority in every partition.\n';
-  const missing = partitions.flatMap(({ voters, present }) =>
-    voters.filter((node) => !present.includes(node)),
-  );
+  const given = folders.filter(({ isOlderCopy }) => !isOlderCopy).map(({ node }) => node);
+  const missing = partitions
+    .filter((partition) => !partition.isComplete)
+    .flatMap(({ voters }) => voters.filter((node) => !given.includes(node)));
   const nodes = [...new Set(missing)].sort((a, b) => a - b);
   const mayCut = transactions.some(
     ({ fate, parts }) =>
@@ -139,7 +141,8 @@ function verdict(report: RecoveryReport): string {
     ...(lost === undefined
       ? []
       : [`DATA IS LOST: ${lost}. Add the folders of other nodes, or restore a backup.`]),
-    'ACKNOWLEDGED WRITES MAY BE LOST: the folders are no majority.' +
+    'ACKNOWLEDGED WRITES MAY BE LOST: the folders are no majority' +
+      (partitions.some((partition) => partition.isComplete) ? ' in some partitions.' : '.') +
       (nodes.length === 0
         ? ''
         : ` Missing ${nodes.length === 1 ? 'is node' : 'are nodes'} ${listed(nodes)}.`),

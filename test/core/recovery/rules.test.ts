@@ -114,6 +114,20 @@ describe('the log that is kept', () => {
     expect(report.partitions.map(({ isComplete }) => isComplete)).toEqual([true, false, true]);
   });
 
+  it('is not complete if a voter has purged a later log, and is lost if no other is left', () => {
+    const purged = (node: number, lastIndex: number): Folder => {
+      const empty = folder(node, { 0: { lines: [a] } });
+      const value = { type: 'Replica', isPurged: true, founders: [], progress: 0, lastIndex, lastTerm: 1 };
+      return { ...empty, stored: [...empty.stored, { key: 'group/00000001/replica', value }] } as Folder;
+    };
+    const stale = folder(1, { 1: { lines: [a, b] } });
+    const first = (...folders: Folder[]) => recover(folders).report.partitions[1];
+
+    expect(first(stale, purged(2, 2))).toMatchObject({ isComplete: true, present: [1, 2] });
+    expect(first(stale, purged(2, 3))).toMatchObject({ isComplete: false, isLost: false, present: [1] });
+    expect(first(purged(1, 3), purged(2, 3))).toMatchObject({ isComplete: false, isLost: true });
+  });
+
   it('is not complete if the majority needs a folder of which another one has heard more', () => {
     const witness = folder(1, { 1: { lines: [a] } }, { heard: [{ member: 2, progress: 50 }] });
 
