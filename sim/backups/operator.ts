@@ -44,6 +44,7 @@ import { drawBelow, streamOf } from '../world/chance.js';
 import { ask, callAt, nodeOf, nodesInUse, PropertyBroken } from '../world/world.js';
 import { answerNeed, catalogOf, memoryHost, type MemoryHost } from './memory-host.js';
 import { asProperty, checkBackups, type TakenBackup } from './rules.js';
+import { OPERATOR_SPACE } from './scenarios.js';
 
 export interface BackupOperator {
   /** The observer, which also drives the cuts. */
@@ -82,7 +83,7 @@ export function createBackupOperator(
   references: readonly (Reference | undefined)[],
   desk: Desk,
 ): BackupOperator {
-  const { partitions } = scenario.settings;
+  const { partitions, ranges } = scenario.settings;
   const random = streamOf(scenario.seed, 'backups');
   let draws = 0;
   const below = (bound: number): number => drawBelow(random, bound, (draws += 1));
@@ -108,7 +109,7 @@ export function createBackupOperator(
     const now = node && clocks.get(node.id);
     if (node?.state === undefined || now === undefined) return rest();
     const host = memoryHost(files);
-    const cut = startCut(node.state, now, { partitions, readsMap: false }, (image) => {
+    const cut = startCut(node.state, now, { partitions, readsMap: ranges !== undefined }, (image) => {
       host.pins[image] = new Map(nodeOf(world, node.id).disk.durable);
     });
     const committed = Array.from(references, (reference) => (reference?.effects.length ?? 1) - 1);
@@ -140,6 +141,8 @@ export function createBackupOperator(
         if (attempt === own) answerCut(cut, request, answer as ClientAnswer);
       });
     }
+    if (cut.owners.groups.some((group) => radixGet(cut.state.groups, group) === undefined))
+      desk.reach('backup by a node that lacks partitions');
     if (needsLease(cut) && world.nowUs >= own.renewUs) {
       own.renewUs = world.nowUs + (LEASE_MS / 4) * MS;
       writeLease(own, LEASE_MS);
@@ -154,7 +157,7 @@ export function createBackupOperator(
   }
 
   function drawWrite(): Operation {
-    const key = `backup-${below(OWN_KEYS)}`;
+    const key = `${OPERATOR_SPACE}${ranges === undefined ? '-' : '/'}${below(OWN_KEYS)}`;
     const expiresMs = 200 + below(20_000);
     const kind = below(8);
     if (kind < 2) return { type: 'Extend', key, expiresMs };
