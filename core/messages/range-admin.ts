@@ -15,7 +15,7 @@ export type RangeCommand =
   | { readonly type: 'SplitRange'; readonly keySpace: string; readonly splitKey: string }
   /** One pass over all spaces, which merges at most one pair of small and idle ranges in each. */
   | { readonly type: 'MergeRanges' }
-  /** A dry run: measures all ranges, and says which ones an automatic pass would split or merge. */
+  /** A dry run: measures all ranges, and says which ones an automatic pass would split or merge once they have settled. */
   | { readonly type: 'MeasureRanges' };
 
 export type RangeStatus =

@@ -14,7 +14,10 @@ import { ask, inMs, isDue, mayAsk } from './asking.js';
 import { changeCommand, commandOf, finish } from './commands.js';
 import { count, type Lead, type Pass, type Planner, type Ranges } from './state.js';
 
-export function nameOfRange({ partition, keySpace }: RangeDescriptor): string {
+export function nameOfRange({
+  partition,
+  keySpace,
+}: Pick<RangeDescriptor, 'partition' | 'keySpace'>): string {
   return `${partition} ${keySpace}`;
 }
 
@@ -105,7 +108,9 @@ export function rangeMeasured(
     mayMerge: checksSizes && mergedSpace !== range.keySpace,
     left,
   };
-  const verdict = isMergeCommand ? judgeMerge(turn, checked) : judgeRange(turn, checked, note);
+  const verdict = isMergeCommand
+    ? judgeMerge(turn, checked)
+    : judgeRange(turn, checked, report === undefined ? note : { ...note, settledAt: turn.now.monotonic });
   const { plan, skipped } = verdict;
   const next: Pass = {
     ...pass,

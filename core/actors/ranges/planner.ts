@@ -4,7 +4,7 @@ import { mapDelete, mapSet } from '../../collections/ordered-map.js';
 import { groupId } from '../../machine/units.js';
 import type { ClientAnswer, Operation } from '../../operations/command.js';
 import { describeSpan, type KeySpan } from '../../placement/key-span.js';
-import type { MapHead, RangeDescriptor } from '../../placement/map-records.js';
+import type { MapHead, RangeDescriptor, RangeMove } from '../../placement/map-records.js';
 import {
   changeOf,
   partitionsOf,
@@ -31,12 +31,10 @@ export function advancePlanner(
   map: PartitionMap,
   head: MapHead,
 ): Planner {
-  const planner =
-    known.plan?.proposed !== undefined && head.move?.number === known.plan.proposed
-      ? begun(turn, known, known.plan, head)
-      : known;
+  if (head.move !== undefined) return { ...known, plan: undefined, moving: head.move };
+  const planner = known.moving === undefined ? known : settling(turn, known, known.moving, head);
   if (head.version === 0 && own.commands.length === 0) return planner;
-  if (head.move !== undefined || !mayAsk(turn, own, planner)) return planner;
+  if (!mayAsk(turn, own, planner)) return planner;
   const plan = isValid(own, map, planner.plan)
     ? planner.plan
     : (forUnregistering(map, head) ?? forCommand(turn, own, map));
@@ -51,20 +49,20 @@ export function advancePlanner(
   return retiring.ask === undefined ? advancePass(turn, own, retiring, map) : retiring;
 }
 
-/** The plan is in the map. Its ranges are left alone for some time, also if the move is undone. */
-function begun(turn: Turn, planner: Planner, plan: Plan, { move }: MapHead): Planner {
+/** A move has ended. Its ranges are left alone for some time, also if it was undone. */
+function settling(
+  turn: Turn,
+  planner: Planner,
+  { span: { keySpace }, source, target }: RangeMove,
+  { retiring }: MapHead,
+): Planner {
   const note = { settledAt: inMs(turn, turn.options.rangeSplitSettleWindowMs) };
-  const { range } = plan;
-  const ofTarget = mapSet(
-    planner.notes,
-    nameOfRange({ ...range, partition: move?.target ?? range.partition }),
-    note,
-  );
-  const notes =
-    plan.kind === 'split'
-      ? mapSet(ofTarget, nameOfRange(range), note)
-      : mapDelete(ofTarget, nameOfRange(range));
-  return { ...planner, plan: undefined, notes };
+  let { notes } = planner;
+  for (const partition of [source, target]) {
+    const name = nameOfRange({ keySpace, partition });
+    notes = retiring.includes(partition) ? mapDelete(notes, name) : mapSet(notes, name, note);
+  }
+  return { ...planner, moving: undefined, notes };
 }
 
 /** Whether the ranges are still as they were, and the command that asked still waits. */
@@ -144,7 +142,7 @@ function propose(
     map,
     planned(head, plan, () => replicasForNew(turn, plan.range.partition)),
   );
-  return { ...planner, plan: { ...plan, proposed: head.version + 1 }, ...ask(turn, own, request) };
+  return { ...planner, plan, ...ask(turn, own, request) };
 }
 
 /** The planner continues in the next turn. */

@@ -7,7 +7,7 @@ import type { MeasuredRange, RangeCommand } from '../../messages/range-admin.js'
 import type { Floor } from '../../partition/mvcc/retention.js';
 import type { Batch, Cursor, ExportPart } from '../../operations/range-command.js';
 import type { KeySpan } from '../../placement/key-span.js';
-import type { RangeDescriptor } from '../../placement/map-records.js';
+import type { RangeDescriptor, RangeMove } from '../../placement/map-records.js';
 
 export interface Ranges {
   wakeAt: MonotonicMs | undefined;
@@ -69,6 +69,8 @@ export interface Lead {
 export interface Planner extends Asking {
   readonly plan?: Plan | undefined;
   readonly pass?: Pass | undefined;
+  /** The move that the map had when it was last looked at. */
+  readonly moving?: RangeMove | undefined;
   /** When the sizes, and the loads, are checked next. */
   readonly sizesAt: MonotonicMs;
   readonly loadsAt: MonotonicMs;
@@ -90,14 +92,9 @@ export interface RangeNote {
 /** A move that is not in the map yet. */
 export type Plan = SplitPlan | MergePlan;
 
-interface Planned {
-  readonly reason: string;
-  /** The version of the map that was last proposed with it. */
-  readonly proposed?: number;
-}
-
-export interface SplitPlan extends Planned {
+export interface SplitPlan {
   readonly kind: 'split';
+  readonly reason: string;
   readonly range: RangeDescriptor;
   readonly splitKey: string;
   /** Is tried if a half would be too small. */
@@ -109,8 +106,9 @@ export interface SplitPlan extends Planned {
   readonly token?: number;
 }
 
-export interface MergePlan extends Planned {
+export interface MergePlan {
   readonly kind: 'merge';
+  readonly reason: string;
   readonly left: RangeDescriptor;
   readonly range: RangeDescriptor;
 }

@@ -12,7 +12,7 @@ import {
   type PageOutcome,
 } from '../../../core/index.js';
 import { ephemeral, setFor } from './operations.js';
-import { carries, Ranged, SPACE, textOf } from './ranging.js';
+import { Ranged, SPACE, textOf } from './ranging.js';
 import { get, set } from './support.js';
 import { ABORT, decide, prepare, staged } from './transacting.js';
 
@@ -132,16 +132,16 @@ describe('a split', () => {
     expect(compareTimestamps(next.lastModified, (last as KeyValueOutcome).lastModified)).toBeGreaterThan(0);
   });
 
-  it('copies what is written meanwhile, pauses only the moving writes, and applies each once', () => {
+  it('pauses only the writes of the moving half, and applies each once', () => {
     const ranged = filled();
+    ranged.call(prepare('a', [staged('k/9', 'keeps the range frozen')]));
     const done = ranged.beginSplit('k/5');
-    ranged.stopAt('FreezeRange');
-    ranged.passes = (one) => !carries(one, 'ImportRange');
     ranged.until(() => ranged.partition(1)?.ownership?.transfer.phase === 'frozen');
     const paused = ranged.send(set('k/6', 'paused'));
 
     expect(ranged.call(set('k/1', 'left')).code).toBe(KeyValueCode.set);
-    ranged.resume();
+    expect(ranged.read('k/6')).toBe('6');
+    ranged.call(decide('a', ABORT));
     expect(done().status).toBe('Succeeded');
     expect(ranged.answer(paused)).toMatchObject({
       code: KeyValueCode.set,

@@ -59,6 +59,7 @@ export class Ranged {
   constructor(options: Partial<FullNodeOptions> = {}, nodes = 3) {
     const quick = {
       meta: true,
+      placementIntervalMs: 0,
       electionTimeoutMs: 300,
       leaseMs: 300,
       rangeMoveBatchKeys: 3,
