@@ -129,6 +129,11 @@ export function partitionRecord({ keys }: PartitionMap, id: GroupId): PartitionR
   return entry === undefined ? undefined : recordIn(entry, PARTITION_RECORD);
 }
 
+/** The version of the map that last wrote the record of the partition; 0 for none. */
+export function versionOfRecord({ keys }: PartitionMap, id: GroupId): number {
+  return mapGet(keys, partitionName(id))?.revision ?? 0;
+}
+
 export function partitionRecords(map: PartitionMap): readonly PartitionRecord[] {
   return recordsUnder(map, PARTITIONS, PARTITION_RECORD);
 }
