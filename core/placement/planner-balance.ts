@@ -77,7 +77,8 @@ export function balanceReplicas(draft: Draft): void {
 
 /** Moves replicas between the outlier and the nodes at the other end of the order. */
 function exchange(draft: Draft, outlier: Outlier, ascending: readonly NodeUsage[]): void {
-  const { node, measure, isHigh } = outlier;
+  const { node, measure, mean, isHigh } = outlier;
+  let isBetterPartnerBusy = false;
   const failures = { near: 0, far: 0 };
   for (let i = 0; i < ascending.length; i += 1) {
     const partner = ascending[isHigh ? i : ascending.length - 1 - i] as NodeUsage;
@@ -86,7 +87,13 @@ function exchange(draft: Draft, outlier: Outlier, ascending: readonly NodeUsage[
     const from = isHigh ? node : partner;
     const to = isHigh ? partner : node;
     if (failures[side] >= MAX_PARTNERS || from[measure] <= to[measure] || !hasRoom(to, 0)) continue;
-    if (!draft.canCopy(partner)) continue;
+    // A partner on the outlier's side of the mean would have to pass the replica on later.
+    const isOpposite = isHigh ? partner[measure] < mean : partner[measure] > mean;
+    if (!isOpposite && isBetterPartnerBusy) continue;
+    if (!draft.canCopy(partner)) {
+      isBetterPartnerBusy = true;
+      continue;
+    }
     if (!draft.allows('balance') || !draft.canCopy(node) || !isStillOutlier(draft, outlier)) return;
     const partition = bestReplicaToMove(draft, measure, from, to);
     if (partition === undefined) failures[side] += 1;
@@ -108,7 +115,8 @@ function bestReplicaToMove(
   let bestGain = 0;
   for (const partition of from.partitions) {
     const moved = usage.ofReplica(partition, partition.leader === from.node);
-    const gain = usage.gain(moved, from, to);
+    // The largest gain would always take the largest replica, and later moves would have to correct the other measures.
+    const gain = usage.gain(moved, from, to) / usage.sizeOf(moved);
     if (gain > bestGain && moved[measure] > 0 && mayMove(draft, partition, from, to)) {
       [best, bestGain] = [partition, gain];
     }
@@ -136,7 +144,7 @@ function outliersOf(draft: Draft, measures: readonly Measure[]): readonly Outlie
       const mean = meanOf(nodes, measure);
       for (const node of nodes) {
         const distance = Math.abs(node[measure] - mean) / scale[measure];
-        if (distance <= draft.limits.tolerance) continue;
+        if (distance <= toleranceOf(draft, measure)) continue;
         outliers.push({ node, measure, mean, isHigh: node[measure] > mean, distance });
       }
     }
@@ -144,8 +152,14 @@ function outliersOf(draft: Draft, measures: readonly Measure[]): readonly Outlie
   return outliers.sort((a, b) => b.distance - a.distance);
 }
 
-function isStillOutlier({ usage, limits }: Draft, { node, measure, mean, isHigh }: Outlier): boolean {
-  return (isHigh ? node[measure] - mean : mean - node[measure]) > limits.tolerance * usage.scale[measure];
+/** Leaders of idle partitions cost little, so their number may differ more. */
+function toleranceOf({ limits }: Draft, measure: Measure): number {
+  return measure === 'leaders' ? 3 * limits.tolerance : limits.tolerance;
+}
+
+/** An outlier is brought well within the tolerance, so that a small change does not make it one again. */
+function isStillOutlier(draft: Draft, { node, measure, mean, isHigh }: Outlier): boolean {
+  return (isHigh ? node[measure] - mean : mean - node[measure]) > (toleranceOf(draft, measure) / 2) * draft.usage.scale[measure];
 }
 
 const UNITS: Readonly<Record<Measure, { readonly name: string; readonly size: number }>> = {

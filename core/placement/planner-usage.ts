@@ -58,6 +58,8 @@ export class ClusterUsage {
   private readonly factors: Amounts = noAmounts();
   private readonly staying: number;
   private readonly followerShare: number;
+  /** A difference in load that may be an error of measurement. */
+  private readonly loadNoise: number;
 
   /** `expected`: partitions that the caller is about to add. They count for the scale. */
   constructor(cluster: PlannerCluster, limits: PlannerLimits, expected: readonly NewPartition[] = []) {
@@ -82,6 +84,7 @@ export class ClusterUsage {
       this.factors[measure] = WEIGHTS[measure] / (scale[measure] * scale[measure]);
     }
     this.scale = scale;
+    this.loadNoise = (scale.load * limits.tolerance) / 2;
   }
 
   of(node: NodeId | undefined): NodeUsage | undefined {
@@ -127,9 +130,15 @@ export class ClusterUsage {
     );
   }
 
-  /** Positive if moving `moved` reduces the imbalance by more than the margin. */
+  /** Positive if moving `moved` reduces the imbalance by more than the margin, even if the loads are a little off. */
   gain(moved: Amounts, from: Amounts, to: Amounts): number {
-    return this.cost(moved, from) - this.cost(moved, to) - MARGIN * this.cost(moved, moved);
+    const noise = this.factors.load * moved.load * this.loadNoise;
+    return this.cost(moved, from) - this.cost(moved, to) - MARGIN * this.cost(moved, moved) - noise;
+  }
+
+  /** The length of `moved` as a vector, in the units of the imbalance. */
+  sizeOf(moved: Amounts): number {
+    return Math.sqrt(this.cost(moved, moved));
   }
 
   private countReplicas(partition: PlannerPartition): void {
