@@ -30,6 +30,9 @@ interface Candidate {
 /** How many nodes an outlier tries without success, in its own zone and again in the others. It bounds a plan's time. */
 const MAX_PARTNERS = 8;
 
+/** Only leaders with less load move to even out their number. Others would push loads to the tolerance, and be moved back. */
+const IDLE_LOAD = 1;
+
 export function balanceLeaders(draft: Draft): void {
   for (const outlier of outliersOf(draft, ['load', 'leaders'])) {
     while (draft.allowsLeaderMove() && isStillOutlier(draft, outlier)) {
@@ -45,10 +48,11 @@ function bestLeaderMove(draft: Draft, { node, measure, isHigh }: Outlier): Candi
   let best: Candidate | undefined;
   let bestGain = 0;
   for (const partition of node.partitions) {
-    if ((partition.leader === node.node) !== isHigh) continue;
+    if ((partition.leader === node.node) !== isHigh || partition.isCoolingDown === true) continue;
     const from = usage.of(partition.leader);
     const moved = usage.ofLeadership(partition);
-    if (from?.isActive !== true || moved[measure] === 0 || partition.isCoolingDown === true) continue;
+    if (from?.isActive !== true || moved[measure] === 0) continue;
+    if (measure === 'leaders' && partition.load >= IDLE_LOAD) continue;
     for (const to of isHigh ? usage.allOf(partition.replicas) : [node]) {
       if (!to.isActive || to.info.priority < from.info.priority || to[measure] >= from[measure]) continue;
       const gain = usage.gain(moved, from, to);
@@ -159,7 +163,10 @@ function toleranceOf({ limits }: Draft, measure: Measure): number {
 
 /** An outlier is brought well within the tolerance, so that a small change does not make it one again. */
 function isStillOutlier(draft: Draft, { node, measure, mean, isHigh }: Outlier): boolean {
-  return (isHigh ? node[measure] - mean : mean - node[measure]) > (toleranceOf(draft, measure) / 2) * draft.usage.scale[measure];
+  return (
+    (isHigh ? node[measure] - mean : mean - node[measure]) >
+    (toleranceOf(draft, measure) / 2) * draft.usage.scale[measure]
+  );
 }
 
 const UNITS: Readonly<Record<Measure, { readonly name: string; readonly size: number }>> = {

@@ -19,14 +19,10 @@ export function followPreferences(draft: Draft): void {
   for (const partition of draft.cluster.partitions) {
     if (!draft.allows('balance')) return;
     const holders = usage.allOf(partition.replicas);
-    if (
-      hasZones &&
-      holders.some(({ info }) => inZone(holders, info.zone) > 1) &&
-      draft.isSettled(partition)
-    ) {
+    if (hasZones && shareZone(holders) && draft.isSettled(partition)) {
       spreadOverZones(draft, partition, holders, zones);
     }
-    if (highestPriority(holders) < usage.topPriority && draft.isSettled(partition)) {
+    if (hasPriorities && highestPriority(holders) < usage.topPriority && draft.isSettled(partition)) {
       reachTopPriority(draft, partition, holders, top);
     }
   }
@@ -105,6 +101,13 @@ export function moveMisplacedLeaders(draft: Draft): void {
       }
     }
   }
+}
+
+function shareZone(nodes: readonly NodeUsage[]): boolean {
+  for (let i = 1; i < nodes.length; i += 1) {
+    for (let j = 0; j < i; j += 1) if (nodes[i]?.info.zone === nodes[j]?.info.zone) return true;
+  }
+  return false;
 }
 
 function byZone(nodes: readonly NodeUsage[]): Zones {

@@ -54,12 +54,12 @@ export class ClusterUsage {
   readonly topPriority: number;
   /** The mean of each measure per active node, but at least its lower limit. */
   readonly scale: Readonly<Amounts>;
+  /** A difference in load that may be an error of measurement. */
+  private readonly loadNoise: number;
   private readonly byId = new Map<NodeId, NodeUsage>();
   private readonly factors: Amounts = noAmounts();
   private readonly staying: number;
   private readonly followerShare: number;
-  /** A difference in load that may be an error of measurement. */
-  private readonly loadNoise: number;
 
   /** `expected`: partitions that the caller is about to add. They count for the scale. */
   constructor(cluster: PlannerCluster, limits: PlannerLimits, expected: readonly NewPartition[] = []) {
@@ -93,7 +93,12 @@ export class ClusterUsage {
 
   /** Those of the nodes that are listed. */
   allOf(nodes: readonly NodeId[]): NodeUsage[] {
-    return nodes.map((node) => this.byId.get(node)).filter((usage) => usage !== undefined);
+    const listed: NodeUsage[] = [];
+    for (const node of nodes) {
+      const usage = this.byId.get(node);
+      if (usage !== undefined) listed.push(usage);
+    }
+    return listed;
   }
 
   /** The replication factor, or the number of nodes if that is smaller. */
