@@ -123,6 +123,8 @@ export interface ScanOperation {
   readonly afterMove?: number;
   /** With `group`: the bounds lie in one range of a registered key space, and only keys of that space are shown. */
   readonly inRange?: true;
+  /** `at` is the time of another partition, not of a client, so it may be far ahead of this leader's clock. */
+  readonly isOwnTime?: true;
   /** Bounds within the prefix; absent for none. */
   readonly from?: KeyBound;
   readonly to?: KeyBound;

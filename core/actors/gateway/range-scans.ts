@@ -42,7 +42,11 @@ export function afterRange(
     const at = compareTimestamps(page.at, timing) > 0 ? page.at : timing;
     if (rest !== undefined) return { left: rest, found, timing: at };
     return {
-      left: { ...asked, limit: Math.min(asked.limit, MAX_PAGE_ITEMS), ...(at.node !== 0 && { at }) },
+      left: {
+        ...asked,
+        limit: Math.min(asked.limit, MAX_PAGE_ITEMS),
+        ...(at.node !== 0 && { at, isOwnTime: true }),
+      },
       found,
     };
   }

@@ -182,6 +182,7 @@ function read(turn: Turn, own: KeyValues, execution: Execution, operation: ReadO
  */
 function refusedAsFuture({ now }: Turn, own: KeyValues, operation: Operation): ForwardResult | undefined {
   if (operation.type === 'Validate' || !('at' in operation) || operation.at === undefined) return undefined;
+  if (operation.type === 'Scan' && operation.isOwnTime === true) return undefined;
   const aheadMs = operation.at.wall - now.wall;
   if (aheadMs <= MOST_AHEAD_MS) return undefined;
   const reason =

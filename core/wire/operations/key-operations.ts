@@ -241,6 +241,7 @@ export const SCAN = message<ScanOperation>('Scan', {
   group: optional(unsigned(2)),
   afterMove: optional(unsigned(7)),
   inRange: optional(bool(8)),
+  isOwnTime: optional(bool(9)),
   from: optionalPart(3, KEY_BOUND),
   to: optionalPart(4, KEY_BOUND),
   limit: unsigned(5, positive),

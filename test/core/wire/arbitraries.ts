@@ -198,6 +198,7 @@ const keyOperation: fc.Arbitrary<KeyValueOperation> = fc.oneof(
     {
       group: numbers(1) as fc.Arbitrary<GroupId>,
       afterMove: numbers(1),
+      isOwnTime: fc.constant(true as const),
       inRange: fc.constant(true as const),
       from: fc.record({ key: text, inclusive: fc.boolean() }),
       to: fc.record({ key: text, inclusive: fc.boolean() }),
