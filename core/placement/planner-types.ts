@@ -83,6 +83,19 @@ export const DEFAULT_PLANNER_LIMITS: PlannerLimits = {
   followerShare: 0.3,
 };
 
+/** The limits for the setting `maxReplicaMoves`. All limits of the whole cluster grow with it; that of one node stays. */
+export function plannerLimitsFor(movesPerPass: number): PlannerLimits {
+  const usual = DEFAULT_PLANNER_LIMITS;
+  const scaled = (limit: number): number => Math.ceil((limit * movesPerPass) / usual.movesPerPass);
+  const { repair, drain, trim, balance } = usual.atOnce;
+  return {
+    ...usual,
+    atOnce: { repair: scaled(repair), drain: scaled(drain), trim: scaled(trim), balance: scaled(balance) },
+    movesPerPass,
+    leaderMovesPerPass: scaled(usual.leaderMovesPerPass),
+  };
+}
+
 export interface ReplicaMove extends ReplicaChange {
   readonly partition: GroupId;
   /** The wanted voters after the move, in ascending order. */

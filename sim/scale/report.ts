@@ -42,7 +42,7 @@ export function describeScale({ settings, storedBytes, events, isEven }: ScaleRe
     'Observed: until a minute had at most one move for ten nodes. The other columns are of this time.',
     'Load, bytes, replicas: the largest distance of a node from the mean, at the end.',
     `A rolling restart stops ${100 * RESTART_SHARE} % of the nodes at a time. They fetch the log that they missed.`,
-    `The planner runs every ${PLAN_INTERVAL_SECONDS} s, with up to ${movesPerPass} moves at once and ${copiesPerNode} copies per node.`,
+    `The planner runs every ${PLAN_INTERVAL_SECONDS} s, as with maxReplicaMoves=${movesPerPass}; a node has up to ${copiesPerNode} copies at once.`,
     'Real code: the planner and the partition map. Modelled: Raft, elections, copies, sizes, loads and time.',
     '',
     isEven

@@ -1,6 +1,6 @@
 /** The size of the modelled cluster, and the constants of the model. */
 
-import { DEFAULT_PLANNER_LIMITS, type PlannerLimits } from '../../core/placement/planner-types.js';
+import { plannerLimitsFor, type PlannerLimits } from '../../core/placement/planner-types.js';
 
 export interface ScaleSettings {
   readonly seed: number;
@@ -38,15 +38,9 @@ export const LOAD_NOISE = 0.05;
 /** The goal: each node's load is within this share of the mean. */
 export const EVEN_WITHIN = 0.1;
 
-/** The default limits suit a few nodes. Here they grow with the cluster, and the limit per node decides. */
+/** The default of `maxReplicaMoves` suits a few nodes. Here it is so high that the limit per node decides. */
 export function limitsFor(nodes: number): PlannerLimits {
-  const most = 2 * nodes;
-  return {
-    ...DEFAULT_PLANNER_LIMITS,
-    atOnce: { repair: most, drain: most, trim: most, balance: most },
-    movesPerPass: most,
-    leaderMovesPerPass: most,
-  };
+  return plannerLimitsFor(8 * nodes);
 }
 
 const RANGES: Readonly<Record<keyof ScaleSettings, readonly [number, number]>> = {
