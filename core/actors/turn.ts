@@ -119,7 +119,7 @@ export interface IdentityView {
 }
 
 export interface HostingView {
-  /** The replicas that the partition map has created or taken away on this node, by group. */
+  /** This node's replicas, present or purged, of partitions that have a record in the map; by group. */
   readonly replicas: RadixArray<ReplicaView>;
   /** For each partition whose replicas the map names: whether this node is to be one of them. */
   readonly placed: RadixArray<boolean>;

@@ -3,7 +3,7 @@
 import { radixForEach, radixGet } from '../collections/radix-array.js';
 import { present } from '../machine/assert.js';
 import { logIndex, NO_NODE, type GroupId, type LogIndex, type NodeId } from '../machine/units.js';
-import { foundingRoster, memberOf, META_GROUP, rosterVoters, type Roster } from '../messages/roster.js';
+import { foundingRoster, memberOf, META_GROUP, type Roster } from '../messages/roster.js';
 import type { RaftState } from '../raft/state.js';
 import { hasVote } from '../raft/configuration.js';
 import { send, type GroupView, type HostingView, type Route, type StoredView, type Turn } from './turn.js';
@@ -150,12 +150,4 @@ export function basisOf(turn: Turn, group: GroupId): LogIndex {
 
 export function hasRecentIndex(turn: Turn, group: GroupId): boolean {
   return isHosted(turn, group) || confirmedRoute(turn, group) !== undefined;
-}
-
-/** The members of a partition that a split creates; see `PartitionRecord`. */
-export function replicasForNew(turn: Turn): {
-  readonly founders: readonly NodeId[];
-  readonly replicas: readonly NodeId[];
-} {
-  return { founders: rosterVoters(rosterOf(turn)), replicas: [] };
 }

@@ -32,7 +32,7 @@ export interface StoredHardState {
   readonly vote: NodeId;
 }
 
-/** A replica that the partition map has created or taken away. After a purge only this record and the hard state remain. */
+/** A replica of a partition that has a record in the partition map. After a purge only this record and the hard state remain. */
 export interface StoredReplica {
   readonly type: 'Replica';
   readonly isPurged: boolean;

@@ -39,7 +39,7 @@ import type { GroupState, NodeState } from './state.js';
 import type { NodeTurn, PartitionActors } from './turn.js';
 import type { NodeEffect } from './host.js';
 import { upgradedMail } from './upgrade-mail.js';
-import { createReplica, purgeReplica } from './replicas.js';
+import { createReplica, noteMapVersion, purgeReplica } from './replicas.js';
 
 /** What the groups of a turn have for the host together. */
 interface Closing {
@@ -62,7 +62,8 @@ export function close(turn: NodeTurn): Step<NodeState, NodeEffect> {
     committed: EMPTY_LIST,
   };
   const { consensus, writer, outbox, identity } = turn;
-  const { creating, purging } = turn.hosting;
+  const { creating, purging, updating } = turn.hosting;
+  for (const group of updating) noteMapVersion(turn, group);
   for (const opened of consensus.open) {
     if (purging.includes(opened.raft.group)) purgeReplica(closing, opened);
     else closeGroup(closing, opened);

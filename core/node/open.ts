@@ -71,7 +71,12 @@ export function openNode(
   };
   const membership: MembershipActor = { state: state.membership };
   const identity: IdentityActor = { state: state.identity };
-  const hosting: HostingActor = { state: state.hosting, creating: EMPTY_LIST, purging: EMPTY_LIST };
+  const hosting: HostingActor = {
+    state: state.hosting,
+    creating: EMPTY_LIST,
+    purging: EMPTY_LIST,
+    updating: EMPTY_LIST,
+  };
   const routing: RoutingActor = { state: state.routing };
   const placement: PlacementActor = { state: state.placement };
   return {

@@ -88,6 +88,13 @@ export function purgeReplica(closing: ClosingGroups, opened: OpenGroup): void {
   turn.outbox.notices = added(turn.outbox.notices, { type: 'ReplicaDropped', partition: group });
 }
 
+/** With it the group does not return to the members of an older map after a restart. */
+export function noteMapVersion(turn: NodeTurn, group: GroupId): void {
+  const { partitions, voters } = turn.options;
+  const founders = group <= partitions ? voters : [];
+  keepReplica(turn, group, knownReplica(turn, group) ?? { record: { ...NO_REPLICA, founders } });
+}
+
 /** A crash may have left the snapshots and the values of a purged replica. */
 export function finishPurges(turn: NodeTurn): void {
   radixForEach((turn.hosting.state ?? NO_HOSTING).replicas, ({ purge }, group) => {

@@ -3,7 +3,7 @@
  *
  *     group/00000001/hard                      term and vote
  *     group/00000001/commit                    how much of the log was committed some time ago
- *     group/00000001/replica                   only where the partition map has created or purged the replica
+ *     group/00000001/replica                   only for a partition that has a record in the partition map
  *     group/00000001/segment/000000000000002a  entries that one turn appended; segments are numbered in order
  *     group/00000001/snapshot                  which snapshot counts, and the first segment that still counts
  *     group/00000001/snapshot/0000000000000007/00000003   a chunk of the snapshot number 7
@@ -247,7 +247,7 @@ export interface RecoveredGroup {
   readonly generation: number | undefined;
   /** Values to which its snapshot refers no more, though their records may be there. */
   readonly superseded: readonly LogIndex[];
-  /** Absent for a hashed partition that this node has had from its first start on. */
+  /** Absent for a partition that has no record in the partition map. */
   readonly replica?: StoredReplica;
 }
 

@@ -22,6 +22,7 @@ import {
   mapVersion,
   partitionRecord,
   partitionsOf,
+  versionOfRecord,
 } from '../../placement/partition-map.js';
 import { isBehind, type LogEnd } from '../../raft/purged-log.js';
 import { send, type Turn } from '../turn.js';
@@ -88,6 +89,8 @@ function lookAt(turn: Turn, own: HostingActor, group: GroupId): void {
   const isWanted = wants(turn, own, group);
   if (hasGroup(turn, group)) {
     if (own.purging.includes(group)) return lookAgain(turn, own, group);
+    const isNews = versionOfRecord(map, group) > (known?.record.mapVersion ?? 0);
+    if (isNews && !own.updating.includes(group)) own.updating = added(own.updating, group);
     if (isWanted) return;
     send(turn, { to: 'routing', type: 'RouteNeeded', group });
     return lookAgain(turn, own, group);

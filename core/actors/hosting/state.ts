@@ -12,6 +12,8 @@ export interface HostingActor {
   state: Hosting | undefined;
   creating: readonly NewReplica[];
   purging: readonly GroupId[];
+  /** Groups whose record in the map is newer than their storage knows. */
+  updating: readonly GroupId[];
 }
 
 export interface Hosting extends HostingView {

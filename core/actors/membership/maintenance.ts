@@ -167,7 +167,7 @@ function lookAtGroup(turn: Turn, own: MembershipActor, group: GroupId): void {
   send(turn, { to: 'consensus', type: 'Reconcile', group, roster });
 }
 
-/** After a restart group 0 may not have applied the record again that created the replica. */
+/** After a restart group 0 may not have applied the newest record of the partition again. */
 function isAheadOfMap(turn: Turn, group: GroupId): boolean {
   const { state } = turn.published.hosting;
   return (

@@ -133,7 +133,8 @@ function timerDue(turn: Turn, own: RoutingActor): void {
 
 /** A route that is not used stays as a hint. */
 function rest(turn: Turn, own: RoutingActor, group: GroupId): void {
-  if (!isRemoved(mapOf(turn), group)) return changeRoute(own, group, { usedAt: undefined, unanswered: 0 });
+  if (!isRemoved(mapOf(turn), group))
+    return changeRoute(own, group, { usedAt: undefined, confirmedAt: undefined, unanswered: 0 });
   change(own, { routes: radixDelete((own.state ?? NO_ROUTING).routes, group) });
 }
 

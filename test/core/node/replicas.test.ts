@@ -1,0 +1,271 @@
+import { describe, expect, it } from 'vitest';
+import { groupId, logIndex, nodeId, term } from '../../../core/machine/units.js';
+import { nodeOfMember } from '../../../core/messages/member-id.js';
+import type { NodeMessage } from '../../../core/messages/node-message.js';
+import { restoredProgress } from '../../../core/node/restore.js';
+import { KeyValueCode } from '../../../core/operations/command.js';
+import { SessionCode } from '../../../core/transactions/calls.js';
+import { OPTIONS as SESSION, put } from './driver.js';
+import { PlacedCluster } from './placed-cluster.js';
+import { effectsOf, get, set, textOf } from './support.js';
+
+const ONE = groupId(1);
+
+function placed(size: number, replicationFactor: number, options = {}, joiners: readonly number[] = []) {
+  const c = new PlacedCluster(size, { replicationFactor, ...options }, joiners);
+  c.until(() => c.record(1) !== undefined);
+  for (const joiner of joiners) c.silent.add(joiner);
+  c.settle(1, Math.min(size, replicationFactor));
+  c.silent.clear();
+  return c;
+}
+
+/** What a node sends when it gets a message. */
+function sentAfter({ cluster }: PlacedCluster, to: number, from: number, message: NodeMessage) {
+  const effects = [
+    ...cluster.turn(to, { type: 'MessageReceived', from: nodeId(from), message }),
+    ...cluster.complete(to),
+  ];
+  return effectsOf(effects, 'Send').flatMap(({ messages }) => messages);
+}
+
+describe('a node without a replica', () => {
+  it('forwards writes, reads and commits with a recent basis, and answers a retry from the first attempt', () => {
+    const c = placed(2, 1, { retryWindow: 8 });
+    const [host = 0] = c.hosts(1);
+    const [other = 0] = c.others(1);
+    const outdate = () => {
+      c.until(() => c.cluster.node(other).state.routing?.inUse.length === 0);
+      for (let i = 0; i < 10; i += 1) c.call(host, set('filler', 'x'));
+    };
+
+    outdate();
+    const first = c.call(other, set('k', 'v', 'once'));
+    expect(first.code).toBe(KeyValueCode.set);
+    expect(c.call(other, set('k', 'v', 'once'))).toEqual(first);
+    for (const mode of ['stale', 'follower', 'lease'] as const)
+      expect(textOf(c.call(other, { operation: { type: 'Get', key: 'k', mode } }))).toBe('v');
+
+    outdate();
+    const start = { type: 'StartTransaction', coordinatorKey: 'k', options: SESSION } as const;
+    const started = c.transact(other, { transaction: start });
+    const handle = { id: ('id' in started ? started.id : undefined)!, coordinatorKey: 'k' };
+    const operation = put('t', 'w');
+    c.transact(other, { transaction: { type: 'OperateInTransaction', handle, operationId: 'a', operation } });
+    outdate();
+    expect(c.transact(other, { transaction: { type: 'CommitTransaction', handle } }).code).toBe(
+      SessionCode.committed,
+    );
+    expect(textOf(c.call(other, get('t')))).toBe('w');
+  });
+});
+
+describe('a replica that moves', () => {
+  it('takes its data along, leaves only two records, and can come back, also over restarts', () => {
+    const options = { checksIdentity: true, separateValuesFrom: 64, snapshotEveryEntries: 2, keepEntries: 0 };
+    const c = placed(2, 1, options);
+    const [from = 0] = c.hosts(1);
+    const [to = 0] = c.others(1);
+    const large = 'x'.repeat(100);
+    for (const key of ['a', 'b', 'c', 'd', 'e', 'f']) c.call(to, set(key, large));
+    expect(c.keysOf(from, 1).filter((key) => key.startsWith('cold'))).not.toEqual([]);
+    const before = c.cluster.node(from).state.identity?.progress ?? 0;
+
+    expect(c.move(1, from, to).outcome).toBe('Done');
+    c.settle(1, 1);
+
+    const { state } = c.cluster.node(from);
+    expect(c.keysOf(from, 1)).toEqual(['group:hard', 'group:replica']);
+    expect([state.keyBytes, state.values?.heldBytes]).toEqual([0, 0]);
+    expect(state.identity?.progress).toBeGreaterThan(before);
+    expect(state.identity?.progress).toBe(restoredProgress(state));
+    expect(c.move(1, from, to).outcome).toBe('Unchanged');
+
+    c.cluster.restart(from);
+    expect(c.cluster.node(from).state.identity?.progress).toBe(state.identity?.progress);
+    c.until(() => c.cluster.node(from).state.identity?.phase === 'running' && c.leaderOf(0) !== undefined);
+    expect(c.hosts(1)).toEqual([to]);
+    c.move(1, to, from);
+    c.settle(1, 1);
+    expect(c.hosts(1)).toEqual([from]);
+    expect(textOf(c.call(to, get('a')))).toBe(large);
+  });
+
+  it('stays until its removal is committed, whatever the map or an old confirmation says', () => {
+    const c = placed(2, 1);
+    const [from = 0] = c.hosts(1);
+    const [to = 0] = c.others(1);
+    c.call(from, set('k', 'v'));
+    c.loses = ({ message }) => message.type === 'Group' && message.group === 1;
+
+    c.move(1, from, to);
+    c.pass(400);
+    const status = {
+      group: ONE,
+      term: term(1),
+      isLeader: true,
+      applied: logIndex(1),
+      removedAt: logIndex(1),
+    };
+    sentAfter(c, from, to, { type: 'RouteAnswer', replicas: [status] });
+
+    expect(textOf(c.call(to, get('k')))).toBe('v');
+    expect(c.report().partitions[0]).toMatchObject({
+      isMoving: true,
+      reason: `an operator has moved the replica of node ${from} to node ${to}`,
+      replicas: expect.arrayContaining([
+        { node: from, role: 'removing' },
+        { node: to, role: 'learner' },
+      ]),
+    });
+  });
+
+  it('and comes back empty keeps its term, votes for no shorter log, and deposes a leader that counts on the old one', () => {
+    const c = placed(2, 1);
+    const [first = 0] = c.hosts(1);
+    const [second = 0] = c.others(1);
+    c.call(first, set('k', 'v'));
+    const old = c.group(first, 1)!.raft;
+    c.move(1, first, second);
+    c.settle(1, 1);
+    c.loses = ({ message }) => message.type === 'Group' && message.group === 1;
+    c.move(1, second, first);
+    c.until(() => c.group(first, 1) !== undefined);
+    const { raft } = c.group(first, 1)!;
+    const isGranted = (lastIndex: number, lastTerm: number, inTerm: number) =>
+      sentAfter(c, first, 9, {
+        type: 'Group',
+        group: ONE,
+        message: {
+          type: 'VoteRequest',
+          term: term(inTerm),
+          lastIndex: logIndex(lastIndex),
+          lastTerm: term(lastTerm),
+          handedOver: true,
+        },
+      }).some((sent) => sent.type === 'Group' && sent.message.type === 'VoteAnswer' && sent.message.granted);
+
+    expect([raft.log.lastIndex, raft.config.voters]).toEqual([0, []]);
+    expect(raft.term).toBeGreaterThanOrEqual(old.term);
+    expect(isGranted(old.log.lastIndex - 1, old.term, 20)).toBe(false);
+    expect(isGranted(100, 19, 20)).toBe(true);
+
+    const heartbeat = { type: 'Heartbeat', term: term(20), commit: old.commit, round: 0 } as const;
+    sentAfter(c, first, 9, { type: 'Group', group: ONE, message: heartbeat });
+    expect(c.group(first, 1)?.raft).toMatchObject({ term: 21, commit: 0, leader: 0 });
+  });
+});
+
+describe('a partition that a split creates', () => {
+  it('runs on its replicas, is restored at a restart, and is purged after a merge', () => {
+    const c = placed(3, 2, { rangeRetireAfterMs: 0, rangeSplitSettleWindowMs: 0, rangeSplitLoadWindowMs: 1 });
+    c.ranges({ type: 'RegisterKeySpace', keySpace: 's' });
+    for (const key of ['s/a', 's/z']) c.call(1, set(key, key));
+
+    expect(c.ranges({ type: 'SplitRange', keySpace: 's', splitKey: 's/m' })).toMatchObject({
+      status: 'Succeeded',
+      partition: 2,
+    });
+    c.settle(2, 2);
+    const hosts = c.hosts(2);
+    for (const id of c.heard) c.cluster.restart(id);
+    expect(c.hosts(2)).toEqual(hosts);
+    c.until(() => c.leaderOf(0) !== undefined && c.leaderOf(2) !== undefined);
+    for (const id of c.heard) expect(textOf(c.call(id, get('s/z')))).toBe('s/z');
+    expect(c.admin({ type: 'ListMembers' }).report).toMatchObject({
+      groups: 3,
+      leaderless: [],
+      unsettled: [],
+    });
+
+    expect(c.ranges({ type: 'UnregisterKeySpace', keySpace: 's' }).status).toBe('Removed');
+    c.until(() => c.hosts(2).length === 0);
+    for (const id of c.heard) c.cluster.restart(id);
+    c.until(() => c.leaderOf(0) !== undefined);
+    for (const id of c.heard) expect(textOf(c.call(id, get('s/z')))).toBe('s/z');
+    expect(c.hosts(2)).toEqual([]);
+    for (const id of hosts) expect(c.keysOf(id, 2)).toEqual(['group:hard', 'group:replica']);
+  });
+});
+
+describe('the rebalancer', () => {
+  it('rebuilds the replica of a lost leader, which blocks no request', () => {
+    const c = placed(4, 3, { placementRebalancer: 1 });
+    const [other = 0] = c.others(1);
+    const lost = c.leaderOf(1) ?? 0;
+    c.call(other, set('k', 'v'));
+
+    c.silent.add(lost);
+    expect(textOf(c.call(other, get('k')))).toBe('v');
+    c.settle(1, 3);
+
+    const { nodes, partitions } = c.report();
+    expect(nodes.filter(({ liveness }) => liveness === 'lost').map(({ node }) => node)).toEqual([lost]);
+    expect(partitions[0]).toMatchObject({ keys: 1, reason: expect.stringContaining(`node ${lost}`) });
+    c.silent.clear();
+    c.until(() => c.group(lost, 1) === undefined);
+  });
+
+  it('gives a new node its share, and a leaving node hands its replicas over first', () => {
+    const c = placed(1, 1, { placementRebalancer: 1, partitions: 2 }, [2]);
+    const replicasOn = (node: number) => [1, 2].filter((group) => c.group(node, group) !== undefined).length;
+    c.call(1, set('k', 'v'));
+
+    c.changeMembers({ add: [{ node: nodeId(2), address: '', role: 'voter' }] });
+    c.until(() => replicasOn(1) === 1 && replicasOn(2) === 1);
+
+    c.loses = ({ message }) => message.type === 'Group' && message.group !== 0;
+    expect(c.changeMembers({ remove: [nodeId(1)] }, 2)).toMatchObject({
+      outcome: 'Refused',
+      refusal: 'Draining',
+    });
+    expect(c.report().nodes.map(({ isLeaving }) => isLeaving)).toEqual([true, false]);
+    c.loses = () => false;
+    c.until(() => replicasOn(1) === 0);
+    expect(c.changeMembers({ remove: [nodeId(1)] }, 2).outcome).toBe('Done');
+    expect(textOf(c.call(2, get('k')))).toBe('v');
+  });
+
+  it('names the new member id of a node that has lost its storage', () => {
+    const c = placed(3, 3, { checksIdentity: true });
+    c.call(1, set('k', 'v'));
+
+    c.cluster.restart(3, []);
+    c.until(() => c.record(1)?.replicas.includes(nodeId(3)) === false);
+    c.settle(1, 3);
+
+    expect(c.record(1)?.replicas.map(nodeOfMember)).toEqual([1, 2, 3]);
+    expect(c.group(3, 1)?.partition.keys.size).toBe(1);
+  });
+});
+
+describe('commands', () => {
+  it('report, plan and refuse without a map, and an override alone moves nothing', () => {
+    const c = new PlacedCluster(2);
+    c.call(1, set('k', 'v'));
+    const factor = (partition: number, replicationFactor: number) =>
+      c.admin({ type: 'SetReplicationFactor', partition: groupId(partition), replicationFactor }, 2);
+    expect(c.cluster.ids.map((id) => c.cluster.node(id).state.placement)).toEqual([undefined, undefined]);
+
+    expect(c.report(true)).toMatchObject({
+      mapVersion: 0,
+      planned: [],
+      partitions: [{ isPlaced: false, keys: 1 }],
+    });
+    expect(
+      [factor(0, 1), factor(1, 65), factor(1, -1), c.move(1, 1, 1), c.move(1, 1, 2)].map(
+        ({ refusal }) => refusal,
+      ),
+    ).toEqual(Array(5).fill('InvalidInput'));
+    expect([factor(2, 1).refusal, c.move(1, 1, 7).refusal]).toEqual(['UnknownGroup', 'UnknownNode']);
+
+    expect(factor(1, 1)).toMatchObject({ outcome: 'Done', generation: 1 });
+    expect(factor(1, 1)).toMatchObject({ outcome: 'Unchanged', generation: 1 });
+    c.pass(400);
+    expect(c.report(true)).toMatchObject({
+      planned: [{ partition: 1, kind: 'trim', to: 0 }],
+      partitions: [{ isPlaced: false }],
+    });
+    expect(c.hosts(1)).toEqual([1, 2]);
+  });
+});
