@@ -92,6 +92,7 @@ import {
 import { pageName } from '../../../core/partition/mvcc/archived-revisions.js';
 import type { Ownership } from '../../../core/partition/ranges/ownership.js';
 import type { MapHead, PartitionRecord, RangeDescriptor } from '../../../core/placement/map-records.js';
+import {
   placementCommand,
   placementMessage,
   placementReport,
