@@ -39,6 +39,7 @@ export const COMMANDS: Readonly<Record<string, () => Promise<Command>>> = {
   run: async () => (await import('./run.js')).runCommand(),
   shell: async () => (await import('./shell.js')).shellCommand(),
   sim: async () => (await import('./sim.js')).simCommand(),
+  'sim-scale': async () => (await import('./sim-scale.js')).simScaleCommand(),
   merge: async () => (await import('./merge.js')).mergeCommand(),
   replay: async () => (await import('./replay.js')).replayCommand(),
   view: async () => (await import('./view.js')).viewCommand(),
