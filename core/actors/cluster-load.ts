@@ -69,10 +69,9 @@ function livenessOf(turn: Turn, member: NodeId): Liveness {
   const { options, now, published } = turn;
   const survey = published.placement.state?.survey;
   if (survey === undefined || member === options.node) return 'alive';
-  const heardAt = survey.nodes.find(({ node }) => node === member)?.reportedAt;
-  const askedAt = survey.nodes.find(({ node }) => node === member)?.firstAskedAt ?? now.monotonic;
-  const silentMs = now.monotonic - (heardAt ?? askedAt);
-  if (heardAt !== undefined && silentMs <= silenceMs(options)) return 'alive';
+  const { reportedAt, firstAskedAt = now.monotonic } = survey.nodes.find(({ node }) => node === member) ?? {};
+  const silentMs = now.monotonic - (reportedAt ?? firstAskedAt);
+  if (reportedAt !== undefined && silentMs <= silenceMs(options)) return 'alive';
   return silentMs >= options.deadNodeAfterMs ? 'lost' : 'down';
 }
 

@@ -309,6 +309,8 @@ export function membersReport(
   membersOf: (group: GroupId) => Roster = () => roster,
 ): MembersReport {
   const led = newestReports(surveys);
+  // A node may still lead a partition that has left the map.
+  const known = new Set(groups);
   return {
     roster: rosterOfNodes(roster),
     members: roster.members
@@ -317,7 +319,7 @@ export function membersReport(
     groups: groups.length,
     leaderless: groups.filter((group) => !led.has(group)),
     unsettled: [...led]
-      .filter(([group, { report }]) => !isDone(report, membersOf(group)))
+      .filter(([group, { report }]) => known.has(group) && !isDone(report, membersOf(group)))
       .map(([group]) => group),
   };
 }

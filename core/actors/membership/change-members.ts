@@ -15,6 +15,7 @@ import type { AdminTask, MemberSurvey, MembershipActor } from './state.js';
 import { finish, keep, saveTask, taskNumbered } from './tasks.js';
 import { undoneChange } from './undoing.js';
 import { drainFor, withoutPlaced } from './draining.js';
+import { mapVersion } from '../../placement/partition-map.js';
 
 export function changeMembers(
   turn: Turn,
@@ -36,14 +37,15 @@ export function changeMembers(
     undone === undefined
       ? obstacleTo(roster, judged.roster, command, unplaced, turn.options.maxPromotionLag)
       : undefined;
+  const isPassing = obstacle?.type === 'Refused' && obstacle.refusal === 'ChangeInProgress';
+  const draining = obstacle === undefined || isPassing ? drainFor(turn, command, reports) : undefined;
+  // With a partition map, groups begin and change their leaders at any time. That is soon over.
+  const mayPass =
+    draining === undefined ? isPassing && mapVersion(partition) > 0 : draining.refusal === 'Draining';
+  const hasTime = task.deadline - turn.now.monotonic > turn.options.requestTimeoutMs / 2;
+  if (mayPass && hasTime) return keep(turn, own, task, { type: 'Seek' });
+  if (draining !== undefined) return finish(turn, own, task, draining);
   if (obstacle !== undefined) return conclude(turn, own, task, obstacle, roster);
-  const draining = drainFor(turn, command, reports);
-  if (draining !== undefined) {
-    const waits =
-      draining.refusal === 'Draining' &&
-      task.deadline - turn.now.monotonic > turn.options.requestTimeoutMs / 2;
-    return waits ? keep(turn, own, task, { type: 'Seek' }) : finish(turn, own, task, draining);
-  }
 
   if (!knowsNewestRoster(turn)) return keep(turn, own, task, { type: 'Seek' });
   saveTask(own, { ...task, stage: { type: 'Writing' }, wrote: true });

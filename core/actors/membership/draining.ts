@@ -7,16 +7,17 @@ import { sameNodes } from '../../placement/members.js';
 import { partitionsOn, wantedVoters } from '../cluster-load.js';
 import { isPlaced } from '../group-rosters.js';
 import { send, type Turn } from '../turn.js';
-import { rosterOf } from '../views.js';
+import { mapOf, rosterOf } from '../views.js';
 import { newestReports } from './admin-rules.js';
 import type { MemberSurvey } from './state.js';
 import { refusedAnswer } from './tasks.js';
+import { isRemoved } from '../../placement/partition-map.js';
 
 /** The reports on the groups that have a replica on every member. Only those change with the roster. */
 export function withoutPlaced(turn: Turn, reports: readonly MemberSurvey[]): readonly MemberSurvey[] {
   return reports.map((report) => ({
     ...report,
-    groups: report.groups.filter(({ group }) => !isPlaced(turn, group)),
+    groups: report.groups.filter(({ group }) => !isPlaced(turn, group) && !isRemoved(mapOf(turn), group)),
   }));
 }
 

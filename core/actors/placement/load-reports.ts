@@ -12,6 +12,7 @@ import { sendAtOnce } from '../outbox.js';
 import type { NodeLoad, PartitionLoad, Turn } from '../turn.js';
 import { forEachGroup, mapOf, rosterOf } from '../views.js';
 import { changeSurvey, NO_PLACEMENT, type PlacementActor, type Survey } from './state.js';
+import { silenceMs } from '../cluster-load.js';
 
 export function ownReport(turn: Turn, { state = NO_PLACEMENT }: PlacementActor): LoadReport {
   const partitions: LedPartition[] = [];
@@ -84,8 +85,12 @@ function measureRate(
   return { writesPerSecond: Math.floor((writesPerSecond + rate) / 2), sample: { at, commit } };
 }
 
-/** Whether every node has reported since that time, or has had the time to. */
+/** Whether every node has reported since that time, or has had the time to. Nobody waits for a node that is known to be down. */
 export function hasReportsSince({ options, now }: Turn, { nodes }: Survey, since: MonotonicMs): boolean {
-  const patienceMs = Math.min(options.electionTimeoutMs, options.requestTimeoutMs >>> 2);
-  return now.monotonic - since >= patienceMs || nodes.every(({ reportedAt = -1 }) => reportedAt >= since);
+  if (now.monotonic - since >= Math.min(options.electionTimeoutMs, options.requestTimeoutMs >>> 2))
+    return true;
+  return nodes.every(
+    ({ reportedAt, firstAskedAt }) =>
+      (reportedAt ?? -1) >= since || since - (reportedAt ?? firstAskedAt) > silenceMs(options),
+  );
 }

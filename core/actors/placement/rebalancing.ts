@@ -6,20 +6,24 @@ import { memberOf, rosterVoters } from '../../messages/roster.js';
 import type { PartitionRecord } from '../../placement/map-records.js';
 import { currentMembers, sameNodes } from '../../placement/members.js';
 import {
-  DEFAULT_PLANNER_LIMITS,
+  plannerLimitsFor,
   type Plan,
   type PlannerCluster,
   type PlannerLimits,
+  type PlannerNode,
   type PlannerPartition,
 } from '../../placement/planner-types.js';
 import { placePartitions, planPlacement } from '../../placement/planner.js';
 import { balancesLeaders, loadOf, plannerCluster, recordOf } from '../cluster-load.js';
 import type { Turn } from '../turn.js';
 import { rosterOf } from '../views.js';
+import { isPlaced } from '../group-rosters.js';
 
-/** What may be planned. Without the rebalancer, replicas move only off nodes that leave or have left. */
+/** What may be planned. */
 export interface Switches {
+  /** Without it, replicas move only off nodes that leave or have left. With it, placed partitions also get leaders in even numbers. */
   readonly replicas: boolean;
+  /** Load counts too, and the leaders of all partitions may move. */
   readonly leaders: boolean;
 }
 
@@ -27,35 +31,41 @@ export function switchesOf({ options }: Turn): Switches {
   return { replicas: options.placementRebalancer === 1, leaders: balancesLeaders(options) };
 }
 
-export function plan(turn: Turn, cluster: PlannerCluster, { replicas, leaders }: Switches): Plan {
-  const { maxReplicaMoves, placementIntervalMs } = turn.options;
-  const { atOnce, leaderMovesPerPass } = DEFAULT_PLANNER_LIMITS;
-  const limits: PlannerLimits = {
-    ...DEFAULT_PLANNER_LIMITS,
-    atOnce: replicas ? atOnce : { ...atOnce, balance: 0 },
-    movesPerPass: maxReplicaMoves,
-    leaderMovesPerPass: leaders && placementIntervalMs > 0 ? leaderMovesPerPass : 0,
-  };
-  const follows = ({ id, replicationFactor }: PlannerPartition): boolean =>
-    recordOf(turn, id).replicas.length === 0 && (replicationFactor === 0 || !replicas);
-  const staying = cluster.nodes.filter(({ isLeaving }) => !isLeaving).map(({ node }) => node);
-  const partitions = cluster.partitions.map((partition): PlannerPartition => {
-    // Its replicas change with the roster, so the planner may only choose its leader.
-    if (follows(partition)) return { ...partition, replicas: staying, replicationFactor: 0, move: undefined };
-    if (replicas) return partition;
-    const count = partition.replicas.length;
-    return { ...partition, replicationFactor: count };
+export function plan(turn: Turn, cluster: PlannerCluster, switches: Switches): Plan {
+  const { replicas, leaders } = switches;
+  const nodes = cluster.nodes.map((node): PlannerNode =>
+    !replicas && node.liveness === 'lost' ? { ...node, liveness: 'down' } : node,
+  );
+  const staying = nodes.filter((one) => !one.isLeaving && one.liveness !== 'lost').map(({ node }) => node);
+  // Their replicas change with the roster, so the planner may at most choose their leaders.
+  const following = new Set<GroupId>();
+  const partitions = cluster.partitions.map((given): PlannerPartition => {
+    const partition = leaders ? given : { ...given, load: 0 };
+    if (isPlaced(turn, given.id) || (replicas && given.replicationFactor > 0))
+      return replicas ? partition : { ...partition, replicationFactor: given.replicas.length };
+    following.add(given.id);
+    const isCoolingDown = given.isCoolingDown === true || !leaders;
+    return { ...partition, replicas: staying, replicationFactor: 0, move: undefined, isCoolingDown };
   });
-  const nodes = replicas
-    ? cluster.nodes
-    : cluster.nodes.map((node) => (node.liveness === 'lost' ? { ...node, liveness: 'down' as const } : node));
-  const planned = planPlacement({ nodes, partitions }, limits);
-  const fixed = new Set(cluster.partitions.filter(follows).map(({ id }) => id));
-  const isFree = ({ partition }: { readonly partition: GroupId }): boolean => !fixed.has(partition);
+  const { replicaMoves, leaderMoves, blocked } = planPlacement(
+    { nodes, partitions },
+    limitsOf(turn, switches),
+  );
+  const isFree = ({ partition }: { readonly partition: GroupId }): boolean => !following.has(partition);
   return {
-    ...planned,
-    replicaMoves: planned.replicaMoves.filter(isFree),
-    blocked: planned.blocked.filter(isFree),
+    replicaMoves: replicaMoves.filter(isFree),
+    leaderMoves: leaders ? leaderMoves : leaderMoves.filter(isFree),
+    blocked: blocked.filter(isFree),
+  };
+}
+
+function limitsOf({ options }: Turn, { replicas, leaders }: Switches): PlannerLimits {
+  const limits = plannerLimitsFor(options.maxReplicaMoves);
+  const { atOnce, leaderMovesPerPass } = limits;
+  return {
+    ...limits,
+    atOnce: replicas ? atOnce : { ...atOnce, balance: 0 },
+    leaderMovesPerPass: (replicas || leaders) && options.placementIntervalMs > 0 ? leaderMovesPerPass : 0,
   };
 }
 

@@ -1,13 +1,19 @@
 import { describe, expect, it } from 'vitest';
+import { present } from '../../../core/machine/assert.js';
 import { groupId, logIndex, nodeId, term } from '../../../core/machine/units.js';
 import { nodeOfMember } from '../../../core/messages/member-id.js';
 import type { NodeMessage } from '../../../core/messages/node-message.js';
 import { restoredProgress } from '../../../core/node/restore.js';
 import { KeyValueCode } from '../../../core/operations/command.js';
 import { SessionCode } from '../../../core/transactions/calls.js';
-import { OPTIONS as SESSION, put } from './driver.js';
+import { keyIn, OPTIONS as SESSION, put } from './driver.js';
 import { PlacedCluster } from './placed-cluster.js';
-import { effectsOf, get, set, textOf } from './support.js';
+import { effectsOf, get, groupOf, set, startReadyNode, textOf } from './support.js';
+import { mapOfNode } from '../../../core/node/status.js';
+import { HoldCode } from '../../../core/operations/hold-command.js';
+import { backupLearnerWrite } from '../../../core/placement/backup-learners.js';
+import { changeOf } from '../../../core/placement/partition-map.js';
+import { estimateBytes } from '../../../core/partition/size-estimate.js';
 
 const ONE = groupId(1);
 
@@ -49,7 +55,10 @@ describe('a node without a replica', () => {
     outdate();
     const start = { type: 'StartTransaction', coordinatorKey: 'k', options: SESSION } as const;
     const started = c.transact(other, { transaction: start });
-    const handle = { id: ('id' in started ? started.id : undefined)!, coordinatorKey: 'k' };
+    const handle = {
+      id: present('id' in started ? started.id : undefined, () => 'no id'),
+      coordinatorKey: 'k',
+    };
     const operation = put('t', 'w');
     c.transact(other, { transaction: { type: 'OperateInTransaction', handle, operationId: 'a', operation } });
     outdate();
@@ -120,18 +129,18 @@ describe('a replica that moves', () => {
     });
   });
 
-  it('and comes back empty keeps its term, votes for no shorter log, and deposes a leader that counts on the old one', () => {
+  it('and comes back empty keeps its term, votes for no shorter log, does not campaign, and deposes a leader that counts on the old one', () => {
     const c = placed(2, 1);
     const [first = 0] = c.hosts(1);
     const [second = 0] = c.others(1);
     c.call(first, set('k', 'v'));
-    const old = c.group(first, 1)!.raft;
+    const old = groupOf(c.cluster.node(first).state, 1).raft;
     c.move(1, first, second);
     c.settle(1, 1);
     c.loses = ({ message }) => message.type === 'Group' && message.group === 1;
     c.move(1, second, first);
     c.until(() => c.group(first, 1) !== undefined);
-    const { raft } = c.group(first, 1)!;
+    const { raft } = groupOf(c.cluster.node(first).state, 1);
     const isGranted = (lastIndex: number, lastTerm: number, inTerm: number) =>
       sentAfter(c, first, 9, {
         type: 'Group',
@@ -149,6 +158,20 @@ describe('a replica that moves', () => {
     expect(raft.term).toBeGreaterThanOrEqual(old.term);
     expect(isGranted(old.log.lastIndex - 1, old.term, 20)).toBe(false);
     expect(isGranted(100, 19, 20)).toBe(true);
+
+    // It passes through the old configuration, in which it is the only voter, while it catches up.
+    const config = { voters: [nodeId(first)], outgoing: [], learners: [], learnersNext: [] };
+    const entries = [{ term: term(1), payload: new Uint8Array(0), config }];
+    const start = { previousIndex: logIndex(0), previousTerm: term(0), commit: logIndex(0) };
+    sentAfter(c, first, 9, {
+      type: 'Group',
+      group: ONE,
+      message: { type: 'Append', term: term(20), entries, ...start },
+    });
+    c.cluster.network = [];
+    c.silent.add(first);
+    c.pass(400);
+    expect(c.group(first, 1)?.raft).toMatchObject({ term: 20, role: 'follower', config });
 
     const heartbeat = { type: 'Heartbeat', term: term(20), commit: old.commit, round: 0 } as const;
     sentAfter(c, first, 9, { type: 'Group', group: ONE, message: heartbeat });
@@ -188,7 +211,87 @@ describe('a partition that a split creates', () => {
   });
 });
 
+describe('a founder', () => {
+  it('that was removed and added again with an empty folder does not found the partition anew', () => {
+    const c = placed(2, 1, { checksIdentity: true });
+    c.ranges({ type: 'RegisterKeySpace', keySpace: 's' });
+    for (const key of ['s/a', 's/z']) c.call(1, set(key, key));
+    c.ranges({ type: 'SplitRange', keySpace: 's', splitKey: 's/m' });
+    const [founder = nodeId(0)] = c.record(2)?.founders ?? [];
+    const stays = 3 - founder;
+    expect(c.changeMembers({ remove: [founder] }, stays).outcome).toBe('Done');
+    c.until(() => c.leaderOf(0) === stays && c.group(stays, 0)?.raft.config.voters.length === 1);
+
+    c.cluster.restart(founder, []);
+    c.changeMembers({ add: [{ node: founder, address: '', role: 'voter' }] }, stays);
+    c.until(() => (c.group(founder, 0)?.raft.config.voters.length ?? 0) === 2 && c.hosts(1).length === 1);
+    c.pass(400);
+
+    expect(c.keysOf(founder, 2)).toEqual([]);
+    expect(textOf(c.call(founder, get('s/z')))).toBe('s/z');
+  });
+});
+
+describe('a node that takes a backup', () => {
+  it('learns every partition while its lease lasts', () => {
+    const c = placed(2, 1);
+    const [other = 0] = c.others(1);
+    c.call(other, set('k', 'v'));
+
+    c.call(other, { operation: backupLearnerWrite(nodeId(other), 60_000), isInternal: true });
+    c.until(() => c.group(other, 1)?.partition.keys.size === 1);
+    expect(c.group(other, 1)?.raft.config.learners).toEqual([other]);
+
+    c.call(other, { operation: backupLearnerWrite(nodeId(other)), isInternal: true });
+    c.settle(1, 1);
+  });
+});
+
+describe('the floor of a hold', () => {
+  it('reaches partitions on other nodes, and those that are created later', () => {
+    const c = placed(2, 1);
+    c.call(1, set('k', 'v'));
+    const timestamp = groupOf(c.cluster.node(c.leaderOf(1) ?? 0).state, 1).partition.lastModified;
+    const acquired = c.call(1, {
+      operation: { type: 'AcquireHold', holder: 'h', timestamp, leaseMs: 60_000 },
+    });
+    expect(acquired.code).toBe(HoldCode.set);
+
+    const meta = c.leaderOf(0) ?? 0;
+    const { options, state } = c.cluster.node(meta);
+    const far = [nodeId(3 - meta)];
+    const record = {
+      ...present(c.record(1), () => 'no record'),
+      id: groupId(2),
+      founders: far,
+      replicas: far,
+    };
+
+    // A move would bring the floor along, so the partition is created without one.
+    const operation = changeOf(mapOfNode(options, state), {
+      head: { nextPartition: 3 },
+      partitions: [record],
+    });
+    c.call(meta, { operation, isInternal: true });
+    c.until(() => c.group(3 - meta, 2)?.partition.retention !== undefined);
+
+    expect(c.group(3 - meta, 2)?.partition.retention).toMatchObject({ type: 'Floor', timestamp });
+  });
+});
+
 describe('the rebalancer', () => {
+  it('gives one of two busy partitions another leader', () => {
+    const c = new PlacedCluster(2, { partitions: 4, leaderBalancer: 1, placementSettleMs: 0 });
+    c.until(() => [1, 2, 3, 4].every((group) => c.leaderOf(group) === (group % 2) + 1));
+
+    c.until(() => {
+      for (const group of [1, 3]) c.call(2, set(keyIn(group), 'v'));
+      return c.leaderOf(1) === 1 || c.leaderOf(3) === 1;
+    });
+
+    expect((c.record(1) ?? c.record(3))?.reason).toMatch(/load|operations/);
+  });
+
   it('rebuilds the replica of a lost leader, which blocks no request', () => {
     const c = placed(4, 3, { placementRebalancer: 1 });
     const [other = 0] = c.others(1);
@@ -236,6 +339,25 @@ describe('the rebalancer', () => {
 
     expect(c.record(1)?.replicas.map(nodeOfMember)).toEqual([1, 2, 3]);
     expect(c.group(3, 1)?.partition.keys.size).toBe(1);
+  });
+});
+
+describe('the size of a partition', () => {
+  it('is estimated from some of its leaves, with the values that are kept apart', () => {
+    const node = startReadyNode({ separateValuesFrom: 600 });
+    const sizeNow = () => estimateBytes(groupOf(node.state, 1).partition);
+    expect(sizeNow()).toBe(0);
+
+    node.turn(
+      ...Array.from({ length: 300 }, (_, i) => ({
+        type: 'RequestReceived' as const,
+        token: i,
+        request: set(`k${i}`, 'x'.repeat(i % 2 === 0 ? 500 : 1_500)),
+      })),
+    );
+    node.complete();
+
+    expect(Math.abs(sizeNow() - 300_000)).toBeLessThan(30_000);
   });
 });
 
