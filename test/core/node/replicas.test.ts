@@ -249,7 +249,8 @@ describe('a node that takes a backup', () => {
 
 describe('the floor of a hold', () => {
   it('reaches partitions on other nodes, and those that are created later', () => {
-    const c = placed(2, 1);
+    // A new leader of group 0 would send the floor anyway.
+    const c = placed(2, 1, { placementIntervalMs: 0 });
     c.call(1, set('k', 'v'));
     const timestamp = groupOf(c.cluster.node(c.leaderOf(1) ?? 0).state, 1).partition.lastModified;
     const acquired = c.call(1, {
