@@ -21,5 +21,7 @@ export function takeRangeBackups(storm: KeyValueScenario): KeyValueScenario {
   });
   const all: OperatorCommand[] = [...commands, { type: 'RegisterKeySpace', atMs: 700, keySpace }, ...splits];
   const ranges = { commands: all.sort((a, b) => a.atMs - b.atMs), strikes };
-  return { ...scenario, settings: { ...scenario.settings, ranges, backups: true } };
+  // Only the sweep ends the lease of a backup whose node has crashed.
+  const node = { ...scenario.settings.node, expirySweepMs: scenario.settings.node.expirySweepMs || 1_000 };
+  return { ...scenario, settings: { ...scenario.settings, node, ranges, backups: true } };
 }
