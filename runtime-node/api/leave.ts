@@ -60,8 +60,7 @@ export async function leave(backend: ClusterBackend): Promise<Left> {
   const deadline = performance.now() + drainTimeoutMs;
   let answer = await askAdmin(backend, change);
   const isDrain = answer.refusal === 'Draining';
-  // An election in partition 0 does not end a drain.
-  while (isDrain && (answer.refusal === 'Draining' || isInDoubt(answer)) && performance.now() < deadline) {
+  while (isDrain && mayContinue(answer) && performance.now() < deadline) {
     await sleep(DRAIN_PAUSE_MS);
     answer = await askAdmin(backend, change);
   }
@@ -89,8 +88,14 @@ export async function leave(backend: ClusterBackend): Promise<Left> {
   }
 }
 
-function isInDoubt({ outcome }: AdminAnswer): boolean {
-  return outcome === 'Unavailable' || outcome === 'Unknown';
+/** An election in partition 0 does not end a drain, and neither do its own last moves. */
+function mayContinue({ outcome, refusal }: AdminAnswer): boolean {
+  return (
+    outcome === 'Unavailable' ||
+    outcome === 'Unknown' ||
+    refusal === 'Draining' ||
+    refusal === 'ChangeInProgress'
+  );
 }
 
 function leaveAnswer(outcome: LeaveOutcome, membershipVersion: number, reason: string): Left {

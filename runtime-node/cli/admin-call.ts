@@ -2,7 +2,7 @@
 
 import type { Command } from 'commander';
 
-import { createClient, type WavetankClient } from '../client/index.js';
+import { createClient, type CallOptions, type WavetankClient } from '../client/index.js';
 import { plainText } from '../ranges/words.js';
 import { adminKeyOption, type AdminKeyFlags } from './admin-key-flag.js';
 import { ExitCode } from './exit-codes.js';
@@ -42,7 +42,7 @@ export function addSubcommands(parent: Command, commands: readonly Command[]): C
 
 export function runAdmin(
   command: Command,
-  call: (client: WavetankClient) => Promise<Telling>,
+  call: (client: WavetankClient, options: CallOptions) => Promise<Telling>,
 ): Promise<void> {
   // The parent has options of the same names, and commander gives it those that follow the subcommand.
   const flags = command.optsWithGlobals<ServiceFlags & AdminKeyFlags>();
@@ -59,7 +59,9 @@ export function runAdmin(
       return await use(client);
     },
   };
-  return runService(seat, flags, call);
+  // Without --timeout, a call that moves keys is given longer than others.
+  const isGiven = command.getOptionValueSourceWithGlobals('timeout') !== 'default';
+  return runService(seat, flags, (client) => call(client, isGiven ? { timeoutMs } : {}));
 }
 
 export interface Verdict {
@@ -76,7 +78,7 @@ export function tellingOf(answer: Verdict, text: string): Telling {
   const json = { outcome: status, ...answer };
   if (success) return { text, json, exitCode: ExitCode.ok, isResult: true };
   const failed = (exitCode: number, what: string): Telling => ({
-    text: `${what} (${status}): ${plainText(answer.reason ?? '')}`,
+    text: `${what}${status === 'Refused' ? '' : ` (${status})`}: ${plainText(answer.reason ?? '')}`,
     json,
     exitCode,
     isResult: false,

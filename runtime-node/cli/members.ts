@@ -244,8 +244,10 @@ async function changeAfterDrain(
   const deadline = performance.now() + waitTimeoutMs;
   for (let told = ''; ;) {
     const result = await changeMembers(ask, wanted);
-    if (result.type !== 'Answered' || result.answer.refusal !== 'Draining') return result;
-    const { reason } = result.answer;
+    if (result.type !== 'Answered') return result;
+    const { refusal, reason } = result.answer;
+    // The last moves of the drain may still be under way when it has ended.
+    if (refusal !== 'Draining' && (refusal !== 'ChangeInProgress' || told === '')) return result;
     if (performance.now() >= deadline)
       return { type: 'Unknown', reason: `${reason}. Run the command again to finish the removal` };
     if (reason !== told && process.stderr.isTTY) process.stderr.write(`${pc.dim(reason)}\n`);

@@ -2,7 +2,12 @@
 
 import { Command } from 'commander';
 
-import { isWavetankError, type PlacementReport, type WavetankClient } from '../client/index.js';
+import {
+  isWavetankError,
+  type CallOptions,
+  type PlacementReport,
+  type WavetankClient,
+} from '../client/index.js';
 import { measuredTable, plannedRangeMoves, planTable, rangeTable } from '../ranges/tables.js';
 import { keyText } from '../ranges/words.js';
 import { addSubcommands, EXIT_CODES, runAdmin, tellingOf, withAdminOptions } from './admin-call.js';
@@ -15,7 +20,7 @@ const REPORT_TIMEOUT_MS = 3_000;
 
 export function rangesCommand(): Command {
   const command = withAdminOptions(new Command('ranges').description('show the key ranges, or change them'))
-    .option('--key-space <name>', 'show only this one', '')
+    .option('--key-space <name>', 'show only this one')
     .option('--dry-run', 'measure each range, and show the splits and merges that this calls for')
     .addHelpText(
       'after',
@@ -29,13 +34,16 @@ Examples:
   wavetank ranges split users users/5
   wavetank ranges --key-space users`,
     )
-    .action(({ keySpace, dryRun }: { readonly keySpace: string; readonly dryRun?: boolean }, self: Command) =>
-      runAdmin(self, (client) => (dryRun === true ? plan : list)(client, keySpace)),
+    .action(
+      ({ keySpace = '', dryRun }: { readonly keySpace?: string; readonly dryRun?: boolean }, self: Command) =>
+        runAdmin(self, (client, options) =>
+          dryRun === true ? plan(client, keySpace) : list(client, keySpace, options),
+        ),
     );
   return addSubcommands(command, [registerCommand(), unregisterCommand(), splitCommand(), mergeCommand()]);
 }
 
-async function list(client: WavetankClient, keySpace: string): Promise<Telling> {
+async function list(client: WavetankClient, keySpace: string, options: CallOptions): Promise<Telling> {
   const { keySpaces } = await client.getRanges(keySpace);
   const ranges = keySpaces.flatMap((space) =>
     space.descriptors.map((range) => ({ keySpace: space.keySpace, ...range })),
@@ -49,7 +57,9 @@ async function list(client: WavetankClient, keySpace: string): Promise<Telling> 
   }
   const used = new Set(ranges.map(({ partitionId }) => partitionId));
   const partitions =
-    (await reportIfAny(client))?.partitions.filter(({ partitionId }) => used.has(partitionId)) ?? [];
+    (await reportIfAny(client, options.timeoutMs))?.partitions.filter(({ partitionId }) =>
+      used.has(partitionId),
+    ) ?? [];
   return done(tables(rangeTable({ ranges, partitions })).trimEnd(), 'got', { keySpaces, partitions });
 }
 
@@ -65,8 +75,11 @@ async function plan(client: WavetankClient, keySpace: string): Promise<Telling> 
 }
 
 /** The report needs a leader of partition 0 and a permission, and the ranges need neither. */
-export function reportIfAny(client: WavetankClient): Promise<PlacementReport | undefined> {
-  return client.getPlacementReport({ timeoutMs: REPORT_TIMEOUT_MS }).catch((error: unknown) => {
+export function reportIfAny(
+  client: WavetankClient,
+  timeoutMs: number = REPORT_TIMEOUT_MS,
+): Promise<PlacementReport | undefined> {
+  return client.getPlacementReport({ timeoutMs }).catch((error: unknown) => {
     if (isWavetankError(error)) return undefined;
     throw error;
   });
@@ -90,8 +103,11 @@ function unregisterCommand(): Command {
     .description('place a key space by its hash again; its keys move back to one partition')
     .argument('<key-space>', KEY_SPACE)
     .action((keySpace: string, _flags: unknown, self: Command) =>
-      runAdmin(self, async (client) =>
-        tellingOf(await client.removeKeyRange(keySpace), `${keyText(keySpace)} is placed by its hash`),
+      runAdmin(self, async (client, options) =>
+        tellingOf(
+          await client.removeKeyRange(keySpace, options),
+          `${keyText(keySpace)} is placed by its hash`,
+        ),
       ),
     );
 }
@@ -102,8 +118,8 @@ function splitCommand(): Command {
     .argument('<key-space>', KEY_SPACE)
     .argument('<key>', 'the first key of the upper part, with its key space: users/5')
     .action((keySpace: string, key: string, _flags: unknown, self: Command) =>
-      runAdmin(self, async (client) => {
-        const answer = await client.splitRange(keySpace, key);
+      runAdmin(self, async (client, options) => {
+        const answer = await client.splitRange(keySpace, key, options);
         return tellingOf(
           answer,
           `split at ${keyText(key)}: the upper part is in partition ${answer.newPartitionId}`,
@@ -116,8 +132,8 @@ function mergeCommand(): Command {
   return new Command('merge')
     .description('join one pair of small, quiet neighbours in each key space')
     .action((_flags: unknown, self: Command) =>
-      runAdmin(self, async (client) => {
-        const answer = await client.mergeRanges();
+      runAdmin(self, async (client, options) => {
+        const answer = await client.mergeRanges(options);
         const { merges } = answer;
         const nothing = 'nothing to merge: no two neighbours are both small (rangeMergeMinSize) and quiet';
         return tellingOf(

@@ -48,22 +48,25 @@ Examples:
 async function status({ endpoints, timeout, json, ...flags }: StatusFlags): Promise<void> {
   const reports = await askStatus(endpoints, timeout, tlsOf(flags));
   const partitions = viewPartitions(reports);
-  const placement = await placementOf(reports, flags);
+  const placement = await placementOf(reports, timeout, flags);
   const more =
     placement === undefined
       ? ''
-      : `\n${tables(partitionTable(placement), rangeTable(placement), moveTable(placement))}`;
+      : `\n${tables(partitionTable(placement), rangeTable({ ...placement, partitions: [] }), moveTable(placement))}`;
   process.stdout.write(
     json === true
       ? `${JSON.stringify({ ...describe(reports, partitions), placement })}\n`
       : render(reports, partitions) + more,
   );
-  process.exitCode = exitCodeOf(reports, partitions);
+  // The nodes that were asked may have no replica of a partition.
+  const isLeaderless = placement?.partitions.some(({ leader }) => leader === null) === true;
+  process.exitCode = isLeaderless ? ExitCode.no : exitCodeOf(reports, partitions);
 }
 
 /** Only of a cluster with range spaces or placed replicas. */
 async function placementOf(
   reports: readonly NodeReport[],
+  timeoutMs: number,
   flags: TlsFlags,
 ): Promise<PlacementReport | undefined> {
   const endpoints = reports.flatMap((one) =>
@@ -71,7 +74,7 @@ async function placementOf(
   );
   if (endpoints.length === 0) return undefined;
   await using client = createClient({ endpoints, tls: tlsOf(flags) });
-  return await reportIfAny(client);
+  return await reportIfAny(client, timeoutMs);
 }
 
 function exitCodeOf(reports: readonly NodeReport[], partitions: readonly PartitionView[]): number {

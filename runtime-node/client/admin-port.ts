@@ -19,7 +19,13 @@ export interface AdminCall {
   readonly kind: 'read' | 'change' | 'move';
 }
 
+export interface AdminLimits extends AdminOptions {
+  readonly timeoutMs: number;
+  /** Once a node has a `move`, its answer is awaited at least for so long. */
+  readonly moveTimeoutMs: number;
+}
+
 export interface AdminPort {
   /** The body of the answer, also that of a refusal. @throws WavetankError when there is none. */
-  call(call: AdminCall, options: AdminOptions & { readonly timeoutMs: number }): Promise<Fields>;
+  call(call: AdminCall, limits: AdminLimits): Promise<Fields>;
 }

@@ -18,8 +18,6 @@ export interface HttpAdminOptions {
 const PAUSE_MS = 100;
 /** A node that is silent for so long may be gone, and the next one is asked. */
 const ATTEMPT_TIMEOUT_MS = 4_000;
-/** The least wait for the answer to a split or a merge, which copies keys first. */
-const MOVE_TIMEOUT_MS = 120_000;
 
 const REFUSALS: Readonly<Record<string, WavetankErrorCode>> = {
   BadRequest: 'invalidInput',
@@ -52,7 +50,7 @@ export function createHttpAdminPort({
   }
 
   return {
-    async call(call, { timeoutMs, signal, nodeUrl }) {
+    async call(call, { timeoutMs, moveTimeoutMs, signal, nodeUrl }) {
       const { operation, kind } = call;
       const deadline = performance.now() + timeoutMs;
       const troubles = new Map<string, string>();
@@ -69,16 +67,17 @@ export function createHttpAdminPort({
 
       for (;;) {
         const round = nodeUrl === undefined ? [...endpoints] : [nodeUrl];
+        let hopeless = 0;
         for (const [place, endpoint] of round.entries()) {
           checkEnd();
           const leftMs = deadline - performance.now();
-          if (leftMs <= 0 && last !== undefined) return last;
+          if (leftMs <= 0 && last !== undefined && !isOutcomeUnknown) return last;
           if (leftMs <= 0)
             throw failure('unavailable', `gave up after ${timeoutMs} ms (${tellTroubles(troubles)})`);
           attempts += 1;
           const got = await exchange({
             ...requestOf(call, endpoint),
-            timeoutMs: patienceOf(kind, leftMs, round.length),
+            timeoutMs: kind === 'move' ? Math.max(leftMs, moveTimeoutMs) : patienceOf(leftMs, round.length),
             ...signalOf(signal),
           });
           if (got.type !== 'Answered') {
@@ -87,6 +86,7 @@ export function createHttpAdminPort({
             if (kind === 'move' && isOutcomeUnknown)
               throw failure('unavailable', `${endpoint}: ${got.reason}`);
             troubles.set(endpoint, got.reason);
+            if (got.type === 'Unreachable' && got.isHopeless === true) hopeless += 1;
             continue;
           }
           const answer = parseObject(got.body);
@@ -102,14 +102,14 @@ export function createHttpAdminPort({
           const leader = leaderIn(answer, endpoint);
           if (leader !== undefined && !round.includes(leader)) round.splice(place + 1, 0, leader);
         }
+        if (hopeless === round.length) throw failure('unavailable', tellTroubles(troubles));
         await sleepUnlessAborted(Math.min(PAUSE_MS, deadline - performance.now()), signal);
       }
     },
   };
 }
 
-function patienceOf(kind: AdminCall['kind'], leftMs: number, nodes: number): number {
-  if (kind === 'move') return Math.max(leftMs, MOVE_TIMEOUT_MS);
+function patienceOf(leftMs: number, nodes: number): number {
   return nodes === 1 ? leftMs : Math.min(leftMs, ATTEMPT_TIMEOUT_MS);
 }
 

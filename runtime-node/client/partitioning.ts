@@ -24,7 +24,8 @@ export interface ReplicaMove {
 
 /**
  * A refusal is an answer with `success: false`, a `status` and a `reason`. Calls throw a `WavetankError` when no node answers, and when
- * the credentials do not allow them. The client finds the leader of partition 0 for those that need it.
+ * the credentials do not allow them. The client finds the leader of partition 0 for those that need it. Calls that move keys
+ * wait up to a minute for the node that took them, unless they have a `timeoutMs` of their own.
  *
  * @example
  * ```ts
@@ -39,13 +40,13 @@ export interface ReplicaMove {
 export interface Partitioning {
   /** From now on the keys of this space are placed by ranges. No key moves. */
   registerKeyRange(keySpace: string, options?: AdminOptions): Promise<RegisterAnswer>;
-  /** The space is placed by its hash again. Its keys are kept. */
+  /** The space is placed by its hash again. Its keys move back to one partition first. */
   removeKeyRange(keySpace: string, options?: AdminOptions): Promise<UnregisterAnswer>;
   /** The ranges of one space or of all, as the asked node has them. */
   getRanges(keySpace?: string, options?: AdminOptions): Promise<RangeMap>;
-  /** Moves the keys of one range, from `splitKey` on, to a new partition. Once a node has the call, it is waited for up to two minutes. */
+  /** Moves the keys of one range, from `splitKey` on, to a new partition. */
   splitRange(keySpace: string, splitKey: string, options?: AdminOptions): Promise<SplitAnswer>;
-  /** Joins at most one pair of small, quiet neighbours in each space. It is waited for like a split. */
+  /** Joins at most one pair of small, quiet neighbours in each space. */
   mergeRanges(options?: AdminOptions): Promise<MergeAnswer>;
   /** A dry run: the keys and writes of each range, and the splits and merges that they call for. */
   planRanges(options?: AdminOptions): Promise<RangePlan>;
@@ -63,10 +64,19 @@ export interface Partitioning {
   moveReplica(move: ReplicaMove, options?: AdminOptions): Promise<ChangeAnswer>;
 }
 
+/** Longer than a node waits by default (`rangeCommandTimeoutMs`), so that it is the one to say what is wrong. */
+const MOVE_TIMEOUT_MS = 60_000;
+
 export function createPartitioning({ admin }: ClientPort, timeoutMs: number): Partitioning {
   async function call<Answer>(asked: AdminCall, options: AdminOptions | undefined): Promise<Answer> {
     if (admin === undefined) throw new TypeError(`${asked.operation} cannot be called through this port`);
-    return (await admin.call(asked, { timeoutMs, ...options })) as Answer;
+    const own = options?.timeoutMs;
+    const limits = {
+      ...options,
+      timeoutMs: own ?? timeoutMs,
+      moveTimeoutMs: own === undefined ? MOVE_TIMEOUT_MS : 0,
+    };
+    return (await admin.call(asked, limits)) as Answer;
   }
   const ofSpace = (name: string, path: string, keySpace: string): Omit<AdminCall, 'kind'> => ({
     operation: `${name} ${keySpace}`.trimEnd(),
@@ -78,7 +88,7 @@ export function createPartitioning({ admin }: ClientPort, timeoutMs: number): Pa
     registerKeyRange: (keySpace, options) =>
       call({ ...ofSpace('RegisterKeyRange', '/v1/ranges/register', keySpace), kind: 'change' }, options),
     removeKeyRange: (keySpace, options) =>
-      call({ ...ofSpace('RemoveKeyRange', '/v1/ranges/unregister', keySpace), kind: 'change' }, options),
+      call({ ...ofSpace('RemoveKeyRange', '/v1/ranges/unregister', keySpace), kind: 'move' }, options),
     getRanges: (keySpace = '', options) =>
       call({ ...ofSpace('GetRanges', '/v1/ranges', keySpace), kind: 'read' }, options),
     splitRange: (keySpace, splitKey, options) =>

@@ -2,6 +2,7 @@
 
 import {
   clockStatusOf,
+  isHostedBy,
   NO_NODE,
   radixForEach,
   type GroupState,
@@ -82,7 +83,7 @@ export function nodeFamilies({ state, waiting }: NodeReadings): readonly MetricF
     gauge(
       'wavetank_partitions_without_leader',
       'Groups of which this node knows no leader; for longer than an election it is worth an alert.',
-      groups.filter(({ raft }) => raft.leader === NO_NODE).length,
+      groups.filter(({ raft }) => raft.leader === NO_NODE && isHostedBy(state, raft.group)).length,
     ),
     gauge(
       'wavetank_clock_ahead_seconds',

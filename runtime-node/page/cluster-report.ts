@@ -2,8 +2,12 @@
 
 import {
   foundingRoster,
+  leaderHintOf,
+  mapOfNode,
+  META_GROUP,
   NO_NODE,
   nodeOfMember,
+  partitionsOf,
   radixForEach,
   type GroupState,
   type NodeOptions,
@@ -19,6 +23,9 @@ export function reportCluster(
 ): Pick<LiveReport, 'members' | 'partitions'> {
   const partitions: LivePartition[] = [];
   radixForEach(state.groups, (group) => partitions.push(reportPartition(group)));
+  const leaders = [META_GROUP, ...partitionsOf(mapOfNode(options, state))].map((group) =>
+    leaderHintOf(options, state, group),
+  );
   const since = nowMs - 2 * options.electionTimeoutMs;
   const roster = state.membership.roster ?? foundingRoster(options);
   const members = roster.members.map(({ node: member, address, role }): LiveMember => {
@@ -28,7 +35,8 @@ export function reportCluster(
     const isExpected = partitions.some(
       (partition) => partition.role !== 'follower' || partition.leader === node,
     );
-    return { node, address, status: role, isReachable: isHeard || (isExpected ? false : null) };
+    const leads = leaders.filter((leader) => leader === node).length;
+    return { node, address, status: role, leads, isReachable: isHeard || (isExpected ? false : null) };
   });
   return { members: members.sort((a, b) => a.node - b.node), partitions };
 }

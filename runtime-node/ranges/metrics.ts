@@ -2,6 +2,7 @@
 
 import type { RangeEvent } from '../../core/actors/ranges/state.js';
 import { headOf, partitionsOf, radixForEach, rangesOf, type NodeState } from '../../core/index.js';
+import { estimateBytes } from '../../core/partition/size-estimate.js';
 import type { MetricFamily, Sample } from '../observe/exposition.js';
 import { gauge } from '../observe/node-metrics.js';
 import type { RangeService } from './service.js';
@@ -30,8 +31,11 @@ export function rangeFamilies(state: NodeState, service: RangeService): readonly
   const { version, move } = headOf(map);
   const { gained, lost } = service.moves.counts;
   const keys: Sample[] = [];
+  const bytes: Sample[] = [];
   radixForEach(state.groups, ({ raft: { group }, partition }) => {
-    if (group > 0) keys.push({ labels: { group }, value: partition.keys.size });
+    if (group === 0) return;
+    keys.push({ labels: { group }, value: partition.keys.size });
+    bytes.push({ labels: { group }, value: estimateBytes(partition) });
   });
   return [
     gauge('wavetank_partition_map_version', 'The version of the partition map that this node has.', version),
@@ -42,6 +46,12 @@ export function rangeFamilies(state: NodeState, service: RangeService): readonly
       help: 'Keys of a partition on this node, deleted ones included.',
       type: 'gauge',
       samples: keys,
+    },
+    {
+      name: 'wavetank_partition_bytes',
+      help: 'An estimate of their size, with their values.',
+      type: 'gauge',
+      samples: bytes,
     },
     gauge('wavetank_ranges', 'Ranges of all registered key spaces.', rangesOf(map).length),
     gauge('wavetank_range_moving', 'Whether a split or a merge is under way.', move === undefined ? 0 : 1),

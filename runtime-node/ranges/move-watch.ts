@@ -47,7 +47,7 @@ export function createMoveWatch(options: NodeOptions, log: Log, now: () => numbe
   let seen: PartitionMap | undefined;
 
   function tell(event: string, words: string, { kind, partitionId, description, reason }: Move): void {
-    log.info({ event, kind, partition: partitionId, reason }, `${words}: ${description} (${reason})`);
+    log.info({ event, kind, partition: partitionId, reason }, `${words}: ${description}; reason: ${reason}`);
   }
 
   function keep(event: string, words: string, move: Move): void {
@@ -103,6 +103,8 @@ export function createMoveWatch(options: NodeOptions, log: Log, now: () => numbe
       if (map.keys === before.keys || mapVersion(map) === mapVersion(before)) return;
       // A node that starts applies its log again, with moves that are long over.
       if ((mapGet(map.keys, MAP_HEAD_KEY)?.lastModified.wall ?? 0) < startedAt) return;
+      // A node that joins gets the whole map at once.
+      if (mapVersion(before) === 0 && mapVersion(map) > 1) return;
       followRanges(before, map);
       const records =
         mapVersion(map) === mapVersion(before) + 1

@@ -25,6 +25,8 @@ export interface LiveMember {
   readonly address: string;
   /** `voter` or `learner`. */
   readonly status: string;
+  /** Partitions, also those of which this node has no replica, as far as it knows their leaders. */
+  readonly leads: number;
   /** Null where this node expects no messages from the member: followers do not talk to each other. */
   readonly isReachable: boolean | null;
 }

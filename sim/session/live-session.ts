@@ -34,12 +34,15 @@ export function liveSession(): Session {
     approach: () => false,
     work: () => undefined,
     scenario: () => undefined,
-    picture({ position, group }) {
+    picture({ position, group: chosen }) {
       const endUs = events.at(-1)?.at ?? 0;
       const dropped = events.length - reports.length;
       const wanted = locate(events, endUs, position);
       const at = wanted.n > dropped ? wanted : locate(events, endUs, { n: dropped + 1 });
       const live = reports[at.n - 1 - dropped];
+      const groups = live?.partitions.map(({ partition }) => partition) ?? [];
+      // The node may have no replica of the chosen one.
+      const group = groups.includes(chosen) ? chosen : (groups[0] ?? chosen);
       return {
         title: live === undefined ? 'Live cluster' : `Live cluster, as node ${live.node} sees it`,
         notes: [],
@@ -48,7 +51,7 @@ export function liveSession(): Session {
         endUs,
         isOver: false,
         marks: thinned(marks, endUs),
-        groups: live?.partitions.map(({ partition }) => partition) ?? [],
+        groups,
         group,
         cluster: { nodes: live === undefined ? [] : nodesOf(live, group), flights: [], cuts: [] },
         ...(live && { live }),
@@ -76,11 +79,10 @@ function changesOf(before: LiveReport, after: LiveReport): readonly Pick<Mark, '
 
 function nodesOf({ node: reporter, members, partitions }: LiveReport, group: number): readonly NodePicture[] {
   const shown = partitions.find(({ partition }) => partition === group);
-  return members.map(({ node, address, status, isReachable }) => {
+  return members.map(({ node, address, status, isReachable, leads }) => {
     // Followers do not talk to each other, so one cannot tell whether another is up.
     const other = isReachable === null ? 'unknown' : 'follower';
     const seen = isReachable === false ? 'unreachable' : shown?.leader === node ? 'leader' : other;
-    const leads = partitions.filter(({ leader }) => leader === node).length;
     return {
       node,
       role: node === reporter ? (shown?.role ?? 'up') : seen,

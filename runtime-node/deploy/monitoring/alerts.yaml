@@ -10,11 +10,14 @@ groups:
           summary: 'No node takes requests, or none can be scraped.'
 
       - alert: WavetankPartitionWithoutLeader
-        expr: min by (job) (wavetank_partitions_without_leader) > 0
+        # A node reports only the partitions of which it has a replica. The second part compares those that have a leader with all, group 0 included.
+        expr: >-
+          min by (job) (wavetank_partitions_without_leader) > 0
+          or max by (job) (wavetank_partitions) + 1 - count by (job) (max by (job, group) (wavetank_raft_leader_node) > 0) > 0
         for: 1m
         labels: { severity: critical }
         annotations:
-          summary: 'Every node lacks a leader for at least {{ $value }} partitions.'
+          summary: 'No node knows a leader for at least {{ $value }} partitions.'
 
       - alert: WavetankNodeDown
         expr: up{job="wavetank"} == 0

@@ -39,6 +39,9 @@ beforeAll(async () => {
   folder = mkdtempSync(join(tmpdir(), 'wavetank-ranges-'));
   writeFileSync(join(folder, 'admin.key'), ADMIN_KEY);
   cluster = await startCluster(3, {
+    // Leaders stay where they are, also on a busy machine.
+    placementIntervalMs: 0,
+    electionTimeoutMs: 2_000,
     // Only commands split and merge, and a range that was just written counts as idle.
     rangeCollectionIntervalMs: 0,
     rangeSplitLoadThreshold: 1_000_000,
