@@ -23,9 +23,11 @@ import { transferLeadership } from '../../raft/transfer.js';
 import type { RaftTurn } from '../../raft/turn.js';
 import { send, type Turn } from '../turn.js';
 import type { OpenGroup } from './state.js';
+import { mapVersion } from '../../placement/partition-map.js';
+import { mapOf } from '../views.js';
 
 export function reconcile(turn: Turn, { raftTurn, raft }: OpenGroup, roster: Roster): void {
-  const isSettled = reconcileGroup(raftTurn, roster) === 'settled';
+  const isSettled = reconcileGroup(raftTurn, roster, mayPurge(turn)) === 'settled';
   send(turn, { to: 'membership', type: 'Reconciled', group: raft.group, isSettled });
 }
 
@@ -39,7 +41,11 @@ export function handOver(
   const target = bestTarget(raftTurn, roster, (node) => !leaving.includes(node));
   if (target !== undefined) transferLeadership(raftTurn, target);
   // The node that shall lead may have no vote yet, and only this leader can change that.
-  else if (turn.options.meta) reconcileGroup(raftTurn, roster);
+  else if (turn.options.meta) reconcileGroup(raftTurn, roster, mayPurge(turn));
+}
+
+function mayPurge(turn: Turn): boolean {
+  return mapVersion(mapOf(turn)) > 0;
 }
 
 /** Hands over the leadership of a group, if another node should lead it. */
@@ -115,14 +121,21 @@ export type Looked =
   /** Something was begun, or is awaited. */
   | 'under way';
 
-/** Does what can be done now to bring a group that this node leads closer to the roster. */
-export function reconcileGroup<Image>(turn: RaftTurn<Image>, roster: Roster): Looked {
+/**
+ * Does what can be done now to bring a group that this node leads closer to the roster.
+ *
+ * @param isPurging nodes purge replicas. A learner then gets a vote only when it has the entry that added it: until then the confirmation of an
+ * earlier removal could still make it purge the group, which would wait for it for ever.
+ */
+export function reconcileGroup<Image>(turn: RaftTurn<Image>, roster: Roster, isPurging = false): Looked {
   const { raft } = turn;
   const wanted = membersWanted(roster);
   const { index, config } = newestOf(raft.configs);
   if (index > raft.commit || raft.transfer !== undefined) return 'under way';
   if (isAsWanted(config, wanted)) return 'settled';
-  const next = nextMembers(config, wanted, (node) => isLevel(turn, node));
+  const isAdded = (node: NodeId): boolean =>
+    !isPurging || (raft.peers[placeOf(raft.peers, node)]?.match ?? 0) >= index;
+  const next = nextMembers(config, wanted, (node) => isLevel(turn, node) && isAdded(node));
   if (next === undefined) return 'under way';
   if (!next.voters.includes(raft.self) && hasVote(config, raft.self)) {
     // It would lead uncounted and then leave the group without a leader; one that stays can do better.

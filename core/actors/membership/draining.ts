@@ -25,7 +25,7 @@ export function withoutPlaced(turn: Turn, reports: readonly MemberSurvey[]): rea
  * Begins or continues the drain that the change needs, and says how far it is; undefined when the change may be made.
  *
  * A node that does not answer has nothing to hand over: its replicas are rebuilt when it is gone. A node that is replaced serves its groups until
- * the new replicas have caught up, so it is drained only if a partition has no other replica.
+ * the new replicas have caught up, so it is drained only if the other replicas of a partition are no majority.
  */
 export function drainFor(
   turn: Turn,
@@ -66,7 +66,7 @@ function partitionsLeft(
   if (members.length === 0) return left;
   const needsThem = (voters: readonly NodeId[]): boolean =>
     isReplaced
-      ? voters.every((node) => members.includes(node))
+      ? 2 * voters.filter((node) => members.includes(node)).length >= voters.length
       : voters.some((node) => members.includes(node));
   for (const record of partitionsOn(turn, members))
     if (needsThem(wantedVoters(turn, record))) left.add(record.id);

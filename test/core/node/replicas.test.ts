@@ -118,6 +118,16 @@ describe('a replica that moves', () => {
     };
     sentAfter(c, from, to, { type: 'RouteAnswer', replicas: [status] });
 
+    // Nor does an old acknowledgement give the new replica a vote.
+    const accepted = {
+      type: 'AppendAccepted',
+      term: groupOf(c.cluster.node(from).state, 1).raft.term,
+      index: logIndex(1),
+    } as const;
+    sentAfter(c, from, to, { type: 'Group', group: ONE, message: accepted });
+    c.pass(40);
+
+    expect(c.group(from, 1)?.raft.config).toMatchObject({ voters: [from], learners: [to] });
     expect(textOf(c.call(to, get('k')))).toBe('v');
     expect(c.report().partitions[0]).toMatchObject({
       isMoving: true,
