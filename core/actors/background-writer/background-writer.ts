@@ -31,7 +31,7 @@ import {
   valuesReplaced,
   writePages,
 } from './value-writer.js';
-import { knownValues, openStore } from './values.js';
+import { changeValues, knownValues, openStore } from './values.js';
 
 export function receive(turn: Turn, own: BackgroundWriter, message: ToBackgroundWriter): void {
   switch (message.type) {
@@ -67,6 +67,8 @@ export function receive(turn: Turn, own: BackgroundWriter, message: ToBackground
 }
 
 function snapshotInstalled(turn: Turn, own: BackgroundWriter, group: GroupId, state: PartitionState): void {
+  // An earlier run may have written pages before its first checkpoint. They go with their generation.
+  if (state.paged !== undefined) changeValues(own, group, () => undefined);
   if (knownValues(own, group) === undefined) return;
   const snapshot = present(
     snapshotRecords(openRecords(own, group), state),

@@ -115,6 +115,7 @@ export function heartbeatsReceived(
   // Those that are asked in this very message are quiescent here already, perhaps, and not yet there.
   let { under } = linkOf(own.links, from);
   for (const { group, message } of items) {
+    if (radixGet(own.groups, group) === undefined) continue;
     const { asleep, leader, term } = restOf(own, group);
     if (message.sleep === true && asleep && leader === from && term === message.term) {
       under = tallied(under, group, term, -1);
