@@ -123,7 +123,7 @@ export interface ScanOperation {
   readonly afterMove?: number;
   /** With `group`: the bounds lie in one range of a registered key space, and only keys of that space are shown. */
   readonly inRange?: true;
-  /** `at` is the time of another partition, not of a client, so it may be far ahead of this leader's clock. */
+  /** `at` is the time of another partition, not of a client, so it may be far ahead of this leader's clock. The page is whole, or refused. */
   readonly isOwnTime?: true;
   /** Bounds within the prefix; absent for none. */
   readonly from?: KeyBound;

@@ -101,6 +101,10 @@ export function readPage(contents: Contents, operation: ScanOperation, atHand: A
     return 'shown';
   });
   if (lacking > 0) return { outcome: refusalOf(operation, 'mustRetry'), lacks: true };
+  if (unknown !== undefined && operation.isOwnTime === true) {
+    const reason = `the key "${unknown}" was replaced without history while its ranges were read`;
+    return { outcome: refusalOf(operation, 'errored'), reason };
+  }
   // If a key's version is no longer known, the page ends before that key if possible, so that all other keys can be
   // read.
   if (unknown !== undefined && walked.lastKey === '') {

@@ -217,6 +217,9 @@ function rangeAnswered(
   if (asker?.type !== 'RangeScan' || operation.type !== 'Scan') return;
   const whole = requestUnder(own, asker.token);
   if (whole?.operation.type !== 'Scan' || whole.isDivided !== true) return;
+  // A write without history has come between the choice of the time and the read. The client named no time, so another one will do.
+  if (answer.code === KeyValueCode.errored && operation.isOwnTime === true)
+    return askRange(turn, whole, beginScan(mapOf(turn), whole.operation));
   if (answer.family !== 'page' || answer.code !== KeyValueCode.got) {
     const isRepeated = isOutdated(mapOf(turn), operation) && turn.now.monotonic < whole.deadline;
     return isRepeated ? askRange(turn, whole, asker.scan) : finish(turn, own, whole, answer);
