@@ -5,7 +5,7 @@ import { bytesOfItem, lostWith, reachesBackTo, type ChangeHistory, type HistoryI
 import type { HistoryAnswer, HistoryAsk, HistoryRefusal } from './relay-messages.js';
 import type { Standing } from './source.js';
 
-/** An answer ends with the entry that reaches one of these. A watch's default capacity has room for several answers. */
+/** An answer ends with the entry that reaches one of these. The queue of a watch has room for several answers. */
 const ANSWER_BYTES = 512 << 10;
 const ANSWER_ITEMS = 512;
 
@@ -13,6 +13,7 @@ export function excerptFor(
   { id, after, continues, mayWait }: HistoryAsk,
   history: ChangeHistory,
   standing: Standing,
+  watchMaxBufferedBytes: number,
 ): HistoryAnswer | HistoryRefusal {
   if (after !== undefined && !reachesBackTo(history, after))
     return { type: 'HistoryRefusal', id, isLost: true };
@@ -21,7 +22,10 @@ export function excerptFor(
     continues && after !== undefined
       ? { first: firstAfter(changes, after.index), lost: undefined }
       : beginningFor(history, after);
-  const items = changes.slice(first, endOfAnswer(changes, first));
+  const items = changes.slice(
+    first,
+    endOfAnswer(changes, first, Math.min(ANSWER_BYTES, watchMaxBufferedBytes / 4)),
+  );
   const last = items.at(-1);
   const hasMore = last !== changes.at(-1) && last !== undefined;
   const reached = hasMore
@@ -67,11 +71,11 @@ function firstAfter(changes: readonly HistoryItem[], index: number): number {
   return low;
 }
 
-function endOfAnswer(changes: readonly HistoryItem[], first: number): number {
+function endOfAnswer(changes: readonly HistoryItem[], first: number, maxBytes: number): number {
   let bytes = 0;
   for (let at = first; at < changes.length; at += 1) {
     const item = changes[at] as HistoryItem;
-    const isFull = bytes >= ANSWER_BYTES || at - first >= ANSWER_ITEMS;
+    const isFull = bytes >= maxBytes || at - first >= ANSWER_ITEMS;
     if (isFull && item.index !== changes[at - 1]?.index) return at;
     bytes += bytesOfItem(item);
   }

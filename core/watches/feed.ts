@@ -15,8 +15,10 @@ import {
 import { radixForEach, radixGet } from '../collections/radix-array.js';
 import type { Timestamp } from '../clock/hybrid-clock.js';
 import type { Step } from '../machine/machine.js';
+import { groupId } from '../machine/units.js';
 import { META_GROUP } from '../messages/roster.js';
 import type { NodeState } from '../node/state.js';
+import { isHostedBy } from '../node/status.js';
 import { HOLDS_GROUP } from '../operations/hold-command.js';
 import { RESERVED_KEY_PREFIX } from '../operations/key-value-command.js';
 import { EMPTY_PARTITION, type PartitionState } from '../partition/partition.js';
@@ -49,7 +51,7 @@ import { allMirrors, mirrorFor, noMirrors, type Mirrors } from './mirrors.js';
 import { planWatch, type Plan } from './opening.js';
 import type { HistoryAsk } from './relay-messages.js';
 import { intervalOfScope, normalScope, problemWithWatch, touches, wholeSpace } from './scope.js';
-import { isReadable, ownedBy, reachedBy, replicaIn, type Source } from './source.js';
+import { ownedBy, reachedBy, replicaIn, type Source } from './source.js';
 import { begin, isSpent, laggedFrame, newWatcher, nextFrames, offer, type Watcher } from './watcher.js';
 
 export interface FeedLimits extends HistoryLimits {
@@ -223,7 +225,7 @@ function planIn(feed: Feed, request: WatchRequest): Plan {
 export function ownSource(feed: Feed, partition: number): Source | undefined {
   const known = feed.replicas.get(partition);
   if (known?.standing !== undefined) return known;
-  return isReadable(feed, partition) ? replicaOf(feed, partition) : undefined;
+  return isHostedBy(feed.state, groupId(partition)) ? replicaOf(feed, partition) : undefined;
 }
 
 /** The next batch of frames, which may be empty. A terminal frame closes the watch. */
@@ -284,9 +286,9 @@ function refusalOfWatch(
       'ephemeral keys are not in the log and cannot be watched: use persistent keys',
     );
   // A cursor that a watch gave may be of a partition that was made a moment ago.
+  const own = clusterOf(state);
   const early = request.cursors?.find(
-    ({ partition, cluster }) =>
-      partition >= layout.nextPartition && (layout.version > 0 || cluster === clusterOf(state)),
+    ({ partition, cluster = own }) => partition >= layout.nextPartition && cluster === own,
   );
   if (early !== undefined)
     return watchRefused(

@@ -93,12 +93,10 @@ export function planWatch(sources: Sources, request: WatchRequest): Plan {
   }
   if (sources.layout.version > 0) addOthers(search, unplaced.length > 0);
   while (search.handovers.length > 0 && search.waitsFor === undefined) followOldest(search);
-  const hasFollowedAll = search.waitsFor === undefined;
   for (const partition of unplaced) {
     if (search.starts.has(partition)) continue;
-    if (mayBeginNow(search, partition)) {
-      if (hasFollowedAll || search.given.size === 0) add(search, partition, undefined);
-    } else search.lacks ??= partition;
+    if (mayBeginNow(search, partition)) add(search, partition, undefined);
+    else search.lacks ??= partition;
   }
   if (search.waitsFor !== undefined) return { type: 'Wait', reason: search.waitsFor };
   if (search.lacks !== undefined) {

@@ -77,7 +77,10 @@ function answer(feed: Feed, node: number, ask: HistoryAsk): void {
   const source = ownSource(feed, ask.partition);
   if (source === undefined) return refuse(feed, node, ask);
   const standing = { reached: reachedBy(feed.state, source), owned: ownedBy(feed.state, source) };
-  feed.mirrors.outbox.push({ to: node, message: excerptFor(ask, source.history, standing) });
+  feed.mirrors.outbox.push({
+    to: node,
+    message: excerptFor(ask, source.history, standing, feed.limits.watchMaxBufferedBytes),
+  });
 }
 
 function refuse({ mirrors }: Feed, node: number, { id }: HistoryAsk): void {

@@ -5,7 +5,7 @@ import type { NodeState } from '../node/state.js';
 import { EMPTY_PARTITION, type PartitionState } from '../partition/partition.js';
 import { watermarkOf, type WatchCursor } from './cursor.js';
 import type { ChangeHistory } from './history.js';
-import { spansOf, type Layout, type OwnedSpan } from './layout.js';
+import { spansOf, type OwnedSpan } from './layout.js';
 
 export interface Source {
   readonly partition: number;
@@ -28,15 +28,6 @@ export function reachedBy(state: NodeState, { partition, standing }: Source): Wa
 
 export function ownedBy(state: NodeState, { partition, standing }: Source): readonly OwnedSpan[] {
   return standing?.owned ?? spansOf(replicaIn(state, partition));
-}
-
-/** A replica that is being built, or that the partition has left out, would give old changes or none. */
-export function isReadable(
-  { state, layout }: { readonly state: NodeState; readonly layout: Layout },
-  partition: number,
-): boolean {
-  const group = radixGet(state.groups, partition);
-  return group !== undefined && (layout.version === 0 || group.partition.applied > 0);
 }
 
 export function replicaIn({ groups }: NodeState, group: number): PartitionState {

@@ -91,6 +91,8 @@ function checkKeys(history: WatchHistory, committed: readonly Committed[], hasRe
     if (frame.type !== 'Change') continue;
     const change = byPlace.get(`${frame.partition} ${frame.index} ${frame.key}`);
     if (change === undefined || seen.has(change)) continue;
+    // A watermark can be far behind the index, so a resume from it may bring changes from before the watch.
+    if (!history.knowsIndexes && !isOwed(change)) continue;
     const before = previous.get(change);
     const known = newest.get(change.key);
     if (known === undefined ? before !== undefined && isOwed(before) : known !== before)
