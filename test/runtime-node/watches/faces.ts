@@ -17,8 +17,10 @@ import type { Fields } from '../../../runtime-node/client/rest-fields.js';
 import { frameIn, holdAnswerIn, holdFields, watchFields } from '../../../runtime-node/client/rest-watch.js';
 import type { WatchPort } from '../../../runtime-node/client/watch-port.js';
 import { startNode } from '../../../runtime-node/embedded/start-node.js';
+import type { ServerOptions } from '../../../runtime-node/index.js';
 import type { WatchSettings } from '../../../runtime-node/watches/settings.js';
 import { decodeWhole, methodNamed, toFields, toMessage } from '../api/services/grpc-driver.js';
+import { startService, until } from '../api/services/start.js';
 import { realNode } from '../support/real-node.js';
 
 export const FACES = ['REST', 'gRPC', 'embedded'] as const;
@@ -42,9 +44,10 @@ export interface Watched {
 export async function watchedNode(
   face: (typeof FACES)[number],
   asked: Partial<WatchSettings> = {},
+  tuning?: ServerOptions['tuning'],
 ): Promise<Watched> {
   const settings = { watchProgressMs: 10, ...asked };
-  const url = face === 'embedded' ? '' : await realNode(settings);
+  const url = face === 'embedded' ? '' : await (tuning ? tunedNode(settings, tuning) : realNode(settings));
   const { port, metrics } =
     face === 'embedded'
       ? await startNode({ watches: settings })
@@ -62,7 +65,20 @@ export async function watchedNode(
   };
 }
 
-async function openStream(port: Omit<WatchPort, 'closed'>, request: WatchRequest): Promise<Stream> {
+async function tunedNode(limits: Partial<WatchSettings>, tuning: ServerOptions['tuning']): Promise<string> {
+  const { url, server, stop } = await startService({
+    limits,
+    tuning: { electionTimeoutMs: 20, heartbeatIntervalMs: 5, ...tuning },
+  });
+  onTestFinished(stop);
+  await until(
+    () => Promise.resolve(server.status()),
+    ({ notReady }) => notReady === undefined,
+  );
+  return url;
+}
+
+export async function openStream(port: Omit<WatchPort, 'closed'>, request: WatchRequest): Promise<Stream> {
   const closing = new AbortController();
   onTestFinished(() => closing.abort());
   const frames = (async function* () {
