@@ -130,8 +130,23 @@ export function requestsOfCut({ owners, readIndexes, chosen }: Cut): readonly Cu
  * Whether the host should hold the lease of `placement/backup-learners.ts` until the cut has its images. The lease brings the replicas
  * that this node lacks, and pauses automatic splits and merges. A cut is correct without it, but may never end.
  */
-export function needsLease({ owners, state }: Cut): boolean {
-  return owners.mapVersion > 0 || owners.groups.some((group) => radixGet(state.groups, group) === undefined);
+export function needsLease(cut: Cut): boolean {
+  return cut.owners.mapVersion > 0 || lacksReplicas(cut);
+}
+
+export function lacksReplicas({ owners, state }: Cut): boolean {
+  return owners.groups.some((group) => radixGet(state.groups, group) === undefined);
+}
+
+/** @throws BackupError if the replicas that the cut fetches would fill the node's disk. */
+export function checkRoom(cut: Cut): void {
+  const { isDiskLow, receiving } = cut.state;
+  if (isDiskLow !== true || !needsLease(cut) || (receiving.length === 0 && !lacksReplicas(cut))) return;
+  throw new BackupError(
+    'IoError',
+    'a backup needs a replica of every partition on the node that takes it, and the disk of this node is almost full. ' +
+      'Nothing was written: ask a node with room for all data',
+  );
 }
 
 export function answerCut(cut: Cut, { group, at }: CutRequest, answer: ClientAnswer): void {

@@ -5,6 +5,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import {
   answerCut,
   BackupError,
+  checkRoom,
   cutTimedOut,
   followCut,
   needsLease,
@@ -66,6 +67,7 @@ export function createCutter(node: CutNode, timeoutMs: number): Cutter {
     const asking = new Set<number>();
     while (own.images === undefined) {
       if (signal.aborted) throw cancelled(signal);
+      checkRoom(own);
       if (needsLease(own)) lease.hold(own.state.identity?.member ?? nodeId(node.node));
       // Replicas that this node lacks may take long to come. The time counts from the last progress of their transfer.
       for (const { group, chunks } of own.state.receiving) {

@@ -12,6 +12,7 @@ import {
   encodeManifest,
   followCut,
   isBehind,
+  lacksReplicas,
   manifestName,
   needsLease,
   requestsOfCut,
@@ -141,8 +142,7 @@ export function createBackupOperator(
         if (attempt === own) answerCut(cut, request, answer as ClientAnswer);
       });
     }
-    if (cut.owners.groups.some((group) => radixGet(cut.state.groups, group) === undefined))
-      desk.reach('backup by a node that lacks partitions');
+    if (lacksReplicas(cut)) desk.reach('backup by a node that lacks partitions');
     if (needsLease(cut) && world.nowUs >= own.renewUs) {
       own.renewUs = world.nowUs + (LEASE_MS / 4) * MS;
       writeLease(own, LEASE_MS);

@@ -6,6 +6,7 @@ import { describe, expect, it } from 'vitest';
 import {
   answerCut,
   captureBackup,
+  checkRoom,
   cutTimedOut,
   encodeManifest,
   followCut,
@@ -167,6 +168,17 @@ describe('a backup of key ranges', () => {
 
     expect(needsLease(cut)).toBe(true);
     expect(cutTimedOut(cut, 1_000).message).toMatch(/^this node got no replica of partition 3 within 1 s/);
+  });
+
+  it('fetches no replica to a disk that is almost full', () => {
+    const [lacking, whole] = [undefined, last].map((place) => {
+      const state = { ...nodeAt([last, last, last, place]), isDiskLow: true } as const;
+      const cut = startCut(state, clocks(1_000), { partitions: 1, readsMap: true }, () => undefined);
+      return refusalOf(() => checkRoom(cut));
+    });
+
+    expect(lacking).toMatch(/^IoError: .*ask a node with room for all data/);
+    expect(whole).toBe('nothing was refused');
   });
 
   it('chooses its time again when a range has left and returned behind the map', () => {
