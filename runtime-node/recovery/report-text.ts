@@ -54,7 +54,7 @@ function partitionRow(partition: PartitionReport): readonly string[] {
 }
 
 function rangeText({ keySpace, start, end, result, asOfMs = 0 }: DamagedRange): string {
-  const span = quote(keySpace) + (start && ` from ${quote(start)}`) + (end && ` below ${quote(end)}`);
+  const span = quote(keySpace) + (start && ` from ${quote(start)}`) + (end && ` before ${quote(end)}`);
   if (result === 'older') return `${span}: as its earlier owner had it at ${new Date(asOfMs).toISOString()}`;
   return `${span}: ${result === 'lost' ? 'all keys are lost' : 'only the keys that an unfinished move had copied'}`;
 }

@@ -13,6 +13,7 @@ import {
 } from '../../../core/index.js';
 import type { Reading, ReplayTuning } from '../../../core/recovery/replay.js';
 import type { Folder } from '../../../core/recovery/survivors.js';
+import type { ChangeNotice } from '../../../core/watches/change.js';
 import type { NodeWorld } from '../../../sim/key-value/replicas.js';
 import type { KeyValueScenario } from '../../../sim/key-value/settings.js';
 import { keyValueSystem, nodeOptionsOf } from '../../../sim/key-value/system.js';
@@ -23,10 +24,10 @@ export interface Disk extends Folder {
   readonly records: ReadonlyMap<string, Stored>;
 }
 
-/** The commit time, and the group of each written key. */
+/** The commit time, and the written keys. */
 interface Committing {
   at?: Timestamp;
-  readonly keys: Map<string, number>;
+  readonly keys: Set<string>;
 }
 
 export interface GroupTruth {
@@ -37,7 +38,9 @@ export interface GroupTruth {
 }
 
 export interface Truth {
-  readonly groups: readonly GroupTruth[];
+  readonly groups: GroupTruth[];
+  /** The newest revision of each key that any node has applied. */
+  readonly revisions: Map<string, number>;
   readonly transactions: Map<string, Committing>;
 }
 
@@ -52,11 +55,8 @@ export interface Moment {
 export function* momentsOf(scenario: KeyValueScenario, every: number, most: number): Generator<Moment> {
   const { partitions } = scenario.settings;
   const truth: Truth = {
-    groups: Array.from({ length: partitions + 1 }, () => ({
-      lastCommitted: 0,
-      committed: new Map(),
-      digests: new Map(),
-    })),
+    groups: [],
+    revisions: new Map(),
     transactions: new Map(),
   };
   let hasCommitted = false;
@@ -64,7 +64,11 @@ export function* momentsOf(scenario: KeyValueScenario, every: number, most: numb
     for (const each of [before, state]) {
       if (each === undefined) continue;
       radixForEach(each.groups, ({ raft, partition }, group) => {
-        const known = truth.groups[group] as GroupTruth;
+        const known = (truth.groups[group] ??= {
+          lastCommitted: 0,
+          committed: new Map(),
+          digests: new Map(),
+        });
         known.digests.set(partition.applied, partition.digest);
         const from = Math.max(known.lastCommitted, raft.log.baseIndex) + 1;
         for (let index = from; index <= raft.commit; index += 1) {
@@ -91,7 +95,13 @@ export function* momentsOf(scenario: KeyValueScenario, every: number, most: numb
     {
       observer: () => ({
         started: (_node, _boot, { state }) => see(undefined, state),
-        stepped: (_node, before, _turn, { state }) => see(before, state),
+        stepped(_node, before, _turn, { state, notices = [] }) {
+          see(before, state);
+          for (const notice of notices as readonly ChangeNotice[]) {
+            if (notice.type === 'Change' && notice.revision > (truth.revisions.get(notice.key) ?? -1))
+              truth.revisions.set(notice.key, notice.revision);
+          }
+        },
         synced: () => undefined,
         crashed: () => undefined,
       }),
@@ -126,10 +136,10 @@ function noteTransaction({ transactions }: Truth, { payload }: Entry): void {
   const { operation } = command.value;
   if (operation.type !== 'Prepare' && operation.type !== 'CommitAtOnce' && operation.type !== 'Settle')
     return;
-  const known: Committing = transactions.get(operation.transaction) ?? { keys: new Map() };
+  const known: Committing = transactions.get(operation.transaction) ?? { keys: new Set() };
   transactions.set(operation.transaction, known);
   if (operation.type !== 'Settle') {
-    for (const { type, key } of operation.writes) if (type !== 'Extend') known.keys.set(key, operation.group);
+    for (const { type, key } of operation.writes) if (type !== 'Extend') known.keys.add(key);
   } else if (operation.decision.type === 'Commit') known.at = operation.decision.at;
 }
 

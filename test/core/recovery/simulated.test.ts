@@ -4,19 +4,22 @@ import { describe, expect, it } from 'vitest';
 
 import { recoverGroups } from '../../../core/actors/background-writer/journal.js';
 import { snapshotChanges } from '../../../core/backup/founding.js';
+import { rangeOfKey } from '../../../core/backup/layout.js';
 import {
   compareTimestamps,
   mapGet,
   nodeId,
   PageFault,
+  partitionOfKey,
   termAt,
   withPageLoaded,
   type KeyEntry,
 } from '../../../core/index.js';
-import { planRecovery, type RecoveryPlan } from '../../../core/recovery/plan.js';
+import { ownsKey } from '../../../core/partition/ranges/ownership.js';
+import { planRecovery, statesOf, type RecoveryPlan } from '../../../core/recovery/plan.js';
 import { readReference, replay, type Replayed } from '../../../core/recovery/replay.js';
 import { scenarioOf } from '../../../sim/faults/profiles.js';
-import { momentsOf, perform, type Disk, type GroupTruth, type Moment } from './simulated-disks.js';
+import { momentsOf, perform, type Disk, type Moment } from './simulated-disks.js';
 
 /** `RECOVERY_SEEDS=200` tries so many seeds of each profile, at more moments. */
 const SEEDS = Number(process.env['RECOVERY_SEEDS'] ?? 0);
@@ -27,12 +30,31 @@ const RUNS: readonly (readonly [profile: string, seed: number, every: number])[]
   ['cold-keys', 7, 13],
   ['membership', 9, 26],
   ['losses', 5, 26],
+  ['range-transactions', 1, 53],
+  ['placement', 1, 53],
 ];
 
 function subsetsOf<T>(items: readonly T[]): T[][] {
   return Array.from({ length: 2 ** items.length - 1 }, (_, i) =>
     items.filter((_, bit) => (i + 1) & (1 << bit)),
   );
+}
+
+function ownerOf({ partitions, layout }: RecoveryPlan, key: string): Replayed {
+  const owner = rangeOfKey(layout, key)?.partition ?? partitionOfKey(key, layout.partitions);
+  return partitions.find(({ group }) => group === owner) as Replayed;
+}
+
+/** No partition has a copy of a key that it does not serve, and a complete recovery has every write. */
+function checkKeys(plan: RecoveryPlan, { truth }: Moment, where: string): void {
+  for (const [key, revision] of truth.revisions) {
+    const owner = ownerOf(plan, key);
+    const isCopy = (each: Replayed) => each !== owner && entryOf(each, key) !== undefined;
+    if (!ownsKey(owner.state, key) || plan.partitions.some(isCopy))
+      expect.fail(`${where}: "${key}" is not just in the partition that serves it`);
+    if (plan.report.isComplete && (entryOf(owner, key)?.revision ?? -1) < revision)
+      expect.fail(`${where}: "${key}" lacks revision ${revision}`);
+  }
 }
 
 function entryOf(partition: Replayed, key: string): KeyEntry | undefined {
@@ -48,11 +70,11 @@ function entryOf(partition: Replayed, key: string): KeyEntry | undefined {
 }
 
 /** The committed transactions of which the recovered state has some writes and lacks others. */
-function halves({ partitions }: RecoveryPlan, { truth }: Moment): string[] {
+function halves(plan: RecoveryPlan, { truth }: Moment): string[] {
   return [...truth.transactions].flatMap(([transaction, { at, keys }]) => {
     if (at === undefined) return [];
-    const has = [...keys].map(([key, group]) => {
-      const entry = entryOf(partitions[group] as Replayed, key);
+    const has = [...keys].map((key) => {
+      const entry = entryOf(ownerOf(plan, key), key);
       return entry !== undefined && compareTimestamps(entry.lastModified, at) >= 0;
     });
     return has.includes(true) && has.includes(false) ? [transaction] : [];
@@ -61,7 +83,7 @@ function halves({ partitions }: RecoveryPlan, { truth }: Moment): string[] {
 
 /** A new node can read the state as its snapshot, and all that it refers to is there. */
 function checkWritable(partition: Replayed): void {
-  const { group } = partition.log.raft;
+  const { group } = partition;
   const pieces = [...snapshotChanges(group, partition.state, [nodeId(1)])];
   for (const { references } of pieces) for (const each of references) perform(readReference(partition, each));
   const stored = pieces.flatMap(({ changes }) => changes).filter((change) => change.type === 'Put');
@@ -75,8 +97,9 @@ function check(disks: readonly Disk[], moment: Moment, isAtomic: boolean, seen: 
   const { report } = plan;
 
   for (const { group, isComplete, committed } of report.partitions) {
-    const partition = plan.partitions[group] as Replayed;
-    const known = truth.groups[group] as GroupTruth;
+    const partition = plan.partitions.find((each) => each.group === group);
+    const known = truth.groups[group];
+    if (partition === undefined || known === undefined) continue;
     const { log, state } = partition;
     const sure = isComplete ? known.lastCommitted : committed;
     const entry = known.committed.get(sure);
@@ -89,8 +112,9 @@ function check(disks: readonly Disk[], moment: Moment, isAtomic: boolean, seen: 
     if (state.transactions.prepared.size + state.transactions.open.size > 0)
       expect.fail(`${where}: a transaction is left open in group ${group}`);
     if (state.paged !== undefined) seen.add('pages');
-    checkWritable(partition);
   }
+  for (const partition of statesOf(plan, [nodeId(1)])) checkWritable(partition);
+  checkKeys(plan, moment, where);
 
   const named = report.transactions.filter(({ fate }) => fate === 'torn' || fate === 'unknown');
   if (report.isComplete) expect(named, where).toEqual([]);
@@ -100,9 +124,13 @@ function check(disks: readonly Disk[], moment: Moment, isAtomic: boolean, seen: 
   const hasForgotten = plan.partitions.some(
     ({ log }) => (log.raft.snapshot?.state.retries.forgotten ?? 0) > 0,
   );
-  if (report.isComplete || !hasForgotten) expect(unnamed, where).toEqual([]);
+  // What a lost partition or range had is named as a whole.
+  const hasLost = report.ranges.length > 0 || report.partitions.some(({ isLost }) => isLost);
+  if (report.isComplete || !(hasForgotten || hasLost)) expect(unnamed, where).toEqual([]);
   for (const { fate } of report.transactions) seen.add(isAtomic ? `atomic ${fate}` : fate);
   seen.add(report.isComplete ? 'complete' : 'incomplete');
+  if (hasLost) seen.add('lost partition');
+  if (plan.partitions.length > plan.layout.partitions + 1) seen.add('split');
   if (report.folders.some(({ isOlderCopy }) => isOlderCopy)) seen.add('older copy');
   return plan;
 }
@@ -121,12 +149,13 @@ describe('a recovery from simulated disks', () => {
       const { checksIdentity = false } = drawn.settings.node;
       const left = ['TornWrite', 'BitRot', ...(checksIdentity ? [] : ['LoseDisk'])];
       const scenario = { ...drawn, faults: drawn.faults.filter(({ type }) => !left.includes(type)) };
-      const hasFixedMembers = !scenario.spares && !checksIdentity;
+      const hasFixedMembers = !scenario.spares && !checksIdentity && profile !== 'placement';
       const own = new Set<string>();
 
       for (const moment of momentsOf(scenario, every, Math.floor(160 / every))) {
         for (const disks of subsetsOf(moment.disks).filter(
-          ({ length }) => length <= scenario.nodes / 2 + 1,
+          ({ length }) =>
+            length <= scenario.nodes / 2 + 1 || (profile === 'placement' && length === moment.disks.length),
         )) {
           const { report } = check(disks, moment, false, own);
           if (hasFixedMembers) expect(report.isComplete).toBe(2 * disks.length > scenario.nodes);
@@ -152,6 +181,8 @@ describe('a recovery from simulated disks', () => {
       'taken back',
       'older copy',
       'pages',
+      'split',
+      'lost partition',
     ];
 
     expect([...seen]).toEqual(expect.arrayContaining(cases));
