@@ -1,11 +1,14 @@
 /** Which node has which partition, in Kahuna's form (REST specification, section 10). */
 
+import { setTimeout as sleep } from 'node:timers/promises';
+
 import {
   nodeOfMember,
   partitionRecord,
   partitionsOf,
   headOf,
   mapVersion,
+  type AdminAnswer,
   type GroupId,
 } from '../../core/index.js';
 import type {
@@ -40,12 +43,20 @@ export function stateOf({ isRetiring, isMoving }: Pick<Reported, 'isRetiring' | 
   return isMoving ? 'Moving' : 'Active';
 }
 
+/** Without a leader of partition 0 a node would wait for the report as long as for any request. */
+const REPORT_PATIENCE_MS = 2_000;
+
+function reportInTime(backend: PlacementBackend): Promise<AdminAnswer | undefined> {
+  const report = askAdmin(backend, { type: 'ReportPlacement', isDryRun: false });
+  return Promise.race([report, sleep(REPORT_PATIENCE_MS, undefined, { ref: false })]);
+}
+
 /** The replicas are those that the leaders report. Without a report they are those that this node's map and roster want. */
 export async function describePlacement(backend: PlacementBackend): Promise<Placement> {
   const hasMap = mapVersion(mapOf(backend)) > 0;
   const [{ report }, asked] = await Promise.all([
     askAdmin(backend, { type: 'ListMembers' }),
-    hasMap ? askAdmin(backend, { type: 'ReportPlacement', isDryRun: false }) : undefined,
+    hasMap ? reportInTime(backend) : undefined,
   ]);
   const map = mapOf(backend);
   const { retiring } = headOf(map);

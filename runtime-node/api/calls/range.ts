@@ -135,10 +135,11 @@ export async function readAllRows(
   map: () => PartitionMap,
   space: AnswerSpace = answerSpace(),
 ): Promise<RowsDone> {
-  const deadline = performance.now() + MOVE_PATIENCE_MS;
+  let deadline: number | undefined;
   for (;;) {
     const pinned = map();
     const done = await readPartitions(ask, range, pinned, { ...space });
+    deadline ??= performance.now() + MOVE_PATIENCE_MS;
     if (done.code !== KeyValueCode.mustRetry || performance.now() > deadline) return done;
     const { version, move } = headOf(map());
     if (move === undefined && version === headOf(pinned).version) return done;
