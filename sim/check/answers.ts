@@ -378,6 +378,14 @@ export function createAnswerRules(desk: AnswerDesk): AnswerRules {
       const isSameLeader = !isRelayed && turn.after(group)?.term === operation.lockTerm;
       if (!isSameLeader) return desk.reach('a commit found its locks lost');
     }
+    if (
+      told.family === 'transaction' &&
+      told.refusal === 'rangeQuiesced' &&
+      !isLogged &&
+      !isRead(operation)
+    ) {
+      if (reference.stages.length > 0) return desk.reach('a commit met a moving range');
+    }
     const obstacle = keptAwayBy(operation, told);
     if (obstacle !== undefined && !isLogged) return desk.reach(obstacle);
     if (isRead(operation)) {
