@@ -369,6 +369,8 @@ export function createAnswerRules(desk: AnswerDesk): AnswerRules {
     const reference = desk.referenceOf(group);
     const isLogged = isOfRequest(reference, index, requestId, operation);
     if (isInvalid(told) && !isLogged) return;
+    if ((reference.cluster.writes.get(requestId ?? '')?.reference ?? reference) !== reference)
+      desk.reach('a write was repeated after its key had moved');
     // A relayed refusal was judged when its leader gave it.
     if (!isLogged && isRefusedForSpace(operation, told) && (isRelayed || desk.isDiskLow())) {
       if (!isRelayed) checkRefused(node, known, group, index, turn);

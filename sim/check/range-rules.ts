@@ -102,7 +102,6 @@ export function createRangeRules(
         if ((latest(reference.map, MAP_HEAD_KEY)?.revision ?? 0) !== map.head.version) mapChanged(reference);
         return;
       }
-      if (reference.effects[index]?.first === 0) desk.reach('a write was repeated after its key had moved');
       const stage = reference.stages.at(-1);
       if (!('move' in operation) || stage?.move !== operation.move || stage.move !== map.head.move?.number)
         return;

@@ -7,6 +7,7 @@
 import { withTrueDrift } from '../key-value/leases.js';
 import { membershipStorm, stormScenario } from '../key-value/storm.js';
 import type { KeyValueScenario, ServiceKind } from '../key-value/settings.js';
+import { takeRangeBackups } from '../backups/scenarios.js';
 import { placeReplicas, splitAndMerge, splitUnderTransactions } from '../ranges/scenarios.js';
 import { drawBelow, drawBetween, drawOne, streamOf } from '../world/chance.js';
 import type { Fault } from './fault.js';
@@ -68,7 +69,7 @@ const PROFILES = {
     // The default sweep has it in every `COLD_EVERY`th seed, whichever profile that has.
     share: 0,
     about: 'The other profiles in turn, with little or no memory for keys.',
-    change: ({ seed }): KeyValueScenario => keepFewKeys(shortenCommits(turnOf(profileOfSeed(seed), seed))),
+    change: ({ seed }): KeyValueScenario => keepFewKeys(shortenCommits(turnOf(profileInRound(seed), seed))),
   },
   'hot-locks': {
     about: 'Many clients take and give back a few locks, and those who lead change often.',
@@ -180,6 +181,11 @@ const PROFILES = {
       'Partitions have replicas on some nodes. Replicas move, ranges split, and nodes join, leave and die.',
     change: placeReplicas,
   },
+  'range-backups': {
+    share: 0,
+    about: 'The three profiles of ranges and placement in turn, with an operator who takes backups.',
+    change: takeRangeBackups,
+  },
   big: {
     about: 'A storm with many clients on many keys.',
     change: (storm) => ({
@@ -220,11 +226,21 @@ function spread(
 
 const STARTS = streamOf(0, 'fault', 'start of a round');
 
-/**
- * The profile of a seed in the default sweep. Each round begins at a place of its own, so that seeds which are picked at regular distances,
- * as for a shard, meet all profiles.
- */
+const OF_RANGES: readonly ProfileName[] = ['ranges', 'range-transactions', 'placement'];
+const RANGE_SEEDS = streamOf(0, 'fault', 'ranges and placement');
+
+/** The bug bank is measured with so many seeds, so later additions leave their runs as they are. */
+const MEASURED_SEEDS = 150;
+
+/** The profile of a seed in the default sweep. After the first seeds, a quarter is drawn for ranges and placement. */
 export function profileOfSeed(seed: number): ProfileName {
+  const drawn =
+    seed > MEASURED_SEEDS ? OF_RANGES[drawBelow(RANGE_SEEDS, 4 * OF_RANGES.length, seed)] : undefined;
+  return drawn ?? profileInRound(seed);
+}
+
+/** Each round begins at a place of its own, so that seeds which are picked at regular distances, as for a shard, meet all profiles. */
+function profileInRound(seed: number): ProfileName {
   const place = Math.max(0, seed - 1);
   const round = Math.floor(place / ROUND.length);
   const start = round === 0 ? 0 : drawBelow(STARTS, ROUND.length, round);
@@ -250,6 +266,7 @@ export const FLAVOURS: readonly ProfileName[] = profileNames.filter(
       'ranges',
       'range-transactions',
       'placement',
+      'range-backups',
     ].includes(name),
 );
 
@@ -289,7 +306,10 @@ function turnOf(name: ProfileName, seed: number): KeyValueScenario {
  */
 export function scenarioOf(name: string, seed: number): KeyValueScenario {
   if (name === ALL_PROFILES) {
-    const plain = turnOf(profileOfSeed(seed), seed);
+    const profile = profileOfSeed(seed);
+    // These draw short commits, yielding and cold keys themselves.
+    if (OF_RANGES.includes(profile)) return scenarioOf(profile, seed);
+    const plain = turnOf(profile, seed);
     const turn = yieldsInSweep(seed) ? addYielding(plain) : plain;
     const scenario = seed % 2 === 0 ? shortenCommits(turn) : turn;
     return seed % COLD_EVERY === 0 ? keepFewKeys(scenario) : scenario;
@@ -390,9 +410,9 @@ function shortenCommits(scenario: KeyValueScenario): KeyValueScenario {
   return { ...scenario, settings: { ...settings, node: { ...settings.node, shortCommits: 1 } } };
 }
 
-/** Every fifth seed, after the 150 with which the bug bank is measured. */
+/** Every fifth seed, after the first ones. */
 function yieldsInSweep(seed: number): boolean {
-  return seed > 150 && seed % 5 === 1;
+  return seed > MEASURED_SEEDS && seed % 5 === 1;
 }
 
 /** Where there are transactions, some yield, and all detect lost locks. */

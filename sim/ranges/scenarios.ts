@@ -204,7 +204,7 @@ function withRanges(storm: KeyValueScenario, work: Work): KeyValueScenario {
   const spares = sizesOf(storm.seed)('range spares', [0, 0, 0, 0, 1]);
   const scenario = shortStorm(storm, work, 3, spares);
   const ranges = {
-    commands: drawRangeCommands(storm.seed, work.keys, 1_200),
+    commands: drawRangeCommands(storm.seed, work.keys, 900),
     strikes: drawStrikes(scenario, RANGE_STEPS),
   };
   return { ...scenario, settings: { ...scenario.settings, ranges } };

@@ -61,10 +61,14 @@ export function stageAt({ stages }: Owner, index: number): MoveStage | undefined
   return stages.findLast((stage) => stage.index <= index);
 }
 
+export function isFrozenAt(owner: Owner, key: string, index: number): boolean {
+  const stage = stageAt(owner, index);
+  return stage?.phase === 'frozen' && liesIn(stage.span, key);
+}
+
 /** Whether the partition owns the key now, and has not frozen it. */
 export function isWritable(owner: Owner, key: string): boolean {
-  const stage = owner.stages.at(-1);
-  return ownsAt(owner, key, Infinity) && !(stage?.phase === 'frozen' && liesIn(stage.span, key));
+  return ownsAt(owner, key, Infinity) && !isFrozenAt(owner, key, Infinity);
 }
 
 /** Whether keys of the same key space have arrived after the index on which a request is based. */

@@ -43,6 +43,7 @@ import {
   canValidate,
   ownsAllAt,
   ownsAt,
+  isFrozenAt,
   isOlderThanRange,
   isWritable,
   type Handover,
@@ -414,16 +415,19 @@ export function armedBy(
 
 /** A thing with a time to live that a read of the present shows; undefined where it shows none. */
 export function shownUntil(
-  { keys, locks }: Reference,
+  reference: Reference,
   operation: Operation,
   index: number,
   told: Outcome,
 ): Perishable | undefined {
+  const { keys, locks } = reference;
   if (operation.type === 'GetLock') {
     if (told.family !== 'lock' || told.code !== LockCode.got) return undefined;
     return perishable(operation.resource, stateAt(locks, operation.resource, index));
   }
   if (operation.type !== 'Get' && operation.type !== 'Exists') return undefined;
+  // A frozen key does not expire: its time to live begins again in the next partition.
+  if (isFrozenAt(reference, operation.key, index)) return undefined;
   const isOfNow = operation.at === undefined && operation.revision === undefined;
   const shows = told.code === KeyValueCode.got || told.code === KeyValueCode.exists;
   return isOfNow && shows ? perishable(operation.key, stateAt(keys, operation.key, index)) : undefined;

@@ -68,8 +68,17 @@ describe('the default sweep', () => {
   const met = (picked: readonly number[]): ReadonlySet<ProfileName> => new Set(picked.map(profileOfSeed));
 
   // These are added to the scenarios of others.
-  const added = ['cold-keys', 'short-commits', 'yielding', 'backups'];
-  const inTurn = profileNames.filter((name) => !added.includes(name));
+  const added = ['cold-keys', 'short-commits', 'yielding', 'backups', 'range-backups'];
+  const later = ['ranges', 'range-transactions', 'placement'];
+  const inTurn = profileNames.filter((name) => ![...added, ...later].includes(name));
+
+  it('gives a quarter of the later seeds to ranges and placement, but none that the bug bank has on record', () => {
+    const taken = seeds(3_150).filter((seed) => later.includes(profileOfSeed(seed)));
+
+    expect(taken.length / 3_000).toBeCloseTo(0.25, 1);
+    expect(taken.filter((seed) => seed <= 150 || [963, 1_814, 1_865].includes(seed))).toEqual([]);
+    expect(scenarioOf('all', taken[0] as number).settings.ranges).toBeDefined();
+  });
 
   it('takes turns at all profiles, each at least twice within 150 seeds', () => {
     const times = new Map<ProfileName, number>();
@@ -80,7 +89,8 @@ describe('the default sweep', () => {
   });
 
   it('meets all of them in every shard, too', () => {
-    for (const shards of [2, 64, 65]) expect(met(seeds(2_000, shards)).size).toBe(inTurn.length);
+    for (const shards of [2, 64, 65])
+      expect(met(seeds(2_000, shards)).size).toBe(inTurn.length + later.length);
   });
 
   it('gives the scenario of the profile whose turn it is, most of them at half their length', () => {
