@@ -11,13 +11,11 @@ import { EMPTY_LIST, listWith } from '../../collections/list.js';
 import { mapDelete, mapGet, mapSet } from '../../collections/ordered-map.js';
 import { unreachable } from '../../machine/assert.js';
 import { logIndex, monotonicMs, NO_NODE, type GroupId, type NodeId } from '../../machine/units.js';
-import type { Ask, RangeScan } from '../../messages/asking.js';
+import type { Ask } from '../../messages/asking.js';
 import type { Executed, Fence, ForwardAnswer, ForwardResult } from '../../messages/node-message.js';
 import type { ToGateway } from '../../messages/to-gateway.js';
 import {
   OWN_REQUEST_ID_PREFIX,
-  KeyValueCode,
-  type ScanOperation,
   type ClientAnswer,
   type ClientCall,
   type Operation,
@@ -51,9 +49,10 @@ import {
   type Gateway,
 } from './state.js';
 import { isRemoved, mapVersion } from '../../placement/partition-map.js';
-import { firstPart, isOutdated, routeOperation } from '../../placement/routing.js';
-import { afterRange, beginScan, requestOfScan } from './range-scans.js';
+import { isOutdated, routeOperation } from '../../placement/routing.js';
+import { divide, isRangeScan, rangeAnswered } from './divided-requests.js';
 import { answerOfRemoved } from './removed.js';
+import { META_GROUP } from '../../messages/roster.js';
 
 export function receive(turn: Turn, own: Gateway, message: ToGateway): void {
   switch (message.type) {
@@ -180,54 +179,7 @@ function begin(turn: Turn, own: Gateway, accepted: ClientRequest): void {
   else attemptAnew(turn, own, accepted);
 }
 
-// Registered key spaces.
-
-function isRangeScan(turn: Turn, operation: Operation): operation is ScanOperation {
-  return (
-    operation.type === 'Scan' &&
-    operation.group === undefined &&
-    firstPart(mapOf(turn), operation) !== undefined
-  );
-}
-
-function divide(turn: Turn, own: Gateway, request: ClientRequest, operation: ScanOperation): void {
-  const { token, deadline } = request;
-  enterRequest(own, { ...request, retryAt: deadline, sentTo: NO_NODE, wasSent: true, isDivided: true });
-  own.requestAlarms = addDeadline(own.requestAlarms, deadline, token);
-  askRange(turn, request, beginScan(mapOf(turn), operation));
-}
-
-function askRange(turn: Turn, { token, deadline, within }: ClientRequest, scan: RangeScan): void {
-  send(turn, {
-    to: 'gateway',
-    type: 'Ask',
-    operation: requestOfScan(mapOf(turn), scan),
-    asker: { type: 'RangeScan', token, scan },
-    timeoutMs: Math.max(0, deadline - turn.now.monotonic),
-    ...(within && { within }),
-  });
-}
-
-function rangeAnswered(
-  turn: Turn,
-  own: Gateway,
-  { asker, operation }: ClientRequest,
-  answer: ClientAnswer,
-): void {
-  if (asker?.type !== 'RangeScan' || operation.type !== 'Scan') return;
-  const whole = requestUnder(own, asker.token);
-  if (whole?.operation.type !== 'Scan' || whole.isDivided !== true) return;
-  // A write without history has come between the choice of the time and the read. The client named no time, so another one will do.
-  if (answer.code === KeyValueCode.errored && operation.isOwnTime === true)
-    return askRange(turn, whole, beginScan(mapOf(turn), whole.operation));
-  if (answer.family !== 'page' || answer.code !== KeyValueCode.got) {
-    const isRepeated = isOutdated(mapOf(turn), operation) && turn.now.monotonic < whole.deadline;
-    return isRepeated ? askRange(turn, whole, asker.scan) : finish(turn, own, whole, answer);
-  }
-  const next = afterRange(whole.operation, asker.scan, operation, answer);
-  if ('left' in next) askRange(turn, whole, next);
-  else finish(turn, own, whole, next);
-}
+// Keys that move.
 
 /** Tries a request again, by the present partition map. */
 function attemptAnew(turn: Turn, own: Gateway, known: ClientRequest, redirects = 0): void {
@@ -259,10 +211,12 @@ function keysMoved(turn: Turn, own: Gateway, known: ClientRequest, { index }: Fe
   else keep(turn, own, request, { ...request, redirects: 0 });
 }
 
+/** A request to group 0 does not depend on the map. To submit it would make that group settle, and tell of the map again. */
 function mapChanged(turn: Turn, own: Gateway): void {
   const waiting: ClientRequest[] = [];
   forEachRequest(own, (request) => {
-    if (request.sentTo === NO_NODE && request.isDivided !== true) waiting.push(request);
+    if (request.sentTo === NO_NODE && request.isDivided !== true && request.group !== META_GROUP)
+      waiting.push(request);
   });
   for (const request of waiting) attemptAnew(turn, own, request);
 }
@@ -508,6 +462,8 @@ const ACTOR_OF = {
 function tell(turn: Turn, own: Gateway, request: ClientRequest, answer: ClientAnswer): void {
   const { token, asker, operation } = request;
   if (asker === undefined) return reply(turn, token, answer);
-  if (asker.type === 'RangeScan') return rangeAnswered(turn, own, request, answer);
-  send(turn, { to: ACTOR_OF[asker.type], type: 'Answered', asker, operation, answer });
+  if (asker.type !== 'RangeScan')
+    return send(turn, { to: ACTOR_OF[asker.type], type: 'Answered', asker, operation, answer });
+  const ended = rangeAnswered(turn, own, request, answer);
+  if (ended !== undefined) finish(turn, own, ended.whole, ended.answer);
 }

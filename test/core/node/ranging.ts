@@ -72,7 +72,7 @@ export class Ranged {
   get metaLeader(): number {
     const terms = this.cluster.ids
       .map((id) => this.cluster.node(id).group(0))
-      .map(({ role, term }) => (role === 'leader' ? term : 0));
+      .map(({ role, term }): number => (role === 'leader' ? term : 0));
     return terms.indexOf(Math.max(...terms)) + 1;
   }
 

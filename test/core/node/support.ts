@@ -16,7 +16,6 @@ import {
   isAdminAnswer,
   isRangeAnswer,
   isTransactionAnswer,
-  type RangeAnswer,
   type AdminAnswer,
   type NodeAnswer,
   type NodeRequest,
@@ -38,6 +37,7 @@ import type {
 } from '../../../core/operations/command.js';
 import type { TransactionAnswer } from '../../../core/transactions/calls.js';
 import { deepFreeze, pureStep } from '../support/pure.js';
+import type { RangeAnswer } from '../../../core/messages/range-admin.js';
 
 export const OPTIONS: Omit<FullNodeOptions, 'node' | 'voters'> = {
   ...DEFAULT_NODE_OPTIONS,
