@@ -4,7 +4,6 @@ import { compareTimestamps, type Timestamp } from '../clock/hybrid-clock.js';
 import { NO_NODE, wallMs, type NodeId } from '../machine/units.js';
 import type { PartitionState } from '../partition/partition.js';
 import { forEachPrepared } from '../partition/transactions/write-intents.js';
-import type { HistoryItem } from './history.js';
 
 /** The watcher needs no change up to the timestamp, and none up to the log index. */
 export interface WatchCursor {
@@ -32,7 +31,10 @@ export function watermarkOf(state: PartitionState): Timestamp {
   return watermark;
 }
 
-export function isAfter({ commitTimestamp, index }: HistoryItem, cursor: WatchCursor): boolean {
+export function isAfter(
+  { commitTimestamp, index }: { readonly commitTimestamp: Timestamp; readonly index: number },
+  cursor: WatchCursor,
+): boolean {
   return index > cursor.index && compareTimestamps(commitTimestamp, cursor.timestamp) > 0;
 }
 

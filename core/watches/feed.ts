@@ -12,7 +12,7 @@ import {
   successor,
   type IntervalTree,
 } from '../collections/interval-tree.js';
-import { radixForEach, radixGet } from '../collections/radix-array.js';
+import { radixGet } from '../collections/radix-array.js';
 import type { Timestamp } from '../clock/hybrid-clock.js';
 import type { Step } from '../machine/machine.js';
 import { groupId } from '../machine/units.js';
@@ -21,7 +21,7 @@ import type { NodeState } from '../node/state.js';
 import { isHostedBy } from '../node/status.js';
 import { HOLDS_GROUP } from '../operations/hold-command.js';
 import { RESERVED_KEY_PREFIX } from '../operations/key-value-command.js';
-import { EMPTY_PARTITION, type PartitionState } from '../partition/partition.js';
+import type { PartitionState } from '../partition/partition.js';
 import type { KeySpan } from '../placement/key-span.js';
 import { mapVersion } from '../placement/partition-map.js';
 import type { ChangeNotice, KeyChange, StateReplaced } from './change.js';
@@ -40,7 +40,6 @@ import {
   appendHandover,
   bytesOfItem,
   cleanAhead,
-  historyFrom,
   reachesBackTo,
   trimHistories,
   type HistoryItem,
@@ -50,6 +49,7 @@ import { clusterOf, layoutOf, mapOfState, type FeedNode, type Layout } from './l
 import { allMirrors, mirrorFor, noMirrors, type Mirrors } from './mirrors.js';
 import { planWatch, type Plan } from './opening.js';
 import type { HistoryAsk } from './relay-messages.js';
+import { dropReplica, newSource, replicaOf, replicasIn } from './replicas.js';
 import { intervalOfScope, normalScope, problemWithWatch, touches, wholeSpace } from './scope.js';
 import { ownedBy, reachedBy, replicaIn, type Source } from './source.js';
 import { begin, isSpent, laggedFrame, newWatcher, nextFrames, offer, type Watcher } from './watcher.js';
@@ -99,8 +99,6 @@ const DEFAULT_CAPACITY = 4_096;
 const TRIM_EVERY = 1 / 16;
 /** A watch that cannot open within so many ticks of the relay is refused. */
 const OPENING_TICKS = 10;
-/** Of so many partitions that have ceded all their keys, a node keeps the history. */
-const MAX_RETIRED = 256;
 
 /** The feed of a node that has started with this step. */
 export function startFeed(start: NodeStep, own: FeedNode, limits: FeedLimits): Feed {
@@ -139,12 +137,14 @@ export function followStep(feed: Feed, { state, notices }: NodeStep): void {
   let written: Source | undefined;
   for (const notice of (notices ?? NO_NOTICES) as readonly ChangeNotice[]) {
     if (notice.type === 'StateReplaced') replace(feed, notice, before);
-    else if (notice.type === 'ReplicaDropped') drop(feed, notice.partition, before);
-    else if (notice.type === 'RangeMoved') {
-      append(feed, replicaOf(feed, notice.partition), handoverOf(notice));
+    else if (notice.type === 'ReplicaDropped') {
+      retire(feed, notice.partition, before);
+      dropReplica(feed.replicas, notice.partition);
+    } else if (notice.type === 'RangeMoved') {
+      append(feed, replicaOf(feed.replicas, notice.partition), handoverOf(notice));
       hasMoved = true;
     } else if (!notice.key.startsWith(RESERVED_KEY_PREFIX)) {
-      const source = replicaOf(feed, notice.partition);
+      const source = replicaOf(feed.replicas, notice.partition);
       append(feed, source, notice);
       if (written === undefined || source.history.ahead.size >= source.history.cleanAt) written = source;
     }
@@ -225,7 +225,7 @@ function planIn(feed: Feed, request: WatchRequest): Plan {
 export function ownSource(feed: Feed, partition: number): Source | undefined {
   const known = feed.replicas.get(partition);
   if (known?.standing !== undefined) return known;
-  return isHostedBy(feed.state, groupId(partition)) ? replicaOf(feed, partition) : undefined;
+  return isHostedBy(feed.state, groupId(partition)) ? replicaOf(feed.replicas, partition) : undefined;
 }
 
 /** The next batch of frames, which may be empty. A terminal frame closes the watch. */
@@ -359,12 +359,11 @@ function followMap(feed: Feed): boolean {
 }
 
 /** Who reads the old source gets nothing more from it, not even progress. */
-function retire(feed: Feed, partition: number, before: NodeState): Source | undefined {
+function retire(feed: Feed, partition: number, before: NodeState): void {
   const source = feed.replicas.get(partition);
-  if (source === undefined) return undefined;
+  if (source === undefined) return;
   endReaders(feed, source, LagReason.stateReplaced);
   source.standing = { reached: reachedBy(before, source), owned: ownedBy(before, source) };
-  return source;
 }
 
 function replace(feed: Feed, snapshot: StateReplaced, before: NodeState): void {
@@ -372,16 +371,6 @@ function replace(feed: Feed, snapshot: StateReplaced, before: NodeState): void {
   retire(feed, partition, before);
   feed.replicas.set(partition, newSource(partition, snapshot));
   if (feed.waiting.has(partition)) feed.grown.add(partition);
-}
-
-/** The history of a partition that has ceded all its keys is complete, and resumes need it. */
-function drop(feed: Feed, partition: number, before: NodeState): void {
-  const source = retire(feed, partition, before);
-  const owned = source?.standing?.owned ?? [];
-  const hasCededAll = owned.length > 0 && owned.every(({ isEmpty }) => isEmpty);
-  if (!hasCededAll) return void feed.replicas.delete(partition);
-  const retired = [...feed.replicas.values()].filter(({ standing }) => standing !== undefined);
-  for (const old of retired.slice(0, -MAX_RETIRED)) feed.replicas.delete(old.partition);
 }
 
 function trim(feed: Feed): void {
@@ -394,25 +383,4 @@ function trim(feed: Feed): void {
     held,
     feed.limits,
   );
-}
-
-/** A replica that the node gets while it runs begins empty. */
-function replicaOf({ replicas }: Feed, partition: number): Source {
-  const known = replicas.get(partition);
-  if (known !== undefined && known.standing === undefined) return known;
-  const source = newSource(partition, EMPTY_PARTITION);
-  replicas.set(partition, source);
-  return source;
-}
-
-function replicasIn({ groups }: NodeState): Map<number, Source> {
-  const replicas = new Map<number, Source>();
-  radixForEach(groups, ({ raft }, id) => {
-    if (id !== META_GROUP) replicas.set(id, newSource(id, raft.snapshot?.state ?? EMPTY_PARTITION));
-  });
-  return replicas;
-}
-
-function newSource(partition: number, snapshot: Pick<PartitionState, 'applied' | 'lastModified'>): Source {
-  return { partition, history: historyFrom(partition, snapshot), standing: undefined, readers: 0 };
 }

@@ -19,13 +19,11 @@ const scope = fc.oneof<fc.Arbitrary<WatchScope>[]>(
   fc.record({ keySpace: fc.constantFrom('a', 'ab', 'a/a'), start: maybe, end: maybe }),
 );
 const border = fc.constantFrom('', 'a', 'ab', 'b');
-const span = fc
-  .tuple(fc.constantFrom('a', 'ab', 'a/a'), border, border)
-  .map(([keySpace, start, end]) => ({
-    keySpace,
-    start: start && `${keySpace}/${start}`,
-    end: end && `${keySpace}/${end}`,
-  }));
+const span = fc.tuple(fc.constantFrom('a', 'ab', 'a/a'), border, border).map(([keySpace, start, end]) => ({
+  keySpace,
+  start: start && `${keySpace}/${start}`,
+  end: end && `${keySpace}/${end}`,
+}));
 
 it('a span touches every scope with which it has a key in common', () => {
   fc.assert(
