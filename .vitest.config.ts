@@ -48,7 +48,11 @@ export default defineConfig({
     maxWorkers: 2,
     // Tests are short, so cheap compilation counts more than fast code.
     execArgv: ['--max-inlined-bytecode-size-cumulative=100'],
-    env: { NODE_OPTIONS: `${process.env['NODE_OPTIONS'] ?? ''} ${PRELOAD}` },
+    env: {
+      NODE_OPTIONS: `${process.env['NODE_OPTIONS'] ?? ''} ${PRELOAD}`,
+      // Node parses this file at every start. Tests connect only to their own servers, with their own certificates.
+      NODE_EXTRA_CA_CERTS: '',
+    },
     sequence: { sequencer: FreezingLast },
     // Loading the core anew for each of some hundred files took a tenth of the whole; no test changes what a module holds.
     isolate: false,
