@@ -3,49 +3,73 @@
  * simulator has never seen the mistake. Other type errors are allowed: mistakes ignore branded and readonly types.
  */
 
-import { readFileSync } from 'node:fs';
+import { spawnSync } from 'node:child_process';
+import { cpSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import ts from 'typescript';
 import { expect, it } from 'vitest';
+import { temporaryFolder } from '../runtime-node/support/temporary-folder.js';
 import { BUGS, LEGAL } from './bugs.js';
-import { applyEdits, ROOT } from './mutant.js';
+import { applyEdits, ROOT, type Edit } from './mutant.js';
 
 /** The compiler's errors for an unknown name, export, module or property, and for a wrong number of arguments. */
 const UNKNOWN = new Set([2304, 2552, 18004, 2305, 2724, 2307, 2339, 2551, 2554]);
 
+const TSC = join(ROOT, 'node_modules/@typescript/native/bin/tsc');
+const OPTIONS = {
+  module: 'nodenext',
+  target: 'es2023',
+  lib: ['es2023'],
+  strict: true,
+  types: [],
+  noEmit: true,
+};
+
 /** A property of one member of a union, of a type parameter, or in code that the mistake makes unreachable. */
-function lacksNarrowing(message: ts.Diagnostic['messageText']): boolean {
-  return typeof message !== 'string' || /on type '(never|T)'/.test(message);
+function lacksNarrowing(error: string): boolean {
+  return error.includes('\n') || /on type '(never|T)'/.test(error);
 }
 
-it('planted mistakes use only names that the code has', () => {
-  const planted = new Map<string, string>();
-  for (const { id, edits } of [...BUGS, ...LEGAL]) {
-    for (const file of new Set(edits.map((edit) => edit.file))) {
-      const path = join(ROOT, file);
-      planted.set(path.replace(/ts$/, `${id}.ts`), applyEdits(file, readFileSync(path, 'utf8'), edits));
-    }
-  }
-  const options = {
-    module: ts.ModuleKind.NodeNext,
-    target: ts.ScriptTarget.ES2023,
-    lib: ['lib.es2023.d.ts'],
-    strict: true,
-    types: [],
-  };
-  const host = ts.createCompilerHost(options);
-  host.readFile = (path) => planted.get(path) ?? ts.sys.readFile(path);
-  const program = ts.createProgram([...planted.keys()], options, host);
-
-  const unknown = [...planted.keys()].flatMap((path) =>
-    program
-      .getSemanticDiagnostics(program.getSourceFile(path))
-      .filter(({ code, messageText }) => UNKNOWN.has(code) && !lacksNarrowing(messageText))
-      .map(
-        ({ messageText }) =>
-          `${path.slice(ROOT.length)}: ${ts.flattenDiagnosticMessageText(messageText, ' ')}`,
-      ),
+/** Compiles each changed file beside a copy of the sources, and gives the errors about unknown names. */
+async function unknownNames(mistakes: readonly { id: string; edits: readonly Edit[] }[]): Promise<string[]> {
+  const folder = await temporaryFolder();
+  for (const name of ['core', 'sim', 'package.json'])
+    cpSync(join(ROOT, name), join(folder, name), { recursive: true });
+  symlinkSync(join(ROOT, 'node_modules'), join(folder, 'node_modules'), 'dir');
+  const files = mistakes.flatMap(({ id, edits }) =>
+    [...new Set(edits.map((edit) => edit.file))].map((file) => {
+      const planted = file.replace(/ts$/, `${id}.ts`);
+      writeFileSync(join(folder, planted), applyEdits(file, readFileSync(join(ROOT, file), 'utf8'), edits));
+      return planted;
+    }),
   );
+  writeFileSync(join(folder, 'tsconfig.json'), JSON.stringify({ compilerOptions: OPTIONS, files }));
 
-  expect(unknown).toEqual([]);
+  const { stdout } = spawnSync(process.execPath, [TSC, '--pretty', 'false', '--checkers', '1'], {
+    cwd: folder,
+    encoding: 'utf8',
+  });
+
+  // The details of an error are indented.
+  return stdout
+    .trimEnd()
+    .split(/\r?\n(?! )/)
+    .filter((error) => UNKNOWN.has(Number(/error TS(\d+)/.exec(error)?.[1])) && !lacksNarrowing(error));
+}
+
+it('planted mistakes use only names that the code has', async () => {
+  // It shows that the compiler has run to its end. A syntax error in any file would stop it earlier.
+  const outdated = {
+    id: 'outdated',
+    edits: [
+      {
+        file: 'core/machine/assert.ts',
+        find: 'export function assert(',
+        replace: 'gone(); export function assert(',
+      },
+    ],
+  };
+
+  const unknown = await unknownNames([...BUGS, ...LEGAL, outdated]);
+
+  expect(unknown).toEqual([expect.stringMatching(/assert\.outdated\.ts.*Cannot find name 'gone'/)]);
 });
