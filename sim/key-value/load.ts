@@ -29,7 +29,7 @@ export type WorkInput = KeyValueInput | { readonly type: 'service'; readonly ope
 export type WorkOutput =
   KeyValueOutput | Refused | { readonly type: 'service'; readonly answer: ClientAnswer };
 
-/** A node refused it for want of disk space, and promised that it has no effect. */
+/** A node refused it, mostly for want of disk space, and promised that it has no effect. */
 interface Refused {
   readonly type: 'refused';
 }
@@ -42,11 +42,15 @@ interface Memory {
   readonly held: Held;
 }
 
-/** @param stamps takes note of when each revision of each key was made, as the answers say. */
+/**
+ * @param stamps takes note of when each revision of each key was made, as the answers say.
+ * @param mayBeAhead the time of a key may be so far ahead of another range's leader that a read there is refused.
+ */
 export function keyValueLoad(
   settings: KeyValueSettings,
   stamps: Stamps,
   perform?: KeyValueLoad['perform'],
+  mayBeAhead: boolean = false,
 ): KeyValueLoad {
   const keys = Array.from({ length: settings.keys }, (_, i) => (settings.ranges ? plainKey(i) : `key-${i}`));
   const memories = new Map<number, Memory>();
@@ -86,6 +90,8 @@ export function keyValueLoad(
         );
       }
       const { seen, held } = memoryOf(client.number);
+      if (input.type === 'service' && mayBeAhead && 'at' in input.operation && isInvalid(answer))
+        return { type: 'refused' };
       if (input.type === 'service') return hearService(input.operation, answer, node, held, stamps);
       const drawn = { key, input };
       // Who has asked more than once cannot know which of the attempts was refused.

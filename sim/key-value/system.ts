@@ -77,6 +77,9 @@ export interface KeyValueRunOptions {
   readonly machineOf?: (options: NodeOptions) => NodeMachine;
 }
 
+/** A leader refuses to read at a time that is so far ahead of its clock. */
+const MOST_AHEAD_MS = 10_000;
+
 /** Runs a scenario of our own system. */
 export function run(scenario: KeyValueScenario, options: KeyValueRunOptions = {}): Report {
   const { observer, machineOf } = options;
@@ -217,7 +220,12 @@ export function keyValueSystem(
             );
           }
           const perform = ownWork?.perform;
-          clients = startClients(opened, scenario.workload, keyValueLoad(settings, stamps, perform));
+          const mayBeAhead = settings.ranges !== undefined && wallSpreadOf(scenario) > MOST_AHEAD_MS;
+          clients = startClients(
+            opened,
+            scenario.workload,
+            keyValueLoad(settings, stamps, perform, mayBeAhead),
+          );
           backups?.start(opened);
           ranges.start(opened);
         },

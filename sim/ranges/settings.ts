@@ -39,23 +39,27 @@ const atMs = milliseconds('When the operator first asks, in milliseconds of virt
 const keySpace: Shape = { type: 'text', about: 'The text before the last "/" of its keys.' };
 const pick = count('Chooses among the partitions and nodes that there are at that time.');
 
-function command(about: string, fields: RecordShape['fields']): RecordShape {
-  return { type: 'record', about, fields: { atMs, ...fields } };
+function command(name: string, about: string, fields: RecordShape['fields']): RecordShape {
+  return {
+    type: 'record',
+    about,
+    fields: { type: { type: 'choice', about: 'The kind of command.', of: [name] }, atMs, ...fields },
+  };
 }
 
 const COMMANDS: Readonly<Record<OperatorCommand['type'], RecordShape>> = {
-  RegisterKeySpace: command('The key space gets ranges.', { keySpace }),
-  UnregisterKeySpace: command('The key space returns to hashing.', { keySpace }),
-  SplitRange: command('A range is split.', {
+  RegisterKeySpace: command('RegisterKeySpace', 'The key space gets ranges.', { keySpace }),
+  UnregisterKeySpace: command('UnregisterKeySpace', 'The key space returns to hashing.', { keySpace }),
+  SplitRange: command('SplitRange', 'A range is split.', {
     keySpace,
     splitKey: { type: 'text', about: 'The first key of the upper half.' },
   }),
-  MergeRanges: command('Small ranges are merged.', {}),
-  SetReplicationFactor: command('A partition gets a replication factor of its own.', {
+  MergeRanges: command('MergeRanges', 'Small ranges are merged.', {}),
+  SetReplicationFactor: command('SetReplicationFactor', 'A partition gets a replication factor of its own.', {
     pick,
     replicationFactor: count('The number of its voters; 0 for that of the cluster.'),
   }),
-  MoveReplica: command('A replica moves to another node.', { pick }),
+  MoveReplica: command('MoveReplica', 'A replica moves to another node.', { pick }),
 };
 
 const STRIKE: Readonly<Record<keyof StepStrike, Shape>> = {
