@@ -231,8 +231,8 @@ export const MEMBERSHIP: readonly Bug[] = [
     'a node that hands over does not give those their vote who shall lead after it',
     edit(
       'core/actors/consensus/reconcile.ts',
-      'else if (turn.options.meta) reconcileGroup(raftTurn, roster);',
-      'else if (turn.options.node < 0) reconcileGroup(raftTurn, roster);',
+      'else if (turn.options.meta) reconcileGroup(',
+      'else if (turn.options.node < 0) reconcileGroup(',
     ),
   ),
   membership(

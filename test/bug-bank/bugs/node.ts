@@ -42,8 +42,8 @@ export const NODE: readonly Bug[] = [
     'an attempt after a timeout has a new request id',
     edit(
       'core/actors/gateway/gateway.ts',
-      '  attempt(turn, own, request, leaderOf(turn, request.group), 0);\n}\n\nfunction whyGivenUp',
-      "  const again = request.operation.type === 'Get' || request.operation.type === 'Exists' ? request : { ...request, requestId: `${request.requestId}+` as RequestId };\n  if (again !== request) own.tokensOf = mapSet(own.tokensOf, again.requestId, [token]);\n  attempt(turn, own, again, leaderOf(turn, request.group), 0);\n}\n\nfunction whyGivenUp",
+      '  attemptAnew(turn, own, request);\n}\n\nfunction whyGivenUp',
+      "  const again = request.operation.type === 'Get' || request.operation.type === 'Exists' ? request : { ...request, requestId: `${request.requestId}+` as RequestId };\n  if (again !== request) own.tokensOf = mapSet(own.tokensOf, again.requestId, [token]);\n  attemptAnew(turn, own, again);\n}\n\nfunction whyGivenUp",
     ),
   ),
   bug(
@@ -79,8 +79,8 @@ export const NODE: readonly Bug[] = [
     'one node places every key in the first partition',
     edit(
       'core/actors/gateway/gateway.ts',
-      '  const group = groupOfOperation(operation, options.partitions);\n  const accepted',
-      '  const group = groupOfOperation(operation, options.node === 2 ? 1 : options.partitions);\n  const accepted',
+      '  const group = routeOperation(mapOf(turn), operation);\n  const accepted',
+      '  const group = routeOperation({ ...mapOf(turn), pool: options.node === 2 ? 1 : options.partitions }, operation);\n  const accepted',
     ),
   ),
   bug(

@@ -141,13 +141,8 @@ export const PASTS: readonly Bug[] = [
     'the answer of one partition counts for all',
     edit(
       FLOORS,
-      '  for (let group = 1; group <= options.partitions; group += 1) missing',
-      '  for (let group = 1; group <= 1; group += 1) missing',
-    ),
-    edit(
-      FLOORS,
-      '  const lacking = options.partitions;',
-      '  const lacking = Math.min(1, options.partitions);',
+      'const groups = partitionsOf(mapOf(turn));',
+      'const groups = partitionsOf(mapOf(turn)).slice(0, 1);',
     ),
   ),
   bug(

@@ -135,11 +135,7 @@ export const STATE_MACHINE: readonly Bug[] = [
   bug(
     'retries-unknown',
     'a partition has no memory of the requests that it has applied',
-    edit(
-      PARTITION,
-      'const earlier = isRead(operation)\n    ? undefined\n    : findRetry(retries, requestId, apart.retryCodec, command.basis);',
-      'const earlier = undefined;',
-    ),
+    edit(PARTITION, 'findRetry(retries, requestId, apart.retryCodec, command.basis) ??', ''),
     edit(
       'core/actors/consensus/proposals.ts',
       'const earlier = findStoredRetry(opened.partition.retries, requestId, execution.basis);',
@@ -177,11 +173,6 @@ export const STATE_MACHINE: readonly Bug[] = [
   bug(
     'retry-outcome-changed',
     'a repeated request is told the present revision instead of its own',
-    edit(
-      PARTITION,
-      "import { emptyOrderedMap } from '../collections/ordered-map.js';",
-      "import { emptyOrderedMap, mapGet } from '../collections/ordered-map.js';",
-    ),
     edit(
       PARTITION,
       'return { state: next, outcome: earlier.outcome };',
