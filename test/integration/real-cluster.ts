@@ -32,6 +32,8 @@ export interface RealCluster {
   setClock(node: number, aheadMs: number): void;
   /** The network between the nodes; only with `links`. */
   readonly links: Links | undefined;
+  /** Undefined while the node does not run. */
+  pidOf(node: number): number | undefined;
   /** The data folder of a node. */
   folderOf(node: number): string;
   status(node: number): Promise<NodeReport | undefined>;
@@ -151,6 +153,10 @@ export async function createRealCluster(
     resume: (node) => void running.get(node)?.kill('SIGCONT'),
     setClock: (node, aheadMs) => writeFileSync(clockFile(node), String(aheadMs)),
     links,
+    pidOf(node) {
+      const child = running.get(node);
+      return child?.exitCode === null && child.signalCode === null ? child.pid : undefined;
+    },
     folderOf: (node) => join(folder, `node-${node}`),
     async status(node) {
       try {

@@ -11,6 +11,7 @@ import {
   type Stream,
 } from '../../sim/index.js';
 import { unexpected, type Answer, type Asker } from './asking.js';
+import type { KeyNames } from './key-names.js';
 
 export type KeyEvent = Operation<KeyValueInput, KeyValueOutput>;
 
@@ -19,6 +20,7 @@ export interface KeyWorker {
   readonly number: number;
   readonly stream: Stream;
   readonly asker: Asker;
+  readonly names: KeyNames;
   readonly history: KeyEvent[];
   /** What it last saw of each key; conditions rest on it. */
   readonly seen: Map<string, Seen>;
@@ -35,8 +37,8 @@ const DURABLE = { durability: 1 };
 
 /** @returns true: a client of keys asks until it is answered. */
 export async function workOnKey(worker: KeyWorker, count: number, epoch: number): Promise<boolean> {
-  const { number, stream, asker, history, seen } = worker;
-  const key = `nemesis/${epoch}/${drawBelow(stream, KEYS, count)}`;
+  const { number, stream, asker, names, history, seen } = worker;
+  const key = names.register(epoch, drawBelow(stream, KEYS, count));
   const input = drawInput(stream, count, `${number}-${count}`, seen.get(key));
   const id = history.length;
   const asked = { id, client: `k${number}`, key, input };

@@ -3,6 +3,7 @@
 import { KeyValueCode, LockCode, ScriptCode, SequenceCode } from '../../core/index.js';
 import { drawBelow, streamOf, type LockOperation, type SequenceOperation } from '../../sim/index.js';
 import { createAsker, type Asker } from './asking.js';
+import type { KeyNames } from './key-names.js';
 import { workOnKey, type KeyEvent } from './key-work.js';
 import { workOnLock } from './lock-work.js';
 import { createSequences, workOnSequence } from './sequence-work.js';
@@ -23,6 +24,7 @@ export interface MixedLoad {
   done(): number;
   /** From here on other keys are worked on. */
   nextEpoch(): void;
+  readonly epoch: () => number;
   /** Resolves when each kind of client had so many more answers; rejects when one of them fails. */
   progress(operations: number): Promise<void>;
   /** Lets every client finish what it is doing; rejects when one of them failed. */
@@ -45,7 +47,11 @@ const IS_UNKNOWN = {
 };
 
 /** Returns when the sequences are there and every client is at work. */
-export async function startMixedLoad(endpoints: readonly string[], seed: number): Promise<MixedLoad> {
+export async function startMixedLoad(
+  endpoints: readonly string[],
+  seed: number,
+  names: KeyNames,
+): Promise<MixedLoad> {
   const keys: KeyEvent[] = [];
   const locks: LockOperation[] = [];
   const sequences: SequenceOperation[] = [];
@@ -59,7 +65,7 @@ export async function startMixedLoad(endpoints: readonly string[], seed: number)
     createAsker(endpoints, number, IS_UNKNOWN[kind]);
   const creator = { number: 1, stream: streamOf(seed, 'create'), asker: askerOf('sequences', 1) };
   await createSequences({ ...creator, history: sequences });
-  await openAccounts({ asker: askerOf('transfers', 1) });
+  await openAccounts({ asker: askerOf('transfers', 1), names });
 
   async function repeat(
     kind: (typeof KINDS)[number],
@@ -84,7 +90,7 @@ export async function startMixedLoad(endpoints: readonly string[], seed: number)
     Array.from({ length: CLIENTS_OF_EACH }, (_, i) => {
       // Number 1 created the sequences.
       const number = 2 + place * CLIENTS_OF_EACH + i;
-      const worker = { number, stream: streamOf(seed, kind, number), asker: askerOf(kind, number) };
+      const worker = { number, stream: streamOf(seed, kind, number), asker: askerOf(kind, number), names };
       switch (kind) {
         case 'keys': {
           const seen = new Map<string, never>();
@@ -104,6 +110,7 @@ export async function startMixedLoad(endpoints: readonly string[], seed: number)
     histories: () => ({ keys, locks, sequences, transfers }),
     done: () => counts.keys + counts.locks + counts.sequences + counts.transfers,
     nextEpoch: () => (epoch += 1),
+    epoch: () => epoch,
     async progress(operations) {
       const targets = KINDS.map((kind) => counts[kind] + operations);
       while (!stopping && KINDS.some((kind, i) => counts[kind] < (targets[i] as number)))
@@ -114,7 +121,7 @@ export async function startMixedLoad(endpoints: readonly string[], seed: number)
       stopping = true;
       await Promise.all(clients);
       if (failure !== undefined) throw failure;
-      transfers = [...(await settleTransfers(askerOf('keys', 1), transfers))];
+      transfers = [...(await settleTransfers({ asker: askerOf('keys', 1), names }, transfers))];
     },
   };
 }

@@ -17,6 +17,7 @@ interface Flags {
   readonly keep?: string;
   readonly record?: string;
   readonly backups?: boolean;
+  readonly ranges?: boolean;
   readonly json?: boolean;
 }
 
@@ -33,13 +34,26 @@ const command = new Command('nemesis')
     '--backups',
     'take backups meanwhile; restored to 1 and 5 nodes, the last must equal the store at its time',
   )
+  .option(
+    '--ranges',
+    'five nodes with three replicas of each partition; ranges split and merge, replicas move, a sixth node joins',
+  )
   .option('--json', 'print the result as one JSON object')
   .addHelpText('after', '\nExit codes: 0 every promise was kept, 1 one was not, 2 bad arguments.')
   .exitOverride((error) => process.exit(error.exitCode === 0 ? 0 : 2))
   .action(main);
 await command.parseAsync();
 
-async function main({ kills, minutes, seed, keep, record, backups, json = false }: Flags): Promise<void> {
+async function main({
+  kills,
+  minutes,
+  seed,
+  keep,
+  record,
+  backups,
+  ranges = false,
+  json = false,
+}: Flags): Promise<void> {
   const meter = createMeter(json);
   const keepIn = keep ?? join(tmpdir(), `wavetank-nemesis-seed-${seed}-${process.pid}`);
   const result = await runNemesis({
@@ -47,6 +61,7 @@ async function main({ kills, minutes, seed, keep, record, backups, json = false 
     kills,
     forMs: minutes * 60_000,
     keepIn,
+    ranges,
     ...(record === undefined ? {} : { record: { folder: record, seconds: 40 } }),
     ...(backups === true ? { restoreTo: [1, 5] } : {}),
     onBlow: (now) =>
@@ -77,12 +92,22 @@ function describe(result: NemesisResult): string {
           `replayed    ${result.replayed.turns} turns and ${result.replayed.states} whole states as the nodes had them`,
         ]),
     ...describeBackups(result),
+    ...describeRanges(result),
     `real        ${Math.round(result.elapsedMs / 1_000)} s`,
     `verdict     ${result.problems.length === 0 ? 'every promise was kept' : 'NOT every promise was kept'}`,
     ...result.problems.map((problem) => `\n${problem}`),
     ...(result.keptIn === undefined ? [] : [`\nThe histories and the nodes' logs are in ${result.keptIn}`]),
   ];
   return `${lines.join('\n')}\n`;
+}
+
+function describeRanges({ ranges }: NemesisResult): readonly string[] {
+  if (ranges === null) return [];
+  const { splits, automaticSplits, merges, replicaMoves, shareMs } = ranges;
+  return [
+    `ranges      ${splits} splits (${automaticSplits} automatic), ${merges} merges, ${replicaMoves} moves of replicas`,
+    `sixth node  ${shareMs === null ? 'has not got its share' : `had its share ${Math.round(shareMs / 1_000)} s after its start`}`,
+  ];
 }
 
 function describeBackups({ backups }: NemesisResult): readonly string[] {

@@ -2,19 +2,25 @@
  * One run of the nemesis: the processes, disks, clocks and links of a three-node cluster are struck under a mixed load. After
  * every blow each kind of client must get on. In the end all replicas must be equal, new writes must have the right date, and what
  * the clients saw must be what locks, keys, sequences and transactions promise. A cache that a watch maintains must equal the store.
+ *
+ * With `ranges` the cluster has five nodes and three replicas of each partition. Ranges split and merge, replicas move, and a sixth node joins.
  */
 
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 import { drawBelow, streamOf } from '../../sim/index.js';
+import { joinCluster } from '../integration/join.js';
 import { createRealCluster, type RealCluster } from '../integration/real-cluster.js';
 import { createNemesisBackups, type BackupVerdict } from './backups.js';
 import { wrongDate } from './dates.js';
 import { judge } from './judge.js';
+import { HASHED_NAMES, RANGE_NAMES } from './key-names.js';
 import { startMixedLoad, type Histories, type MixedLoad } from './load.js';
 import { describeBlow, killsIn, strikesOf, type Blow, type Strike } from './plan.js';
+import { RANGE_FLAGS, startRangeWork, type RangeCounts, type RangeWork } from './range-work.js';
 import { judgeRecording, type RecordingVerdict } from './recording.js';
+import { differenceOf } from './replicas.js';
 import { pause, strike } from './strike.js';
 import { startWatchCache, type WatchCache } from './watch-cache.js';
 
@@ -34,6 +40,8 @@ export interface NemesisOptions {
   readonly record?: { readonly folder: string; readonly seconds: number };
   /** Backups are taken all the time, and in the end the last one is restored to clusters of these sizes. */
   readonly restoreTo?: readonly number[];
+  /** The keys are in a range space, and the partitions are on some of the nodes. */
+  readonly ranges?: boolean;
 }
 
 export interface NemesisProgress {
@@ -63,24 +71,33 @@ export interface NemesisResult {
   readonly replayed: RecordingVerdict['verified'];
   /** Null without backups. */
   readonly backups: Omit<BackupVerdict, 'problems'> | null;
+  /** Null without ranges. `shareMs`: from the start of the joining node until it had its share; null if it never had. */
+  readonly ranges: (RangeCounts & { readonly shareMs: number | null }) | null;
   /** Empty when all is well. */
   readonly problems: readonly string[];
   /** Where the histories are, when all is not well. */
   readonly keptIn: string | undefined;
 }
 
-const NODES = [1, 2, 3];
+const JOINING_NODE = 6;
+const JOINS_AFTER_BLOWS = 3;
+const SHARE_WITHIN_MS = 120_000;
 /** What each kind of client does after a blow before the next one comes. */
 const OPERATIONS_BETWEEN = 25;
-const AGREE_WITHIN_MS = 60_000;
 
 export async function runNemesis(options: NemesisOptions): Promise<NemesisResult> {
-  const { seed, kills, forMs = 0, strikes = strikesOf(seed, NODES), onBlow, keepIn, record } = options;
+  const { seed, kills, forMs = 0, onBlow, keepIn, record, ranges = false } = options;
+  // A node that has joined is added to these and to `endpoints`. From then on it is struck and asked like the others.
+  const nodes = ranges ? [1, 2, 3, 4, 5] : [1, 2, 3];
+  const strikes = options.strikes ?? strikesOf(seed, nodes);
   const startedAt = performance.now();
   const flags = record === undefined ? [] : ['--record', record.folder, '--record-age', `${record.seconds}`];
   const backups = options.restoreTo && createNemesisBackups(options.restoreTo);
-  flags.push(...(backups?.flags ?? []));
-  const cluster = await createRealCluster(NODES.length, NODES.length, flags, { links: true });
+  flags.push(...(backups?.flags ?? []), ...(ranges ? RANGE_FLAGS : []));
+  const cluster = await createRealCluster(nodes.length, ranges ? JOINING_NODE : nodes.length, flags, {
+    links: true,
+  });
+  const endpoints = cluster.endpoints.slice(0, nodes.length);
   const blows = { Kill: 0, Pause: 0, KillBesidePause: 0, Restart: 0, Cut: 0, Clock: 0, Disk: 0 };
   const problems: string[] = [];
   const struck: string[] = [];
@@ -90,14 +107,34 @@ export async function runNemesis(options: NemesisOptions): Promise<NemesisResult
   let recording: RecordingVerdict | undefined;
   let backedUp: BackupVerdict | undefined;
   let killed = 0;
+  let rangeWork: RangeWork | undefined;
+  let joining: Promise<void> | undefined;
+  let shareMs: number | null = null;
+
+  async function addNode(work: RangeWork): Promise<void> {
+    const joinedAt = performance.now();
+    await joinCluster(cluster, JOINING_NODE);
+    nodes.push(JOINING_NODE);
+    endpoints.push(cluster.endpoints[JOINING_NODE - 1] as string);
+    if (await work.untilShare(JOINING_NODE, SHARE_WITHIN_MS))
+      shareMs = Math.round(performance.now() - joinedAt);
+    else
+      problems.push(
+        `node ${JOINING_NODE} lacks its share of replicas ${SHARE_WITHIN_MS / 1_000} s after it joined`,
+      );
+  }
+
   try {
-    for (const node of NODES) cluster.start(node);
-    cache = await startWatchCache(cluster.endpoints);
-    load = await startMixedLoad(cluster.endpoints, seed);
-    backups?.start(cluster.endpoints);
+    for (const node of nodes) cluster.start(node);
+    cache = await startWatchCache([...endpoints]);
+    load = await startMixedLoad(endpoints, seed, ranges ? RANGE_NAMES : HASHED_NAMES);
+    if (ranges) rangeWork = await startRangeWork([...endpoints], seed, load.epoch);
+    backups?.start(endpoints);
     for (const next of strikes) {
       if (killed >= kills && performance.now() - startedAt >= forMs) break;
-      const recoveryMs = await endure(cluster, load, next, seed, struck.length);
+      if (rangeWork !== undefined && struck.length === JOINS_AFTER_BLOWS)
+        joining = addNode(rangeWork).catch((error: unknown) => void problems.push(String(error)));
+      const recoveryMs = await endure(cluster, nodes, load, next, seed, struck.length);
       slowestRecoveryMs = Math.max(slowestRecoveryMs, recoveryMs);
       killed += killsIn(next.blow);
       blows[next.blow.type] += 1;
@@ -105,19 +142,21 @@ export async function runNemesis(options: NemesisOptions): Promise<NemesisResult
       struck.push(`${blow}: recovered in ${Math.round(recoveryMs)} ms`);
       onBlow?.({ kills: killed, blows: struck.length, blow, operations: load.done() });
     }
+    await rangeWork?.stop();
+    await joining;
     await backups?.stop();
     await load.stop();
     backedUp = await backups?.judge();
     problems.push(...(backedUp?.problems ?? []));
-    const difference = await differenceOf(cluster);
+    const difference = await differenceOf(cluster, nodes, rangeWork?.holders);
     if (difference !== undefined) problems.push(difference);
     problems.push(...(await cache.problems()));
-    const date = await wrongDate(cluster.endpoints);
+    const date = await wrongDate(endpoints);
     if (date !== undefined) problems.push(date);
     if (record !== undefined) {
-      const reports = await Promise.all(NODES.map((node) => cluster.status(node)));
+      const reports = await Promise.all(nodes.map((node) => cluster.status(node)));
       // A kill would lose the last turns.
-      await Promise.all(NODES.map((node) => cluster.stop(node)));
+      await Promise.all(nodes.map((node) => cluster.stop(node)));
       recording = judgeRecording(record.folder, reports);
       problems.push(...recording.problems);
     }
@@ -126,6 +165,8 @@ export async function runNemesis(options: NemesisOptions): Promise<NemesisResult
   }
   const histories: Histories = load?.histories() ?? { keys: [], locks: [], sequences: [], transfers: [] };
   problems.push(...judge(histories));
+  await rangeWork?.close();
+  problems.push(...(rangeWork?.problems() ?? []));
   await cache?.close();
   await backups?.close();
   const logs = cluster.logs();
@@ -148,6 +189,7 @@ export async function runNemesis(options: NemesisOptions): Promise<NemesisResult
     elapsedMs: Math.round(performance.now() - startedAt),
     replayed: recording?.verified ?? null,
     backups: backedUp ?? null,
+    ranges: rangeWork === undefined ? null : { ...rangeWork.counts(), shareMs },
     problems,
     keptIn,
   };
@@ -156,6 +198,7 @@ export async function runNemesis(options: NemesisOptions): Promise<NemesisResult
 /** @returns how long it took, from the end of the blow, until every kind of client got on. */
 async function endure(
   cluster: RealCluster,
+  nodes: readonly number[],
   load: MixedLoad,
   { restMs, blow }: Strike,
   seed: number,
@@ -164,34 +207,10 @@ async function endure(
   load.nextEpoch();
   await pause(restMs);
   const stream = streamOf(seed, 'damage');
-  await strike(cluster, NODES, blow, (below, purpose) => drawBelow(stream, below, number, purpose));
+  await strike(cluster, nodes, blow, (below, purpose) => drawBelow(stream, below, number, purpose));
   const struckAt = performance.now();
   await load.progress(OPERATIONS_BETWEEN);
   return performance.now() - struckAt;
-}
-
-/** Waits until every replica has applied all that is in its log, and compares them. */
-async function differenceOf(cluster: RealCluster): Promise<string | undefined> {
-  const deadline = performance.now() + AGREE_WITHIN_MS;
-  let seen = '';
-  while (performance.now() < deadline) {
-    const reports = await Promise.all(NODES.map((node) => cluster.status(node)));
-    const texts = reports.map((report) =>
-      report?.groups
-        .map(({ group, applied, lastIndex, digest }) => [group, applied, lastIndex, digest].join())
-        .join(' '),
-    );
-    const isLevel = reports.every((report) =>
-      report?.groups.every(({ applied, lastIndex }) => applied === lastIndex),
-    );
-    if (isLevel && texts.every((text) => text !== undefined && text === texts[0])) return undefined;
-    seen = texts.map((text, i) => `node ${NODES[i]}: ${text ?? 'no answer'}`).join('\n');
-    await pause(100);
-  }
-  return (
-    `the replicas are not equal ${AGREE_WITHIN_MS / 1_000} s after the last operation ` +
-    `(group, applied, last index, digest):\n${seen}`
-  );
 }
 
 interface Kept {

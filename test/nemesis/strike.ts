@@ -90,7 +90,7 @@ interface MembersAnswer {
   readonly unsettled: readonly number[];
 }
 
-/** Waits until every node is there, votes in every group, and has what the others have. */
+/** Waits until every node is there, every group has its voters, and each has what the others have. */
 export async function untilComplete(cluster: RealCluster, nodes: readonly number[]): Promise<void> {
   const deadline = performance.now() + COMPLETE_WITHIN_MS;
   let seen: MembersAnswer | undefined;
@@ -105,9 +105,10 @@ export async function untilComplete(cluster: RealCluster, nodes: readonly number
 }
 
 function isComplete({ members, groups, leaderless, unsettled }: MembersAnswer, size: number): boolean {
-  const isWhole = members.every(
-    ({ alive, role, votesIn, lag }) => alive && role === 'Voter' && votesIn === groups && (lag ?? 1) < 1_000,
-  );
+  // Group 0 is on every node, and each other group on three.
+  const hasAllVoters = members.reduce((sum, { votesIn }) => sum + votesIn, 0) >= size + 3 * (groups - 1);
+  const isWhole =
+    hasAllVoters && members.every(({ alive, role, lag }) => alive && role === 'Voter' && (lag ?? 1) < 1_000);
   return members.length === size && leaderless.length === 0 && unsettled.length === 0 && isWhole;
 }
 

@@ -7,13 +7,17 @@
 import { KeyValueCode, ScriptCode } from '../../core/index.js';
 import { drawBelow, drawBetween, type Stream } from '../../sim/index.js';
 import { unexpected, type Answer, type Asker, type Attempt } from './asking.js';
+import type { KeyNames } from './key-names.js';
 
 export interface TransferWorker {
   readonly number: number;
   readonly stream: Stream;
   readonly asker: Asker;
+  readonly names: KeyNames;
   readonly history: TransferEvent[];
 }
+
+type Bank = Pick<TransferWorker, 'asker' | 'names'>;
 
 export type TransferEvent = Transfer | Total;
 
@@ -44,11 +48,8 @@ export const ALL_MONEY = ACCOUNTS * EACH;
 const MOST_MOVED = 30;
 const RECEIPTS_AT_ONCE = 16;
 
-/** Names without a slash are spread over the partitions. */
-const accountOf = (i: number): string => `nemesis-account-${i}`;
-
-export async function openAccounts({ asker }: Pick<TransferWorker, 'asker'>): Promise<void> {
-  const text = Array.from({ length: ACCOUNTS }, (_, i) => `set "${accountOf(i)}" ${EACH}`).join('\n');
+export async function openAccounts({ asker, names }: Bank): Promise<void> {
+  const text = Array.from({ length: ACCOUNTS }, (_, i) => `set "${names.account(i)}" ${EACH}`).join('\n');
   const { answer } = await asker.untilAnswered(RUN, scriptOf(text));
   if (answer.type !== ScriptCode.set) throw unexpected('opening the accounts', answer);
 }
@@ -65,13 +66,19 @@ export async function workOnTransfers(worker: TransferWorker, count: number): Pr
   return drawBelow(stream, 100, count) < 25 ? addUp(worker) : transfer(worker, count);
 }
 
-async function transfer({ number, stream, asker, history }: TransferWorker, count: number): Promise<boolean> {
+async function transfer(
+  { number, stream, asker, names, history }: TransferWorker,
+  count: number,
+): Promise<boolean> {
   const from = drawBelow(stream, ACCOUNTS, count, 1);
   const to = (from + 1 + drawBelow(stream, ACCOUNTS - 1, count, 2)) % ACCOUNTS;
   const amount = drawBetween(stream, 1, MOST_MOVED, count, 3);
-  const receipt = `nemesis-receipt-${number}-${count}`;
+  const receipt = names.receipt(number, count);
   const isOptimistic = drawBelow(stream, 2, count, 4) === 0;
-  const attempt = await asker.once(RUN, scriptOf(transferText(from, to, amount, receipt, isOptimistic)));
+  const attempt = await asker.once(
+    RUN,
+    scriptOf(transferText(names.account(from), names.account(to), amount, receipt, isOptimistic)),
+  );
   const { invokedAt, answeredAt, answer } = attempt;
   const told = answer === undefined ? undefined : toldOf(answer);
   history.push({ type: 'transfer', client: `t${number}`, receipt, invokedAt, answeredAt, told });
@@ -79,20 +86,20 @@ async function transfer({ number, stream, asker, history }: TransferWorker, coun
 }
 
 function transferText(
-  from: number,
-  to: number,
+  from: string,
+  to: string,
   amount: number,
   receipt: string,
   isOptimistic: boolean,
 ): string {
   return `begin (locking = ${isOptimistic ? 'optimistic' : 'pessimistic'}, autoCommit = true)
-    let from = get "${accountOf(from)}"
-    let to = get "${accountOf(to)}"
+    let from = get "${from}"
+    let to = get "${to}"
     if to_int(from) < ${amount} then
       return "poor"
     end
-    set "${accountOf(from)}" to_int(from) - ${amount}
-    set "${accountOf(to)}" to_int(to) + ${amount}
+    set "${from}" to_int(from) - ${amount}
+    set "${to}" to_int(to) + ${amount}
     set "${receipt}" "moved"
     return "moved"
   end`;
@@ -105,15 +112,18 @@ function toldOf(answer: Answer): Transfer['told'] {
   return text;
 }
 
-async function addUp({ number, asker, history }: TransferWorker): Promise<boolean> {
-  const { sum, ...asked } = await sumOf(asker);
+async function addUp({ number, history, ...bank }: TransferWorker): Promise<boolean> {
+  const { sum, ...asked } = await sumOf(bank);
   history.push({ type: 'total', client: `t${number}`, sum, ...asked });
   return sum !== undefined;
 }
 
-async function sumOf(asker: Asker): Promise<Pick<Attempt, 'invokedAt' | 'answeredAt'> & Pick<Total, 'sum'>> {
+async function sumOf({
+  asker,
+  names,
+}: Bank): Promise<Pick<Attempt, 'invokedAt' | 'answeredAt'> & Pick<Total, 'sum'>> {
   const accounts = Array.from({ length: ACCOUNTS }, (_, i) => i);
-  const reads = accounts.map((i) => `let a${i} = get "${accountOf(i)}"`).join('\n');
+  const reads = accounts.map((i) => `let a${i} = get "${names.account(i)}"`).join('\n');
   const terms = accounts.map((i) => `to_int(a${i})`).join(' + ');
   const text = `begin (locking = optimistic, autoCommit = true)\n${reads}\nreturn ${terms}\nend`;
   const { invokedAt, answeredAt, answer } = await asker.once(RUN, scriptOf(text));
@@ -132,16 +142,16 @@ function textIn(answer: Answer): string | undefined {
 
 /** The same history, with what became of each receipt, and the sum in the end. */
 export async function settleTransfers(
-  asker: Asker,
+  bank: Bank,
   history: readonly TransferEvent[],
 ): Promise<readonly TransferEvent[]> {
   const settled: TransferEvent[] = [];
   for (let done = 0; done < history.length; done += RECEIPTS_AT_ONCE) {
     const some = history.slice(done, done + RECEIPTS_AT_ONCE);
-    settled.push(...(await Promise.all(some.map((event) => settleOne(asker, event)))));
+    settled.push(...(await Promise.all(some.map((event) => settleOne(bank.asker, event)))));
   }
   for (;;) {
-    const { sum, ...asked } = await sumOf(asker);
+    const { sum, ...asked } = await sumOf(bank);
     if (sum !== undefined) return [...settled, { type: 'total', client: 'the last', sum, ...asked }];
   }
 }
