@@ -56,7 +56,7 @@ export function measureMachines(groups: number): { readonly heapBytes: number; r
   return { heapBytes, putUs: median(runs) };
 }
 
-function heapUsed(): number {
+export function heapUsed(): number {
   setFlagsFromString('--expose-gc');
   const collect = runInNewContext('gc') as () => void;
   collect();

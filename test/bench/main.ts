@@ -3,7 +3,8 @@
  *
  *     npm run bench                    everything
  *     npm run bench -- simulation      one part: simulation, sweep, step, snapshot, restart, cluster, services, transactions,
- *                                      entities, etcd, steady, many-keys, watches, command, page, recorder, overload, groups, isolation, histories, explore or scripts
+ *                                      entities, etcd, steady, many-keys, watches, command, page, recorder, overload, groups, isolation, histories, explore, scripts,
+ *                                      partition-map, pauses or hot-spot
  *     npm run bench -- --json          one JSON object
  *
  * Machines are noisy: compare ratios taken in one run, never figures of different days.
@@ -15,10 +16,13 @@ import { benchManyKeys } from './many-keys.js';
 import { benchSteady } from './steady.js';
 import { benchGroups } from './groups.js';
 import { benchHistories } from './histories.js';
+import { benchHotSpot } from './hot-spot.js';
 import { benchIsolation } from './isolation.js';
 import { benchExplore } from './explore.js';
 import { benchOverload } from './overload.js';
 import { benchPage } from './page.js';
+import { benchPartitionMap } from './partition-map.js';
+import { benchPauses } from './pauses.js';
 import { benchRecorder } from './recorder.js';
 import { benchRestart } from './restart.js';
 import { benchEtcd, benchServices, benchTransactions } from './services.js';
@@ -53,6 +57,9 @@ const PARTS: Readonly<Record<string, () => Section | Promise<Section>>> = {
   histories: benchHistories,
   explore: benchExplore,
   scripts: benchScripts,
+  'partition-map': benchPartitionMap,
+  pauses: benchPauses,
+  'hot-spot': benchHotSpot,
 };
 
 const words = process.argv.slice(2).filter((word) => word !== '--json');

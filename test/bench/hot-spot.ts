@@ -1,0 +1,177 @@
+/**
+ * Five processes and a hot spot that moves. At first the key space is hashed, so one partition serves it. Then it is registered, and
+ * the cluster splits and balances it without further commands. In the end a sixth node joins.
+ *
+ * More leaders help only if each node brings its own processor. So every node gets the same fixed share of a core (cpu-quota.ts).
+ */
+
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { PlacementReport } from '../../runtime-node/ranges/report.js';
+import { drawBelow, streamOf } from '../../sim/index.js';
+import { joinCluster } from '../integration/join.js';
+import { canLimitCpu, cpuMsOf, startCpuQuota, type CpuQuota } from './cpu-quota.js';
+import { startPutLoad, type PutLoad } from './put-load.js';
+import {
+  expectSuccess,
+  fill,
+  keyOf,
+  SPACE,
+  startRangeCluster,
+  until,
+  type RangeCluster,
+} from './range-cluster.js';
+import type { Section } from './table.js';
+
+const NODES = 5;
+const KEYS = 10_000;
+const HOT_KEYS = 1_000;
+const HOT_PERCENT = 90;
+const CLIENTS = 500;
+const CORE_SHARE = 0.25;
+const WARM_UP_MS = 10_000;
+const ADAPT_MS = 25_000;
+const MEASURED_MS = 8_000;
+
+/** The intervals are shorter than the defaults, so that the run takes minutes. */
+const SETTINGS = {
+  placementRebalancer: 1,
+  leaderBalancer: 1,
+  rebalanceIntervalMs: 2_000,
+  rangeSplitLoadThreshold: 500,
+  rangeSplitLoadMinQueueDepth: 0,
+  rangeSplitLoadWindowMs: 2_000,
+  rangeSplitLoadPollIntervalMs: 1_000,
+  rangeSplitSettleWindowMs: 2_000,
+};
+
+const TITLE = 'Hot spot: five processes, three replicas, rebalancer and splits by load';
+
+interface Phase {
+  readonly name: string;
+  readonly share: number;
+  readonly perSecond: number;
+  readonly cells: readonly (string | number)[];
+}
+
+export async function benchHotSpot(): Promise<Section> {
+  if (!canLimitCpu()) return { title: TITLE, columns: [], rows: [], notes: ['This part needs Linux.'] };
+  await using cluster = await startRangeCluster(NODES, SETTINGS);
+  using quota = startCpuQuota(cluster.processes);
+  await fill(cluster, KEYS);
+  const keys = hotSpotKeys();
+  let load = await startPutLoad(cluster.endpoints, CLIENTS, keys.next);
+  const phases: Phase[] = [];
+  const phase = async (name: string, share: number): Promise<void> =>
+    void phases.push(await measure({ cluster, quota, load }, name, share));
+  let shareNote: string;
+  try {
+    await sleep(WARM_UP_MS);
+    await phase('one partition, no CPU limit', Infinity);
+    await phase('one partition', CORE_SHARE);
+    expectSuccess('the key space', await cluster.client.registerKeyRange(SPACE));
+    await sleep(ADAPT_MS);
+    await phase('split and balanced', CORE_SHARE);
+    keys.move();
+    await sleep(ADAPT_MS);
+    await phase('after the hot spot has moved', CORE_SHARE);
+    await phase('the same, no CPU limit', Infinity);
+    quota.set(CORE_SHARE);
+    shareNote = await addNode(cluster);
+    await load.stop();
+    load = await startPutLoad(cluster.processes.endpoints, CLIENTS, keys.next);
+    await phase('six nodes', CORE_SHARE);
+  } finally {
+    quota.set(Infinity);
+    await load.stop();
+  }
+  const before = (share: number): number => phases.find((first) => first.share === share)?.perSecond ?? NaN;
+  return {
+    title: TITLE,
+    columns: [
+      '',
+      'puts a second',
+      'times before',
+      'ranges',
+      'replicas of each node',
+      'CPU % of each node',
+      'refused',
+    ],
+    rows: phases.map(({ name, share, perSecond, cells }) => [
+      name,
+      Math.round(perSecond),
+      (perSecond / before(share)).toFixed(2),
+      ...cells,
+    ]),
+    notes: [
+      `Each node may use ${100 * CORE_SHARE} % of one core: it is stopped when it has used more. Without that limit all nodes share the cores`,
+      'of this machine, so more leaders add no capacity. Aim with the limit: 1.5 times the puts of one partition.',
+      `${CLIENTS} clients ask all nodes evenly; ${HOT_PERCENT} % of their puts go to ${HOT_KEYS} adjacent keys of ${KEYS}. The cluster has ${ADAPT_MS / 1_000} s to adapt.`,
+      shareNote,
+    ],
+  };
+}
+
+function hotSpotKeys(): { readonly next: () => string; move(): void } {
+  const stream = streamOf(1, 'hot spot');
+  let first = KEYS / 5;
+  let count = 0;
+  return {
+    next() {
+      count += 1;
+      const isHot = drawBelow(stream, 100, count) < HOT_PERCENT;
+      return keyOf(isHot ? first + drawBelow(stream, HOT_KEYS, count, 1) : drawBelow(stream, KEYS, count, 1));
+    },
+    move: () => void (first += KEYS / 2),
+  };
+}
+
+async function measure(
+  { cluster, quota, load }: { cluster: RangeCluster; quota: CpuQuota; load: PutLoad },
+  name: string,
+  share: number,
+): Promise<Phase> {
+  quota.set(share);
+  await sleep(1_000);
+  const { processes, client } = cluster;
+  const nodes = processes.endpoints
+    .map((_, i) => i + 1)
+    .filter((node) => processes.pidOf(node) !== undefined);
+  const cpuBefore = nodes.map((node) => cpuMsOf(processes, node));
+  const end = load.measure();
+  await sleep(MEASURED_MS);
+  const { perSecond, refused } = end();
+  const cpu = nodes.map((node, i) =>
+    Math.round((100 * (cpuMsOf(processes, node) - (cpuBefore[i] ?? 0))) / MEASURED_MS),
+  );
+  const report = await client.getPlacementReport();
+  const replicas = nodes.map((node) => votesOf(report, node));
+  return {
+    name,
+    share,
+    perSecond,
+    cells: [report.ranges.length, replicas.join(' '), cpu.join(' '), refused],
+  };
+}
+
+/** The share of a node is the mean number of replicas, rounded down, less one: the planner also weighs their load. */
+async function addNode({ processes, client }: RangeCluster): Promise<string> {
+  const node = NODES + 1;
+  const startedAt = performance.now();
+  await joinCluster(processes, node);
+  let seen = '';
+  const hasShare = async (): Promise<boolean> => {
+    const report = await client.getPlacementReport();
+    const mean = (3 * report.partitions.length) / node;
+    const leads = report.partitions.filter(({ leader }) => leader === node).length;
+    seen = `${votesOf(report, node)} replicas (mean ${mean.toFixed(1)}), of which it leads ${leads}`;
+    return votesOf(report, node) >= Math.floor(mean) - 1 && leads > 0;
+  };
+  await until('the sixth node has its share', hasShare, 500);
+  return `${Math.round((performance.now() - startedAt) / 1_000)} s after its start the sixth node has ${seen}. Aim: 60 s.`;
+}
+
+function votesOf({ partitions }: PlacementReport, node: number): number {
+  return partitions.filter(({ replicas }) =>
+    replicas.some(({ nodeId, role }) => nodeId === node && role === 'Voter'),
+  ).length;
+}
