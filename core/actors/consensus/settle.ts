@@ -110,12 +110,16 @@ function tellOfRoster(turn: Turn, { partition, before }: OpenGroup): void {
   if (partition.keys !== before.partition.keys) send(turn, { to: 'membership', type: 'MetaApplied' });
 }
 
-function tellOfMap(turn: Turn, { partition, before }: OpenGroup): void {
+function tellOfMap(turn: Turn, opened: OpenGroup): void {
+  const { partition, before } = opened;
   const version = mapVersion(partition);
   if (version > 0 || configuresPlacement(turn.options)) send(turn, { to: 'placement', type: 'MetaSettled' });
   if (version === 0) return;
   if (partition.keys !== before.partition.keys) send(turn, { to: 'hosting', type: 'MetaApplied' });
-  if (version !== mapVersion(before.partition)) send(turn, { to: 'gateway', type: 'MapChanged' });
+  // Once for each version: the gateway repeats its waiting requests, and one that group 0 refuses again settles the group again.
+  if (version !== (opened.announcedMap ?? mapVersion(before.partition)))
+    send(turn, { to: 'gateway', type: 'MapChanged' });
+  opened.announcedMap = version;
   send(turn, { to: 'ranges', type: 'MetaSettled' });
 }
 

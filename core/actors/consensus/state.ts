@@ -112,6 +112,8 @@ export interface OpenGroup {
   stage: Stage;
   /** The leader and the term of which the gateway knows. */
   announced: Pick<RaftState<PartitionState>, 'leader' | 'term'>;
+  /** Of group 0: the version of the partition map that this turn has announced. */
+  announcedMap: number | undefined;
   /** The quiescence that the links count. */
   counted: Rest;
   /** The other actors of the partition. Only the node looks at them. */
@@ -172,6 +174,7 @@ export function openGroup(turn: Turn, own: Consensus, id: GroupId): OpenGroup {
     before,
     stage: Stage.touched,
     announced: before.raft,
+    announcedMap: undefined,
     counted: before.raft.rest,
     actors: undefined,
   };
