@@ -65,6 +65,12 @@ export function silenceMs({ loadReportIntervalMs, electionTimeoutMs }: FullNodeO
   return loadReportIntervalMs + electionTimeoutMs;
 }
 
+/** Whether a leader has reported the partition lately. */
+export function hasLeader(turn: Turn, partition: GroupId): boolean {
+  const load = loadOf(turn, partition);
+  return load !== undefined && turn.now.monotonic - load.reportedAt <= silenceMs(turn.options);
+}
+
 function livenessOf(turn: Turn, member: NodeId): Liveness {
   const { options, now, published } = turn;
   const survey = published.placement.state?.survey;

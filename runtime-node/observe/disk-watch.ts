@@ -30,7 +30,9 @@ export function watchDisk(
     isLooking = true;
     try {
       seen = await diskSpaceOf(folder);
-      if (reported === undefined || Math.abs(seen.freeBytes - reported.freeBytes) >= STEP_BYTES) {
+      // Placement keeps the figures only from the time when it is first asked for them.
+      const isMissed = host.state().placement?.diskBytes === 0;
+      if (reported === undefined || isMissed || Math.abs(seen.freeBytes - reported.freeBytes) >= STEP_BYTES) {
         reported = seen;
         await host.request({ admin: { type: 'ReportSpace', ...seen } });
       }

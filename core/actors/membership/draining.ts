@@ -24,19 +24,19 @@ export function withoutPlaced(turn: Turn, reports: readonly MemberSurvey[]): rea
 /**
  * Begins or continues the drain that the change needs, and says how far it is; undefined when the change may be made.
  *
- * A node that does not answer has nothing to hand over: its replicas are rebuilt when it is gone. A node that is replaced serves its groups until
- * the new replicas have caught up, so it is drained only if the other replicas of a partition are no majority.
+ * The replicas of a node that does not answer, or is replaced, are rebuilt when it is gone. But if the other replicas of a partition are no
+ * majority, that partition must move first.
  */
 export function drainFor(
   turn: Turn,
   { add, remove }: ChangeMembers,
   reports: readonly MemberSurvey[],
 ): AdminAnswer | undefined {
-  const members = remove
-    .filter((node) => memberOf(rosterOf(turn), node) !== undefined)
-    .filter((node) => reports.some((report) => report.node === node && !report.isMuted))
-    .sort((a, b) => a - b);
-  const left = partitionsLeft(turn, members, add.length > 0, reports);
+  const members = remove.filter((node) => memberOf(rosterOf(turn), node) !== undefined).sort((a, b) => a - b);
+  const answering = members.filter((node) =>
+    reports.some((report) => report.node === node && !report.isMuted),
+  );
+  const left = partitionsLeft(turn, members, add.length > 0 ? [] : answering, reports);
   if (left.size === 0) return undefined;
   const other = turn.published.placement.state?.survey?.drain;
   const isOther =
@@ -56,26 +56,21 @@ export function drainFor(
   return refusedAnswer(turn, 'Draining', reason);
 }
 
+/** @param drained those of the members that are to hand over all their replicas. */
 function partitionsLeft(
   turn: Turn,
   members: readonly NodeId[],
-  isReplaced: boolean,
+  drained: readonly NodeId[],
   reports: readonly MemberSurvey[],
 ): ReadonlySet<GroupId> {
   const left = new Set<GroupId>();
   if (members.length === 0) return left;
   const needsThem = (voters: readonly NodeId[]): boolean =>
-    isReplaced
-      ? 2 * voters.filter((node) => members.includes(node)).length >= voters.length
-      : voters.some((node) => members.includes(node));
+    voters.some((node) => drained.includes(node)) ||
+    (voters.length > 0 && 2 * voters.filter((node) => members.includes(node)).length >= voters.length);
   for (const record of partitionsOn(turn, members))
     if (needsThem(wantedVoters(turn, record))) left.add(record.id);
-  for (const [group, { report }] of newestReports(reports)) {
-    const isChanging = !report.committed || report.outgoing.length > 0;
-    const isNeeded =
-      needsThem(report.voters) ||
-      (isChanging && !isReplaced && report.outgoing.some((node) => members.includes(node)));
-    if (isNeeded && isPlaced(turn, group)) left.add(group);
-  }
+  for (const [group, { report }] of newestReports(reports))
+    if ((needsThem(report.voters) || needsThem(report.outgoing)) && isPlaced(turn, group)) left.add(group);
   return left;
 }

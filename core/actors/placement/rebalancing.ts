@@ -14,7 +14,7 @@ import {
   type PlannerPartition,
 } from '../../placement/planner-types.js';
 import { placePartitions, planPlacement } from '../../placement/planner.js';
-import { balancesLeaders, loadOf, plannerCluster, recordOf } from '../cluster-load.js';
+import { balancesLeaders, hasLeader, loadOf, plannerCluster, recordOf } from '../cluster-load.js';
 import type { Turn } from '../turn.js';
 import { rosterOf } from '../views.js';
 import { isPlaced } from '../group-rosters.js';
@@ -48,7 +48,7 @@ export function plan(turn: Turn, cluster: PlannerCluster, switches: Switches): P
     return { ...partition, replicas: staying, replicationFactor: 0, move: undefined, isCoolingDown };
   });
   const { replicaMoves, leaderMoves, blocked } = planPlacement(
-    { nodes, partitions },
+    { nodes: [...nodes, ...formerMembers(turn, cluster)], partitions },
     limitsOf(turn, switches),
   );
   const isFree = ({ partition }: { readonly partition: GroupId }): boolean => !following.has(partition);
@@ -57,6 +57,22 @@ export function plan(turn: Turn, cluster: PlannerCluster, switches: Switches): P
     leaderMoves: leaders ? leaderMoves : leaderMoves.filter(isFree),
     blocked: blocked.filter(isFree),
   };
+}
+
+/**
+ * Nodes that have left the cluster, but still serve a partition whose other replicas are no majority. They send no reports. The planner would
+ * count them as lost, and the partition as beyond repair; but it has a leader.
+ */
+function formerMembers(turn: Turn, { nodes, partitions }: PlannerCluster): readonly PlannerNode[] {
+  const listed = new Map(nodes.map(({ node, liveness }) => [node, liveness]));
+  const serving = new Set<NodeId>();
+  for (const { id, replicas } of partitions) {
+    const alive = replicas.filter((node) => listed.get(node) === 'alive').length;
+    if (2 * alive > replicas.length || !hasLeader(turn, id)) continue;
+    for (const node of replicas) if (!listed.has(node)) serving.add(node);
+  }
+  const unknown = { zone: '', priority: 0, diskBytes: 0, freeDiskBytes: 0 };
+  return [...serving].map((node) => ({ node, liveness: 'alive', isLeaving: true, ...unknown }));
 }
 
 function limitsOf({ options }: Turn, { replicas, leaders }: Switches): PlannerLimits {

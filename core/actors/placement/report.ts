@@ -11,12 +11,12 @@ import type {
 import { headOf, partitionsOf } from '../../placement/partition-map.js';
 import type { Plan } from '../../placement/planner-types.js';
 import {
+  hasLeader,
   isMoving,
   loadOf,
   plannerCluster,
   recordOf,
   replicationFactorOf,
-  silenceMs,
   wantedVoters,
 } from '../cluster-load.js';
 import type { PartitionLoad, Turn } from '../turn.js';
@@ -46,7 +46,7 @@ export function placementReport(turn: Turn, isDryRun: boolean): PlacementReport 
 function describePartition(turn: Turn, partition: GroupId, isRetiring: boolean): PartitionPlacement {
   const record = recordOf(turn, partition);
   const load = loadOf(turn, partition);
-  const isLed = load !== undefined && turn.now.monotonic - load.reportedAt <= silenceMs(turn.options);
+  const isLed = load !== undefined && hasLeader(turn, partition);
   return {
     partition,
     generation: record.generation,

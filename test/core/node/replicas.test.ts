@@ -340,6 +340,35 @@ describe('the rebalancer', () => {
     expect(textOf(c.call(2, get('k')))).toBe('v');
   });
 
+  it('moves a partition off a node that misses the survey of its removal, if its majority depends on that node', () => {
+    const c = placed(3, 2, { placementIntervalMs: 0 });
+    const leaving = c.hosts(1).find((id) => id !== c.leaderOf(1)) ?? 0;
+    const [other = 0] = c.others(1);
+    if (c.leaderOf(0) === leaving)
+      c.admin({ type: 'TransferLeadership', group: groupId(0), target: nodeId(other) });
+    c.loses = ({ from, message }) => from === leaving && message.type === 'SurveyAnswer';
+
+    expect(c.changeMembers({ remove: [nodeId(leaving)] }, other).outcome).toBe('Done');
+
+    expect(c.group(c.leaderOf(1) ?? 0, 1)?.raft.config.voters).not.toContain(leaving);
+  });
+
+  it('repairs a partition that has a leader, even if its majority seems to depend on a node that has left', () => {
+    const c = placed(4, 3, { placementIntervalMs: 0 });
+    const [leaving = 0, unheard = 0] = c.hosts(1).filter((id) => id !== c.leaderOf(1));
+    const [other = 0] = c.others(1);
+    c.admin({ type: 'TransferLeadership', group: groupId(0), target: nodeId(other) });
+    c.loses = ({ from, message }) =>
+      (from === leaving && message.type === 'SurveyAnswer') ||
+      (from === unheard && message.type === 'LoadReport');
+    c.pass(400);
+
+    expect(c.changeMembers({ remove: [nodeId(leaving)] }, other).outcome).toBe('Done');
+    c.until(() => c.group(other, 1)?.raft.config.voters.includes(nodeId(other)) === true);
+
+    expect(c.record(1)?.replicas).not.toContain(leaving);
+  });
+
   it('names the new member id of a node that has lost its storage', () => {
     const c = placed(3, 3, { checksIdentity: true });
     c.call(1, set('k', 'v'));
