@@ -9,7 +9,7 @@ const CAPTURE = 'core/backup/capture.ts';
 const RESTORE = 'core/backup/restore.ts';
 const BUILDER = 'core/backup/partition-builder.ts';
 
-export const BACKUPS: readonly Bug[] = [
+const OF_HASHED_KEYS: readonly Bug[] = [
   bug(
     'backup-passes-intents',
     'a backup does not wait for prepared transactions',
@@ -70,4 +70,22 @@ export const BACKUPS: readonly Bug[] = [
     'restored keys lose their time to live',
     edit(BUILDER, 'entry.expires.node !== 0', 'false'),
   ),
-].map((mistake) => under('backups', mistake));
+];
+
+const OF_RANGES: readonly Bug[] = [
+  bug(
+    'backup-takes-copies',
+    'a backup takes the keys that a hashed partition has ceded but not deleted yet',
+    edit('core/backup/hashed-keys.ts', '(rangeOfKey(layout, key)?.partition ?? home) === home', 'true'),
+  ),
+  bug(
+    'restore-forgets-ownership',
+    'the partitions of a restored key space do not know their ranges',
+    edit('core/backup/layout-builder.ts', 'owned.get(group) ?? []', '[]'),
+  ),
+];
+
+export const BACKUPS: readonly Bug[] = [
+  ...OF_HASHED_KEYS.map((mistake) => under('backups', mistake)),
+  ...OF_RANGES.map((mistake) => under('range-backups', mistake)),
+];

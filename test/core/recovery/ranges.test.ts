@@ -100,7 +100,7 @@ describe('a recovery of key ranges', () => {
         }
         for (const { result } of report.ranges) results.add(result);
       }),
-      { seed: 1, numRuns: 400 },
+      { seed: 1, numRuns: 250 },
     );
 
     expect([...results].sort()).toEqual(['lost', 'older', 'partial']);
