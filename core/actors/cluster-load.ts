@@ -3,7 +3,7 @@
 import { radixGet } from '../collections/radix-array.js';
 import { groupId, NO_NODE, type GroupId, type NodeId } from '../machine/units.js';
 import { memberOf, META_GROUP, rosterVoters } from '../messages/roster.js';
-import type { PartitionRecord } from '../placement/map-records.js';
+import type { PartitionRecord, RangeMove } from '../placement/map-records.js';
 import { currentMembers, sameNodes } from '../placement/members.js';
 import { headOf, partitionRecord, partitionRecords, partitionsOf } from '../placement/partition-map.js';
 import type {
@@ -98,11 +98,11 @@ export function plannerNodes(turn: Turn): readonly PlannerNode[] {
 
 export function plannerCluster(turn: Turn): PlannerCluster {
   const map = mapOf(turn);
-  const { retiring } = headOf(map);
+  const { retiring, move } = headOf(map);
   const nodes = plannerNodes(turn);
   const partitions = partitionsOf(map)
     .filter((id) => !retiring.includes(id))
-    .map((id) => plannerPartition(turn, nodes, recordOf(turn, id)));
+    .map((id) => plannerPartition(turn, nodes, recordOf(turn, id), move));
   return { nodes, partitions };
 }
 
@@ -110,6 +110,7 @@ function plannerPartition(
   turn: Turn,
   nodes: readonly PlannerNode[],
   record: PartitionRecord,
+  rangeMove: RangeMove | undefined,
 ): PlannerPartition {
   const { options, now, published } = turn;
   const { id } = record;
@@ -120,7 +121,6 @@ function plannerPartition(
   const isRecent = changedAt !== undefined && now.monotonic - changedAt < 2 * options.rebalanceIntervalMs;
   const [preferred] = currentMembers(rosterOf(turn), [record.leader]);
   const candidates = isRecent ? [preferred, load?.leader] : [load?.leader, preferred];
-  const rangeMove = headOf(mapOf(turn)).move;
   return {
     id,
     replicas,

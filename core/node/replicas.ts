@@ -95,10 +95,10 @@ export function noteMapVersion(turn: NodeTurn, group: GroupId): void {
   keepReplica(turn, group, knownReplica(turn, group) ?? { record: { ...NO_REPLICA, founders } });
 }
 
-/** A crash may have left the snapshots and the values of a purged replica. */
+/** A crash may have left the snapshots and the values of a purged replica. A node does not see its values when it starts, so it always removes them. */
 export function finishPurges(turn: NodeTurn): void {
   radixForEach((turn.hosting.state ?? NO_HOSTING).replicas, ({ purge }, group) => {
-    if (purge === undefined || purge.nextSnapshot === 0) return;
+    if (purge === undefined) return;
     for (const change of purgeState(groupId(group))) store(turn, change);
   });
 }

@@ -78,6 +78,7 @@ describe('a replica that moves', () => {
     const large = 'x'.repeat(100);
     for (const key of ['a', 'b', 'c', 'd', 'e', 'f']) c.call(to, set(key, large));
     expect(c.keysOf(from, 1).filter((key) => key.startsWith('cold'))).not.toEqual([]);
+    const values = c.cluster.node(from).stored.filter(({ key }) => key.startsWith('cold'));
     const before = c.cluster.node(from).state.identity?.progress ?? 0;
 
     expect(c.move(1, from, to).outcome).toBe('Done');
@@ -90,10 +91,12 @@ describe('a replica that moves', () => {
     expect(state.identity?.progress).toBe(restoredProgress(state));
     expect(c.move(1, from, to).outcome).toBe('Unchanged');
 
-    c.cluster.restart(from);
+    // A crash may undo the removal of values.
+    c.cluster.restart(from, [...c.cluster.node(from).stored, ...values]);
     expect(c.cluster.node(from).state.identity?.progress).toBe(state.identity?.progress);
     c.until(() => c.cluster.node(from).state.identity?.phase === 'running' && c.leaderOf(0) !== undefined);
     expect(c.hosts(1)).toEqual([to]);
+    expect(c.keysOf(from, 1)).toEqual(['group:hard', 'group:replica']);
     c.move(1, to, from);
     c.settle(1, 1);
     expect(c.hosts(1)).toEqual([from]);
