@@ -429,7 +429,7 @@ export const NODE_TUNING = {
     about: 'A split or a merge is undone when it has made no progress for so long.',
   },
   rangeMoveBatchKeys: {
-    default: 256,
+    default: 1_024,
     least: 1,
     about: 'Keys that a split or a merge copies or deletes with one log entry.',
   },

@@ -10,7 +10,7 @@ import { nothing } from './hold-outcome.js';
 import { LockCode } from './lock-command.js';
 import { SEQUENCE_KEY_PREFIX, SequenceCode } from './sequence-command.js';
 import { TransactionCode } from './transaction-command.js';
-import { isRangeOperation, RangeCode } from './range-command.js';
+import { isRangeOperation, RangeCode, valueBytesOfBatch } from './range-command.js';
 
 /** Whether an operation changes nothing. */
 export function isRead(operation: Operation): operation is ReadOperation {
@@ -81,13 +81,7 @@ export function valueBytesIn(operation: Operation): number {
         0,
       );
     case 'ImportRange':
-      return operation.keys
-        .flatMap(({ stored: { entry }, pages }) => [
-          entry,
-          ...entry.history,
-          ...pages.flatMap(({ versions }) => versions),
-        ])
-        .reduce((sum, { value }) => sum + (value instanceof Uint8Array ? value.length : 0), 0);
+      return valueBytesOfBatch(operation);
     default:
       return 0;
   }

@@ -141,6 +141,19 @@ export interface Batch {
   readonly retries: readonly MovedRetry[];
 }
 
+/** A batch ends when it has this many bytes. It waits behind the writes of clients, so smaller ones would not keep up with them. */
+export const BATCH_BYTES = 2 << 20;
+
+export function valueBytesOfBatch({ keys }: Batch): number {
+  return keys
+    .flatMap(({ stored: { entry }, pages }) => [
+      entry,
+      ...entry.history,
+      ...pages.flatMap(({ versions }) => versions),
+    ])
+    .reduce((sum, { value }) => sum + (value instanceof Uint8Array ? value.length : 0), 0);
+}
+
 /** A key with some of its archived revisions. It has the bytes of all values. */
 export interface MovedKey {
   readonly stored: { readonly key: string; readonly entry: KeyEntry };

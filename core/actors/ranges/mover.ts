@@ -15,11 +15,9 @@ import type { Turn } from '../turn.js';
 import { afterAnswer, ask, inMs, mayAsk } from './asking.js';
 import { NOT_QUIET } from './commands.js';
 import { cutOver, ended } from './map-changes.js';
-import { exported, exportOf, FIRST_ROUND, nextRound } from './rounds.js';
+import { exported, exportOf, FIRST_ROUND, isCloseEnough, nextRound } from './rounds.js';
 import type { Mover, MoveStep, Ranges, Round } from './state.js';
 
-/** If writers are quicker than the copy, the range is frozen after so many rounds. */
-const MOST_ROUNDS = 8;
 /** The pause between two looks at the write intents of a frozen range. */
 const SETTLE_PAUSE_MS = 5;
 
@@ -179,7 +177,7 @@ function afterBatch({ options, now }: Turn, { frozenAt }: Mover, round: Round): 
   if (round.parts.length > 0) return { type: 'Export', round };
   if (round.began?.isFinal === true) return { type: 'Cede' };
   if (frozenAt === undefined) {
-    const isClose = round.copied <= options.rangeMoveBatchKeys || round.number >= MOST_ROUNDS;
+    const isClose = isCloseEnough(round, options.rangeMoveBatchKeys);
     return { type: isClose ? 'Freeze' : 'Export', round: nextRound(round) };
   }
   const { rangeMoveSettleTimeoutMs: ms } = options;

@@ -1,7 +1,13 @@
 /** What a move has copied, and what it exports next. */
 
 import { logIndex, type LogIndex } from '../../machine/units.js';
-import { FIRST_CURSOR, type ExportRange, type RangeOutcome } from '../../operations/range-command.js';
+import {
+  BATCH_BYTES,
+  FIRST_CURSOR,
+  valueBytesOfBatch,
+  type ExportRange,
+  type RangeOutcome,
+} from '../../operations/range-command.js';
 import type { Round } from './state.js';
 
 export const FIRST_ROUND: Round = {
@@ -11,6 +17,7 @@ export const FIRST_ROUND: Round = {
   keysSince: logIndex(0),
   retriesSince: logIndex(0),
   copied: 0,
+  bytes: 0,
 };
 
 export function exportOf({
@@ -26,18 +33,31 @@ export function exportOf({
 export function exported(round: Round, { next, batch, isFinal }: RangeOutcome, index: LogIndex): Round {
   const began = round.began ?? { index, isFinal: isFinal === true };
   const copied = round.copied + (batch?.keys.length ?? 0);
-  if (next !== undefined) return { ...round, began, copied, cursor: next };
+  const bytes = round.bytes + (batch === undefined ? 0 : valueBytesOfBatch(batch));
+  if (next !== undefined) return { ...round, began, copied, bytes, cursor: next };
   const [part, ...parts] = round.parts;
   const retriesSince = part === 'retries' ? index : round.retriesSince;
-  return { ...round, began, copied, parts, cursor: FIRST_CURSOR, retriesSince };
+  return { ...round, began, copied, bytes, parts, cursor: FIRST_CURSOR, retriesSince };
 }
 
-export function nextRound({ number, began, keysSince, retriesSince }: Round): Round {
+export function nextRound({ number, began, keysSince, retriesSince, bytes }: Round): Round {
   return {
     ...FIRST_ROUND,
+    bytesBefore: bytes,
     number: number + 1,
     parts: ['changes', 'retries'],
     keysSince: began?.index ?? keysSince,
     retriesSince,
   };
+}
+
+const MOST_ROUNDS = 8;
+
+/** Whether to freeze the range after this round: little is left, or the writers are about as quick as the copy. */
+export function isCloseEnough(
+  { number, copied, bytes, bytesBefore = Infinity }: Round,
+  batchKeys: number,
+): boolean {
+  if (number >= MOST_ROUNDS) return true;
+  return bytes <= BATCH_BYTES ? copied <= batchKeys : 4 * bytes >= 3 * bytesBefore;
 }

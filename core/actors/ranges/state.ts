@@ -169,5 +169,8 @@ export interface Round {
   readonly retriesSince: LogIndex;
   /** What the first export of the round has found; absent before. */
   readonly began?: { readonly index: LogIndex; readonly isFinal: boolean };
+  /** The keys of this round, the bytes of their values, and those of the round before. */
   readonly copied: number;
+  readonly bytes: number;
+  readonly bytesBefore?: number;
 }

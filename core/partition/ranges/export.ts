@@ -6,6 +6,7 @@
 
 import { mapForEach, mapGet } from '../../collections/ordered-map.js';
 import {
+  BATCH_BYTES,
   RangeCode,
   type Cursor,
   type ExportRange,
@@ -21,9 +22,6 @@ import { exportAdopted, exportRetries } from './export-retries.js';
 import { progressOf } from './outcome.js';
 import type { Ownership } from './ownership.js';
 import { intentsInSpan, walkSpan } from './span-keys.js';
-
-/** A batch ends when it has this many bytes. */
-const BATCH_BYTES = 256 << 10;
 
 /** A batch is one log entry, which must fit into one message. */
 export const MAX_BATCH_BYTES = 60 << 20;
