@@ -384,7 +384,7 @@ export const NODE_TUNING = {
     default: 10,
     least: 0,
     about:
-      'Two adjacent ranges are merged when each has fewer keys than this, and neither is busy; 0 for never.',
+      'Two adjacent ranges are merged when each has fewer keys than this, and neither is busy; 0 for never. An automatic merge also needs each below half of rangeSplitThreshold.',
   },
   rangeCollectionIntervalMs: {
     default: 60_000,

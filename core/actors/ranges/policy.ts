@@ -50,7 +50,8 @@ export function judgeRange(turn: Turn, checked: Checked, known: RangeNote): Verd
     const reason = `the range has ${size.keys} keys (rangeSplitThreshold is ${most})`;
     return { note, plan: splitAt(turn, checked, [splitKey ?? size.middle, size.middle], reason) };
   }
-  if (!isHot) return { note, ...judgeMerge(turn, checked) };
+  // A merge must not make a range that is split again.
+  if (!isHot) return most > 0 && 2 * size.keys >= most ? { note } : { note, ...judgeMerge(turn, checked) };
   // No other node could lead a half.
   if (rosterVoters(rosterOf(turn)).length === 1) return { note, skipped: 'noReliefSkips' };
   if (splitKey === undefined)

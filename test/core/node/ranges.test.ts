@@ -310,11 +310,10 @@ describe('automatic splits and merges', () => {
     }
   };
 
-  it('split a large range in the middle', () => {
+  it('split a large range in the middle, and do not merge its halves again', () => {
     const ranged = filled({
       rangeSplitThreshold: 8,
       rangeSplitMinRangeSize: 2,
-      rangeMergeMinSize: 3,
       rangeCollectionIntervalMs: 300,
       rangeSplitSettleWindowMs: 0,
     });
@@ -322,6 +321,7 @@ describe('automatic splits and merges', () => {
     ranged.cluster.pass(1_000);
 
     expect(ranged.ranges).toHaveLength(2);
+    expect(headOf(ranged.map).nextPartition).toBe(3);
     expect(ranged.keysIn(1).length).toBeOneOf([4, 5]);
   });
 
