@@ -33,6 +33,9 @@ const MAX_PARTNERS = 8;
 /** Only leaders with less load move to even out their number. Others would push loads to the tolerance, and be moved back. */
 const IDLE_LOAD = 1;
 
+/** A partition is busy if it has more than this share of a node's mean load. */
+const BUSY_SHARE = 1 / 3;
+
 export function balanceLeaders(draft: Draft): void {
   for (const outlier of outliersOf(draft, ['load', 'leaders'])) {
     while (draft.allowsLeaderMove() && isStillOutlier(draft, outlier)) {
@@ -71,16 +74,23 @@ export function balanceReplicas(draft: Draft): void {
   const isLoadPassing =
     draft.cluster.nodes.some(({ liveness }) => liveness === 'down') ||
     (draft.leaderMoves.length > 0 && !draft.allowsLeaderMove());
+  const maxLoad = isBusyPartitionChanging(draft) ? IDLE_LOAD : Infinity;
   const changedLeaders = new Set(draft.leaderMoves.flatMap(({ from, to }) => [from, to]));
   for (const outlier of outliersOf(draft, ['load', 'bytes', 'replicas'])) {
     if (!draft.allows('balance')) return;
     if (outlier.measure === 'load' && (isLoadPassing || changedLeaders.has(outlier.node.node))) continue;
-    exchange(draft, outlier, ascending.get(outlier.measure) ?? []);
+    exchange(draft, outlier, ascending.get(outlier.measure) ?? [], maxLoad);
   }
 }
 
-/** Moves replicas between the outlier and the nodes at the other end of the order. */
-function exchange(draft: Draft, outlier: Outlier, ascending: readonly NodeUsage[]): void {
+/** While such a partition splits or moves, and shortly after, the loads of the nodes say little about their future. */
+function isBusyPartitionChanging(draft: Draft): boolean {
+  const busy = BUSY_SHARE * draft.usage.scale.load;
+  return draft.cluster.partitions.some((one) => one.load > busy && (one.isCoolingDown === true || !draft.isIdle(one)));
+}
+
+/** Moves replicas with less than `maxLoad` between the outlier and the nodes at the other end of the order. */
+function exchange(draft: Draft, outlier: Outlier, ascending: readonly NodeUsage[], maxLoad: number): void {
   const { node, measure, mean, isHigh } = outlier;
   let isBetterPartnerBusy = false;
   const failures = { near: 0, far: 0 };
@@ -99,7 +109,7 @@ function exchange(draft: Draft, outlier: Outlier, ascending: readonly NodeUsage[
       continue;
     }
     if (!draft.allows('balance') || !draft.canCopy(node) || !isStillOutlier(draft, outlier)) return;
-    const partition = bestReplicaToMove(draft, measure, from, to);
+    const partition = bestReplicaToMove(draft, { measure, maxLoad }, from, to);
     if (partition === undefined) failures[side] += 1;
     else {
       const reason = reasonFor(outlier, { partition, from, to });
@@ -110,7 +120,7 @@ function exchange(draft: Draft, outlier: Outlier, ascending: readonly NodeUsage[
 
 function bestReplicaToMove(
   draft: Draft,
-  measure: Measure,
+  { measure, maxLoad }: { readonly measure: Measure; readonly maxLoad: number },
   from: NodeUsage,
   to: NodeUsage,
 ): PlannerPartition | undefined {
@@ -118,6 +128,7 @@ function bestReplicaToMove(
   let best: PlannerPartition | undefined;
   let bestGain = 0;
   for (const partition of from.partitions) {
+    if (partition.load >= maxLoad) continue;
     const moved = usage.ofReplica(partition, partition.leader === from.node);
     // The largest gain would always take the largest replica, and later moves would have to correct the other measures.
     const gain = usage.gain(moved, from, to) / usage.sizeOf(moved);

@@ -14,6 +14,7 @@ import { startPutLoad, type PutLoad } from './put-load.js';
 import {
   expectSuccess,
   fill,
+  followLeaders,
   keyOf,
   SPACE,
   startRangeCluster,
@@ -26,7 +27,7 @@ const NODES = 5;
 const KEYS = 10_000;
 const HOT_KEYS = 1_000;
 const HOT_PERCENT = 90;
-const CLIENTS = 500;
+const CLIENTS = 256;
 const CORE_SHARE = 0.25;
 const WARM_UP_MS = 10_000;
 const ADAPT_MS = 25_000;
@@ -36,8 +37,9 @@ const MEASURED_MS = 8_000;
 const SETTINGS = {
   placementRebalancer: 1,
   leaderBalancer: 1,
-  rebalanceIntervalMs: 2_000,
-  rangeSplitLoadThreshold: 500,
+  persistentRevisionRetentionCount: 4,
+  rangeMoveBatchKeys: 2_048,
+  rangeSplitLoadThreshold: 600,
   rangeSplitLoadMinQueueDepth: 0,
   rangeSplitLoadWindowMs: 2_000,
   rangeSplitLoadPollIntervalMs: 1_000,
@@ -58,8 +60,9 @@ export async function benchHotSpot(): Promise<Section> {
   await using cluster = await startRangeCluster(NODES, SETTINGS);
   using quota = startCpuQuota(cluster.processes);
   await fill(cluster, KEYS);
+  await using leaders = followLeaders(cluster);
   const keys = hotSpotKeys();
-  let load = await startPutLoad(cluster.endpoints, CLIENTS, keys.next);
+  let load = await startPutLoad(cluster.endpoints, CLIENTS, keys.next, leaders.of);
   const phases: Phase[] = [];
   const phase = async (name: string, share: number): Promise<void> =>
     void phases.push(await measure({ cluster, quota, load }, name, share));
@@ -78,7 +81,7 @@ export async function benchHotSpot(): Promise<Section> {
     quota.set(CORE_SHARE);
     shareNote = await addNode(cluster);
     await load.stop();
-    load = await startPutLoad(cluster.processes.endpoints, CLIENTS, keys.next);
+    load = await startPutLoad(cluster.processes.endpoints, CLIENTS, keys.next, leaders.of);
     await phase('six nodes', CORE_SHARE);
   } finally {
     quota.set(Infinity);
@@ -105,7 +108,7 @@ export async function benchHotSpot(): Promise<Section> {
     notes: [
       `Each node may use ${100 * CORE_SHARE} % of one core: it is stopped when it has used more. Without that limit all nodes share the cores`,
       'of this machine, so more leaders add no capacity. Aim with the limit: 1.5 times the puts of one partition.',
-      `${CLIENTS} clients ask all nodes evenly; ${HOT_PERCENT} % of their puts go to ${HOT_KEYS} adjacent keys of ${KEYS}. The cluster has ${ADAPT_MS / 1_000} s to adapt.`,
+      `${CLIENTS} clients ask the leaders of their keys; ${HOT_PERCENT} % of their puts go to ${HOT_KEYS} adjacent keys of ${KEYS}. The cluster has ${ADAPT_MS / 1_000} s to adapt.`,
       shareNote,
     ],
   };

@@ -19,24 +19,25 @@ export interface PutFigures {
 
 const RETRY_AFTER_MS = 10;
 
-/** Client i always asks port i modulo their number, whichever node leads. */
+/** @param nodeOf the node to ask for a key. Without an answer, each client keeps to one node, whichever leads. */
 export async function startPutLoad(
   endpoints: readonly string[],
   clients: number,
   nextKey: () => string,
+  nodeOf: (key: string) => number | undefined = () => undefined,
 ): Promise<PutLoad> {
-  const wire = await openHttpWire(
-    endpoints.map((endpoint) => Number(new URL(endpoint).port)),
-    clients,
-  );
+  // Each client has a connection to each node.
+  const ports = endpoints.map((endpoint) => Number(new URL(endpoint).port));
+  const wire = await openHttpWire(ports, clients * ports.length);
   const sentAt = new Map<number, number>();
   const tallies = new Set<{ done: number; longestMs: number; refused: number }>();
   let isStopping = false;
 
-  async function write(lane: number): Promise<void> {
+  async function write(client: number): Promise<void> {
     const key = nextKey();
     const startedAt = performance.now();
-    sentAt.set(lane, startedAt);
+    sentAt.set(client, startedAt);
+    const lane = client * ports.length + (((nodeOf(key) ?? client + 1) - 1) % ports.length);
     while (
       !(await new Promise((answered) => wire.ask(lane, { type: 'put', key }, answered))) &&
       !isStopping
@@ -51,8 +52,8 @@ export async function startPutLoad(
   }
 
   const running = Promise.all(
-    Array.from({ length: clients }, async (_, lane) => {
-      while (!isStopping) await write(lane);
+    Array.from({ length: clients }, async (_, client) => {
+      while (!isStopping) await write(client);
     }),
   );
   return {

@@ -1,11 +1,16 @@
 /** Real processes with three replicas of each partition, and one key space, for the benches of key ranges. */
 
 import { setTimeout as sleep } from 'node:timers/promises';
+import { DEFAULT_NODE_OPTIONS } from '../../core/index.js';
+import { partitionOfKeySpace } from '../../core/placement/partition-of-key.js';
+import type { PlacementReport } from '../../runtime-node/ranges/report.js';
 import { createClient, type WavetankClient } from '../../runtime-node/client/index.js';
 import { createRealCluster, type RealCluster } from '../integration/real-cluster.js';
 import { startPutLoad } from './put-load.js';
 
 export const SPACE = 'bench';
+
+const HASHED_PARTITION = partitionOfKeySpace(SPACE, DEFAULT_NODE_OPTIONS.partitions);
 
 export function keyOf(number: number): string {
   return `${SPACE}/${String(number).padStart(10, '0')}`;
@@ -54,6 +59,31 @@ export async function fill({ endpoints }: RangeCluster, keys: number): Promise<v
   const load = await startPutLoad(endpoints, 128, () => keyOf(written++ % keys));
   await until('all keys are written', () => Promise.resolve(written >= keys));
   await load.stop();
+}
+
+export interface Leaders extends AsyncDisposable {
+  /** The node that leads the key's partition, as last seen. */
+  readonly of: (key: string) => number | undefined;
+}
+
+/** Follows the ranges and their leaders, for clients that ask the leader as Wavetank's client does. */
+export function followLeaders({ client }: RangeCluster): Leaders {
+  let report: PlacementReport | undefined;
+  let isStopping = false;
+  const following = (async (): Promise<void> => {
+    for (; !isStopping; await sleep(1_000)) report = await client.getPlacementReport().catch(() => report);
+  })();
+  return {
+    of(key) {
+      const range = report?.ranges.findLast(({ startKey }) => startKey === null || startKey <= key);
+      const id = range?.partitionId ?? HASHED_PARTITION;
+      return report?.partitions.find(({ partitionId }) => partitionId === id)?.leader ?? undefined;
+    },
+    async [Symbol.asyncDispose]() {
+      isStopping = true;
+      await following;
+    },
+  };
 }
 
 const PATIENCE_MS = 120_000;
