@@ -13,6 +13,7 @@ import {
   isTerminal,
   newResumption,
   openWatch,
+  partitionIn,
   reachedBy,
   receiveFrame,
   startFeed,
@@ -162,7 +163,12 @@ export function createWatchers(seed: number, partitions: number): Watchers {
     while (feed.ready.delete(watcher) || feed.urgent.delete(watcher))
       receive(client, node, takeFrames(feed, watcher));
     if (watcher.phase !== 'open') return;
-    for (const { source } of watcher.places.values()) client.history.owed.push(reachedBy(feed.state, source));
+    for (const [partition, { source, isOwner }] of watcher.places) {
+      // The replica counts, not what the feed has made of it. Only a mirror has no replica to compare with.
+      const isMirror = feed.mirrors.byPartition.get(partition)?.some((mirror) => mirror === source) === true;
+      const own = isOwner && !isMirror ? partitionIn(feed, partition).applied : 0;
+      client.history.owed.push({ partition, index: Math.max(own, reachedBy(feed.state, source).index) });
+    }
   }
 
   return {
