@@ -36,6 +36,7 @@ import {
   type NodeState,
   type PartitionState,
 } from '../../../core/index.js';
+import type { OwnedRange } from '../../../core/partition/ranges/ownership.js';
 import { rangesOf } from '../../../core/placement/partition-map.js';
 import { routeKey } from '../../../core/placement/routing.js';
 import { finishTask, memoryHost } from '../../../sim/backups/memory-host.js';
@@ -190,7 +191,10 @@ describe('a backup of key ranges', () => {
     answerAll(cut, last);
     const after = nodeAt(everywhere(last), 1_001);
     const home = momentAt(last).states[1] as Required<PartitionState>;
-    const ranges = mapSet(home.ownership.ranges, 's', { ...mapGet(home.ownership.ranges, 's')!, move: 99 });
+    const ranges = mapSet(home.ownership.ranges, 's', {
+      ...(mapGet(home.ownership.ranges, 's') as OwnedRange),
+      move: 99,
+    });
     const partition = { ...home, lastModified: stamp(1_001), ownership: { ...home.ownership, ranges } };
 
     const groups = radixSet(after.groups, 1, { partition } as GroupState);
