@@ -137,6 +137,9 @@ export function reconcileGroup<Image>(turn: RaftTurn<Image>, roster: Roster, isP
     !isPurging || (raft.peers[placeOf(raft.peers, node)]?.match ?? 0) >= index;
   const next = nextMembers(config, wanted, (node) => isLevel(turn, node) && isAdded(node));
   if (next === undefined) return 'under way';
+  // A new leader counts everybody as alive at first. A trim must not leave the group with a dead voter and without the live one.
+  if (isPurging && 2 * next.voters.filter((node) => isLevel(turn, node)).length <= next.voters.length)
+    return 'under way';
   if (!next.voters.includes(raft.self) && hasVote(config, raft.self)) {
     // It would lead uncounted and then leave the group without a leader; one that stays can do better.
     const target = bestTarget(turn, roster, (node) => next.voters.includes(node));

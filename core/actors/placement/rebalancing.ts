@@ -7,6 +7,7 @@ import type { PartitionRecord } from '../../placement/map-records.js';
 import { currentMembers, sameNodes } from '../../placement/members.js';
 import {
   plannerLimitsFor,
+  type Liveness,
   type Plan,
   type PlannerCluster,
   type PlannerLimits,
@@ -94,7 +95,7 @@ export function nextRecords(turn: Turn): readonly PartitionRecord[] {
   const { replicaMoves, leaderMoves } = plan(turn, cluster, switches);
   const records = new Map<GroupId, PartitionRecord>();
   for (const partition of cluster.partitions) {
-    const record = tidied(turn, partition, switches);
+    const record = calledOff(turn, cluster, partition) ?? tidied(turn, partition, switches);
     if (record !== undefined) records.set(partition.id, record);
   }
   for (const { partition, replicas, leader = NO_NODE, reason } of replicaMoves)
@@ -124,6 +125,28 @@ function firstPlacement(turn: Turn, { nodes, partitions }: PlannerCluster): read
       leader,
       reason: `first placement, with replication factor ${replicationFactor}`,
     }));
+}
+
+/**
+ * A move cannot end when the wanted replicas have lost their majority. If the group still runs with its old voters, the record returns to those,
+ * and the next plan starts from there. Undefined for any other partition.
+ */
+function calledOff(
+  turn: Turn,
+  { nodes }: PlannerCluster,
+  { id, replicas, move }: PlannerPartition,
+): PartitionRecord | undefined {
+  const load = loadOf(turn, id);
+  if (move === undefined || load?.isCommitted !== true || !isPlaced(turn, id) || !hasLeader(turn, id))
+    return undefined;
+  const livenessOf = (member: NodeId): Liveness =>
+    nodes.find(({ node }) => node === member)?.liveness ?? 'lost';
+  const hasMajority = (voters: readonly NodeId[]): boolean =>
+    2 * voters.filter((node) => livenessOf(node) === 'alive').length > voters.length;
+  const lost = replicas.find((node) => livenessOf(node) === 'lost');
+  if (lost === undefined || hasMajority(replicas) || !hasMajority(load.voters)) return undefined;
+  const reason = `a move is called off, because node ${nodeOfMember(lost)} is lost`;
+  return { ...recordOf(turn, id), replicas: load.voters, leader: NO_NODE, reason };
 }
 
 /** The record of a partition that needs no move, but must say the same in another way; undefined if it need not. */

@@ -372,6 +372,23 @@ describe('the rebalancer', () => {
     expect(c.record(1)?.replicas).not.toContain(leaving);
   });
 
+  it('calls off a trim when a replica that it keeps is lost', () => {
+    const c = placed(3, 3, { placementRebalancer: 1, placementIntervalMs: 0 });
+    const meta = c.cluster.node(c.leaderOf(0) ?? 0);
+    const lost = c.heard.find((id) => id !== meta.id && id !== c.leaderOf(1)) ?? 0;
+    const replicas = [meta.id, lost].sort((a, b) => a - b).map(nodeId);
+    const record = { ...present(c.record(1), () => 'no record'), replicas, replicationFactor: 2 };
+    c.silent.add(lost);
+    c.pass(200);
+
+    const operation = changeOf(mapOfNode(meta.options, meta.state), { partitions: [record] });
+    c.call(meta.id, { operation, isInternal: true });
+    expect(c.record(1)?.replicas).toEqual(replicas);
+    c.settle(1, 2);
+
+    expect(c.record(1)?.replicas).toEqual(c.heard);
+  });
+
   it('names the new member id of a node that has lost its storage', () => {
     const c = placed(3, 3, { checksIdentity: true });
     c.call(1, set('k', 'v'));
