@@ -56,7 +56,7 @@ export function simScaleCommand(): Command {
 Exit codes: 0 the load ends within 10 % of even after each event, 1 it does not, 2 bad arguments.
 
 Examples:
-  wavetank sim-scale                                    takes a minute or two
+  wavetank sim-scale                                    takes some minutes
   wavetank sim-scale --nodes 50 --partitions 5000 --zones 3`,
     )
     .action(({ json = false, bandwidth, ...flags }: Flags, command: Command) => {

@@ -24,22 +24,24 @@ import {
 import type { Section } from './table.js';
 
 const NODES = 5;
-const KEYS = 10_000;
-const HOT_KEYS = 1_000;
+const KEYS = 2_000;
+const HOT_KEYS = 200;
 const HOT_PERCENT = 90;
-const CLIENTS = 256;
-const CORE_SHARE = 0.25;
-const WARM_UP_MS = 10_000;
-const ADAPT_MS = 25_000;
+const CLIENTS = 400;
+const CORE_SHARE = 0.3;
+const WARM_UP_MS = 7_000;
+/** The cluster has adapted when it has split, and its map has then stayed the same for so long. */
+const STEADY_MS = 11_000;
+const MAX_ADAPT_MS = 55_000;
 const MEASURED_MS = 8_000;
 
-/** The intervals are shorter than the defaults, so that the run takes minutes. */
+/** The intervals are shorter than the defaults, so that the run takes minutes. Old revisions go, or each split would copy all writes so far. */
 const SETTINGS = {
   placementRebalancer: 1,
   leaderBalancer: 1,
-  persistentRevisionRetentionCount: 4,
-  rangeMoveBatchKeys: 2_048,
-  rangeSplitLoadThreshold: 600,
+  persistentRevisionRetentionCount: 16,
+  persistentRevisionCleanupMs: 2_000,
+  rangeSplitLoadThreshold: 1_000,
   rangeSplitLoadMinQueueDepth: 0,
   rangeSplitLoadWindowMs: 2_000,
   rangeSplitLoadPollIntervalMs: 1_000,
@@ -66,16 +68,17 @@ export async function benchHotSpot(): Promise<Section> {
   const phases: Phase[] = [];
   const phase = async (name: string, share: number): Promise<void> =>
     void phases.push(await measure({ cluster, quota, load }, name, share));
+  const adaptedMs: number[] = [];
   let shareNote: string;
   try {
     await sleep(WARM_UP_MS);
     await phase('one partition, no CPU limit', Infinity);
     await phase('one partition', CORE_SHARE);
     expectSuccess('the key space', await cluster.client.registerKeyRange(SPACE));
-    await sleep(ADAPT_MS);
+    adaptedMs.push(await untilAdapted(cluster));
     await phase('split and balanced', CORE_SHARE);
     keys.move();
-    await sleep(ADAPT_MS);
+    adaptedMs.push(await untilAdapted(cluster));
     await phase('after the hot spot has moved', CORE_SHARE);
     await phase('the same, no CPU limit', Infinity);
     quota.set(CORE_SHARE);
@@ -108,10 +111,27 @@ export async function benchHotSpot(): Promise<Section> {
     notes: [
       `Each node may use ${100 * CORE_SHARE} % of one core: it is stopped when it has used more. Without that limit all nodes share the cores`,
       'of this machine, so more leaders add no capacity. Aim with the limit: 1.5 times the puts of one partition.',
-      `${CLIENTS} clients ask the leaders of their keys; ${HOT_PERCENT} % of their puts go to ${HOT_KEYS} adjacent keys of ${KEYS}. The cluster has ${ADAPT_MS / 1_000} s to adapt.`,
+      `${CLIENTS} clients ask the leaders of their keys; ${HOT_PERCENT} % of their puts go to ${HOT_KEYS} adjacent keys of ${KEYS}.`,
+      `It is measured when the map has not changed for ${STEADY_MS / 1_000} s, or after ${MAX_ADAPT_MS / 1_000} s: here after ${adaptedMs.map((ms) => Math.round(ms / 1_000)).join(' and ')} s.`,
       shareNote,
     ],
   };
+}
+
+/** @returns how long it has waited. */
+async function untilAdapted({ client }: RangeCluster): Promise<number> {
+  const startedAt = performance.now();
+  const first = await client.getPlacementReport();
+  let version = first.mapVersion;
+  let changedAt = startedAt;
+  while (performance.now() - changedAt < STEADY_MS && performance.now() - startedAt < MAX_ADAPT_MS) {
+    await sleep(1_000);
+    const { mapVersion, moves, ranges } = await client.getPlacementReport();
+    const hasSplit = ranges.length > Math.max(1, first.ranges.length);
+    if (mapVersion !== version || moves.length > 0 || !hasSplit) changedAt = performance.now();
+    version = mapVersion;
+  }
+  return performance.now() - startedAt;
 }
 
 function hotSpotKeys(): { readonly next: () => string; move(): void } {

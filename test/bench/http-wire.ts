@@ -31,13 +31,22 @@ function openLane(port: number): Promise<Lane> {
     let received = '';
     let waiting: ((isGood: boolean) => void) | undefined;
     socket.once('error', reject);
+    // A node closes a connection that was idle for long. The next question opens another.
+    let successor: Promise<Lane> | undefined;
+    socket.once('close', () => waiting?.(false));
     socket.once('connect', () =>
       resolve({
         ask(question, answered) {
+          if (socket.destroyed)
+            return void (successor ??= openLane(port)).then((lane) => lane.ask(question, answered));
           waiting = answered;
           socket.write(requestOf(question));
         },
-        close: () => socket.end(),
+        close() {
+          waiting = undefined;
+          socket.end();
+          void successor?.then((lane) => lane.close());
+        },
       }),
     );
     socket.on('data', (chunk) => {
@@ -48,7 +57,9 @@ function openLane(port: number): Promise<Lane> {
       if (length === null || received.length < headEnd + 4 + Number(length[1])) return;
       const isGood = received.startsWith('HTTP/1.1 200') && /"type":(0|3|103)\b/.test(received);
       received = '';
-      waiting?.(isGood);
+      const answered = waiting;
+      waiting = undefined;
+      answered?.(isGood);
     });
   });
 }

@@ -218,6 +218,19 @@ describe('balancing', () => {
     expect(moves.map(({ kind }) => kind)).toEqual(['repair', 'repair', 'repair']);
   });
 
+  it('copies no busy replica while a busy partition cools down', () => {
+    const busy = (isCoolingDown: boolean) => ({
+      nodes: nodes(6),
+      partitions: [
+        ...partitions(5, [1, 2, 3], { load: 500 }),
+        partition(6, [1, 2, 3], { load: 500, isCoolingDown }),
+      ],
+    });
+
+    expect(movesOf(busy(true))).toEqual([]);
+    expect(movesOf(busy(false))).toHaveLength(1);
+  });
+
   it('leaves a partition alone while it cools down', () => {
     const cooling = partitions(6, [1, 2, 3], { isCoolingDown: true });
 
