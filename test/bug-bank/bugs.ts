@@ -14,6 +14,8 @@ import { MEMBERSHIP } from './bugs/membership.js';
 import { NODE } from './bugs/node.js';
 import { PAGING } from './bugs/paging.js';
 import { PASTS } from './bugs/pasts.js';
+import { PLACEMENT } from './bugs/placement.js';
+import { RANGES } from './bugs/ranges.js';
 import { QUIESCENCES } from './bugs/quiescence.js';
 import { READS } from './bugs/reads.js';
 import { SPECIAL_READS } from './bugs/reads-special.js';
@@ -62,4 +64,6 @@ export const BUGS: readonly Bug[] = [
   ...TRANSACTION_BUGS,
   ...SHORT_COMMITS,
   ...YIELDING,
+  ...RANGES,
+  ...PLACEMENT,
 ];

@@ -29,6 +29,8 @@ export type Category =
   | 'entities'
   | 'watches'
   | 'backups'
+  | 'ranges'
+  | 'placement'
   | 'legal';
 
 /** One replacement in a file: `find` stands there exactly once. */

@@ -1,11 +1,13 @@
 /** Mistakes in the change feed, and in how watches resume. */
 
-import { bugsOf, edit, type Bug } from './bug.js';
+import { bugsOf, edit, under, type Bug } from './bug.js';
 
 const bug = bugsOf('watches');
 
 const CHANGE = 'core/watches/change.ts';
 const CURSOR = 'core/watches/cursor.ts';
+const EXCERPT = 'core/watches/excerpt.ts';
+const OPENING = 'core/watches/opening.ts';
 const FEED = 'core/watches/feed.ts';
 const HISTORY = 'core/watches/history.ts';
 const RESUME = 'core/watches/resume.ts';
@@ -77,5 +79,49 @@ export const WATCHES: readonly Bug[] = [
     'watch-repeats-given-out',
     'a client gives out what a resume repeats',
     edit(RESUME, 'entry.keys.has(key)', 'false'),
+  ),
+  under(
+    'ranges',
+    bug(
+      'watch-misses-handover',
+      'a watch goes on although its keys have left the partition',
+      edit(FEED, 'watcher.places.get(source.partition)?.source === source', 'false'),
+    ),
+  ),
+  under(
+    'ranges',
+    bug(
+      'watch-target-first',
+      "the replay of a range's target overtakes that of its source",
+      edit(WATCHER, '!moves.has(handover.move)', 'true'),
+    ),
+  ),
+  under(
+    'ranges',
+    bug(
+      'watch-target-from-now',
+      "a resume reads a range's new partition from now on",
+      edit(
+        OPENING,
+        'cursorFor(search, other) ?? { partition: other, timestamp, index: 0 }',
+        'cursorFor(search, other)',
+      ),
+    ),
+  ),
+  under(
+    'placement',
+    bug(
+      'relay-over-gap',
+      'a node relays from a history that does not reach back',
+      edit(EXCERPT, '!reachesBackTo(history, after)', 'false'),
+    ),
+  ),
+  under(
+    'placement',
+    bug(
+      'relay-skips-rest',
+      'a partial answer of the relay claims the end of the history',
+      edit(EXCERPT, 'const reached = hasMore', 'const reached = false'),
+    ),
   ),
 ];
