@@ -33,7 +33,7 @@ export function readMap({ pool }: Cluster, meta: Reference | undefined): KnownMa
   let keys = emptyOrderedMap<KeyEntry>();
   for (const name of meta?.map.keys() ?? []) {
     const record = meta && latest(meta.map, name);
-    if (record?.value != null) keys = mapSet(keys, name, record as KeyEntry);
+    if (record !== undefined && record.value !== null) keys = mapSet(keys, name, record as KeyEntry);
   }
   const map = mapIn(pool, { keys });
   return { head: headOf(map), ranges: rangesOf(map), partitions: partitionRecords(map) };

@@ -154,7 +154,8 @@ function drawStrikes(
 function shortStorm(storm: KeyValueScenario, work: Work, nodes: number, spares: number): KeyValueScenario {
   const { seed, calm, workload } = storm;
   const pick = sizesOf(seed);
-  const { transactions: _transactions, serviceKind: _kind, ...settings } = storm.settings;
+  const { settings } = storm;
+  const { keys, readPercent, specialReadPercent } = settings;
   const partitions = Math.min(2, settings.partitions);
   const heartbeatIntervalMs = pick('range heartbeat', [100, 150]);
   const electionTimeoutMs = 3 * heartbeatIntervalMs;
@@ -185,7 +186,7 @@ function shortStorm(storm: KeyValueScenario, work: Work, nodes: number, spares: 
     ...storm,
     nodes,
     spares,
-    settings: { ...settings, ...work.settings, partitions, node },
+    settings: { keys, readPercent, specialReadPercent, ...work.settings, partitions, node },
     workload: {
       ...workload,
       clients: work.clients,

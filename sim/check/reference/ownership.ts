@@ -78,7 +78,7 @@ export function isOlderThanRange({ moves }: Owner, key: string, basis: number): 
 
 /** The first keys of the stretches into which the moves cut what the bounds cover of a key space. */
 function samplesOf({ moves }: Owner, keySpace: string, { prefix, from, to }: Bounds): readonly string[] {
-  const lowest = [`${keySpace}/`, prefix, from?.key ?? ''].sort().at(-1) as string;
+  const lowest = [`${keySpace}/`, prefix, from?.key ?? ''].reduce((a, b) => (a < b ? b : a));
   const borders = moves.flatMap((one) => (one.keySpace === keySpace ? [one.start, one.end] : []));
   const isCovered = (key: string): boolean =>
     key > lowest && (to === undefined || key < to.key || (to.inclusive && key === to.key));
