@@ -17,7 +17,7 @@ import { answersUs, heardFrom } from '../../raft/progress.js';
 import { compact, hearsLeader, lacksSnapshot, snapshotMoved } from '../../raft/snapshot.js';
 import { receive as raftReceive, tick } from '../../raft/step.js';
 import { afterHardState } from '../../raft/turn.js';
-import { answer } from '../answer.js';
+import { answer, tryAgain } from '../answer.js';
 import { send, type Turn } from '../turn.js';
 import { groupView, hasGroup, isHosted, openView } from '../views.js';
 import { confirm, proposeRead, reserve, submit, write } from './execute.js';
@@ -32,6 +32,7 @@ import { planWriteBack } from './eviction.js';
 import { awaitPages } from './page-faults.js';
 import type { Execution } from '../../messages/execution.js';
 import { becomeFollower } from '../../raft/role.js';
+import { modeOf } from '../operation-kinds.js';
 
 export function receive(turn: Turn, own: Consensus, message: ToConsensus): void {
   switch (message.type) {
@@ -169,10 +170,29 @@ function forwarded(turn: Turn, own: Consensus, from: NodeId, forward: Forward): 
 /** A replica that is still empty, or on its way out, answers nothing. */
 function submitIfHosted(turn: Turn, own: Consensus, execution: Execution): void {
   const { group } = execution;
+  if (group > turn.options.partitions && isBeforeItsRange(turn, execution)) {
+    const result = tryAgain(
+      groupView(turn, group),
+      'this replica has not applied the split that created it yet',
+    );
+    return answer(
+      turn,
+      execution,
+      execution.replyTo.type === 'Client' ? { ...result, atLeader: true } : result,
+    );
+  }
   if (isHosted(turn, group)) return submit(turn, own, execution);
   const leader = hasGroup(turn, group) ? groupView(turn, group).raft.leader : NO_NODE;
   const reason = `this node has no partition ${group}`;
   answer(turn, execution, { type: 'TryAgain', leader, reason, overloaded: false });
+}
+
+/** An empty replica does not know that it owns no keys, and would tell a stale read that they do not exist. */
+function isBeforeItsRange(turn: Turn, { group, operation }: Execution): boolean {
+  if (modeOf(operation) !== 'stale' || !hasGroup(turn, group)) return false;
+  const asksForAllItHas =
+    operation.type === 'Scan' && operation.group !== undefined && operation.inRange !== true;
+  return !asksForAllItHas && groupView(turn, group).partition.ownership === undefined;
 }
 
 function resign({ raftTurn, raft }: OpenGroup): void {

@@ -4,7 +4,7 @@ import { groupId, logIndex, nodeId, term } from '../../../core/machine/units.js'
 import { nodeOfMember } from '../../../core/messages/member-id.js';
 import type { NodeMessage } from '../../../core/messages/node-message.js';
 import { restoredProgress } from '../../../core/node/restore.js';
-import { KeyValueCode } from '../../../core/operations/command.js';
+import { KeyValueCode, type RequestId } from '../../../core/operations/command.js';
 import { SessionCode } from '../../../core/transactions/calls.js';
 import { keyIn, OPTIONS as SESSION, put } from './driver.js';
 import { PlacedCluster } from './placed-cluster.js';
@@ -204,6 +204,20 @@ describe('a partition that a split creates', () => {
     });
     c.settle(2, 2);
     const hosts = c.hosts(2);
+    const follower = hosts.find((id) => id !== c.leaderOf(2)) ?? 0;
+    // After a restart it has applied nothing, and must not say that the key does not exist.
+    c.cluster.restart(follower);
+    const operation = { type: 'Get', key: 's/z', mode: 'stale' } as const;
+    const forward = {
+      type: 'Forward',
+      group: groupId(2),
+      requestId: 'r' as RequestId,
+      basis: logIndex(0),
+      operation,
+    } as const;
+    expect(sentAfter(c, follower, c.leaderOf(2) ?? 0, forward)).toMatchObject([
+      { result: { type: 'TryAgain' } },
+    ]);
     for (const id of c.heard) c.cluster.restart(id);
     expect(c.hosts(2)).toEqual(hosts);
     c.until(() => c.leaderOf(0) !== undefined && c.leaderOf(2) !== undefined);
