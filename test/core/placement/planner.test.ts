@@ -227,8 +227,10 @@ describe('balancing', () => {
       ],
     });
 
-    expect(movesOf(busy(true))).toEqual([]);
-    expect(movesOf(busy(false))).toHaveLength(1);
+    const limits = { ...DEFAULT_PLANNER_LIMITS, leaderMovesPerPass: 0 };
+
+    expect(planPlacement(busy(true), limits).replicaMoves).toEqual([]);
+    expect(planPlacement(busy(false), limits).replicaMoves).toHaveLength(1);
   });
 
   it('leaves a partition alone while it cools down', () => {
