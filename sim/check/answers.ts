@@ -378,7 +378,9 @@ export function createAnswerRules(desk: AnswerDesk): AnswerRules {
     }
     if (told.family === 'transaction' && told.refusal === 'lostLock' && 'lockTerm' in operation) {
       const isSameLeader = !isRelayed && turn.after(group)?.term === operation.lockTerm;
-      if (!isSameLeader) return desk.reach('a commit found its locks lost');
+      // Locks do not move with their keys.
+      const hasCeded = reference.moves.some((one) => one.type === 'left' && one.index <= index);
+      if (!isSameLeader || hasCeded) return desk.reach('a commit found its locks lost');
     }
     if (
       told.family === 'transaction' &&

@@ -51,7 +51,7 @@ export function checkWatches(
   const logs = partitions.map(committedIn);
   for (const history of histories) {
     const watched = logs.map((log) => log.filter(({ key }) => isWatched(history.scope, key)));
-    partitions.forEach(({ group }, i) => checkPartition(history, group, watched[i] ?? []));
+    partitions.forEach((reference, i) => checkPartition(history, reference, watched[i] ?? []));
     const hasReadAll =
       history.owed.length > 0 &&
       history.owed.every(({ partition, index }) => index >= (references[partition]?.effects.length ?? 0) - 1);
@@ -105,7 +105,11 @@ function checkKeys(history: WatchHistory, committed: readonly Committed[], hasRe
   if (hasReadAll && lost !== undefined) broken('watches lose nothing', lost, 'never came');
 }
 
-function checkPartition(history: WatchHistory, partition: number, committed: readonly Committed[]): void {
+function checkPartition(
+  history: WatchHistory,
+  { group: partition, moves }: Reference,
+  committed: readonly Committed[],
+): void {
   const byPlace = new Map(committed.map((change) => [`${change.index} ${change.key}`, change]));
   const seen = new Set<Committed>();
   /** The newest change of each key in the present stream. */
@@ -185,8 +189,10 @@ function checkPartition(history: WatchHistory, partition: number, committed: rea
       if (start === undefined) watermark = undefined;
       if (watermark !== undefined || start === undefined) continue;
       watermark = start.timestamp;
-      next =
-        committed.findLastIndex((change) => change.index <= start.index || isBy(change, start.timestamp)) + 1;
+      // The time of a change after an extension is not known, but it is before that of a later handover.
+      const handover = moves.findLast(({ at: time }) => compareTimestamps(time, start.timestamp) <= 0);
+      const passed = Math.max(start.index, handover?.index ?? 0);
+      next = committed.findLastIndex((change) => change.index <= passed || isBy(change, start.timestamp)) + 1;
     }
   }
   hasAllThrough(history.owed.find((owed) => owed.partition === partition)?.index ?? 0);
