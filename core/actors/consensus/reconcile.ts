@@ -137,9 +137,12 @@ export function reconcileGroup<Image>(turn: RaftTurn<Image>, roster: Roster, isP
     !isPurging || (raft.peers[placeOf(raft.peers, node)]?.match ?? 0) >= index;
   const next = nextMembers(config, wanted, (node) => isLevel(turn, node) && isAdded(node));
   if (next === undefined) return 'under way';
+  // In an idle group a follower that has the whole log may stay in probe mode.
+  const isUp = (node: NodeId): boolean =>
+    isLevel(turn, node) ||
+    (raft.peers[placeOf(raft.peers, node)]?.match === raft.log.lastIndex && hasHeardFrom(turn, node));
   // A new leader counts everybody as alive at first. A trim must not leave the group with a dead voter and without the live one.
-  if (isPurging && 2 * next.voters.filter((node) => isLevel(turn, node)).length <= next.voters.length)
-    return 'under way';
+  if (isPurging && 2 * next.voters.filter(isUp).length <= next.voters.length) return 'under way';
   if (!next.voters.includes(raft.self) && hasVote(config, raft.self)) {
     // It would lead uncounted and then leave the group without a leader; one that stays can do better.
     const target = bestTarget(turn, roster, (node) => next.voters.includes(node));
