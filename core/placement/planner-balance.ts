@@ -86,7 +86,9 @@ export function balanceReplicas(draft: Draft): void {
 /** While such a partition splits or moves, and shortly after, the loads of the nodes say little about their future. */
 function isBusyPartitionChanging(draft: Draft): boolean {
   const busy = BUSY_SHARE * draft.usage.scale.load;
-  return draft.cluster.partitions.some((one) => one.load > busy && (one.isCoolingDown === true || !draft.isIdle(one)));
+  return draft.cluster.partitions.some(
+    (one) => one.load > busy && (one.isCoolingDown === true || !draft.isIdle(one)),
+  );
 }
 
 /** Moves replicas with less than `maxLoad` between the outlier and the nodes at the other end of the order. */
