@@ -50,8 +50,9 @@ function writeRequest(token: number, request: NodeRequest): RequestEvent {
   if ('transaction' in request) {
     return { token, transaction: toBase64(encodeTransactionCall(request.transaction)) };
   }
-  const { requestId, operation } = request;
-  return { token, requestId: requestId ?? null, operation: writeOperation(operation) };
+  const { requestId, operation, isInternal } = request;
+  const event = { token, requestId: requestId ?? null, operation: writeOperation(operation) };
+  return isInternal === true ? { ...event, isInternal } : event;
 }
 
 function readRequest(event: RequestEvent): NodeRequest {
@@ -62,7 +63,9 @@ function readRequest(event: RequestEvent): NodeRequest {
   }
   if ('request' in event) throw new Error('it is one to another system than ours');
   const operation = readOperation(event.operation);
-  return event.requestId === null ? { operation } : { requestId: event.requestId as RequestId, operation };
+  const { requestId, isInternal } = event;
+  const call = requestId === null ? { operation } : { requestId: requestId as RequestId, operation };
+  return isInternal === true ? { ...call, isInternal } : call;
 }
 
 function writeOperation(operation: Operation): TraceOperation {

@@ -98,7 +98,13 @@ export type TraceEvent =
   | { readonly token: number; readonly ranges: RangeRequest['ranges'] }
   /** A call about a transaction, as its bytes in base64. */
   | { readonly token: number; readonly transaction: string }
-  | { readonly token: number; readonly requestId: string | null; readonly operation: TraceOperation }
+  | {
+      readonly token: number;
+      readonly requestId: string | null;
+      readonly operation: TraceOperation;
+      /** From the node's own host, not from a client. */
+      readonly isInternal?: true;
+    }
   /** What a client asks of another system than ours, as text. */
   | { readonly token: number; readonly request: string }
   | { readonly timer: true }
