@@ -5,6 +5,7 @@
  * although ranges were split and merged between them.
  */
 
+import { firstWhere } from '../collections/binary-search.js';
 import { groupId, type GroupId } from '../machine/units.js';
 import type { KeySpan } from '../placement/key-span.js';
 import { rangesOf, type PartitionMap } from '../placement/partition-map.js';
@@ -38,14 +39,7 @@ export function layoutOf(map: PartitionMap): Layout {
 /** Undefined for a key that is placed by its hash. */
 export function rangeOfKey({ spaces }: Layout, key: string): PlacedRange | undefined {
   const ranges = spaces.size === 0 ? undefined : spaces.get(keySpaceOf(key));
-  if (ranges === undefined) return undefined;
-  let [low, high] = [0, ranges.length - 1];
-  while (low < high) {
-    const middle = (low + high + 1) >>> 1;
-    if ((ranges[middle] as PlacedRange).start <= key) low = middle;
-    else high = middle - 1;
-  }
-  return ranges[low];
+  return ranges?.[Math.max(0, firstWhere(ranges, ({ start }) => start > key) - 1)];
 }
 
 /** The ranges of each partition: first the hash pool, then the others. */

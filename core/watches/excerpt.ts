@@ -1,5 +1,6 @@
 /** The part of a history that answers another node's question. */
 
+import { firstWhere } from '../collections/binary-search.js';
 import { advanced, BEGINNING, type WatchCursor } from './cursor.js';
 import { bytesOfItem, lostWith, reachesBackTo, type ChangeHistory, type HistoryItem } from './history.js';
 import type { HistoryAnswer, HistoryAsk, HistoryRefusal } from './relay-messages.js';
@@ -62,13 +63,7 @@ function beginningFor(
 }
 
 function firstAfter(changes: readonly HistoryItem[], index: number): number {
-  let [low, high] = [0, changes.length];
-  while (low < high) {
-    const middle = (low + high) >>> 1;
-    if ((changes[middle] as HistoryItem).index > index) high = middle;
-    else low = middle + 1;
-  }
-  return low;
+  return firstWhere(changes, (change) => change.index > index);
 }
 
 function endOfAnswer(changes: readonly HistoryItem[], first: number, maxBytes: number): number {

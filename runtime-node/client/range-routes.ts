@@ -1,5 +1,6 @@
 /** The key ranges of a routing map: which partition has a key of a range space (gRPC specification, section 7). */
 
+import { firstWhere } from '../../core/collections/binary-search.js';
 import { asObjects, numberIn, textIn, type Fields } from './rest-fields.js';
 
 export interface RoutedRange {
@@ -31,13 +32,6 @@ function readRange(range: Fields): RoutedRange {
 
 /** Undefined where the ranges have a gap. */
 export function rangeOfKey(ranges: readonly RoutedRange[], key: string): RoutedRange | undefined {
-  let low = 0;
-  let high = ranges.length;
-  while (low < high) {
-    const middle = (low + high) >>> 1;
-    if ((ranges[middle] as RoutedRange).start <= key) low = middle + 1;
-    else high = middle;
-  }
-  const range = ranges[low - 1];
+  const range = ranges[firstWhere(ranges, ({ start }) => start > key) - 1];
   return range !== undefined && (range.end === '' || key < range.end) ? range : undefined;
 }
