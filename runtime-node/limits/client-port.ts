@@ -3,7 +3,7 @@
 import { getHeapStatistics } from 'node:v8';
 
 import type { Log } from '../observe/log.js';
-import { renderMetrics, type MetricFamily } from '../observe/exposition.js';
+import { counter, gauge, renderMetrics } from '../observe/exposition.js';
 import { saySeldom } from '../observe/say-seldom.js';
 import { connectionsWithin, descriptorLimit } from './descriptors.js';
 import { createConnections, type Connections } from './connections.js';
@@ -64,8 +64,8 @@ export function openLimits(asked: Partial<ClientLimits>, log: Log): PortLimits {
     turns,
     metrics: () =>
       renderMetrics([
-        family('wavetank_client_connections', 'Open connections of clients.', connections.open()),
-        family('wavetank_client_connections_max', 'Connections that clients may have open.', max),
+        gauge('wavetank_client_connections', 'Open connections of clients.', connections.open()),
+        gauge('wavetank_client_connections_max', 'Connections that clients may have open.', max),
         counter(
           'wavetank_client_connections_evicted_total',
           'Idle connections closed for new ones.',
@@ -76,12 +76,12 @@ export function openLimits(asked: Partial<ClientLimits>, log: Log): PortLimits {
           'Connections refused, as none was idle.',
           connections.refused(),
         ),
-        family(
+        gauge(
           'wavetank_client_receiving_bytes',
           'Bytes of REST requests that are not answered.',
           receiving.held(),
         ),
-        family(
+        gauge(
           'wavetank_client_sending_bytes',
           'Bytes of large REST answers that are not read yet.',
           sending.held(),
@@ -91,20 +91,12 @@ export function openLimits(asked: Partial<ClientLimits>, log: Log): PortLimits {
           'Requests and answers given up because the client was slow, or there was no room.',
           receiving.aborted() + sending.aborted(),
         ),
-        family('wavetank_batch_rows_under_way', 'Rows of batches that are worked on.', turns.underWay()),
-        family('wavetank_batch_rows_waiting', 'Rows of batches that wait for their turn.', turns.waiting()),
+        gauge('wavetank_batch_rows_under_way', 'Rows of batches that are worked on.', turns.underWay()),
+        gauge('wavetank_batch_rows_waiting', 'Rows of batches that wait for their turn.', turns.waiting()),
       ]),
     close() {
       receiving.close();
       sending.close();
     },
   };
-}
-
-function family(name: string, help: string, value: number): MetricFamily {
-  return { name, help, type: 'gauge', samples: [{ value }] };
-}
-
-function counter(name: string, help: string, value: number): MetricFamily {
-  return { name, help, type: 'counter', samples: [{ value }] };
 }

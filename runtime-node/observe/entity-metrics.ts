@@ -1,8 +1,7 @@
 /** What the entities of a node do. */
 
 import { mapForEach, radixForEach, type NodeState } from '../../core/index.js';
-import type { MetricFamily, Sample } from './exposition.js';
-import { gauge } from './node-metrics.js';
+import { gauge, type MetricFamily, type Sample } from './exposition.js';
 
 const COUNTERS = [
   ['messages', 'Messages that entities have handled on this node.'],

@@ -20,6 +20,14 @@ export interface Sample {
   readonly value: number;
 }
 
+export function gauge(name: string, help: string, value: number): MetricFamily {
+  return { name, help, type: 'gauge', samples: [{ value }] };
+}
+
+export function counter(name: string, help: string, value: number): MetricFamily {
+  return { name, help, type: 'counter', samples: [{ value }] };
+}
+
 export function renderMetrics(families: readonly MetricFamily[]): string {
   return families.map(renderFamily).join('');
 }

@@ -4,9 +4,9 @@ import { rangeFamilies } from '../ranges/metrics.js';
 import type { RangeService } from '../ranges/service.js';
 import type { DiskSpace } from '../storage/disk-space.js';
 import { upgradeFamilies } from '../upgrades/metrics.js';
-import { gauge, nodeFamilies, processFamilies, type NodeReadings } from './node-metrics.js';
+import { nodeFamilies, processFamilies, type NodeReadings } from './node-metrics.js';
 import { entityFamilies } from './entity-metrics.js';
-import { renderMetrics, type MetricFamily } from './exposition.js';
+import { gauge, renderMetrics, type MetricFamily } from './exposition.js';
 import type { RequestMetrics } from './request-metrics.js';
 
 export interface Readings {

@@ -9,7 +9,7 @@ import {
   type NodeState,
   nodeOfMember,
 } from '../../core/index.js';
-import type { MetricFamily, Sample } from './exposition.js';
+import { gauge, type MetricFamily, type Sample } from './exposition.js';
 
 interface GroupGauge {
   readonly name: string;
@@ -140,8 +140,4 @@ export function processFamilies(): readonly MetricFamily[] {
     gauge('nodejs_heap_size_used_bytes', 'Of it, what JavaScript holds.', heapUsed),
     gauge('process_start_time_seconds', 'When this process started.', performance.timeOrigin / 1_000),
   ];
-}
-
-export function gauge(name: string, help: string, value: number): MetricFamily {
-  return { name, help, type: 'gauge', samples: [{ value }] };
 }

@@ -3,8 +3,7 @@
 import type { RangeEvent } from '../../core/actors/ranges/state.js';
 import { headOf, partitionsOf, radixForEach, rangesOf, type NodeState } from '../../core/index.js';
 import { estimateBytes } from '../../core/partition/size-estimate.js';
-import type { MetricFamily, Sample } from '../observe/exposition.js';
-import { gauge } from '../observe/node-metrics.js';
+import { counter, gauge, type MetricFamily, type Sample } from '../observe/exposition.js';
 import type { RangeService } from './service.js';
 
 /** A node counts them while it leads partition 0, so the sum over all nodes is that of the cluster. */
@@ -69,8 +68,4 @@ export function rangeFamilies(state: NodeState, service: RangeService): readonly
       lost,
     ),
   ];
-}
-
-function counter(name: string, help: string, value: number): MetricFamily {
-  return { name, help, type: 'counter', samples: [{ value }] };
 }

@@ -2,8 +2,7 @@
 
 import type { NodeState } from '../../core/index.js';
 import { isUpgradePending } from '../../core/messages/cluster-version.js';
-import type { MetricFamily } from '../observe/exposition.js';
-import { gauge } from '../observe/node-metrics.js';
+import { gauge, type MetricFamily } from '../observe/exposition.js';
 import { clusterVersionOf } from './node-upgrade.js';
 
 export function upgradeFamilies(state: NodeState): readonly MetricFamily[] {
