@@ -132,6 +132,8 @@ function bestReplicaToMove(
   for (const partition of from.partitions) {
     if (partition.load >= maxLoad) continue;
     const moved = usage.ofReplica(partition, partition.leader === from.node);
+    // A gain in other measures alone is not worth the copy.
+    if (moved[measure] >= from[measure] - to[measure]) continue;
     // The largest gain would always take the largest replica, and later moves would have to correct the other measures.
     const gain = usage.gain(moved, from, to) / usage.sizeOf(moved);
     if (gain > bestGain && moved[measure] > 0 && mayMove(draft, partition, from, to)) {

@@ -192,6 +192,24 @@ describe('balancing', () => {
     expect(moves[0]?.reason).toBe('uneven number of replicas: 12 on node 5, 0 on node 6, mean 10');
   });
 
+  it('copies no replica if the two nodes would only swap their numbers', () => {
+    const [ledBy1, ledBy3] = [
+      [1, 2, 3],
+      [3, 1, 2],
+    ];
+    const fixed = [ledBy1, ledBy1, ledBy3, ledBy3, ledBy3, ledBy3, ledBy3, [2, 1, 3]].map((on, i) =>
+      partition(i + 1, on, { isCoolingDown: true }),
+    );
+    const cluster = {
+      nodes: nodes(3),
+      partitions: [...fixed, partition(9, [3, 2], { replicationFactor: 2 })],
+    };
+
+    const plan = planPlacement(cluster, { ...DEFAULT_PLANNER_LIMITS, leaderMovesPerPass: 0 });
+
+    expect(plan.replicaMoves).toEqual([]);
+  });
+
   it('separates two busy partitions by moving a leader', () => {
     const plan = planPlacement({
       nodes: nodes(5),
