@@ -13,14 +13,13 @@ import { releaseProgram } from './release.js';
 
 const NODES = [1, 2, 3];
 const CURRENT = join(ROOT, 'dist/runtime-node/cli/main.js');
-/** A node that was away gets a snapshot. */
+/** A node that was away gets a snapshot. Leaders move only when their node stops, because the release refuses a new member during an election. */
 const SETTINGS = [
   '--partitions',
   '3',
-  ...['snapshotEveryEntries=20', 'keepEntries=0', 'maxKeepEntries=0'].flatMap((setting) => [
-    '--set',
-    setting,
-  ]),
+  ...['snapshotEveryEntries=20', 'keepEntries=0', 'maxKeepEntries=0', 'placementIntervalMs=0'].flatMap(
+    (setting) => ['--set', setting],
+  ),
 ];
 
 test('a cluster under load is upgraded, downgraded, upgraded again and finalized without a failed request', async () => {
@@ -68,9 +67,8 @@ test('a cluster under load is upgraded, downgraded, upgraded again and finalized
   for (const node of NODES) await restart(node, release);
 
   cluster.start(4);
-  expect((await wavetank('members', 'add', '4', '--learner', '--address', cluster.peerAddress(4))).code).toBe(
-    0,
-  );
+  const added = await wavetank('members', 'add', '4', '--learner', '--address', cluster.peerAddress(4));
+  expect(added.code, added.text).toBe(0);
   for (const node of NODES) await restart(node, CURRENT);
   await untilLevel(cluster, [...NODES, 4]);
   expect(await wavetank('upgrade', 'finalize')).toEqual({
