@@ -490,7 +490,7 @@ export function createNodeRules(
       radixForEach(step.state.groups, ({ raft }, id) => {
         const known = radixGet(before.groups, id)?.raft;
         if (timerFired && known !== undefined && heardBy(heard, id) === undefined)
-          checkAsks(known, raft, nowMs);
+          checkAsks(known, raft, nowMs, viewOf(node, id).purgedEnd);
         if (timerFired) checkLeadership(contextOf(id), raft, nowMs);
         if (timerFired) leases?.checkHolder(historyOf(id), raft, nowMs);
         const said = heardBy(heard, id) ?? NOTHING_HEARD;

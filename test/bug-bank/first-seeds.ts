@@ -73,6 +73,7 @@ export const FIRST_SEEDS: Readonly<Record<string, number>> = {
   'new-replica-founds': 189,
   'partition-id-reused': 151,
   'purged-by-the-map-alone': 189,
+  'purged-log-campaigns': 35,
   'purged-state-stays': 189,
   'purged-term-forgotten': 189,
   'purged-values-stay': 212,

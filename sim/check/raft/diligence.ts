@@ -9,6 +9,7 @@ import { broken } from './broken.js';
 import type { Raft } from './group-history.js';
 import { isQuorum, quorumNumber } from './quorum.js';
 import type { GroupLimits } from './state-rules.js';
+import type { DurableView } from './durable-view.js';
 
 type Peer = Raft['peers'][number];
 
@@ -63,9 +64,20 @@ function checkElected(raft: Raft): void {
 /**
  * Whoever has waited for a leader for as long as it meant to asks for votes, if it may: who has a vote, and who may be needed
  * until its own removal is committed (thesis, section 4.2.2). Called for a turn in which its timer fired and it heard nothing.
+ *
+ * A node whose log is behind one that it has purged must do the opposite: others may rely on the entries that it no longer has.
  */
-export function checkAsks(before: Raft, after: Raft, nowMs: number): void {
+export function checkAsks(before: Raft, after: Raft, nowMs: number, purged?: DurableView['purgedEnd']): void {
   if (before.role === 'leader' || before.rest.asleep || before.electionDeadline > nowMs) return;
+  const { lastIndex, lastTerm } = before.log;
+  if (purged !== undefined && (lastTerm - purged.lastTerm || lastIndex - purged.lastIndex) < 0) {
+    if (after.role === 'follower') return;
+    broken(
+      'purged logs still count',
+      after,
+      `it asks for votes with a log up to ${lastIndex}, and has purged one up to ${purged.lastIndex}`,
+    );
+  }
   if (after.term !== before.term || after.role !== 'follower' || !mayAsk(before)) return;
   // One that hands over what it leads lets the others begin.
   if (before.leader !== 0 && after.leader === 0 && after.electionDeadline > before.electionDeadline) return;

@@ -16,6 +16,7 @@ import {
   type Term,
 } from '../../../core/index.js';
 import { PropertyBroken } from '../../world/world.js';
+import type { Raft } from './group-history.js';
 
 export interface DurableView {
   term: number;
@@ -32,6 +33,8 @@ export interface DurableView {
   readonly ever: Set<number>;
   /** The highest index of a log that the node has purged; 0 for none. */
   purgedIndex: number;
+  /** Where the purged log ended, as the record of the replica says. */
+  purgedEnd: Pick<Raft['log'], 'lastIndex' | 'lastTerm'> | undefined;
 }
 
 export function createDurableView(): DurableView {
@@ -45,6 +48,7 @@ export function createDurableView(): DurableView {
     chunks: new Map(),
     ever: new Set(),
     purgedIndex: 0,
+    purgedEnd: undefined,
   };
 }
 
@@ -111,6 +115,7 @@ export function noteChange(viewOf: (group: number) => DurableView, change: Stora
     }
     case 'Replica':
       if (!value.isPurged) return;
+      view.purgedEnd = value;
       view.purgedIndex = Math.max(view.purgedIndex, lastDurableIndex(view));
       view.terms.length = view.segments.length = view.baseIndex = view.baseTerm = 0;
       return;

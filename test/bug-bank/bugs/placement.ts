@@ -23,6 +23,11 @@ export const PLACEMENT: readonly Bug[] = [
     ),
   ),
   bug(
+    'purged-log-campaigns',
+    'a replica that is created again asks for votes before it has caught up with its purged log',
+    edit('core/raft/election.ts', ' || turn.context.purged !== undefined) {', ') {'),
+  ),
+  bug(
     'new-replica-founds',
     'a new replica takes the wanted voters as its first configuration',
     edit(

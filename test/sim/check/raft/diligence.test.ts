@@ -119,6 +119,20 @@ describe('whoever has waited for long enough', () => {
     expect(asks(waits({ leftOutAt: logIndex(1) }))).toBe('holds');
   });
 
+  it('must not while its log is behind one that it has purged', () => {
+    const asking = waits({ role: 'precandidate' });
+    const withPurged = (lastIndex: number, lastTerm: number, after: Raft): string =>
+      verdictOf(() =>
+        checkAsks(waits(), after, 500, { lastIndex: logIndex(lastIndex), lastTerm: term(lastTerm) }),
+      );
+
+    expect(withPurged(2, 1, waits())).toBe('holds');
+    expect(withPurged(2, 1, asking)).toBe('purged logs still count');
+    expect(withPurged(0, 2, asking)).toBe('purged logs still count');
+    expect(withPurged(1, 1, waits())).toBe('what is due is done');
+    expect(withPurged(1, 1, asking)).toBe('holds');
+  });
+
   it('may let the others begin when it hands over what it leads', () => {
     const before = waits({ leader: nodeId(2) });
 
