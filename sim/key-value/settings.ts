@@ -71,6 +71,7 @@ export type NodeSettings = Omit<
   | 'partitions'
   | 'entities'
   | 'clusterVersion'
+  | 'threads'
 >;
 
 export type KeyValueScenario = Scenario<KeyValueSettings>;
