@@ -5,80 +5,21 @@
 
 import { Metadata, type ServerDuplexStream } from '@grpc/grpc-js';
 
-import { KeyValueCode, LockCode } from '../../core/index.js';
+import { KeyValueCode } from '../../core/index.js';
 import { limitsOf, type ApiBackend } from '../api/backend.js';
 import type { Log } from '../observe/log.js';
 import type { RefusedStatus } from '../security/grpc-guard.js';
 import { AccessRefused } from '../security/refusal.js';
+import {
+  KEY_VALUE_PAYLOADS,
+  refusedAnswer,
+  surplusAnswer,
+  type Payload,
+  type Payloads,
+} from './batch-payloads.js';
 import { AnswerTooLarge, UNARY_CALLS } from './calls.js';
 import { FRAME, FRAMES_HEADER, inFrames } from './frames.js';
 import type { Message } from './message-reader.js';
-
-/** What a request of one type carries, and which call answers it. */
-interface Payload {
-  /** The field of the envelope, in request and answer alike. */
-  readonly field: string;
-  readonly call: string;
-  /** The answer when the call fails, whose outcome is then unknown. */
-  failed(request: Message): Message;
-}
-
-type Payloads = Readonly<Record<number, Payload>>;
-
-const retryLock = (): Message => ({ Type: LockCode.mustRetry });
-const retryKey = (): Message => ({ Type: KeyValueCode.mustRetry });
-const errored = (): Message => ({ Type: KeyValueCode.errored });
-
-/** Every row of a batch has its own answer. */
-function retryRows(request: Message): Message {
-  const items = Array.isArray(request.Items) ? (request.Items as readonly Message[]) : [];
-  return {
-    Items: items.map(({ Key, Durability }) => ({ Type: KeyValueCode.mustRetry, Key, Durability })),
-  };
-}
-
-/** The contract has no code for a refusal of access, and a status would end the requests of others on the stream. */
-function refusedAnswer({ failed }: Payload, asked: Message, reason: string): Message {
-  const { Items } = failed(asked) as { readonly Items?: readonly Message[] };
-  // Locks have the same number for it.
-  const Type = KeyValueCode.invalidInput;
-  return Items === undefined ? { Type, Reason: reason } : { Items: Items.map((item) => ({ ...item, Type })) };
-}
-
-const LOCK_PAYLOADS: Payloads = {
-  1: { field: 'TryLock', call: '/Locker/TryLock', failed: retryLock },
-  2: { field: 'ExtendLock', call: '/Locker/TryExtendLock', failed: retryLock },
-  3: { field: 'Unlock', call: '/Locker/Unlock', failed: retryLock },
-  4: { field: 'GetLock', call: '/Locker/GetLock', failed: retryLock },
-};
-
-const KEY_VALUE_PAYLOADS: Payloads = {
-  1: { field: 'TrySetKeyValue', call: '/KeyValuer/TrySetKeyValue', failed: retryKey },
-  2: { field: 'TrySetManyKeyValue', call: '/KeyValuer/TrySetManyKeyValue', failed: retryRows },
-  3: { field: 'TryExtendKeyValue', call: '/KeyValuer/TryExtendKeyValue', failed: retryKey },
-  4: { field: 'TryDeleteKeyValue', call: '/KeyValuer/TryDeleteKeyValue', failed: retryKey },
-  5: { field: 'TryGetKeyValue', call: '/KeyValuer/TryGetKeyValue', failed: retryKey },
-  6: { field: 'TryExistsKeyValue', call: '/KeyValuer/TryExistsKeyValue', failed: retryKey },
-  // Run again it may take effect twice.
-  7: {
-    field: 'TryExecuteTransactionScript',
-    call: '/KeyValuer/TryExecuteTransactionScript',
-    failed: errored,
-  },
-  8: { field: 'TryAcquireExclusiveLock', call: '/KeyValuer/TryAcquireExclusiveLock', failed: retryKey },
-  9: { field: 'GetByBucket', call: '/KeyValuer/GetByBucket', failed: retryKey },
-  10: { field: 'ScanByPrefix', call: '/KeyValuer/ScanAllByPrefix', failed: retryKey },
-  11: { field: 'StartTransaction', call: '/KeyValuer/StartTransaction', failed: retryKey },
-  12: { field: 'CommitTransaction', call: '/KeyValuer/CommitTransaction', failed: retryKey },
-  13: { field: 'RollbackTransaction', call: '/KeyValuer/RollbackTransaction', failed: retryKey },
-  14: { field: 'TryDeleteManyKeyValue', call: '/KeyValuer/TryDeleteManyKeyValue', failed: retryRows },
-};
-
-/** The payloads of each stream. */
-export const BATCH_STREAMS: Readonly<Record<string, Payloads>> = {
-  '/Locker/BatchClientLockRequests': LOCK_PAYLOADS,
-  '/KeyValuer/BatchClientKeyValueRequests': KEY_VALUE_PAYLOADS,
-};
 
 export interface BatchStream {
   /** Takes no more requests, answers those that have come, and ends: with that status, if there is one. */
@@ -179,8 +120,7 @@ export function serveBatchStream(
       // After all promises that are settled by now.
       if (finished.length === 1) process.nextTick(write);
     };
-    // Nothing was executed, so a script may be sent again too.
-    if (request.isSurplus) return answered(payload.failed === errored ? retryKey() : payload.failed(asked));
+    if (request.isSurplus) return answered(surplusAnswer(payload, asked));
     const answer =
       UNARY_CALLS[payload.call]?.(backend, asked, isWanted) ?? Promise.resolve(payload.failed(asked));
     answer.then(answered, (error: unknown) => answered(failure(payload, asked, error)));

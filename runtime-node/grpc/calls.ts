@@ -12,30 +12,23 @@ import type { RequestReader } from '../api/request-reader.js';
 import { operationIn, type Asked } from '../api/requests/asked.js';
 import * as batches from '../api/requests/batch.js';
 import * as holds from '../api/requests/hold.js';
-import * as keyValues from '../api/requests/key-value.js';
-import * as locks from '../api/requests/lock.js';
 import { readBucket, readGrpcRange, type RangeAsked } from '../api/requests/range.js';
 import * as sequences from '../api/requests/sequence.js';
 import * as sessions from '../api/requests/session.js';
 import { sequenceNameIn } from '../api/rest.js';
 import * as answers from './answers.js';
 import { CLUSTER_CALLS, type UnaryCall } from './cluster-calls.js';
+import { KEY_CALLS } from './key-calls.js';
 import { readMessage, type Message } from './message-reader.js';
 import * as sessionAnswers from './session-answers.js';
 import { historyHoldsMessage } from './watch-answers.js';
 
 /** By service and method; what is not here is not implemented. */
 export const UNARY_CALLS: Readonly<Record<string, UnaryCall>> = {
-  '/Locker/TryLock': point(locks.readAcquire, answers.lockMessage),
-  '/Locker/TryExtendLock': point(locks.readExtendLock, answers.lockMessage),
-  '/Locker/Unlock': point(locks.readRelease, answers.unlockMessage),
-  '/Locker/GetLock': point(locks.readGetLock, answers.lockInfoMessage),
+  ...Object.fromEntries(
+    Object.entries(KEY_CALLS).map(([path, { read, write }]) => [path, point(read, write)]),
+  ),
 
-  '/KeyValuer/TrySetKeyValue': point(keyValues.readSet, answers.writeMessage),
-  '/KeyValuer/TryExtendKeyValue': point(keyValues.readExtend, answers.writeMessage),
-  '/KeyValuer/TryDeleteKeyValue': point(keyValues.readDelete, answers.writeMessage),
-  '/KeyValuer/TryGetKeyValue': point(keyValues.readGet, answers.getMessage),
-  '/KeyValuer/TryExistsKeyValue': point(keyValues.readExists, answers.existsMessage),
   '/KeyValuer/TrySetManyKeyValue': batch(batches.readSetMany, answers.writesMessage),
   '/KeyValuer/TryDeleteManyKeyValue': batch(batches.readDeleteMany, answers.writesMessage),
   '/KeyValuer/TryGetManyValues': batch(batches.readGetMany, answers.readsMessage),
