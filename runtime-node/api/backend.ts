@@ -8,10 +8,12 @@ import {
   type ClientAnswer,
   type ClientCall,
   type GroupId,
+  type Operation,
   type TransactionAnswer,
   type TransactionCall,
 } from '../../core/index.js';
 import type { BackupService } from '../backups/service.js';
+import type { DirectPath } from '../grpc/direct-path.js';
 import { HostStopped } from '../host/host.js';
 import { excessOfOperation } from '../limits/requests.js';
 import { CLIENT_LIMITS, DEFAULT_CLIENT_LIMITS, type ClientLimits } from '../limits/settings.js';
@@ -45,6 +47,8 @@ export interface ApiBackend extends ClusterBackend {
   readonly backups?: BackupService | undefined;
   readonly tracing?: Tracing | undefined;
   readonly limits?: ClientLimits;
+  /** Absent on a node with one thread. Requests that take it do not go through `request`. */
+  readonly direct?: DirectPath | undefined;
 }
 
 export function limitsOf({ limits }: ApiBackend): ClientLimits {
@@ -122,7 +126,7 @@ export async function askAnyway(backend: ApiBackend, asked: Asked): Promise<Answ
   }
   const { request } = asked;
   const answer = await requestOf(backend, request);
-  return { answer, route: routeOf(backend, request, answer) };
+  return { answer, route: routeOf(backend, request.operation, answer) };
 }
 
 export async function requestOf(backend: ApiBackend, request: ClientCall): Promise<ClientAnswer> {
@@ -135,21 +139,25 @@ export async function requestOf(backend: ApiBackend, request: ClientCall): Promi
 }
 
 /** Who serves the name that was asked for; nothing is said of what nobody has executed. */
-function routeOf(
+export function routeOf(
   backend: ApiBackend,
-  { operation }: ClientCall,
+  operation: Operation,
   answer: ClientAnswer,
 ): RouteHint | undefined {
   if (answer.servedAt === undefined && answer.reason !== undefined) return undefined;
-  const map = mapOf(backend);
-  const hint = backend.routeOf(answer.servedAt?.group ?? routeOperation(map, operation));
+  return hintFor(backend, operation, answer.servedAt?.group ?? routeOperation(mapOf(backend), operation));
+}
+
+/** The hint for an operation of that partition. */
+export function hintFor(backend: ApiBackend, operation: Operation, group: GroupId): RouteHint | undefined {
+  const hint = backend.routeOf(group);
   if (
     hint === undefined ||
     !('key' in operation) ||
     ('ephemeral' in operation && operation.ephemeral === true)
   )
     return hint;
-  const range = rangeAt(map, keySpaceOf(operation.key), operation.key);
+  const range = rangeAt(mapOf(backend), keySpaceOf(operation.key), operation.key);
   return range?.partition === hint.partitionId ? withGeneration(hint, range.generation) : hint;
 }
 

@@ -6,6 +6,7 @@
 
 import type { Timestamp } from '../../core/index.js';
 import { NO_LARGE_STRINGS, type LargeStrings } from './large-strings.js';
+import { ownValue } from './large-values.js';
 import { BadRequest } from './problem.js';
 import { timestampOf, type IntegerRange, type RequestReader } from './request-reader.js';
 
@@ -139,7 +140,7 @@ function readBytes(body: Body, name: string): Uint8Array | null {
   if (value === undefined || value === null) return null;
   if (typeof value !== 'string') throw expected(body, name, 'a base64 string or null', value);
   const large = body.large.get(value);
-  if (large !== undefined) return large.bytes;
+  if (large !== undefined) return ownValue(large.bytes);
   const decoded = Buffer.from(value, 'base64');
   // Node skips what is not base64 and takes the URL alphabet too; both show in the lengths or the text.
   const padding = value.endsWith('==') ? 2 : value.endsWith('=') ? 1 : 0;
@@ -150,7 +151,7 @@ function readBytes(body: Body, name: string): Uint8Array | null {
     );
   }
   // A plain view: a Buffer's `slice` shares memory where a Uint8Array's copies, and machines may rely on the copy.
-  return new Uint8Array(decoded.buffer, decoded.byteOffset, decoded.length);
+  return ownValue(new Uint8Array(decoded.buffer, decoded.byteOffset, decoded.length));
 }
 
 function readTimestamp(body: Body, name: string): Timestamp | undefined {

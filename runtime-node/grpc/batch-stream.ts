@@ -1,12 +1,14 @@
 /**
  * The streams on which clients send many requests at once (gRPC specification, section 8): each request runs by itself and is
  * answered with its own number, in whatever order they finish. A request that fails takes nothing else with it.
+ *
+ * A request for a partition on a worker thread comes as a `RawItem`, and its answer as an `EncodedAnswer`.
  */
 
-import { Metadata, type ServerDuplexStream } from '@grpc/grpc-js';
+import { Metadata, type MethodDefinition, type ServerDuplexStream } from '@grpc/grpc-js';
 
 import { KeyValueCode } from '../../core/index.js';
-import { limitsOf, type ApiBackend } from '../api/backend.js';
+import { limitsOf, overload, type ApiBackend } from '../api/backend.js';
 import type { Log } from '../observe/log.js';
 import type { RefusedStatus } from '../security/grpc-guard.js';
 import { AccessRefused } from '../security/refusal.js';
@@ -18,8 +20,11 @@ import {
   type Payloads,
 } from './batch-payloads.js';
 import { AnswerTooLarge, UNARY_CALLS } from './calls.js';
-import { FRAME, FRAMES_HEADER, inFrames } from './frames.js';
+import type { DirectPath, ItemReceiver } from './direct-path.js';
+import { joinAnswers, type EncodedAnswer } from './encoded-answers.js';
+import { FIELD_BYTES, FRAME, FRAMES_HEADER, inFrames } from './frames.js';
 import type { Message } from './message-reader.js';
+import { createSplit, RawItem, type Split } from './raw-items.js';
 
 export interface BatchStream {
   /** Takes no more requests, answers those that have come, and ends: with that status, if there is one. */
@@ -34,6 +39,10 @@ const ASSUMED_ANSWER_BYTES = 16 << 10;
 /** A request; `isSurplus` if it came after the most that a frame may hold. */
 type Waiting = Message & { readonly isSurplus?: true };
 
+function decoded(request: Message | RawItem): Message {
+  return request instanceof RawItem ? request.decode() : request;
+}
+
 /** The values in an answer, or in its rows. */
 function bytesOf(answer: Message): number {
   const { Value, Items } = answer;
@@ -42,39 +51,68 @@ function bytesOf(answer: Message): number {
   return (Items as readonly Message[]).reduce((sum, row) => sum + bytesOf(row), own);
 }
 
+/** The method of a batch stream, with a codec that leaves to the workers what is theirs. */
+export function withDirectPath(
+  method: MethodDefinition<Message, Message>,
+  direct: DirectPath,
+): MethodDefinition<Message | RawItem, Message | Buffer> {
+  const { path, requestDeserialize, responseSerialize } = method;
+  let split: Split | undefined;
+  return {
+    ...(method as MethodDefinition<Message | RawItem, Message | Buffer>),
+    requestDeserialize(bytes) {
+      const route = direct.router();
+      return route === undefined ? requestDeserialize(bytes) : (split ??= createSplit(path))(bytes, route);
+    },
+    responseSerialize: (answer) => (Buffer.isBuffer(answer) ? answer : responseSerialize(answer)),
+  };
+}
+
 /** @param maxUnderWay requests beyond which no more are read until some are answered. */
 export function serveBatchStream(
   backend: ApiBackend,
   payloads: Payloads,
-  stream: ServerDuplexStream<Message, Message>,
+  stream: ServerDuplexStream<Message | RawItem, Message | Buffer>,
   log: Log,
   maxUnderWay: number,
 ): BatchStream {
   /** Requests that have begun, and whose answers have not gone out. */
   let underWay = 0;
   /** Requests that have come and not begun, from `next` on. */
-  let waiting: Waiting[] = [];
+  let waiting: (Waiting | RawItem)[] = [];
   let next = 0;
   let isEnding = false;
   let endStatus: RefusedStatus | undefined;
   /** Frames are for those who have shown that they know them. */
   let knowsFrames = false;
   let finished: Message[] = [];
+  let encoded: EncodedAnswer[] = [];
   let largestAnswer = ASSUMED_ANSWER_BYTES;
+  const receiver: ItemReceiver = {
+    encoded(answer) {
+      largestAnswer = Math.max(answer.length, largestAnswer);
+      writeSoon();
+      encoded.push(answer);
+    },
+    answered: ({ kind, requestId }, answer) => answered(kind.type, requestId, kind.payload, answer),
+    returned: (item) => run(item.decode(), item.kind.payload),
+    failed: (item, error) => receiver.answered(item, failure(item.kind.payload, {}, error)),
+  };
 
   if (payloads === KEY_VALUE_PAYLOADS) {
     const headers = new Metadata();
     headers.set(FRAMES_HEADER, '1');
     stream.sendMetadata(headers);
   }
-  stream.on('data', (request: Message) => {
+  stream.on('data', (request: Message | RawItem) => {
     if (isEnding) return;
-    if (request.Type !== FRAME || payloads !== KEY_VALUE_PAYLOADS) waiting.push(request);
+    if (request instanceof RawItem || request.Type !== FRAME || payloads !== KEY_VALUE_PAYLOADS)
+      waiting.push(request);
     else {
       knowsFrames = true;
-      const { Items = [] } = (request.Frame ?? {}) as { readonly Items?: readonly Message[] };
+      const { Items = [] } = (request.Frame ?? {}) as { readonly Items?: readonly (Message | RawItem)[] };
       const most = limitsOf(backend).maxFrameItems || Infinity;
-      Items.forEach((item, i) => waiting.push(i < most ? item : { ...item, isSurplus: true }));
+      Items.forEach((item, i) => waiting.push(i < most ? item : { ...decoded(item), isSurplus: true }));
     }
     beginMore();
   });
@@ -91,7 +129,9 @@ export function serveBatchStream(
   /** A client that sends faster than it reads has to wait. */
   function beginMore(): void {
     while (next < waiting.length && mayBegin()) {
-      begin(waiting[next] as Waiting);
+      const request = waiting[next] as Waiting | RawItem;
+      if (request instanceof RawItem && goesDirectly(request)) underWay += 1;
+      else begin(decoded(request));
       next += 1;
     }
     if (next < waiting.length) {
@@ -103,6 +143,10 @@ export function serveBatchStream(
     if (stream.isPaused()) stream.resume();
   }
 
+  function goesDirectly(item: RawItem): boolean {
+    return overload(backend) === undefined && backend.direct?.send(item, receiver) === true;
+  }
+
   function begin(request: Waiting): void {
     const { Type, RequestId } = request;
     const payload = typeof Type === 'number' ? payloads[Type] : undefined;
@@ -111,19 +155,30 @@ export function serveBatchStream(
       return;
     }
     underWay += 1;
+    run(request, payload);
+  }
+
+  function run(request: Waiting, payload: Payload): void {
+    const { Type, RequestId } = request;
     const asked = (request[payload.field] ?? {}) as Message;
-    const answered = (answer: Message): void => {
-      largestAnswer = Math.max(bytesOf(answer), largestAnswer);
-      const envelope: Record<string, unknown> = { Type, RequestId };
-      envelope[payload.field] = answer;
-      finished.push(envelope);
-      // After all promises that are settled by now.
-      if (finished.length === 1) process.nextTick(write);
-    };
-    if (request.isSurplus) return answered(surplusAnswer(payload, asked));
+    const done = (answer: Message): void => answered(Type, RequestId, payload, answer);
+    if (request.isSurplus) return done(surplusAnswer(payload, asked));
     const answer =
       UNARY_CALLS[payload.call]?.(backend, asked, isWanted) ?? Promise.resolve(payload.failed(asked));
-    answer.then(answered, (error: unknown) => answered(failure(payload, asked, error)));
+    answer.then(done, (error: unknown) => done(failure(payload, asked, error)));
+  }
+
+  function answered(Type: unknown, RequestId: unknown, payload: Payload, answer: Message): void {
+    largestAnswer = Math.max(bytesOf(answer), largestAnswer);
+    const envelope: Record<string, unknown> = { Type, RequestId };
+    envelope[payload.field] = answer;
+    writeSoon();
+    finished.push(envelope);
+  }
+
+  /** After all promises that are settled by now. */
+  function writeSoon(): void {
+    if (finished.length + encoded.length === 0) process.nextTick(write);
   }
 
   function isWanted(): boolean {
@@ -143,22 +198,22 @@ export function serveBatchStream(
 
   /** All answers of one turn of the node go together, as far as a message holds them. */
   function write(): void {
-    const answers = finished;
+    const [answers, ready] = [finished, encoded];
     finished = [];
-    if (stream.cancelled || stream.destroyed) {
-      underWay -= answers.length;
-      return;
+    encoded = [];
+    if (stream.cancelled || stream.destroyed) underWay -= answers.length + ready.length;
+    else if (knowsFrames) {
+      for (const frame of inFrames(answers)) send(messageOf(frame), frame.length);
+      for (const frame of inFrames(ready, bytesInFrame)) send(joinAnswers(frame), frame.length);
+    } else {
+      for (const answer of answers) send(answer, 1);
+      for (const answer of ready) send(joinAnswers([answer]), 1);
     }
-    if (knowsFrames) for (const frame of inFrames(answers)) send(frame);
-    else for (const answer of answers) send([answer]);
   }
 
-  function send(answers: readonly Message[]): void {
-    const [only] = answers;
-    const message =
-      answers.length === 1 && only !== undefined ? only : { Type: FRAME, Frame: { Items: answers } };
+  function send(message: Message | Buffer, answers: number): void {
     stream.write(message, () => {
-      underWay -= answers.length;
+      underWay -= answers;
       if (isWanted()) beginMore();
       endWhenDone();
     });
@@ -178,4 +233,13 @@ export function serveBatchStream(
   }
 
   return { finish };
+}
+
+function messageOf(answers: readonly Message[]): Message {
+  const [only] = answers;
+  return answers.length === 1 && only !== undefined ? only : { Type: FRAME, Frame: { Items: answers } };
+}
+
+function bytesInFrame({ length }: EncodedAnswer): number {
+  return FIELD_BYTES + length;
 }

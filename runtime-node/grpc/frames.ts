@@ -1,21 +1,28 @@
 /** Frames: several answers in one message of a batch stream (gRPC specification, section 8). */
 
-import type { Message } from './message-reader.js';
-
 /** The type of an envelope that holds a frame. */
 export const FRAME = 15;
 /** The response header by which a node says that it reads frames. */
 export const FRAMES_HEADER = 'kahuna-batch-frames';
 
+/** The tags of an envelope's fields, and of a frame's items. */
+export const TYPE_TAG = 1 << 3;
+export const REQUEST_ID_TAG = 2 << 3;
+export const FRAME_TAG = (17 << 3) | 2;
+export const ITEM_TAG = (1 << 3) | 2;
+
 const MAX_FRAME_ITEMS = 256;
 const MAX_FRAME_BYTES = 1 << 20;
 
 /** Groups answers into frames, in order. An answer that is larger than a frame is alone in its group. */
-export function inFrames(answers: readonly Message[]): readonly (readonly Message[])[] {
-  const frames: Message[][] = [];
+export function inFrames<Answer>(
+  answers: readonly Answer[],
+  bytesOf: (answer: Answer) => number = mostBytesOf,
+): readonly (readonly Answer[])[] {
+  const frames: Answer[][] = [];
   let frameBytes = 0;
   for (const answer of answers) {
-    const bytes = mostBytesOf(answer);
+    const bytes = bytesOf(answer);
     const last = frames.at(-1);
     if (last !== undefined && last.length < MAX_FRAME_ITEMS && frameBytes + bytes <= MAX_FRAME_BYTES) {
       last.push(answer);
@@ -29,7 +36,7 @@ export function inFrames(answers: readonly Message[]): readonly (readonly Messag
 }
 
 /** A tag and the longest number or length. */
-const FIELD_BYTES = 12;
+export const FIELD_BYTES = 12;
 
 /** An upper bound of the encoded size, which saves encoding each answer twice. */
 function mostBytesOf(field: unknown): number {

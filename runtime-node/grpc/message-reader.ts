@@ -4,6 +4,7 @@
  */
 
 import type { Timestamp } from '../../core/index.js';
+import { ownValue } from '../api/large-values.js';
 import { timestampOf, type RequestReader } from '../api/request-reader.js';
 
 /** A decoded message: its fields by their names. */
@@ -67,7 +68,7 @@ class MessageReader implements RequestReader {
     // A plain view of a copy: what was received stays whole as long as any part of it is in use.
     const copy = Buffer.allocUnsafe(value.length);
     copy.set(value);
-    return new Uint8Array(copy.buffer, copy.byteOffset, copy.length);
+    return ownValue(new Uint8Array(copy.buffer, copy.byteOffset, copy.length));
   }
 
   timestamp(name: string): Timestamp | undefined {

@@ -37,7 +37,7 @@ import type { Security } from '../security/security.js';
 import { pageMessage } from './answers.js';
 import { backupHandler } from './backup-calls.js';
 import { BATCH_STREAMS } from './batch-payloads.js';
-import { serveBatchStream, type BatchStream } from './batch-stream.js';
+import { serveBatchStream, withDirectPath, type BatchStream } from './batch-stream.js';
 import { AnswerTooLarge, UNARY_CALLS } from './calls.js';
 import { healthService } from './health.js';
 import { joiningWrites } from './joined-writes.js';
@@ -87,12 +87,16 @@ export function createGrpc(
     'grpc.max_send_message_length': MAX_MESSAGE_BYTES,
     'grpc.enable_channelz': 0,
   });
+  // Access control and tracing need decoded requests.
+  const direct = gate === undefined && node.tracing === undefined ? node.direct : undefined;
   const streams = new Set<BatchStream>();
   for (const file of SERVICE_FILES) {
     for (const service of loadSchema(file).services) {
-      const definition = definitionOf(service);
+      const definition = { ...definitionOf(service) };
       const handlers: UntypedServiceImplementation = {};
-      for (const [name, { path }] of Object.entries(definition)) {
+      for (const [name, method] of Object.entries(definition)) {
+        const { path } = method;
+        if (direct !== undefined && path in BATCH_STREAMS) definition[name] = withDirectPath(method, direct);
         const rule = ruleOfMethod(path);
         const isChecked = gate !== undefined && rule === 'data';
         let handler = handlerOf({ backend, isChecked }, path, streams, log, limits);

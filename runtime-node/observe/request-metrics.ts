@@ -19,7 +19,17 @@ export interface RequestMetrics {
   /** Takes note of a request from its begin to its end, however it ends; the answer goes on as it is. */
   measure(call: ClientCall, answer: Promise<ClientAnswer>): Promise<ClientAnswer>;
   measureTransaction(call: TransactionCall, answer: Promise<TransactionAnswer>): Promise<TransactionAnswer>;
+  /** For a request that has no promise. Each `begin` is followed by `end`, or by `cancel` if it is measured elsewhere after all. */
+  begin(kind: string): void;
+  /** @param outcome undefined if there will be no answer. */
+  end(kind: string, outcome: CodeInFamily | undefined, tookMs: number): void;
+  cancel(kind: string): void;
   families(): readonly MetricFamily[];
+}
+
+export interface CodeInFamily {
+  readonly family?: (ClientAnswer | TransactionAnswer)['family'];
+  readonly code: number;
 }
 
 interface KindMetrics {
@@ -47,19 +57,19 @@ export function createRequestMetrics(now: () => number = () => performance.now()
     const metrics = metricsOf(kind);
     const startedAt = now();
     metrics.underWay += 1;
-    let code = 'stopped';
+    let given: Answer | undefined;
     try {
-      const given = await answer;
-      code = codeName(given);
+      given = await answer;
       return given;
     } finally {
-      metrics.underWay -= 1;
-      metrics.codes.set(code, (metrics.codes.get(code) ?? 0) + 1);
-      metrics.durations.add(now() - startedAt);
+      ended(metrics, given, now() - startedAt);
     }
   }
 
   return {
+    begin: (kind) => void (metricsOf(kind).underWay += 1),
+    end: (kind, outcome, tookMs) => ended(metricsOf(kind), outcome, tookMs),
+    cancel: (kind) => void (metricsOf(kind).underWay -= 1),
     measure: ({ operation }, answer) => watch(operation.type, answer),
     async measureTransaction(call, answer) {
       const given = await watch(call.type, answer);
@@ -95,6 +105,13 @@ export function createRequestMetrics(now: () => number = () => performance.now()
   };
 }
 
+function ended(metrics: KindMetrics, outcome: CodeInFamily | undefined, tookMs: number): void {
+  const code = outcome === undefined ? 'stopped' : codeName(outcome);
+  metrics.underWay -= 1;
+  metrics.codes.set(code, (metrics.codes.get(code) ?? 0) + 1);
+  metrics.durations.add(tookMs);
+}
+
 const KEY_VALUE_NAMES = namesOf(KeyValueCode);
 const LOCK_NAMES = namesOf(LockCode);
 const SEQUENCE_NAMES = namesOf(SequenceCode);
@@ -105,7 +122,7 @@ function namesOf(codes: Readonly<Record<string, number>>): ReadonlyMap<number, s
   return new Map(Object.entries(codes).map(([name, code]) => [code, name]));
 }
 
-function codeName({ family, code }: ClientAnswer | TransactionAnswer): string {
+function codeName({ family, code }: CodeInFamily): string {
   switch (family) {
     case 'lock':
       return LOCK_NAMES.get(code) ?? String(code);

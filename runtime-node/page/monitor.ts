@@ -46,11 +46,14 @@ export function createMonitor(log: Log): Monitor {
       error: keeping('error'),
       fatal: keeping('fatal'),
     },
-    measuring: (backend) => ({
-      ...backend,
-      request: (call) => measured(call.operation.type, nameIn(call.operation), backend.request(call)),
-      transact: (call) => measured(call.type, keyIn(call), backend.transact(call)),
-    }),
+    measuring(backend) {
+      backend.direct?.observe(traffic.add);
+      return {
+        ...backend,
+        request: (call) => measured(call.operation.type, nameIn(call.operation), backend.request(call)),
+        transact: (call) => measured(call.type, keyIn(call), backend.transact(call)),
+      };
+    },
     report: (options, host, disk) => ({
       wavetank: 'live',
       format: 1,

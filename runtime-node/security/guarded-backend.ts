@@ -21,6 +21,8 @@ export function guardBackend(backend: ApiBackend, caller: Caller): GuardedBacken
   return {
     ...backend,
     caller,
+    // Permissions are checked on decoded operations.
+    direct: undefined,
     request: async (call) => backend.request(checkRequest(caller, call)),
     async transact(call) {
       const answer = await backend.transact(checkCall(caller, call));

@@ -1,0 +1,23 @@
+/** The way of a batch stream's request to a worker thread, as the stream sees it. `threads/direct.ts` implements it. */
+
+import type { EncodedAnswer } from './encoded-answers.js';
+import type { Message } from './message-reader.js';
+import type { RawItem, Router } from './raw-items.js';
+
+export interface DirectPath {
+  /** For the requests of one message; undefined while no partition is on a worker. */
+  router(): Router | undefined;
+  /** False if no worker has its partition any more. Otherwise the receiver is called once, later. */
+  send(item: RawItem, receiver: ItemReceiver): boolean;
+  /** Tells of each executed item when it ends. Other requests pass through the backend. */
+  observe(ended: (operation: string, name: string, tookMs: number) => void): void;
+}
+
+export interface ItemReceiver {
+  encoded(answer: EncodedAnswer): void;
+  answered(item: RawItem, answer: Message): void;
+  /** The worker has not executed it. */
+  returned(item: RawItem): void;
+  /** For a mistake of this program. */
+  failed(item: RawItem, error: Error): void;
+}
