@@ -124,3 +124,5 @@ export type * from './placement/map-records.js';
 export * from './placement/partition-map.js';
 export * from './placement/routing.js';
 export type { RangeCounts } from './actors/ranges/state.js';
+export { sizeOfGroup } from './actors/group-contents.js';
+export * from './node/threads/index.js';

@@ -15,6 +15,10 @@ export function answer(
   switch (replyTo.type) {
     case 'Client':
       return send(turn, { to: 'gateway', type: 'Answer', group, token: replyTo.token, result });
+    case 'Direct': {
+      const { thread, token } = replyTo;
+      return send(turn, { to: 'threads', type: 'DirectAnswer', thread, token, group, result });
+    }
     case 'Node': {
       const { node, requestId } = replyTo;
       return sendAtOnce(turn, node, { type: 'ForwardAnswer', group, requestId, result });

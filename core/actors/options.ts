@@ -14,6 +14,7 @@ import {
   type FullTuning,
   type NodeTuning,
 } from './tuning.js';
+import { MAX_THREADS } from '../messages/thread-post.js';
 
 /** Who a node is, and its timeouts and limits (`tuning.ts`). */
 export interface NodeOptions extends NodeTuning {
@@ -55,8 +56,14 @@ export interface NodeOptions extends NodeTuning {
   readonly clusterVersion?: ClusterVersion;
 }
 
+/** The host of such a node also runs its worker threads (`node/threads/`). */
+export interface ThreadedNodeOptions extends NodeOptions {
+  /** How many threads may have groups, the main thread included; absent for one. */
+  readonly threads?: number;
+}
+
 /** Options that have every setting. */
-export type FullNodeOptions = NodeOptions & FullTuning;
+export type FullNodeOptions = ThreadedNodeOptions & FullTuning;
 
 export const DEFAULT_NODE_OPTIONS: Omit<FullNodeOptions, 'node' | 'voters' | 'addresses'> = {
   partitions: 8,
@@ -87,7 +94,7 @@ export function configuresPlacement({
 const MAX_ZONE_LENGTH = 100;
 
 /** What is wrong with these options, in words; empty when nothing is. */
-export function checkNodeOptions(given: NodeOptions): readonly string[] {
+export function checkNodeOptions(given: ThreadedNodeOptions): readonly string[] {
   const options = withDefaultTuning(given);
   const problems: string[] = [];
   for (const name of ['node', 'partitions'] as const) {
@@ -96,6 +103,11 @@ export function checkNodeOptions(given: NodeOptions): readonly string[] {
       problems.push(`${name} must be a whole number of 1 or more, but is ${value}`);
     }
   }
+  const { threads = 1 } = options;
+  if (!Number.isInteger(threads) || threads < 1 || threads > MAX_THREADS)
+    problems.push(`threads must be a whole number from 1 to ${MAX_THREADS}, but is ${threads}`);
+  if (threads > 1 && options.entities !== undefined)
+    problems.push(`a node that hosts entities has one thread, but threads is ${threads}`);
   for (const name of TUNABLE_NAMES) {
     const problem = problemWithTunable(name, options[name]);
     if (problem !== undefined) problems.push(problem);

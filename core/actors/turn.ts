@@ -20,6 +20,9 @@ import type { FullNodeOptions } from './options.js';
 import type { HybridClock, Outbox } from './outbox.js';
 import type { StoredReplica } from '../messages/disk.js';
 import type { LedPartition, LoadReport } from '../messages/placement-messages.js';
+import type { ClusterTime } from '../clock/cluster-time.js';
+import type { Timestamp } from '../clock/hybrid-clock.js';
+import type { OwnedSpan } from '../watches/ownership.js';
 
 export interface Turn {
   readonly options: FullNodeOptions;
@@ -36,11 +39,30 @@ export interface Turn {
   /** The newest write that is durable. */
   readonly durableWrite: WriteNumber;
   readonly bend: Bend | undefined;
+  /** This thread's part of the memory that the options allow. */
+  readonly memory: MemoryLimits;
+  /** On a worker thread that has had a group; undefined on the main thread. */
+  readonly shared: Shared | undefined;
   readonly clock: HybridClock;
   readonly published: Published;
   readonly outbox: Outbox;
   /** The messages between the actors of this node, in the order in which they were sent. */
   mail: readonly ActorMessage[];
+}
+
+export type MemoryLimits = Pick<FullNodeOptions, 'maxKeyBytesInMemory' | 'maxValueBytesInMemory'>;
+
+/** What the main thread tells a worker thread about the node. */
+export interface Shared {
+  readonly member: NodeId;
+  readonly time: ClusterTime;
+  readonly isDiskLow: true | undefined;
+  /** See `Membership`. */
+  readonly reluctant: boolean;
+  readonly upgrade: Upgrade | undefined;
+  /** Whether the cluster has a partition map. */
+  readonly hasMap: boolean;
+  readonly memory: MemoryLimits;
 }
 
 /** Sends a message to an actor of this node. It is delivered after all that were sent before, when the present one is handled. */
@@ -81,6 +103,18 @@ export interface ConsensusView {
 export interface GroupView {
   readonly raft: RaftState<PartitionState>;
   readonly partition: PartitionState;
+  /** A worker thread has the group, and this is only its summary (`node/threads/summary.ts`). It must not be opened. */
+  readonly away?: Away;
+}
+
+/** What the main thread needs of the contents of a partition that a worker thread has. */
+export interface Away {
+  readonly thread: number;
+  readonly keys: number;
+  readonly bytes: number;
+  readonly hasEphemeral: boolean;
+  readonly watermark: Timestamp;
+  readonly owned: readonly OwnedSpan[];
 }
 
 export interface StoredView extends GroupView {

@@ -95,6 +95,11 @@ export function hasGroup({ published }: Turn, group: GroupId): boolean {
   return radixGet(published.consensus.groups, group) !== undefined;
 }
 
+/** Whether a worker thread has the group, so that this one has only its summary. */
+export function isAway({ published }: Turn, group: GroupId): boolean {
+  return radixGet(published.consensus.groups, group)?.away !== undefined;
+}
+
 /** Whether this node has a replica of the group that can be read, and that knows the leader. */
 export function isHosted(turn: Turn, group: GroupId): boolean {
   const { consensus, hosting } = turn.published;

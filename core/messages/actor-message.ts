@@ -17,6 +17,7 @@ import type { ToRanges } from './to-ranges.js';
 import type { ToHosting } from './to-hosting.js';
 import type { ToPlacement } from './to-placement.js';
 import type { ToRouting } from './to-routing.js';
+import type { ToThreads } from './to-threads.js';
 
 export type ActorMessage =
   | ToGateway
@@ -35,4 +36,5 @@ export type ActorMessage =
   | ToHosting
   | ToRouting
   | ToPlacement
-  | ToIdentity;
+  | ToIdentity
+  | ToThreads;

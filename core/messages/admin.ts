@@ -12,9 +12,16 @@ import type { RangeAnswer, RangeRequest } from './range-admin.js';
 import type { PlacementCommand, PlacementReport } from './placement-admin.js';
 
 /** What a client hands to a node. */
-export type NodeRequest = ClientCall | AdminRequest | TransactionRequest | RangeRequest;
+export type NodeRequest = ClientCall | AdminRequest | TransactionRequest | RangeRequest | DirectCall;
 /** What a client is told. */
 export type NodeAnswer = ClientAnswer | AdminAnswer | TransactionAnswer | RangeAnswer;
+
+/** A client's request that the host gives to a worker thread (`node/threads/direct.ts`). */
+export interface DirectCall {
+  readonly direct: ClientCall;
+  /** `routeOperation` of it, by the present partition map or an earlier one. */
+  readonly group: GroupId;
+}
 
 /** Of the answers to transactions and scripts; plain operations and orders have others. */
 export function isTransactionAnswer(answer: NodeAnswer): answer is TransactionAnswer {

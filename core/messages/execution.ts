@@ -19,6 +19,8 @@ export interface Execution {
 export type ReplyAddress =
   /** To the gateway: a client's request, or one of an actor of this node, which has a token below 0. */
   | { readonly type: 'Client'; readonly token: number }
+  /** To the worker thread that took a client's request directly. */
+  | { readonly type: 'Direct'; readonly thread: number; readonly token: number }
   /** To the node that forwarded the request. */
   | { readonly type: 'Node'; readonly node: NodeId; readonly requestId: RequestId }
   /** To the administrative request that changes the roster; `summary` describes the change. */
@@ -46,6 +48,8 @@ export function addressName(address: ReplyAddress): string {
   switch (address.type) {
     case 'Client':
       return `client ${address.token}`;
+    case 'Direct':
+      return `client ${address.token} of thread ${address.thread}`;
     case 'Node':
       return `node ${address.node}`;
     case 'Admin':

@@ -15,6 +15,7 @@ import type { UpgradePhase } from './cluster-version.js';
 import type { Roster } from './roster.js';
 import type { PlacementCommand } from './placement-admin.js';
 import type { PlacementMessage } from './placement-messages.js';
+import type { ThreadPost } from './thread-post.js';
 
 export type NodeMessage =
   | GroupMessage
@@ -28,7 +29,8 @@ export type NodeMessage =
   | SessionMessage
   | IdentityMessage
   | PlacementMessage
-  | MemberMessage;
+  | MemberMessage
+  | ThreadPost;
 
 /** What nodes say to each other about the cluster's members. */
 export type ClusterMessage =

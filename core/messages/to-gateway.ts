@@ -1,9 +1,10 @@
 /** Messages to the gateway, which keeps the requests of clients and of this node's own actors until they are answered. */
 
-import type { GroupId, NodeId } from '../machine/units.js';
+import type { GroupId, MonotonicMs, NodeId } from '../machine/units.js';
 import type { ClientCall } from '../operations/command.js';
 import type { Ask } from './asking.js';
 import type { ForwardAnswer, ForwardResult } from './node-message.js';
+import type { Execution } from './execution.js';
 
 export type ToGateway =
   | Ask
@@ -13,6 +14,15 @@ export type ToGateway =
       readonly type: 'ClientRequested';
       readonly token: number;
       readonly request: ClientCall;
+    }
+  /** A worker thread has tried a client's request, which it got at that time, and cannot finish it. The attempt may still take effect. */
+  | {
+      readonly to: 'gateway';
+      readonly type: 'Continue';
+      readonly token: number;
+      readonly attempt: Pick<Execution, 'group' | 'requestId' | 'basis' | 'operation'> & {
+        readonly since: MonotonicMs;
+      };
     }
   /** The result of a request that was executed on this node. */
   | {

@@ -40,6 +40,8 @@ import type { NodeTurn, PartitionActors } from './turn.js';
 import type { NodeEffect } from './host.js';
 import { upgradedMail } from './upgrade-mail.js';
 import { createReplica, noteMapVersion, purgeReplica } from './replicas.js';
+import { MAIN_THREAD } from '../messages/thread-post.js';
+import { closeMain, countWork, withPostsToWorkers } from './threads/main-thread.js';
 
 /** What the groups of a turn have for the host together. */
 interface Closing {
@@ -52,16 +54,23 @@ interface Closing {
   committed: readonly GroupId[];
 }
 
-/** Closes what the turn opened, and gives the next state and what the host is to do. */
-export function close(turn: NodeTurn): Step<NodeState, NodeEffect> {
+/**
+ * Closes what the turn opened, and gives the next state and what the host is to do.
+ *
+ * @param closeWorker on a worker thread: gets the groups when they are closed, and gives those that stay.
+ */
+export function close(
+  turn: NodeTurn,
+  closeWorker?: (groups: NodeState['groups']) => NodeState['groups'],
+): Step<NodeState, NodeEffect> {
   const closing: Closing = {
     turn,
     groups: turn.before.groups,
     writing: EMPTY_LIST,
-    progress: 0,
-    committed: EMPTY_LIST,
+    progress: turn.threads?.progress ?? 0,
+    committed: turn.threads?.committed ?? EMPTY_LIST,
   };
-  const { consensus, writer, outbox, identity } = turn;
+  const { consensus, writer, outbox, identity, threads } = turn;
   const { creating, purging, updating } = turn.hosting;
   for (const group of updating) noteMapVersion(turn, group);
   for (const opened of consensus.open) {
@@ -70,6 +79,8 @@ export function close(turn: NodeTurn): Step<NodeState, NodeEffect> {
   }
   for (const replica of creating) createReplica(closing, replica);
   if (writer.values !== undefined && !turn.isMuted) evictValues(turn, writer);
+  if (threads !== undefined)
+    closing.groups = closeWorker?.(closing.groups) ?? closeMain(turn, threads, closing.groups);
   setBeatAlarm(consensus);
   const isSpeaking = consensus.bundles.length > 0 || consensus.beatIsDue;
   const beats = isSpeaking ? takeBundles(turn, consensus, clockReading(turn)) : EMPTY_LIST;
@@ -81,6 +92,9 @@ export function close(turn: NodeTurn): Step<NodeState, NodeEffect> {
   const { notices } = outbox;
   return notices.length === 0 ? step : { state: step.state, effects: step.effects, notices };
 }
+
+/** A snapshot may advance a partition by any number of entries. */
+const MOST_WORK = 10_000;
 
 function closeGroup(closing: Closing, opened: OpenGroup): void {
   const { turn } = closing;
@@ -117,6 +131,12 @@ function closeGroup(closing: Closing, opened: OpenGroup): void {
   const journal = records === undefined ? before.journal : records.journal;
   if (records !== undefined)
     closing.progress += progressOf(raft, journal) - progressOf(before.raft, before.journal);
+  if (turn.threads !== undefined)
+    countWork(
+      turn.threads,
+      group,
+      opened.submitted + Math.min(MOST_WORK, opened.partition.applied - before.partition.applied),
+    );
   if (raft.commit > before.raft.commit) closing.committed = added(closing.committed, group);
   closing.groups = radixSet<GroupState>(closing.groups, group, {
     raft,
@@ -183,7 +203,8 @@ function finish({ turn, groups, writing }: Closing): Step<NodeState, NodeEffect>
     turn.held = fifoPush(turn.held, { write: lastWrite, groups: writing, messages: outbox.heldMessages });
   }
   for (const read of outbox.reads) effects = added(effects, read);
-  effects = addFrames(effects, mailOf(turn));
+  // The main thread sends the messages of a worker.
+  if (turn.shared === undefined) effects = addFrames(effects, mailOf(turn));
   for (const { token, answer } of outbox.replies) {
     effects = added(effects, { type: 'Reply', token, answer });
   }
@@ -192,6 +213,7 @@ function finish({ turn, groups, writing }: Closing): Step<NodeState, NodeEffect>
     turn.timerAt = earliest;
     effects = added(effects, { type: 'SetTimer', at: earliest });
   }
+  if (turn.threads?.state.own === MAIN_THREAD) effects = withPostsToWorkers(turn, turn.threads, effects);
   return { state: stateOf(turn, groups, lastWrite), effects };
 }
 
@@ -238,6 +260,7 @@ function stateOf(turn: NodeTurn, groups: NodeState['groups'], lastWrite: NodeSta
   if (turn.hosting.state !== undefined) Object.assign(state, { hosting: turn.hosting.state });
   if (turn.routing.state !== undefined) Object.assign(state, { routing: turn.routing.state });
   if (turn.placement.state !== undefined) Object.assign(state, { placement: turn.placement.state });
+  if (turn.threads !== undefined) Object.assign(state, { threads: turn.threads.state });
   return entities === undefined ? state : Object.assign(state, { entities });
 }
 
@@ -281,6 +304,7 @@ function earliestAlarm(turn: NodeTurn): MonotonicMs | undefined {
     (isMuted ? undefined : turn.hosting.state?.wakeAt) ?? never,
     (isMuted ? undefined : turn.routing.state?.wakeAt) ?? never,
     turn.placement.state?.wakeAt ?? never,
+    turn.threads?.state.wakeAt ?? never,
     membership.state.maintenanceAt ?? never,
     linkAlarm(consensus, options.electionTimeoutMs) ?? never,
   );

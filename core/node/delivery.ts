@@ -25,6 +25,9 @@ import { receive as ranges } from '../actors/ranges/ranges.js';
 import { receive as hosting } from '../actors/hosting/hosting.js';
 import { receive as placement } from '../actors/placement/placement.js';
 import { receive as routing } from '../actors/routing/routing.js';
+import { directAnswered } from './threads/direct.js';
+import { passOn } from './threads/mail.js';
+import { moveAsked } from './threads/main-thread.js';
 
 /** More messages than this in one turn mean that actors answer each other for ever. */
 const MOST_MESSAGES = 1_000_000;
@@ -41,6 +44,7 @@ export function deliverAll(turn: NodeTurn, senders?: Sender[]): void {
     for (; delivered < turn.mail.length; delivered += 1) {
       if (delivered === MOST_MESSAGES) throw new ImpossibleState(endless(turn.mail));
       const message = turn.mail[delivered] as ActorMessage;
+      if (turn.threads !== undefined && passOn(turn, turn.threads, message)) continue;
       deliver(turn, message);
       if (senders !== undefined) note(senders, turn, message.to);
     }
@@ -100,6 +104,11 @@ function deliver(turn: NodeTurn, message: ActorMessage): void {
       return placement(turn, turn.placement, message);
     case 'identity':
       return identity(turn, turn.identity, message);
+    case 'threads':
+      if (turn.threads === undefined) return;
+      return message.type === 'Move'
+        ? moveAsked(turn, turn.threads, message)
+        : directAnswered(turn, turn.threads, message);
     default:
       return unreachable(message);
   }

@@ -16,6 +16,9 @@ import { delivered, isIdentityMessage } from './member-mail.js';
 import type { NodeEvent } from './host.js';
 import type { NodeTurn } from './turn.js';
 import { openUpgradedMail } from './upgrade-mail.js';
+import { MAIN_THREAD, threadOfAddress, type ThreadPost } from '../messages/thread-post.js';
+import { workerReadCompleted } from './threads/main-thread.js';
+import type { MoveOrder } from './threads/posts.js';
 
 export function happen(turn: NodeTurn, event: NodeEvent): void {
   switch (event.type) {
@@ -33,6 +36,7 @@ export function happen(turn: NodeTurn, event: NodeEvent): void {
       return;
     case 'ReadCompleted': {
       const { read, value } = event;
+      if (read < 0 && turn.threads !== undefined) return workerReadCompleted(turn.threads, event);
       return send(turn, { to: 'background-writer', type: 'ReadCompleted', read, value });
     }
     case 'ReadFailed':
@@ -50,6 +54,8 @@ function requested(turn: NodeTurn, token: number, request: NodeRequest): void {
       ? send(turn, { to: 'scripts', type: 'ScriptRequested', token, call })
       : send(turn, { to: 'coordinator', type: 'TransactionRequested', token, call });
   }
+  if ('direct' in request)
+    return send(turn, { to: 'gateway', type: 'ClientRequested', token, request: request.direct });
   if ('ranges' in request)
     return send(turn, { to: 'ranges', type: 'RangesRequested', token, command: request.ranges });
   if (!('admin' in request)) return send(turn, { to: 'gateway', type: 'ClientRequested', token, request });
@@ -65,9 +71,16 @@ function requested(turn: NodeTurn, token: number, request: NodeRequest): void {
 }
 
 function received(turn: NodeTurn, from: NodeId, sent: NodeMessage): void {
+  if (sent.type === 'ThreadPost') return postReceived(turn, from, sent);
   const isUpgraded = sent.type === 'MemberMessage' && sent.upgrade !== undefined;
   const mail = isUpgraded ? openUpgradedMail(turn, sent) : sent;
   if (mail !== undefined) mailReceived(turn, from, mail);
+}
+
+/** The posts of workers were read when the turn opened. */
+function postReceived(turn: NodeTurn, from: NodeId, { body }: ThreadPost): void {
+  if (threadOfAddress(from) === MAIN_THREAD)
+    send(turn, { to: 'threads', type: 'Move', ...(body as MoveOrder) });
 }
 
 function mailReceived(turn: NodeTurn, from: NodeId, mail: NodeMessage): void {
@@ -132,7 +145,8 @@ function messageReceived(turn: NodeTurn, from: NodeId, message: NodeMessage): vo
     case 'IdentityAnswer':
     case 'ProgressNote':
     case 'MemberMessage':
-      // For nodes that check identities, which take them out before.
+    case 'ThreadPost':
+      // For nodes that check identities or have threads, which take them out before.
       return;
     default:
       return unreachable(message);

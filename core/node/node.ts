@@ -18,7 +18,7 @@ import {
   checkNodeOptions,
   withDefaultTuning,
   type FullNodeOptions,
-  type NodeOptions,
+  type ThreadedNodeOptions,
 } from '../actors/options.js';
 import { recoverUpgrade } from '../actors/membership/upgrade.js';
 import { previousOptions } from '../actors/previous-release.js';
@@ -39,13 +39,14 @@ import { finishPurges } from './replicas.js';
 import { send } from '../actors/turn.js';
 import { mapOf } from '../actors/views.js';
 import { mapVersion } from '../placement/partition-map.js';
+import { withWorkersNews, workersHeard } from './threads/main-thread.js';
 
 /**
  * The machine of one node of the cluster.
  *
  * @throws ImpossibleState when the options are not valid; `checkNodeOptions` says so beforehand, in words.
  */
-export function createNode(given: NodeOptions): NodeMachine {
+export function createNode(given: ThreadedNodeOptions): NodeMachine {
   const options = inFixedOrder(withDefaultTuning(given));
   const problems = checkNodeOptions(options);
   assert(problems.length === 0, () => `node options: ${problems.join('; ')}`);
@@ -185,7 +186,9 @@ function stepNode(
   input: Turn<NodeEvent>,
 ): Step<NodeState, NodeEffect> {
   if (state.halted) return { state, effects: [] };
-  const turn = openNode(options, state, input.now, input.entropy, input.bend);
+  const informed = state.threads === undefined ? state : withWorkersNews(state, input.events);
+  const turn = openNode(options, informed, input.now, input.entropy, input.bend);
+  if (turn.threads !== undefined) workersHeard(turn, turn.threads, state.groups, input.events);
   for (const event of input.events) happen(turn, event);
   return input.isTraced === true ? finishTraced(turn) : finish(turn);
 }

@@ -15,6 +15,8 @@ import { timeOfTurn, type NodeTurn } from './turn.js';
 import type { HostingActor } from '../actors/hosting/state.js';
 import type { PlacementActor } from '../actors/placement/state.js';
 import type { RoutingActor } from '../actors/routing/routing.js';
+import { MAIN_THREAD } from '../messages/thread-post.js';
+import { ONLY_MAIN, openThreads } from './threads/state.js';
 
 /**
  * The next multiple of the interval by the node's clock: when the heartbeats of all its groups are due, so that they travel together.
@@ -32,6 +34,8 @@ export function openNode(
 ): NodeTurn {
   const write = writeNumber(state.lastWrite + 1);
   const time = compareOwnClock(state.time, now, options.maxClockErrorMs);
+  const threads = state.threads ?? ((options.threads ?? 1) > 1 ? ONLY_MAIN : undefined);
+  const memory = threads?.memory ?? options;
   // All fields are named, also those that are undefined: engines are much slower with objects of many shapes.
   const consensus: Consensus = {
     groups: state.groups,
@@ -57,7 +61,8 @@ export function openNode(
     bundles: EMPTY_LIST,
     isDiskLow: state.isDiskLow,
     keyBytes: state.keyBytes,
-    addedKeyBytes: 0,
+    // A thread's part of the memory shrinks when other threads grow.
+    addedKeyBytes: memory !== options && state.keyBytes > memory.maxKeyBytesInMemory ? 1 : 0,
   };
   const writer: BackgroundWriter = {
     groups: state.groups,
@@ -89,6 +94,8 @@ export function openNode(
     write,
     durableWrite: state.durableWrite,
     bend,
+    memory,
+    shared: threads?.own === MAIN_THREAD ? undefined : threads?.shared,
     clock: { newest: state.clock },
     published: { heard: state.heard, consensus, writer, membership, identity, hosting, routing, placement },
     outbox: {
@@ -124,5 +131,6 @@ export function openNode(
     hosting,
     routing,
     placement,
+    threads: threads && openThreads(threads),
   };
 }

@@ -30,7 +30,7 @@ import type { Membership } from '../actors/membership/state.js';
 import type { Addressed } from '../actors/outbox.js';
 import type { ScriptsState } from '../actors/scripts/state.js';
 import type { SequenceBlocks } from '../actors/sequences/sequences.js';
-import type { HeardNode, Link } from '../actors/turn.js';
+import type { Away, HeardNode, Link } from '../actors/turn.js';
 
 export type {
   ChunkCut,
@@ -38,6 +38,7 @@ export type {
   SnapshotSending,
   SnapshotWriting,
 } from '../actors/background-writer/state.js';
+import type { Threads } from './threads/state.js';
 import type { Ranges } from '../actors/ranges/state.js';
 export type { PendingRead, Waiter } from '../actors/consensus/state.js';
 export type { ClientRequest } from '../actors/gateway/state.js';
@@ -103,6 +104,8 @@ export interface NodeState {
   readonly hosting?: Hosting;
   readonly routing?: Routing;
   readonly placement?: Placement;
+  /** Absent on a node with one thread. */
+  readonly threads?: Threads;
   readonly membership: Membership;
   readonly identity?: Identity | undefined;
 }
@@ -114,6 +117,8 @@ export interface GroupState extends ConsensusGroup {
   readonly locks: LeaderState | undefined;
   readonly sequences: OrderedMap<SequenceBlocks> | undefined;
   readonly resolver: ResolverState | undefined;
+  /** See `GroupView`. */
+  readonly away?: Away;
 }
 
 /** Messages that may leave when a write is durable, and the groups that wait to hear of it. */

@@ -2,13 +2,14 @@
 
 import { radixForEach, radixGet } from '../collections/radix-array.js';
 import { NO_NODE, type GroupId, type LogIndex, type NodeId, type Term } from '../machine/units.js';
-import { EMPTY_VALUE_STORE } from '../actors/background-writer/values.js';
 import type { NodeOptions } from '../actors/options.js';
 import { nodeOfMember } from '../messages/member-id.js';
 import type { NodeState } from './state.js';
 import { META_GROUP } from '../messages/roster.js';
 import { mapIn, partitionRecord, type PartitionMap } from '../placement/partition-map.js';
 import { isServing } from '../actors/views.js';
+import { MAIN_THREAD } from '../messages/thread-post.js';
+import { usageOfNode } from './threads/shares.js';
 
 export interface GroupStatus {
   readonly group: GroupId;
@@ -27,6 +28,8 @@ export interface GroupStatus {
   readonly keys: number;
   /** 32 bits folded over all that was applied; equal on replicas with equal `applied`. */
   readonly digest: number;
+  /** The thread that has it; absent on a node with one. */
+  readonly thread?: number;
 }
 
 /** The values that a node keeps apart from its groups' states, in memory and on the disk. */
@@ -47,7 +50,7 @@ export interface NodeStatus {
 /** What a node knows of its groups. */
 export function describeNode(options: Pick<NodeOptions, 'node'>, state: NodeState): NodeStatus {
   const groups: GroupStatus[] = [];
-  radixForEach(state.groups, ({ raft, partition }) => {
+  radixForEach(state.groups, ({ raft, partition, away }) => {
     groups.push({
       group: raft.group,
       role: raft.role,
@@ -58,15 +61,16 @@ export function describeNode(options: Pick<NodeOptions, 'node'>, state: NodeStat
       applied: partition.applied,
       lastIndex: raft.log.lastIndex,
       snapshotIndex: raft.snapshot?.index ?? raft.log.baseIndex,
-      keys: partition.keys.size,
+      keys: away?.keys ?? partition.keys.size,
       digest: partition.digest,
+      ...(state.threads && { thread: away?.thread ?? MAIN_THREAD }),
     });
   });
-  const { heldBytes, unwrittenBytes, waitingReads } = state.values ?? EMPTY_VALUE_STORE;
+  const { valueBytes, unwrittenValueBytes, waitingValueReads } = usageOfNode(state);
   const values = {
-    bytesInMemory: heldBytes,
-    bytesUnwritten: unwrittenBytes,
-    readsWaiting: waitingReads,
+    bytesInMemory: valueBytes,
+    bytesUnwritten: unwrittenValueBytes,
+    readsWaiting: waitingValueReads,
   };
   return { node: options.node, groups, values };
 }

@@ -28,6 +28,7 @@ import { NO_RANGES, type Ranges } from '../actors/ranges/state.js';
 import type { HostingActor } from '../actors/hosting/state.js';
 import type { PlacementActor } from '../actors/placement/state.js';
 import type { RoutingActor } from '../actors/routing/routing.js';
+import type { OpenThreads } from './threads/state.js';
 
 export interface NodeTurn extends Turn {
   now: Clocks;
@@ -55,6 +56,8 @@ export interface NodeTurn extends Turn {
   readonly hosting: HostingActor;
   readonly routing: RoutingActor;
   readonly placement: PlacementActor;
+  /** Undefined on a node with one thread. */
+  readonly threads: OpenThreads | undefined;
 }
 
 /** The other actors of a partition, opened for the turn. */

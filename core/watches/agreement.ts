@@ -3,7 +3,8 @@
 import type { KeySpan } from '../placement/key-span.js';
 import { partitionOfKeySpace } from '../placement/partition-of-key.js';
 import type { WatchScope } from './frames.js';
-import type { Layout, OwnedSpan } from './layout.js';
+import type { Layout } from './layout.js';
+import type { OwnedSpan } from './ownership.js';
 import { rangesOfScope, touches, wholeSpace } from './scope.js';
 
 /** Only the keys of the scope count. */

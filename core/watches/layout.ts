@@ -1,12 +1,10 @@
 /** What a feed knows of the cluster: the partition map and the members, as its node has applied them. */
 
-import { mapForEach } from '../collections/ordered-map.js';
 import { radixGet } from '../collections/radix-array.js';
 import { groupId } from '../machine/units.js';
 import { nodeOfMember } from '../messages/member-id.js';
 import { META_GROUP } from '../messages/roster.js';
 import type { NodeState } from '../node/state.js';
-import type { HasOwnership } from '../partition/ranges/ownership.js';
 import type { KeySpan } from '../placement/key-span.js';
 import { headOf, mapIn, partitionRecord, rangeAfter, type PartitionMap } from '../placement/partition-map.js';
 
@@ -29,13 +27,6 @@ export interface Layout {
   readonly keySpaces: ReadonlySet<string>;
 }
 
-/** What a partition has of a key space in which it has ceded or activated a range. */
-export interface OwnedSpan extends KeySpan {
-  readonly isEmpty: boolean;
-  /** The newest move that changed it. */
-  readonly move: number;
-}
-
 export function mapOfState({ groups }: NodeState, pool: number): PartitionMap {
   return mapIn(pool, radixGet(groups, META_GROUP)?.partition);
 }
@@ -52,16 +43,6 @@ export function layoutOf(map: PartitionMap): Layout {
 /** Later than the start of each range of the key space, because those begin with its name and a slash. */
 function lastOf({ keySpace }: KeySpan): KeySpan {
   return { keySpace, start: `${keySpace}0`, end: '' };
-}
-
-export function spansOf({ ownership }: HasOwnership): readonly OwnedSpan[] {
-  const spans: OwnedSpan[] = [];
-  if (ownership === undefined) return spans;
-  mapForEach(
-    ownership.ranges,
-    (keySpace, { start, end, isEmpty, move }) => spans.push({ keySpace, start, end, isEmpty, move }) > 0,
-  );
-  return spans;
 }
 
 /** Empty where nodes do not check who they are. */

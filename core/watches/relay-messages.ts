@@ -5,7 +5,7 @@
 
 import type { WatchCursor } from './cursor.js';
 import type { HistoryItem } from './history.js';
-import type { OwnedSpan } from './layout.js';
+import type { OwnedSpan } from './ownership.js';
 
 export type RelayMessage = HistoryAsk | HistoryAnswer | HistoryRefusal;
 

@@ -5,7 +5,7 @@ import type { NodeState } from '../node/state.js';
 import { EMPTY_PARTITION, type PartitionState } from '../partition/partition.js';
 import { watermarkOf, type WatchCursor } from './cursor.js';
 import type { ChangeHistory } from './history.js';
-import { spansOf, type OwnedSpan } from './layout.js';
+import { spansOf, type OwnedSpan } from './ownership.js';
 
 export interface Source {
   readonly partition: number;
@@ -23,17 +23,18 @@ export interface Standing {
 }
 
 export function reachedBy(state: NodeState, { partition, standing }: Source): WatchCursor {
-  return standing?.reached ?? cursorOf(partition, replicaIn(state, partition));
+  if (standing !== undefined) return standing.reached;
+  const replica = replicaIn(state, partition);
+  const timestamp = radixGet(state.groups, partition)?.away?.watermark ?? watermarkOf(replica);
+  return { partition, timestamp, index: replica.applied };
 }
 
 export function ownedBy(state: NodeState, { partition, standing }: Source): readonly OwnedSpan[] {
-  return standing?.owned ?? spansOf(replicaIn(state, partition));
+  return (
+    standing?.owned ?? radixGet(state.groups, partition)?.away?.owned ?? spansOf(replicaIn(state, partition))
+  );
 }
 
 export function replicaIn({ groups }: NodeState, group: number): PartitionState {
   return radixGet(groups, group)?.partition ?? EMPTY_PARTITION;
-}
-
-function cursorOf(partition: number, state: PartitionState): WatchCursor {
-  return { partition, timestamp: watermarkOf(state), index: state.applied };
 }

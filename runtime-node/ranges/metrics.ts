@@ -1,8 +1,14 @@
 /** Ranges and placement for Prometheus, as far as this node knows them. */
 
 import type { RangeEvent } from '../../core/actors/ranges/state.js';
-import { headOf, partitionsOf, radixForEach, rangesOf, type NodeState } from '../../core/index.js';
-import { estimateBytes } from '../../core/partition/size-estimate.js';
+import {
+  headOf,
+  partitionsOf,
+  radixForEach,
+  rangesOf,
+  sizeOfGroup,
+  type NodeState,
+} from '../../core/index.js';
 import { counter, gauge, type MetricFamily, type Sample } from '../observe/exposition.js';
 import type { RangeService } from './service.js';
 
@@ -31,10 +37,11 @@ export function rangeFamilies(state: NodeState, service: RangeService): readonly
   const { gained, lost } = service.moves.counts;
   const keys: Sample[] = [];
   const bytes: Sample[] = [];
-  radixForEach(state.groups, ({ raft: { group }, partition }) => {
+  radixForEach(state.groups, (view, group) => {
     if (group === 0) return;
-    keys.push({ labels: { group }, value: partition.keys.size });
-    bytes.push({ labels: { group }, value: estimateBytes(partition) });
+    const size = sizeOfGroup(view);
+    keys.push({ labels: { group }, value: size.keys });
+    bytes.push({ labels: { group }, value: size.bytes });
   });
   return [
     gauge('wavetank_partition_map_version', 'The version of the partition map that this node has.', version),

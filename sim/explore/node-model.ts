@@ -107,7 +107,8 @@ export function nodeModel({ nodes, disk, bounds, writes, reads }: NodeBound): No
       if ('admin' in request) return request.admin.type;
       if ('ranges' in request) return request.ranges.type;
       if ('transaction' in request) return request.transaction.type;
-      return `${request.operation.type.toLowerCase()} ${nameIn(request.operation)}`;
+      const { operation } = 'direct' in request ? request.direct : request;
+      return `${operation.type.toLowerCase()} ${nameIn(operation)}`;
     },
   });
 }

@@ -130,6 +130,7 @@ function redactMessage(message: NodeMessage): RedactedMessage {
 function kindOf(request: NodeRequest): string {
   if ('admin' in request) return request.admin.type;
   if ('ranges' in request) return request.ranges.type;
+  if ('direct' in request) return kindOf(request.direct);
   return 'transaction' in request ? request.transaction.type : request.operation.type;
 }
 

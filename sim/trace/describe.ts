@@ -137,6 +137,8 @@ export function describeMessage(message: NodeMessage): string {
       return `says that it is ${describeFolder(message)}, and has seen progress ${message.progress}`;
     case 'ProgressNote':
       return `member ${message.member} has progress ${message.progress}`;
+    case 'ThreadPost':
+      return 'a post between threads';
     case 'MemberMessage':
       return `member ${message.from} to member ${message.to}: ${describeMessage(message.message)}`;
   }
@@ -158,7 +160,7 @@ function describeRequest(request: NodeRequest): string {
   if ('admin' in request) return describeCommand(request.admin);
   if ('ranges' in request) return tellRangeCommand(request.ranges);
   if ('transaction' in request) return describeCall(request.transaction);
-  return tellOperation(request.operation);
+  return tellOperation(('direct' in request ? request.direct : request).operation);
 }
 
 function describeCall(call: TransactionCall): string {

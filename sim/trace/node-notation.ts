@@ -50,7 +50,7 @@ function writeRequest(token: number, request: NodeRequest): RequestEvent {
   if ('transaction' in request) {
     return { token, transaction: toBase64(encodeTransactionCall(request.transaction)) };
   }
-  const { requestId, operation, isInternal } = request;
+  const { requestId, operation, isInternal } = 'direct' in request ? request.direct : request;
   const event = { token, requestId: requestId ?? null, operation: writeOperation(operation) };
   return isInternal === true ? { ...event, isInternal } : event;
 }

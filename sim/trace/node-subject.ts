@@ -75,7 +75,9 @@ const FIELDS: readonly StateField[] = [
 ];
 
 /** A record, so that the compiler asks for a type that is missing here. */
-const MESSAGE_TYPES: Readonly<Record<Exclude<NodeMessage['type'], 'Group'> | SpokenMessage['type'], true>> = {
+const MESSAGE_TYPES: Readonly<
+  Record<Exclude<NodeMessage['type'], 'Group' | 'ThreadPost'> | SpokenMessage['type'], true>
+> = {
   PreVoteRequest: true,
   PreVoteAnswer: true,
   VoteRequest: true,

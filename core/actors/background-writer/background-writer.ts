@@ -80,7 +80,7 @@ function snapshotInstalled(turn: Turn, own: BackgroundWriter, group: GroupId, st
   refuseReads(turn, own, group);
 }
 
-/** The group is purged: its snapshots under way end, and its values leave the memory. Reads that wait for them are repeated by their gateways. */
+/** The group leaves this thread, with its snapshots under way and its values. After a purge, gateways repeat the reads that waited. */
 export function forgetGroup(turn: Turn, own: BackgroundWriter, group: GroupId): void {
   const isOther = (one: { readonly group: GroupId }): boolean => one.group !== group;
   own.writing = own.writing.filter(isOther);

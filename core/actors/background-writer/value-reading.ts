@@ -182,7 +182,7 @@ export function loadPages(turn: Turn, own: BackgroundWriter, group: GroupId, pag
   }
 }
 
-function addWait(own: BackgroundWriter, wait: ValueWait): number {
+export function addWait(own: BackgroundWriter, wait: ValueWait): number {
   const store = openStore(own);
   const number = store.nextWait;
   store.nextWait = number + 1;
@@ -211,7 +211,7 @@ function loadAll(
 }
 
 /** One read of the disk serves all who wait for the value. */
-function load(
+export function load(
   { outbox }: Turn,
   own: BackgroundWriter,
   wait: number,

@@ -207,7 +207,7 @@ export function writeValue(turn: Turn, own: BackgroundWriter, group: GroupId, in
 
 /** Writes values of the group, oldest first, when more than half of what memory may hold is unwritten, until a quarter is. */
 export function flushValues(turn: Turn, own: BackgroundWriter, group: GroupId): void {
-  const { maxValueBytesInMemory } = turn.options;
+  const { maxValueBytesInMemory } = turn.memory;
   if (own.values === undefined || own.values.unwrittenBytes * 2 <= maxValueBytesInMemory) return;
   const indexes: LogIndex[] = [];
   const values = knownValues(own, group);
@@ -256,7 +256,7 @@ export function holdDurable(own: BackgroundWriter, group: GroupId, index: LogInd
 
 /** Drops values until memory has no more than it may, or nothing more that is durable. */
 export function evictValues(turn: Turn, own: BackgroundWriter): void {
-  const { maxValueBytesInMemory } = turn.options;
+  const { maxValueBytesInMemory } = turn.memory;
   for (;;) {
     const { values } = own;
     if (values === undefined || values.heldBytes <= maxValueBytesInMemory) return;

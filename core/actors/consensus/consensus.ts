@@ -19,14 +19,21 @@ import { receive as raftReceive, tick } from '../../raft/step.js';
 import { afterHardState } from '../../raft/turn.js';
 import { answer, tryAgain } from '../answer.js';
 import { send, type Turn } from '../turn.js';
-import { groupView, hasGroup, isHosted, openView } from '../views.js';
+import { groupView, hasGroup, isAway, isHosted, openView } from '../views.js';
 import { confirm, proposeRead, reserve, submit, write } from './execute.js';
 import { heartbeatsAnswered, heartbeatsReceived } from './heartbeats.js';
 import { wakeToLead } from './leadership.js';
 import { countQuiescence } from './liveness.js';
 import { isInFlight, proposeOperation, proposeOwn } from './proposals.js';
 import { handOver, moveLeader, reconcile, transfer, yieldTo } from './reconcile.js';
-import { openGroup, setKeyBytes, type Consensus, type OpenGroup } from './state.js';
+import {
+  openGroup,
+  pageWaitsOf,
+  setKeyBytes,
+  type Consensus,
+  type ConsensusGroup,
+  type OpenGroup,
+} from './state.js';
 import { added } from '../../collections/list.js';
 import { planWriteBack } from './eviction.js';
 import { awaitPages } from './page-faults.js';
@@ -204,9 +211,14 @@ export function forgetGroup(turn: Turn, own: Consensus, opened: OpenGroup): void
   resign(opened);
   countQuiescence(turn, own, opened);
   setKeyBytes(own, opened, 0);
-  own.openReads -= opened.paging?.waits.filter(({ work }) => work.type !== 'Search').length ?? 0;
+  forgetReads(own, opened.raft.group, opened);
+}
+
+/** The group leaves this thread. */
+export function forgetReads(own: Consensus, id: GroupId, group: Pick<ConsensusGroup, 'paging'>): void {
+  own.openReads -= pageWaitsOf(group);
   radixForEach(own.reads, ({ execution }, number) => {
-    if (execution.group !== opened.raft.group) return;
+    if (execution.group !== id) return;
     own.reads = radixDelete(own.reads, number);
     own.openReads -= 1;
   });
@@ -244,8 +256,10 @@ function timerDue(turn: Turn, own: Consensus): void {
 }
 
 function writeCompleted(turn: Turn, own: Consensus, groups: readonly GroupId[], write: WriteNumber): void {
-  // A group may have been purged since its write was issued.
-  for (const id of groups) if (hasGroup(turn, id)) writesCompleted(openGroup(turn, own, id).raftTurn, write);
+  // A group may have been purged since its write was issued, or moved to another thread.
+  for (const id of groups) {
+    if (hasGroup(turn, id) && !isAway(turn, id)) writesCompleted(openGroup(turn, own, id).raftTurn, write);
+  }
 }
 
 function wakeFor(turn: Turn, own: Consensus, then: LeaderWork): void {

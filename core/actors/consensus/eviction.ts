@@ -40,14 +40,14 @@ export function evictIfDue(turn: Turn, own: Consensus): void {
   const { addedKeyBytes } = own;
   if (addedKeyBytes === 0) return;
   own.addedKeyBytes = 0;
-  if (own.keyBytes > turn.options.maxKeyBytesInMemory) evict(turn, own, addedKeyBytes + BYTES_PER_TURN);
+  if (own.keyBytes > turn.memory.maxKeyBytesInMemory) evict(turn, own, addedKeyBytes + BYTES_PER_TURN);
   if (turn.isMuted) return;
   for (const opened of own.open)
     if (opened.paging?.writeBackTo !== undefined) writeBack(turn, own, opened, opened.paging.writeBackTo);
 }
 
 function evict(turn: Turn, own: Consensus, mostBytes: number): void {
-  const { maxKeyBytesInMemory: limit } = turn.options;
+  const { maxKeyBytesInMemory: limit } = turn.memory;
   const groups: ConsensusGroup[] = [];
   radixForEach(own.groups, (stored, id) => {
     const group = openView(own, groupId(id)) ?? stored;

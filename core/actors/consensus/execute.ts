@@ -39,6 +39,7 @@ export function submit(turn: Turn, own: Consensus, execution: Execution): void {
     return show(turn, execution, operation, groupView(turn, group).partition);
   }
   const opened = openGroup(turn, own, group);
+  opened.submitted += 1;
   wakeToLead(turn, opened);
   const mayServe = opened.raft.role === 'leader' || mode === 'follower';
   if (!mayServe) {

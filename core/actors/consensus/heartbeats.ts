@@ -20,8 +20,8 @@ import type { Rest } from '../../raft/state.js';
 import { receive } from '../../raft/step.js';
 import { linkOf, needsBeat, NO_GROUPS, sameTally, tallied } from '../links.js';
 import type { Addressed } from '../outbox.js';
-import type { Link, Turn } from '../turn.js';
-import { openView } from '../views.js';
+import { send, type Link, type Turn } from '../turn.js';
+import { isAway, openView } from '../views.js';
 import { countQuiescence, forEachQuiescent, setLink, wakeLed } from './liveness.js';
 import { openGroup, type Bundle, type Consensus } from './state.js';
 
@@ -105,9 +105,7 @@ export function heartbeatsReceived(
 ): void {
   for (const { group, message } of items) {
     if (radixGet(own.groups, group) === undefined) continue;
-    const opened = openGroup(turn, own, group);
-    receive(opened.raftTurn, from, message);
-    countQuiescence(turn, own, opened);
+    unbundle(turn, own, from, group, message);
   }
   isHereAgain(turn, own, from);
   if (beat === undefined) return;
@@ -124,6 +122,19 @@ export function heartbeatsReceived(
   const agrees = sameTally(under, beat.covers);
   if (agrees) setLink(own, withFields(linkOf(own.links, from), { agreedAt: turn.now.monotonic }));
   bundleFor(own, from).agrees = agrees;
+}
+
+function unbundle(
+  turn: Turn,
+  own: Consensus,
+  from: NodeId,
+  group: GroupId,
+  message: Heartbeat | HeartbeatAnswer,
+): void {
+  if (isAway(turn, group)) return send(turn, { to: 'consensus', type: 'RaftReceived', from, group, message });
+  const opened = openGroup(turn, own, group);
+  receive(opened.raftTurn, from, message);
+  countQuiescence(turn, own, opened);
 }
 
 /** The other node names all the groups that are quiescent under it: it is not known to lead any other. */
@@ -148,9 +159,7 @@ export function heartbeatsAnswered(
     const { asleep, term, leader } = restOf(own, group);
     // Nothing new: it is quiescent here because it is quiescent there.
     if (asleep && leader === turn.options.node && message.asleep === true && message.term === term) continue;
-    const opened = openGroup(turn, own, group);
-    receive(opened.raftTurn, from, message);
-    countQuiescence(turn, own, opened);
+    unbundle(turn, own, from, group, message);
   }
   isHereAgain(turn, own, from);
   if (agrees === undefined) return;

@@ -45,7 +45,7 @@ export function handOver(
 }
 
 function mayPurge(turn: Turn): boolean {
-  return mapVersion(mapOf(turn)) > 0;
+  return turn.shared?.hasMap ?? mapVersion(mapOf(turn)) > 0;
 }
 
 /** Hands over the leadership of a group, if another node should lead it. */

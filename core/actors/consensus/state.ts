@@ -116,6 +116,8 @@ export interface OpenGroup {
   announcedMap: number | undefined;
   /** The quiescence that the links count. */
   counted: Rest;
+  /** Operations that were submitted in this turn. */
+  submitted: number;
   /** The other actors of the partition. Only the node looks at them. */
   actors: unknown;
 }
@@ -158,6 +160,7 @@ export function openGroup(turn: Turn, own: Consensus, id: GroupId): OpenGroup {
   }
   const before = radixGet(own.groups, id);
   if (before === undefined) throw new ImpossibleState(`this node has no group ${id}`);
+  if (before.away !== undefined) throw new ImpossibleState(`thread ${before.away.thread} has group ${id}`);
   const raftTurn = openTurn(before.raft, contextOf(turn, own, before.raft));
   const opened: OpenGroup = {
     raftTurn,
@@ -176,6 +179,7 @@ export function openGroup(turn: Turn, own: Consensus, id: GroupId): OpenGroup {
     announced: before.raft,
     announcedMap: undefined,
     counted: before.raft.rest,
+    submitted: 0,
     actors: undefined,
   };
   if (opened.counted.asleep) heardByLinks(turn, own, opened);
@@ -217,6 +221,11 @@ const NO_PAGING: Paging = {
   checkpointAt: undefined,
   writeBackTo: undefined,
 };
+
+/** The operations that wait for pages. They count as open reads. */
+export function pageWaitsOf({ paging }: Pick<ConsensusGroup, 'paging'>): number {
+  return paging?.waits.filter(({ work }) => work.type !== 'Search').length ?? 0;
+}
 
 export function changePaging(opened: OpenGroup, change: Partial<Paging>): void {
   opened.paging = { ...(opened.paging ?? NO_PAGING), ...change };

@@ -60,6 +60,8 @@ export function receive(turn: Turn, own: Gateway, message: ToGateway): void {
       return clientRequested(turn, own, message.token, message.request);
     case 'Ask':
       return asked(turn, own, message);
+    case 'Continue':
+      return continued(turn, own, message);
     case 'Answer':
       return settle(turn, own, message.token, turn.options.node, message.group, message.result);
     case 'ForwardAnswered':
@@ -106,10 +108,7 @@ function clientRequested(turn: Turn, own: Gateway, token: number, request: Clien
   const accepted: ClientRequest = {
     token,
     group,
-    // Reads are never entered in the retry table, so each attempt to read is its own.
-    requestId: isRead(operation)
-      ? ownRequestId(turn, token)
-      : (request.requestId ?? ownRequestId(turn, token)),
+    requestId: requestIdOf(turn, token, request),
     basis: basisOf(turn, group),
     operation,
     deadline: monotonicMs(now.monotonic + options.requestTimeoutMs + movingMs(operation)),
@@ -122,6 +121,31 @@ function clientRequested(turn: Turn, own: Gateway, token: number, request: Clien
   if (cutOff === undefined) return begin(turn, own, accepted);
   const reason = `${cutOff}; nothing was done here: ask another node`;
   reply(turn, token, { ...refusalOf(operation, 'mustRetry'), reason });
+}
+
+/** Reads are never entered in the retry table, so each attempt to read is its own. */
+export function requestIdOf(turn: Turn, token: number, request: ClientCall): RequestId {
+  return isRead(request.operation)
+    ? ownRequestId(turn, token)
+    : (request.requestId ?? ownRequestId(turn, token));
+}
+
+function continued(
+  turn: Turn,
+  own: Gateway,
+  { token, attempt: first }: Extract<ToGateway, { readonly type: 'Continue' }>,
+): void {
+  const { since, ...known } = first;
+  begin(turn, own, {
+    token,
+    ...known,
+    deadline: monotonicMs(since + turn.options.requestTimeoutMs + movingMs(known.operation)),
+    retryAt: turn.now.monotonic,
+    sentTo: NO_NODE,
+    redirects: 0,
+    wasSent: true,
+    isRepeated: true,
+  });
 }
 
 /** An actor of this node asks. */
@@ -159,7 +183,7 @@ const MOVING_MS = 64;
 const MOVED_BYTES = 256 << 10;
 
 /** How much longer an operation may take because of the values that it contains. */
-function movingMs(operation: Operation): number {
+export function movingMs(operation: Operation): number {
   return MOVING_MS * Math.floor(valueBytesIn(operation) / MOVED_BYTES);
 }
 
@@ -426,7 +450,7 @@ function lateRefusal(request: ClientRequest): ClientAnswer {
   return { ...refusalOf(request.operation, 'mustRetry'), reason };
 }
 
-function executedAnswer(group: GroupId, { outcome, index, reason }: Executed): ClientAnswer {
+export function executedAnswer(group: GroupId, { outcome, index, reason }: Executed): ClientAnswer {
   const servedAt = { group, index };
   if (reason === undefined && outcome.family === undefined && outcome.expires === undefined) {
     // The answer to most requests. A literal is many times faster than a spread that adds a field.

@@ -26,8 +26,9 @@ import {
 } from '../../placement/partition-map.js';
 import { isBehind, type LogEnd } from '../../raft/purged-log.js';
 import { send, type Turn } from '../turn.js';
-import { groupView, hasGroup, leads, mapOf, rosterOf } from '../views.js';
+import { groupView, hasGroup, isAway, leads, mapOf, rosterOf } from '../views.js';
 import { NO_HOSTING, type Hosting, type HostingActor } from './state.js';
+import { MAIN_THREAD } from '../../messages/thread-post.js';
 
 export function receive(turn: Turn, own: HostingActor, message: ToHosting): void {
   switch (message.type) {
@@ -154,6 +155,10 @@ function removalCommitted(turn: Turn, own: HostingActor, group: GroupId, removal
 function purge(turn: Turn, own: HostingActor, group: GroupId): void {
   own.creating = own.creating.filter((one) => one.group !== group);
   if (!hasGroup(turn, group) || own.purging.includes(group)) return;
+  if (isAway(turn, group)) {
+    send(turn, { to: 'threads', type: 'Move', group, thread: MAIN_THREAD });
+    return lookAgain(turn, own, group);
+  }
   own.purging = added(own.purging, group);
   send(turn, { to: 'consensus', type: 'Resign', group });
 }

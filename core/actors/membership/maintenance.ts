@@ -28,6 +28,7 @@ import { rosterIn } from './roster-in-log.js';
 import type { GroupWork, MembershipActor } from './state.js';
 import { mapVersion } from '../../placement/partition-map.js';
 import { isPlaced, membersOfGroup, rosterOfGroup } from '../group-rosters.js';
+import { hasEphemeral } from '../group-contents.js';
 
 // The roster.
 
@@ -191,7 +192,9 @@ export function reconciled(turn: Turn, own: MembershipActor, group: GroupId, isS
   if (options.placementIntervalMs === 0 || !isMisplaced(roster, group, self)) return forget(own, group);
   const settledAt = monotonicMs(known.since + options.placementSettleMs);
   if (now.monotonic < settledAt && known.isUrgent !== true) return maintainAt(own, settledAt);
-  if (!isOutranked(membersOfGroup(turn, group), self) && hasEphemeral(turn, group)) {
+  // To lose ephemeral keys or locks is too much to pay for nothing but an even distribution.
+  const stored = radixGet(turn.published.consensus.groups, group);
+  if (!isOutranked(membersOfGroup(turn, group), self) && stored !== undefined && hasEphemeral(stored)) {
     return inMs(Math.max(options.placementSettleMs, options.placementIntervalMs));
   }
   inMs(options.placementIntervalMs);
@@ -199,12 +202,6 @@ export function reconciled(turn: Turn, own: MembershipActor, group: GroupId, isS
   if (movesLeft === 0) return;
   own.state = withFields(own.state, { movesLeft: movesLeft - 1 });
   send(turn, { to: 'consensus', type: 'MoveLeader', group, roster, leaving: leavingNow(turn, own) });
-}
-
-/** Whether anything would be lost with this leadership: too much to pay for nothing but an even distribution. */
-function hasEphemeral({ published }: Turn, group: GroupId): boolean {
-  const { keyValues, locks } = radixGet(published.consensus.groups, group) ?? {};
-  return (keyValues?.ephemeral.state.keys.size ?? 0) > 0 || (locks?.ephemeral.state.locks.size ?? 0) > 0;
 }
 
 export function leaderMoved({ now }: Turn, own: MembershipActor, group: GroupId, isStarted: boolean): void {

@@ -4,7 +4,7 @@ import { radixGet, radixSet } from '../../collections/radix-array.js';
 import type { MonotonicMs, NodeId } from '../../machine/units.js';
 import type { LedPartition, LoadReport } from '../../messages/placement-messages.js';
 import { META_GROUP } from '../../messages/roster.js';
-import { estimateBytes } from '../../partition/size-estimate.js';
+import { sizeOfGroup } from '../group-contents.js';
 import { isRemoved } from '../../placement/partition-map.js';
 import { isJoint, votersOf } from '../../raft/configuration.js';
 import { newestOf } from '../../raft/state.js';
@@ -16,15 +16,15 @@ import { silenceMs } from '../cluster-load.js';
 
 export function ownReport(turn: Turn, { state = NO_PLACEMENT }: PlacementActor): LoadReport {
   const partitions: LedPartition[] = [];
-  forEachGroup(turn, ({ raft, partition }, group) => {
+  forEachGroup(turn, (view, group) => {
+    const { raft } = view;
     if (raft.role !== 'leader' || group === META_GROUP || raft.commit < raft.termStart) return;
     const { config, index } = newestOf(raft.configs);
     partitions.push({
       group,
       term: raft.term,
       commit: raft.commit,
-      keys: partition.keys.size,
-      bytes: estimateBytes(partition),
+      ...sizeOfGroup(view),
       voters: votersOf(config),
       learners: config.learners,
       isCommitted: index <= raft.commit && !isJoint(config),

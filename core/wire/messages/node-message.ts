@@ -42,6 +42,7 @@ import { SESSION_MESSAGES } from './session.js';
 import { SNAPSHOT_ANSWER, SNAPSHOT_CHUNK } from './snapshot-message.js';
 import type { PlacementMessage } from '../../messages/placement-messages.js';
 import { PLACEMENT_MESSAGES } from './placement.js';
+import { ImpossibleState } from '../../machine/assert.js';
 
 /** The bytes of one message. Equal messages give equal bytes. */
 export function encodeNodeMessage(message: NodeMessage): Uint8Array {
@@ -113,6 +114,8 @@ function writeNodeMessage(writer: Writer, message: NodeMessage): void {
     case 'MemberMessage':
       writeNested(writer, 666, message, writeMemberMessage);
       return;
+    case 'ThreadPost':
+      throw new ImpossibleState('a post between threads is sent to another node');
     default:
       OF_NODES.write(writer, message);
   }

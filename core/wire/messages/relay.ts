@@ -6,7 +6,7 @@ import type { WatchCursor } from '../../watches/cursor.js';
 import { CHANGE_KINDS } from '../../watches/frames.js';
 import type { RangeHandover } from '../../watches/handover.js';
 import type { HistoryItem } from '../../watches/history.js';
-import type { OwnedSpan } from '../../watches/layout.js';
+import type { OwnedSpan } from '../../watches/ownership.js';
 import type {
   HistoryAnswer,
   HistoryAsk,

@@ -163,6 +163,8 @@ export function nodeMessageObject(message: NodeMessage): SchemaObject {
     }
     case 'ProgressNote':
       return { progressNote: { member: message.member, progress: message.progress } };
+    case 'ThreadPost':
+      throw new Error('a post between threads has no wire format');
     case 'MemberMessage': {
       const { from, to } = message;
       const upgrade = [undefined, 'finalized', 'recorded'].indexOf(message.upgrade);

@@ -1,0 +1,16 @@
+/** What a group holds, whichever thread has it. */
+
+import { estimateBytes } from '../partition/size-estimate.js';
+import type { Away, GroupView, StoredView } from './turn.js';
+
+export function sizeOfGroup({ partition, away }: GroupView): Pick<Away, 'keys' | 'bytes'> {
+  return away === undefined
+    ? { keys: partition.keys.size, bytes: estimateBytes(partition) }
+    : { keys: away.keys, bytes: away.bytes };
+}
+
+/** Whether anything would be lost with the leadership of the group. */
+export function hasEphemeral({ keyValues, locks, away }: StoredView): boolean {
+  if (away !== undefined) return away.hasEphemeral;
+  return (keyValues?.ephemeral.state.keys.size ?? 0) > 0 || (locks?.ephemeral.state.locks.size ?? 0) > 0;
+}

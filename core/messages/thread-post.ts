@@ -1,0 +1,23 @@
+/** What the threads of one node send each other. A host carries it like a message between nodes, but in order and without loss. */
+
+import type { NodeId } from '../machine/units.js';
+
+/** The thread that has the node's sockets, its storage and group 0. The others are worker threads, numbered from 1. */
+export const MAIN_THREAD = 0;
+export const MAX_THREADS = 128;
+
+/** It never leaves the node, and has no wire format. `node/threads/posts.ts` says what the body is. */
+export interface ThreadPost {
+  readonly type: 'ThreadPost';
+  readonly body: unknown;
+}
+
+/** Stands in place of a node's id in `Send` and `MessageReceived`. No node has a negative id. */
+export function threadAddress(thread: number): NodeId {
+  return (-1 - thread) as NodeId;
+}
+
+/** Undefined for the id of a node. */
+export function threadOfAddress(address: NodeId): number | undefined {
+  return address < 0 ? -1 - address : undefined;
+}

@@ -1,0 +1,200 @@
+/**
+ * A group on its way to another thread, with everything that the node keeps for it. Nothing is lost: the node goes on leading, and
+ * leases, ephemeral keys, locks and waiting requests stay as they are.
+ *
+ * Only numbers that a thread gives out must change. Reads are submitted again. Writes that are not durable yet count as durable with the
+ * first write of the new thread, which is right because the node has one log and its writes become durable in order.
+ */
+
+import { addDeadline } from '../../collections/deadlines.js';
+import { emptyFifo, fifoFrom, fifoToArray } from '../../collections/fifo.js';
+import { added, EMPTY_LIST } from '../../collections/list.js';
+import {
+  emptyRadixArray,
+  radixDelete,
+  radixForEach,
+  radixGet,
+  radixSet,
+} from '../../collections/radix-array.js';
+import { withFields } from '../../collections/with-fields.js';
+import { forgetGroup as forgetRecords } from '../../actors/background-writer/background-writer.js';
+import { openRecords } from '../../actors/background-writer/state.js';
+import { addWait, load } from '../../actors/background-writer/value-reading.js';
+import {
+  changeValues,
+  openStore,
+  type GroupValues,
+  type HeldValue,
+  type ValueLoad,
+  type ValueWait,
+} from '../../actors/background-writer/values.js';
+import { forgetReads } from '../../actors/consensus/consensus.js';
+import { openGroup, pageWaitsOf } from '../../actors/consensus/state.js';
+import { NO_HOSTING } from '../../actors/hosting/state.js';
+import { store } from '../../actors/outbox.js';
+import { send, type ReplicaView } from '../../actors/turn.js';
+import { present } from '../../machine/assert.js';
+import { logIndex, writeNumber, type GroupId, type LogIndex, type WriteNumber } from '../../machine/units.js';
+import { putCommit } from '../../messages/commit-record.js';
+import type { Execution } from '../../messages/execution.js';
+import type { GroupState, NodeState } from '../state.js';
+import type { NodeTurn } from '../turn.js';
+import { MAIN_THREAD } from '../../messages/thread-post.js';
+
+export interface Parcel extends Pick<NodeState, 'writing' | 'sending' | 'receiving'> {
+  readonly group: GroupState;
+  /** Of the thread that it leaves. */
+  readonly durableWrite: WriteNumber;
+  readonly replica: ReplicaView | undefined;
+  /** What waited for the confirmation that this node leads. */
+  readonly reads: readonly Execution[];
+  readonly values: PackedValues | undefined;
+}
+
+/** Values whose records are durable stay behind: they were only a cache. */
+interface PackedValues extends Pick<
+  GroupValues,
+  'generation' | 'readableFrom' | 'superseded' | 'appliedBytes'
+> {
+  readonly held: readonly { readonly index: LogIndex; readonly value: HeldValue }[];
+  readonly waits: readonly { readonly number: number; readonly wait: ValueWait }[];
+  readonly loads: readonly ValueLoad[];
+}
+
+type Source = Pick<
+  NodeState,
+  'groups' | 'durableWrite' | 'reads' | 'writing' | 'sending' | 'receiving' | 'values'
+> & { readonly hosting?: NodeState['hosting'] | undefined };
+
+/** What a move of the group would send now. Most of it is the same a moment later, so a host can copy it ahead. */
+export function parcelOf(source: Source, id: GroupId): Parcel {
+  const { durableWrite, hosting } = source;
+  const isOwn = ({ group }: { readonly group: GroupId }): boolean => group === id;
+  const reads: Execution[] = [];
+  radixForEach(source.reads, ({ execution }) => void (isOwn(execution) && reads.push(execution)));
+  return {
+    group: present(radixGet(source.groups, id), () => `this thread has no group ${id}`),
+    durableWrite,
+    replica: hosting && radixGet(hosting.replicas, id),
+    reads,
+    writing: source.writing.filter(isOwn),
+    sending: source.sending.filter(isOwn),
+    receiving: source.receiving.filter(isOwn),
+    values: packedValues(source, id),
+  };
+}
+
+function packedValues({ values }: Source, id: GroupId): PackedValues | undefined {
+  const own = values && radixGet(values.groups, id);
+  if (values === undefined || own === undefined) return undefined;
+  const held: PackedValues['held'][number][] = [];
+  radixForEach(own.held, (value, index) => {
+    if (value.type !== 'Durable') held.push({ index: logIndex(index), value });
+  });
+  const waits: PackedValues['waits'][number][] = [];
+  radixForEach(values.waits, (wait, number) => void (wait.group === id && waits.push({ number, wait })));
+  const loads: ValueLoad[] = [];
+  radixForEach(values.loads, (one) => void (one.group === id && loads.push(one)));
+  const { generation, readableFrom, superseded, appliedBytes } = own;
+  return { generation, readableFrom, superseded, appliedBytes, held, waits, loads };
+}
+
+/** Takes a closed group out of this thread's actors. The caller removes it from `groups`. */
+export function pack(turn: NodeTurn, groups: NodeState['groups'], id: GroupId): Parcel {
+  const { consensus, writer, hosting, durableWrite } = turn;
+  const { writing, sending, receiving, values } = writer;
+  const { reads } = consensus;
+  const source = { groups, durableWrite, reads, writing, sending, receiving, values, hosting: hosting.state };
+  const parcel = parcelOf(source, id);
+  consensus.keyBytes -= parcel.group.keyBytes;
+  forgetReads(consensus, id, parcel.group);
+  forgetRecords(turn, writer, id);
+  if (turn.shared !== undefined && hosting.state !== undefined)
+    hosting.state = { ...hosting.state, replicas: radixDelete(hosting.state.replicas, id) };
+  return parcel;
+}
+
+/** The number in the new thread of a write of the old one. */
+function renumbered({ durableWrite }: Parcel, old: WriteNumber, first: WriteNumber): WriteNumber {
+  return old > durableWrite ? first : writeNumber(0);
+}
+
+/** The state with the group in it. `unpack` must follow in the next turn, before anything else. */
+export function withArrived(state: NodeState, parcel: Parcel): NodeState {
+  const { group, replica } = parcel;
+  const { raft: old, alarmAt, keyBytes } = group;
+  const first = writeNumber(state.lastWrite + 1);
+  const raft = withFields(old, {
+    durable: withFields(old.durable, { write: writeNumber(0) }),
+    unsynced: fifoFrom(fifoToArray(old.unsynced).map((one) => withFields(one, { write: first }))),
+    lastWrite: renumbered(parcel, old.lastWrite, first),
+    lastHardWrite: renumbered(parcel, old.lastHardWrite, first),
+    readRounds: fifoFrom(fifoToArray(old.readRounds).map((one) => withFields(one, { tokens: EMPTY_LIST }))),
+    earlyReads: EMPTY_LIST,
+    followerReads: withFields(old.followerReads, { asked: emptyFifo<never>(), awaited: EMPTY_LIST }),
+  });
+  const next = withFields(state, {
+    groups: radixSet(state.groups, raft.group, withFields(group, { raft })),
+    groupAlarms:
+      alarmAt === undefined ? state.groupAlarms : addDeadline(state.groupAlarms, alarmAt, raft.group),
+    keyBytes: state.keyBytes + keyBytes,
+    openReads: state.openReads + pageWaitsOf(group),
+  });
+  // The main thread keeps the records of all replicas.
+  if (replica === undefined || state.threads?.own === MAIN_THREAD) return next;
+  const { replicas } = state.hosting ?? NO_HOSTING;
+  return { ...next, hosting: { ...NO_HOSTING, replicas: radixSet(replicas, raft.group, replica) } };
+}
+
+/** Gives the rest of a parcel to this thread's actors. */
+export function unpack(turn: NodeTurn, parcel: Parcel): void {
+  const { writer } = turn;
+  const { group, commit } = parcel.group.raft;
+  // The turn must write something, because the group's earlier writes wait for this one.
+  store(turn, putCommit(group, commit));
+  openRecords(writer, group).writes = true;
+  openGroup(turn, turn.consensus, group);
+  const numbers = parcel.values === undefined ? undefined : unpackValues(turn, parcel, parcel.values);
+  for (const one of parcel.writing)
+    writer.writing = [...writer.writing, { ...one, write: renumbered(parcel, one.write, turn.write) }];
+  for (const { wait: old, ...one } of parcel.sending) {
+    const wait = old === undefined ? undefined : numbers?.get(old);
+    writer.sending = [...writer.sending, wait === undefined ? one : { ...one, wait }];
+  }
+  writer.receiving = [...writer.receiving, ...parcel.receiving];
+  for (const execution of parcel.reads) send(turn, { to: 'consensus', type: 'Submit', execution });
+}
+
+/** @returns the new number of each wait. */
+function unpackValues(turn: NodeTurn, parcel: Parcel, packed: PackedValues): ReadonlyMap<number, number> {
+  const { writer } = turn;
+  const { group } = parcel.group.raft;
+  const { generation, superseded, appliedBytes } = packed;
+  const all = openStore(writer);
+  let held = emptyRadixArray<HeldValue>();
+  let unwritten = emptyRadixArray<true>();
+  for (const { index, value } of packed.held) {
+    held = radixSet(held, index, value);
+    all.heldBytes += value.bytes.length;
+    if (value.type === 'Unwritten') {
+      unwritten = radixSet<true>(unwritten, index, true);
+      all.unwrittenBytes += value.bytes.length;
+    } else writer.valuesWritten = added(writer.valuesWritten, { group, generation, index });
+  }
+  const readableFrom = renumbered(parcel, packed.readableFrom, turn.write);
+  changeValues(writer, group, (values) => {
+    Object.assign(values, { generation, readableFrom, held, unwritten, superseded, appliedBytes });
+  });
+  const numbers = new Map<number, number>();
+  for (const { number, wait } of packed.waits) {
+    numbers.set(number, addWait(writer, wait));
+    if (wait.type === 'Read') all.waitingReads += 1;
+  }
+  for (const { reference, waits } of packed.loads) {
+    for (const old of waits) {
+      const wait = numbers.get(old);
+      if (wait !== undefined) load(turn, writer, wait, group, reference);
+    }
+  }
+  return numbers;
+}

@@ -1,0 +1,74 @@
+/** What one turn of a thread has for another thread. Workers speak only to the main thread. */
+
+import type { Timestamp } from '../../clock/hybrid-clock.js';
+import type { Addressed, Reply } from '../../actors/outbox.js';
+import type { Shared } from '../../actors/turn.js';
+import type { Persist, Read, ReadCompleted } from '../../machine/machine.js';
+import type { GroupId, WriteNumber } from '../../machine/units.js';
+import type { ActorMessage } from '../../messages/actor-message.js';
+import type { Stored } from '../../messages/disk.js';
+import { MAIN_THREAD, threadAddress } from '../../messages/thread-post.js';
+import type { ChangeNotice } from '../../watches/change.js';
+import type { NodeEvent } from '../host.js';
+import type { Parcel } from './parcel.js';
+import type { GroupNews } from './summary.js';
+
+interface Post {
+  /** The newest timestamp that the sender gave. */
+  readonly clock: Timestamp;
+  readonly mail: readonly ActorMessage[];
+  readonly parcels: readonly Parcel[];
+}
+
+export interface PostToWorker extends Post {
+  /** Undefined while it has not changed. */
+  readonly shared: Shared | undefined;
+  /** The newest write of the worker that is durable; undefined for no news. */
+  readonly durable: WriteNumber | undefined;
+  readonly loaded: readonly ReadCompleted<Stored>[];
+  /** The answers to direct requests that the main thread has continued. */
+  readonly replies: readonly Reply[];
+  /** The groups that are to come back. No message for them follows. */
+  readonly recalls: readonly GroupId[];
+}
+
+export interface PostToMain extends Post {
+  readonly news: readonly GroupNews[];
+  readonly write: Persist<Stored> | undefined;
+  readonly reads: readonly Read[];
+  readonly toPeers: readonly Addressed[];
+  readonly notices: readonly ChangeNotice[];
+  /** Once in a heartbeat interval, and when groups come or go. */
+  readonly report: WorkerReport | undefined;
+}
+
+export interface WorkerReport {
+  readonly usage: Usage;
+  /** See `Threads.work`; since the last report. */
+  readonly work: readonly { readonly group: GroupId; readonly amount: number }[];
+}
+
+/** What the groups of one thread take. */
+export interface Usage {
+  readonly keyBytes: number;
+  readonly valueBytes: number;
+  readonly unwrittenValueBytes: number;
+  readonly waitingValueReads: number;
+  readonly snapshotsWriting: number;
+  readonly snapshotsSending: number;
+  readonly snapshotsReceiving: number;
+}
+
+export interface MoveOrder {
+  readonly group: GroupId;
+  readonly thread: number;
+}
+
+/**
+ * Asks the machine of the main thread to move a group to a worker, or back. It does nothing for group 0, a quiescent group or one that is
+ * on its way, nor before the node takes part in the cluster and its upgrade is finalized.
+ */
+export function moveEvent(group: GroupId, thread: number): NodeEvent {
+  const body: MoveOrder = { group, thread };
+  return { type: 'MessageReceived', from: threadAddress(MAIN_THREAD), message: { type: 'ThreadPost', body } };
+}

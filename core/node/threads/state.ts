@@ -1,0 +1,106 @@
+/** What a thread keeps about the node's other threads. A node with one thread has none of it. */
+
+import { emptyFifo, type Fifo } from '../../collections/fifo.js';
+import { EMPTY_LIST } from '../../collections/list.js';
+import { emptyRadixArray, type RadixArray } from '../../collections/radix-array.js';
+import type { MemoryLimits, Shared } from '../../actors/turn.js';
+import { monotonicMs, type GroupId, type MonotonicMs, type WriteNumber } from '../../machine/units.js';
+import type { ActorMessage } from '../../messages/actor-message.js';
+import type { Execution } from '../../messages/execution.js';
+import { MAIN_THREAD } from '../../messages/thread-post.js';
+import type { MoveOrder, PostToWorker, Usage } from './posts.js';
+
+export interface Threads {
+  readonly own: number;
+  /** By group: the operations that were submitted to it and the entries that it has applied. A worker counts since its last report. */
+  readonly work: RadixArray<number>;
+  /** When the next report is due: of a worker about its groups, or of the main thread about the node. */
+  readonly reportAt: MonotonicMs;
+  /** What the main thread has last told; on a worker, what it was told. */
+  readonly shared: Shared | undefined;
+  /** This thread's part of the node's memory; undefined for all of it. */
+  readonly memory: MemoryLimits | undefined;
+
+  // The main thread.
+  /** By thread; those that have groups. */
+  readonly workers: RadixArray<WorkerView>;
+  /** Writes of workers that are not durable yet, each with the write of the main thread that holds it. */
+  readonly writes: Fifo<JoinedWrite>;
+  /** Groups that are recalled, with the messages that wait for them. */
+  readonly returning: RadixArray<Fifo<ActorMessage>>;
+
+  // A worker.
+  /** By token. */
+  readonly direct: RadixArray<DirectRequest>;
+  readonly directCount: number;
+  /** No direct request is overdue before this time. */
+  readonly wakeAt: MonotonicMs | undefined;
+}
+
+export interface WorkerView {
+  readonly groups: number;
+  /** Undefined until its first report. */
+  readonly usage: Usage | undefined;
+}
+
+export interface JoinedWrite {
+  readonly within: WriteNumber;
+  readonly thread: number;
+  readonly write: WriteNumber;
+}
+
+export interface DirectRequest {
+  readonly execution: Execution;
+  readonly since: MonotonicMs;
+}
+
+export const ONLY_MAIN: Threads = {
+  own: MAIN_THREAD,
+  work: emptyRadixArray(),
+  reportAt: monotonicMs(0),
+  shared: undefined,
+  memory: undefined,
+  workers: emptyRadixArray(),
+  writes: emptyFifo(),
+  returning: emptyRadixArray(),
+  direct: emptyRadixArray(),
+  directCount: 0,
+  wakeAt: undefined,
+};
+
+type Mutable<T> = { -readonly [Field in keyof T]: T[Field] };
+
+export type OpenPost = Mutable<Omit<PostToWorker, 'clock'>> & { readonly thread: number };
+
+/** Opened for a turn. */
+export interface OpenThreads {
+  readonly state: Mutable<Threads>;
+  /** What the turn has for each other thread. */
+  posts: readonly OpenPost[];
+  /** The groups that leave this thread when the turn closes. */
+  leaving: readonly MoveOrder[];
+  /** What the workers have written, by `progressOf`, and their groups that have committed something. */
+  progress: number;
+  committed: readonly GroupId[];
+}
+
+export function openThreads(state: Threads): OpenThreads {
+  return { state: { ...state }, posts: EMPTY_LIST, leaving: EMPTY_LIST, progress: 0, committed: EMPTY_LIST };
+}
+
+/** What this turn has for a thread. */
+export function postTo(own: OpenThreads, thread: number): OpenPost {
+  for (const post of own.posts) if (post.thread === thread) return post;
+  const post: OpenPost = {
+    thread,
+    mail: EMPTY_LIST,
+    parcels: EMPTY_LIST,
+    shared: undefined,
+    durable: undefined,
+    loaded: EMPTY_LIST,
+    replies: EMPTY_LIST,
+    recalls: EMPTY_LIST,
+  };
+  own.posts = [...own.posts, post];
+  return post;
+}

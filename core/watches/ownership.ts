@@ -1,0 +1,22 @@
+/** Which keys a partition serves, as far as watches must know it. */
+
+import { mapForEach } from '../collections/ordered-map.js';
+import type { HasOwnership } from '../partition/ranges/ownership.js';
+import type { KeySpan } from '../placement/key-span.js';
+
+/** What a partition has of a key space in which it has ceded or activated a range. */
+export interface OwnedSpan extends KeySpan {
+  readonly isEmpty: boolean;
+  /** The newest move that changed it. */
+  readonly move: number;
+}
+
+export function spansOf({ ownership }: HasOwnership): readonly OwnedSpan[] {
+  const spans: OwnedSpan[] = [];
+  if (ownership === undefined) return spans;
+  mapForEach(
+    ownership.ranges,
+    (keySpace, { start, end, isEmpty, move }) => spans.push({ keySpace, start, end, isEmpty, move }) > 0,
+  );
+  return spans;
+}
