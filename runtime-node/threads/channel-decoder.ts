@@ -1,0 +1,217 @@
+/** Runs the frames of a channel (`channel-format.ts`). It has the receiver's tables, and what was copied ahead. */
+
+import { Op, type Frame } from './channel-format.js';
+
+/** The copied objects are in arrays of this length, because growing one array of millions would block the thread. */
+const CHUNK_BITS = 13;
+const CHUNK_LENGTH = 1 << CHUNK_BITS;
+/** V8 keeps a byte array up to this length in its heap, where a loop fills it faster than a call. */
+const LONGEST_LOOPED_BYTES = 64;
+
+interface Shape {
+  readonly size: number;
+  /** Makes an object of the values from `at` on. */
+  readonly make: (stack: readonly unknown[], at: number) => object;
+}
+
+export interface Decoded {
+  readonly messages: readonly unknown[];
+  /** How many slices of the other end's copy the frame had, and how many of this end's it confirmed. */
+  readonly slices: number;
+  readonly slicesTaken: number;
+}
+
+export class Decoder {
+  private readonly shapes: Shape[] = [];
+  private readonly words: string[] = [];
+  private copied: unknown[][] = [];
+  /** The parts of the objects that the last slice has left unfinished. */
+  private copyStack = newStack();
+  private copyTop = 0;
+
+  decode(frame: Frame): Decoded {
+    const buffer = frame instanceof ArrayBuffer ? frame : frame[0];
+    const bytes = Buffer.from(buffer);
+    const view = new DataView(buffer);
+    const { shapes, words } = this;
+    const messages: unknown[] = [];
+    const messageStack = newStack();
+    let kept: unknown[] = [];
+    let slices = 0;
+    let slicesTaken = 0;
+    let stack = messageStack;
+    let top = 0;
+    for (let at = 0; at < bytes.length;) {
+      const op = bytes[at++] as Op;
+      // Literal cases become a jump table. `satisfies` checks them.
+      switch (op) {
+        case 0 satisfies typeof Op.undefined:
+          stack[top++] = undefined;
+          break;
+        case 1 satisfies typeof Op.null:
+          stack[top++] = null;
+          break;
+        case 2 satisfies typeof Op.false:
+          stack[top++] = false;
+          break;
+        case 3 satisfies typeof Op.true:
+          stack[top++] = true;
+          break;
+        case 4 satisfies typeof Op.byte:
+          stack[top++] = bytes[at++];
+          break;
+        case 5 satisfies typeof Op.int32:
+          stack[top++] = view.getInt32(at, true);
+          at += 4;
+          break;
+        case 6 satisfies typeof Op.float64:
+          stack[top++] = view.getFloat64(at, true);
+          at += 8;
+          break;
+        case 7 satisfies typeof Op.latin1:
+        case 8 satisfies typeof Op.utf16: {
+          const end = at + 4 + view.getInt32(at, true);
+          stack[top++] = bytes.toString(op === Op.latin1 ? 'latin1' : 'utf16le', at + 4, end);
+          at = end;
+          break;
+        }
+        case 9 satisfies typeof Op.bytes: {
+          const length = view.getInt32(at, true);
+          stack[top++] = copyOf(bytes, at + 4, length);
+          at += 4 + length;
+          break;
+        }
+        case 10 satisfies typeof Op.word:
+          stack[top++] = words[view.getUint16(at, true)];
+          at += 2;
+          break;
+        case 11 satisfies typeof Op.defineWord:
+          stack[top - 1] = words[view.getUint16(at, true)] = interned(stack[top - 1] as string);
+          at += 2;
+          break;
+        case 12 satisfies typeof Op.bigint:
+          stack[top - 1] = BigInt(stack[top - 1] as string);
+          break;
+        case 13 satisfies typeof Op.attachment:
+          stack[top++] = (frame as readonly unknown[])[1 + view.getInt32(at, true)];
+          at += 4;
+          break;
+        case 14 satisfies typeof Op.array: {
+          const start = top - view.getInt32(at, true);
+          stack[start] = stack.slice(start, top);
+          top = start + 1;
+          at += 4;
+          break;
+        }
+        case 15 satisfies typeof Op.object: {
+          const { size, make } = shapes[view.getUint16(at, true)] as Shape;
+          const start = top - size;
+          stack[start] = make(stack, start);
+          top = start + 1;
+          at += 2;
+          break;
+        }
+        case 16 satisfies typeof Op.defineShape:
+          shapes[view.getUint16(at, true)] = compileShape(stack[--top] as string[]);
+          at += 2;
+          break;
+        case 17 satisfies typeof Op.wideObject: {
+          const names = stack[--top] as string[];
+          const start = top - names.length;
+          stack[start] = wideObject(names, stack, start);
+          top = start + 1;
+          break;
+        }
+        case 18 satisfies typeof Op.keepInMessage:
+          kept.push(stack[top - 1]);
+          break;
+        case 19 satisfies typeof Op.fromMessage:
+          stack[top++] = kept[view.getInt32(at, true)];
+          at += 4;
+          break;
+        case 20 satisfies typeof Op.keepInCopy:
+          this.keep(stack[top - 1]);
+          break;
+        case 21 satisfies typeof Op.fromCopy: {
+          const number = view.getInt32(at, true);
+          stack[top++] = (this.copied[number >>> CHUNK_BITS] as unknown[])[number & (CHUNK_LENGTH - 1)];
+          at += 4;
+          break;
+        }
+        case 22 satisfies typeof Op.endMessage:
+          messages.push(stack[--top]);
+          if (kept.length > 0) kept = [];
+          break;
+        case 23 satisfies typeof Op.beginSlice:
+          stack = this.copyStack;
+          top = this.copyTop;
+          break;
+        case 24 satisfies typeof Op.endSlice:
+          this.copyTop = top;
+          stack = messageStack;
+          top = 0;
+          slices += 1;
+          break;
+        case 25 satisfies typeof Op.endRound:
+          top -= 1;
+          break;
+        case 26 satisfies typeof Op.sliceTaken:
+          slicesTaken += 1;
+          break;
+        case 27 satisfies typeof Op.release:
+          this.release();
+          break;
+      }
+    }
+    return { messages, slices, slicesTaken };
+  }
+
+  release(): void {
+    this.copied = [];
+    this.copyStack = newStack();
+    this.copyTop = 0;
+  }
+
+  private keep(value: unknown): void {
+    const last = this.copied.at(-1);
+    if (last === undefined || last.length === CHUNK_LENGTH) this.copied.push([value]);
+    else last.push(value);
+  }
+}
+
+/** An array of any values from the start. V8 would turn the integers of an array of numbers into doubles. */
+function newStack(): unknown[] {
+  return [undefined];
+}
+
+/** With a buffer of its own, so that it keeps nothing else in memory. */
+function copyOf(bytes: Uint8Array, start: number, length: number): Uint8Array {
+  if (length > LONGEST_LOOPED_BYTES) return new Uint8Array(new Uint8Array(bytes.buffer, start, length));
+  const copy = new Uint8Array(length);
+  for (let i = 0; i < length; i += 1) copy[i] = bytes[start + i] as number;
+  return copy;
+}
+
+/** The instance that string literals and field names use. V8 compares those by address. */
+function interned(text: string): string {
+  const holder = Object.create(null) as Record<string, true>;
+  holder[text] = true;
+  return Object.keys(holder)[0] as string;
+}
+
+/**
+ * An object literal gives the objects the same hidden class as the literals in the core have. Adding field after field would give them
+ * another, and make the core's code slower.
+ */
+function compileShape(names: readonly string[]): Shape {
+  // Names enter the code only as JSON strings. Without brackets, `__proto__` would set the prototype.
+  const fields = names.map(
+    (name, i) => `${name === '__proto__' ? '["__proto__"]' : JSON.stringify(name)}: stack[at + ${i}]`,
+  );
+  const make = new Function('stack', 'at', `return { ${fields.join(', ')} };`) as Shape['make'];
+  return { size: names.length, make };
+}
+
+function wideObject(names: readonly string[], stack: readonly unknown[], at: number): object {
+  return Object.fromEntries(names.map((name, i) => [name, stack[at + i]]));
+}

@@ -1,0 +1,149 @@
+/** Visits the objects of a value and hands them to the encoder: quickly for ordinary messages, or with their sharing and in slices. */
+
+import { allocateBytes, isPlainObject, type Encoder } from './channel-encoder.js';
+import { LARGE_BYTES, Op } from './channel-format.js';
+import { shardOf, type IdentityTable } from './channel-identity.js';
+
+const DEEPEST_RECURSION = 64;
+/** Reading the clock costs about as much as a step. A step is one value, or so many bytes. */
+const STEPS_BETWEEN_CLOCK_READINGS = 128;
+const BYTES_IN_STEP = 1024;
+
+/** Writes a value as a tree: an object that occurs twice arrives as two objects. */
+export function writeTree(encoder: Encoder, value: unknown, depth = 0): void {
+  if (typeof value !== 'object' || value === null) return encoder.primitive(value);
+  if (depth === DEEPEST_RECURSION) return void new Walk(encoder, value, undefined).run(Infinity);
+  if (Array.isArray(value)) {
+    for (let i = 0; i < value.length; i += 1) writeTree(encoder, value[i], depth + 1);
+    return encoder.opWith32(Op.array, value.length);
+  }
+  if (!isPlainObject(value)) return encoder.opaque(value);
+  let shape = encoder.rootShape;
+  for (const name in value) {
+    shape = encoder.extend(shape, name);
+    writeTree(encoder, value[name], depth + 1);
+  }
+  encoder.endObject(value, shape);
+}
+
+/** The objects that the receiver has, to which a walk refers instead of writing them again. */
+export interface Sharing {
+  readonly copied: IdentityTable;
+  /** Where a message numbers its other objects: they may change after it. Undefined in a copy, which adds them to `copied`. */
+  readonly inMessage: Map<object, number> | undefined;
+}
+
+/** An object or array whose parts are being written. */
+interface Visit {
+  readonly value: object;
+  readonly shard: number;
+  readonly parts: readonly unknown[];
+  next: number;
+}
+
+/** A large byte array that is being copied. */
+interface BytesVisit {
+  readonly value: Uint8Array;
+  readonly shard: number;
+  readonly copy: Uint8Array<ArrayBuffer>;
+  next: number;
+}
+
+/** A depth-first walk with a stack of its own, so that it can stop and go on, at any depth. */
+export class Walk {
+  private readonly encoder: Encoder;
+  private readonly sharing: Sharing | undefined;
+  /** The first one only holds the root. */
+  private readonly path: Visit[];
+  private bytes: BytesVisit | undefined = undefined;
+  private cycleCheckAt = 1024;
+  private steps = 0;
+
+  constructor(encoder: Encoder, root: unknown, sharing: Sharing | undefined) {
+    this.encoder = encoder;
+    this.sharing = sharing;
+    const parts = [root];
+    this.path = [{ value: parts, shard: 0, parts, next: 0 }];
+  }
+
+  /** Goes on until `deadline`, by `performance.now()`. Returns true when the whole value is written. */
+  run(deadline: number): boolean {
+    const { path } = this;
+    for (;;) {
+      const visit = path[path.length - 1] as Visit;
+      if (this.bytes !== undefined) this.copyBytes(this.bytes);
+      else if (visit.next < visit.parts.length) this.enter(visit.parts[visit.next++]);
+      else if (path.length === 1) return true;
+      else this.leave(path.pop() as Visit);
+      if (++this.steps >= STEPS_BETWEEN_CLOCK_READINGS) {
+        this.steps = 0;
+        if (performance.now() >= deadline) return false;
+      }
+    }
+  }
+
+  private enter(value: unknown): void {
+    const { encoder, sharing } = this;
+    if (typeof value !== 'object' || value === null) return encoder.primitive(value);
+    let shard = 0;
+    if (sharing !== undefined) {
+      shard = shardOf(value);
+      const copied = sharing.copied.get(value, shard);
+      if (copied !== undefined) return encoder.opWith32(Op.fromCopy, copied);
+      const earlier = sharing.inMessage?.get(value);
+      if (earlier !== undefined) return encoder.opWith32(Op.fromMessage, earlier);
+    }
+    if (Array.isArray(value)) return this.descend({ value, shard, parts: value, next: 0 });
+    if (isPlainObject(value)) return this.descend({ value, shard, parts: Object.values(value), next: 0 });
+    if (value instanceof Uint8Array && sharing !== undefined && sharing.inMessage === undefined) {
+      if (value.length >= LARGE_BYTES) {
+        this.bytes = { value, shard, copy: allocateBytes(value.length), next: 0 };
+        return;
+      }
+      this.steps += Math.floor(value.length / BYTES_IN_STEP);
+    }
+    encoder.opaque(value);
+    this.keep(value, shard);
+  }
+
+  private descend(visit: Visit): void {
+    const { path } = this;
+    // A cycle makes the path repeat without end, so a look at each doubling of its length finds it.
+    if (path.length === this.cycleCheckAt) {
+      if (path.some(({ value }) => value === visit.value))
+        throw new TypeError('a value that contains itself cannot be sent to another thread');
+      this.cycleCheckAt *= 2;
+    }
+    path.push(visit);
+  }
+
+  private leave({ value, shard, parts }: Visit): void {
+    const { encoder } = this;
+    if (parts === value) encoder.opWith32(Op.array, parts.length);
+    else {
+      let shape = encoder.rootShape;
+      for (const name in value) shape = encoder.extend(shape, name);
+      encoder.endObject(value, shape);
+    }
+    this.keep(value, shard);
+  }
+
+  private copyBytes(visit: BytesVisit): void {
+    const { value, copy, next } = visit;
+    visit.next = Math.min(value.length, next + STEPS_BETWEEN_CLOCK_READINGS * BYTES_IN_STEP);
+    copy.set(value.subarray(next, visit.next), next);
+    this.steps = STEPS_BETWEEN_CLOCK_READINGS;
+    if (visit.next < value.length) return;
+    this.bytes = undefined;
+    this.encoder.attach(copy, copy.buffer);
+    this.keep(value, visit.shard);
+  }
+
+  private keep(value: object, shard: number): void {
+    if (this.sharing === undefined) return;
+    const { copied, inMessage } = this.sharing;
+    if (inMessage === undefined) copied.add(value, shard);
+    else inMessage.set(value, inMessage.size);
+    this.encoder.op(inMessage === undefined ? Op.keepInCopy : Op.keepInMessage);
+  }
+}

@@ -1,0 +1,154 @@
+/** An ordered, lossless channel for plain data between two threads. Each end opens it on its port, and posts nothing else there. */
+
+import type { MessagePort, Worker } from 'node:worker_threads';
+import { Copy } from './channel-copy.js';
+import { Decoder } from './channel-decoder.js';
+import { Encoder } from './channel-encoder.js';
+import { Op, type Frame } from './channel-format.js';
+import { Walk, writeTree } from './channel-walk.js';
+
+export interface Channel<Out> {
+  /**
+   * Sends plain data: objects, arrays, primitives, undefined, bigint and Uint8Array. Other objects, such as errors and maps, take the slower
+   * way of `structuredClone`. The message is read at once, and leaves when the current callback and its promise reactions have ended.
+   *
+   * @param give buffers that the sender no longer needs. Large arrays in them are transferred, not copied.
+   * @throws if the message has a function, a symbol or a cycle. Nothing of it is sent then.
+   */
+  send(message: Out, give?: readonly ArrayBuffer[]): void;
+  /**
+   * Copies immutable data ahead, in slices of about 1 ms, round after round, until a round finds little that is new. From then until
+   * `release()`, `send` refers to the copied objects, and an object that occurs twice in a message arrives as one.
+   *
+   * One at a time: it is rejected until the copy before is released. If the channel closes meanwhile, it resolves at once.
+   */
+  copyAhead(current: () => unknown): Promise<CopiedAhead>;
+  /** Posts what was sent, and then neither sends nor receives. The port stays open. */
+  close(): void;
+}
+
+export interface CopiedAhead {
+  /** Frees the tables of both ends. */
+  release(): void;
+}
+
+/** Slices that the receiver has not confirmed. It may have to decode them in a row. */
+const MOST_OPEN_SLICES = 2;
+
+const RESOLVED = Promise.resolve();
+
+export function openChannel<Out, In>(
+  port: MessagePort | Worker,
+  receive: (message: In) => void,
+): Channel<Out> {
+  const encoder = new Encoder();
+  const decoder = new Decoder();
+  const endOfPort = 'terminate' in port ? 'exit' : 'close';
+  let isClosed = false;
+  let isFlushDue = false;
+  let copy: Copy | undefined;
+  let openSlices = 0;
+  /** Lets a copy go on that waits for the receiver. */
+  let wakeCopy: (() => void) | undefined;
+
+  function flush(): void {
+    isFlushDue = false;
+    if (encoder.isEmpty) return;
+    const { frame, transfers } = encoder.take();
+    port.postMessage(frame, transfers);
+  }
+
+  /** A tick that a promise reaction asks for runs after all other reactions, so their messages share the frame. */
+  function flushAfterReactions(): void {
+    process.nextTick(flush);
+  }
+
+  function flushSoon(): void {
+    if (isFlushDue) return;
+    isFlushDue = true;
+    void RESOLVED.then(flushAfterReactions);
+  }
+
+  function signal(op: Op): void {
+    if (isClosed) return;
+    encoder.op(op);
+    flushSoon();
+  }
+
+  function writeMessage(message: Out): void {
+    if (copy?.isComplete !== true) writeTree(encoder, message);
+    else new Walk(encoder, message, { copied: copy.copied, inMessage: new Map() }).run(Infinity);
+    encoder.op(Op.endMessage);
+  }
+
+  function send(message: Out, give?: readonly ArrayBuffer[]): void {
+    if (isClosed) return;
+    encoder.message(writeMessage, message, give);
+    flushSoon();
+  }
+
+  function onFrame(frame: Frame): void {
+    const { messages, slices, slicesTaken } = decoder.decode(frame);
+    // Node handles the messages of a port until none is left. Confirming later lets the other events of this thread have their turn.
+    for (let i = 0; i < slices; i += 1) setImmediate(signal, Op.sliceTaken);
+    if (slicesTaken > 0) {
+      openSlices -= slicesTaken;
+      wakeCopy?.();
+    }
+    for (const message of messages) if (!isClosed) deliver(message as In);
+  }
+
+  /** As with a port, an error of the receiver is an uncaught exception, and does not drop the messages that follow. */
+  function deliver(message: In): void {
+    try {
+      receive(message);
+    } catch (error) {
+      process.nextTick(() => {
+        throw error;
+      });
+    }
+  }
+
+  async function nextSliceIsDue(): Promise<void> {
+    while (openSlices >= MOST_OPEN_SLICES && !isClosed) await new Promise<void>((wake) => (wakeCopy = wake));
+    await new Promise((resolve) => setImmediate(resolve));
+  }
+
+  async function copyAhead(current: () => unknown): Promise<CopiedAhead> {
+    if (copy !== undefined) throw new Error('this channel has an open copy: release it before the next one');
+    // Not in a variable of this function, which `release` would keep in memory.
+    copy = new Copy(encoder, current);
+    let isReleased = false;
+    const release = (): void => {
+      if (isReleased) return;
+      isReleased = true;
+      copy = undefined;
+      signal(Op.release);
+    };
+    try {
+      while (!copy.isComplete) {
+        await nextSliceIsDue();
+        if (isClosed) break;
+        copy.writeSlice();
+        openSlices += 1;
+        flush();
+      }
+    } catch (error) {
+      release();
+      throw error;
+    }
+    return { release };
+  }
+
+  function close(): void {
+    if (isClosed) return;
+    flush();
+    isClosed = true;
+    port.off('message', onFrame).off(endOfPort, close);
+    decoder.release();
+    wakeCopy?.();
+  }
+
+  port.on('message', onFrame).on(endOfPort, close);
+  return { send, copyAhead, close };
+}
