@@ -39,9 +39,10 @@ import type { DiskWatch } from './observe/disk-watch.js';
 import { SILENT_LOG, type Log } from './observe/log.js';
 import { isOut } from './observe/member-watch.js';
 import { metricsPage } from './observe/metrics.js';
-import { createRequestMetrics } from './observe/request-metrics.js';
+import { createRequestMetrics, type RequestMetrics } from './observe/request-metrics.js';
 import { createRangeService, type RangeService } from './ranges/service.js';
 import { STOPPING } from './session-drain.js';
+import type { NodeThreads } from './threads/threads.js';
 import { clusterVersionOf } from './upgrades/node-upgrade.js';
 
 const LOOK_EVERY_MS = 50;
@@ -50,6 +51,7 @@ export type NodeHost = Host<NodeState, NodeRequest, NodeAnswer>;
 
 export interface ServerFace extends ApiBackend {
   readonly ranges: RangeService;
+  readonly requests: RequestMetrics;
   /** From here on there is a machine to ask. */
   attach(host: NodeHost): void;
   /** Who knows how much room the disk has. */
@@ -73,6 +75,7 @@ export function createFace(
   surroundings: () => Surroundings,
   clientUrlOf: (node: NodeId) => string | undefined,
   log: Log = SILENT_LOG,
+  threads?: Pick<NodeThreads, 'direct' | 'families'>,
 ): ServerFace {
   const startedAt = performance.now();
   const requests = createRequestMetrics();
@@ -170,6 +173,7 @@ export function createFace(
     isLeaving: () => isLeaving,
     partitions: options.partitions,
     ranges,
+    requests,
     routeOf,
     clientUrl: () => clientUrlOf(options.node) ?? '',
     async untilOut(timeoutMs) {
@@ -198,8 +202,18 @@ export function createFace(
     health,
     whyNotReady,
     metrics: () => {
-      const node = host === undefined ? undefined : { state: host.state(), waiting: host.waiting() };
-      return metricsPage({ requests, node, ranges, isReady: whyNotReady() === undefined, disk: disk() });
+      const node = host && {
+        state: host.state(),
+        waiting: host.waiting() + (threads?.direct.waiting() ?? 0),
+      };
+      return metricsPage({
+        requests,
+        node,
+        ranges,
+        threads: host && threads?.families(),
+        isReady: whyNotReady() === undefined,
+        disk: disk(),
+      });
     },
     setDisk(space) {
       disk = space;

@@ -10,12 +10,9 @@ import {
   checkNodeOptions,
   createNode,
   decodeFrame,
-  decodeStored,
   DEFAULT_NODE_OPTIONS,
   encodeFrame,
   encodeFramePieces,
-  encodeStored,
-  encodeStoredPieces,
   isStateKey,
   nodeId,
   nodeOfMember,
@@ -29,6 +26,7 @@ import {
   type NodeState,
   type Roster,
   type Stored,
+  type ThreadedNodeOptions,
 } from '../core/index.js';
 import type { LiveReport } from '../sim/session/live-report.js';
 import { warnOfOpenAdmin } from './api/admin-guard.js';
@@ -65,6 +63,9 @@ import { openSecurity, type SecurityFiles } from './security/security.js';
 import { createFace, type NodeHost, type Surroundings } from './server-face.js';
 import { untilSessionsEnd } from './session-drain.js';
 import { openData } from './storage/index.js';
+import { STORED_CODEC } from './threads/encoded-records.js';
+import type { ThreadOptions } from './threads/options.js';
+import { createThreads, type NodeThreads } from './threads/threads.js';
 import type { NodeAuth } from './transport/node-auth.js';
 import { joinsPreviousVersion } from './upgrades/joining.js';
 import { nodeUpgrade } from './upgrades/node-upgrade.js';
@@ -111,6 +112,8 @@ export interface ServerOptions {
   readonly onFatal: (reason: string) => void;
   /** The memory that the node's caches must fit into, if that is less than its container and its heap have. */
   readonly memoryBytes?: number;
+  /** One thread without it. A node with entities or a recorder has no more. */
+  readonly threads?: ThreadOptions | undefined;
   /** Beside the defaults; for tests. */
   readonly tuning?: Partial<Omit<NodeOptions, 'node' | 'voters' | 'partitions'>>;
   /** What clients may ask of it; see `wavetank settings`. */
@@ -163,13 +166,13 @@ export async function startServer(options: ServerOptions): Promise<Server> {
     const security = openSecurity(options, log);
     opened.unshift(security);
     const identity = { cluster, node, partitions, voters: asked.voters };
-    const codec = { encode: encodeStored, encodePieces: encodeStoredPieces, decode: decodeStored };
+    const savesMemory = isLittleMemory(memoryLimit(options.memoryBytes));
     const { storage, stored } = await openData<Stored>({
       folder: options.dataFolder,
       identity,
-      codec,
+      codec: STORED_CODEC,
       isState: isStateKey,
-      savesMemory: isLittleMemory(memoryLimit(options.memoryBytes)),
+      savesMemory,
       hasOthers: hasOthers(options, asked),
       keepsOldFormat: true,
       beginsInOldFormat: () => joinsPreviousVersion({ ...options, nodeAuth: security.nodeAuth }),
@@ -185,12 +188,30 @@ export async function startServer(options: ServerOptions): Promise<Server> {
     let endWatches = (): void => undefined;
     const onFatal = (reason: string): void => {
       recorder?.failed(reason);
+      void threads?.close();
       endWatches();
       options.onFatal(reason);
     };
     let client = options.clientAddress;
     const ownClientUrl = (): string => options.clientUrl ?? urlOf(client, security.tls !== undefined);
     let stopHost = (): void => undefined;
+    const stopFor = (reason: string): void => {
+      stopHost();
+      onFatal(reason);
+    };
+    const limits = options.limits ?? {};
+    const threads: NodeThreads | undefined =
+      options.threads === undefined || options.threads.count === 1
+        ? undefined
+        : createThreads({
+            ...options.threads,
+            node: nodeOptions,
+            limits,
+            savesMemory,
+            log,
+            onFatal: stopFor,
+          });
+    if (threads !== undefined) opened.unshift(threads);
     const transport = await openSharedTransport({
       cluster,
       node,
@@ -208,8 +229,7 @@ export async function startServer(options: ServerOptions): Promise<Server> {
       log,
       onRejected(reason) {
         log.fatal({ event: 'rejected' }, `${reason}. This node stops`);
-        stopHost();
-        onFatal(reason);
+        stopFor(reason);
       },
     });
     opened.unshift(transport);
@@ -221,6 +241,7 @@ export async function startServer(options: ServerOptions): Promise<Server> {
       dataFolder: storage.folder,
       clientAddress: formatAddress(client),
       peerAddress: formatAddress(transport.address),
+      threads: nodeOptions.threads ?? 1,
       ...security.status(),
     });
     const face = createFace(
@@ -228,17 +249,25 @@ export async function startServer(options: ServerOptions): Promise<Server> {
       surroundings,
       (id) => (id === node ? ownClientUrl() : transport.clientUrlOf(id)),
       log,
+      threads,
     );
-    const watchSettings = watchSettingsOf(options.limits ?? {}, memoryLimit(options.memoryBytes));
+    const watchSettings = watchSettingsOf(limits, memoryLimit(options.memoryBytes));
     const feed = createWatchService(face, nodeOptions, watchSettings, transport.relay);
     const backups =
       options.backups &&
-      (await createBackupService(options.backups, { ...options, storage, request: face.request, log }));
+      (await createBackupService(options.backups, {
+        ...options,
+        storage,
+        request: face.request,
+        onMainThread: threads?.onMainThread,
+        log,
+      }));
     const tracing =
       options.tracing &&
       (await import('./observe/open-telemetry.js')).openTelemetry(options.tracing, { cluster, node, log });
     if (tracing !== undefined) opened.unshift(tracing);
-    const backend = { ...(monitor?.measuring(face) ?? face), watches: feed, backups, tracing };
+    const served = threads?.direct.serving(face) ?? face;
+    const backend = { ...(monitor?.measuring(served) ?? served), watches: feed, backups, tracing };
     const api = await createApi(backend, log, {
       security,
       entities: options.entities ?? [],
@@ -259,10 +288,11 @@ export async function startServer(options: ServerOptions): Promise<Server> {
       machine: backups?.around(followed) ?? followed,
       stored,
       storage,
-      transport,
+      transport: threads?.around(transport) ?? transport,
       log,
       onFatal,
       watch(state) {
+        threads?.follow(state);
         upgrade.follow(state, transport);
         followPeers(state);
         face.ranges.moves.follow(state);
@@ -317,7 +347,11 @@ export async function startServer(options: ServerOptions): Promise<Server> {
       for (const unwatch of watches) unwatch();
       await page?.close();
       await backups?.close();
-      await stopServing(api, host);
+      await stopServing(api, () => {
+        host.stop();
+        threads?.direct.stop();
+      });
+      await threads?.close();
       await transport.close();
       await storage.close();
       await recorder?.close();
@@ -342,11 +376,11 @@ export async function startServer(options: ServerOptions): Promise<Server> {
 }
 
 /** Answers what is under way; whoever still waits after the grace is told that the outcome is unknown. */
-async function stopServing(api: Api, host: NodeHost): Promise<void> {
-  const grace = setTimeout(() => host.stop(), STOP_GRACE_MS);
+async function stopServing(api: Api, stopAnswering: () => void): Promise<void> {
+  const grace = setTimeout(stopAnswering, STOP_GRACE_MS);
   await api.close();
   clearTimeout(grace);
-  host.stop();
+  stopAnswering();
 }
 
 /** Whether other members may have what this node has lost, and make sure that it breaks no promise of which it has forgotten. */
@@ -355,10 +389,11 @@ function hasOthers({ peers, seeds = [] }: ServerOptions, { checksIdentity }: Nod
 }
 
 /** @param founders the voters with whom the cluster began. */
-function nodeOptionsOf(options: ServerOptions, founders: readonly number[]): NodeOptions {
+function nodeOptionsOf(options: ServerOptions, founders: readonly number[]): ThreadedNodeOptions {
   const voters = [...founders].sort((a, b) => a - b).map(nodeId);
   const electionTimeoutMs = options.tuning?.electionTimeoutMs ?? DEFAULT_NODE_OPTIONS.electionTimeoutMs;
-  const nodeOptions: NodeOptions = {
+  const { count: threads = 1 } = options.threads ?? {};
+  const nodeOptions: ThreadedNodeOptions = {
     ...DEFAULT_NODE_OPTIONS,
     leaseMs: Math.min(DEFAULT_NODE_OPTIONS.leaseMs, electionTimeoutMs),
     checksIdentity: options.tuning?.meta !== false,
@@ -370,9 +405,12 @@ function nodeOptionsOf(options: ServerOptions, founders: readonly number[]): Nod
     voters,
     addresses: voters.map((id) => formatKnown(options.peers.get(id))),
     partitions: options.partitions,
+    ...(threads === 1 ? {} : { threads }),
     ...(options.zone ? { zone: options.zone } : {}),
   };
-  const problems = checkNodeOptions(nodeOptions);
+  const problems = [...checkNodeOptions(nodeOptions)];
+  if (threads > 1 && options.record !== undefined)
+    problems.push(`a node with a recorder has one thread, but threads is ${threads}`);
   if (problems.length > 0)
     throw new StartRefused(`the node's settings are not sound: ${problems.join('; ')}`);
   return nodeOptions;

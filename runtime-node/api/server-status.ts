@@ -11,6 +11,8 @@ export interface ServerStatus {
   readonly dataFolder: string;
   readonly clientAddress: string;
   readonly peerAddress: string;
+  /** That may have partitions. Absent from release 0.1.0. */
+  readonly threads?: number;
   readonly voters: readonly number[];
   /** Which cluster the data folder belongs to, and what the node waits for; absent from nodes that do not check it. */
   readonly identity?: IdentityStatus;

@@ -32,6 +32,8 @@ export interface CutNode {
   readonly storage: Pick<Storage<Stored>, 'pin'>;
   /** Rejects with `HostStopped` when there will be no answer. */
   request(call: ClientCall): Promise<ClientAnswer>;
+  /** Keeps all partitions on the main thread during the work. Absent on a node with one thread. */
+  readonly onMainThread?: (<T>(work: () => Promise<T>) => Promise<T>) | undefined;
 }
 
 type Pin = PinnedStorage<Stored>;
@@ -114,8 +116,6 @@ export function createCutter(node: CutNode, timeoutMs: number): Cutter {
       return (state === undefined ? shown : timeOfTurn(state.time, shown)).wall;
     },
     async withCut(signal, use) {
-      if (state === undefined || now === undefined)
-        throw new BackupError('PartitionCaptureFailed', 'this node is still starting: try again');
       const pins: Partial<Record<ImageName, Pin>> = {};
       const all: Pin[] = [];
       const load: Load = async (image, key) => {
@@ -125,10 +125,14 @@ export function createCutter(node: CutNode, timeoutMs: number): Cutter {
         });
         return record?.type === 'Value' ? record.bytes : undefined;
       };
-      try {
+      const takeImages = (): Promise<Images> => {
+        if (state === undefined || now === undefined)
+          throw new BackupError('PartitionCaptureFailed', 'this node is still starting: try again');
         cut = startCut(state, now, options, (image) => all.push((pins[image] = node.storage.pin())));
-        const images = await complete(cut, signal).finally(lease.release);
-        return await use(images, load);
+        return complete(cut, signal).finally(lease.release);
+      };
+      try {
+        return await use(await (node.onMainThread?.(takeImages) ?? takeImages()), load);
       } finally {
         cut = undefined;
         await Promise.all(all.map((pin) => pin.release()));

@@ -29,6 +29,7 @@ import { dataFolderFor, loadService, machineIn, type Service } from './service-f
 import { setOption, splitSettings, type Settings } from './settings.js';
 import { stopOnSignals } from './signals.js';
 import { logStrayRejections } from './stray-promises.js';
+import { threadBalancingOption, threadCountOf, threadsOption, type ThreadFlags } from './thread-flags.js';
 import { otlpOption, tracingOf, type TracingFlags } from './tracing-flags.js';
 
 interface ServeFlags
@@ -38,6 +39,7 @@ interface ServeFlags
     NodeAuthFlags,
     SecurityFlags,
     RecordFlags,
+    ThreadFlags,
     TracingFlags,
     PlacementFlags {
   readonly id: number;
@@ -160,6 +162,8 @@ export function serveCommand(): Command {
         .env('WAVETANK_PAGE')
         .argParser(hostAndPort('--page')),
     )
+    .addOption(threadsOption('one less than the cores').env('WAVETANK_THREADS'))
+    .addOption(threadBalancingOption().env('WAVETANK_THREAD_BALANCING'))
     .addOption(zoneOption())
     .addOption(replicationFactorOption().env('WAVETANK_REPLICATION_FACTOR'))
     .addOption(rebalanceOption())
@@ -226,6 +230,7 @@ async function serve(flags: ServeFlags, command: Command): Promise<void> {
   const page = flags.page === true ? defaultPageAddress(flags.client) : flags.page;
   if (page !== undefined) refusePageOfMachine(service, command);
   const record = recordOptionsOf(flags, command);
+  const count = threadCountOf(flags, { service, record, memoryBytes }, command);
   const backups = backupOptionsOf(flags, command);
   if (backups !== undefined && machineIn(service) !== undefined)
     refuseArguments(
@@ -263,6 +268,7 @@ async function serve(flags: ServeFlags, command: Command): Promise<void> {
       entities: service?.entities ?? [],
       partitions: flags.partitions,
       zone: flags.zone,
+      threads: { count, balancing: flags.threadBalancing },
       ...splitSettings(settingsOf(flags)),
       ...(memoryBytes === undefined ? {} : { memoryBytes }),
       ...(page === undefined ? {} : { page: { address: page } }),

@@ -91,7 +91,7 @@ function describe(reports: readonly NodeReport[], partitions: readonly Partition
     const { node, pid, uptimeMs, cluster, version, dataFolder, clientAddress, peerAddress, voters } =
       report.status;
     const about = { node, pid, uptimeMs, cluster, version, dataFolder, clientAddress, peerAddress, voters };
-    const { clock, identity, warnings, clusterVersion } = report.status;
+    const { clock, identity, warnings, clusterVersion, threads } = report.status;
     return {
       endpoint: report.endpoint,
       reachable: true,
@@ -100,6 +100,7 @@ function describe(reports: readonly NodeReport[], partitions: readonly Partition
       identity,
       warnings,
       clusterVersion,
+      threads,
     };
   });
   return { nodes, partitions };

@@ -35,6 +35,7 @@ export interface PlanOptions extends BackupFlags, AdminKeyFlags, RecordFlags, Se
   readonly tls?: TlsFiles;
   readonly system?: string;
   readonly page?: boolean;
+  readonly threads?: number | undefined;
 }
 
 const LOOPBACK = '127.0.0.1';
@@ -52,6 +53,7 @@ export function planCluster({
   adminApiKeyFile,
   system,
   page = false,
+  threads,
   ...flags
 }: PlanOptions): readonly PlannedNode[] {
   const ids = Array.from({ length: nodes }, (_, i) => i + 1);
@@ -76,6 +78,7 @@ export function planCluster({
     if (partitions !== DEFAULT_PARTITIONS) args.push('--partitions', `${partitions}`);
     if (cluster !== undefined) args.push('--cluster', cluster);
     if (system !== undefined) args.push('--system', system);
+    if (threads !== undefined) args.push('--threads', `${threads}`);
     if (page) args.push('--page');
     if (adminApiKeyFile !== undefined) args.push('--admin-api-key-file', adminApiKeyFile.path);
     args.push(...settingArguments(set), ...tlsArguments(tls), ...recordArguments(flags));

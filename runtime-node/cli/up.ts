@@ -39,8 +39,10 @@ import { setOption, type Settings } from './settings.js';
 import { stopOnSignals } from './signals.js';
 import { describeEnd, startChild, type ChildNode } from './up-child.js';
 import { lastPort, planCluster, shellLine, type PlannedNode } from './up-plan.js';
+import { threadCountOf, threadsOption, type ThreadFlags } from './thread-flags.js';
 
-interface UpFlags extends BackupFlags, AdminKeyFlags, SecurityFlags, RecordFlags, PlacementFlags {
+interface UpFlags
+  extends BackupFlags, AdminKeyFlags, SecurityFlags, RecordFlags, PlacementFlags, ThreadFlags {
   readonly nodes: number;
   readonly clientPort: number;
   readonly data: string;
@@ -83,6 +85,7 @@ export function upCommand(): Command {
       '--cluster <name>',
       'the name of the cluster, as `wavetank restore` printed it (default: wavetank)',
     )
+    .addOption(threadsOption('the nodes share all cores but one'))
     .addOption(replicationFactorOption())
     .addOption(rebalanceOption())
     .addOption(systemOption())
@@ -135,7 +138,16 @@ async function up(flags: UpFlags, command: Command): Promise<void> {
   const tls = tlsFilesOf(flags, command);
   await refuseBadSecurity(flags, flags.nodes, command);
   const data = command.getOptionValueSource('data') === 'default' ? dataFolderFor(service) : flags.data;
-  const plan = planCluster({ ...flags, set: settingsOf(flags), data, ...(tls === undefined ? {} : { tls }) });
+  const count = threadCountOf(flags, { service, record, nodes: flags.nodes }, command);
+  // Left out where a node alone would choose the same, to keep the printed commands short.
+  const threads = count === threadCountOf({}, { service, record }, command) ? undefined : count;
+  const plan = planCluster({
+    ...flags,
+    threads,
+    set: settingsOf(flags),
+    data,
+    ...(tls === undefined ? {} : { tls }),
+  });
   await refuseTakenPorts(plan);
   if (record !== undefined)
     process.stdout.write(`The nodes record their inputs: ${shellLine(['replay', record.folder ?? data])}\n`);

@@ -17,11 +17,26 @@ export interface Senses {
 /** Random bits are fetched this many words at a time: one call costs more than drawing one word. */
 const WORDS = 256;
 
-export function machineSenses(): Senses {
+/** When this thread's monotonic clock showed 0, by a clock of the whole process. */
+export function monotonicOrigin(): number {
+  // The thread may be interrupted between two readings, so the smallest of several differences is the best.
+  const differences = Array.from({ length: 8 }, () => {
+    const shown = performance.now();
+    return Number(process.hrtime.bigint()) / 1e6 - shown;
+  });
+  return Math.min(...differences);
+}
+
+/** @param origin `monotonicOrigin` of another thread, to get the same monotonic clock as that one. */
+export function machineSenses(origin?: number): Senses {
+  const ahead = origin === undefined ? 0 : monotonicOrigin() - origin;
   const words = new Uint32Array(WORDS);
   let next = WORDS;
   return {
-    clocks: () => ({ monotonic: monotonicMs(Math.floor(performance.now())), wall: wallMs(Date.now()) }),
+    clocks: () => ({
+      monotonic: monotonicMs(Math.floor(performance.now() + ahead)),
+      wall: wallMs(Date.now()),
+    }),
     entropy() {
       if (next === WORDS) {
         getRandomValues(words);
@@ -33,6 +48,6 @@ export function machineSenses(): Senses {
     },
     // It becomes part of every request id that a client did not choose itself, so it is short: 96 bits.
     incarnation: () => randomBytes(12).toString('base64url'),
-    until: (at) => Math.max(0, Math.ceil(at - performance.now())),
+    until: (at) => Math.max(0, Math.ceil(at - performance.now() - ahead)),
   };
 }

@@ -14,13 +14,15 @@ export interface Readings {
   /** Undefined before the machine runs. */
   readonly node: NodeReadings | undefined;
   readonly ranges?: RangeService;
+  /** Absent on a node with one thread. */
+  readonly threads?: readonly MetricFamily[] | undefined;
   /** Whether the node takes requests, as `/v1/cluster/health` says it too. */
   readonly isReady: boolean;
   /** Undefined where it is not known, or nothing is kept on a disk. */
   readonly disk?: DiskSpace | undefined;
 }
 
-export function metricsPage({ requests, node, ranges, isReady, disk }: Readings): string {
+export function metricsPage({ requests, node, ranges, threads = [], isReady, disk }: Readings): string {
   return renderMetrics([
     gauge('wavetank_ready', 'Whether this node takes requests.', isReady ? 1 : 0),
     ...requests.families(),
@@ -29,6 +31,7 @@ export function metricsPage({ requests, node, ranges, isReady, disk }: Readings)
       : [...nodeFamilies(node), ...entityFamilies(node.state), ...upgradeFamilies(node.state)]),
     ...(node && ranges ? rangeFamilies(node.state, ranges) : []),
     ...(disk === undefined ? [] : diskFamilies(disk, node?.state.isDiskLow === true)),
+    ...threads,
     ...processFamilies(),
   ]);
 }

@@ -5,6 +5,7 @@ import {
   isHostedBy,
   NO_NODE,
   radixForEach,
+  usageOfNode,
   type GroupState,
   type NodeState,
   nodeOfMember,
@@ -77,7 +78,7 @@ export function nodeFamilies({ state, waiting }: NodeReadings): readonly MetricF
     }));
     return { name, help, type: 'gauge', samples };
   });
-  const { heldBytes = 0, unwrittenBytes = 0, waitingReads = 0 } = state.values ?? {};
+  const usage = usageOfNode(state);
   return [
     ...ofGroups,
     gauge(
@@ -110,18 +111,22 @@ export function nodeFamilies({ state, waiting }: NodeReadings): readonly MetricF
     gauge(
       'wavetank_keys_memory_bytes',
       'An upper estimate of the memory that keys and their small values take.',
-      state.keyBytes,
+      usage.keyBytes,
     ),
-    gauge('wavetank_values_memory_bytes', 'Bytes of separated values that are in memory.', heldBytes),
+    gauge('wavetank_values_memory_bytes', 'Bytes of separated values that are in memory.', usage.valueBytes),
     gauge(
       'wavetank_values_unwritten_bytes',
       'Of those, the bytes of which no write was asked for yet; the log has them.',
-      unwrittenBytes,
+      usage.unwrittenValueBytes,
     ),
-    gauge('wavetank_values_reads_waiting', 'Reads that wait for values from the disk.', waitingReads),
-    gauge('wavetank_snapshots_writing', 'Snapshots that this node writes.', state.writing.length),
-    gauge('wavetank_snapshots_sending', 'Snapshots that this node sends.', state.sending.length),
-    gauge('wavetank_snapshots_receiving', 'Snapshots that this node receives.', state.receiving.length),
+    gauge(
+      'wavetank_values_reads_waiting',
+      'Reads that wait for values from the disk.',
+      usage.waitingValueReads,
+    ),
+    gauge('wavetank_snapshots_writing', 'Snapshots that this node writes.', usage.snapshotsWriting),
+    gauge('wavetank_snapshots_sending', 'Snapshots that this node sends.', usage.snapshotsSending),
+    gauge('wavetank_snapshots_receiving', 'Snapshots that this node receives.', usage.snapshotsReceiving),
   ];
 }
 
