@@ -18,6 +18,7 @@ interface Flags {
   readonly record?: string;
   readonly backups?: boolean;
   readonly ranges?: boolean;
+  readonly threads?: number;
   readonly json?: boolean;
 }
 
@@ -38,6 +39,11 @@ const command = new Command('nemesis')
     '--ranges',
     'five nodes with three replicas of each partition; ranges split and merge, replicas move, a sixth node joins',
   )
+  .option(
+    '--threads <count>',
+    'of each node; partitions move between them at random',
+    wholeNumber('--threads', 2),
+  )
   .option('--json', 'print the result as one JSON object')
   .addHelpText('after', '\nExit codes: 0 every promise was kept, 1 one was not, 2 bad arguments.')
   .exitOverride((error) => process.exit(error.exitCode === 0 ? 0 : 2))
@@ -52,6 +58,7 @@ async function main({
   record,
   backups,
   ranges = false,
+  threads,
   json = false,
 }: Flags): Promise<void> {
   const meter = createMeter(json);
@@ -62,6 +69,7 @@ async function main({
     forMs: minutes * 60_000,
     keepIn,
     ranges,
+    threads,
     ...(record === undefined ? {} : { record: { folder: record, seconds: 40 } }),
     ...(backups === true ? { restoreTo: [1, 5] } : {}),
     onBlow: (now) =>
@@ -93,6 +101,9 @@ function describe(result: NemesisResult): string {
         ]),
     ...describeBackups(result),
     ...describeRanges(result),
+    ...(result.threadMoves === null
+      ? []
+      : [`threads     ${result.threadMoves} moves of partitions between threads`]),
     `real        ${Math.round(result.elapsedMs / 1_000)} s`,
     `verdict     ${result.problems.length === 0 ? 'every promise was kept' : 'NOT every promise was kept'}`,
     ...result.problems.map((problem) => `\n${problem}`),

@@ -22,6 +22,7 @@ import { RANGE_FLAGS, startRangeWork, type RangeCounts, type RangeWork } from '.
 import { judgeRecording, type RecordingVerdict } from './recording.js';
 import { differenceOf } from './replicas.js';
 import { pause, strike } from './strike.js';
+import { countMoves, threadFlags } from './threads.js';
 import { startWatchCache, type WatchCache } from './watch-cache.js';
 
 export interface NemesisOptions {
@@ -42,6 +43,8 @@ export interface NemesisOptions {
   readonly restoreTo?: readonly number[];
   /** The keys are in a range space, and the partitions are on some of the nodes. */
   readonly ranges?: boolean;
+  /** Of each node; as `serve` chooses unless given. */
+  readonly threads?: number | undefined;
 }
 
 export interface NemesisProgress {
@@ -73,6 +76,8 @@ export interface NemesisResult {
   readonly backups: Omit<BackupVerdict, 'problems'> | null;
   /** Null without ranges. `shareMs`: from the start of the joining node until it had its share; null if it never had. */
   readonly ranges: (RangeCounts & { readonly shareMs: number | null }) | null;
+  /** Partitions that were seen to move between threads; null without `threads`. */
+  readonly threadMoves: number | null;
   /** Empty when all is well. */
   readonly problems: readonly string[];
   /** Where the histories are, when all is not well. */
@@ -86,7 +91,7 @@ const SHARE_WITHIN_MS = 120_000;
 const OPERATIONS_BETWEEN = 25;
 
 export async function runNemesis(options: NemesisOptions): Promise<NemesisResult> {
-  const { seed, kills, forMs = 0, onBlow, keepIn, record, ranges = false } = options;
+  const { seed, kills, forMs = 0, onBlow, keepIn, record, ranges = false, threads } = options;
   // A node that has joined is added to these and to `endpoints`. From then on it is struck and asked like the others.
   const nodes = ranges ? [1, 2, 3, 4, 5] : [1, 2, 3];
   const strikes = options.strikes ?? strikesOf(seed, nodes);
@@ -94,10 +99,12 @@ export async function runNemesis(options: NemesisOptions): Promise<NemesisResult
   const flags = record === undefined ? [] : ['--record', record.folder, '--record-age', `${record.seconds}`];
   const backups = options.restoreTo && createNemesisBackups(options.restoreTo);
   flags.push(...(backups?.flags ?? []), ...(ranges ? RANGE_FLAGS : []));
+  if (threads !== undefined) flags.push(...threadFlags(threads));
   const cluster = await createRealCluster(nodes.length, ranges ? JOINING_NODE : nodes.length, flags, {
     links: true,
   });
   const endpoints = cluster.endpoints.slice(0, nodes.length);
+  const moves = threads === undefined ? undefined : countMoves(cluster);
   const blows = { Kill: 0, Pause: 0, KillBesidePause: 0, Restart: 0, Cut: 0, Clock: 0, Disk: 0 };
   const problems: string[] = [];
   const struck: string[] = [];
@@ -136,12 +143,14 @@ export async function runNemesis(options: NemesisOptions): Promise<NemesisResult
         joining = addNode(rangeWork).catch((error: unknown) => void problems.push(String(error)));
       const recoveryMs = await endure(cluster, nodes, load, next, seed, struck.length);
       slowestRecoveryMs = Math.max(slowestRecoveryMs, recoveryMs);
+      await moves?.look(nodes);
       killed += killsIn(next.blow);
       blows[next.blow.type] += 1;
       const blow = describeBlow(next.blow);
       struck.push(`${blow}: recovered in ${Math.round(recoveryMs)} ms`);
       onBlow?.({ kills: killed, blows: struck.length, blow, operations: load.done() });
     }
+    if (moves?.total() === 0) problems.push('no partition has moved between threads');
     await rangeWork?.stop();
     await joining;
     await backups?.stop();
@@ -190,6 +199,7 @@ export async function runNemesis(options: NemesisOptions): Promise<NemesisResult
     replayed: recording?.verified ?? null,
     backups: backedUp ?? null,
     ranges: rangeWork === undefined ? null : { ...rangeWork.counts(), shareMs },
+    threadMoves: moves?.total() ?? null,
     problems,
     keptIn,
   };
