@@ -113,6 +113,13 @@ export function putReplica(group: GroupId, value: StoredReplica): StorageChange<
   return { type: 'Put', key: `${groupPrefix(group)}replica`, value };
 }
 
+export function putHardState(
+  group: GroupId,
+  hardState: Omit<StoredHardState, 'type'>,
+): StorageChange<Stored> {
+  return { type: 'Put', key: `${groupPrefix(group)}hard`, value: { type: 'HardState', ...hardState } };
+}
+
 /** Removes all that a group has stored but its term and vote. */
 export function purgeRecords(
   group: GroupId,
@@ -120,7 +127,7 @@ export function purgeRecords(
 ): readonly StorageChange<Stored>[] {
   const prefix = groupPrefix(group);
   return [
-    { type: 'Put', key: `${prefix}hard`, value: { type: 'HardState', ...hardState } },
+    putHardState(group, hardState),
     { type: 'Drop', key: `${prefix}commit` },
     { type: 'Drop', key: `${prefix}snapshot` },
     { type: 'DropRange', from: segmentKey(group, 0), before: segmentKey(group, Number.MAX_SAFE_INTEGER) },

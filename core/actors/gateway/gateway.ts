@@ -136,7 +136,7 @@ function continued(
   { token, attempt: first }: Extract<ToGateway, { readonly type: 'Continue' }>,
 ): void {
   const { since, ...known } = first;
-  begin(turn, own, {
+  const request: ClientRequest = {
     token,
     ...known,
     deadline: monotonicMs(since + turn.options.requestTimeoutMs + movingMs(known.operation)),
@@ -145,7 +145,10 @@ function continued(
     redirects: 0,
     wasSent: true,
     isRepeated: true,
-  });
+  };
+  const full = whyFull(turn, 'gateway', own.requestCount, whatIsKnown(request));
+  if (full === undefined) begin(turn, own, request);
+  else reply(turn, token, { ...refusalOf(known.operation, 'mustRetry'), reason: full });
 }
 
 /** An actor of this node asks. */

@@ -18,6 +18,7 @@ import {
 } from '../../collections/radix-array.js';
 import { withFields } from '../../collections/with-fields.js';
 import { forgetGroup as forgetRecords } from '../../actors/background-writer/background-writer.js';
+import { putHardState } from '../../actors/background-writer/journal.js';
 import { openRecords } from '../../actors/background-writer/state.js';
 import { addWait, load } from '../../actors/background-writer/value-reading.js';
 import {
@@ -35,7 +36,6 @@ import { store } from '../../actors/outbox.js';
 import { send, type ReplicaView } from '../../actors/turn.js';
 import { present } from '../../machine/assert.js';
 import { logIndex, writeNumber, type GroupId, type LogIndex, type WriteNumber } from '../../machine/units.js';
-import { putCommit } from '../../messages/commit-record.js';
 import type { Execution } from '../../messages/execution.js';
 import type { GroupState, NodeState } from '../state.js';
 import type { NodeTurn } from '../turn.js';
@@ -149,9 +149,9 @@ export function withArrived(state: NodeState, parcel: Parcel): NodeState {
 /** Gives the rest of a parcel to this thread's actors. */
 export function unpack(turn: NodeTurn, parcel: Parcel): void {
   const { writer } = turn;
-  const { group, commit } = parcel.group.raft;
-  // The turn must write something, because the group's earlier writes wait for this one.
-  store(turn, putCommit(group, commit));
+  const { group, term, vote } = parcel.group.raft;
+  // The turn must write something, because the group's earlier writes wait for this one. This changes no record.
+  store(turn, putHardState(group, { term, vote }));
   openRecords(writer, group).writes = true;
   openGroup(turn, turn.consensus, group);
   const numbers = parcel.values === undefined ? undefined : unpackValues(turn, parcel, parcel.values);
