@@ -30,6 +30,8 @@ export {
   type KeyValueRunOptions,
   type KeyValueSystem,
 } from './key-value/system.js';
+export { withThreads } from './threads/scenarios.js';
+export { MOST_THREADS, type ThreadSettings } from './threads/settings.js';
 export { defineSystem, type ClientsOf, type Definition } from './system/define.js';
 export {
   always,

@@ -13,6 +13,7 @@ export const NOTHING_FAILS: number = 4;
 export interface InputFlags {
   readonly seed?: number;
   readonly profile?: string;
+  readonly threads?: number;
   readonly system?: string;
 }
 
@@ -21,6 +22,7 @@ export function withInputOptions(command: Command): Command {
     .argument('[file]', 'a scenario as JSON, or a trace as written by `wavetank sim`')
     .option('--seed <number>', 'instead of a file: the scenario of this seed', wholeNumber('--seed', 0))
     .option('--profile <name>', 'with --seed: the profile of the scenario')
+    .option('--threads <count>', 'with --seed: as for `wavetank sim`', wholeNumber('--threads', 2))
     .option('--system <file>', 'the system that this .ts, .js or .mjs file exports, instead of ours');
 }
 
@@ -35,11 +37,12 @@ export async function inputOf(
       `say either a FILE or --seed NUMBER, for example \`wavetank ${command.name()} --seed 42\``,
     );
   }
-  if (flags.profile !== undefined && flags.seed === undefined) {
-    refuseArguments(command, '--profile needs --seed: a file holds its scenario already');
+  for (const name of ['profile', 'threads'] as const) {
+    if (flags[name] !== undefined && flags.seed === undefined)
+      refuseArguments(command, `--${name} needs --seed: a file holds its scenario already`);
   }
   try {
-    const system = await loadSystem(flags.system, flags.profile);
+    const system = await loadSystem(flags.system, flags.profile, flags.threads);
     const scenario = file === undefined ? system.storm(flags.seed ?? 0) : readScenario(file, system, command);
     return { system, scenario };
   } catch (error) {

@@ -9,12 +9,12 @@ export interface Tried {
   /** The file of the system; ours when undefined. */
   readonly system?: string;
   readonly profile: string;
+  readonly threads?: number | undefined;
 }
 
 /** The command for one seed. */
 export function againBySeed(failure: Pick<SweepFailure, 'seed' | 'property'>, tried: Tried): string {
-  const profile = tried.profile === DEFAULT_PROFILE ? [] : ['--profile', tried.profile];
-  return commandOf(['--seed', String(failure.seed), ...profile, ...comparison(failure)], tried);
+  return commandOf(['--seed', String(failure.seed), ...drawing(tried), ...comparison(failure)], tried);
 }
 
 /** The command for a scenario in a file, which holds whatever its profile made of it. */
@@ -24,9 +24,16 @@ export function againByFile(file: string, failure: Pick<SweepFailure, 'property'
 
 /** The command for a guided sweep until its `number`th scenario. */
 export function againByGuide(number: number, from: number, tried: Tried): string {
-  const profile = tried.profile === DEFAULT_PROFILE ? [] : ['--profile', tried.profile];
   const guide = ['--guided', '--from', String(from), '--seeds', String(number), '--keep-going'];
-  return commandOf([...guide, ...profile], tried);
+  return commandOf([...guide, ...drawing(tried)], tried);
+}
+
+/** The options that decide which scenario a seed has. */
+function drawing({ profile, threads }: Tried): readonly string[] {
+  return [
+    ...(profile === DEFAULT_PROFILE ? [] : ['--profile', profile]),
+    ...(threads === undefined ? [] : ['--threads', String(threads)]),
+  ];
 }
 
 /** Two runs that differ show only when there are two. */

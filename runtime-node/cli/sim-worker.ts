@@ -7,6 +7,7 @@ import { loadSystem } from './system-file.js';
 export interface WorkerSettings {
   readonly systemFile: string | undefined;
   readonly profile: string;
+  readonly threads?: number | undefined;
   /** Of a hundred seeds, so many are run twice. */
   readonly recheckPercent: number;
 }
@@ -21,7 +22,7 @@ export type WorkerWord = { readonly result: SeedResult; readonly place: number }
 const settings = workerData as WorkerSettings;
 const port = parentPort;
 if (port !== null) {
-  const system = await loadSystem(settings.systemFile, settings.profile);
+  const system = await loadSystem(settings.systemFile, settings.profile, settings.threads);
   port.on('message', (task: Task) => {
     if (task === 'stop') {
       port.close();

@@ -41,6 +41,7 @@ export interface SimFlags {
   readonly schema?: boolean;
   readonly system?: string;
   readonly profile: string;
+  readonly threads?: number;
   readonly from: number;
   readonly jobs: number;
   readonly shard?: Shard;
@@ -75,6 +76,11 @@ export function simCommand(): Command {
       'try the entities or the system that this .ts, .js or .mjs file exports, instead of ours',
     )
     .option('--profile <name>', 'which kind of scenarios; see below', DEFAULT_PROFILE)
+    .option(
+      '--threads <count>',
+      'give the nodes of every scenario 2 to so many threads',
+      wholeNumber('--threads', 2),
+    )
     .option('--from <number>', 'the first seed of a sweep', wholeNumber('--from', 0), 1)
     .option('--jobs <count>', 'worker threads of a sweep', wholeNumber('--jobs', 1), availableParallelism())
     .option('--shard <i/n>', 'of a sweep, run only the i-th of n parts', parseShard)
@@ -113,6 +119,7 @@ Examples:
   wavetank sim --seed 7
   wavetank sim --seeds 1000 --coverage
   wavetank sim --seeds 1000 --profile partitions
+  wavetank sim --seeds 1000 --threads 4
   wavetank sim --schema > scenario.schema.json
   wavetank sim --seeds 20000 --report sweep.json          and later, with --resume, the rest of it
   wavetank sim --seeds 1000000 --shard 3/64 --report part-3.json --keep-going    then: wavetank merge part-*.json
@@ -158,6 +165,12 @@ function refuseContradictions(flags: SimFlags, command: Command): void {
       '--trace needs --seed or --scenario: a sweep writes a trace of its first failure by itself',
     );
   }
+  if (flags.threads !== undefined && scenario !== undefined) {
+    refuseArguments(
+      command,
+      '--threads needs --seed or --seeds: a scenario has its threads in settings.threads',
+    );
+  }
   if (flags.save !== undefined && seed === undefined) refuseArguments(command, '--save needs --seed');
   if (flags.resume === true && flags.report === undefined) {
     refuseArguments(command, '--resume needs --report FILE, to know what has been done');
@@ -190,7 +203,7 @@ function percent(text: string): number {
 /** The system that the flags name. */
 export async function systemOf(flags: SimFlags, command: Command): Promise<AnySystem> {
   try {
-    return await loadSystem(flags.system, flags.profile);
+    return await loadSystem(flags.system, flags.profile, flags.threads);
   } catch (error) {
     return refuseArguments(command, reasonOf(error));
   }

@@ -65,6 +65,7 @@ export async function sweep(flags: SimFlags, command: Command): Promise<number> 
   const pool = createPool(Math.min(flags.jobs, Math.ceil(seeds.length / perTask)), {
     systemFile: flags.system,
     profile: flags.profile,
+    threads: flags.threads,
     recheckPercent: flags.recheck,
   });
   const isWanted = (): boolean => flags.keepGoing === true || findings.worst()?.failure.verdict !== 'invalid';
@@ -86,6 +87,7 @@ function startOf(flags: SimFlags, system: AnySystem, command: Command): SweepRep
     version: packageVersion(),
     system: system.name,
     profile: flags.profile,
+    ...(flags.threads === undefined ? {} : { threads: flags.threads }),
     from: flags.from,
     count: flags.seeds ?? 1,
     shard: flags.shard ?? { index: 1, of: 1 },
@@ -93,11 +95,11 @@ function startOf(flags: SimFlags, system: AnySystem, command: Command): SweepRep
   });
   if (flags.resume !== true || flags.report === undefined || !existsSync(flags.report)) return fresh;
   const saved = readSweep(flags.report, command);
-  for (const field of ['version', 'system', 'profile', 'from', 'count'] as const) {
+  for (const field of ['version', 'system', 'profile', 'threads', 'from', 'count'] as const) {
     if (saved[field] !== fresh[field]) {
       refuseArguments(
         command,
-        `${flags.report} is of another sweep: its ${field} is ${saved[field]}, that of this one ${fresh[field]}; ` +
+        `${flags.report} is of another sweep: its ${field} is ${saved[field] ?? 'not set'}, that of this one ${fresh[field] ?? 'not set'}; ` +
           'give the same options again, or another file',
       );
     }

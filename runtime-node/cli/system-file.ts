@@ -7,33 +7,50 @@ import {
   keyValueRules,
   keyValueSubject,
   keyValueSystem,
+  MOST_THREADS,
   scenarioOf,
   thrownInWords,
+  withThreads,
   type AnySystem,
+  type KeyValueScenario,
 } from '../../sim/index.js';
 import { refuseArguments } from './refuse.js';
 import { loadService } from './service-file.js';
 
 export type { AnySystem };
 
+type Storm = (seed: number) => KeyValueScenario;
+
 export const DEFAULT_PROFILE = ALL_PROFILES;
 
 /**
  * @param file a module that exports `system` or entities; ours when undefined.
  * @param profile the kind of storms.
+ * @param threads gives the nodes of every scenario 2 to so many threads.
  * @throws Error that says what is wrong with the file, or names the profiles when there is none of this name.
  */
 export async function loadSystem(
   file: string | undefined,
   profile: string = DEFAULT_PROFILE,
+  threads?: number,
 ): Promise<AnySystem> {
+  if (threads !== undefined && threads > MOST_THREADS)
+    throw new Error(`--threads is ${threads}, but a simulated node has at most ${MOST_THREADS}`);
   if (file !== undefined) {
+    if (threads !== undefined)
+      throw new Error('entities and machines of your own run on one thread: leave out --threads or --system');
     const system = await importSystem(file);
     return profile === DEFAULT_PROFILE ? system : chooseProfile(system, profile);
   }
   scenarioOf(profile, 0);
-  const storm = (seed: number): ReturnType<typeof scenarioOf> => scenarioOf(profile, seed);
-  const system = { ...keyValueSystem(), subject: keyValueSubject, rules: keyValueRules, storm };
+  const threaded =
+    (draw: Storm): Storm =>
+    (seed) =>
+      threads === undefined ? draw(seed) : withThreads(draw(seed), threads);
+  const ours = keyValueSystem();
+  const storm = threaded((seed) => scenarioOf(profile, seed));
+  const flavours = (ours.flavours ?? []).map(threaded);
+  const system = { ...ours, subject: keyValueSubject, rules: keyValueRules, storm, flavours };
   // A guide chooses among the profiles itself where none was asked for.
   return (profile === DEFAULT_PROFILE ? system : { ...system, flavours: [] }) as unknown as AnySystem;
 }

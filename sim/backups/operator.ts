@@ -41,6 +41,8 @@ import type { Reference } from '../check/reference.js';
 import type { NodeWorld } from '../key-value/replicas.js';
 import type { KeyValueScenario } from '../key-value/settings.js';
 import type { Desk } from '../system/system.js';
+import { mainStateOf } from '../threads/machine.js';
+import type { ThreadTrial } from '../threads/trial.js';
 import { drawBelow, streamOf } from '../world/chance.js';
 import { ask, callAt, nodeOf, nodesInUse, PropertyBroken } from '../world/world.js';
 import { answerNeed, catalogOf, memoryHost, type MemoryHost } from './memory-host.js';
@@ -74,6 +76,7 @@ interface Attempt {
 const MS = 1_000;
 const ASK_AGAIN_MS = 500;
 const CUT_TIMEOUT_MS = 8_000;
+const RECALL_MS = 7;
 const LEASE_MS = 4_000;
 const BACKUPS_PER_RUN = 20;
 const OWN_KEYS = 4;
@@ -83,6 +86,7 @@ export function createBackupOperator(
   scenario: KeyValueScenario,
   references: readonly (Reference | undefined)[],
   desk: Desk,
+  threads?: Pick<ThreadTrial, 'recall' | 'keepHome'>,
 ): BackupOperator {
   const { partitions, ranges } = scenario.settings;
   const random = streamOf(scenario.seed, 'backups');
@@ -100,19 +104,33 @@ export function createBackupOperator(
 
   function rest(): void {
     attempt = undefined;
+    threads?.keepHome(undefined);
     if (!isDone)
       later(1 + below(world.calm ? 200 : Math.ceil((2 * scenario.calm.atMs) / BACKUPS_PER_RUN)), begin);
   }
 
   function begin(): void {
     const nodes = world.calm ? world.nodes.filter(({ calm }) => calm) : nodesInUse(world);
-    const node = nodes[below(Math.max(1, nodes.length))];
+    beginOn(nodes[below(Math.max(1, nodes.length))], 0);
+  }
+
+  /** A cut needs all groups on the main thread. */
+  function beginOn(node: NodeWorld['nodes'][number] | undefined, waitedMs: number): void {
     const now = node && clocks.get(node.id);
-    if (node?.state === undefined || now === undefined) return rest();
+    if (node?.state === undefined || now === undefined || waitedMs > CUT_TIMEOUT_MS) return rest();
+    threads?.keepHome(node.id);
+    // An order to move may still wait in its inbox.
+    if (threads !== undefined && (!threads.recall(node.id) || node.inbox.length > 0))
+      return later(RECALL_MS, () => beginOn(node, waitedMs + RECALL_MS));
     const host = memoryHost(files);
-    const cut = startCut(node.state, now, { partitions, readsMap: ranges !== undefined }, (image) => {
-      host.pins[image] = new Map(nodeOf(world, node.id).disk.durable);
-    });
+    const cut = startCut(
+      mainStateOf(node.state),
+      now,
+      { partitions, readsMap: ranges !== undefined },
+      (image) => {
+        host.pins[image] = new Map(nodeOf(world, node.id).disk.durable);
+      },
+    );
     const committed = Array.from(references, (reference) => (reference?.effects.length ?? 1) - 1);
     // Slow disks and links stay slow after the faults.
     const giveUpUs = world.nowUs + (world.calm ? 4 : 1) * CUT_TIMEOUT_MS * MS;
@@ -170,6 +188,7 @@ export function createBackupOperator(
   }
 
   function capture(own: Attempt, images: Images): void {
+    threads?.keepHome(undefined);
     if (own.renewUs > 0) writeLease(own);
     const identity = { cluster: CLUSTER, clusterId: images.after.identity?.cluster ?? '' };
     const choice = below(4) === 0 ? undefined : chooseParent(catalogOf(files), identity, undefined);

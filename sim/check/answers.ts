@@ -21,6 +21,7 @@ import {
   groupOfOperation,
   isRead,
   nameIn,
+  tokenOnMain,
   TransactionCode,
   type HeartbeatAnswer,
   type ClientAnswer,
@@ -52,6 +53,7 @@ import {
 } from './reference.js';
 import type { Raft } from './raft/group-history.js';
 import type { Shown } from './end-rules.js';
+import type { PassedAnswer } from './thread-turn.js';
 import { isRefusedForSpace, placeInLog } from './space-rules.js';
 
 /** What was asked, and when the node came to know of it. */
@@ -81,6 +83,8 @@ export interface AnswerRules {
     work: { readonly execution: PendingRead['execution']; readonly index: number },
     turn: Served,
   ): void;
+  /** A thread has a result for a client that waits on another thread. */
+  passed(node: number, answer: PassedAnswer, turn: Served): void;
   replied(node: number, token: number, answer: ClientAnswer, turn: Served): void;
   crashed(node: number): void;
 }
@@ -194,12 +198,12 @@ export function createAnswerRules(desk: AnswerDesk): AnswerRules {
     isConfirmed: false,
   });
 
-  const askedAt = (node: number, group: number, replyTo: ReadWait['replyTo']): Asked | undefined =>
-    replyTo.type === 'Client'
-      ? asked.get(node)?.get(replyTo.token)
-      : replyTo.type === 'Node'
-        ? forwarded.get(`${node}<${replyTo.node}/${group}/${replyTo.requestId}`)
-        : undefined;
+  const askedAt = (node: number, group: number, replyTo: ReadWait['replyTo']): Asked | undefined => {
+    if (replyTo.type === 'Client') return asked.get(node)?.get(replyTo.token);
+    if (replyTo.type === 'Direct') return asked.get(node)?.get(tokenOnMain(replyTo.thread, replyTo.token));
+    if (replyTo.type !== 'Node') return undefined;
+    return forwarded.get(`${node}<${replyTo.node}/${group}/${replyTo.requestId}`);
+  };
 
   const noteConfirmation = (node: number, from: number, group: number, answer: HeartbeatAnswer): void => {
     // Round 0 confirms nothing: it only says that a term is over, perhaps in the turn that still answers for it.
@@ -528,6 +532,19 @@ export function createAnswerRules(desk: AnswerDesk): AnswerRules {
       });
       checkRested(node, group, image.applied, outcome, known, turn);
       known.rested.add(image.applied);
+    },
+    passed(node, { token, group, result }, turn) {
+      // What a node asks for its transactions it tells nobody else.
+      if (token < 0 || result.type !== 'Executed') return;
+      const known = asked.get(node)?.get(token);
+      if (known === undefined)
+        throw new PropertyBroken(
+          'answers are asked for',
+          `node ${node} answers request ${token}, which nobody made`,
+        );
+      checkOutcome(node, known, group, result.index, result.outcome, false, turn);
+      if (mustBeLed(known.operation, result.outcome))
+        checkRested(node, group, result.index, result.outcome, known, turn);
     },
     replied(node, token, answer, turn) {
       const known = asked.get(node)?.get(token);

@@ -16,6 +16,7 @@ import {
   type NodeTuning,
 } from '../../core/index.js';
 import { PropertyBroken } from '../world/world.js';
+import { inherited, type ThreadTurn } from './thread-turn.js';
 
 const BOUNDS = [
   'maxAppendBytes',
@@ -65,9 +66,11 @@ export function checkNodeBounds(
   before: NodeState | undefined,
   after: NodeState,
   bounds: Bounds,
+  thread?: ThreadTurn,
 ): void {
   const { membership, coordination, scripts, acquiredHolds } = after;
-  atMostOn(node, bounds, 'maxOpenReads', after.openReads, 'open reads of');
+  if (thread === undefined || after.openReads > inheritedReads(thread))
+    atMostOn(node, bounds, 'maxOpenReads', after.openReads, 'open reads of');
   atMostOn(node, bounds, 'maxRequests', after.requestCount, 'requests of clients on');
   atMostOn(node, bounds, 'maxAdminRequests', membership.tasks.length, 'administrative requests on');
   atMostOn(node, bounds, 'maxSessions', coordination?.sessionCount ?? 0, 'sessions of');
@@ -77,6 +80,14 @@ export function checkNodeBounds(
     checkAdmission(node, bounds, 'maxConcurrentSessions', coordination.admission);
   if (scripts !== undefined && scripts.admission !== before?.scripts?.admission)
     checkAdmission(node, bounds, 'maxConcurrentScripts', scripts.admission);
+}
+
+function inheritedReads(thread: ThreadTurn): number {
+  return inherited(
+    thread,
+    ({ openReads }) => openReads,
+    ({ group }) => group.paging?.waits.length ?? 0,
+  );
 }
 
 function checkAdmission(

@@ -16,6 +16,7 @@ import {
   groupMessagesOf,
   keySpaceOf,
   linkAlarm,
+  MAIN_THREAD,
   META_GROUP,
   NODE_TUNING,
   radixFirstDifference,
@@ -53,7 +54,8 @@ import { createAnswerRules, type Served } from './answers.js';
 import { createRangeRules, type RangeRules } from './range-rules.js';
 import { createReplicaRules } from './replica-rules.js';
 import { createReachRules } from './reach-rules.js';
-import { createValueRules, newReads } from './value-rules.js';
+import type { ThreadTurn } from './thread-turn.js';
+import { createValueRules, newReads, valueReadsOf } from './value-rules.js';
 import { createClockRules, type ClockLimits } from './clock-rules.js';
 import { createEndRules } from './end-rules.js';
 import { createExpiryRules } from './expiry-rules.js';
@@ -128,6 +130,8 @@ export interface RuleSettings {
   readonly clocks?: ClockLimits | undefined;
   /** Whether the disk of the node whose turn it is has little free space; absent for never. */
   readonly isDiskLow?: () => boolean;
+  /** Where nodes have threads: the turn that is shown just now. Its states have the groups of all threads. */
+  readonly threadTurn?: (() => ThreadTurn) | undefined;
   /** What leases rest on; absent where clocks do not keep to it, or nobody has looked whether they do. */
   readonly leases?: { readonly leaseMs: number; readonly maxClockDriftPercent: number } | undefined;
 }
@@ -180,7 +184,8 @@ function heardBy(heard: readonly HeardBy[], id: number): Heard[] | undefined {
 interface Run {
   readonly conducts: Map<number, Conduct>;
   readonly vigil: Vigil;
-  alarmMs: number | undefined;
+  /** By thread. */
+  readonly alarmsMs: (number | undefined)[];
   /** The groups in which it had been before this run, and when this run began. */
   readonly known: ReadonlySet<number>;
   readonly startedMs: number;
@@ -268,9 +273,15 @@ export function createNodeRules(
         return rafts;
       },
       limitsOf: (node) => limits.get(node) as GroupLimits,
+      hearsLate: settings.threadTurn !== undefined,
     });
 
-  const checkGroups = (changed: readonly Changed[], after: NodeState, nowMs: number): void => {
+  const checkGroups = (
+    changed: readonly Changed[],
+    after: NodeState,
+    nowMs: number,
+    thread?: ThreadTurn,
+  ): void => {
     for (const { id, known, group } of changed) {
       if (known?.raft !== group.raft) landmarks.changed(known?.raft, group.raft);
       checkStates(contextOf(id), known?.raft, group.raft);
@@ -285,7 +296,7 @@ export function createNodeRules(
         checkLevel(group.raft, contextOf(id).everywhere());
       }
       checkApplied(historyOf(id), known, group);
-      if (!after.halted) checkUpToDate(group, after, nowMs);
+      if (!after.halted && thread?.has(id) !== false) checkUpToDate(group, after, nowMs);
       checkWaiting(known, group);
       const reference = referenceOf(id);
       catchUp(reference, historyOf(id), retryWindow, transactions, ranges);
@@ -306,10 +317,13 @@ export function createNodeRules(
     effects: readonly NodeEffect[],
     nowMs: number,
     timerFired: boolean,
+    thread?: ThreadTurn,
   ): void => {
     const run = runs.get(node) as Run;
-    if (timerFired) run.alarmMs = undefined;
-    for (const effect of effects) if (effect.type === 'SetTimer') run.alarmMs = effect.at;
+    const own = thread?.thread ?? MAIN_THREAD;
+    let alarmMs = timerFired ? undefined : run.alarmsMs[own];
+    for (const effect of effects) if (effect.type === 'SetTimer') alarmMs = effect.at;
+    run.alarmsMs[own] = alarmMs;
     if (after.halted) return;
     const ofNode = limits.get(node) as GroupLimits;
     for (const { known, group } of changed) {
@@ -317,15 +331,18 @@ export function createNodeRules(
       checkQuestions(group.raft, nowMs, ofNode);
     }
     if (!timerFired) {
-      for (const { group } of changed) checkAwake(group.raft, run.alarmMs, nowMs, ofNode);
+      for (const { id, group } of changed)
+        if (thread?.has(id) !== false) checkAwake(group.raft, alarmMs, nowMs, ofNode);
       return;
     }
-    radixForEach(after.groups, ({ raft }) => checkAwake(raft, run.alarmMs, nowMs, ofNode));
+    radixForEach(after.groups, ({ raft }, id) => {
+      if (thread?.has(id) !== false) checkAwake(raft, alarmMs, nowMs, ofNode);
+    });
     const dueMs = linkAlarm(after, ofNode.electionTimeoutMs);
-    if (dueMs !== undefined && (run.alarmMs === undefined || run.alarmMs > dueMs)) {
+    if (dueMs !== undefined && (alarmMs === undefined || alarmMs > dueMs)) {
       throw new PropertyBroken(
         'nobody oversleeps',
-        `node ${node}: it must look after its sleeping groups at ${dueMs} ms, but wakes at ${run.alarmMs} ms`,
+        `node ${node}: it must look after its sleeping groups at ${dueMs} ms, but wakes at ${alarmMs} ms`,
       );
     }
     radixForEach(after.requests, ({ requestId, retryAt }) => {
@@ -345,6 +362,7 @@ export function createNodeRules(
     events: readonly NodeEvent[],
     effects: readonly NodeEffect[],
     nowMs: number,
+    thread?: ThreadTurn,
   ): void => {
     const turn: Served = {
       events,
@@ -352,7 +370,7 @@ export function createNodeRules(
       after: (group) => radixGet(state.groups, group)?.raft,
       nowMs,
     };
-    if (state.openReads > 0) {
+    if (state.openReads > 0 || (thread !== undefined && thread.left.length > 0)) {
       for (const { known, group } of changed) {
         for (const { work } of group.paging?.waits ?? []) {
           const isNew = known?.paging?.waits.some((wait) => wait.work === work) !== true;
@@ -361,6 +379,10 @@ export function createNodeRules(
       }
     }
     for (const wait of newReads(before?.values, state.values)) answers.waits(node, wait, turn);
+    if (thread !== undefined) {
+      for (const wait of thread.left.flatMap(valueReadsOf)) answers.waits(node, wait, turn);
+      for (const answer of thread.passed) answers.passed(node, answer, turn);
+    }
 
     for (const effect of effects) {
       if (effect.type === 'Send') {
@@ -402,7 +424,7 @@ export function createNodeRules(
       const known = new Set<number>();
       radixForEach(step.state.groups, ({ raft }, id) => void (raft.term > 0 && known.add(id)));
       const startedMs = boot.now.monotonic;
-      runs.set(node, { conducts: new Map(), vigil: createVigil(), alarmMs: undefined, known, startedMs });
+      runs.set(node, { conducts: new Map(), vigil: createVigil(), alarmsMs: [], known, startedMs });
       radixForEach(step.state.groups, ({ raft }, id) => checkRecovered(viewOf(node, id), raft));
       noteWritten(node, step.effects);
       for (const { state } of pages.wholeNodes([step])) values.started(node, state);
@@ -416,6 +438,8 @@ export function createNodeRules(
     stepped(node, before, turn: Turn<NodeEvent>, step: Step<NodeState, NodeEffect>) {
       running.set(node, step.state);
       const nowMs = turn.now.monotonic;
+      const thread = settings.threadTurn?.();
+      const isMain = thread === undefined || thread.thread === MAIN_THREAD;
       // Few groups hear something in one turn, so a list is faster than a map.
       const heard: HeardBy[] = [];
       let timerFired = false;
@@ -435,22 +459,23 @@ export function createNodeRules(
       }
       checkPreVoteChangesNothing(node, turn, step.effects);
       // A node that halts leaves everything as it stands.
-      if (snapshots !== undefined && !step.state.halted) checkSnapshotWork(node, step.state, snapshots);
+      if (snapshots !== undefined && !step.state.halted)
+        checkSnapshotWork(node, step.state, snapshots, thread);
       noteWritten(node, step.effects);
-      values.stepped(node, step.state, step.effects);
+      values.stepped(node, step.state, step.effects, thread);
       checkChunksTaken(node, before, step.state, turn.events);
       checkPartsKept(node, before, step.state, step.effects);
       clocks?.read(node, turn.now);
       const purged: GroupState[] = [];
       const changed = changedGroups(before, step.state, purged);
-      checkGroups(changed, step.state, nowMs);
+      checkGroups(changed, step.state, nowMs, thread);
       for (const { known, group } of changed) if (known === undefined) replicas.created(group.raft);
       for (const { raft } of purged) {
         replicas.purged(historyOf(raft.group), raft);
         runs.get(node)?.conducts.delete(raft.group);
       }
-      clocks?.checkNode(node, step.state);
-      checkNodeBounds(node, before, step.state, limits.get(node) as NodeLimits);
+      if (isMain) clocks?.checkNode(node, step.state);
+      checkNodeBounds(node, before, step.state, limits.get(node) as NodeLimits, thread);
       const ofNode = limits.get(node) as GroupLimits;
       const run = runs.get(node) as Run;
       for (const { id, known, group } of changed) {
@@ -467,7 +492,7 @@ export function createNodeRules(
         leases?.checkHolder(historyOf(id), raft, nowMs);
         checkTold(raft, messages);
       }
-      checkEffects(node, before, step.state, changed, turn.events, step.effects, nowMs);
+      checkEffects(node, before, step.state, changed, turn.events, step.effects, nowMs, thread);
       for (const { id, messages } of heard) {
         const raft = radixGet(step.state.groups, id)?.raft;
         if (raft === undefined) continue;
@@ -477,9 +502,9 @@ export function createNodeRules(
         if (only === undefined || known === undefined || step.state.halted) continue;
         checkTurnedAway(known, raft, only.from, only.message, () => saidTo(only.from, id, step));
       }
-      checkTimers(node, changed, step.state, step.effects, nowMs, timerFired);
-      contact.stepped(node, turn, step.state, ofNode.electionTimeoutMs);
-      if (!step.state.halted) {
+      checkTimers(node, changed, step.state, step.effects, nowMs, timerFired, thread);
+      if (isMain) contact.stepped(node, turn, step.state, ofNode.electionTimeoutMs);
+      if (isMain && !step.state.halted) {
         const { vigil } = runs.get(node) as Run;
         checkVigil(vigil, node, step.state, turn, ofNode.electionTimeoutMs, reach);
       }
@@ -488,6 +513,7 @@ export function createNodeRules(
       const places = snapshots?.maxSnapshotsSending ?? Number.POSITIVE_INFINITY;
       const isSending = before.sending.length >= places || step.state.sending.length >= places;
       radixForEach(step.state.groups, ({ raft }, id) => {
+        if (thread?.has(id) === false) return;
         const known = radixGet(before.groups, id)?.raft;
         if (timerFired && known !== undefined && heardBy(heard, id) === undefined)
           checkAsks(known, raft, nowMs, viewOf(node, id).purgedEnd);

@@ -11,6 +11,7 @@ import {
   type SnapshotChunk,
 } from '../../core/index.js';
 import { PropertyBroken } from '../world/world.js';
+import { inherited, type ThreadTurn } from './thread-turn.js';
 
 /** The same fields as in `NodeOptions`. */
 export interface SnapshotLimits {
@@ -23,7 +24,12 @@ export interface SnapshotLimits {
 type Work = Pick<NodeState, 'groups' | 'writing' | 'sending' | 'receiving'>;
 
 /** Checks one node after a step. */
-export function checkSnapshotWork(node: number, state: Work, limits: SnapshotLimits): void {
+export function checkSnapshotWork(
+  node: number,
+  state: Work,
+  limits: SnapshotLimits,
+  thread?: ThreadTurn,
+): void {
   if (
     state.sending.length + state.receiving.length === 0 &&
     state.writing.length <= limits.maxSnapshotsWriting
@@ -32,12 +38,15 @@ export function checkSnapshotWork(node: number, state: Work, limits: SnapshotLim
   const broken = (property: string, detail: string): never => {
     throw new PropertyBroken(property, `node ${node}: ${detail}`);
   };
-  const atMost = (what: string, count: number, limit: number): void => {
-    if (count > limit) broken('snapshots are bounded', `it ${what} ${count} at a time, more than ${limit}`);
+  const atMost = (what: string, work: 'sending' | 'receiving' | 'writing', limit: number): void => {
+    const countOf = (holder: Pick<Work, typeof work>): number => holder[work].length;
+    const count = countOf(state);
+    if (count <= limit || (thread !== undefined && count <= inherited(thread, countOf, countOf))) return;
+    broken('snapshots are bounded', `it ${what} ${count} at a time, more than ${limit}`);
   };
-  atMost('sends', state.sending.length, limits.maxSnapshotsSending);
-  atMost('receives', state.receiving.length, limits.maxSnapshotsReceiving);
-  atMost('writes', state.writing.length, limits.maxSnapshotsWriting);
+  atMost('sends', 'sending', limits.maxSnapshotsSending);
+  atMost('receives', 'receiving', limits.maxSnapshotsReceiving);
+  atMost('writes', 'writing', limits.maxSnapshotsWriting);
   for (const { group, peer, term, acked, sent, lastCut } of state.sending) {
     if (sent - acked > limits.maxInflightChunks || acked > sent || sent > lastCut) {
       broken(

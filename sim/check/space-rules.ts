@@ -7,6 +7,7 @@
 
 import {
   decodeCommand,
+  MAIN_THREAD,
   radixFirstDifference,
   radixGet,
   ROSTER_KEY,
@@ -16,6 +17,7 @@ import {
   type Operation,
   type Outcome,
 } from '../../core/index.js';
+import type { ThreadStep } from '../threads/machine.js';
 import { PropertyBroken } from '../world/world.js';
 import type { NodeObserver } from './node-rules.js';
 import type { Raft } from './raft/group-history.js';
@@ -28,7 +30,8 @@ export interface SpaceRules {
   isLow(): boolean;
 }
 
-export function createSpaceRules(minFreeDiskBytes: number): SpaceRules {
+/** @param taken where nodes have threads: what the thread whose turn it is has done. */
+export function createSpaceRules(minFreeDiskBytes: number, taken?: () => ThreadStep): SpaceRules {
   /** Nodes whose disks have little free space, by the last word of their hosts. */
   const low = new Set<number>();
   /** Whether that was so, and whether it was otherwise, at any time in the present turn. */
@@ -50,6 +53,22 @@ export function createSpaceRules(minFreeDiskBytes: number): SpaceRules {
     }
   };
 
+  /** A worker must know what its main thread knew when it sent the newest post that has arrived. */
+  const channels: { isLow: boolean; readonly posts: boolean[] }[][] = [];
+  const hearThread = (node: NodeId, { thread, received, sent }: ThreadStep): void => {
+    const channelTo = (worker: number): (typeof channels)[number][number] =>
+      ((channels[node] ??= [])[worker] ??= { isLow: false, posts: [] });
+    if (thread === MAIN_THREAD) {
+      for (const { worker } of sent) channelTo(worker).posts.push(low.has(node));
+      return;
+    }
+    const channel = channelTo(thread);
+    const known = [channel.isLow, ...channel.posts.splice(0, received.length)];
+    channel.isLow = known.at(-1) === true;
+    wasLow = known.includes(true);
+    wasWell = known.includes(false);
+  };
+
   return {
     isLow: () => wasLow,
     watch: (observer) => ({
@@ -57,10 +76,12 @@ export function createSpaceRules(minFreeDiskBytes: number): SpaceRules {
       started(node, boot, step, version) {
         wasLow = false;
         low.delete(node);
+        channels[node] = [];
         observer.started(node, boot, step, version);
       },
       stepped(node, before, turn, step, bent) {
         hear(node, turn.events);
+        if (taken !== undefined) hearThread(node, taken());
         if (!wasWell) checkProposals(node, before, step.state);
         observer.stepped(node, before, turn, step, bent);
       },

@@ -21,6 +21,7 @@ import {
   type LogIndex,
   type NodeEffect,
   type NodeState,
+  type Parcel,
   type PartitionState,
   type Persist,
   type ReadWait,
@@ -28,13 +29,14 @@ import {
   type ValueStore,
 } from '../../core/index.js';
 import { PropertyBroken } from '../world/world.js';
+import { inherited, type ThreadTurn } from './thread-turn.js';
 
 export interface ValueRules {
   /** These writes became durable. */
   synced(node: number, writes: readonly Persist<Stored>[]): void;
   /** A node starts: what its state refers to must be there. */
   started(node: number, state: NodeState): void;
-  stepped(node: number, state: NodeState, effects: readonly NodeEffect[]): void;
+  stepped(node: number, state: NodeState, effects: readonly NodeEffect[], thread?: ThreadTurn): void;
 }
 
 export function createValueRules(limits: { readonly maxValueReads: number }): ValueRules {
@@ -73,7 +75,7 @@ export function createValueRules(limits: { readonly maxValueReads: number }): Va
         });
       });
     },
-    stepped(node, state, effects) {
+    stepped(node, state, effects, thread) {
       const known = recordsOf(node);
       for (const effect of effects) {
         if (effect.type !== 'Read' || known.has(effect.key)) continue;
@@ -84,7 +86,7 @@ export function createValueRules(limits: { readonly maxValueReads: number }): Va
       }
       const { values } = state;
       if (values === undefined) return;
-      if (values.waitingReads > limits.maxValueReads) {
+      if (values.waitingReads > limits.maxValueReads && values.waitingReads > inheritedReads(thread)) {
         throw new PropertyBroken(
           'reads are bounded',
           `node ${node}: ${values.waitingReads} reads wait for values, but no more than ${limits.maxValueReads} may`,
@@ -92,6 +94,19 @@ export function createValueRules(limits: { readonly maxValueReads: number }): Va
       }
     },
   };
+}
+
+function inheritedReads(thread: ThreadTurn | undefined): number {
+  if (thread === undefined) return 0;
+  return inherited(
+    thread,
+    ({ values }) => values?.waitingReads ?? 0,
+    (parcel) => valueReadsOf(parcel).length,
+  );
+}
+
+export function valueReadsOf({ values }: Parcel): readonly ReadWait[] {
+  return (values?.waits ?? []).flatMap(({ wait }) => (wait.type === 'Read' ? [wait] : []));
 }
 
 /** Of a state whose pages of keys are all loaded. */

@@ -9,6 +9,7 @@ import { membershipStorm, stormScenario } from '../key-value/storm.js';
 import type { KeyValueScenario, ServiceKind } from '../key-value/settings.js';
 import { takeRangeBackups } from '../backups/scenarios.js';
 import { placeReplicas, splitAndMerge, splitUnderTransactions } from '../ranges/scenarios.js';
+import { withThreads } from '../threads/scenarios.js';
 import { drawBelow, drawBetween, drawOne, streamOf } from '../world/chance.js';
 import type { Fault } from './fault.js';
 import { suggest } from './shape.js';
@@ -186,6 +187,13 @@ const PROFILES = {
     about: 'The three profiles of ranges and placement in turn, with an operator who takes backups.',
     change: takeRangeBackups,
   },
+  threads: {
+    // The default sweep adds them to the scenarios of others; see `hasThreadsInSweep`.
+    share: 0,
+    about:
+      'The other profiles in turn, on nodes with several threads that stall, and between which partitions move.',
+    change: ({ seed }): KeyValueScenario => withThreads(threadsGround(seed)),
+  },
   big: {
     about: 'A storm with many clients on many keys.',
     change: (storm) => ({
@@ -267,6 +275,7 @@ export const FLAVOURS: readonly ProfileName[] = profileNames.filter(
       'range-transactions',
       'placement',
       'range-backups',
+      'threads',
     ].includes(name),
 );
 
@@ -306,13 +315,8 @@ function turnOf(name: ProfileName, seed: number): KeyValueScenario {
  */
 export function scenarioOf(name: string, seed: number): KeyValueScenario {
   if (name === ALL_PROFILES) {
-    const profile = profileOfSeed(seed);
-    // These draw short commits, yielding and cold keys themselves.
-    if (OF_RANGES.includes(profile)) return scenarioOf(profile, seed);
-    const plain = turnOf(profile, seed);
-    const turn = yieldsInSweep(seed) ? addYielding(plain) : plain;
-    const scenario = seed % 2 === 0 ? shortenCommits(turn) : turn;
-    return seed % COLD_EVERY === 0 ? keepFewKeys(scenario) : scenario;
+    const scenario = sweepScenario(profileOfSeed(seed), seed);
+    return hasThreadsInSweep(seed) ? withThreads(scenario) : scenario;
   }
   if (!Object.hasOwn(PROFILES, name)) {
     throw new Error(
@@ -324,6 +328,31 @@ export function scenarioOf(name: string, seed: number): KeyValueScenario {
   const storm = stormScenario(seed);
   const flavoured = kinds === undefined ? storm : ofKinds(storm, kinds);
   return withTrueDrift(change === undefined ? flavoured : change(flavoured));
+}
+
+/** What the default sweep makes of a profile, before it adds threads. */
+function sweepScenario(profile: ProfileName, seed: number): KeyValueScenario {
+  // These draw short commits, yielding and cold keys themselves.
+  if (OF_RANGES.includes(profile)) return scenarioOf(profile, seed);
+  const plain = turnOf(profile, seed);
+  const turn = yieldsInSweep(seed) ? addYielding(plain) : plain;
+  const scenario = seed % 2 === 0 ? shortenCommits(turn) : turn;
+  return seed % COLD_EVERY === 0 ? keepFewKeys(scenario) : scenario;
+}
+
+const THREAD_SEEDS = streamOf(0, 'fault', 'several threads');
+
+/** A quarter of the seeds, after the first ones. */
+function hasThreadsInSweep(seed: number): boolean {
+  return seed > MEASURED_SEEDS && drawBelow(THREAD_SEEDS, 4, seed) === 0;
+}
+
+/** Ranges, placement, backups and cold keys come early here: a move of a partition has most to carry there. */
+function threadsGround(seed: number): KeyValueScenario {
+  if (seed % 10 === 7) return scenarioOf(seed % 20 === 7 ? 'backups' : 'range-backups', seed);
+  if (seed % 5 === 3) return scenarioOf(OF_RANGES[seed % OF_RANGES.length] ?? 'ranges', seed);
+  const scenario = sweepScenario(profileInRound(seed), seed);
+  return seed % COLD_EVERY === 4 ? keepFewKeys(scenario) : scenario;
 }
 
 /** The storm with these kinds of fault alone: nobody joins, and nobody leaves. */

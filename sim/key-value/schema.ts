@@ -13,6 +13,7 @@ import { count, milliseconds } from '../faults/fault-shapes.js';
 import type { SystemRules } from '../faults/schema.js';
 import type { Shape } from '../faults/shape.js';
 import { RANGES_SHAPE } from '../ranges/settings.js';
+import { checkThreads, THREADS_SHAPE } from '../threads/settings.js';
 import {
   ALL_TRANSACTION_KINDS,
   ALL_SERVICE_KINDS,
@@ -90,6 +91,7 @@ const fields: Readonly<Record<keyof KeyValueSettings, Shape>> = {
   },
   backups: { type: 'truth', about: 'An operator takes backups, which are restored and checked at the end.' },
   ranges: RANGES_SHAPE,
+  threads: THREADS_SHAPE,
 };
 
 export const keyValueRules: SystemRules = {
@@ -97,16 +99,18 @@ export const keyValueRules: SystemRules = {
     type: 'record',
     about: 'What the nodes and clients of the key/value store are told.',
     fields,
-    optional: ['services', 'serviceKind', 'transactions', 'backups', 'ranges'],
+    optional: ['services', 'serviceKind', 'transactions', 'backups', 'ranges', 'threads'],
   },
   groups: (settings) => (settings as KeyValueSettings).partitions,
   versions: 2,
   orders: (settings) => ((settings as KeyValueSettings).node.meta ? 'members' : 'leaders'),
-  check: (scenario) =>
-    checkNodeOptions(nodeOptionsOf(scenario as KeyValueScenario, nodeId(1))).map((problem) => ({
+  check: (scenario) => [
+    ...checkThreads((scenario.settings as KeyValueSettings).threads),
+    ...checkNodeOptions(nodeOptionsOf(scenario as KeyValueScenario, nodeId(1))).map((problem) => ({
       path: 'settings.node',
       seen: 'unsound',
       expected: 'what a node would start with',
       advice: problem,
     })),
+  ],
 };

@@ -3,6 +3,7 @@
 import type { NodeOptions } from '../../core/index.js';
 import type { Scenario } from '../faults/scenario.js';
 import type { RangeSettings } from '../ranges/settings.js';
+import type { ThreadSettings } from '../threads/settings.js';
 
 export interface KeyValueSettings {
   readonly partitions: number;
@@ -23,6 +24,8 @@ export interface KeyValueSettings {
   readonly backups?: boolean;
   /** An operator changes ranges and replicas; absent for none. */
   readonly ranges?: RangeSettings;
+  /** Absent for one thread on every node. */
+  readonly threads?: ThreadSettings;
 }
 
 export interface TransactionSettings {
@@ -71,7 +74,6 @@ export type NodeSettings = Omit<
   | 'partitions'
   | 'entities'
   | 'clusterVersion'
-  | 'threads'
 >;
 
 export type KeyValueScenario = Scenario<KeyValueSettings>;

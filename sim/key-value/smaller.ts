@@ -1,5 +1,6 @@
 /** Plainer settings of our own system, for shrinking: fewer groups and keys, and nodes that do fewer things at once. */
 
+import { plainerThreads } from '../threads/scenarios.js';
 import {
   TRANSACTION_KINDS,
   type KeyValueScenario,
@@ -12,6 +13,7 @@ import {
 export function smallerKeyValue(scenario: KeyValueScenario): readonly KeyValueScenario[] {
   const { settings } = scenario;
   const { partitions, keys, readPercent, specialReadPercent, services = 0, node } = settings;
+  const { threads, ...oneThread } = settings;
   const change = (changed: Partial<KeyValueSettings>): KeyValueScenario => ({
     ...scenario,
     settings: { ...settings, ...changed },
@@ -19,6 +21,8 @@ export function smallerKeyValue(scenario: KeyValueScenario): readonly KeyValueSc
   const told = (changed: Partial<NodeSettings>): KeyValueScenario =>
     change({ node: { ...node, ...changed } });
   return [
+    ...(threads === undefined ? [] : [{ ...scenario, settings: oneThread }]),
+    ...(threads === undefined ? [] : plainerThreads(threads).map((plainer) => change({ threads: plainer }))),
     ...plainerRanges(settings).map(change),
     ...(partitions > 1 ? [onePartition(scenario)] : []),
     ...(keys > 1 ? [change({ keys: 1 })] : []),

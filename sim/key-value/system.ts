@@ -31,6 +31,8 @@ import { checkNothingLeft } from '../check/value-rules.js';
 import { createRangeTrial } from '../ranges/trial.js';
 import { runSystem, type Report } from '../system/run.js';
 import type { System, Trial } from '../system/system.js';
+import { createThreadedNode } from '../threads/machine.js';
+import { createThreadTrial } from '../threads/trial.js';
 import { createRecorder, type TraceLine } from '../trace/record.js';
 import { hashValue } from '../trace/state-hash.js';
 import { startClients, type Clients } from '../workload/clients.js';
@@ -76,6 +78,9 @@ export interface KeyValueRunOptions {
   /** Other machines than ours, for trying changes against the same checks. */
   readonly machineOf?: (options: NodeOptions) => NodeMachine;
 }
+
+const ignore = (): void => undefined;
+const NO_OBSERVER: NodeObserver = { started: ignore, stepped: ignore, synced: ignore, crashed: ignore };
 
 /** A leader refuses to read at a time that is so far ahead of its clock. */
 const MOST_AHEAD_MS = 10_000;
@@ -129,8 +134,11 @@ export function keyValueSystem(
     isState: isStateKey,
     smaller: smallerKeyValue,
     leads: (state, group) => radixGet(state.groups, group)?.raft.role === 'leader',
-    machineOf: (scenario) => (node, version) =>
-      makeMachine({ ...nodeOptionsOf(scenario, node), ...changesOf(scenario.settings, version) }),
+    machineOf: (scenario) => (node, version) => {
+      const options = { ...nodeOptionsOf(scenario, node), ...changesOf(scenario.settings, version) };
+      const { threads } = scenario.settings;
+      return threads === undefined ? makeMachine(options) : createThreadedNode(options, threads, makeMachine);
+    },
     begin(scenario, desk) {
       const { settings } = scenario;
       const stamps = createStamps();
@@ -138,15 +146,16 @@ export function keyValueSystem(
       const references: Reference[] = [];
       const watchers = createWatchers(scenario.seed, settings.partitions);
       const ranges = createRangeTrial(scenario, references, desk);
+      const threads = settings.threads && createThreadTrial(scenario, settings.threads, desk);
       const backups =
-        settings.backups === true ? createBackupOperator(scenario, references, desk) : undefined;
+        settings.backups === true ? createBackupOperator(scenario, references, desk, threads) : undefined;
       let world: NodeWorld | undefined;
       let clients: Clients<WorkInput, WorkOutput> | undefined;
       let ownWork: TransactionLoad | undefined;
       const nodes = (): NodeWorld['nodes'] => (world === undefined ? [] : nodesInUse(world));
       const { minFreeDiskBytes } = nodeOptionsOf(scenario, nodeId(1));
-      const space = createSpaceRules(minFreeDiskBytes);
-      const rules = createNodeRules(
+      const space = createSpaceRules(minFreeDiskBytes, threads?.taken);
+      const ofNodes = createNodeRules(
         {
           partitions: settings.partitions,
           retryWindow: settings.node.retryWindow,
@@ -162,6 +171,7 @@ export function keyValueSystem(
                 slackMs: clockSlackOf(scenario),
               },
           isDiskLow: space.isLow,
+          threadTurn: threads?.turn,
           leases: keepsToDrift(scenario) ? settings.node : undefined,
           versions: [0, 1].map((version) => ({ ...settings.node, ...changesOf(settings, version) })),
         },
@@ -170,6 +180,7 @@ export function keyValueSystem(
         references,
         ranges.rules,
       );
+      const rules = threads?.show(ofNodes) ?? ofNodes;
       const founders = foundersOf(scenario.nodes);
       const isChecked = settings.node.checksIdentity === true;
       const forgetting = createForgetting();
@@ -193,9 +204,18 @@ export function keyValueSystem(
         forgetting.lose(lost.disk.durable);
         return true;
       };
-      const observer = watchers.around(own === undefined ? members : watchLockOwners(members, owners));
+      const observer = own === undefined ? members : watchLockOwners(members, owners);
+      const withHostParts = (inner: NodeObserver): NodeObserver => {
+        const withFeeds = watchers.around(inner);
+        return backups?.around(withFeeds) ?? withFeeds;
+      };
+      const isLevel = (healed: readonly NodeId[]): boolean =>
+        (watch === undefined
+          ? isSettled(nodes(), healed, settings.partitions)
+          : ranges.unsettled(nodes(), healed) === undefined) &&
+        (ownWork === undefined || leftBehind(nodes(), healed, desk.nowUs()) === undefined);
       const trial: NodeTrial = {
-        observer: backups?.around(observer) ?? observer,
+        observer: threads?.around(observer, withHostParts(NO_OBSERVER)) ?? withHostParts(observer),
         orders: {
           toRequest: (wish) => ({ admin: toCommand(wish) }),
           hear: hearOrder,
@@ -226,19 +246,16 @@ export function keyValueSystem(
             scenario.workload,
             keyValueLoad(settings, stamps, perform, mayBeAhead),
           );
+          threads?.start(opened, (healed) => trial.unfinished() === 0 && isLevel(healed));
           backups?.start(opened);
           ranges.start(opened);
         },
         unfinished: () => (clients?.unfinished ?? 0) + (backups?.unfinished() ?? 0),
-        settled: (healed) =>
-          (watch === undefined
-            ? isSettled(nodes(), healed, settings.partitions)
-            : ranges.unsettled(nodes(), healed) === undefined) &&
-          (ownWork === undefined || leftBehind(nodes(), healed, desk.nowUs()) === undefined),
+        settled: (healed) => threads?.unsettled(healed) === undefined && isLevel(healed),
         describe: (healed) => {
           const why = watch === undefined ? undefined : ranges.unsettled(nodes(), healed);
           const left = ownWork === undefined ? undefined : leftBehind(nodes(), healed, desk.nowUs());
-          return [why, left, describeReplicas(nodes(), healed)]
+          return [why, left, threads?.unsettled(healed), describeReplicas(nodes(), healed)]
             .filter((words) => words !== undefined)
             .join('; ');
         },

@@ -15,6 +15,8 @@ export interface SweepReport {
   readonly version: string;
   readonly system: string;
   readonly profile: string;
+  /** The most threads of a node, where every scenario was given several. */
+  readonly threads?: number;
   /** What was to be run: so many seeds from the first one on; of those, every one that belongs to the shard. */
   readonly from: number;
   readonly count: number;
@@ -63,7 +65,7 @@ export interface SweepFailure {
 
 export type SweepPlan = Pick<
   SweepReport,
-  'version' | 'system' | 'profile' | 'from' | 'count' | 'shard' | 'sometimes'
+  'version' | 'system' | 'profile' | 'threads' | 'from' | 'count' | 'shard' | 'sometimes'
 >;
 
 export function beginSweep(plan: SweepPlan): SweepReport {
@@ -200,10 +202,10 @@ export function mergeSweeps(reports: readonly SweepReport[]): SweepReport {
 }
 
 function refuseStranger(first: SweepReport, other: SweepReport, place: number): void {
-  for (const field of ['version', 'system', 'profile', 'from', 'count'] as const) {
+  for (const field of ['version', 'system', 'profile', 'threads', 'from', 'count'] as const) {
     if (first[field] !== other[field]) {
       throw new Error(
-        `report ${place} is of another sweep: its ${field} is ${other[field]}, that of the first is ${first[field]}`,
+        `report ${place} is of another sweep: its ${field} is ${other[field] ?? 'not set'}, that of the first is ${first[field] ?? 'not set'}`,
       );
     }
   }

@@ -27,6 +27,7 @@ import {
   type Stored,
   type IdentityAsk,
 } from '../../core/index.js';
+import { describeOrder, orderIn } from '../threads/orders.js';
 import { tellEffect, tellEvent, type Words } from './host-words.js';
 import { nameOfCode, tellBytes, tellJson } from './words.js';
 import { tellRangeCommand, tellRangeOperation } from './range-words.js';
@@ -39,7 +40,8 @@ const WORDS: Words<NodeMessage, NodeRequest, NodeAnswer, Stored> = {
 };
 
 export function describeEvent(event: NodeEvent): string {
-  return tellEvent(WORDS, event);
+  const order = orderIn(event);
+  return order === undefined ? tellEvent(WORDS, event) : describeOrder(order);
 }
 
 export function describeEffect(effect: NodeEffect): string {
@@ -160,7 +162,9 @@ function describeRequest(request: NodeRequest): string {
   if ('admin' in request) return describeCommand(request.admin);
   if ('ranges' in request) return tellRangeCommand(request.ranges);
   if ('transaction' in request) return describeCall(request.transaction);
-  return tellOperation(('direct' in request ? request.direct : request).operation);
+  if ('direct' in request)
+    return `${tellOperation(request.direct.operation)}, directly for group ${request.group}`;
+  return tellOperation(request.operation);
 }
 
 function describeCall(call: TransactionCall): string {

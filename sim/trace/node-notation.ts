@@ -8,6 +8,7 @@ import {
   encodeStored,
   encodeTransactionCall,
   fromBase64,
+  groupId,
   toBase64,
   type Decoded,
   type NodeMachine,
@@ -17,6 +18,7 @@ import {
   type RequestId,
   type Stored,
 } from '../../core/index.js';
+import { asRequest, orderOfRequest, readOrder } from '../threads/orders.js';
 import { describeEffect, describeEvent } from './describe.js';
 import { createNotation, type Notation, type RequestEvent } from './notation.js';
 import type { StartLine, TraceOperation, TurnLine } from './record.js';
@@ -45,6 +47,8 @@ export const decodeBoot = nodeNotation.bootOf as (line: StartLine) => Parameters
 export const decodeTurn = nodeNotation.turnOf as (line: TurnLine) => Parameters<NodeMachine['step']>[1];
 
 function writeRequest(token: number, request: NodeRequest): RequestEvent {
+  const order = orderOfRequest(request);
+  if (order !== undefined) return { token, order };
   if ('admin' in request) return { token, admin: request.admin };
   if ('ranges' in request) return { token, ranges: request.ranges };
   if ('transaction' in request) {
@@ -52,10 +56,12 @@ function writeRequest(token: number, request: NodeRequest): RequestEvent {
   }
   const { requestId, operation, isInternal } = 'direct' in request ? request.direct : request;
   const event = { token, requestId: requestId ?? null, operation: writeOperation(operation) };
-  return isInternal === true ? { ...event, isInternal } : event;
+  const call = isInternal === true ? { ...event, isInternal } : event;
+  return 'direct' in request ? { ...call, group: request.group } : call;
 }
 
 function readRequest(event: RequestEvent): NodeRequest {
+  if ('order' in event) return asRequest(readOrder(event.order));
   if ('admin' in event) return { admin: event.admin };
   if ('ranges' in event) return { ranges: event.ranges };
   if ('transaction' in event) {
@@ -63,9 +69,10 @@ function readRequest(event: RequestEvent): NodeRequest {
   }
   if ('request' in event) throw new Error('it is one to another system than ours');
   const operation = readOperation(event.operation);
-  const { requestId, isInternal } = event;
+  const { requestId, isInternal, group } = event;
   const call = requestId === null ? { operation } : { requestId: requestId as RequestId, operation };
-  return isInternal === true ? { ...call, isInternal } : call;
+  const request = isInternal === true ? { ...call, isInternal } : call;
+  return group === undefined ? request : { direct: request, group: groupId(group) };
 }
 
 function writeOperation(operation: Operation): TraceOperation {

@@ -10,6 +10,7 @@ import type { AdminRequest, RangeRequest, Operation } from '../../core/index.js'
 import type { NodeObserver } from '../check/node-rules.js';
 import type { Scenario } from '../faults/scenario.js';
 import type { KeyValueScenario } from '../key-value/settings.js';
+import type { ThreadOrder } from '../threads/orders.js';
 import type { Failure } from '../world/world.js';
 import { nodeNotation } from './node-notation.js';
 import { createObserver } from './recorder.js';
@@ -104,7 +105,11 @@ export type TraceEvent =
       readonly operation: TraceOperation;
       /** From the node's own host, not from a client. */
       readonly isInternal?: true;
+      /** The request goes directly to a worker thread, for this group. */
+      readonly group?: number;
     }
+  /** Which thread of a simulated node takes the turn, a post that arrives, or a move. */
+  | { readonly token: number; readonly order: ThreadOrder }
   /** What a client asks of another system than ours, as text. */
   | { readonly token: number; readonly request: string }
   | { readonly timer: true }

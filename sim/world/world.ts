@@ -74,11 +74,15 @@ export interface World<State, Message, Request, Answer, Stored> {
   readonly clientStream: Stream;
   /** What each client draws from. */
   readonly workloadStreams: Stream[];
+  /** What else draws while the run goes on. */
+  readonly otherStreams: Stream[];
   readonly bends: Bends | undefined;
   /** What the storm did, by name of the fault or effect. */
   readonly felt: Felt;
   /** How a host tells its machine whether the disk has little free space; undefined where machines do not care. */
   reportSpace: ((isLow: boolean) => Request) | undefined;
+  /** Takes a request to another thread of its node than the main one, and says whether it did. */
+  divert?: ((node: NodeId, request: Request, answered: (answer: Answer) => void) => boolean) | undefined;
   /** Hears the answers that reach the clients of interventions. */
   onAnswer?: ((ask: ManualAsk, answer: Answer) => void) | undefined;
   /** The kinds of the faults that last just now, one for each. */
@@ -139,6 +143,8 @@ export interface SimNode<State, Message, Request, Answer, Stored> {
   inbox: HostEvent<Message, Request, Stored>[];
   /** Until then the node is busy, or paused. */
   busyUntilUs: number;
+  /** Until then all its threads are paused. */
+  pausedUntilUs: number;
   readyScheduled: boolean;
   /** Counts timers; only the newest fires. */
   timer: number;
@@ -251,6 +257,7 @@ export function createWorld<State, Message, Request, Answer, Stored>(
       stuckReads: [],
       inbox: NOTHING,
       busyUntilUs: 0,
+      pausedUntilUs: 0,
       readyScheduled: false,
       timer: 0,
       timerAt: undefined,
@@ -268,9 +275,11 @@ export function createWorld<State, Message, Request, Answer, Stored>(
     isState,
     clientStream: streamOf(seed, 'client link'),
     workloadStreams: [],
+    otherStreams: [],
     bends: createBends(seed, settings.bends, felt),
     felt,
     reportSpace: undefined,
+    divert: undefined,
     onAnswer: undefined,
     underWay: [],
     nowUs: 0,
@@ -367,7 +376,8 @@ const NOTHING: never[] = [];
 const NOT_BENT: readonly string[] = [];
 const TIMER_FIRED = { type: 'TimerFired' } as const;
 
-function arrive<S, M, Q, A, D>(
+/** Hands an event to a node, which takes it when it is free. */
+export function arrive<S, M, Q, A, D>(
   world: AnyWorld<S, M, Q, A, D>,
   node: SimNode<S, M, Q, A, D>,
   event: HostEvent<M, Q, D>,
@@ -386,7 +396,7 @@ function receiveRequest<S, M, Q, A, D>(
   request: Q,
   answered: (answer: A) => void,
 ): void {
-  if (node.state === undefined) return;
+  if (node.state === undefined || world.divert?.(node.id, request, answered) === true) return;
   node.requests += 1;
   const token = node.requests;
   node.waiting.set(token, answered);
@@ -404,12 +414,22 @@ function takeTurnIfFree<S, M, Q, A, D>(world: AnyWorld<S, M, Q, A, D>, node: Sim
 }
 
 function takeTurn<S, M, Q, A, D>(world: AnyWorld<S, M, Q, A, D>, node: SimNode<S, M, Q, A, D>): void {
-  const before = node.state;
-  if (before === undefined) return;
+  if (node.state === undefined) return;
   const events = node.inbox;
   node.inbox = NOTHING;
-  node.turns += 1;
   node.busyUntilUs = Math.max(node.busyUntilUs, world.nowUs + node.turnUs);
+  takeTurnWith(world, node, events);
+}
+
+/** A turn with these events, whatever waits in the inbox and however busy the node is: that of another thread. */
+export function takeTurnWith<S, M, Q, A, D>(
+  world: AnyWorld<S, M, Q, A, D>,
+  node: SimNode<S, M, Q, A, D>,
+  events: readonly HostEvent<M, Q, D>[],
+): void {
+  const before = node.state;
+  if (before === undefined) return;
+  node.turns += 1;
   world.events += events.length;
   const now = readClocks(node.clock, world.nowUs);
   const entropy = draw(node.entropy, node.turns);
@@ -769,6 +789,7 @@ export function startNode<S, M, Q, A, D>(world: AnyWorld<S, M, Q, A, D>, id: Nod
   node.run += 1;
   node.turns += 1;
   node.busyUntilUs = world.nowUs;
+  node.pausedUntilUs = 0;
   node.mayHalt = false;
   node.clock = restartClock(world, node);
   const boot: Boot<D> = {
@@ -820,11 +841,13 @@ function restartClock<S, M, Q, A, D>(
 export function pauseNode<S, M, Q, A, D>(world: AnyWorld<S, M, Q, A, D>, id: NodeId, untilUs: number): void {
   const node = nodeOf(world, id);
   node.busyUntilUs = Math.max(node.busyUntilUs, untilUs);
+  node.pausedUntilUs = Math.max(node.pausedUntilUs, untilUs);
 }
 
 /** Lets a process that is paused or busy go on at once. */
 export function wakeNode<S, M, Q, A, D>(world: AnyWorld<S, M, Q, A, D>, node: SimNode<S, M, Q, A, D>): void {
   node.busyUntilUs = Math.min(node.busyUntilUs, world.nowUs);
+  node.pausedUntilUs = 0;
   pushEvent(world.queue, world.nowUs, { type: 'Ready', node: node.id, run: node.run });
 }
 

@@ -21,6 +21,11 @@ import type { DirectRequest, OpenThreads } from './state.js';
 /** The tokens of each thread, where the main thread has them. */
 const TOKENS_OF_A_THREAD = 0x1000_0000_0000;
 
+/** The token by which the main thread knows a request of a worker. */
+export function tokenOnMain(thread: number, token: number): number {
+  return thread * TOKENS_OF_A_THREAD + token;
+}
+
 /** The worker and its token, for a token of the main thread. Thread 0 for a request of its own. */
 export function originOf(token: number): { readonly thread: number; readonly token: number } {
   return { thread: Math.floor(token / TOKENS_OF_A_THREAD), token: token % TOKENS_OF_A_THREAD };
@@ -45,7 +50,7 @@ export function directRequested(
     problemWithRequest(operation, request.isInternal) === undefined &&
     (request.requestId === undefined || problemWithId(request.requestId) === undefined);
   if (!mayTry) {
-    const continued = state.own * TOKENS_OF_A_THREAD + token;
+    const continued = tokenOnMain(state.own, token);
     return send(turn, { to: 'gateway', type: 'ClientRequested', token: continued, request });
   }
   const requestId = requestIdOf(turn, token, request);
@@ -99,7 +104,7 @@ function handOn(turn: Turn, own: OpenThreads, token: number, { execution, since 
   remove(own, token);
   const { group, requestId, basis, operation } = execution;
   const attempt = { group, requestId, basis, operation, since };
-  send(turn, { to: 'gateway', type: 'Continue', token: own.state.own * TOKENS_OF_A_THREAD + token, attempt });
+  send(turn, { to: 'gateway', type: 'Continue', token: tokenOnMain(own.state.own, token), attempt });
 }
 
 function remove({ state }: OpenThreads, token: number): void {

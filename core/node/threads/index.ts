@@ -1,4 +1,5 @@
 export * from '../../messages/thread-post.js';
+export { originOf, tokenOnMain } from './direct.js';
 export { threadOfGroup } from './main-thread.js';
 export { parcelOf, type Parcel } from './parcel.js';
 export { moveEvent, type PostToMain, type PostToWorker, type Usage } from './posts.js';

@@ -24,6 +24,8 @@ export interface StateContext {
   /** The present states of this group on the nodes that run. */
   readonly everywhere: () => readonly Raft[];
   readonly limitsOf: (node: number) => GroupLimits;
+  /** A group may take turns before it hears that a write is durable, as on a node with threads. */
+  readonly hearsLate?: boolean;
 }
 
 /** What a node was told, as far as rules depend on it. */
@@ -105,7 +107,8 @@ export function checkVoteAsked(history: GroupHistory, before: Raft | undefined, 
 function checkDurable(context: StateContext, after: Raft): void {
   const view = context.viewOf(after.self);
   const { term, vote, lastIndex } = after.durable;
-  if (view.term < term || (view.term === term && view.vote !== vote)) {
+  const isVoteLate = vote === 0 && context.hearsLate === true;
+  if (view.term < term || (view.term === term && view.vote !== vote && !isVoteLate)) {
     broken(
       'durable is on disk',
       after,

@@ -68,7 +68,7 @@ describe('the default sweep', () => {
   const met = (picked: readonly number[]): ReadonlySet<ProfileName> => new Set(picked.map(profileOfSeed));
 
   // These are added to the scenarios of others.
-  const added = ['cold-keys', 'short-commits', 'yielding', 'backups', 'range-backups'];
+  const added = ['cold-keys', 'short-commits', 'yielding', 'backups', 'range-backups', 'threads'];
   const later = ['ranges', 'range-transactions', 'placement'];
   const inTurn = profileNames.filter((name) => ![...added, ...later].includes(name));
 
@@ -78,6 +78,15 @@ describe('the default sweep', () => {
     expect(taken.length / 3_000).toBeCloseTo(0.25, 1);
     expect(taken.filter((seed) => seed <= 150 || [963, 1_814, 1_865].includes(seed))).toEqual([]);
     expect(scenarioOf('all', taken[0] as number).settings.ranges).toBeDefined();
+  });
+
+  it('gives threads to a quarter of the later seeds, but to none that the bug bank has on record', () => {
+    const taken = seeds(550).filter((seed) => scenarioOf('all', seed).settings.threads !== undefined);
+    const recorded = [963, 1_814, 1_865, 6_119];
+
+    expect(taken.length / 400).toBeCloseTo(0.25, 1);
+    expect(taken[0]).toBeGreaterThan(150);
+    expect(recorded.filter((seed) => scenarioOf('all', seed).settings.threads !== undefined)).toEqual([]);
   });
 
   it('takes turns at all profiles, each at least twice within 150 seeds', () => {
