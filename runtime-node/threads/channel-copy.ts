@@ -5,9 +5,14 @@ import { Op } from './channel-format.js';
 import { IdentityTable } from './channel-identity.js';
 import { Walk } from './channel-walk.js';
 
-const FIRST_SLICE_MS = 1;
-/** If a round is not clearly shorter than the one before, the value changes as fast as it is copied. Slices then double, up to this time. */
-const LONGEST_SLICE_MS = 8;
+/**
+ * A slice takes half as long as the time since the one before, within these bounds. So it is short beside short turns, and the copy still
+ * gets a third of a busy thread.
+ */
+const SHORTEST_SLICE_MS = 1;
+const LONGEST_SLICE_MS = 4;
+/** If a round is not clearly shorter than the one before, the value changes as fast as it is copied. Slices then double, up to this factor. */
+const MOST_STRETCH = 8;
 const CLEARLY_SHORTER = 0.75;
 const MOST_ROUNDS = 40;
 
@@ -18,11 +23,14 @@ export class Copy {
 
   private readonly encoder: Encoder;
   private readonly current: () => unknown;
+  /** Of the newest round. */
+  private value: unknown = undefined;
   private walk: Walk | undefined = undefined;
-  private sliceMs = FIRST_SLICE_MS;
+  private stretch = 1;
+  private sliceEndedAt = Infinity;
   private rounds = 0;
   private slicesInRound = 0;
-  private msOfRoundBefore = Infinity;
+  private stepsOfRoundBefore = Infinity;
 
   constructor(encoder: Encoder, current: () => unknown) {
     this.encoder = encoder;
@@ -31,26 +39,34 @@ export class Copy {
 
   /** Adds the next slice to the frame. After an error, the frame has no part of it, and the copy cannot go on. */
   writeSlice(): void {
-    const { encoder, copied } = this;
-    const walk = (this.walk ??= new Walk(encoder, this.current(), { copied, inMessage: undefined }));
-    encoder.message(this.continueRound, walk, undefined);
+    this.walk ??= this.beginRound();
+    this.encoder.message(this.continueRound, this.walk, undefined);
+  }
+
+  private beginRound(): Walk {
+    const before = this.value;
+    this.value = this.current();
+    return new Walk(this.encoder, this.value, { copied: this.copied, inMessage: undefined, before });
   }
 
   private readonly continueRound = (walk: Walk): void => {
+    const startedAt = performance.now();
+    const ms = Math.min(Math.max((startedAt - this.sliceEndedAt) / 2, SHORTEST_SLICE_MS), LONGEST_SLICE_MS);
     this.encoder.op(Op.beginSlice);
+    const isWritten = walk.run(startedAt + ms * this.stretch);
+    this.sliceEndedAt = performance.now();
     this.slicesInRound += 1;
-    if (walk.run(performance.now() + this.sliceMs)) this.endRound();
+    if (isWritten) this.endRound(walk.steps);
     this.encoder.op(Op.endSlice);
   };
 
-  private endRound(): void {
+  private endRound(steps: number): void {
     this.encoder.op(Op.endRound);
     this.rounds += 1;
     this.isComplete = this.slicesInRound === 1 || this.rounds === MOST_ROUNDS;
-    const ms = this.slicesInRound * this.sliceMs;
-    if (ms > this.msOfRoundBefore * CLEARLY_SHORTER)
-      this.sliceMs = Math.min(2 * this.sliceMs, LONGEST_SLICE_MS);
-    this.msOfRoundBefore = ms;
+    if (steps > this.stepsOfRoundBefore * CLEARLY_SHORTER)
+      this.stretch = Math.min(2 * this.stretch, MOST_STRETCH);
+    this.stepsOfRoundBefore = steps;
     this.slicesInRound = 0;
     this.walk = undefined;
   }

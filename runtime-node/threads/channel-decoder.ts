@@ -1,6 +1,6 @@
 /** Runs the frames of a channel (`channel-format.ts`). It has the receiver's tables, and what was copied ahead. */
 
-import { Op, type Frame } from './channel-format.js';
+import { LARGE_BYTES, Op, type Frame } from './channel-format.js';
 
 /** The copied objects are in arrays of this length, because growing one array of millions would block the thread. */
 const CHUNK_BITS = 13;
@@ -28,11 +28,15 @@ export class Decoder {
   /** The parts of the objects that the last slice has left unfinished. */
   private copyStack = newStack();
   private copyTop = 0;
+  private readonly scratch = Buffer.allocUnsafeSlow(LARGE_BYTES);
+  private readonly scratchView = new DataView(this.scratch.buffer);
 
   decode(frame: Frame): Decoded {
-    const buffer = frame instanceof ArrayBuffer ? frame : frame[0];
-    const bytes = Buffer.from(buffer);
-    const view = new DataView(buffer);
+    const instructions = typeof frame === 'string' ? frame : frame[0];
+    const isText = typeof instructions === 'string';
+    const bytes = isText ? this.scratch : Buffer.from(instructions);
+    const view = isText ? this.scratchView : new DataView(instructions);
+    const size = isText ? bytes.write(instructions, 'latin1') : bytes.length;
     const { shapes, words } = this;
     const messages: unknown[] = [];
     const messageStack = newStack();
@@ -41,7 +45,7 @@ export class Decoder {
     let slicesTaken = 0;
     let stack = messageStack;
     let top = 0;
-    for (let at = 0; at < bytes.length;) {
+    for (let at = 0; at < size;) {
       const op = bytes[at++] as Op;
       // Literal cases become a jump table. `satisfies` checks them.
       switch (op) {
@@ -132,12 +136,10 @@ export class Decoder {
         case 20 satisfies typeof Op.keepInCopy:
           this.keep(stack[top - 1]);
           break;
-        case 21 satisfies typeof Op.fromCopy: {
-          const number = view.getInt32(at, true);
-          stack[top++] = (this.copied[number >>> CHUNK_BITS] as unknown[])[number & (CHUNK_LENGTH - 1)];
+        case 21 satisfies typeof Op.fromCopy:
+          stack[top++] = this.kept(view.getInt32(at, true));
           at += 4;
           break;
-        }
         case 22 satisfies typeof Op.endMessage:
           messages.push(stack[--top]);
           if (kept.length > 0) kept = [];
@@ -161,6 +163,14 @@ export class Decoder {
         case 27 satisfies typeof Op.release:
           this.release();
           break;
+        case 28 satisfies typeof Op.itemsFromCopy: {
+          const items = this.kept(view.getInt32(at, true)) as readonly unknown[];
+          const start = view.getInt32(at + 4, true);
+          const end = start + view.getInt32(at + 8, true);
+          for (let i = start; i < end; i += 1) stack[top++] = items[i];
+          at += 12;
+          break;
+        }
       }
     }
     return { messages, slices, slicesTaken };
@@ -170,6 +180,10 @@ export class Decoder {
     this.copied = [];
     this.copyStack = newStack();
     this.copyTop = 0;
+  }
+
+  private kept(number: number): unknown {
+    return (this.copied[number >>> CHUNK_BITS] as unknown[])[number & (CHUNK_LENGTH - 1)];
   }
 
   private keep(value: unknown): void {

@@ -86,14 +86,15 @@ export class Encoder {
   /** Returns the arguments for `postMessage`, and begins the next frame. */
   take(): { readonly frame: Frame; readonly transfers: readonly ArrayBuffer[] | undefined } {
     const { attachments, transfers, length } = this;
-    const instructions = this.bytes.buffer.slice(0, length);
+    const instructions =
+      length < LARGE_BYTES ? this.bytes.toString('latin1', 0, length) : this.bytes.buffer.slice(0, length);
     this.length = 0;
     if (this.bytes.length > MOST_KEPT_CAPACITY) this.resize(FIRST_CAPACITY);
-    if (attachments.length === 0)
-      return { frame: instructions, transfers: length < LARGE_BYTES ? undefined : [instructions] };
+    if (typeof instructions !== 'string') transfers.push(instructions);
+    else if (attachments.length === 0) return { frame: instructions, transfers: undefined };
     this.attachments = [];
     this.transfers = [];
-    return { frame: [instructions, ...attachments], transfers: [instructions, ...new Set(transfers)] };
+    return { frame: [instructions, ...attachments], transfers: [...new Set(transfers)] };
   }
 
   op(op: Op): void {
@@ -106,6 +107,14 @@ export class Encoder {
     this.bytes[this.length] = op;
     this.view.setInt32(this.length + 1, operand, true);
     this.length += 5;
+  }
+
+  itemsFromCopy(array: number, start: number, count: number): void {
+    this.opWith32(Op.itemsFromCopy, array);
+    this.reserve(8);
+    this.view.setInt32(this.length, start, true);
+    this.view.setInt32(this.length + 4, count, true);
+    this.length += 8;
   }
 
   private opWith16(op: Op, operand: number): void {

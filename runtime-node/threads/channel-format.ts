@@ -50,11 +50,16 @@ export const Op = {
   /** The answer to a slice. */
   sliceTaken: 26,
   release: 27,
+  /** The number of a copied array, a position in it, and a count. Puts those items on the stack. */
+  itemsFromCopy: 28,
 } as const;
 export type Op = (typeof Op)[keyof typeof Op];
 
 /** The instructions, alone or followed by attachments: large byte arrays, and objects that are not plain data. */
-export type Frame = ArrayBuffer | readonly [ArrayBuffer, ...unknown[]];
+export type Frame = string | readonly [Instructions, ...unknown[]];
+
+/** Below `LARGE_BYTES` they are a Latin-1 string, which a port carries in a third of the time of a buffer. */
+export type Instructions = string | ArrayBuffer;
 
 /** A byte array of this length gets a buffer of its own, which is transferred. Shorter ones are cheaper to copy into the frame and out again. */
 export const LARGE_BYTES = 16 << 10;

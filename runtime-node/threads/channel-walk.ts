@@ -8,6 +8,8 @@ const DEEPEST_RECURSION = 64;
 /** Reading the clock costs about as much as a step. A step is one value, or so many bytes. */
 const STEPS_BETWEEN_CLOCK_READINGS = 128;
 const BYTES_IN_STEP = 1024;
+/** In arrays up to this length, items that have moved are searched for. */
+const LONGEST_SEARCHED_ARRAY = 64;
 
 /** Writes a value as a tree: an object that occurs twice arrives as two objects. */
 export function writeTree(encoder: Encoder, value: unknown, depth = 0): void {
@@ -31,6 +33,8 @@ export interface Sharing {
   readonly copied: IdentityTable;
   /** Where a message numbers its other objects: they may change after it. Undefined in a copy, which adds them to `copied`. */
   readonly inMessage: Map<object, number> | undefined;
+  /** An earlier version of the value, which is in `copied`. Comparing with it is much cheaper than looking up every part. */
+  readonly before?: unknown;
 }
 
 /** An object or array whose parts are being written. */
@@ -38,6 +42,16 @@ interface Visit {
   readonly value: object;
   readonly shard: number;
   readonly parts: readonly unknown[];
+  next: number;
+  readonly before: Before | undefined;
+}
+
+/** What was at the same place in the earlier version. It is only a guess at what is similar: a wrong one costs time. */
+interface Before {
+  readonly parts: readonly unknown[];
+  /** The number of an array in the copy; undefined for an object. */
+  readonly array: number | undefined;
+  /** The item that is expected next. */
   next: number;
 }
 
@@ -51,19 +65,30 @@ interface BytesVisit {
 
 /** A depth-first walk with a stack of its own, so that it can stop and go on, at any depth. */
 export class Walk {
+  /** The work done so far. */
+  steps = 0;
+
   private readonly encoder: Encoder;
   private readonly sharing: Sharing | undefined;
   /** The first one only holds the root. */
   private readonly path: Visit[];
   private bytes: BytesVisit | undefined = undefined;
   private cycleCheckAt = 1024;
-  private steps = 0;
+  private clockReadingAt = STEPS_BETWEEN_CLOCK_READINGS;
 
   constructor(encoder: Encoder, root: unknown, sharing: Sharing | undefined) {
     this.encoder = encoder;
     this.sharing = sharing;
     const parts = [root];
-    this.path = [{ value: parts, shard: 0, parts, next: 0 }];
+    this.path = [
+      {
+        value: parts,
+        shard: 0,
+        parts,
+        next: 0,
+        before: { parts: [sharing?.before], array: undefined, next: 0 },
+      },
+    ];
   }
 
   /** Goes on until `deadline`, by `performance.now()`. Returns true when the whole value is written. */
@@ -72,17 +97,49 @@ export class Walk {
     for (;;) {
       const visit = path[path.length - 1] as Visit;
       if (this.bytes !== undefined) this.copyBytes(this.bytes);
-      else if (visit.next < visit.parts.length) this.enter(visit.parts[visit.next++]);
+      else if (visit.next < visit.parts.length) this.nextPart(visit);
       else if (path.length === 1) return true;
       else this.leave(path.pop() as Visit);
-      if (++this.steps >= STEPS_BETWEEN_CLOCK_READINGS) {
-        this.steps = 0;
+      if (++this.steps >= this.clockReadingAt) {
+        this.clockReadingAt = this.steps + STEPS_BETWEEN_CLOCK_READINGS;
         if (performance.now() >= deadline) return false;
       }
     }
   }
 
-  private enter(value: unknown): void {
+  private nextPart(visit: Visit): void {
+    const { parts, before, next } = visit;
+    const part = parts[next];
+    visit.next += 1;
+    if (before?.array === undefined) return this.enter(part, before?.parts[next]);
+
+    const old = before.parts;
+    const isShort = Math.max(old.length, parts.length) <= LONGEST_SEARCHED_ARRAY;
+    let start = before.next;
+    if (isShort && typeof part === 'object' && old[start] !== part) start = old.indexOf(part);
+    let count = 0;
+    const most = start < 0 ? 0 : Math.min(old.length - start, parts.length - next);
+    while (count < most && Object.is(old[start + count], parts[next + count])) count += 1;
+    if (count > 0) {
+      visit.next = next + count;
+      before.next = start + count;
+      return this.encoder.itemsFromCopy(before.array, start, count);
+    }
+    // The part replaces the expected item, unless that is still to come.
+    const replaced = old[before.next];
+    if (!isShort || old.length === parts.length || !parts.includes(replaced, next)) before.next += 1;
+    this.enter(part, replaced);
+  }
+
+  private beforeOf(value: object, old: unknown): Before | undefined {
+    if (typeof old !== 'object' || old === null) return undefined;
+    if (!Array.isArray(value))
+      return isPlainObject(old) ? { parts: fieldsLike(value, old), array: undefined, next: 0 } : undefined;
+    if (!Array.isArray(old) || old.length === 0) return undefined;
+    return { parts: old, array: this.sharing?.copied.get(old, shardOf(old)), next: 0 };
+  }
+
+  private enter(value: unknown, old: unknown): void {
     const { encoder, sharing } = this;
     if (typeof value !== 'object' || value === null) return encoder.primitive(value);
     let shard = 0;
@@ -93,8 +150,10 @@ export class Walk {
       const earlier = sharing.inMessage?.get(value);
       if (earlier !== undefined) return encoder.opWith32(Op.fromMessage, earlier);
     }
-    if (Array.isArray(value)) return this.descend({ value, shard, parts: value, next: 0 });
-    if (isPlainObject(value)) return this.descend({ value, shard, parts: Object.values(value), next: 0 });
+    if (Array.isArray(value) || isPlainObject(value)) {
+      const parts = Array.isArray(value) ? value : Object.values(value);
+      return this.descend({ value, shard, parts, next: 0, before: this.beforeOf(value, old) });
+    }
     if (value instanceof Uint8Array && sharing !== undefined && sharing.inMessage === undefined) {
       if (value.length >= LARGE_BYTES) {
         this.bytes = { value, shard, copy: allocateBytes(value.length), next: 0 };
@@ -132,7 +191,7 @@ export class Walk {
     const { value, copy, next } = visit;
     visit.next = Math.min(value.length, next + STEPS_BETWEEN_CLOCK_READINGS * BYTES_IN_STEP);
     copy.set(value.subarray(next, visit.next), next);
-    this.steps = STEPS_BETWEEN_CLOCK_READINGS;
+    this.steps += STEPS_BETWEEN_CLOCK_READINGS;
     if (visit.next < value.length) return;
     this.bytes = undefined;
     this.encoder.attach(copy, copy.buffer);
@@ -146,4 +205,11 @@ export class Walk {
     else inMessage.set(value, inMessage.size);
     this.encoder.op(inMessage === undefined ? Op.keepInCopy : Op.keepInMessage);
   }
+}
+
+/** The values of `old`, in the order of the fields of `value`. */
+function fieldsLike(value: object, old: Readonly<Record<string, unknown>>): readonly unknown[] {
+  const parts: unknown[] = [];
+  for (const name in value) parts.push(old[name]);
+  return parts;
 }

@@ -17,7 +17,7 @@ export interface Channel<Out> {
    */
   send(message: Out, give?: readonly ArrayBuffer[]): void;
   /**
-   * Copies immutable data ahead, in slices of about 1 ms, round after round, until a round finds little that is new. From then until
+   * Copies immutable data ahead, in slices of 1 ms (longer on a busy thread), round after round, until a round finds little that is new. From then until
    * `release()`, `send` refers to the copied objects, and an object that occurs twice in a message arrives as one.
    *
    * One at a time: it is rejected until the copy before is released. If the channel closes meanwhile, it resolves at once.

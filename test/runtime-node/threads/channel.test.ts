@@ -2,14 +2,17 @@
 
 import { MessageChannel, type MessagePort } from 'node:worker_threads';
 import fc from 'fast-check';
-import { afterEach, describe, expect, it } from 'vitest';
+import { afterEach, describe, expect, it, vi } from 'vitest';
 import { emptyOrderedMap, mapSet } from '../../../core/index.js';
 import { openChannel } from '../../../runtime-node/threads/channel.js';
 
 const LARGE = 16 << 10;
 const ports: MessagePort[] = [];
 
-afterEach(() => ports.splice(0).forEach((port) => port.close()));
+afterEach(() => {
+  vi.restoreAllMocks();
+  for (const port of ports.splice(0)) port.close();
+});
 
 /** Both ends in this thread. `frames` is what the port has carried. */
 function connect() {
@@ -34,7 +37,7 @@ function connect() {
 }
 
 function sizeOf(frame: any): number {
-  return [frame].flat().reduce((sum, part) => sum + part.byteLength, 0);
+  return [frame].flat().reduce((sum, part) => sum + (part.byteLength ?? part.length), 0);
 }
 
 /** The first difference of two values, with the order of fields. With `sharing`, objects must correspond one to one. */
@@ -114,7 +117,7 @@ describe('a channel', () => {
     const word = (n: number) => n.toString(10).replace(/\d/g, (digit) => 'abcdefghij'.charAt(+digit));
     const fields = (from: number, count: number) =>
       Object.fromEntries(Array.from({ length: count }, (_, i) => [word(from + i), word(i)]));
-    const many = Array.from({ length: 300 }, (_, i) => ({
+    const many = Array.from({ length: 150 }, (_, i) => ({
       type: 'Outer',
       inner: fields(70 * i, 60 + (i % 9)),
     }));
@@ -241,8 +244,35 @@ describe('copying ahead', () => {
     );
   });
 
+  it('copies any edit of an array from one round to the next', async () => {
+    const { near, carry } = connect();
+    const items = [0, -0, NaN, 'a', undefined, null, {}, {}, { a: [1] }, { a: [1, 2] }, [], [[]], ['a', 0]];
+    const edit = fc.tuple(fc.nat(70), fc.nat(2), fc.array(fc.constantFrom(...items), { maxLength: 2 }));
+    const list = fc.array(fc.constantFrom<unknown>(...items), { maxLength: 70, size: 'max' });
+    // Every slice is over at the first look at the clock, so the first round has several, and a second one follows.
+    let now = 0;
+    vi.spyOn(performance, 'now').mockImplementation(() => (now += 100));
+    const filler = Array.from({ length: 130 }, (_, i) => i);
+    await fc.assert(
+      fc.asyncProperty(list, fc.array(edit, { maxLength: 4 }), async (first, edits) => {
+        const second = [...first];
+        for (const [at, removed, added] of edits) second.splice(at, removed, ...added);
+        const versions = [first, second];
+        const copy = await near.copyAhead(() => ({ filler, list: versions.shift() ?? second }));
+        const got = await carry([first, second]);
+        copy.release();
+
+        expect(versions).toEqual([]);
+        expect(difference([first, second], got, true)).toBeUndefined();
+      }),
+    );
+  });
+
   it('follows a changing state among other messages, and then sends only what is new', async () => {
     const { near, next, carry, frames } = connect();
+    // A clock that counts its readings makes the slices the same on every machine.
+    let now = 0;
+    vi.spyOn(performance, 'now').mockImplementation(() => (now += 0.02));
     const snapshot = filledMap(5000);
     const large = new Uint8Array(1 << 20).map((_, i) => i % 251);
     // The equal objects fill more than one map of their shard.
@@ -285,12 +315,16 @@ describe('copying ahead', () => {
   it('waits for a receiver that takes nothing, and ends when the port closes', async () => {
     const { near, far, frames, port2 } = connect();
     far.close();
-    const long = linkedList(300_000);
+    let now = 0;
+    vi.spyOn(performance, 'now').mockImplementation(() => (now += 100));
+    const long = linkedList(5000);
     const copying = near.copyAhead(() => long);
     for (let turn = 0; turn < 30; turn += 1) await new Promise((resolve) => setImmediate(resolve));
 
+    ports[0]?.close();
+    await new Promise((resolve) => port2.on('close', resolve));
+
     expect(frames).toHaveLength(2);
-    port2.close();
     expect(await copying).toHaveProperty('release');
   });
 
