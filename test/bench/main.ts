@@ -4,7 +4,8 @@
  *     npm run bench                    everything
  *     npm run bench -- simulation      one part: simulation, sweep, step, snapshot, restart, cluster, services, transactions,
  *                                      entities, etcd, steady, many-keys, watches, command, page, recorder, overload, groups, isolation, histories, explore, scripts,
- *                                      partition-map, pauses or hot-spot
+ *                                      partition-map, pauses, hot-spot or threads (or one of threads-frames, threads-stream, threads-rest,
+ *                                      threads-latency, threads-cores and threads-cluster)
  *     npm run bench -- --json          one JSON object
  *
  * Machines are noisy: compare ratios taken in one run, never figures of different days.
@@ -32,6 +33,9 @@ import { benchSnapshot } from './snapshot.js';
 import { benchStep } from './step.js';
 import type { Section } from './table.js';
 import { printSection } from './table.js';
+import { benchCores, benchThreadsInCluster } from './threads-cores.js';
+import { benchThreadLatency } from './threads-latency.js';
+import { benchThreads } from './threads.js';
 import { benchWatches } from './watches.js';
 
 const PARTS: Readonly<Record<string, () => Section | Promise<Section>>> = {
@@ -60,9 +64,20 @@ const PARTS: Readonly<Record<string, () => Section | Promise<Section>>> = {
   'partition-map': benchPartitionMap,
   pauses: benchPauses,
   'hot-spot': benchHotSpot,
+  'threads-frames': () => benchThreads('frames'),
+  'threads-stream': () => benchThreads('stream'),
+  'threads-rest': () => benchThreads('rest'),
+  'threads-latency': benchThreadLatency,
+  'threads-cores': benchCores,
+  'threads-cluster': benchThreadsInCluster,
 };
 
-const words = process.argv.slice(2).filter((word) => word !== '--json');
+const THREAD_PARTS = Object.keys(PARTS).filter((name) => name.startsWith('threads-'));
+
+const words = process.argv
+  .slice(2)
+  .filter((word) => word !== '--json')
+  .flatMap((word) => (word === 'threads' ? THREAD_PARTS : [word]));
 const json = process.argv.includes('--json');
 const wrong = words.filter((word) => !(word in PARTS));
 if (wrong.length > 0) {
