@@ -134,6 +134,26 @@ function sliceIn<T>(
   return withoutTrailingGaps(copy);
 }
 
+/** The array with only the values that `keep` accepts, in one pass. Parts that lose nothing are shared with the old one. */
+export function radixFilter<T>(array: RadixArray<T>, keep: (value: T) => boolean): RadixArray<T> {
+  if (array.root === undefined) return array;
+  const root = filterIn(array.root, array.height - 1, keep);
+  if (root === array.root) return array;
+  return root === undefined ? emptyRadixArray() : { height: array.height, root };
+}
+
+function filterIn<T>(node: Node<T>, level: number, keep: (value: T) => boolean): Node<T> | undefined {
+  let copy: (Node<T> | T | undefined)[] | undefined;
+  for (let digit = 0; digit < node.length; digit += 1) {
+    const child = node[digit];
+    if (child === undefined) continue;
+    const kept =
+      level > 0 ? filterIn(child as Node<T>, level - 1, keep) : keep(child as T) ? child : undefined;
+    if (kept !== child) (copy ??= node.slice())[digit] = kept;
+  }
+  return copy === undefined ? node : withoutTrailingGaps(copy);
+}
+
 /** Calls `visit` for every value, in ascending order of positions. */
 export function radixForEach<T>(array: RadixArray<T>, visit: (value: T, position: number) => void): void {
   if (array.root !== undefined) visitIn(array.root, array.height - 1, 0, visit);

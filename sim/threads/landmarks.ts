@@ -39,7 +39,7 @@ const UNDER_WAY: Readonly<Record<string, (parcel: Parcel) => boolean>> = {
   'while it receives a snapshot': ({ receiving }) => receiving.length > 0,
   'while it waits for pages': ({ group }) => (group.paging?.waits.length ?? 0) > 0,
   'while it reads values': ({ values }) => (values?.loads.length ?? 0) > 0,
-  'with unwritten values': ({ values }) => (values?.held.length ?? 0) > 0,
+  'with unwritten values': ({ values }) => values !== undefined && hasAny(values.held),
 };
 
 export function noteLandmarks(

@@ -15,6 +15,7 @@ import { added, EMPTY_LIST } from '../../collections/list.js';
 import { mapGet } from '../../collections/ordered-map.js';
 import {
   radixDelete,
+  radixFilter,
   radixForEach,
   radixGet,
   radixSet,
@@ -344,8 +345,13 @@ export function valuesReplaced(
   write: WriteNumber,
 ): void {
   const { held, loading } = presentValues(own, group);
-  radixForEach(held, (value, index) => letGo(own, group, logIndex(index), value));
   const values = openStore(own);
+  // Not one by one: a group that moves to another thread may have very many.
+  radixForEach(held, ({ type, bytes }) => {
+    values.heldBytes -= bytes.length;
+    if (type === 'Unwritten') values.unwrittenBytes -= bytes.length;
+  });
+  if (held.root !== undefined) values.byUse = radixFilter(values.byUse, (place) => place.group !== group);
   radixForEach(loading, (read) => void (values.loads = radixDelete(values.loads, read)));
   values.groups = radixSet(values.groups, group, emptyGroupValues(generation, write));
 }

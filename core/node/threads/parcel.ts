@@ -9,13 +9,7 @@
 import { addDeadline } from '../../collections/deadlines.js';
 import { emptyFifo, fifoFrom, fifoToArray } from '../../collections/fifo.js';
 import { added, EMPTY_LIST } from '../../collections/list.js';
-import {
-  emptyRadixArray,
-  radixDelete,
-  radixForEach,
-  radixGet,
-  radixSet,
-} from '../../collections/radix-array.js';
+import { radixDelete, radixFilter, radixForEach, radixGet, radixSet } from '../../collections/radix-array.js';
 import { withFields } from '../../collections/with-fields.js';
 import { forgetGroup as forgetRecords } from '../../actors/background-writer/background-writer.js';
 import { putHardState } from '../../actors/background-writer/journal.js';
@@ -25,7 +19,6 @@ import {
   changeValues,
   openStore,
   type GroupValues,
-  type HeldValue,
   type ValueLoad,
   type ValueWait,
 } from '../../actors/background-writer/values.js';
@@ -35,7 +28,7 @@ import { NO_HOSTING } from '../../actors/hosting/state.js';
 import { store } from '../../actors/outbox.js';
 import { send, type ReplicaView } from '../../actors/turn.js';
 import { present } from '../../machine/assert.js';
-import { logIndex, writeNumber, type GroupId, type LogIndex, type WriteNumber } from '../../machine/units.js';
+import { logIndex, writeNumber, type GroupId, type WriteNumber } from '../../machine/units.js';
 import type { Execution } from '../../messages/execution.js';
 import type { GroupState, NodeState } from '../state.js';
 import type { NodeTurn } from '../turn.js';
@@ -54,9 +47,8 @@ export interface Parcel extends Pick<NodeState, 'writing' | 'sending' | 'receivi
 /** Values whose records are durable stay behind: they were only a cache. */
 interface PackedValues extends Pick<
   GroupValues,
-  'generation' | 'readableFrom' | 'superseded' | 'appliedBytes'
+  'generation' | 'readableFrom' | 'held' | 'unwritten' | 'superseded' | 'appliedBytes'
 > {
-  readonly held: readonly { readonly index: LogIndex; readonly value: HeldValue }[];
   readonly waits: readonly { readonly number: number; readonly wait: ValueWait }[];
   readonly loads: readonly ValueLoad[];
 }
@@ -87,16 +79,13 @@ export function parcelOf(source: Source, id: GroupId): Parcel {
 function packedValues({ values }: Source, id: GroupId): PackedValues | undefined {
   const own = values && radixGet(values.groups, id);
   if (values === undefined || own === undefined) return undefined;
-  const held: PackedValues['held'][number][] = [];
-  radixForEach(own.held, (value, index) => {
-    if (value.type !== 'Durable') held.push({ index: logIndex(index), value });
-  });
+  const held = radixFilter(own.held, ({ type }) => type !== 'Durable');
   const waits: PackedValues['waits'][number][] = [];
   radixForEach(values.waits, (wait, number) => void (wait.group === id && waits.push({ number, wait })));
   const loads: ValueLoad[] = [];
   radixForEach(values.loads, (one) => void (one.group === id && loads.push(one)));
-  const { generation, readableFrom, superseded, appliedBytes } = own;
-  return { generation, readableFrom, superseded, appliedBytes, held, waits, loads };
+  const { generation, readableFrom, unwritten, superseded, appliedBytes } = own;
+  return { generation, readableFrom, superseded, appliedBytes, held, unwritten, waits, loads };
 }
 
 /** Takes a closed group out of this thread's actors. The caller removes it from `groups`. */
@@ -169,18 +158,13 @@ export function unpack(turn: NodeTurn, parcel: Parcel): void {
 function unpackValues(turn: NodeTurn, parcel: Parcel, packed: PackedValues): ReadonlyMap<number, number> {
   const { writer } = turn;
   const { group } = parcel.group.raft;
-  const { generation, superseded, appliedBytes } = packed;
+  const { generation, held, unwritten, superseded, appliedBytes } = packed;
   const all = openStore(writer);
-  let held = emptyRadixArray<HeldValue>();
-  let unwritten = emptyRadixArray<true>();
-  for (const { index, value } of packed.held) {
-    held = radixSet(held, index, value);
-    all.heldBytes += value.bytes.length;
-    if (value.type === 'Unwritten') {
-      unwritten = radixSet<true>(unwritten, index, true);
-      all.unwrittenBytes += value.bytes.length;
-    } else writer.valuesWritten = added(writer.valuesWritten, { group, generation, index });
-  }
+  radixForEach(held, ({ type, bytes }, index) => {
+    all.heldBytes += bytes.length;
+    if (type === 'Unwritten') all.unwrittenBytes += bytes.length;
+    else writer.valuesWritten = added(writer.valuesWritten, { group, generation, index: logIndex(index) });
+  });
   const readableFrom = renumbered(parcel, packed.readableFrom, turn.write);
   changeValues(writer, group, (values) => {
     Object.assign(values, { generation, readableFrom, held, unwritten, superseded, appliedBytes });

@@ -3,6 +3,7 @@ import { describe, expect, it } from 'vitest';
 import {
   emptyRadixArray,
   radixDelete,
+  radixFilter,
   radixForEach,
   radixGet,
   radixSet,
@@ -121,6 +122,31 @@ describe('a radix array is a map from positions to values', () => {
       }),
       { numRuns: 60 },
     );
+  });
+});
+
+describe('a filtered radix array', () => {
+  it('equals the array from which the other values were deleted one by one', () => {
+    const entries = fc.array(fc.tuple(fc.nat(40_000), fc.nat(3)), { maxLength: 80 });
+    fc.assert(
+      fc.property(entries, fc.nat(4), (all, least) => {
+        const array = deepFreeze(
+          all.reduce((made, [at, value]) => radixSet(made, at, value), emptyRadixArray<number>()),
+        );
+        let expected = array;
+        radixForEach(array, (value, at) => void (value < least && (expected = radixDelete(expected, at))));
+
+        expect(radixFilter(array, (value) => value >= least)).toStrictEqual(expected);
+      }),
+      { seed: 1, numRuns: 100 },
+    );
+  });
+
+  it('shares the parts that lose nothing', () => {
+    const array = radixSet(radixSet(emptyRadixArray<string>(), 1, 'kept'), 100, 'dropped');
+
+    expect(radixFilter(array, () => true)).toBe(array);
+    expect(radixFilter(array, (value) => value === 'kept').root?.[0]).toBe(array.root?.[0]);
   });
 });
 
