@@ -18,6 +18,7 @@ import {
   type RequestId,
   type Stored,
 } from '../../core/index.js';
+import { hashOfStep } from '../threads/hash.js';
 import { asRequest, orderOfRequest, readOrder } from '../threads/orders.js';
 import { describeEffect, describeEvent } from './describe.js';
 import { createNotation, type Notation, type RequestEvent } from './notation.js';
@@ -38,6 +39,7 @@ export const nodeNotation: Notation & TraceWriter = {
   }),
   describeEvent,
   describeEffect,
+  hashOf: hashOfStep,
 };
 
 /** What the machine of a node was started with. @throws Error when a record cannot be read. */

@@ -15,6 +15,7 @@ import {
   type SpokenMessage,
 } from '../../core/index.js';
 import { keyValueSystem } from '../key-value/system.js';
+import { hashOfStep } from '../threads/hash.js';
 import { decodeBoot, decodeTurn } from './node-notation.js';
 import { describeEffect, describeMessage } from './describe.js';
 import { drawRaft, type Drawing } from './drawing.js';
@@ -124,6 +125,7 @@ export const nodeSubject: TraceSubject = {
   },
   bootOf: decodeBoot,
   turnOf: decodeTurn,
+  hashOf: hashOfStep,
 
   describeEffect(effect: NodeEffect): string {
     return describeEffect(effect);
