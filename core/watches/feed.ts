@@ -197,7 +197,10 @@ function tryToOpen(feed: Feed, watcher: Watcher, request: WatchRequest, ticksLef
   if (plan.type === 'Wait' && ticksLeft > 0) return;
   feed.opening.delete(watcher);
   feed.urgent.add(watcher);
-  if (plan.type === 'Wait') watcher.ending = watchRefused('mustRetry', `${plan.reason}; retry`);
+  // While the watch waited, all its keys may have left the partitions that it names.
+  const problem = problemWithWatch(request, feed.layout, feed.limits.watchMaxCapacity);
+  if (problem !== undefined) watcher.ending = watchRefused('invalidInput', problem);
+  else if (plan.type === 'Wait') watcher.ending = watchRefused('mustRetry', `${plan.reason}; retry`);
   else begin(watcher, plan, clusterOf(feed.state), (source) => reachedBy(feed.state, source));
 }
 
