@@ -21,7 +21,8 @@ export function loadOf(
   const written: string[] = [];
   let coveredMs = windowMs;
   let bytes = 0;
-  let index = partition.applied as number;
+  // The time runs until now, so the entries that wait count too. Else a range would seem less busy the longer its queue is.
+  let index = log.lastIndex as number;
   for (
     const first = Math.max(log.baseIndex, index - MOST_ENTRIES);
     index > first && bytes < MOST_BYTES;
