@@ -119,6 +119,8 @@ function plannerPartition(
   const survey = published.placement.state?.survey;
   const changedAt = survey === undefined ? undefined : radixGet(survey.changedAt, id);
   const isRecent = changedAt !== undefined && now.monotonic - changedAt < 2 * options.rebalanceIntervalMs;
+  // A new leader of group 0 knows the load only from the second report on.
+  const isUnmeasured = load === undefined || (balancesLeaders(options) && load.sample.isFirst === true);
   const [preferred] = currentMembers(rosterOf(turn), [record.leader]);
   const candidates = isRecent ? [preferred, load?.leader] : [load?.leader, preferred];
   return {
@@ -129,7 +131,7 @@ function plannerPartition(
     load: load?.writesPerSecond ?? 0,
     replicationFactor: replicationFactorOf(turn, record),
     move: load !== undefined && isMoving(turn, record) ? changeUnderWay(nodes, replicas, load) : undefined,
-    isCoolingDown: isRecent || load === undefined || rangeMove?.source === id || rangeMove?.target === id,
+    isCoolingDown: isRecent || isUnmeasured || rangeMove?.source === id || rangeMove?.target === id,
   };
 }
 

@@ -217,8 +217,8 @@ export interface PartitionLoad extends LedPartition {
   readonly leader: NodeId;
   readonly reportedAt: MonotonicMs;
   readonly writesPerSecond: number;
-  /** The report from which the next rate is measured. */
-  readonly sample: { readonly at: MonotonicMs; readonly commit: LogIndex };
+  /** The report from which the next rate is measured. While it is the first one, the rate is not known. */
+  readonly sample: { readonly at: MonotonicMs; readonly commit: LogIndex; readonly isFirst?: true };
 }
 
 /** When another node was last heard, to within a heartbeat interval, so that not every message changes it. */

@@ -78,7 +78,7 @@ function measureRate(
   at: MonotonicMs,
   intervalMs: number,
 ): Pick<PartitionLoad, 'writesPerSecond' | 'sample'> {
-  if (known === undefined) return { writesPerSecond: 0, sample: { at, commit } };
+  if (known === undefined) return { writesPerSecond: 0, sample: { at, commit, isFirst: true } };
   const { writesPerSecond, sample } = known;
   if (2 * (at - sample.at) <= intervalMs) return { writesPerSecond, sample };
   const rate = (1_000 * (commit - sample.commit)) / (at - sample.at);

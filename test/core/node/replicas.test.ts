@@ -320,6 +320,27 @@ describe('the rebalancer', () => {
     expect((c.record(1) ?? c.record(3))?.reason).toMatch(/load|operations/);
   });
 
+  it('does not take busy partitions for idle ones after the leader of group 0 has changed', () => {
+    const c = new PlacedCluster(2, { partitions: 4, leaderBalancer: 1, placementSettleMs: 0 });
+    c.until(() => [1, 2, 3, 4].every((group) => c.leaderOf(group) === (group % 2) + 1));
+    const work = (rounds: number) => {
+      for (let round = 0; round < rounds; round += 1) {
+        for (const group of [1, 1, 1, 1, 2, 3, 4]) c.call(2, set(keyIn(group), 'v'));
+        c.pass(40);
+      }
+    };
+    const records = () => [1, 2, 3, 4].map((group) => c.record(group));
+    work(20);
+    // The load is even, and the number of leaders is not.
+    expect([1, 2, 3, 4].map((group) => c.leaderOf(group))).toEqual([2, 1, 1, 1]);
+    const before = records();
+
+    c.admin({ type: 'TransferLeadership', group: groupId(0), target: nodeId(3 - (c.leaderOf(0) ?? 0)) });
+    work(12);
+
+    expect(records()).toEqual(before);
+  });
+
   it('rebuilds the replica of a lost leader, which blocks no request', () => {
     const c = placed(4, 3, { placementRebalancer: 1 });
     const [other = 0] = c.others(1);
