@@ -3,65 +3,96 @@
  * with the servers.
  */
 
+import { once } from 'node:events';
 import { connect, type Socket } from 'node:net';
 
 import { LEASE_MS, OWNER, VALUE, type Question, type Wire } from './service-task.js';
 
-export async function openHttpWire(ports: readonly number[], lanes: number): Promise<Wire> {
-  const open = await Promise.all(
-    Array.from({ length: lanes }, (_, lane) => openLane(ports[lane % ports.length] as number)),
-  );
+/** @param text the answer with its headers; empty if the connection has failed. */
+type Answered = (isGood: boolean, text: string) => void;
+
+export interface HttpWire extends Wire {
+  ask(lane: number, question: Question, answered: Answered): void;
+}
+
+export async function openHttpWire(ports: readonly number[], lanes: number): Promise<HttpWire> {
+  const all = createLanes(ports, lanes);
+  await Promise.all(all.map((lane) => once(lane.socket(), 'connect')));
+  return wireOf(all);
+}
+
+/** Does not wait for the connections, so some of the nodes need not run yet. */
+export function startHttpWire(ports: readonly number[], lanes: number): HttpWire {
+  const all = createLanes(ports, lanes);
+  // A busy node accepts only one connection in each turn of its event loop, so all are opened before the load.
+  for (const lane of all) lane.socket();
+  return wireOf(all);
+}
+
+function createLanes(ports: readonly number[], lanes: number): readonly Lane[] {
+  return Array.from({ length: lanes }, (_, lane) => createLane(ports[lane % ports.length] as number));
+}
+
+function wireOf(lanes: readonly Lane[]): HttpWire {
   return {
-    ask: (lane, question, answered) => open[lane]?.ask(question, answered),
+    ask: (lane, question, answered) => lanes[lane]?.ask(question, answered),
     close() {
-      for (const lane of open) lane.close();
+      for (const lane of lanes) lane.close();
     },
   };
 }
 
 interface Lane {
-  ask(question: Question, answered: (isGood: boolean) => void): void;
+  /** Opens a connection if there is none: a node closes idle ones, and may be killed. */
+  socket(): Socket;
+  ask(question: Question, answered: Answered): void;
   close(): void;
 }
 
-function openLane(port: number): Promise<Lane> {
-  return new Promise((resolve, reject) => {
-    const socket: Socket = connect(port, '127.0.0.1');
-    socket.setNoDelay(true);
+function createLane(port: number): Lane {
+  let current: Socket | undefined;
+  let waiting: Answered | undefined;
+
+  function answer(isGood: boolean, text: string): void {
+    const answered = waiting;
+    waiting = undefined;
+    answered?.(isGood, text);
+  }
+
+  function open(): Socket {
+    const socket = connect(port, '127.0.0.1').setNoDelay(true);
     let received = '';
-    let waiting: ((isGood: boolean) => void) | undefined;
-    socket.once('error', reject);
-    // A node closes a connection that was idle for long. The next question opens another.
-    let successor: Promise<Lane> | undefined;
-    socket.once('close', () => waiting?.(false));
-    socket.once('connect', () =>
-      resolve({
-        ask(question, answered) {
-          if (socket.destroyed)
-            return void (successor ??= openLane(port)).then((lane) => lane.ask(question, answered));
-          waiting = answered;
-          socket.write(requestOf(question));
-        },
-        close() {
-          waiting = undefined;
-          socket.end();
-          void successor?.then((lane) => lane.close());
-        },
-      }),
-    );
+    // 'close' follows each error.
+    socket.on('error', () => undefined);
+    socket.once('close', () => {
+      current = undefined;
+      answer(false, '');
+    });
     socket.on('data', (chunk) => {
       received += chunk.toString('latin1');
       const headEnd = received.indexOf('\r\n\r\n');
       if (headEnd < 0) return;
       const length = /content-length: (\d+)/i.exec(received);
       if (length === null || received.length < headEnd + 4 + Number(length[1])) return;
-      const isGood = received.startsWith('HTTP/1.1 200') && /"type":(0|3|103)\b/.test(received);
+      const text = received;
       received = '';
-      const answered = waiting;
-      waiting = undefined;
-      answered?.(isGood);
+      answer(text.startsWith('HTTP/1.1 200') && /"type":(0|3|103)\b/.test(text), text);
     });
-  });
+    return socket;
+  }
+
+  const socket = (): Socket => (current ??= open());
+  return {
+    socket,
+    ask(question, answered) {
+      waiting = answered;
+      socket().write(requestOf(question));
+    },
+    close() {
+      waiting = undefined;
+      current?.end();
+    },
+  };
 }
 
 const VALUE_TEXT = VALUE.toString('base64');

@@ -31,7 +31,7 @@ export async function benchPauses(): Promise<Section> {
   const { client } = cluster;
   await fill(cluster, KEYS);
   let count = 0;
-  const load = await startPutLoad(cluster.endpoints, CLIENTS, () => keyOf((count++ * 7_919) % KEYS));
+  const load = startPutLoad(cluster.endpoints, CLIENTS, () => keyOf((count++ * 7_919) % KEYS));
   const runs = new Map<string, Run[]>(Object.keys(OPERATIONS).map((name) => [name, []]));
   try {
     await sleep(WARM_UP_MS);

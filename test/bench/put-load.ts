@@ -1,6 +1,8 @@
 /** Clients that write without a break, for the benches of key ranges. A write that is refused is sent again, and its time goes on. */
 
-import { openHttpWire } from './http-wire.js';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { startHttpWire } from './http-wire.js';
+import type { PutHistory } from '../nemesis/put-history.js';
 
 export interface PutLoad {
   /** Begins a measurement; the function that it returns ends it. */
@@ -19,31 +21,43 @@ export interface PutFigures {
 
 const RETRY_AFTER_MS = 10;
 
-/** @param nodeOf the node to ask for a key. Without an answer, each client keeps to one node, whichever leads. */
-export async function startPutLoad(
+export interface PutLoadOptions {
+  /** The node to ask first for a key. Without an answer, each client keeps to one node, whichever leads. After a refusal it asks the next node. */
+  readonly nodeOf?: (key: string) => number | undefined;
+  readonly history?: PutHistory | undefined;
+}
+
+export function startPutLoad(
   endpoints: readonly string[],
   clients: number,
   nextKey: () => string,
-  nodeOf: (key: string) => number | undefined = () => undefined,
-): Promise<PutLoad> {
+  { nodeOf, history }: PutLoadOptions = {},
+): PutLoad {
   // Each client has a connection to each node.
   const ports = endpoints.map((endpoint) => Number(new URL(endpoint).port));
-  const wire = await openHttpWire(ports, clients * ports.length);
+  const wire = startHttpWire(ports, clients * ports.length);
   const sentAt = new Map<number, number>();
   const tallies = new Set<{ done: number; longestMs: number; refused: number }>();
   let isStopping = false;
+
+  function put(lane: number, key: string): Promise<boolean> {
+    return new Promise((resolve) =>
+      wire.ask(lane, { type: 'put', key }, (isGood, text) => {
+        history?.record(key, isGood ? Number(/"revision":(\d+)/.exec(text)?.[1]) : undefined);
+        resolve(isGood);
+      }),
+    );
+  }
 
   async function write(client: number): Promise<void> {
     const key = nextKey();
     const startedAt = performance.now();
     sentAt.set(client, startedAt);
-    const lane = client * ports.length + (((nodeOf(key) ?? client + 1) - 1) % ports.length);
-    while (
-      !(await new Promise((answered) => wire.ask(lane, { type: 'put', key }, answered))) &&
-      !isStopping
-    ) {
+    let place = (nodeOf?.(key) ?? client + 1) - 1;
+    for (; !(await put(client * ports.length + (place % ports.length), key)); place += 1) {
+      if (isStopping) return;
       for (const tally of tallies) tally.refused += 1;
-      await new Promise((resolve) => setTimeout(resolve, RETRY_AFTER_MS));
+      await sleep(RETRY_AFTER_MS);
     }
     for (const tally of tallies) {
       tally.done += 1;

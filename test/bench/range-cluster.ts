@@ -6,6 +6,7 @@ import { partitionOfKeySpace } from '../../core/placement/partition-of-key.js';
 import type { PlacementReport } from '../../runtime-node/ranges/report.js';
 import { createClient, type WavetankClient } from '../../runtime-node/client/index.js';
 import { createRealCluster, type RealCluster } from '../integration/real-cluster.js';
+import type { PutHistory } from '../nemesis/put-history.js';
 import { startPutLoad } from './put-load.js';
 
 export const SPACE = 'bench';
@@ -54,9 +55,9 @@ export async function startRangeCluster(
 }
 
 /** Writes the keys 0 to `keys` - 1. */
-export async function fill({ endpoints }: RangeCluster, keys: number): Promise<void> {
+export async function fill({ endpoints }: RangeCluster, keys: number, history?: PutHistory): Promise<void> {
   let written = 0;
-  const load = await startPutLoad(endpoints, 128, () => keyOf(written++ % keys));
+  const load = startPutLoad(endpoints, 128, () => keyOf(written++ % keys), { history });
   await until('all keys are written', () => Promise.resolve(written >= keys));
   await load.stop();
 }
