@@ -74,6 +74,7 @@ export function createThreadRules(): ThreadRules {
         checkDurable(run, taken, broken);
         checkDirect(run, events, taken, broken);
         checkAwake(step.state, broken);
+        checkMail(taken, broken);
         if (sent.length === 0) checkSummaries(after, broken);
       }
       const [arrived, left] = [parcelsIn(received), parcelsIn(sent)];
@@ -131,6 +132,17 @@ function checkDirect(
   for (const effect of step.effects) {
     if (effect.type === 'Reply' && !open.delete(tokenOnMain(thread, effect.token)))
       broken('answers are given once', `it answers request ${effect.token}, which nobody waits for`);
+  }
+}
+
+/** Raft would repeat a message that is dropped here, so nothing else would show it. */
+function checkMail({ before, received }: ThreadStep, broken: Broken): void {
+  for (const { post } of received) {
+    for (const message of post.mail) {
+      if (message.type !== 'RaftReceived' || radixGet(before.groups, message.group) !== undefined) continue;
+      if (!parcelsIn(received).some(({ group }) => group.raft.group === message.group))
+        broken('messages reach their group', `it gets a message for group ${message.group}, which has left`);
+    }
   }
 }
 

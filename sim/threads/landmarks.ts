@@ -54,6 +54,10 @@ export function noteLandmarks(
   if (thread === MAIN_THREAD) {
     for (const { group } of parcelsIn(received))
       if (hasWaitingMail(before, group.raft.group)) reach('messages waited for a recalled partition');
+    const isPurging = (group: number): boolean =>
+      step.state.hosting?.unsettled.some((id) => id === group) === true;
+    if (sent.some(({ post }) => 'recalls' in post && post.recalls.some(isPurging)))
+      reach('partition recalled while its replica is to go');
     return;
   }
   for (const { post } of sent) {

@@ -41,7 +41,7 @@ const HOMEWARD = 2;
 export function startTroubles(
   world: NodeWorld,
   host: ThreadHost,
-  { seed, calm, settings: ofNodes }: KeyValueScenario,
+  { seed, calm, disk, network, settings: ofNodes }: KeyValueScenario,
   settings: ThreadSettings,
 ): Troubles {
   const drawer = (purpose: string): ((node: NodeId, bound: number) => number) => {
@@ -54,6 +54,10 @@ export function startTroubles(
   const below = drawer('thread moves');
   const calmUs = calm.atMs * MS;
   let keptHome: NodeId | undefined;
+  // A move begins reads of the disk and confirmations of reads anew. They would never end if a group moved more often than they take.
+  const restUs = (ofNodes.transactions?.orderly === true ? 20 : 3) * (disk.maxSyncUs + network.maxDelayUs);
+  /** By node and group. */
+  const restsUntilUs: number[][] = [];
 
   function order(node: NodeId, group: GroupId, thread: number): void {
     arrive(world, nodeOf(world, node), orderEvent({ type: 'Move', group, thread }));
@@ -64,8 +68,12 @@ export function startTroubles(
     callAt(world, world.nowUs + inUs, () => {
       const state = nodeOf(world, node).state as ThreadedState | undefined;
       if (state === undefined || world.calm) return;
-      if (threadOfGroup(mainStateOf(state), group) !== MAIN_THREAD) order(node, group, MAIN_THREAD);
-      else if (node !== keptHome) order(node, group, 1 + below(node, state.machines.length - 1));
+      if (threadOfGroup(mainStateOf(state), group) === MAIN_THREAD) {
+        if (node !== keptHome) order(node, group, 1 + below(node, state.machines.length - 1));
+        return;
+      }
+      // The node must recall by itself a replica that is to go.
+      if (state.hosting?.unsettled.includes(group) !== true) order(node, group, MAIN_THREAD);
     });
   }
 
@@ -111,9 +119,10 @@ export function startTroubles(
       let id = radixFirstDifference(before.groups, after.groups, 0);
       for (; id !== undefined; id = radixFirstDifference(before.groups, after.groups, id + 1)) {
         const group = radixGet(after.groups, id);
-        if (group === undefined) continue;
+        if (group === undefined || world.nowUs < (restsUntilUs[node]?.[id] ?? 0)) continue;
         const weight = (isRare(group, step.state) ? RARE : 1) * (thread === MAIN_THREAD ? 1 : HOMEWARD);
         if (below(node, 1_000_000) >= weight * settings.moveChance) continue;
+        (restsUntilUs[node] ??= [])[id] = world.nowUs + restUs;
         moveLater(node, groupId(id), 0);
         // It is sent on again while it is still on its way, or has just arrived.
         if (below(node, 6) === 0) moveLater(node, groupId(id), below(node, 2 * settings.maxDelayUs));
