@@ -53,8 +53,14 @@ export function misplaced(
   let left: string | undefined;
   for (const { id, state } of well) {
     if (state === undefined || memberOfNode(roster, id) === undefined) continue;
-    radixForEach(state.groups, (_, group) => {
-      if (!groups.includes(group) || memberOfNode(rosterOfGroup(map, roster, group), id) === undefined)
+    radixForEach(state.groups, ({ raft }, group) => {
+      const wanted = rosterOfGroup(map, roster, group);
+      // A voter stays until its successor has caught up. Only the rebalancer replaces a successor that is down.
+      const isAwaited =
+        settings.placementRebalancer !== 1 &&
+        raft.config.voters.includes(raft.self) &&
+        rosterVoters(wanted).some((member) => !isWell(member) && !raft.config.voters.includes(member));
+      if (!groups.includes(group) || (memberOfNode(wanted, id) === undefined && !isAwaited))
         left ??= `node ${id} still has partition ${group}`;
     });
   }
