@@ -46,7 +46,7 @@ export const FIRST_SEEDS: Readonly<Record<string, number>> = {
   'backup-misses-extensions': 4,
   'backup-passes-intents': 12,
   'backup-skips-archive': 1,
-  'backup-takes-copies': 3,
+  'backup-takes-copies': 4,
   'backup-time-by-clock': 2,
   'backup-trusts-history': 1,
   'restore-forgets-ownership': 1,
