@@ -82,6 +82,7 @@ export function createThreadRules(): ThreadRules {
         return;
       checkPlaces(after, broken);
       checkCounts(step.state, broken);
+      for (const parcel of arrived) checkRenumbered(parcel, taken, broken);
       for (const parcel of left)
         checkLeft(radixGet(before.groups, parcel.group.raft.group), parcel, taken, broken);
       for (const parcel of arrived)
@@ -270,6 +271,18 @@ function checkLeft(
   if (reads.length < confirming)
     broken(LOSES_NOTHING, `group ${raft.group} leaves with ${reads.length} of its ${confirming} open reads`);
   if (known !== undefined) checkKept(known, group, broken);
+}
+
+/** The numbers of another thread's writes mean nothing here. The group's writes are durable only with one that comes after them. */
+function checkRenumbered({ group }: Parcel, { before, step }: ThreadStep, broken: Broken): void {
+  const { raft } = radixGet(step.state.groups, group.raft.group) ?? {};
+  for (const { write } of raft === undefined ? [] : fifoToArray(raft.unsynced)) {
+    if (write <= before.lastWrite || write !== step.state.lastWrite)
+      broken(
+        'groups wait for writes of their thread',
+        `group ${group.raft.group} arrives with write ${step.state.lastWrite}, and waits for write ${write}`,
+      );
+  }
 }
 
 const LOSES_NOTHING = 'a move loses nothing';

@@ -8,7 +8,7 @@ export function copyOf<Value>(value: Value, copies: Map<object, unknown> = new M
     if (Array.isArray(value)) copy = value.map((item: unknown) => copyOf(item, copies));
     else {
       const record: Record<string, unknown> = {};
-      for (const name in value) record[name] = copyOf(value[name], copies);
+      for (const [name, field] of Object.entries(value)) record[name] = copyOf(field, copies);
       copy = record;
     }
     copies.set(value, copy);

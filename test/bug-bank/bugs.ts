@@ -27,6 +27,7 @@ import { SHORT_COMMITS } from './bugs/short-commits.js';
 import { YIELDING } from './bugs/yielding.js';
 import { SNAPSHOTS } from './bugs/snapshots.js';
 import { STATE_MACHINE } from './bugs/state-machine.js';
+import { THREADS } from './bugs/threads.js';
 import { TRANSACTION_BUGS } from './bugs/transactions.js';
 import { VALUES } from './bugs/values.js';
 import { WAL } from './bugs/wal.js';
@@ -66,4 +67,5 @@ export const BUGS: readonly Bug[] = [
   ...YIELDING,
   ...RANGES,
   ...PLACEMENT,
+  ...THREADS,
 ];

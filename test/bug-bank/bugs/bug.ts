@@ -31,6 +31,7 @@ export type Category =
   | 'backups'
   | 'ranges'
   | 'placement'
+  | 'threads'
   | 'legal';
 
 /** One replacement in a file: `find` stands there exactly once. */
