@@ -4,15 +4,18 @@
  *     npm run bench                    everything
  *     npm run bench -- simulation      one part: simulation, sweep, step, snapshot, restart, cluster, services, transactions,
  *                                      entities, etcd, steady, many-keys, watches, command, page, recorder, overload, groups, isolation, histories, explore, scripts,
- *                                      partition-map, pauses, hot-spot or threads (or one of threads-frames, threads-stream, threads-rest,
- *                                      threads-latency, threads-cores and threads-cluster)
+ *                                      partition-map, pauses, hot-spot, hot-spot-nemesis, logs, channel, channel-move or threads (which is
+ *                                      threads-frames, threads-stream, threads-rest, threads-latency, threads-cores and threads-cluster)
  *     npm run bench -- --json          one JSON object
  *
  * Machines are noisy: compare ratios taken in one run, never figures of different days.
  */
 
+import { benchChannel } from './channel.js';
+import { benchChannelMove } from './channel-move.js';
 import { benchCluster, benchEntities } from './cluster.js';
 import { benchCommand } from './command.js';
+import { benchLogs } from './logs.js';
 import { benchManyKeys } from './many-keys.js';
 import { benchSteady } from './steady.js';
 import { benchGroups } from './groups.js';
@@ -64,12 +67,17 @@ const PARTS: Readonly<Record<string, () => Section | Promise<Section>>> = {
   'partition-map': benchPartitionMap,
   pauses: benchPauses,
   'hot-spot': benchHotSpot,
+  'hot-spot-nemesis': () => benchHotSpot({ nemesis: true }),
   'threads-frames': () => benchThreads('frames'),
   'threads-stream': () => benchThreads('stream'),
   'threads-rest': () => benchThreads('rest'),
   'threads-latency': benchThreadLatency,
   'threads-cores': benchCores,
   'threads-cluster': benchThreadsInCluster,
+  logs: benchLogs,
+  channel: benchChannel,
+  // Last, because it changes V8's flags for this process.
+  'channel-move': benchChannelMove,
 };
 
 const THREAD_PARTS = Object.keys(PARTS).filter((name) => name.startsWith('threads-'));
