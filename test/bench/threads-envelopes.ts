@@ -7,15 +7,20 @@ import { FRAME } from '../../runtime-node/grpc/frames.js';
 /** Told of each envelope; the reader is at the first field of its payload. */
 export type Found = (type: number, requestId: number, payload: protobuf.Reader, isInFrame: boolean) => void;
 
+/** Room for a frame and a chunk. */
+const BUFFER_BYTES = 512 << 10;
+
 /** @returns what takes the chunks of one stream. Every envelope must have a `RequestId`. */
 export function findEnvelopes(found: Found): (chunk: Buffer) => void {
-  let rest: Buffer | undefined;
+  const bytes = Buffer.allocUnsafeSlow(BUFFER_BYTES);
+  const reader = protobuf.Reader.create(bytes);
+  let filled = 0;
 
-  function envelope(reader: protobuf.Reader, end: number, isInFrame: boolean): void {
+  function envelope(end: number, isInFrame: boolean): void {
     const type = field(reader);
     if (type === FRAME) {
       field(reader);
-      while (reader.pos < end) envelope(reader, field(reader) + reader.pos, true);
+      while (reader.pos < end) envelope(field(reader) + reader.pos, true);
       return;
     }
     const requestId = field(reader);
@@ -25,15 +30,17 @@ export function findEnvelopes(found: Found): (chunk: Buffer) => void {
   }
 
   return (chunk) => {
-    const bytes = rest === undefined ? chunk : Buffer.concat([rest, chunk]);
-    const reader = protobuf.Reader.create(bytes);
-    while (reader.pos + 5 <= bytes.length) {
+    bytes.set(chunk, filled);
+    filled += chunk.length;
+    reader.pos = 0;
+    while (reader.pos + 5 <= filled) {
       const end = reader.pos + 5 + bytes.readUInt32BE(reader.pos + 1);
-      if (end > bytes.length) break;
+      if (end > filled) break;
       reader.pos += 5;
-      envelope(reader, end, false);
+      envelope(end, false);
     }
-    rest = reader.pos === bytes.length ? undefined : bytes.subarray(reader.pos);
+    if (reader.pos > 0) bytes.copyWithin(0, reader.pos, filled);
+    filled -= reader.pos;
   };
 }
 

@@ -10,7 +10,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { KeyValueCode } from '../../core/index.js';
 import { findEnvelopes } from './threads-envelopes.js';
 import {
-  frameMessage,
+  frameHead,
   requestsOf,
   STREAM_PATH,
   type LoadOperation,
@@ -138,15 +138,18 @@ function loadStream(
 
   function send(): void {
     isDue = false;
+    stream.cork();
     while (free > 0 && tally.isRunning) {
       const end = Math.min(keys, next + free);
       const requests = bytes.subarray(starts[next], starts[end]);
-      stream.write(load.protocol === 'frames' ? frameMessage(requests) : requests);
+      if (load.protocol === 'frames') stream.write(frameHead(requests.length));
+      stream.write(requests);
       sentAt.fill(performance.now(), next, end);
       tally.underWay += end - next;
       free -= end - next;
       next = end % keys;
     }
+    stream.uncork();
   }
 
   const take = findEnvelopes((_type, requestId, payload) => {

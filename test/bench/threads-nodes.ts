@@ -15,7 +15,7 @@ import { freePorts } from '../free-ports.js';
 import { combine, NO_USAGE, totalOf, watchUsage, type Usage } from './threads-cpu.js';
 import { startLoad, type Load, type Target } from './threads-load.js';
 import { ALL_KEYS } from './threads-requests.js';
-import { isReady, untilReady } from './three-processes.js';
+import { untilReady } from './three-processes.js';
 
 export const PARTITIONS = 16;
 
@@ -80,7 +80,7 @@ export async function startNodes(
     },
   };
   try {
-    await untilReady(ports, isReady);
+    await untilReady(ports, hasAllLeaders);
   } catch (error) {
     await nodes.stop();
     throw error;
@@ -88,10 +88,22 @@ export async function startNodes(
   return nodes;
 }
 
+async function leadersAt(port: number): Promise<RoutingMap['leaders']> {
+  const answer = await fetch(`http://127.0.0.1:${port}/v1/cluster/routing`);
+  return ((await answer.json()) as RoutingMap).leaders;
+}
+
+function hasAllLeaders(port: number): Promise<boolean> {
+  return leadersAt(port).then(
+    (leaders) => leaders.every(({ endpoint }) => endpoint !== ''),
+    () => false,
+  );
+}
+
 /** Each key goes to its leader, as with Wavetank's own client. */
 export async function targetsOf({ ports }: Nodes): Promise<readonly Target[]> {
-  const answer = await fetch(`http://127.0.0.1:${ports[0]}/v1/cluster/routing`);
-  const { leaders } = (await answer.json()) as RoutingMap;
+  await untilReady(ports, hasAllLeaders);
+  const leaders = await leadersAt(ports[0] as number);
   const leaderOf = (key: string): string => leaders[partitionOfKey(key, PARTITIONS) - 1]?.endpoint ?? '';
   return ports
     .map((port) => ({ port, keys: ALL_KEYS.filter((key) => leaderOf(key).endsWith(`:${port}`)) }))

@@ -7,7 +7,7 @@ import net, { type AddressInfo } from 'node:net';
 import { KeyValueCode } from '../../core/index.js';
 import { envelopesOf } from '../../runtime-node/grpc/item-kinds.js';
 import { findEnvelopes } from './threads-envelopes.js';
-import { frameItem, frameMessage, grpcMessage, KEYS, STREAM_PATH, VALUE_BYTES } from './threads-requests.js';
+import { frameHead, frameItem, grpcMessage, KEYS, STREAM_PATH, VALUE_BYTES } from './threads-requests.js';
 
 const Value = Buffer.alloc(VALUE_BYTES);
 const Route = { PartitionId: 1, Endpoint: 'http://127.0.0.1:20700', Provenance: 1 };
@@ -36,7 +36,10 @@ const grpc = http2.createServer().on('stream', (stream) => {
   });
   stream.on('data', (chunk: Buffer) => {
     take(chunk);
-    if (ready.length > 0) stream.write(isFramed ? frameMessage(Buffer.concat(ready)) : Buffer.concat(ready));
+    if (ready.length === 0) return;
+    const bytes = Buffer.concat(ready);
+    if (isFramed) stream.write(frameHead(bytes.length));
+    stream.write(bytes);
     ready = [];
   });
 });

@@ -58,14 +58,16 @@ export function frameItem(envelope: Uint8Array): Buffer {
   return Buffer.concat([varints(ITEM_TAG, envelope.length), envelope]);
 }
 
-/** The gRPC message of a frame with these items. */
-export function frameMessage(items: Uint8Array): Buffer {
-  return grpcMessage(varints(TYPE_TAG, FRAME, FRAME_TAG, items.length), items);
+/** What comes before the items in the gRPC message of a frame. */
+export function frameHead(itemBytes: number): Buffer {
+  const head = grpcMessage(varints(TYPE_TAG, FRAME, FRAME_TAG, itemBytes));
+  head.writeUInt32BE(head.length - 5 + itemBytes, 1);
+  return head;
 }
 
 /** A message after its flag and its length. */
-export function grpcMessage(...parts: readonly Uint8Array[]): Buffer {
-  const message = Buffer.concat([Buffer.alloc(5), ...parts]);
+export function grpcMessage(bytes: Uint8Array): Buffer {
+  const message = Buffer.concat([Buffer.alloc(5), bytes]);
   message.writeUInt32BE(message.length - 5, 1);
   return message;
 }
