@@ -1,10 +1,13 @@
 /** Runs the frames of a channel (`channel-format.ts`). It has the receiver's tables, and what was copied ahead. */
 
 import { LARGE_BYTES, Op, type Frame } from './channel-format.js';
+import { collectYoungGeneration } from './channel-young.js';
 
 /** The copied objects are in arrays of this length, because growing one array of millions would block the thread. */
 const CHUNK_BITS = 13;
 const CHUNK_LENGTH = 1 << CHUNK_BITS;
+/** About 3 MB of objects. */
+const CHUNKS_BETWEEN_COLLECTIONS = 4;
 /** V8 keeps a byte array up to this length in its heap, where a loop fills it faster than a call. */
 const LONGEST_LOOPED_BYTES = 64;
 
@@ -188,8 +191,8 @@ export class Decoder {
 
   private keep(value: unknown): void {
     const last = this.copied.at(-1);
-    if (last === undefined || last.length === CHUNK_LENGTH) this.copied.push([value]);
-    else last.push(value);
+    if (last !== undefined && last.length < CHUNK_LENGTH) last.push(value);
+    else if (this.copied.push([value]) % CHUNKS_BETWEEN_COLLECTIONS === 0) collectYoungGeneration();
   }
 }
 
