@@ -185,8 +185,8 @@ function groupsAfter(
   { thread, before, step, sent }: ThreadStep,
 ): NodeState['groups'] {
   const [old, own] = [before.groups, step.state.groups];
-  // Until the first move, the main thread has them all.
-  const isAll = thread === MAIN_THREAD && all === old;
+  // Until the first move, the main thread has them all. A turn that halts sends nothing, not even a group that it has packed.
+  const isAll = thread === MAIN_THREAD && all === old && !step.state.halted;
   let groups = isAll ? own : all;
   if (!isAll && old !== own) {
     let id = radixFirstDifference(old, own, 0);

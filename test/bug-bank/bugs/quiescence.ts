@@ -105,8 +105,8 @@ export const QUIESCENCES: readonly Bug[] = [
     'the heartbeats of one message are all taken for the first of its groups',
     edit(
       'core/actors/consensus/heartbeats.ts',
-      '  for (const { group, message } of items) {\n    if (radixGet(own.groups, group) === undefined) continue;\n    const opened',
-      '  for (const { message } of items) {\n    const { group } = items[0];\n    if (radixGet(own.groups, group) === undefined) continue;\n    const opened',
+      '  for (const { group, message } of items) {\n    if (radixGet(own.groups, group) === undefined) continue;\n    unbundle(',
+      '  for (const { message } of items) {\n    const { group } = items[0];\n    if (radixGet(own.groups, group) === undefined) continue;\n    unbundle(',
     ),
   ),
   bug(
