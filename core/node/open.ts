@@ -16,7 +16,8 @@ import type { HostingActor } from '../actors/hosting/state.js';
 import type { PlacementActor } from '../actors/placement/state.js';
 import type { RoutingActor } from '../actors/routing/routing.js';
 import { MAIN_THREAD } from '../messages/thread-post.js';
-import { ONLY_MAIN, openThreads } from './threads/state.js';
+import { ONLY_MAIN } from './threads/state.js';
+import { openThreads } from './threads/turn.js';
 
 /**
  * The next multiple of the interval by the node's clock: when the heartbeats of all its groups are due, so that they travel together.

@@ -28,7 +28,7 @@ import { NO_RANGES, type Ranges } from '../actors/ranges/state.js';
 import type { HostingActor } from '../actors/hosting/state.js';
 import type { PlacementActor } from '../actors/placement/state.js';
 import type { RoutingActor } from '../actors/routing/routing.js';
-import type { OpenThreads } from './threads/state.js';
+import type { OpenThreads } from './threads/turn.js';
 
 export interface NodeTurn extends Turn {
   now: Clocks;

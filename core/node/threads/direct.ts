@@ -16,7 +16,8 @@ import type { DirectCall } from '../../messages/admin.js';
 import type { ToThreads } from '../../messages/to-threads.js';
 import { refusalOf } from '../../operations/operation.js';
 import { problemWithId, problemWithRequest } from '../../operations/validate.js';
-import type { DirectRequest, OpenThreads } from './state.js';
+import type { DirectRequest } from './state.js';
+import type { OpenThreads } from './turn.js';
 
 /** The tokens of each thread, where the main thread has them. */
 const TOKENS_OF_A_THREAD = 0x1000_0000_0000;

@@ -8,7 +8,7 @@ import { isHosted } from '../../actors/views.js';
 import type { GroupId } from '../../machine/units.js';
 import type { ActorMessage } from '../../messages/actor-message.js';
 import { MAIN_THREAD } from '../../messages/thread-post.js';
-import { postTo, type OpenThreads } from './state.js';
+import { postTo, type OpenThreads } from './turn.js';
 
 /** Passes on a message for an actor of another thread; false for one that this thread delivers. */
 export function passOn(turn: Turn, own: OpenThreads, message: ActorMessage): boolean {

@@ -22,11 +22,11 @@ import type { GroupState, NodeState } from '../state.js';
 import type { NodeTurn } from '../turn.js';
 import { hearClock } from './clock.js';
 import { isOfWorker, originOf } from './direct.js';
-import { pack, unpack, withArrived } from './parcel.js';
+import { pack, unpack, withArrived } from './moving.js';
 import type { MoveOrder, PostToMain, PostToWorker } from './posts.js';
 import { tellWorkers } from './shares.js';
-import { postTo, type OpenThreads } from './state.js';
 import { allNews, summaryWith } from './summary.js';
+import { postTo, type OpenThreads } from './turn.js';
 
 /** The thread that has a group; the main thread also for one that the node lacks. */
 export function threadOfGroup({ groups }: Pick<NodeState, 'groups'>, group: GroupId): number {

@@ -11,6 +11,7 @@ import { MAIN_THREAD, threadAddress } from '../../messages/thread-post.js';
 import type { ChangeNotice } from '../../watches/change.js';
 import type { NodeEvent } from '../host.js';
 import type { Parcel } from './parcel.js';
+import type { Usage } from './state.js';
 import type { GroupNews } from './summary.js';
 
 interface Post {
@@ -46,17 +47,6 @@ export interface WorkerReport {
   readonly usage: Usage;
   /** See `Threads.work`; since the last report. */
   readonly work: readonly { readonly group: GroupId; readonly amount: number }[];
-}
-
-/** What the groups of one thread take. */
-export interface Usage {
-  readonly keyBytes: number;
-  readonly valueBytes: number;
-  readonly unwrittenValueBytes: number;
-  readonly waitingValueReads: number;
-  readonly snapshotsWriting: number;
-  readonly snapshotsSending: number;
-  readonly snapshotsReceiving: number;
 }
 
 export interface MoveOrder {

@@ -6,8 +6,8 @@ import type { MemoryLimits, Shared } from '../../actors/turn.js';
 import { monotonicMs } from '../../machine/units.js';
 import type { NodeState } from '../state.js';
 import type { NodeTurn } from '../turn.js';
-import type { Usage } from './posts.js';
-import { postTo, type OpenThreads } from './state.js';
+import type { Usage } from './state.js';
+import { postTo, type OpenThreads } from './turn.js';
 
 type Holder = Pick<NodeState, 'keyBytes' | 'values' | 'writing' | 'sending' | 'receiving'>;
 

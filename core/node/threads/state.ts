@@ -1,14 +1,12 @@
 /** What a thread keeps about the node's other threads. A node with one thread has none of it. */
 
 import { emptyFifo, type Fifo } from '../../collections/fifo.js';
-import { EMPTY_LIST } from '../../collections/list.js';
 import { emptyRadixArray, type RadixArray } from '../../collections/radix-array.js';
 import type { MemoryLimits, Shared } from '../../actors/turn.js';
-import { monotonicMs, type GroupId, type MonotonicMs, type WriteNumber } from '../../machine/units.js';
+import { monotonicMs, type MonotonicMs, type WriteNumber } from '../../machine/units.js';
 import type { ActorMessage } from '../../messages/actor-message.js';
 import type { Execution } from '../../messages/execution.js';
 import { MAIN_THREAD } from '../../messages/thread-post.js';
-import type { MoveOrder, PostToWorker, Usage } from './posts.js';
 
 export interface Threads {
   readonly own: number;
@@ -43,6 +41,17 @@ export interface WorkerView {
   readonly usage: Usage | undefined;
 }
 
+/** What the groups of one thread take. */
+export interface Usage {
+  readonly keyBytes: number;
+  readonly valueBytes: number;
+  readonly unwrittenValueBytes: number;
+  readonly waitingValueReads: number;
+  readonly snapshotsWriting: number;
+  readonly snapshotsSending: number;
+  readonly snapshotsReceiving: number;
+}
+
 export interface JoinedWrite {
   readonly within: WriteNumber;
   readonly thread: number;
@@ -67,40 +76,3 @@ export const ONLY_MAIN: Threads = {
   directCount: 0,
   wakeAt: undefined,
 };
-
-type Mutable<T> = { -readonly [Field in keyof T]: T[Field] };
-
-export type OpenPost = Mutable<Omit<PostToWorker, 'clock'>> & { readonly thread: number };
-
-/** Opened for a turn. */
-export interface OpenThreads {
-  readonly state: Mutable<Threads>;
-  /** What the turn has for each other thread. */
-  posts: readonly OpenPost[];
-  /** The groups that leave this thread when the turn closes. */
-  leaving: readonly MoveOrder[];
-  /** What the workers have written, by `progressOf`, and their groups that have committed something. */
-  progress: number;
-  committed: readonly GroupId[];
-}
-
-export function openThreads(state: Threads): OpenThreads {
-  return { state: { ...state }, posts: EMPTY_LIST, leaving: EMPTY_LIST, progress: 0, committed: EMPTY_LIST };
-}
-
-/** What this turn has for a thread. */
-export function postTo(own: OpenThreads, thread: number): OpenPost {
-  for (const post of own.posts) if (post.thread === thread) return post;
-  const post: OpenPost = {
-    thread,
-    mail: EMPTY_LIST,
-    parcels: EMPTY_LIST,
-    shared: undefined,
-    durable: undefined,
-    loaded: EMPTY_LIST,
-    replies: EMPTY_LIST,
-    recalls: EMPTY_LIST,
-  };
-  own.posts = [...own.posts, post];
-  return post;
-}

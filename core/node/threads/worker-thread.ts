@@ -26,11 +26,13 @@ import type { GroupState, NodeState } from '../state.js';
 import { setClusterTime, type NodeTurn } from '../turn.js';
 import { hearClock } from './clock.js';
 import { directDue, directRequested } from './direct.js';
-import { pack, unpack, withArrived, type Parcel } from './parcel.js';
+import { pack, unpack, withArrived } from './moving.js';
+import type { Parcel } from './parcel.js';
 import type { PostToMain, PostToWorker, WorkerReport } from './posts.js';
 import { usageOfTurn } from './shares.js';
-import { ONLY_MAIN, type OpenThreads, type Threads } from './state.js';
+import { ONLY_MAIN, type Threads } from './state.js';
 import { allNews, newsSince, type GroupNews } from './summary.js';
+import type { OpenThreads } from './turn.js';
 
 /** The machine of a worker thread. It starts without stored records, and with an incarnation of its own. */
 export function createWorkerThread(given: NodeOptions, thread: number): NodeMachine {

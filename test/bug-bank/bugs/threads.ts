@@ -7,6 +7,7 @@ const bug = bugsOf('threads');
 const MAIN = 'core/node/threads/main-thread.ts';
 const WORKER = 'core/node/threads/worker-thread.ts';
 const PARCEL = 'core/node/threads/parcel.ts';
+const MOVING = 'core/node/threads/moving.ts';
 const DIRECT = 'core/node/threads/direct.ts';
 
 export const THREADS: readonly Bug[] = [
@@ -18,23 +19,23 @@ export const THREADS: readonly Bug[] = [
   bug(
     'moved-writes-count-as-durable',
     'messages of a group that has moved do not wait for the writes of its old thread',
-    edit(PARCEL, 'return old > durableWrite ? first : writeNumber(0);', 'return writeNumber(0);'),
+    edit(MOVING, 'return old > durableWrite ? first : writeNumber(0);', 'return writeNumber(0);'),
   ),
   bug(
     'moved-writes-keep-numbers',
     'writes that are under way keep the numbers of their old thread',
-    edit(PARCEL, 'withFields(one, { write: first })', 'one'),
+    edit(MOVING, 'withFields(one, { write: first })', 'one'),
   ),
   bug(
     'move-writes-commit-record',
     'a move stores the commit index, which a node without an identity does not apply when it starts',
     edit(
-      PARCEL,
+      MOVING,
       'store(turn, putHardState(group, { term, vote }));',
       'store(turn, putCommit(group, parcel.group.raft.commit));',
     ),
     edit(
-      PARCEL,
+      MOVING,
       'import { putHardState }',
       "import { putCommit } from '../../messages/commit-record.js';\nimport { putHardState }",
     ),
@@ -42,13 +43,13 @@ export const THREADS: readonly Bug[] = [
   bug(
     'move-drops-ephemeral-locks',
     'ephemeral locks stay behind when their group moves',
-    edit(PARCEL, 'withFields(group, { raft })', 'withFields(group, { raft, locks: undefined })'),
+    edit(MOVING, 'withFields(group, { raft })', 'withFields(group, { raft, locks: undefined })'),
   ),
   bug(
     'move-drops-waiters',
     'requests that wait for their entries stay behind when their group moves',
     edit(
-      PARCEL,
+      MOVING,
       'withFields(group, { raft })',
       'withFields(group, { raft, waiting: { height: 1, root: undefined } })',
     ),
@@ -66,12 +67,12 @@ export const THREADS: readonly Bug[] = [
   bug(
     'move-forgets-alarm',
     'the new thread of a group sets no alarm for it',
-    edit(PARCEL, 'alarmAt === undefined ? state.groupAlarms :', 'true ? state.groupAlarms :'),
+    edit(MOVING, 'alarmAt === undefined ? state.groupAlarms :', 'true ? state.groupAlarms :'),
   ),
   bug(
     'move-leaves-key-bytes',
     'a thread goes on counting the keys of a group that has left',
-    edit(PARCEL, 'consensus.keyBytes -= parcel.group.keyBytes;', ''),
+    edit(MOVING, 'consensus.keyBytes -= parcel.group.keyBytes;', ''),
   ),
   bug(
     'quiescent-group-moves',

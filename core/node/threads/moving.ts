@@ -1,0 +1,122 @@
+/**
+ * How a group leaves one thread and arrives at another.
+ *
+ * Only numbers that a thread gives out must change. Reads are submitted again. Writes that are not durable yet count as durable with the
+ * first write of the new thread, which is right because the node has one log and its writes become durable in order.
+ */
+
+import { addDeadline } from '../../collections/deadlines.js';
+import { emptyFifo, fifoFrom, fifoToArray } from '../../collections/fifo.js';
+import { added, EMPTY_LIST } from '../../collections/list.js';
+import { radixDelete, radixForEach, radixSet } from '../../collections/radix-array.js';
+import { withFields } from '../../collections/with-fields.js';
+import { forgetGroup as forgetRecords } from '../../actors/background-writer/background-writer.js';
+import { putHardState } from '../../actors/background-writer/journal.js';
+import { openRecords } from '../../actors/background-writer/state.js';
+import { addWait, load } from '../../actors/background-writer/value-reading.js';
+import { changeValues, openStore } from '../../actors/background-writer/values.js';
+import { forgetReads } from '../../actors/consensus/consensus.js';
+import { openGroup, pageWaitsOf } from '../../actors/consensus/state.js';
+import { NO_HOSTING } from '../../actors/hosting/state.js';
+import { store } from '../../actors/outbox.js';
+import { send } from '../../actors/turn.js';
+import { logIndex, writeNumber, type GroupId, type WriteNumber } from '../../machine/units.js';
+import type { NodeState } from '../state.js';
+import type { NodeTurn } from '../turn.js';
+import { MAIN_THREAD } from '../../messages/thread-post.js';
+import { parcelOf, type PackedValues, type Parcel } from './parcel.js';
+
+/** Takes a closed group out of this thread's actors. The caller removes it from `groups`. */
+export function pack(turn: NodeTurn, groups: NodeState['groups'], id: GroupId): Parcel {
+  const { consensus, writer, hosting, durableWrite } = turn;
+  const { writing, sending, receiving, values } = writer;
+  const { reads } = consensus;
+  const source = { groups, durableWrite, reads, writing, sending, receiving, values, hosting: hosting.state };
+  const parcel = parcelOf(source, id);
+  consensus.keyBytes -= parcel.group.keyBytes;
+  forgetReads(consensus, id, parcel.group);
+  forgetRecords(turn, writer, id);
+  if (turn.shared !== undefined && hosting.state !== undefined)
+    hosting.state = { ...hosting.state, replicas: radixDelete(hosting.state.replicas, id) };
+  return parcel;
+}
+
+/** The number in the new thread of a write of the old one. */
+function renumbered({ durableWrite }: Parcel, old: WriteNumber, first: WriteNumber): WriteNumber {
+  return old > durableWrite ? first : writeNumber(0);
+}
+
+/** The state with the group in it. `unpack` must follow in the next turn, before anything else. */
+export function withArrived(state: NodeState, parcel: Parcel): NodeState {
+  const { group, replica } = parcel;
+  const { raft: old, alarmAt, keyBytes } = group;
+  const first = writeNumber(state.lastWrite + 1);
+  const raft = withFields(old, {
+    durable: withFields(old.durable, { write: writeNumber(0) }),
+    unsynced: fifoFrom(fifoToArray(old.unsynced).map((one) => withFields(one, { write: first }))),
+    lastWrite: renumbered(parcel, old.lastWrite, first),
+    lastHardWrite: renumbered(parcel, old.lastHardWrite, first),
+    readRounds: fifoFrom(fifoToArray(old.readRounds).map((one) => withFields(one, { tokens: EMPTY_LIST }))),
+    earlyReads: EMPTY_LIST,
+    followerReads: withFields(old.followerReads, { asked: emptyFifo<never>(), awaited: EMPTY_LIST }),
+  });
+  const next = withFields(state, {
+    groups: radixSet(state.groups, raft.group, withFields(group, { raft })),
+    groupAlarms:
+      alarmAt === undefined ? state.groupAlarms : addDeadline(state.groupAlarms, alarmAt, raft.group),
+    keyBytes: state.keyBytes + keyBytes,
+    openReads: state.openReads + pageWaitsOf(group),
+  });
+  // The main thread keeps the records of all replicas.
+  if (replica === undefined || state.threads?.own === MAIN_THREAD) return next;
+  const { replicas } = state.hosting ?? NO_HOSTING;
+  return { ...next, hosting: { ...NO_HOSTING, replicas: radixSet(replicas, raft.group, replica) } };
+}
+
+/** Gives the rest of a parcel to this thread's actors. */
+export function unpack(turn: NodeTurn, parcel: Parcel): void {
+  const { writer } = turn;
+  const { group, term, vote } = parcel.group.raft;
+  // The turn must write something, because the group's earlier writes wait for this one. This changes no record.
+  store(turn, putHardState(group, { term, vote }));
+  openRecords(writer, group).writes = true;
+  openGroup(turn, turn.consensus, group);
+  const numbers = parcel.values === undefined ? undefined : unpackValues(turn, parcel, parcel.values);
+  for (const one of parcel.writing)
+    writer.writing = [...writer.writing, { ...one, write: renumbered(parcel, one.write, turn.write) }];
+  for (const { wait: old, ...one } of parcel.sending) {
+    const wait = old === undefined ? undefined : numbers?.get(old);
+    writer.sending = [...writer.sending, wait === undefined ? one : { ...one, wait }];
+  }
+  writer.receiving = [...writer.receiving, ...parcel.receiving];
+  for (const execution of parcel.reads) send(turn, { to: 'consensus', type: 'Submit', execution });
+}
+
+/** @returns the new number of each wait. */
+function unpackValues(turn: NodeTurn, parcel: Parcel, packed: PackedValues): ReadonlyMap<number, number> {
+  const { writer } = turn;
+  const { group } = parcel.group.raft;
+  const { generation, held, unwritten, superseded, appliedBytes } = packed;
+  const all = openStore(writer);
+  radixForEach(held, ({ type, bytes }, index) => {
+    all.heldBytes += bytes.length;
+    if (type === 'Unwritten') all.unwrittenBytes += bytes.length;
+    else writer.valuesWritten = added(writer.valuesWritten, { group, generation, index: logIndex(index) });
+  });
+  const readableFrom = renumbered(parcel, packed.readableFrom, turn.write);
+  changeValues(writer, group, (values) => {
+    Object.assign(values, { generation, readableFrom, held, unwritten, superseded, appliedBytes });
+  });
+  const numbers = new Map<number, number>();
+  for (const { number, wait } of packed.waits) {
+    numbers.set(number, addWait(writer, wait));
+    if (wait.type === 'Read') all.waitingReads += 1;
+  }
+  for (const { reference, waits } of packed.loads) {
+    for (const old of waits) {
+      const wait = numbers.get(old);
+      if (wait !== undefined) load(turn, writer, wait, group, reference);
+    }
+  }
+  return numbers;
+}

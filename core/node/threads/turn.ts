@@ -1,0 +1,43 @@
+/** A thread's part of a turn: its state opened for change, and what it has for the other threads. */
+
+import { EMPTY_LIST } from '../../collections/list.js';
+import type { GroupId } from '../../machine/units.js';
+import type { MoveOrder, PostToWorker } from './posts.js';
+import type { Threads } from './state.js';
+
+type Mutable<T> = { -readonly [Field in keyof T]: T[Field] };
+
+export type OpenPost = Mutable<Omit<PostToWorker, 'clock'>> & { readonly thread: number };
+
+/** Opened for a turn. */
+export interface OpenThreads {
+  readonly state: Mutable<Threads>;
+  /** What the turn has for each other thread. */
+  posts: readonly OpenPost[];
+  /** The groups that leave this thread when the turn closes. */
+  leaving: readonly MoveOrder[];
+  /** What the workers have written, by `progressOf`, and their groups that have committed something. */
+  progress: number;
+  committed: readonly GroupId[];
+}
+
+export function openThreads(state: Threads): OpenThreads {
+  return { state: { ...state }, posts: EMPTY_LIST, leaving: EMPTY_LIST, progress: 0, committed: EMPTY_LIST };
+}
+
+/** What this turn has for a thread. */
+export function postTo(own: OpenThreads, thread: number): OpenPost {
+  for (const post of own.posts) if (post.thread === thread) return post;
+  const post: OpenPost = {
+    thread,
+    mail: EMPTY_LIST,
+    parcels: EMPTY_LIST,
+    shared: undefined,
+    durable: undefined,
+    loaded: EMPTY_LIST,
+    replies: EMPTY_LIST,
+    recalls: EMPTY_LIST,
+  };
+  own.posts = [...own.posts, post];
+  return post;
+}
