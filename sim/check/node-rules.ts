@@ -7,6 +7,7 @@
 
 import {
   isClientAnswer,
+  COLD_PREFIX,
   decodeCommand,
   groupOfOperation,
   nameIn,
@@ -457,7 +458,7 @@ export function createNodeRules(
           else known.push({ from: event.from, message });
         }
       }
-      checkPreVoteChangesNothing(node, turn, step.effects);
+      checkPreVoteChangesNothing(node, turn, step.effects, thread);
       // A node that halts leaves everything as it stands.
       if (snapshots !== undefined && !step.state.halted)
         checkSnapshotWork(node, step.state, snapshots, thread);
@@ -768,6 +769,7 @@ function checkPreVoteChangesNothing(
   node: NodeId,
   turn: Turn<NodeEvent>,
   effects: readonly NodeEffect[],
+  thread: ThreadTurn | undefined,
 ): void {
   const asksOnly =
     turn.events.length > 0 &&
@@ -777,7 +779,11 @@ function checkPreVoteChangesNothing(
         event.message.type === 'Group' &&
         event.message.message.type === 'PreVoteRequest',
     );
-  if (asksOnly && effects.some((effect) => effect.type === 'Persist')) {
+  if (!asksOnly) return;
+  // A thread whose part of the memory has shrunk writes values and pages in whatever turn comes next.
+  const isEviction = (change: Persist<Stored>['changes'][number]): boolean =>
+    thread !== undefined && change.type === 'Put' && change.key.startsWith(COLD_PREFIX);
+  if (effects.some((effect) => effect.type === 'Persist' && !effect.changes.every(isEviction))) {
     throw new PropertyBroken(
       'a pre-vote changes nothing',
       `node ${node} wrote to its disk when asked for one`,
