@@ -781,9 +781,10 @@ function checkPreVoteChangesNothing(
     );
   if (!asksOnly) return;
   // A thread whose part of the memory has shrunk writes values and pages in whatever turn comes next.
-  const isEviction = (change: Persist<Stored>['changes'][number]): boolean =>
-    thread !== undefined && change.type === 'Put' && change.key.startsWith(COLD_PREFIX);
-  if (effects.some((effect) => effect.type === 'Persist' && !effect.changes.every(isEviction))) {
+  const isEviction = ({ changes }: Persist<Stored>): boolean =>
+    thread !== undefined &&
+    changes.every((change) => change.type === 'Put' && change.key.startsWith(COLD_PREFIX));
+  if (effects.some((effect) => effect.type === 'Persist' && !isEviction(effect))) {
     throw new PropertyBroken(
       'a pre-vote changes nothing',
       `node ${node} wrote to its disk when asked for one`,
