@@ -33,13 +33,14 @@ export interface GroupNews {
   readonly watermark: Timestamp;
   readonly standing: Pick<GroupState, 'raft' | 'silenceCountsFrom'> | undefined;
   readonly owned: Away['owned'] | undefined;
-  /** Only once in a heartbeat interval, because it takes a while to find. */
-  readonly contents: Pick<Away, 'keys' | 'bytes' | 'hasEphemeral'> | undefined;
+  /** Only once in a heartbeat interval, and the bytes less often still, because they take a while to find. */
+  readonly contents: (Pick<Away, 'keys' | 'hasEphemeral'> & Partial<Pick<Away, 'bytes'>>) | undefined;
 }
 
 /** All there is to tell of a group. */
-export function allNews(group: GroupState): GroupNews {
-  const contents = { ...sizeOfGroup(group), hasEphemeral: hasEphemeral(group) };
+export function allNews(group: GroupState, withBytes: boolean = true): GroupNews {
+  const size = withBytes ? sizeOfGroup(group) : { keys: group.partition.keys.size };
+  const contents = { ...size, hasEphemeral: hasEphemeral(group) };
   return newsWith(group, standingOf(group), spansOf(group.partition), contents);
 }
 
@@ -117,7 +118,8 @@ export function summaryWith(known: GroupState | undefined, thread: number, news:
   const { group, commit, lastIndex, lastTerm, nextSegment, applied, lastModified, digest, watermark } = news;
   const missing = (): string => `the main thread has no summary of group ${group}`;
   const { raft, silenceCountsFrom } = present(news.standing ?? known, missing);
-  const { keys, bytes, hasEphemeral: isKept } = present(news.contents ?? known?.away, missing);
+  const { keys, hasEphemeral: isKept } = present(news.contents ?? known?.away, missing);
+  const bytes = present(news.contents?.bytes ?? known?.away?.bytes, missing);
   const owned = present(news.owned ?? known?.away?.owned, missing);
   return {
     raft: withFields(raft, { commit, log: withFields(raft.log, { lastIndex, lastTerm }) }),

@@ -122,6 +122,9 @@ function mainHeard(turn: NodeTurn, own: OpenThreads, post: PostToWorker): void {
   for (const group of post.recalls) own.leaving = added(own.leaving, { group, thread: MAIN_THREAD });
 }
 
+/** Estimating the bytes of all groups at each report would take a fifth of a busy worker's time. */
+const BYTES_EVERY_MS = 2_000;
+
 type Told = Pick<PostToMain, 'news' | 'parcels' | 'report'>;
 
 const NOTHING_TOLD: Told = { news: EMPTY_LIST, parcels: EMPTY_LIST, report: undefined };
@@ -145,7 +148,9 @@ function closeWorker(
     }
     return { news, parcels, report: undefined };
   }
-  radixForEach(groups, (group, id) => void (stays(groupId(id)) && news.push(allNews(group))));
+  const reportedAt = state.reportAt - turn.options.heartbeatIntervalMs;
+  const withBytes = Math.floor(now / BYTES_EVERY_MS) !== Math.floor(reportedAt / BYTES_EVERY_MS);
+  radixForEach(groups, (group, id) => void (stays(groupId(id)) && news.push(allNews(group, withBytes))));
   if (news.length === 0 && parcels.length === 0) return NOTHING_TOLD;
   const work: WorkerReport['work'][number][] = [];
   radixForEach(state.work, (amount, id) => void work.push({ group: groupId(id), amount }));
