@@ -23,6 +23,7 @@ import type {
 import { unreachable } from '../../core/machine/index.js';
 import type { Log } from '../observe/log.js';
 import { machineSenses, type Senses } from './senses.js';
+import { TokenTable } from './token-table.js';
 
 /** Where a machine's `Persist` goes. */
 export interface StoragePort<Stored> {
@@ -98,7 +99,7 @@ export function startHost<State, Message, Request, Answer, Stored>(
   // No closure may refer to the options or the first state: they would keep all that was read from the disk in memory.
   const { machine, storage, transport, log, watch, onFatal } = options;
   const senses = options.senses ?? machineSenses();
-  const waiting = new Map<number, Waiting<Answer>>();
+  const waiting = new TokenTable<Waiting<Answer>>();
   let events: HostEvent<Message, Request, Stored>[] = [];
   let turnIsDue = false;
   let timerFired = false;
@@ -155,8 +156,7 @@ export function startHost<State, Message, Request, Answer, Stored>(
           setTimer(effect.at, now);
           break;
         case 'Reply':
-          waiting.get(effect.token)?.resolve(effect.answer);
-          waiting.delete(effect.token);
+          waiting.take(effect.token)?.resolve(effect.answer);
           break;
         case 'Halt':
           die(`the machine halted: ${effect.reason}`, {});
@@ -210,8 +210,7 @@ export function startHost<State, Message, Request, Answer, Stored>(
     stopped = true;
     clearTimeout(timer);
     events = [];
-    for (const { reject } of waiting.values()) reject(new HostStopped(reason));
-    waiting.clear();
+    for (const { reject } of waiting.takeAll()) reject(new HostStopped(reason));
   }
 
   const now = senses.clocks();
@@ -237,7 +236,7 @@ export function startHost<State, Message, Request, Answer, Stored>(
       return new Promise<Answer>((resolve, reject) => {
         waiting.set(token, { resolve, reject });
         signal?.addEventListener('abort', () => {
-          waiting.delete(token);
+          waiting.take(token);
           reject(signal.reason);
         });
         happened({ type: 'RequestReceived', token, request });
