@@ -1,4 +1,4 @@
-/** The direct requests for one worker. Those of one turn of the event loop go in one message, in their order. */
+/** The direct requests for one worker. They go in batches, in their order, at the latest when the turn of the event loop ends. */
 
 import type { ClientCall, GroupId } from '../../core/index.js';
 import { takeBuffer } from '../api/large-values.js';
@@ -17,15 +17,21 @@ export interface DirectBatch {
 const FULL_BYTES = 192 << 10;
 const BUFFER_BYTES = 256 << 10;
 
+/** So many leave when the current callback ends: the worker then works while the main thread reads on, and takes its own turn. */
+const EARLY_COUNT = 16;
+
 export function createDirectBatch(link: DirectLink): DirectBatch {
   let buffer: Uint8Array | undefined;
   let length = 0;
+  let count = 0;
   let calls: ClientCall[] = [];
   let give: ArrayBuffer[] = [];
 
   function begin(ticket: number, group: GroupId, kind: number): Uint8Array {
     if (length >= FULL_BYTES) send();
     if (length === 0) setImmediate(send);
+    count += 1;
+    if (count === EARLY_COUNT) process.nextTick(send);
     buffer ??= new Uint8Array(BUFFER_BYTES);
     length = writeVarint(buffer, writeVarint(buffer, writeVarint(buffer, length, ticket), group), kind);
     return buffer;
@@ -41,6 +47,7 @@ export function createDirectBatch(link: DirectLink): DirectBatch {
 
   function clear(): void {
     length = 0;
+    count = 0;
     calls = [];
     give = [];
   }

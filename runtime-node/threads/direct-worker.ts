@@ -30,30 +30,60 @@ export interface DirectWorkerOptions {
 /** The buffer for answers is used again, unless it has grown beyond this. */
 const KEPT_BYTES = 1 << 20;
 
+/**
+ * If one turn took all that has come, the requests of all clients would soon move together, and each thread would wait while the other works.
+ */
+const MOST_IN_A_TURN = 256;
+
+/** Requests that have not begun. */
+interface Arrived {
+  readonly reader: protobuf.Reader;
+  readonly calls: Iterator<ClientCall>;
+  readonly at: number;
+}
+
 export function serveDirect({ link, request, limits: asked }: DirectWorkerOptions): void {
   const limits = { ...DEFAULT_CLIENT_LIMITS, ...asked };
   const kinds = itemKinds();
   let encoded = protobuf.Writer.create();
   let others: OtherAnswer[] = [];
   let isDue = false;
+  const arrived: Arrived[] = [];
+  /** Requests that wait for the next turn of the machine. */
+  let begun = 0;
 
   link.onMessage((message) => {
     const { items, calls } = message as DirectRequests;
     const reader = protobuf.Reader.create(Buffer.from(items.buffer, items.byteOffset, items.length));
-    const startedAt = performance.now();
-    let nextCall = 0;
-    while (reader.pos < reader.len) {
-      const ticket = reader.uint32();
-      const group = reader.uint32() as GroupId;
-      const index = reader.uint32();
-      if (index === DECODED) beginCall(ticket, group, calls[nextCall++] as ClientCall);
-      else {
-        const kind = kinds[index] as ItemKind;
-        const decoded = kind.request.decode(reader, reader.uint32()) as unknown as Message;
-        beginItem(ticket, group, kind, decoded, startedAt);
-      }
-    }
+    arrived.push({ reader, calls: calls.values(), at: performance.now() });
+    beginMore();
   });
+
+  function beginMore(): void {
+    const wasFirst = begun === 0;
+    while (arrived.length > 0 && begun < MOST_IN_A_TURN) {
+      const first = arrived[0] as Arrived;
+      beginNext(first);
+      begun += 1;
+      if (first.reader.pos === first.reader.len) arrived.shift();
+    }
+    // After the turn that these requests have asked for.
+    if (wasFirst && begun > 0) setImmediate(afterTurn);
+  }
+
+  function afterTurn(): void {
+    begun = 0;
+    beginMore();
+  }
+
+  function beginNext({ reader, calls, at }: Arrived): void {
+    const ticket = reader.uint32();
+    const group = reader.uint32() as GroupId;
+    const index = reader.uint32();
+    if (index === DECODED) return beginCall(ticket, group, calls.next().value as ClientCall);
+    const kind = kinds[index] as ItemKind;
+    beginItem(ticket, group, kind, kind.request.decode(reader, reader.uint32()) as unknown as Message, at);
+  }
 
   function beginCall(ticket: number, group: GroupId, call: ClientCall): void {
     request(call, group).then(

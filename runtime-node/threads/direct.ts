@@ -104,14 +104,15 @@ export function createDirect({ links, threadFor, isAnyAway }: DirectOptions): Di
     if (isStopped) return;
     const now = performance.now();
     const hintOf = hintsNow(node);
-    const reader = protobuf.Reader.create(Buffer.from(encoded.buffer, encoded.byteOffset, encoded.length));
+    const { buffer, byteOffset } = encoded;
+    const reader = protobuf.Reader.create(Buffer.from(buffer, byteOffset, encoded.length));
     while (reader.pos < reader.len) {
       const one = take(reader.uint32()) as WaitingItem;
       const { kind, requestId, outline } = one.item;
       count(one, { family: kind.isLock ? 'lock' : undefined, code: reader.uint32() }, now);
       const hint = hintOf(outline, reader.uint32() as GroupId);
       const length = reader.uint32();
-      const bytes = new Uint8Array(encoded.buffer, encoded.byteOffset + reader.pos, length);
+      const bytes = new Uint8Array(buffer, byteOffset + reader.pos, length);
       reader.pos += length;
       one.receiver.encoded(new EncodedAnswer(kind, requestId, bytes, hint));
     }
@@ -185,6 +186,7 @@ export function createDirect({ links, threadFor, isAnyAway }: DirectOptions): Di
   };
 }
 
+/** Small decoded requests gain nothing that can be measured: their cost on this thread is that of HTTP. */
 function goesDirectly(operation: Operation): boolean {
   if (operation.type !== 'Set') return false;
   return Math.max(operation.value?.length ?? 0, operation.compareValue?.length ?? 0) >= LARGE_VALUE_BYTES;

@@ -17,6 +17,8 @@ import { envelopesOf, itemKinds } from '../../../runtime-node/grpc/item-kinds.js
 import type { Message } from '../../../runtime-node/grpc/message-reader.js';
 import type { ClientLimits } from '../../../runtime-node/limits/settings.js';
 import { createRequestMetrics } from '../../../runtime-node/observe/request-metrics.js';
+import type { Caller } from '../../../runtime-node/security/gate.js';
+import { guardBackend } from '../../../runtime-node/security/guarded-backend.js';
 import type { DirectLink } from '../../../runtime-node/threads/direct-link.js';
 import { serveDirect } from '../../../runtime-node/threads/direct-worker.js';
 import { createDirect } from '../../../runtime-node/threads/direct.js';
@@ -49,7 +51,10 @@ function linkPair(given: ArrayBuffer[]): DirectLink[] {
   return [0, 1].map((end) => ({
     send(message, give = []) {
       given.push(...give);
-      setImmediate(receivers[1 - end] as (message: unknown) => void, structuredClone(message, { transfer: [...give] }));
+      setImmediate(
+        receivers[1 - end] as (message: unknown) => void,
+        structuredClone(message, { transfer: [...give] }),
+      );
     },
     onMessage: (receive) => void (receivers[end] = receive),
   }));
@@ -176,6 +181,17 @@ describe('direct requests', () => {
     expect(direct.asked.map((calls) => calls.length > 0)).toEqual([false, true, true]);
   });
 
+  it('are all answered when a worker gets more than it takes in one turn', async () => {
+    const { open, asked } = await node(() => 1);
+    const { stream, all } = open(KEYS);
+    const keys = Array.from({ length: 700 }, (_, i) => `key ${i}`);
+
+    stream.write(frame(keys.map((key, i) => get(i, key))));
+
+    expect(codes(await all())).toEqual(keys.map(() => KeyValueCode.got));
+    expect(asked[1]?.map(({ operation }) => nameIn(operation))).toEqual(keys);
+  });
+
   it('count as under way, and are told to retry when the node stops', async () => {
     const { open, direct, asked, backend } = await node(() => 1, { maxRequestsUnderWay: 2 });
     const observed: string[] = [];
@@ -226,6 +242,13 @@ describe('direct requests', () => {
     );
     expect(arrived).toEqual([true, true]);
     expect(given.map(({ byteLength }) => byteLength)).toEqual([0, 0]);
+  });
+
+  it('are decoded where a caller needs permissions', async () => {
+    const { backend } = await node(() => 1);
+
+    expect(backend.direct).toBeDefined();
+    expect(guardBackend(backend, {} as Caller).direct).toBeUndefined();
   });
 
   it('leave a value whole that belongs to the caller', async () => {
