@@ -8,6 +8,9 @@ export type ThreadRole = (typeof THREAD_ROLES)[number];
 /** Microseconds for each role, and the bytes that the process has written to its disk. */
 export type Usage = Readonly<Record<ThreadRole | 'diskBytes', number>>;
 
+/** The usage at one moment. It is evaluated later, when the roles of new threads are known. */
+export type Reading = () => Usage;
+
 export const NO_USAGE: Usage = { main: 0, workers: 0, v8: 0, storage: 0, diskBytes: 0 };
 
 /** Node starts them before any other: one for delayed tasks, and four that compile and collect garbage. */
@@ -18,22 +21,29 @@ const TICK_MICROSECONDS = 10_000;
  * All threads have the same name. A worker is known by having waited for events, which it does whenever the node is idle.
  * The others are libuv's, which write the log, and LevelDB's, which compacts.
  */
-export function watchUsage(pid: number): () => Usage {
+export function watchUsage(pid: number): () => Reading {
   const workers = new Set<number>();
   const read = (file: string): string => readFileSync(`/proc/${pid}/${file}`, 'utf8');
   return () => {
-    const usage = { ...NO_USAGE, diskBytes: Number(/^write_bytes: (\d+)/m.exec(read('io'))?.[1]) };
+    const diskBytes = Number(/^write_bytes: (\d+)/m.exec(read('io'))?.[1]);
     const ids = readdirSync(`/proc/${pid}/task`).map(Number);
     // In the order of their starts; ids begin again from below when they run out.
-    for (const [place, id] of ids.sort((a, b) => Number(a < pid) - Number(b < pid) || a - b).entries()) {
+    ids.sort((a, b) => Number(a < pid) - Number(b < pid) || a - b);
+    const ticks = ids.map((id) => {
       if (/epoll|ep_poll/.test(read(`task/${id}/wchan`))) workers.add(id);
       const stat = read(`task/${id}/stat`);
       const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
-      const role =
-        place === 0 ? 'main' : place <= V8_THREADS ? 'v8' : workers.has(id) ? 'workers' : 'storage';
-      usage[role] += TICK_MICROSECONDS * (Number(fields[11]) + Number(fields[12]));
-    }
-    return usage;
+      return Number(fields[11]) + Number(fields[12]);
+    });
+    return () => {
+      const usage = { ...NO_USAGE, diskBytes };
+      for (const [place, id] of ids.entries()) {
+        const role =
+          place === 0 ? 'main' : place <= V8_THREADS ? 'v8' : workers.has(id) ? 'workers' : 'storage';
+        usage[role] += TICK_MICROSECONDS * (ticks[place] as number);
+      }
+      return usage;
+    };
   };
 }
 

@@ -12,7 +12,7 @@ import { partitionOfKey } from '../../core/index.js';
 import type { RoutingMap } from '../../runtime-node/api/routing.js';
 import { startFlags } from '../../runtime-node/cli/engine.js';
 import { freePorts } from '../free-ports.js';
-import { combine, NO_USAGE, totalOf, watchUsage, type Usage } from './threads-cpu.js';
+import { combine, NO_USAGE, totalOf, watchUsage, type Reading, type Usage } from './threads-cpu.js';
 import { startLoad, type Load, type Target } from './threads-load.js';
 import { ALL_KEYS } from './threads-requests.js';
 import { untilReady } from './three-processes.js';
@@ -23,7 +23,7 @@ export interface Nodes {
   readonly ports: readonly number[];
   readonly pids: readonly number[];
   /** Of all of them together. */
-  usage(): Usage;
+  usage(): Reading;
   /** For each partition of the first node the thread that has it. */
   threadsOfPartitions(): Promise<readonly number[]>;
   stop(): Promise<void>;
@@ -41,7 +41,7 @@ export interface Window {
 }
 
 /** How long a load runs before its first window, and before each later one: for the compilers, and for the balancer. */
-const LEADS_MS = [3_000, 1_000] as const;
+const LEADS_MS = [3_000, 600] as const;
 const MAIN = fileURLToPath(new URL('../../runtime-node/cli/main.js', import.meta.url));
 
 /** With the flags for Node that `wavetank up` gives to its nodes. */
@@ -67,7 +67,10 @@ export async function startNodes(
   const nodes: Nodes = {
     ports,
     pids,
-    usage: () => usages.reduce((sum, usage) => combine(sum, usage(), (a, b) => a + b), NO_USAGE),
+    usage() {
+      const readings = usages.map((read) => read());
+      return () => readings.reduce((sum, reading) => combine(sum, reading(), (a, b) => a + b), NO_USAGE);
+    },
     async threadsOfPartitions() {
       const answer = await fetch(`http://127.0.0.1:${ports[0]}/v1/status`);
       const { groups } = (await answer.json()) as { groups: { group: number; thread?: number }[] };
@@ -170,7 +173,7 @@ export async function runWindow(
   measuredMs: number,
 ): Promise<Window> {
   const running = startLoad(await targetsOf(nodes), load);
-  const look = (): readonly [Usage, number, number, number] => {
+  const look = (): readonly [Reading, number, number, number] => {
     const { user, system } = process.cpuUsage();
     return [nodes.usage(), running.answered(), performance.now(), (user + system) / 1_000];
   };
@@ -186,7 +189,7 @@ export async function runWindow(
   const requests = answered - answeredBefore;
   return {
     perSecond: (1_000 * requests) / (endedAt - startedAt),
-    cost: combine(used, usedBefore, (after, before) => (after - before) / requests),
+    cost: combine(used(), usedBefore(), (after, before) => (after - before) / requests),
     generatorCores: (own - ownBefore) / (endedAt - startedAt),
     longestMs,
     onWorkers,
@@ -196,8 +199,8 @@ export async function runWindow(
 /** So that these nodes take nothing from the window of the others. */
 async function untilCalm(nodes: Nodes): Promise<void> {
   for (let i = 0; i < 30; i += 1) {
-    const before = totalOf(nodes.usage());
+    const before = totalOf(nodes.usage()());
     await sleep(100);
-    if (totalOf(nodes.usage()) - before <= 10_000 * nodes.ports.length) return;
+    if (totalOf(nodes.usage()()) - before <= 10_000 * nodes.ports.length) return;
   }
 }

@@ -5,7 +5,7 @@ import { once } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 
-import type { Section } from './table.js';
+import { median, type Section } from './table.js';
 import { THREAD_ROLES, totalOf } from './threads-cpu.js';
 import { startLoad, type Load } from './threads-load.js';
 import { medianOf, PARTITIONS, runRounds, withNodes, type Window } from './threads-nodes.js';
@@ -24,8 +24,8 @@ export const COST_COLUMNS = ['µs: main', 'workers', 'V8', 'storage'];
 export const COST_NOTE =
   "µs: processor time for a request. V8: its threads that compile and collect garbage. Storage: libuv's and LevelDB's.";
 
-const ROUNDS = 3;
-const MEASURED_MS = 2_000;
+const ROUNDS = 5;
+const MEASURED_MS = 1_500;
 
 export function loadsOf(
   protocol: Protocol,
@@ -46,7 +46,7 @@ export async function benchThreads(protocol: Protocol): Promise<Section> {
       const rounds = await runRounds(all, load, ROUNDS, MEASURED_MS);
       made.push(
         ...rounds.map((windows, i) =>
-          rowOf(`${load.operation}, --threads ${i + 1}`, windows, medianOf(rounds[0])),
+          rowOf(`${load.operation}, --threads ${i + 1}`, windows, rounds[0] ?? []),
         ),
       );
     }
@@ -67,20 +67,20 @@ export async function benchThreads(protocol: Protocol): Promise<Section> {
     ],
     rows,
     notes: [
-      `The median of ${ROUNDS} alternating windows of ${MEASURED_MS / 1_000} s. Gets are linearizable; every answer is a success.`,
+      `The median of ${ROUNDS} alternating windows of ${MEASURED_MS / 1_000} s; the ratio is the median of the rounds' ratios. Gets are linearizable; every answer is a success.`,
       `${COST_NOTE} On workers: of ${PARTITIONS} partitions.`,
       `Against a server that does nothing the generator reaches ${(await ratesOfGenerator(protocol, loads)).join(' and ')} a second.`,
     ],
   };
 }
 
-function rowOf(name: string, windows: readonly Window[], base: Window): Section['rows'][number] {
+function rowOf(name: string, windows: readonly Window[], base: readonly Window[]): Section['rows'][number] {
   const window = medianOf(windows);
   const rates = windows.map(({ perSecond }) => perSecond);
   return [
     name,
     ...[window.perSecond, Math.min(...rates), Math.max(...rates)].map(Math.round),
-    (window.perSecond / base.perSecond).toFixed(2),
+    median(rates.map((rate, round) => rate / (base[round] as Window).perSecond)).toFixed(2),
     ...costCells(window),
     ((totalOf(window.cost) * window.perSecond) / 1e6).toFixed(2),
     window.generatorCores.toFixed(2),
