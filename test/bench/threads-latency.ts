@@ -15,7 +15,7 @@ import {
 import { loadsOf, ONE_AND_TWO, PROTOCOL_NAMES } from './threads.js';
 
 const ROUNDS = 5;
-const MEASURED_MS = 500;
+const MEASURED_MS = 300;
 const LOOK_MS = 100;
 const LOOKS = 40;
 const BURST = { protocol: 'frames', operation: 'put', outstanding: 256 } as const;
@@ -25,11 +25,14 @@ export function benchThreadLatency(): Promise<Section> {
     const rows: Section['rows'][number][] = [];
     for (const nodes of all) await untilAllOnMain(nodes);
     for (const load of [...loadsOf('frames', 1), ...loadsOf('rest', 1)]) {
-      const windows = (await runRounds(all, load, ROUNDS, MEASURED_MS, [500, 100])).map((rounds) =>
-        medianOf(rounds),
-      );
-      const means = windows.map(({ perSecond }) => (1_000 / perSecond).toFixed(3));
-      rows.push([`mean of a single ${load.operation}, ${PROTOCOL_NAMES[load.protocol]}`, ...means]);
+      const rounds = await runRounds(all, load, ROUNDS, MEASURED_MS, [700, 50]);
+      const means = rounds.map((windows) => (1_000 / medianOf(windows).perSecond).toFixed(3));
+      const onWorkers = Math.max(...rounds.flat().map((window) => window.onWorkers));
+      rows.push([
+        `mean of a single ${load.operation}, ${PROTOCOL_NAMES[load.protocol]}`,
+        ...means,
+        onWorkers,
+      ]);
     }
     const [one, two] = [await watchMoves(all[0] as Nodes), await watchMoves(all[1] as Nodes)];
     rows.push(
@@ -38,7 +41,7 @@ export function benchThreadLatency(): Promise<Section> {
     );
     return {
       title: 'Threads: latency of one node, in ms',
-      columns: ['', '--threads 1', '--threads 2'],
+      columns: ['', '--threads 1', '--threads 2', 'most on workers'],
       rows,
       notes: [
         `Single requests: the median of ${ROUNDS} alternating windows, on a node that is otherwise idle.`,

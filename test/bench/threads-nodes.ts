@@ -136,12 +136,12 @@ async function fill(nodes: Nodes): Promise<void> {
     outstanding: 512,
   });
   const deadline = performance.now() + 60_000;
-  while (running.answered() < 8 * ALL_KEYS.length && performance.now() < deadline) await sleep(50);
+  while (running.answered() < 6 * ALL_KEYS.length && performance.now() < deadline) await sleep(50);
   await running.stop();
   await untilCalm(nodes);
 }
 
-/** The windows of each set of nodes. They take turns, every other round in reverse. */
+/** The windows of each set of nodes. They take turns, so none is idle for so long that its partitions leave their workers. */
 export async function runRounds(
   all: readonly Nodes[],
   load: Load,
@@ -151,7 +151,7 @@ export async function runRounds(
 ): Promise<readonly (readonly Window[])[]> {
   const turns = all.map((nodes) => ({ nodes, windows: [] as Window[] }));
   for (let round = 0; round < rounds; round += 1)
-    for (const { nodes, windows } of round % 2 === 0 ? turns : turns.toReversed())
+    for (const { nodes, windows } of turns)
       windows.push(await runWindow(nodes, load, round === 0 ? firstLeadMs : leadMs, measuredMs));
   return turns.map(({ windows }) => windows);
 }
@@ -198,7 +198,7 @@ export async function runWindow(
 
 /** So that these nodes take nothing from the window of the others. */
 async function untilCalm(nodes: Nodes): Promise<void> {
-  for (let i = 0; i < 30; i += 1) {
+  for (let i = 0; i < 10; i += 1) {
     const before = totalOf(nodes.usage()());
     await sleep(100);
     if (totalOf(nodes.usage()()) - before <= 10_000 * nodes.ports.length) return;
