@@ -73,9 +73,12 @@ export async function balance(node: BalancedNode, how: Balancing, signal: AbortS
     // Moves take time of their own, which is no load.
     const before = read();
     await sleep(how === 'random' ? RANDOM_ROUND_MS : ROUND_MS, undefined, { ref: false });
-    const load = loadBetween(before, read(), node.state());
+    const after = read();
+    const load = loadBetween(before, after, node.state());
     for (const { group, thread } of plans[how](load)) {
       if (!signal.aborted) await node.move(group, thread);
+      // The load may be back by now.
+      if (thread === MAIN_THREAD && performance.now() - after.at > ROUND_MS) break;
     }
   }
 }
