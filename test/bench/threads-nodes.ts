@@ -141,7 +141,7 @@ async function fill(nodes: Nodes): Promise<void> {
   await untilCalm(nodes);
 }
 
-/** The windows of each set of nodes. They take turns, so none is idle for so long that its partitions leave their workers. */
+/** The windows of each set of nodes. They take turns. */
 export async function runRounds(
   all: readonly Nodes[],
   load: Load,
@@ -151,9 +151,23 @@ export async function runRounds(
 ): Promise<readonly (readonly Window[])[]> {
   const turns = all.map((nodes) => ({ nodes, windows: [] as Window[] }));
   for (let round = 0; round < rounds; round += 1)
-    for (const { nodes, windows } of turns)
-      windows.push(await runWindow(nodes, load, round === 0 ? firstLeadMs : leadMs, measuredMs));
+    for (const { nodes, windows } of turns) {
+      // An idle node would take its partitions back from the workers. The nodes of a cluster would hold elections after a pause.
+      const paused = all.filter(
+        (other) => other !== nodes && other.pids.length === 1 && load.outstanding > 1,
+      );
+      signal(paused, 'SIGSTOP');
+      try {
+        windows.push(await runWindow(nodes, load, round === 0 ? firstLeadMs : leadMs, measuredMs));
+      } finally {
+        signal(paused, 'SIGCONT');
+      }
+    }
   return turns.map(({ windows }) => windows);
+}
+
+function signal(all: readonly Nodes[], name: NodeJS.Signals): void {
+  for (const pid of all.flatMap(({ pids }) => pids)) process.kill(pid, name);
 }
 
 /** The one with the median rate. */
@@ -198,7 +212,7 @@ export async function runWindow(
 
 /** So that these nodes take nothing from the window of the others. */
 async function untilCalm(nodes: Nodes): Promise<void> {
-  for (let i = 0; i < 10; i += 1) {
+  for (let i = 0; i < 5; i += 1) {
     const before = totalOf(nodes.usage()());
     await sleep(100);
     if (totalOf(nodes.usage()()) - before <= 10_000 * nodes.ports.length) return;
