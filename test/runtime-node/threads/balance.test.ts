@@ -56,9 +56,10 @@ describe('spreading', () => {
         // A closed loop: the busiest thread sets the pace. The main thread does a tenth for the others.
         const busyNow = () => {
           const sums = onMain(count);
-          threads.forEach((thread, i) => {
-            sums[thread]! += work[i]! * (thread === 0 ? 1 : 0.9);
-            if (thread !== 0) sums[0]! += work[i]! * 0.1;
+          work.forEach((amount, i) => {
+          const thread = threads[i] ?? 0;
+            sums[thread] = (sums[thread] ?? 0) + 0.9 * amount;
+            sums[0] = (sums[0] ?? 0) + 0.1 * amount;
           });
           return sums.map((sum) => sum / Math.max(...sums));
         };
