@@ -426,6 +426,10 @@ export function createNodeRules(
       radixForEach(step.state.groups, ({ raft }, id) => void (raft.term > 0 && known.add(id)));
       const startedMs = boot.now.monotonic;
       runs.set(node, { conducts: new Map(), vigil: createVigil(), alarmsMs: [], known, startedMs });
+      // Stale reads that the node took while it checked its identity, and that still wait for the disk.
+      radixForEach(step.state.requests, ({ token, requestId, operation }) =>
+        answers.heard(node, { type: 'RequestReceived', token, request: { requestId, operation } }),
+      );
       radixForEach(step.state.groups, ({ raft }, id) => checkRecovered(viewOf(node, id), raft));
       noteWritten(node, step.effects);
       for (const { state } of pages.wholeNodes([step])) values.started(node, state);
