@@ -57,7 +57,7 @@ describe('spreading', () => {
         const busyNow = () => {
           const sums = onMain(count);
           work.forEach((amount, i) => {
-          const thread = threads[i] ?? 0;
+            const thread = threads[i] ?? 0;
             sums[thread] = (sums[thread] ?? 0) + 0.9 * amount;
             sums[0] = (sums[0] ?? 0) + 0.1 * amount;
           });
