@@ -14,8 +14,9 @@ import { runTask } from '../../runtime-node/backups/run-task.js';
 import { openStore, type BackupStore } from '../../runtime-node/backups/store.js';
 import { createClient, type Row, type WavetankClient } from '../../runtime-node/client/index.js';
 import { createRealCluster } from '../integration/real-cluster.js';
+import { HASHED_NAMES, RANGE_NAMES } from './key-names.js';
 import { pause } from './strike.js';
-import { ALL_MONEY } from './transfer-work.js';
+import { ACCOUNTS, ALL_MONEY } from './transfer-work.js';
 
 export interface NemesisBackups {
   /** For `serve`. */
@@ -166,10 +167,17 @@ async function rowsOf(
   return rows;
 }
 
+/** A run uses the names of one kind. */
+const ACCOUNT_KEYS: ReadonlySet<string> = new Set(
+  [HASHED_NAMES, RANGE_NAMES].flatMap((names) =>
+    Array.from({ length: ACCOUNTS }, (_, i) => names.account(i)),
+  ),
+);
+
 function differences(expected: readonly Row[], found: readonly Row[]): readonly string[] {
   const [old, restored] = [new Set(expected.map(lineOf)), new Set(found.map(lineOf))];
   const money = found
-    .filter(({ key }) => key.startsWith('nemesis-account-'))
+    .filter(({ key }) => ACCOUNT_KEYS.has(key))
     .reduce((sum, { value }) => sum + Number(Buffer.from(value ?? []).toString()), 0);
   return [
     ...(money === ALL_MONEY ? [] : [`the accounts hold ${money}, not ${ALL_MONEY}`]),

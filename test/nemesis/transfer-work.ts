@@ -41,7 +41,7 @@ export interface Total extends Asked {
   readonly sum: number | undefined;
 }
 
-const ACCOUNTS = 8;
+export const ACCOUNTS = 8;
 const EACH = 100;
 /** What all accounts hold together, for ever. */
 export const ALL_MONEY = ACCOUNTS * EACH;
