@@ -35,7 +35,16 @@ export { createNode } from './node/node.js';
 export type * from './node/host.js';
 export * from './actors/options.js';
 export * from './messages/node-message.js';
-export * from './messages/cluster-version.js';
+export {
+  CLUSTER_VERSION,
+  CLUSTER_VERSION_RECORD,
+  isUpgradePending,
+  PREVIOUS_CLUSTER_VERSION,
+  type ClusterVersion,
+  type StoredClusterVersion,
+  type Upgrade,
+  type UpgradePhase,
+} from './messages/cluster-version.js';
 export * from './messages/disk.js';
 export * from './placement/leaders.js';
 export * from './messages/roster.js';
