@@ -36,3 +36,8 @@ export function modeOf(operation: Operation): SpecialReadMode | undefined {
   if (!('mode' in operation)) return undefined;
   return operation.mode !== 'lease' && isEphemeral(operation) ? undefined : operation.mode;
 }
+
+/** Releases all locks of a transaction that has ended. No client repeats it, so the gateway tries until its deadline. */
+export function isLastRelease(operation: Operation): boolean {
+  return operation.type === 'ReleaseTransactionLocks' && operation.needs === undefined;
+}

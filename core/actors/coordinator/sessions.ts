@@ -31,6 +31,7 @@ import type {
 } from '../../transactions/session-state.js';
 import { answerOf } from '../../transactions/verdict.js';
 import { newNumber, setAlarm, withoutSpentAlarms } from '../alarms.js';
+import { isLastRelease } from '../operation-kinds.js';
 import { send, type Turn } from '../turn.js';
 import { basisOf, groupView, hasRecentIndex, isHosted, mapOf } from '../views.js';
 import { refuse, tell, tooLate, wishOf } from './answers.js';
@@ -163,7 +164,6 @@ function ask(
   id: TransactionId,
   { ask: number, operation, once }: Extract<SessionEffect, { readonly type: 'Ask' }>,
 ): void {
-  const isLast = operation.type === 'ReleaseTransactionLocks' && operation.needs === undefined;
   const requestId =
     once === undefined ? {} : { requestId: `${OWN_REQUEST_ID_PREFIX}${once}:${id}` as RequestId };
   send(turn, {
@@ -172,7 +172,7 @@ function ask(
     operation: withFinish(own, operation),
     asker: { type: 'Session', session: id, step: number },
     within: id,
-    ...(isLast ? { timeoutMs: RELEASE_TIMEOUT_MS } : requestId),
+    ...(isLastRelease(operation) ? { timeoutMs: RELEASE_TIMEOUT_MS } : requestId),
   });
 }
 

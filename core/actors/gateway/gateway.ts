@@ -33,7 +33,7 @@ import { withoutSpentAlarms } from '../alarms.js';
 import { isRefusalByDisk } from '../disk-space.js';
 import { whyNotHosted } from '../hosted.js';
 import { whyFull } from '../mailbox.js';
-import { isTransactionLocking, modeOf } from '../operation-kinds.js';
+import { isLastRelease, isTransactionLocking, modeOf } from '../operation-kinds.js';
 import { reply, sendAtOnce } from '../outbox.js';
 import { whyRequestMustWait } from '../previous-release.js';
 import { whyCutOff } from '../reach.js';
@@ -177,6 +177,7 @@ function asked(turn: Turn, own: Gateway, { operation, asker, requestId, within, 
 
 /** Why no node can execute the request now, nor soon; undefined while there is hope. */
 function whyNobody(turn: Turn, { operation, group }: ClientRequest): string | undefined {
+  if (isLastRelease(operation)) return undefined;
   const isWaiting = placeOf(turn, group, operation, leaderOf(turn, group)) === NO_NODE;
   return isWaiting ? whyCutOff(turn, group) : undefined;
 }
@@ -426,7 +427,7 @@ function settle(
     return;
   }
   if (request.sentTo !== from) return;
-  if (result.overloaded) {
+  if (result.overloaded && !isLastRelease(request.operation)) {
     finish(turn, own, request, { ...refusalOf(request.operation, 'mustRetry'), reason: result.reason });
     return;
   }

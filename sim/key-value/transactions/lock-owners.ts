@@ -16,6 +16,7 @@ import {
   type NodeState,
   type TransactionId,
 } from '../../../core/index.js';
+import { memberOf } from '../../../core/messages/roster.js';
 import type { NodeObserver } from '../../check/node-rules.js';
 import { readClocks, type NodeClock } from '../../world/clock.js';
 import { PropertyBroken } from '../../world/world.js';
@@ -111,8 +112,8 @@ function whyStray(
 ): string | undefined {
   const stamp = timestampOf(transaction);
   const state = well.find(({ id }) => id === stamp?.node)?.state;
-  // The locks of a coordinator that crashed end when their time is over.
-  if (stamp === undefined || state === undefined) return undefined;
+  // The locks of a coordinator that crashed or was removed end when their time is over.
+  if (stamp === undefined || state === undefined || isRemoved(state, stamp.node)) return undefined;
   if (transactionIdOf(stamp, state.incarnation) !== transaction) return undefined;
   const { coordination } = state;
   if (coordination === undefined) return undefined;
@@ -121,4 +122,9 @@ function whyStray(
   if (session === undefined) return 'its coordinator knows of no such transaction any more';
   const isOpen = session.phase.type === 'Open' || session.phase.type === 'Draining';
   return isOpen && scripted?.has(transaction) === false ? 'its script is over' : undefined;
+}
+
+/** A node that has left the cluster learns of no leaders any more, so it cannot send a release. */
+function isRemoved({ membership: { roster } }: NodeState, node: NodeId): boolean {
+  return roster !== undefined && memberOf(roster, node) === undefined;
 }

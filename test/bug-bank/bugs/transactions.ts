@@ -331,6 +331,12 @@ const REPEATED_AT_LEADER = bug(
   edit('core/actors/gateway/gateway.ts', 'if (token < 0) send(', 'if (Number.isNaN(token)) send('),
 );
 
+const RELEASE_GIVEN_UP = bug(
+  'release-given-up-when-cut-off',
+  'a node that reaches no majority gives up the release of the locks of an ended transaction',
+  edit('core/actors/gateway/gateway.ts', '  if (isLastRelease(operation)) return undefined;\n', ''),
+);
+
 /** The log would grow faster than a slow partition can follow. */
 const ASKED_ANEW = bug(
   'decisions-asked-anew',
@@ -377,6 +383,7 @@ export const TRANSACTION_BUGS: readonly Bug[] = [
   withForgetfulLeader(REPEATED_AT_LEADER),
   under('hasty-scripts', SCRIPT_KEEPS_LOCKS),
   OVERTAKEN,
+  under('transactions', RELEASE_GIVEN_UP),
   under('transactions', ASKED_ANEW),
   under('cold-transactions', APART),
   under('cold-transactions', RUNS),

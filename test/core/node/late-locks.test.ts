@@ -73,6 +73,19 @@ it.each([
   expect(driver.plain(node, set(KEY, 'after'))).toMatchObject({ code: KeyValueCode.set });
 });
 
+it('a node that was cut off when its transaction ended releases the locks when it is back', () => {
+  const { driver, cluster, node, id } = asking();
+  cluster.settle();
+  const isElsewhere = ({ from, to }: InFlight): boolean => from !== node && to !== node;
+  cluster.ask(node, 2, { transaction: { type: 'RollbackTransaction', handle: { id, coordinatorKey: 'k' } } });
+
+  cluster.pass(6_000, isElsewhere);
+  cluster.network = [];
+  cluster.pass(1_000);
+
+  expect(driver.plain(node, set(KEY, 'after'))).toMatchObject({ code: KeyValueCode.set });
+});
+
 describe('a lock that a session gets after its end', () => {
   it('is given back when the request was late', () => {
     const { driver, cluster, node, id, request } = asking();

@@ -46,7 +46,9 @@ describe('a trace of a system with values of every kind', () => {
 
     ask('break mood(1) == busy');
     expect(ask('continue')).toContain('breakpoint 1');
-    expect((timeline.moments[session.at - 1]?.after as State).heard.size).toBeGreaterThanOrEqual(2);
+    // One turn may bring several messages.
+    const { before, after } = timeline.moments[session.at - 1] as { before: State; after: State };
+    expect([before.heard.size < 2, after.heard.size >= 2]).toEqual([true, true]);
     expect(ask('diff')).toContain('mood: "calm" -> "busy"');
     expect(ask('state 1 heard')).toMatch(/^heard: \{\d: \d+(, \d: \d+)+\}$/);
     expect(ask('break mood(1) == bsy')).toContain('expected one of calm, busy');
