@@ -1,6 +1,6 @@
 /** One attempt to reach a peer: connects, greets, and ends with a connection that was greeted back, or with a reason. */
 
-import type { Socket } from 'node:net';
+import type { LookupFunction, Socket } from 'node:net';
 
 import type { Address } from '../host/address.js';
 import type { Decoded } from '../host/codec.js';
@@ -12,6 +12,7 @@ import { dial, whyNotNode } from './sockets.js';
 export interface AttemptOptions {
   readonly address: Address;
   readonly handshake?: Handshake | undefined;
+  readonly lookup?: LookupFunction;
   readonly hello: Hello;
   /** Why who answers is not who should; undefined when it is. */
   readonly refuse: (theirs: Hello) => string | undefined;
@@ -33,10 +34,11 @@ const GREETING_TIMEOUT_MS = 3_000;
 /** @returns how to cancel it. */
 export function attempt(options: AttemptOptions): () => void {
   const { address, hello } = options;
-  const socket = dial(address, options.handshake, () => {
+  const greet = (): void => {
     const body = encodeHello(hello);
     socket.write(Buffer.concat([frameHeader(body), body]));
-  });
+  };
+  const socket = dial(address, options.handshake, greet, options.lookup);
   const reader = createFrameReader();
   const timeout = setTimeout(
     () => fail(`it did not answer within ${GREETING_TIMEOUT_MS} ms`),

@@ -15,6 +15,7 @@ import { saySeldom } from '../observe/say-seldom.js';
 import { attempt, type Greeted } from './attempt.js';
 import type { Load } from './bulk.js';
 import { disagreement, isPreviousProtocol, type Hello } from './hello.js';
+import { createNameLookup } from './name-lookup.js';
 import type { Notice } from './packet.js';
 import { openPlainSending } from './previous-protocol.js';
 import type { Pulse } from './pulse.js';
@@ -69,6 +70,10 @@ export function openOutgoing(options: OutgoingOptions): Outgoing {
   const complaints = saySeldom(COMPLAINT_INTERVAL_MS);
   const dropping = saySeldom(DROPPED_INTERVAL_MS);
   const losing = saySeldom(LOST_INTERVAL_MS);
+  const lookups = saySeldom(COMPLAINT_INTERVAL_MS);
+  const lookup = createNameLookup((why) =>
+    lookups.about('lookup', () => log.warn({ peer, event: 'name-lookup' }, `${where}: ${why}`)),
+  );
   const attempts = new Set<() => void>();
   let sending: Sending | undefined;
   let isSilent = false;
@@ -87,6 +92,7 @@ export function openOutgoing(options: OutgoingOptions): Outgoing {
     const mine = options.hello();
     const cancel = attempt({
       address,
+      lookup,
       handshake: options.handshake,
       hello: mine,
       refuse(theirs) {

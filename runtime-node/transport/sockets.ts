@@ -1,6 +1,6 @@
 /** The sockets between nodes: plain TCP, or TLS where nodes authenticate each other. */
 
-import { connect, createServer, type Server, type Socket } from 'node:net';
+import { connect, createServer, type LookupFunction, type Server, type Socket } from 'node:net';
 import { connect as connectTls, createServer as createTlsServer, type TLSSocket } from 'node:tls';
 
 import type { Address } from '../host/address.js';
@@ -30,8 +30,13 @@ export function whyNotNode(socket: Socket, node: number): string | undefined {
 }
 
 /** Calls `ready` once the peer is trusted. Otherwise the socket ends with an error. */
-export function dial({ host, port }: Address, handshake: Handshake | undefined, ready: () => void): Socket {
-  const carrier = connect({ host, port, ...TCP });
+export function dial(
+  { host, port }: Address,
+  handshake: Handshake | undefined,
+  ready: () => void,
+  lookup?: LookupFunction,
+): Socket {
+  const carrier = connect({ host, port, ...TCP, ...(lookup && { lookup }) });
   if (handshake === undefined) return carrier.once('connect', ready);
   const socket = connectTls({ ...handshake.client, socket: carrier }, () => {
     const why = distrust(handshake, socket);
