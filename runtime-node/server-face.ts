@@ -26,6 +26,7 @@ import {
   type NodeState,
   type TransactionAnswer,
 } from '../core/index.js';
+import { diskSilenceMs } from '../core/node/disk-stall.js';
 import {
   RouteProvenance,
   type ApiBackend,
@@ -40,6 +41,7 @@ import { SILENT_LOG, type Log } from './observe/log.js';
 import { isOut } from './observe/member-watch.js';
 import { metricsPage } from './observe/metrics.js';
 import { createRequestMetrics, type RequestMetrics } from './observe/request-metrics.js';
+import { whyStalled } from './observe/stall-watch.js';
 import { createRangeService, type RangeService } from './ranges/service.js';
 import { STOPPING } from './session-drain.js';
 import type { NodeThreads } from './threads/threads.js';
@@ -148,7 +150,7 @@ export function createFace(
     if (localRole() === 'NotMember') return 'it is no member of the cluster';
     const who = describeIdentity(options, host.state());
     if (who !== undefined && who.phase !== 'running') return who.reason;
-    const why = whyNotServing(options, host.state(), host.now());
+    const why = whyStalled(options, host) ?? whyNotServing(options, host.state(), host.now());
     if (why !== undefined) return why;
     groups();
     return initialized ? undefined : 'it is starting: not every partition has had a leader since';
@@ -213,6 +215,10 @@ export function createFace(
         threads: host && threads?.families(),
         isReady: whyNotReady() === undefined,
         disk: disk(),
+        stall: host && {
+          silenceMs: diskSilenceMs(host.state().diskWork, host.now()),
+          isStalled: whyStalled(options, host) !== undefined,
+        },
       });
     },
     setDisk(space) {

@@ -48,6 +48,7 @@ import { watchClock } from './observe/clock-watch.js';
 import { watchIdentity } from './observe/identity-watch.js';
 import { watchDisk } from './observe/disk-watch.js';
 import { watchMembership } from './observe/member-watch.js';
+import { watchStall } from './observe/stall-watch.js';
 import { packageVersion, type Log } from './observe/index.js';
 import type { TracingOptions } from './observe/tracing.js';
 import './host/digests.js';
@@ -309,6 +310,7 @@ export async function startServer(options: ServerOptions): Promise<Server> {
       watchLeadership(host.state, log),
       watchMembership(nodeOptions, host.state, log),
       disk.stop,
+      watchStall(nodeOptions, storage.folder, host, log),
       watchClock(host.state, log),
       watchIdentity(nodeOptions, host.state, log),
     ];

@@ -189,6 +189,12 @@ export const NODE_TUNING = {
     about:
       'While the disk of a leader has less room than this, new writes are refused; reads, deletes, releases and extensions go on. It must last for those. 0 for never; without effect on a disk that is smaller than four times this.',
   },
+  diskStallMs: {
+    default: 10_000,
+    least: 0,
+    about:
+      'A disk has stalled when it ends none of its writes, or none of its reads, for this long. The node then hands over what it leads and is not ready, until the disk answers. 0 for never.',
+  },
   requestTimeoutMs: {
     default: 10_000,
     least: 1,
@@ -503,6 +509,7 @@ export type TunableName = keyof typeof NODE_TUNING;
 export const OPTIONAL_TUNABLES = [
   'maxClockErrorMs',
   'minFreeDiskBytes',
+  'diskStallMs',
   'maxRequests',
   'maxAdminRequests',
   'maxSessions',

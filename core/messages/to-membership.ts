@@ -71,6 +71,8 @@ export type ToMembership =
   | { readonly to: 'membership'; readonly type: 'WriteRoster'; readonly roster: Roster }
   /** Another node says that the upgrade of the cluster is finalized. */
   | { readonly to: 'membership'; readonly type: 'UpgradeHeard' }
+  /** The disk has stalled, or answers again. */
+  | { readonly to: 'membership'; readonly type: 'DiskStallChanged'; readonly isStalled: boolean }
   /** The holds actor has something to do at this time. */
   | { readonly to: 'membership'; readonly type: 'WakeHolds'; readonly at: MonotonicMs }
   | { readonly to: 'membership'; readonly type: 'TimerDue' };

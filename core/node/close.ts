@@ -34,6 +34,7 @@ import { nextDeadline } from '../raft/state.js';
 import { closeTurn } from '../raft/step.js';
 import type { Outgoing } from '../raft/turn.js';
 import { clockReading } from './clock-reports.js';
+import { noteDiskWork } from './disk-stall.js';
 import { mailed } from './member-mail.js';
 import type { GroupState, NodeState } from './state.js';
 import type { NodeTurn, PartitionActors } from './turn.js';
@@ -214,6 +215,7 @@ function finish({ turn, groups, writing }: Closing): Step<NodeState, NodeEffect>
     effects = added(effects, { type: 'SetTimer', at: earliest });
   }
   if (turn.threads?.state.own === MAIN_THREAD) effects = withPostsToWorkers(turn, turn.threads, effects);
+  if (turn.shared === undefined) noteDiskWork(turn, effects);
   return { state: stateOf(turn, groups, lastWrite), effects };
 }
 
@@ -226,6 +228,7 @@ function stateOf(turn: NodeTurn, groups: NodeState['groups'], lastWrite: NodeSta
     lastWrite,
     durableWrite: turn.durableWrite,
     held: turn.held,
+    diskWork: turn.diskWork,
     timerAt: turn.timerAt,
     clock: turn.clock.newest,
     time: turn.time,

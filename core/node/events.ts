@@ -17,6 +17,7 @@ import type { NodeEvent } from './host.js';
 import type { NodeTurn } from './turn.js';
 import { openUpgradedMail } from './upgrade-mail.js';
 import { MAIN_THREAD, threadOfAddress, type ThreadPost } from '../messages/thread-post.js';
+import { noteReadEnded, noteWriteEnded } from './disk-stall.js';
 import { workerReadCompleted } from './threads/main-thread.js';
 import type { MoveOrder } from './threads/posts.js';
 
@@ -36,6 +37,7 @@ export function happen(turn: NodeTurn, event: NodeEvent): void {
       return;
     case 'ReadCompleted': {
       const { read, value } = event;
+      noteReadEnded(turn);
       if (read < 0 && turn.threads !== undefined) return workerReadCompleted(turn.threads, event);
       return send(turn, { to: 'background-writer', type: 'ReadCompleted', read, value });
     }
@@ -203,6 +205,7 @@ function writeCompleted(turn: NodeTurn, write: WriteNumber): void {
   );
   if (write <= turn.durableWrite) return;
   turn.durableWrite = write;
+  noteWriteEnded(turn, write);
   if (turn.before.values !== undefined) send(turn, { to: 'background-writer', type: 'WriteCompleted' });
   for (
     let held = fifoPeek(turn.held);

@@ -30,6 +30,7 @@ import { close } from './close.js';
 import { deliverAll, type Sender } from './delivery.js';
 import { happen } from './events.js';
 import type { NodeEffect, NodeEvent, NodeMachine } from './host.js';
+import { noticeDiskStall } from './disk-stall.js';
 import { openNode } from './open.js';
 import { inFixedOrder } from './option-order.js';
 import { patienceOf, restoredProgress, restoreNode } from './restore.js';
@@ -150,11 +151,12 @@ function enter(
     if (alarmAt !== undefined) groupAlarms = addDeadline(groupAlarms, alarmAt, id);
     groups = radixSet(groups, id, withFields(group, { raft, alarmAt }));
   });
-  const { lastWrite, durableWrite, held, timerAt, clock, isDiskLow } = state;
+  const { lastWrite, durableWrite, held, diskWork, timerAt, clock, isDiskLow } = state;
   const begun = withFields(fresh, {
     lastWrite,
     durableWrite,
     held,
+    diskWork,
     timerAt,
     clock,
     ...(isDiskLow === true ? { isDiskLow } : {}),
@@ -190,6 +192,7 @@ function stepNode(
   const turn = openNode(options, informed, input.now, input.entropy, input.bend);
   if (turn.threads !== undefined) workersHeard(turn, turn.threads, state.groups, input.events);
   for (const event of input.events) happen(turn, event);
+  if (!turn.isMuted) noticeDiskStall(turn);
   return input.isTraced === true ? finishTraced(turn) : finish(turn);
 }
 

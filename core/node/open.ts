@@ -111,6 +111,7 @@ export function openNode(
     mail: EMPTY_LIST,
     before: state,
     held: state.held,
+    diskWork: state.diskWork,
     timerAt: state.timerAt,
     time,
     gateway: {

@@ -79,6 +79,7 @@ export function restoreNode(options: NodeOptions, boot: Boot<Stored>): NodeState
     lastWrite: writeNumber(0),
     durableWrite: writeNumber(0),
     held: emptyFifo(),
+    diskWork: undefined,
     timerAt: undefined,
     clock: ZERO_TIMESTAMP,
     time: startClusterTime(boot.now),

@@ -55,6 +55,8 @@ export interface NodeState {
   readonly durableWrite: WriteNumber;
   /** What waits for a write, in the order of the writes. */
   readonly held: Fifo<Held>;
+  /** Undefined while no write or read is under way, and on a worker thread. */
+  readonly diskWork?: DiskWork | undefined;
   /** When the host was last asked to wake this node; undefined once that time has come. */
   readonly timerAt: MonotonicMs | undefined;
   /** The newest timestamp that this node gave. */
@@ -108,6 +110,13 @@ export interface NodeState {
   readonly threads?: Threads;
   readonly membership: Membership;
   readonly identity?: Identity | undefined;
+}
+
+/** Since when the disk has had writes, and reads, without ending one; undefined while it has none. */
+export interface DiskWork {
+  readonly writesSince: MonotonicMs | undefined;
+  readonly reads: number;
+  readonly readsSince: MonotonicMs | undefined;
 }
 
 export interface GroupState extends ConsensusGroup {

@@ -3,11 +3,16 @@
 import type { NodeAnswer, NodeRequest, NodeState } from '../../core/index.js';
 import type { Host } from '../host/index.js';
 import { diskSpaceOf, type DiskSpace } from '../storage/disk-space.js';
+import { createDiskForecast } from './disk-forecast.js';
 import type { Log } from './log.js';
+
+export interface DiskReading extends DiskSpace {
+  readonly fullInSeconds?: number;
+}
 
 export interface DiskWatch {
   /** As last seen; undefined until it was, and where the system does not tell. */
-  space(): DiskSpace | undefined;
+  space(): DiskReading | undefined;
   stop(): void;
 }
 
@@ -20,6 +25,7 @@ export function watchDisk(
   host: Pick<Host<NodeState, NodeRequest, NodeAnswer>, 'request' | 'state'>,
   log: Log,
 ): DiskWatch {
+  const forecast = createDiskForecast();
   let seen: DiskSpace | undefined;
   let reported: DiskSpace | undefined;
   let wasLow = false;
@@ -30,6 +36,7 @@ export function watchDisk(
     isLooking = true;
     try {
       seen = await diskSpaceOf(folder);
+      forecast.note(performance.now(), seen.freeBytes);
       // Placement keeps the figures only from the time when it is first asked for them.
       const isMissed = host.state().placement?.diskBytes === 0;
       if (reported === undefined || isMissed || Math.abs(seen.freeBytes - reported.freeBytes) >= STEP_BYTES) {
@@ -54,5 +61,8 @@ export function watchDisk(
 
   const interval = setInterval(() => void look(), LOOK_EVERY_MS).unref();
   void look();
-  return { space: () => seen, stop: () => clearInterval(interval) };
+  return {
+    space: () => seen && { ...seen, fullInSeconds: forecast.secondsUntilFull() },
+    stop: () => clearInterval(interval),
+  };
 }

@@ -34,7 +34,8 @@ export function renderMetrics(families: readonly MetricFamily[]): string {
 
 function renderFamily({ name, help, type, samples }: MetricFamily): string {
   const lines = samples.map(
-    ({ suffix = '', labels = {}, value }) => `${name}${suffix}${labelText(labels)} ${value}\n`,
+    ({ suffix = '', labels = {}, value }) =>
+      `${name}${suffix}${labelText(labels)} ${value === Infinity ? '+Inf' : value}\n`,
   );
   return `# HELP ${name} ${escapeHelp(help)}\n# TYPE ${name} ${type}\n${lines.join('')}`;
 }

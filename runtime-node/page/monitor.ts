@@ -62,7 +62,14 @@ export function createMonitor(log: Log): Monitor {
       atMs: Date.now(),
       ...reportCluster(options, host.state(), host.now()),
       ...traffic.report(),
-      disk: disk === undefined ? null : { ...disk, isLow: host.state().isDiskLow === true },
+      disk:
+        disk === undefined
+          ? null
+          : {
+              freeBytes: disk.freeBytes,
+              totalBytes: disk.totalBytes,
+              isLow: host.state().isDiskLow === true,
+            },
       events,
     }),
   };

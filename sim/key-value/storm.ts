@@ -145,6 +145,7 @@ function stormOver(seed: number, nodes: number, spares = 0): KeyValueScenario {
         maxSnapshotsReceiving: pick('snapshots receiving', [1, 1, 2]),
         maxSnapshotsWriting: pick('snapshots writing', [1, 2]),
         minFreeDiskBytes: DEFAULT_NODE_OPTIONS.minFreeDiskBytes,
+        diskStallMs: pick('disk stall', [heartbeatIntervalMs, electionTimeoutMs, 10_000, 10_000]),
         requestTimeoutMs: pick('request timeout', [400, 1_500, 5_000]),
         forwardTimeoutMs: pick('forward timeout', [80, 250, 700]),
         retryWindow: 10_000,

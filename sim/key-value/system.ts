@@ -59,6 +59,7 @@ import { watchLockOwners } from './transactions/lock-owners.js';
 import { shorefrontOf } from './transactions/shorefront.js';
 import { createKeyPages } from '../check/key-pages.js';
 import type { Reference } from '../check/reference.js';
+import { watchStalls } from '../check/stall-rules.js';
 import { checkWatches } from '../check/watch-rules.js';
 import { createWatchers } from './watchers.js';
 
@@ -186,7 +187,8 @@ export function keyValueSystem(
       const forgetting = createForgetting();
       const watch = settings.node.meta ? watchMembers(founders, forgetting.holders) : undefined;
       const shown = isChecked ? showMembers(rules, desk, forgetting) : rules;
-      const members = ranges.around(space.watch(watch === undefined ? shown : watched(shown, watch)));
+      const ofDisks = watchStalls(watch === undefined ? shown : watched(shown, watch), settings.node);
+      const members = ranges.around(space.watch(ofDisks));
       const { transactions: own } = settings;
       const owners = {
         nowUs: desk.nowUs,

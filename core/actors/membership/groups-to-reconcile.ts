@@ -8,7 +8,7 @@ import type { GroupId, MonotonicMs, NodeId } from '../../machine/units.js';
 import { memberOf, type Roster } from '../../messages/roster.js';
 import type { Turn } from '../turn.js';
 import { forEachGroup } from '../views.js';
-import type { GroupWork, MembershipActor } from './state.js';
+import { isDraining, type GroupWork, type MembershipActor } from './state.js';
 
 /** Whether other nodes should lead rather than this one. */
 export function isReluctant(draining: boolean, roster: Roster | undefined, node: NodeId): boolean {
@@ -27,14 +27,23 @@ export function takeRoster(turn: Turn, own: MembershipActor, roster: Roster): vo
 export function beginToDrain(turn: Turn, own: MembershipActor): void {
   if (own.state.draining) return;
   own.state = withFields(own.state, { draining: true });
+  drainingChanged(turn, own);
+}
+
+export function diskStallChanged(turn: Turn, own: MembershipActor, isDiskStalled: boolean): void {
+  own.state = withFields(own.state, { isDiskStalled });
+  drainingChanged(turn, own);
+}
+
+function drainingChanged(turn: Turn, own: MembershipActor): void {
   maintainAt(own, turn.now.monotonic);
   reviewReluctance(turn, own);
   noteAllLed(turn, own);
 }
 
 function reviewReluctance({ options }: Turn, own: MembershipActor): void {
-  const { draining, roster } = own.state;
-  own.state = withFields(own.state, { reluctant: isReluctant(draining, roster, options.node) });
+  const { state } = own;
+  own.state = withFields(state, { reluctant: isReluctant(isDraining(state), state.roster, options.node) });
 }
 
 function noteAllLed(turn: Turn, own: MembershipActor): void {
@@ -52,7 +61,7 @@ export function noteGroup(
 ): void {
   const { state } = own;
   // Where the members are fixed, nothing is ever to be done beyond handing over.
-  if (!options.meta && !state.draining) return;
+  if (!options.meta && !isDraining(state)) return;
   const since = now.monotonic;
   const work: GroupWork =
     isUrgent || radixGet(state.work, group)?.isUrgent === true ? { since, isUrgent: true } : { since };

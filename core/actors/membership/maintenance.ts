@@ -25,7 +25,7 @@ import { groupView, isMemberHere, leaderOf, leads, mapOf, rosterOf } from '../vi
 import { tasksDue } from './admin.js';
 import { maintainAt, takeRoster } from './groups-to-reconcile.js';
 import { rosterIn } from './roster-in-log.js';
-import type { GroupWork, MembershipActor } from './state.js';
+import { isDraining, type GroupWork, type MembershipActor } from './state.js';
 import { mapVersion } from '../../placement/partition-map.js';
 import { isPlaced, membersOfGroup, rosterOfGroup } from '../group-rosters.js';
 import { hasEphemeral } from '../group-contents.js';
@@ -77,9 +77,11 @@ function noteLeaving({ now, options }: Turn, own: MembershipActor, who: NodeId):
 
 /** While it hands over, a node says so: the others would give it back what it should lead when it stays. */
 function tellOfDraining(turn: Turn, own: MembershipActor): void {
-  const { options } = turn;
-  const { draining, roster } = own.state;
-  if (!draining || !options.meta) return;
+  const { options, now } = turn;
+  const { isDiskStalled, roster } = own.state;
+  if (!isDraining(own.state) || !options.meta) return;
+  // A stall may last longer than the others remember this.
+  if (isDiskStalled === true) maintainAt(own, monotonicMs(now.monotonic + options.electionTimeoutMs));
   const version = roster?.version ?? 0;
   for (const member of rosterOf(turn).members) {
     if (member.node === options.node) continue;
@@ -91,7 +93,8 @@ function tellOfDraining(turn: Turn, own: MembershipActor): void {
 function askForNews(turn: Turn, own: MembershipActor): void {
   const { options, now } = turn;
   if (!options.meta || leaderOf(turn, META_GROUP) !== NO_NODE) return;
-  const { roster, book, work, draining } = own.state;
+  const { roster, book, work } = own.state;
+  const draining = isDraining(own.state);
   // Removed for good. A node that was started again and knows no agreed roster may have been removed, too, and lead a group;
   // and one that does lead a group may have been added since, and removed again, by rosters that it never saw agreed.
   if (roster !== undefined && !isMemberHere(turn) && !isBusy(work)) return;
@@ -149,14 +152,15 @@ function lookAtGroup(turn: Turn, own: MembershipActor, group: GroupId): void {
   if (!leads(turn, group)) return forget(own, group);
   const { raft } = groupView(turn, group);
   const roster = rosterOfGroup(turn, group);
-  const { draining, book } = own.state;
+  const { book } = own.state;
   const soon = monotonicMs(now.monotonic + options.heartbeatIntervalMs);
   if (raft.transfer !== undefined) return maintainAt(own, soon);
-  if (draining) {
+  if (isDraining(own.state)) {
     maintainAt(own, soon);
     const leaving = leavingNow(turn, own);
     return send(turn, { to: 'consensus', type: 'HandOver', group, roster, leaving });
   }
+  if (!options.meta) return forget(own, group);
   // A newer roster is in this node's log, agreed or not: with the older one a group might return to members that are gone.
   if ((book?.version ?? 0) > roster.version) return maintainAt(own, soon);
   if (isAheadOfMap(turn, group)) return maintainAt(own, soon);

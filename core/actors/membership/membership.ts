@@ -13,7 +13,7 @@ import {
   placementProposed,
 } from './admin.js';
 import { rosterWritten } from './change-members.js';
-import { maintainAt, noteGroup } from './groups-to-reconcile.js';
+import { diskStallChanged, maintainAt, noteGroup } from './groups-to-reconcile.js';
 import { leaderMoved, maintain, metaApplied, reconciled, rosterAsked, rosterNews } from './maintenance.js';
 import { knowsNewestRoster, writeRoster } from './roster-writing.js';
 import type { MembershipActor } from './state.js';
@@ -55,6 +55,8 @@ export function receive(turn: Turn, own: MembershipActor, message: ToMembership)
       return;
     case 'UpgradeHeard':
       return finalize(turn, own);
+    case 'DiskStallChanged':
+      return diskStallChanged(turn, own, message.isStalled);
     case 'WakeHolds':
       return maintainAt(own, message.at);
     case 'TimerDue': {

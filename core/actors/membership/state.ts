@@ -29,6 +29,8 @@ export interface Membership {
   readonly nextTask: number;
   /** Set once this node was asked to hand over all that it leads; it then takes no leadership that it can avoid. */
   readonly draining: boolean;
+  /** While its disk stalls, this node hands over in the same way. */
+  readonly isDiskStalled?: boolean;
   /** Nodes that have said that they hand over what they lead, and until when that counts. */
   readonly leaving: readonly Leaving[];
   /** This node campaigns later than others do, so that they win where they can. */
@@ -96,6 +98,11 @@ export interface MemberSurvey {
   readonly upgrade?: UpgradePhase;
 }
 
+/** Whether this node hands over what it leads. */
+export function isDraining({ draining, isDiskStalled }: Membership): boolean {
+  return draining || isDiskStalled === true;
+}
+
 export function emptyMembership(book: Roster | undefined, reluctant: boolean): Membership {
   return {
     roster: undefined,
@@ -104,6 +111,7 @@ export function emptyMembership(book: Roster | undefined, reluctant: boolean): M
     tasks: EMPTY_LIST,
     nextTask: 0,
     draining: false,
+    isDiskStalled: false,
     leaving: EMPTY_LIST,
     reluctant,
     maintenanceAt: undefined,

@@ -83,13 +83,26 @@ groups:
           summary: '{{ $labels.instance }} has {{ $value | humanizePercentage }} of the connections that it may have.'
 
       - alert: WavetankDiskFilling
-        expr: >-
-          wavetank_disk_free_bytes / wavetank_disk_size_bytes < 0.15 or (wavetank_disk_free_bytes /
-          wavetank_disk_size_bytes < 0.5 and predict_linear(wavetank_disk_free_bytes[6h], 86400) < 0)
+        expr: wavetank_disk_free_bytes / wavetank_disk_size_bytes < 0.15
         for: 30m
         labels: { severity: warning }
         annotations:
-          summary: 'The disk of {{ $labels.instance }} has {{ $value | humanizePercentage }} free, and may be full soon.'
+          summary: 'The disk of {{ $labels.instance }} has {{ $value | humanizePercentage }} free.'
+
+      - alert: WavetankDiskFullSoon
+        # The forecast of a node that has just started says little.
+        expr: wavetank_disk_full_in_seconds < 3 * 86400 and time() - process_start_time_seconds > 1800
+        for: 30m
+        labels: { severity: warning }
+        annotations:
+          summary: 'The disk of {{ $labels.instance }} will be full in {{ $value | humanizeDuration }}.'
+
+      - alert: WavetankDiskStalled
+        expr: wavetank_disk_stalled == 1
+        for: 30s
+        labels: { severity: critical }
+        annotations:
+          summary: 'The disk of {{ $labels.instance }} does not answer. Stop no other node.'
 
       - alert: WavetankDiskFull
         expr: wavetank_disk_low == 1

@@ -1,4 +1,4 @@
-/** Mistakes of nodes whose disks have little free space. */
+/** Mistakes of nodes whose disks have little free space, or stall. */
 
 import { bugsOf, edit, type Bug } from './bug.js';
 
@@ -51,5 +51,15 @@ export const DISK_SPACES: readonly Bug[] = [
       'const isCurrent = partition.applied >= raft.termStart;',
       'const isCurrent = true;',
     ),
+  ),
+  bug(
+    'stalled-disk-keeps-leading',
+    'a leader whose disk has stalled keeps its groups',
+    edit('core/actors/membership/state.ts', 'draining || isDiskStalled === true', 'draining'),
+  ),
+  bug(
+    'stall-begins-with-each-write',
+    'each new write begins the wait for the disk again, so a busy node never notices a stall',
+    edit('core/node/disk-stall.ts', 'else if (writesSince === undefined) setWork(', 'else setWork('),
   ),
 ];

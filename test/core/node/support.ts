@@ -243,6 +243,8 @@ export interface TestCluster {
   node(id: number): TestNode;
   /** Messages that are on their way, oldest first. */
   network: InFlight[];
+  /** Nodes whose writes and reads do not end. */
+  readonly stalled: Set<number>;
   turn(id: number, ...events: NodeEvent[]): readonly NodeEffect[];
   complete(id: number): readonly NodeEffect[];
   /** Hands over everything that is on its way, and completes every write, until nothing is left. */
@@ -281,6 +283,7 @@ export function startCluster(
   const cluster: TestCluster = {
     ids,
     network: [],
+    stalled: new Set(),
     node: (id) => {
       const node = nodes.get(id);
       if (node === undefined) throw new Error(`there is no node ${id}`);
@@ -295,9 +298,10 @@ export function startCluster(
         for (const { from, to, message } of arriving) {
           cluster.turn(to, { type: 'MessageReceived', from: nodeId(from), message });
         }
-        const writing = ids.filter((id) => cluster.node(id).underWay.length > 0);
+        const sound = ids.filter((id) => !cluster.stalled.has(id));
+        const writing = sound.filter((id) => cluster.node(id).underWay.length > 0);
         for (const id of writing) cluster.complete(id);
-        const reading = ids.filter((id) => cluster.node(id).reading.length > 0);
+        const reading = sound.filter((id) => cluster.node(id).reading.length > 0);
         for (const id of reading) note(id, cluster.node(id).answerReads());
         if (arriving.length === 0 && writing.length === 0 && reading.length === 0) return;
       }

@@ -1,0 +1,61 @@
+/**
+ * Notices a disk that has stalled: writes are under way and none has ended for `diskStallMs`, or the same with reads.
+ *
+ * Raft alone does not notice. A leader commits with the disks of its followers, so it would keep leading while its checkpoints and its
+ * reads of cold keys hang. The node needs no timer for this: a leader has a turn in every heartbeat interval.
+ */
+
+import { send } from '../actors/turn.js';
+import type { MonotonicMs, WriteNumber } from '../machine/units.js';
+import type { NodeEffect } from './host.js';
+import type { DiskWork } from './state.js';
+import type { NodeTurn } from './turn.js';
+
+const IDLE: DiskWork = { writesSince: undefined, reads: 0, readsSince: undefined };
+
+/** For how long the disk has owed an answer; 0 while it has no work. */
+export function diskSilenceMs(work: DiskWork | undefined, now: MonotonicMs): number {
+  return work === undefined ? 0 : now - Math.min(work.writesSince ?? now, work.readsSince ?? now);
+}
+
+/** @param stallMs the setting `diskStallMs`. */
+export function isDiskStalled(work: DiskWork | undefined, now: MonotonicMs, stallMs: number): boolean {
+  return stallMs > 0 && diskSilenceMs(work, now) >= stallMs;
+}
+
+/** Tells the membership actor when the stall begins or ends. Called after the events of a turn. */
+export function noticeDiskStall(turn: NodeTurn): void {
+  const isStalled = isDiskStalled(turn.diskWork, turn.now.monotonic, turn.options.diskStallMs);
+  if (isStalled !== (turn.membership.state.isDiskStalled === true))
+    send(turn, { to: 'membership', type: 'DiskStallChanged', isStalled });
+}
+
+export function noteWriteEnded(turn: NodeTurn, write: WriteNumber): void {
+  const { reads, readsSince } = turn.diskWork ?? IDLE;
+  setWork(turn, write < turn.before.lastWrite ? turn.now.monotonic : undefined, reads, readsSince);
+}
+
+export function noteReadEnded(turn: NodeTurn): void {
+  const { writesSince, reads } = turn.diskWork ?? IDLE;
+  setWork(turn, writesSince, Math.max(reads - 1, 0), reads > 1 ? turn.now.monotonic : undefined);
+}
+
+/** Notes the write and the reads that a turn asks for. */
+export function noteDiskWork(turn: NodeTurn, effects: readonly NodeEffect[]): void {
+  const now = turn.now.monotonic;
+  for (const { type } of effects) {
+    if (type !== 'Persist' && type !== 'Read') continue;
+    const { writesSince, reads, readsSince } = turn.diskWork ?? IDLE;
+    if (type === 'Read') setWork(turn, writesSince, reads + 1, readsSince ?? now);
+    else if (writesSince === undefined) setWork(turn, now, reads, readsSince);
+  }
+}
+
+function setWork(
+  turn: NodeTurn,
+  writesSince: MonotonicMs | undefined,
+  reads: number,
+  readsSince: MonotonicMs | undefined,
+): void {
+  turn.diskWork = writesSince === undefined && reads === 0 ? undefined : { writesSince, reads, readsSince };
+}

@@ -1,0 +1,36 @@
+/** Predicts when a disk will be full, from the trend of its free space. */
+
+export interface DiskForecast {
+  /** Notes a reading. Those within a minute of the last one that counted are left out. */
+  note(atMs: number, freeBytes: number): void;
+  /** Infinite while the free space does not shrink, and until there are enough readings. */
+  secondsUntilFull(): number;
+}
+
+const EVERY_MS = 60_000;
+/** Six hours. Checkpoints and compactions make the free space rise and fall within minutes. */
+const MOST_READINGS = 360;
+const FEWEST_READINGS = 10;
+
+export function createDiskForecast(): DiskForecast {
+  const readings: { readonly atMs: number; readonly freeBytes: number }[] = [];
+  let newestFreeBytes = 0;
+  return {
+    note(atMs, freeBytes) {
+      newestFreeBytes = freeBytes;
+      if (atMs - (readings.at(-1)?.atMs ?? -Infinity) < EVERY_MS) return;
+      if (readings.push({ atMs, freeBytes }) > MOST_READINGS) readings.shift();
+    },
+    secondsUntilFull() {
+      if (readings.length < FEWEST_READINGS) return Infinity;
+      // The median of the slopes over half the readings. One step, such as a larger volume, changes it for at most three hours.
+      const half = readings.length >> 1;
+      const slopes = readings.slice(half).map((later, i) => {
+        const earlier = readings[i] ?? later;
+        return (earlier.freeBytes - later.freeBytes) / (later.atMs - earlier.atMs);
+      });
+      const bytesPerMs = slopes.sort((a, b) => a - b)[slopes.length >> 1] ?? 0;
+      return bytesPerMs > 0 ? Math.round(newestFreeBytes / bytesPerMs / 1_000) : Infinity;
+    },
+  };
+}
