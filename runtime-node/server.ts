@@ -273,6 +273,7 @@ export async function startServer(options: ServerOptions): Promise<Server> {
       security,
       entities: options.entities ?? [],
       adminApiKeys: options.adminApiKeys,
+      memoryBytes: options.memoryBytes,
       ...(options.limits === undefined ? {} : { limits: options.limits }),
     });
     opened.unshift(api);

@@ -24,6 +24,7 @@ import { RESERVED_KEY_PREFIX } from '../operations/key-value-command.js';
 import type { PartitionState } from '../partition/partition.js';
 import type { KeySpan } from '../placement/key-span.js';
 import { mapVersion } from '../placement/partition-map.js';
+import { emptyBacklog, type Backlog } from './backlog.js';
 import type { ChangeNotice, KeyChange, StateReplaced } from './change.js';
 import {
   isTerminal,
@@ -52,11 +53,22 @@ import type { HistoryAsk } from './relay-messages.js';
 import { dropReplica, newSource, replicaOf, replicasIn } from './replicas.js';
 import { intervalOfScope, normalScope, problemWithWatch, touches, wholeSpace } from './scope.js';
 import { ownedBy, reachedBy, replicaIn, type Source } from './source.js';
-import { begin, isSpent, laggedFrame, newWatcher, nextFrames, offer, type Watcher } from './watcher.js';
+import {
+  begin,
+  dropQueue,
+  isSpent,
+  laggedFrame,
+  newWatcher,
+  nextFrames,
+  offer,
+  type Watcher,
+} from './watcher.js';
 
 export interface FeedLimits extends HistoryLimits {
   readonly watchMaxCapacity: number;
   readonly watchMaxBufferedBytes: number;
+  /** Absent for no limit. */
+  readonly watchMaxTotalBufferedBytes?: number;
   /** 0 for no limit. */
   readonly watchMaxPerNode: number;
 }
@@ -77,6 +89,7 @@ export interface Feed {
   bytesSinceTrim: number;
   held: HeldTimes | undefined;
   readonly watchers: Set<Watcher>;
+  readonly backlog: Backlog;
   /** Those that wait for mirrors, or for the end of a move. */
   readonly opening: Map<Watcher, { readonly request: WatchRequest; ticksLeft: number }>;
   byKeys: IntervalTree<Watcher>;
@@ -114,6 +127,7 @@ export function startFeed(start: NodeStep, own: FeedNode, limits: FeedLimits): F
     bytesSinceTrim: 0,
     held: undefined,
     watchers: new Set(),
+    backlog: emptyBacklog(),
     opening: new Map(),
     byKeys: undefined,
     opened: 0,
@@ -180,7 +194,7 @@ export function openWatch(feed: Feed, asked: WatchRequest): Watcher | WatchRefus
   const refused = refusalOfWatch(feed, request);
   if (refused !== undefined) return refused;
   const capacity = request.capacity || Math.min(DEFAULT_CAPACITY, feed.limits.watchMaxCapacity);
-  const watcher = newWatcher((feed.opened += 1), request, capacity);
+  const watcher = newWatcher((feed.opened += 1), request, capacity, feed.backlog);
   feed.watchers.add(watcher);
   feed.byKeys = intervalAdded(feed.byKeys, intervalOfScope(request.scope), watcher.number, watcher);
   feed.opening.set(watcher, { request, ticksLeft: OPENING_TICKS });
@@ -244,6 +258,7 @@ export function takeFrames(feed: Feed, watcher: Watcher): readonly WatchFrame[] 
 export function closeWatch(feed: Feed, watcher: Watcher): void {
   if (watcher.phase === 'closed') return;
   watcher.phase = 'closed';
+  dropQueue(watcher);
   for (const { source } of watcher.places.values()) source.readers -= 1;
   for (const set of [feed.watchers, feed.opening, feed.ready, feed.urgent]) set.delete(watcher);
   feed.byKeys = intervalRemoved(feed.byKeys, intervalOfScope(watcher.scope).from, watcher.number);
@@ -315,18 +330,33 @@ function dispatch(feed: Feed, source: Source, change: KeyChange): void {
     if (place.isLive && offer(watcher, place, change)) queued(feed, watcher);
     return true;
   });
+  if (feed.backlog.bytes > (feed.limits.watchMaxTotalBufferedBytes ?? Infinity)) shedBacklog(feed, change);
+}
+
+/** Ends the watches that are furthest behind. Those that wait only for the newest change stay, whatever its size. */
+function shedBacklog(feed: Feed, newest: KeyChange): void {
+  // Some room is made at once, because each search looks at all watchers.
+  const wanted = (feed.limits.watchMaxTotalBufferedBytes ?? Infinity) * (7 / 8);
+  const behind = [...feed.watchers].filter(
+    ({ queue }) => queue.length > 1 || (queue.length === 1 && queue[0]?.index !== newest.index),
+  );
+  for (const watcher of behind.sort((a, b) => b.bytes - a.bytes)) {
+    if (feed.backlog.bytes <= wanted) return;
+    overflow(feed, watcher);
+  }
+}
+
+function overflow(feed: Feed, watcher: Watcher): void {
+  dropQueue(watcher);
+  lag(feed, watcher, LagReason.overflow);
 }
 
 function queued(feed: Feed, watcher: Watcher): void {
   const length = watcher.queue.length - watcher.replayed;
   const fill = Math.max(length / watcher.capacity, watcher.bytes / feed.limits.watchMaxBufferedBytes);
   // One change always fits, whatever its size.
-  if (fill > 1 && length > 1) {
-    watcher.queue = [];
-    watcher.bytes = 0;
-    watcher.replayed = 0;
-    lag(feed, watcher, LagReason.overflow);
-  } else if (fill >= URGENT_FILL) feed.urgent.add(watcher);
+  if (fill > 1 && length > 1) overflow(feed, watcher);
+  else if (fill >= URGENT_FILL) feed.urgent.add(watcher);
   else if (length === 1) feed.ready.add(watcher);
 }
 

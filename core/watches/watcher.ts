@@ -9,6 +9,7 @@
 
 import type { Timestamp } from '../clock/hybrid-clock.js';
 import { NO_NODE } from '../machine/units.js';
+import { addToBacklog, removeFromBacklog, type Backlog } from './backlog.js';
 import { bytesOfChange, type KeyChange } from './change.js';
 import { advanced, earlierOf, isAfter, type WatchCursor } from './cursor.js';
 import {
@@ -42,6 +43,8 @@ export interface Watcher {
   /** Holds whole log entries. */
   queue: KeyChange[];
   bytes: number;
+  /** Of all watchers of the node. */
+  readonly backlog: Backlog;
   /** How many changes at the front of the queue were replayed. They take no capacity: a watch must get past a large transaction. */
   replayed: number;
   /** `opening` while its places are not known; `new` until its first frame is taken. */
@@ -72,7 +75,12 @@ export interface Replay {
 const BATCH_BYTES = 256 << 10;
 const BATCH_LOOKS = 8_192;
 
-export function newWatcher(number: number, request: WatchRequest, capacity: number): Watcher {
+export function newWatcher(
+  number: number,
+  request: WatchRequest,
+  capacity: number,
+  backlog: Backlog,
+): Watcher {
   return {
     number,
     scope: request.scope,
@@ -85,6 +93,7 @@ export function newWatcher(number: number, request: WatchRequest, capacity: numb
     replays: [],
     queue: [],
     bytes: 0,
+    backlog,
     replayed: 0,
     phase: 'opening',
     isProgressDue: true,
@@ -123,7 +132,15 @@ export function offer(watcher: Watcher, { cursor }: Place, change: KeyChange): b
   const shown = watcher.keysOnly ? { ...change, value: null } : change;
   watcher.queue.push(shown);
   watcher.bytes += bytesOfChange(shown);
+  addToBacklog(watcher.backlog, shown);
   return true;
+}
+
+export function dropQueue(watcher: Watcher): void {
+  for (const change of watcher.queue) removeFromBacklog(watcher.backlog, change);
+  watcher.queue = [];
+  watcher.bytes = 0;
+  watcher.replayed = 0;
 }
 
 /** Whether the place can have no more changes for its watch. */
@@ -171,6 +188,7 @@ function takeChanges(watcher: Watcher, frames: WatchFrame[]): void {
   for (const change of queue) {
     if (watcher.bytes <= keepBytes) break;
     watcher.bytes -= bytesOfChange(change);
+    removeFromBacklog(watcher.backlog, change);
     count += 1;
     frames.push(change);
     const { partition, transactionId } = change;

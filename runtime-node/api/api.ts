@@ -64,6 +64,8 @@ export interface ApiOptions {
   readonly adminApiKeys?: readonly string[] | undefined;
   /** Beside the defaults. */
   readonly limits?: Partial<ClientLimits>;
+  /** The memory that requests must fit into, if that is less than the container and the heap have. */
+  readonly memoryBytes?: number | undefined;
   /** Those that the node hosts. */
   readonly entities?: readonly AnyEntity[];
 }
@@ -92,10 +94,10 @@ const IDLE_CHECK_MS = 100;
 export async function createApi(
   node: ApiBackend,
   log: Log,
-  { tls, security, limits: asked = {}, entities = [], adminApiKeys }: ApiOptions = {},
+  { tls, security, limits: asked = {}, entities = [], adminApiKeys, memoryBytes }: ApiOptions = {},
 ): Promise<Api> {
   const guard = adminApiKeys && createAdminGuard(adminApiKeys, log, security?.audit);
-  const limits = openLimits(asked, log);
+  const limits = openLimits(asked, log, memoryBytes);
   const { turns, settings } = limits;
   const { maxRequestsUnderWay, maxResponseBytes } = settings;
   const backend: ApiBackend = {
@@ -126,7 +128,7 @@ export async function createApi(
     return caller === undefined ? backend : guardBackend(backend, caller);
   };
   if (guard !== undefined) guardAdminRoutes(app, guard);
-  const bodies = acceptJsonBodies(app, settings, limits.receiving);
+  const bodies = acceptJsonBodies(app, limits);
   greetLargeBodies(app, bodies);
   const send = createSend(limits.sending, settings.maxSendingBytes);
   app.setErrorHandler((error, request, reply) => answerError(error, request, reply, log));

@@ -8,9 +8,13 @@ import type { IncomingMessage } from 'node:http';
 
 import type { FastifyInstance } from 'fastify';
 
+import type { PortLimits } from '../limits/client-port.js';
+import { OBJECT_BYTES, ROW_BYTES, type Room } from '../limits/parsing.js';
 import type { ClientLimitName, ClientLimits } from '../limits/settings.js';
-import { LEAST_MOVED_BYTES, type AbortReason, type Transfer, type Transfers } from '../limits/transfers.js';
+import { LEAST_MOVED_BYTES, type AbortReason, type Transfer } from '../limits/transfers.js';
+import { parsedJsonBytes } from './json-size.js';
 import { createLifter, NO_LARGE_STRINGS, type LargeStrings, type Lifter } from './large-strings.js';
+import { createPieces } from './pieces.js';
 import { BadRequest } from './problem.js';
 
 export interface Bodies {
@@ -34,11 +38,17 @@ export const DATA_ROUTE: { readonly config: { readonly isData: true } } = { conf
 const MANY = /-many\/?(?:\?|$)/;
 /** A body that is over once this much has come need not be followed. */
 const SMALL_BODY_BYTES = 64 << 10;
+/** The elements of a shorter body need not be counted. */
+const FEW_ELEMENTS_BYTES = 2 << 10;
 /** From here on the values in it are decoded while it comes. */
 const LARGE_BODY_BYTES = 256 << 10;
 
 /** Bodies reach the handlers as text, since only their reader knows the rules; other media types are refused (415). */
-export function acceptJsonBodies(app: FastifyInstance, limits: ClientLimits, receiving: Transfers): Bodies {
+export function acceptJsonBodies(
+  app: FastifyInstance,
+  { settings: limits, receiving, parsing }: PortLimits,
+): Bodies {
+  const rooms = new WeakMap<IncomingMessage, Room>();
   const unanswered = new WeakMap<IncomingMessage, Transfer>();
   const largeStrings = new WeakMap<IncomingMessage, LargeStrings>();
 
@@ -55,7 +65,7 @@ export function acceptJsonBodies(app: FastifyInstance, limits: ClientLimits, rec
       : limitOf(request.url);
     const declared = declaredLength(payload);
     if (declared !== undefined && declared > limit.bytes) return done(tooLarge(limit, declared));
-    let chunks: Buffer[] = [];
+    let pieces = createPieces();
     let length = 0;
     let lifter: Lifter | undefined;
     const transfer = receiving.begin((reason) => finish(givenUp(reason, limits)));
@@ -71,26 +81,33 @@ export function acceptJsonBodies(app: FastifyInstance, limits: ClientLimits, rec
       length += chunk.length;
       if (length > limit.bytes) return finish(tooLarge(limit));
       if (lifter !== undefined) lifter.push(chunk);
-      else chunks.push(chunk);
-      if (length > LARGE_BODY_BYTES && lifter === undefined && !isData && !isUtf16(chunks)) {
+      else pieces.add(chunk);
+      if (length > LARGE_BODY_BYTES && lifter === undefined && !isData && !isUtf16(pieces.all)) {
         lifter = createLifter(declared);
-        for (const each of chunks) lifter.push(each);
-        chunks = [];
+        for (const each of pieces.all) lifter.push(each);
+        pieces = createPieces();
       }
       transfer.move(chunk.length);
-      if (length > SMALL_BODY_BYTES || chunks.length > 1) transfer.hold(chunk.length);
+      if (length > SMALL_BODY_BYTES || pieces.all.length > 1) transfer.hold(chunk.length);
     }
     function end(): void {
       transfer.complete();
       try {
-        if (lifter === undefined) return finish(null, textOf(chunks));
+        if (lifter === undefined) return finish(null, admitted(textOf(pieces.all)));
         const { chunks: rest, strings } = lifter.end();
         largeStrings.set(payload, strings);
-        finish(null, textOf(rest));
+        finish(null, admitted(textOf(rest)));
       } catch (error) {
         if (!(error instanceof BadRequest)) throw error;
         finish(error);
       }
+    }
+    function admitted(text: string): string {
+      if (text.length <= FEW_ELEMENTS_BYTES) return text;
+      const room = parsing.take(parsedJsonBytes(text, isData ? OBJECT_BYTES : ROW_BYTES, parsing.maxBytes));
+      if (room.type !== 'Room') throw new BadRequest(room.reason, room.type === 'Full' ? 503 : 413);
+      rooms.set(payload, room);
+      return text;
     }
     function fail(error: Error): void {
       finish(new BadRequest(`the body was cut off: ${error.message}`));
@@ -103,6 +120,7 @@ export function acceptJsonBodies(app: FastifyInstance, limits: ClientLimits, rec
     largeStringsOf: (request) => largeStrings.get(request) ?? NO_LARGE_STRINGS,
     answered(request) {
       unanswered.get(request)?.end();
+      rooms.get(request)?.release();
     },
   };
 }

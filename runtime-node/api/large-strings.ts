@@ -6,6 +6,8 @@
 
 import { randomUUID } from 'node:crypto';
 
+import { createPieces } from './pieces.js';
+
 export interface LargeString {
   /** What the string says in base64. */
   readonly bytes: Uint8Array;
@@ -39,7 +41,7 @@ interface Decoding {
 
 /** @param expected how many bytes the body will have; undefined where that is not known. */
 export function createLifter(expected: number | undefined): Lifter {
-  const chunks: Buffer[] = [];
+  const { add: text, all: chunks } = createPieces();
   const strings = new Map<string, LargeString>();
   const prefix = `large string of ${randomUUID()} `;
   let taken = 0;
@@ -50,10 +52,6 @@ export function createLifter(expected: number | undefined): Lifter {
   let runLength = 0;
   let mayBeLarge = true;
   let decoding: Decoding | undefined;
-
-  function text(bytes: Buffer): void {
-    if (bytes.length > 0) chunks.push(bytes);
-  }
 
   function keepRun(): void {
     for (const piece of run) text(piece);
@@ -138,7 +136,14 @@ export function createLifter(expected: number | undefined): Lifter {
     }
     while (at < chunk.length) {
       const quote = chunk.indexOf(QUOTE, at);
+      if (backslash >= 0 && backslash < at) backslash = chunk.indexOf(BACKSLASH, at);
       if (!isInString) {
+        // Most strings are short, and stay in the text around them.
+        const closing = quote < 0 ? -1 : chunk.indexOf(QUOTE, quote + 1);
+        if (closing >= 0 && closing - quote <= LARGE_CHARACTERS && (backslash < 0 || backslash > closing)) {
+          at = closing + 1;
+          continue;
+        }
         const end = quote < 0 ? chunk.length : quote + 1;
         text(chunk.subarray(from, end));
         isInString = quote >= 0;
@@ -146,7 +151,6 @@ export function createLifter(expected: number | undefined): Lifter {
         from = end;
         continue;
       }
-      if (backslash >= 0 && backslash < at) backslash = chunk.indexOf(BACKSLASH, at);
       if (backslash >= 0 && (quote < 0 || backslash < quote)) {
         inString(chunk.subarray(from, backslash));
         if (decoding !== undefined) giveUp(decoding.rest);

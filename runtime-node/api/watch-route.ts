@@ -3,10 +3,12 @@
 import type { ServerResponse } from 'node:http';
 import type { FastifyInstance, FastifyRequest } from 'fastify';
 
-import { isTerminal } from '../../core/watches/index.js';
+import { bytesOfChange } from '../../core/watches/change.js';
+import { isTerminal, type WatchFrame } from '../../core/watches/index.js';
+import { paced } from '../limits/pacer.js';
 import type { Transfer, Transfers } from '../limits/transfers.js';
 import type { OpenWatch } from '../watches/service.js';
-import { frameEvent } from './answers/watch.js';
+import { eventPieces, frameEvent, hasLargeValue } from './answers/watch.js';
 import type { ApiBackend } from './backend.js';
 import type { Bodies } from './body.js';
 import { callWatch } from './calls/watch.js';
@@ -17,6 +19,8 @@ export const WATCH_PATH = '/v1/kv/watch';
 
 /** A comment is sent after so much silence, so that clients can tell an idle watch from a dead node. */
 const KEEP_ALIVE_MS = 3_000;
+/** Watchers that keep up share their values. One that needs longer for a batch may be alone with it, and is charged for it. */
+const SHARED_MS = 1_000;
 const HEADERS = {
   'content-type': 'text/event-stream',
   'cache-control': 'no-store',
@@ -56,37 +60,69 @@ export function addWatchRoute(
 
 /** @returns what sends the next batch of frames. */
 function streamTo(response: ServerResponse, watch: OpenWatch, sending: Transfers): () => void {
-  /** While the socket is full. */
+  /** While the socket is full, or a batch with large values is being sent. */
   let unread: Transfer | undefined;
+  let large: LargeBatch | undefined;
   let isSilent = true;
   const keepAlive = setInterval(() => {
     if (isSilent && unread === undefined && !response.writableEnded) response.write(':\n\n');
     isSilent = true;
   }, KEEP_ALIVE_MS);
+  const beginUnread = (): Transfer => (unread = sending.begin(() => response.destroy(), { mayPause: true }));
 
   function send(): void {
     if (unread !== undefined) return;
     const frames = watch.take();
     if (frames.length === 0) return;
     isSilent = false;
+    if (frames.some(hasLargeValue)) return beginLarge(frames);
     let text = '';
     for (const frame of frames) text += frameEvent(frame);
     if (isTerminal(frames.at(-1))) response.end(text);
-    else if (!response.write(text)) {
-      unread = sending.begin(() => response.destroy(), { mayPause: true });
-      unread.hold(text.length);
-    }
+    else if (!response.write(text)) beginUnread().hold(text.length);
   }
 
-  response.on('drain', () => {
+  function beginLarge(frames: readonly WatchFrame[]): void {
+    const transfer = beginUnread();
+    const bytes = frames.reduce(
+      (sum, frame) => sum + (frame.type === 'Change' ? bytesOfChange(frame) : 0),
+      0,
+    );
+    const slow = setTimeout(() => transfer.hold(bytes), SHARED_MS);
+    large = { pieces: eventPieces(frames), isLast: isTerminal(frames.at(-1)), slow };
+    paced(sendPiece);
+  }
+
+  function sendPiece(): void {
+    if (large === undefined) return;
+    const { value: piece } = large.pieces.next();
+    if (piece === undefined) return large.isLast ? void response.end() : sendMore();
+    unread?.move(piece.length);
+    if (response.write(piece)) paced(sendPiece);
+  }
+
+  function endBatch(): void {
+    clearTimeout(large?.slow);
     unread?.end();
-    unread = undefined;
+    large = unread = undefined;
+  }
+
+  function sendMore(): void {
+    endBatch();
     send();
-  });
+  }
+
+  response.on('drain', () => (large === undefined ? sendMore() : paced(sendPiece)));
   response.once('close', () => {
     clearInterval(keepAlive);
-    unread?.end();
+    endBatch();
     watch.close();
   });
   return send;
+}
+
+interface LargeBatch {
+  readonly pieces: Iterator<string, undefined>;
+  readonly isLast: boolean;
+  readonly slow: NodeJS.Timeout;
 }

@@ -9,6 +9,7 @@ import { Metadata, type MethodDefinition, type ServerDuplexStream } from '@grpc/
 
 import { KeyValueCode } from '../../core/index.js';
 import { limitsOf, overload, type ApiBackend } from '../api/backend.js';
+import type { Room } from '../limits/parsing.js';
 import type { Log } from '../observe/log.js';
 import type { RefusedStatus } from '../security/grpc-guard.js';
 import { AccessRefused } from '../security/refusal.js';
@@ -24,6 +25,7 @@ import type { DirectPath, ItemReceiver } from './direct-path.js';
 import { joinAnswers, type EncodedAnswer } from './encoded-answers.js';
 import { FIELD_BYTES, FRAME, FRAMES_HEADER, inFrames } from './frames.js';
 import type { Message } from './message-reader.js';
+import { roomOf } from './message-size.js';
 import { createSplit, RawItem, type Split } from './raw-items.js';
 
 export interface BatchStream {
@@ -81,6 +83,8 @@ export function serveBatchStream(
   /** Requests that have come and not begun, from `next` on. */
   let waiting: (Waiting | RawItem)[] = [];
   let next = 0;
+  /** Of the large message from which they came. A paused stream brings no other. */
+  let room: Room | undefined;
   let isEnding = false;
   let endStatus: RefusedStatus | undefined;
   /** Frames are for those who have shown that they know them. */
@@ -106,6 +110,7 @@ export function serveBatchStream(
   }
   stream.on('data', (request: Message | RawItem) => {
     if (isEnding) return;
+    room = roomOf(request);
     if (request instanceof RawItem || request.Type !== FRAME || payloads !== KEY_VALUE_PAYLOADS)
       waiting.push(request);
     else {
@@ -140,6 +145,7 @@ export function serveBatchStream(
     }
     waiting = [];
     next = 0;
+    room?.release();
     if (stream.isPaused()) stream.resume();
   }
 

@@ -9,10 +9,12 @@
 import type { ServerHttp2Stream } from 'node:http2';
 import { constants } from 'node:http2';
 
-import { ServerInterceptingCall, type ServerInterceptor } from '@grpc/grpc-js';
+import { ServerInterceptingCall, status, type ServerInterceptor } from '@grpc/grpc-js';
 
 import type { PortLimits } from '../limits/client-port.js';
+import type { Room } from '../limits/parsing.js';
 import type { Transfer } from '../limits/transfers.js';
+import { RefusedMessage, roomOf } from './message-size.js';
 
 /** Answers that leave less than this unread need not be followed. */
 const LONG_ANSWER = 64 << 10;
@@ -27,6 +29,8 @@ export function guardMessages({ receiving, sending }: PortLimits): ServerInterce
     let incoming: Transfer | undefined = isStream ? undefined : receiving.begin(giveUp);
     let outgoing: Transfer | undefined;
     let unread = 0;
+    /** Of large requests. Those of a stream are released earlier, when they have begun. */
+    let rooms: readonly Room[] = [];
 
     stream.prependListener('data', (chunk: Buffer) => {
       incoming ??= receiving.begin(giveUp, { mayPause: true });
@@ -46,13 +50,19 @@ export function guardMessages({ receiving, sending }: PortLimits): ServerInterce
     stream.once('close', () => {
       received();
       wasRead();
+      for (const room of rooms) room.release();
     });
 
     return new ServerInterceptingCall(call, {
       start: (next) =>
         next({
-          onReceiveMessage(message, pass) {
+          onReceiveMessage(message: object, pass) {
             received();
+            if (message instanceof RefusedMessage)
+              return call.sendStatus({ code: status.RESOURCE_EXHAUSTED, details: message.reason });
+            const room = roomOf(message);
+            if (stream.closed) room?.release();
+            else if (room !== undefined) rooms = [...rooms.filter((one) => one.isHeld()), room];
             pass(message);
           },
         }),

@@ -43,6 +43,7 @@ import { healthService } from './health.js';
 import { joiningWrites } from './joined-writes.js';
 import { guardMessages } from './message-guard.js';
 import { readMessage, type Message } from './message-reader.js';
+import { decodingWithin } from './message-size.js';
 import { reflectionServices } from './reflection.js';
 import { definitionOf, loadSchema, SERVICE_FILES } from './schema.js';
 import { serveWatchStream } from './watch-stream.js';
@@ -97,6 +98,12 @@ export function createGrpc(
       for (const [name, method] of Object.entries(definition)) {
         const { path } = method;
         if (direct !== undefined && path in BATCH_STREAMS) definition[name] = withDirectPath(method, direct);
+        const { requestDeserialize } = definition[name] ?? method;
+        const type = service.lookupType(service.methods[name]?.requestType ?? '');
+        definition[name] = {
+          ...(definition[name] ?? method),
+          requestDeserialize: decodingWithin(limits.parsing, type, requestDeserialize),
+        };
         const rule = ruleOfMethod(path);
         const isChecked = gate !== undefined && rule === 'data';
         let handler = handlerOf({ backend, isChecked }, path, streams, log, limits);

@@ -6,10 +6,12 @@ import { isTerminal, watchRefused, type WatchFrame, type WatchRefused } from '..
 import type { ApiBackend } from '../api/backend.js';
 import { callWatch } from '../api/calls/watch.js';
 import { INT32, type RequestReader } from '../api/request-reader.js';
+import { paced } from '../limits/pacer.js';
 import { AccessRefused } from '../security/refusal.js';
 import type { OpenWatch } from '../watches/service.js';
 import type { BatchStream } from './batch-stream.js';
 import { readMessage, type Message } from './message-reader.js';
+import { roomOf } from './message-size.js';
 import { frameMessage } from './watch-answers.js';
 
 const OPEN = 0;
@@ -17,6 +19,8 @@ const CANCEL = 1;
 /** Well below the 4 MiB that clients accept by default. */
 const MESSAGE_BYTES = 256 << 10;
 const FRAME_BYTES = 64;
+/** A message of this size is encoded in a turn of its own. */
+const LARGE_MESSAGE_BYTES = 64 << 10;
 
 /** @returns what ends the call when the node stops. */
 export function serveWatchStream(
@@ -29,11 +33,14 @@ export function serveWatchStream(
   const waiting = new Set<string>();
   let frames: Message[] = [];
   let bytes = 0;
-  let isFull = false;
+  /** Messages that wait for their turn, and the bytes of all that are not written. */
+  const outbox: { readonly frames: readonly Message[]; readonly bytes: number }[] = [];
+  let unsentBytes = 0;
   /** No more requests will be served. */
   let isEnding = false;
 
   function requested(message: Message): void {
+    roomOf(message)?.release();
     const body = readMessage(message);
     const [type, name, id] = [body.integer('type', INT32, OPEN), body.uint64('watchId'), message.WatchId];
     if (type === CANCEL) return forget(name);
@@ -62,7 +69,7 @@ export function serveWatchStream(
   function serve(name: string): void {
     const known = watches.get(name);
     if (known === undefined) return;
-    if (isFull) return void waiting.add(name);
+    if (unsentBytes + bytes >= MESSAGE_BYTES) return void waiting.add(name);
     for (const frame of known.watch.take()) {
       add(known.id, frame);
       if (isTerminal(frame)) forget(name);
@@ -84,14 +91,37 @@ export function serveWatchStream(
   }
 
   function flush(): void {
-    if (frames.length > 0 && stream.writable && !stream.write({ Frames: frames })) {
-      isFull = true;
+    if (frames.length > 0) {
+      unsentBytes += bytes;
       // Refusals would pile up otherwise.
-      stream.pause();
+      if (unsentBytes >= MESSAGE_BYTES) stream.pause();
+      if (outbox.push({ frames, bytes }) === 1) {
+        if (bytes < LARGE_MESSAGE_BYTES) write();
+        else paced(write);
+      }
     }
     frames = [];
     bytes = 0;
-    if (isEnding && watches.size === 0 && stream.writable) stream.end();
+    endWhenDone();
+  }
+
+  function write(): void {
+    for (const message of outbox.splice(0))
+      if (stream.writable) stream.write({ Frames: message.frames }, () => written(message.bytes));
+    endWhenDone();
+  }
+
+  function written(size: number): void {
+    unsentBytes -= size;
+    if (unsentBytes >= MESSAGE_BYTES) return;
+    if (stream.isPaused()) stream.resume();
+    const names = [...waiting];
+    waiting.clear();
+    for (const name of names) serve(name);
+  }
+
+  function endWhenDone(): void {
+    if (isEnding && watches.size + outbox.length + frames.length === 0 && stream.writable) stream.end();
   }
 
   function finish(): void {
@@ -100,13 +130,6 @@ export function serveWatchStream(
   }
 
   stream.on('data', requested).on('end', finish);
-  stream.on('drain', () => {
-    isFull = false;
-    stream.resume();
-    const names = [...waiting];
-    waiting.clear();
-    for (const name of names) serve(name);
-  });
   const gone = (): void => {
     stream.off('data', requested);
     for (const name of watches.keys()) forget(name);

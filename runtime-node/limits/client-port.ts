@@ -8,7 +8,9 @@ import { saySeldom } from '../observe/say-seldom.js';
 import { connectionsWithin, descriptorLimit } from './descriptors.js';
 import { createConnections, type Connections } from './connections.js';
 import { withinHeap } from './heap.js';
-import { DEFAULT_CLIENT_LIMITS, type ClientLimits } from './settings.js';
+import { limitsWithin, memoryLimit } from './memory.js';
+import { createParsing, type Parsing } from './parsing.js';
+import type { ClientLimits } from './settings.js';
 import { createTransfers, type Transfers } from './transfers.js';
 import { createTurns, type Turns } from './turns.js';
 
@@ -16,6 +18,7 @@ export interface PortLimits {
   readonly settings: ClientLimits;
   readonly connections: Connections;
   readonly receiving: Transfers;
+  readonly parsing: Parsing;
   readonly sending: Transfers;
   readonly turns: Turns;
   /** For Prometheus, in its text format. */
@@ -25,9 +28,10 @@ export interface PortLimits {
 
 const COMPLAINT_INTERVAL_MS = 30_000;
 
-export function openLimits(asked: Partial<ClientLimits>, log: Log): PortLimits {
+/** @param memoryBytes the memory of the node, if that is less than its container and its heap have. */
+export function openLimits(asked: Partial<ClientLimits>, log: Log, memoryBytes?: number): PortLimits {
   const heapBytes = getHeapStatistics().heap_size_limit;
-  const { limits, lowered } = withinHeap({ ...DEFAULT_CLIENT_LIMITS, ...asked }, heapBytes);
+  const { limits, lowered } = withinHeap(limitsWithin(memoryLimit(memoryBytes), asked), heapBytes);
   if (lowered.length > 0) {
     const told = lowered.map((name) => `${name} is ${limits[name]}`).join(', ');
     log.warn(
@@ -53,6 +57,7 @@ export function openLimits(asked: Partial<ClientLimits>, log: Log): PortLimits {
       ),
   });
   const receiving = createTransfers({ maxBytes: maxReceivingBytes, timeoutMs });
+  const parsing = createParsing(limits.maxParsedBytes);
   const sending = createTransfers({ maxBytes: maxSendingBytes, timeoutMs });
   const turns = createTurns({ maxRows: limits.maxBatchRowsUnderWay, maxWaiting: limits.maxBatchRowsWaiting });
 
@@ -60,6 +65,7 @@ export function openLimits(asked: Partial<ClientLimits>, log: Log): PortLimits {
     settings: limits,
     connections,
     receiving,
+    parsing,
     sending,
     turns,
     metrics: () =>
@@ -81,6 +87,7 @@ export function openLimits(asked: Partial<ClientLimits>, log: Log): PortLimits {
           'Bytes of REST requests that are not answered.',
           receiving.held(),
         ),
+        gauge('wavetank_client_parsed_bytes', 'Estimated memory of large parsed requests.', parsing.held()),
         gauge(
           'wavetank_client_sending_bytes',
           'Bytes of large REST answers that are not read yet.',

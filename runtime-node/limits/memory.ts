@@ -3,6 +3,7 @@
 import { getHeapStatistics } from 'node:v8';
 
 import { DEFAULT_TUNING, type FullTuning } from '../../core/actors/tuning.js';
+import { DEFAULT_CLIENT_LIMITS, type ClientLimits } from './settings.js';
 
 /** What a node takes before it has any data: code, the young generation, and the buffers of LevelDB. */
 const BASE_BYTES = 256 << 20;
@@ -28,5 +29,19 @@ export function tuningWithin(limitBytes: number): Partial<FullTuning> {
   return {
     maxKeyBytesInMemory: Math.min(DEFAULT_TUNING.maxKeyBytesInMemory, share),
     maxValueBytesInMemory: Math.min(DEFAULT_TUNING.maxValueBytesInMemory, share),
+  };
+}
+
+/** The largest value in base64, with the rest of its answer. */
+const LARGEST_ANSWER_BYTES = 96 << 20;
+
+/** The limits of the client port with so much memory. */
+export function limitsWithin(limitBytes: number, asked: Partial<ClientLimits>): ClientLimits {
+  const { maxSendingBytes, maxParsedBytes } = DEFAULT_CLIENT_LIMITS;
+  return {
+    ...DEFAULT_CLIENT_LIMITS,
+    maxSendingBytes: Math.min(maxSendingBytes, Math.max(LARGEST_ANSWER_BYTES, Math.floor(limitBytes / 5))),
+    ...asked,
+    maxParsedBytes: Math.min(asked.maxParsedBytes ?? maxParsedBytes, Math.floor(limitBytes / 5)),
   };
 }

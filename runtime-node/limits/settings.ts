@@ -61,6 +61,12 @@ export const CLIENT_LIMITS = {
     about:
       'Bytes of REST requests that a node has received and not answered, together. Beyond it the slowest sender is refused.',
   },
+  maxParsedBytes: {
+    default: 1 << 30,
+    least: 64 << 10,
+    about:
+      'Memory of parsed requests on a node, by REST and gRPC together. It is estimated before parsing: 1,024 bytes for a row and 64 for a field. A request that needs more is refused, and one that finds no room is to be retried. At most a fifth of the memory limit.',
+  },
   maxResponseBytes: {
     default: 64 << 20,
     least: 1_024,
@@ -109,7 +115,7 @@ export const CLIENT_LIMITS = {
     default: 256 << 20,
     least: 1_024,
     about:
-      'Bytes of large REST answers that clients have not read yet, together. Beyond it the slowest reader is disconnected.',
+      'Bytes of large REST answers that clients have not read yet, together. Beyond it the slowest reader is disconnected. The default is at most a fifth of the memory limit, and at least 96 MiB.',
   },
   transferTimeoutMs: {
     default: 30_000,

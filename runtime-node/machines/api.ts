@@ -43,7 +43,7 @@ export async function createMachineApi(options: MachineApiOptions): Promise<Api>
   const door = createDoor(security.tls, (connection) => connection.destroy(), limits);
   const app = fastify({ logger: false, forceCloseConnections: true, serverFactory: door.createServer });
   addAccessRoutes(app, security, guardRoutes(app, security));
-  const bodies = acceptJsonBodies(app, settings, limits.receiving);
+  const bodies = acceptJsonBodies(app, limits);
   const send = createSend(limits.sending, settings.maxSendingBytes);
   const durations = createHistogram();
   const statuses = new Map<number, number>();

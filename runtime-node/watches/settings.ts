@@ -15,6 +15,12 @@ export const WATCH_SETTINGS = {
     about:
       'Bytes of changes that may wait for the reader of one watch before it lags. One change always fits.',
   },
+  watchMaxTotalBufferedBytes: {
+    default: 256 << 20,
+    least: 1,
+    about:
+      'The same for all watches of a node together; a change counts once. Beyond it those that are furthest behind lag. At most 1/8 of the memory limit.',
+  },
   watchMaxPerNode: { default: 65_536, least: 0, about: 'Open watches of a node; 0 for no limit.' },
   watchMaxPerCall: { default: 1_024, least: 0, about: 'Open watches of one gRPC call; 0 for no limit.' },
   watchHistoryBytes: {
@@ -76,6 +82,7 @@ export function watchSettingsOf(asked: Partial<WatchSettings>, memoryBytes: numb
   const settings = Object.fromEntries(entries) as WatchSettings;
   return {
     ...settings,
+    watchMaxTotalBufferedBytes: Math.min(settings.watchMaxTotalBufferedBytes, memoryBytes / 8),
     watchHistoryBytes: Math.min(settings.watchHistoryBytes, memoryBytes / 64),
     watchHeldHistoryBytes: Math.min(settings.watchHeldHistoryBytes, memoryBytes / 8),
   };

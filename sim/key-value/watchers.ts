@@ -67,6 +67,7 @@ export function createWatchers(seed: number, partitions: number): Watchers {
     watchHeldHistoryBytes: 0,
     watchMaxCapacity: 4_096,
     watchMaxBufferedBytes: oneOf([1_000, 1 << 24]),
+    watchMaxTotalBufferedBytes: oneOf([1_500, 1 << 24, 1 << 24]),
     watchMaxPerNode: 0,
   });
 

@@ -293,3 +293,46 @@ describe('a body as people save it', () => {
     expect(await answer.text()).toContain('UTF-16LE');
   });
 });
+
+describe('the elements of a body', () => {
+  const rows = (count: number): string => JSON.stringify({ items: Array(count).fill({ key: 'k' }) });
+
+  it('are counted before it is parsed, also in a property that nobody reads', async () => {
+    const port = await open({ maxParsedBytes: 1 << 20 });
+    const unread = JSON.stringify({ key: 'k', other: Array(20_000).fill(0) });
+
+    const answers = [
+      await post(port, '/v1/kv/try-get-many', rows(1_000)),
+      await post(port, '/v1/kv/try-get', unread),
+      await post(port, '/v1/kv/try-get-many', rows(900)),
+    ];
+
+    expect(answers.map(({ status }) => status)).toEqual([413, 413, 200]);
+    expect(await answers[0]?.text()).toContain('maxParsedBytes');
+  });
+
+  it('take room until the answer, also of a client that has gone', async () => {
+    const { promise: asked, resolve: onAsked } = withResolvers();
+    const { promise: allowed, resolve: allow } = withResolvers();
+    const port = await open({ maxParsedBytes: 3 << 20 }, () => (onAsked(), allowed.then(() => NOTHING)));
+    const body = rows(2_000);
+    const first = talk(port);
+    first.socket.write(head('/v1/kv/try-get-many', `content-length: ${body.length}`) + body);
+    await asked;
+
+    const refused = await post(port, '/v1/kv/try-get-many', body);
+    first.socket.destroy();
+    allow();
+    const metrics = async () => (await fetch(`http://${HOST}:${port}/metrics`)).text();
+    while (!(await metrics()).includes('\nwavetank_client_parsed_bytes 0\n')) await delay(5);
+
+    expect(refused.status).toBe(503);
+    expect((await post(port, '/v1/kv/try-get-many', body)).status).toBe(200);
+  });
+});
+
+function withResolvers(): { promise: Promise<void>; resolve: () => void } {
+  let resolve = (): void => undefined;
+  const promise = new Promise<void>((done) => (resolve = done));
+  return { promise, resolve };
+}

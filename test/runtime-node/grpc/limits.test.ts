@@ -128,3 +128,40 @@ describe('a bucket of more bytes than one answer holds', () => {
     expect(await call.take(1)).toMatchObject([{ GetByBucket: { Type: KeyValueCode.invalidInput } }]);
   });
 });
+
+describe('the elements of a message', () => {
+  const rows = (count: number) => ({ Items: Array(count).fill({ Key: 'k' }) });
+
+  it('are counted before it is decoded, and take room until the call ends', async () => {
+    const { url, unary, asked } = await grpcFake({}, { maxParsedBytes: 3 << 20 });
+
+    const refused = unary('KeyValuer.TryGetManyValues', rows(3_000));
+    await expect(refused).rejects.toMatchObject({ code: status.RESOURCE_EXHAUSTED });
+    await expect(refused).rejects.toThrow('maxParsedBytes');
+    expect(asked).toEqual([]);
+
+    expect((await unary('KeyValuer.TryGetManyValues', rows(2_000))).Items).toHaveLength(2_000);
+    while ((await metric(url, 'wavetank_client_parsed_bytes')) > 0) await delay(5);
+  });
+
+  it('of a stream take room until its requests have begun', async () => {
+    const { batchStream } = await grpcFake({}, { maxParsedBytes: 3 << 20 });
+    const { stream, take } = batchStream('KeyValuer.BatchClientKeyValueRequests');
+    const ended = new Promise((resolve) => stream.once('status', resolve));
+    const frame = (count: number) => ({
+      Type: 15,
+      Frame: { Items: Array(count).fill({ Type: 5, RequestId: 1, TryGetKeyValue: { Key: 'k' } }) },
+    });
+
+    for (let times = 0; times < 3; times += 1) {
+      stream.write(frame(1_000));
+      for (let answers = 0; answers < 1_000;) {
+        const [answer] = await take(1);
+        answers += (answer?.Frame as { Items: unknown[] } | undefined)?.Items.length ?? 1;
+      }
+    }
+    stream.write(frame(2_000));
+
+    expect(await ended).toMatchObject({ code: status.RESOURCE_EXHAUSTED });
+  });
+});

@@ -30,6 +30,20 @@ const ACQUIRE = {
 } as const;
 
 describe.each(FACES)('a watch over %s', (face) => {
+  it('brings large values whole and in order, between small ones', async () => {
+    const { client, open } = await watchedNode(face);
+    const watch = await open(BUCKET);
+    const sizes = [3, 49_152, 1, 300_001, 49_153, 0, 98_304];
+    const values = sizes.map((size) => Uint8Array.from({ length: size }, (_, at) => (at * 7 + size) % 251));
+
+    for (const value of values) await client.keys.set('a/\0"', value);
+
+    const changes = await watch.changes(values.length);
+    expect(
+      changes.map(({ value }, i) => Buffer.compare(value as Uint8Array, values[i] as Uint8Array)),
+    ).toEqual(sizes.map(() => 0));
+  });
+
   it('sees set, extend and delete directly after it has opened; with keys only, without values', async () => {
     const { client, open } = await watchedNode(face);
     const bare = await open({ scope: { key: 'a/1' }, keysOnly: true });

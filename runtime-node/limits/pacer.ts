@@ -1,0 +1,32 @@
+/** Spreads the sending of large values to many watchers over turns of the event loop, so that requests are served in between. */
+
+/** Paced work gets as much time as everything else had since its last turn, within these bounds. */
+const LEAST_MS = 2;
+const MOST_MS = 50;
+
+/** One for the thread, like its event loop. Each connection has at most one piece of work here. */
+const waiting = new Set<() => void>();
+let yieldedAt: number | undefined;
+
+/** Does the work in a later turn, in the order of arrival. */
+export function paced(work: () => void): void {
+  waiting.add(work);
+  if (yieldedAt === undefined) yieldTurn();
+}
+
+function yieldTurn(): void {
+  yieldedAt = performance.now();
+  setImmediate(takeTurn, yieldedAt);
+}
+
+function takeTurn(since: number): void {
+  const now = performance.now();
+  const until = now + Math.min(MOST_MS, Math.max(LEAST_MS, now - since));
+  for (const work of waiting) {
+    waiting.delete(work);
+    work();
+    if (performance.now() >= until) break;
+  }
+  yieldedAt = undefined;
+  if (waiting.size > 0) yieldTurn();
+}

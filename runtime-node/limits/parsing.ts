@@ -1,0 +1,68 @@
+/**
+ * Bounds the memory of parsed requests (`maxParsedBytes`). A row of three bytes on the wire becomes a kilobyte of objects, so the limits
+ * on bytes do not suffice. The elements of a request are counted before it is parsed.
+ */
+
+export interface Parsing {
+  /** Counting may stop above this: such a request is refused. */
+  readonly maxBytes: number;
+  /** Takes room for a request of this estimated size. */
+  take(bytes: number): Room | NoRoom;
+  held(): number;
+}
+
+export interface Room {
+  readonly type: 'Room';
+  /** Harmless when repeated. */
+  release(): void;
+  isHeld(): boolean;
+}
+
+export interface NoRoom {
+  /** `TooLarge`: it would not fit an idle node either. */
+  readonly type: 'TooLarge' | 'Full';
+  readonly reason: string;
+}
+
+/** Estimates: a row with its operation and its answer; an object of a user's data; any other element. */
+export const ROW_BYTES = 1_024;
+export const OBJECT_BYTES = 128;
+export const ELEMENT_BYTES = 64;
+
+/** Smaller requests always have room, so that large ones cannot shut them out. Their number has limits of its own. */
+export const FREE_BYTES = 1 << 20;
+
+const FREE: Room = { type: 'Room', release: () => undefined, isHeld: () => false };
+
+export function createParsing(maxBytes: number): Parsing {
+  let held = 0;
+  return {
+    maxBytes,
+    held: () => held,
+    take(bytes) {
+      if (bytes > maxBytes) {
+        const reason =
+          `the request has too many elements: parsed, it would take more than ${maxBytes} bytes (maxParsedBytes), ` +
+          `at ${ROW_BYTES} for a row and ${ELEMENT_BYTES} for a field; nothing was executed: send fewer at a time`;
+        return { type: 'TooLarge', reason };
+      }
+      if (bytes <= FREE_BYTES) return FREE;
+      if (held + bytes > maxBytes) {
+        const reason =
+          `the large requests of this node would take more than ${maxBytes} bytes together (maxParsedBytes); ` +
+          'nothing was executed: retry it later';
+        return { type: 'Full', reason };
+      }
+      let own = bytes;
+      held += own;
+      return {
+        type: 'Room',
+        isHeld: () => own > 0,
+        release() {
+          held -= own;
+          own = 0;
+        },
+      };
+    },
+  };
+}

@@ -1,0 +1,88 @@
+import { expect, it } from 'vitest';
+
+import { ZERO_TIMESTAMP, wallMs } from '../../../core/index.js';
+import { append } from '../../../core/watches/feed.js';
+import {
+  closeWatch,
+  LagReason,
+  openWatch,
+  sourcesOf,
+  startFeed,
+  takeFrames,
+  type KeyChange,
+  type Watcher,
+} from '../../../core/watches/index.js';
+import type { Source } from '../../../core/watches/source.js';
+import { startReadyNode } from '../node/support.js';
+
+const LIMITS = {
+  watchHistoryBytes: 0,
+  watchHeldHistoryBytes: 0,
+  watchMaxCapacity: 4_096,
+  watchMaxBufferedBytes: 1 << 20,
+  watchMaxTotalBufferedBytes: 100_000,
+  watchMaxPerNode: 0,
+};
+
+function feeding() {
+  const start = { state: startReadyNode().state, effects: [] };
+  const feed = startFeed(start, { node: 1, partitions: 1, voters: [1] }, LIMITS);
+  let index = 100;
+  return {
+    feed,
+    watch(key: string): Watcher {
+      const watcher = openWatch(feed, { scope: { key } }) as Watcher;
+      takeFrames(feed, watcher);
+      return watcher;
+    },
+    write(key: string, bytes: number): void {
+      index += 1;
+      const change = {
+        type: 'Change',
+        kind: 'set',
+        key,
+        value: new Uint8Array(bytes),
+        revision: index,
+        expires: ZERO_TIMESTAMP,
+        commitTimestamp: { ...ZERO_TIMESTAMP, wall: wallMs(2e12 + index) },
+        transactionId: ZERO_TIMESTAMP,
+        origin: null,
+        partition: 1,
+        index,
+      };
+      append(feed, sourcesOf(feed)[0] as Source, change as KeyChange);
+    },
+  };
+}
+
+it('stalled watchers of different keys stay within the limit together, and one that reads loses nothing', () => {
+  const { feed, watch, write } = feeding();
+  const stalled = Array.from({ length: 20 }, (_, i) => watch(`k${i}`));
+  const reader = watch('k0');
+  let [most, read] = [0, 0];
+
+  for (let count = 0; count < 200; count += 1) {
+    write(`k${count % 20}`, 10_000);
+    most = Math.max(most, feed.backlog.bytes);
+    read += takeFrames(feed, reader).filter(({ type }) => type === 'Change').length;
+  }
+
+  expect(most).toBeLessThanOrEqual(LIMITS.watchMaxTotalBufferedBytes);
+  expect([read, reader.ending]).toEqual([10, undefined]);
+  expect(takeFrames(feed, stalled[0] as Watcher)).toMatchObject([{ lagReason: LagReason.overflow }]);
+});
+
+it('a change counts once for all its watchers, fits whatever its size, and is forgotten with them', () => {
+  const { feed, watch, write } = feeding();
+  const [shared, other] = [Array.from({ length: 100 }, () => watch('k')), watch('other')];
+
+  write('k', 30_000);
+  write('k', 30_000);
+  const endings = shared.filter(({ ending }) => ending !== undefined);
+  for (const watcher of shared) closeWatch(feed, watcher);
+  write('other', 500_000);
+
+  expect(endings).toEqual([]);
+  expect(takeFrames(feed, other)[0]).toMatchObject({ type: 'Change' });
+  expect(feed.backlog).toEqual({ bytes: 0, counts: new Map() });
+});
