@@ -111,7 +111,7 @@ export const NODE_TUNING = {
     default: 0,
     least: 0,
     about:
-      'Of a persistent key so many of its newest revisions are kept at least, and not many more; the newest 16 always are. 0 for all of them.',
+      'Of a persistent key so many of its newest revisions are kept at least, and not many more; the newest 16 always are, until the key is deleted or expires. 0 for all of them.',
   },
   persistentRevisionRetentionAgeMs: {
     default: 0,
@@ -122,7 +122,14 @@ export const NODE_TUNING = {
   persistentRevisionCleanupMs: {
     default: 300_000,
     least: 1,
-    about: 'A leader looks this often for archived revisions that are no longer retained.',
+    about:
+      'A leader looks this often for archived revisions and dead entries that are no longer retained. A dead entry stays at least so long.',
+  },
+  removeDeadEntriesAfterMs: {
+    default: 0,
+    least: 0,
+    about:
+      'A deleted or expired key and a free lock are removed completely after this time, unless a hold or persistentRevisionRetentionAgeMs keeps them. New keys and locks then begin above all removed revisions and fencing tokens. 0 for never.',
   },
   hotRevisions: {
     default: 1,
@@ -549,6 +556,7 @@ export const OPTIONAL_TUNABLES = [
   'leaderBalancer',
   'loadReportIntervalMs',
   'maxReplicaMoves',
+  'removeDeadEntriesAfterMs',
 ] as const satisfies readonly TunableName[];
 type OptionalTunable = (typeof OPTIONAL_TUNABLES)[number];
 

@@ -7,7 +7,7 @@ import { compareTimestamps, ZERO_TIMESTAMP, type Timestamp } from '../clock/hybr
 import { mapForEach, mapGet, type OrderedMap } from '../collections/ordered-map.js';
 import { groupId, revision, type GroupId } from '../machine/units.js';
 import { NEVER_WRITTEN, type KeyEntry, type KeyVersion } from '../partition/key-entry.js';
-import { revisionBefore } from '../partition/mvcc/key-history.js';
+import { revisionBefore, wasLive } from '../partition/mvcc/key-history.js';
 import { isReference } from '../partition/value-reference.js';
 import type { KeyChange } from '../watches/change.js';
 import { endOfMillisecond, type Images } from './cut.js';
@@ -18,6 +18,7 @@ import { withChecksum, type Manifest, type ManifestBody } from './manifest.js';
 import { endPart, PART_BYTES, startParts, writeRecord, type PartWriter } from './parts.js';
 import { sequenceAt } from './sequence-at.js';
 import { PAUSE, type Task } from './task.js';
+import { hasRemovedAfter } from '../partition/dead/removed.js';
 
 export interface BackupPlan extends Pick<
   ManifestBody,
@@ -46,7 +47,7 @@ export function* captureBackup(images: Images, plan: BackupPlan): Task<Manifest>
   const { parent, partBytes = PART_BYTES } = plan;
   const since = parent === undefined ? ZERO_TIMESTAMP : endOfMillisecond(parent.timeMs);
   const writer = startParts(plan.id, partBytes);
-  const { layout } = images;
+  const { layout, removed } = images;
   const spaces = spacesByHome(layout);
   const counts = { keys: 0 };
   const open = (group: GroupId): Image => openImage('after', images.after, group);
@@ -56,7 +57,7 @@ export function* captureBackup(images: Images, plan: BackupPlan): Task<Manifest>
   };
   for (let number = 1; number <= layout.partitions; number += 1) {
     const home = groupId(number);
-    yield* writeRecord(writer, { type: 'Partition', number });
+    yield* writeRecord(writer, { type: 'Partition', number, ...(removed && { removed }) });
     const hashed = captureOf(open(home));
     let capture = hashed;
     yield* forEachHashedKey({ layout, home, open }, spaces.get(home) ?? [], (image, key, entry) => {
@@ -81,7 +82,9 @@ export function* captureBackup(images: Images, plan: BackupPlan): Task<Manifest>
 
 function* captureKey(capture: Capture, name: string, entry: KeyEntry): Task<void> {
   const { since, writer } = capture;
-  if (!isLater(entry.lastModified, since) && !isLater(entry.expires, ZERO_TIMESTAMP)) return;
+  // A removed key leaves no trace, so the backup names all others.
+  const namesAll = hasRemovedAfter(capture.images, since);
+  if (!namesAll && !isLater(entry.lastModified, since) && !isLater(entry.expires, ZERO_TIMESTAMP)) return;
   let previous: KeyVersion | undefined;
   let isBegun = false;
   function* begin(): Task<void> {
@@ -101,7 +104,7 @@ function* captureKey(capture: Capture, name: string, entry: KeyEntry): Task<void
     const value = isReference(version.value) ? yield* bytesOf(image, version.value) : version.value;
     yield* writeRecord(writer, { type: 'Version', version: { ...version, value } });
   });
-  if (!isBegun && previous !== undefined && mayHaveChanged(previous, since)) yield* begin();
+  if (!isBegun && previous !== undefined && (namesAll || mayHaveChanged(previous, since))) yield* begin();
 }
 
 /** An extension has no timestamp. So every version that had a time to live at the parent's time, or has got one, counts as changed. */
@@ -121,13 +124,15 @@ function* forEachVersion(
   visit: (version: KeyVersion, image: Image) => Task<void>,
 ): Task<void> {
   // Of a key that has changed since, the version at the timestamp may be gone, or may have another expiry.
-  const atCut = images.late.has(key)
+  const isValueGone = (version: KeyVersion): boolean => version.isStripped === true && wasLive(version, images.at);
+  const atCut = images.late.has(key) || isValueGone(entry)
     ? (images.early.get(key) ?? []).reduce<KeyVersion | undefined>(changed, yield* entryOf(before, key))
     : undefined;
   let isKept = false;
   function* visitKept(version: KeyVersion): Task<void> {
     if (isLater(version.lastModified, images.at)) return;
     if (version.revision !== atCut?.revision) return yield* visit(version, after);
+    if (isValueGone(version)) return;
     isKept = true;
     yield* visit({ ...version, expires: atCut.expires }, after);
   }

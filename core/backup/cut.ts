@@ -36,6 +36,7 @@ import { rangeOfKey, type Layout } from './layout.js';
 import { BackupError } from './outcome.js';
 import { agreesWithMap, hasSameRanges, ownersIn, type Owners } from './owners.js';
 import type { ImageName } from './task.js';
+import { hasRemovedAfter, mergeRemoved, type Removed } from '../partition/dead/removed.js';
 
 export interface CutOptions {
   /** The size of the hash pool. */
@@ -74,6 +75,8 @@ interface Chosen {
 export interface Images extends Omit<Chosen, 'confirmed'> {
   readonly layout: Layout;
   readonly after: NodeState;
+  /** The highest floors of all partitions in `after`. */
+  readonly removed?: Removed;
 }
 
 /** The last timestamp of a millisecond. Backups and restores include the whole millisecond. */
@@ -207,9 +210,12 @@ function advance(cut: Cut): void {
   }
   const { at, before, early, late } = cut.chosen;
   // A range may have left and returned while this node's map was behind.
-  if (groups.every((group) => hasSameRanges(partitionOf(before, group), partitionOf(state, group)))) {
+  const isSame = groups.every((group) => hasSameRanges(partitionOf(before, group), partitionOf(state, group)));
+  const removed = groups.map((group) => partitionOf(state, group).removed).reduce(mergeRemoved);
+  // A key that lived at the timestamp must still have its entry.
+  if (isSame && !(removed && hasRemovedAfter({ removed }, at))) {
     cut.pin('after');
-    cut.images = { at, before, early, late, layout, after: state };
+    cut.images = { at, before, early, late, layout, after: state, ...(removed && { removed }) };
     return;
   }
   chooseAgain(cut);

@@ -9,6 +9,7 @@ import { snapshotChanges } from './founding.js';
 import { rangeOfKey, rangesByPartition, spacesByHome, type Layout, type PlacedRange } from './layout.js';
 import { endPartition, startPartition, type PartitionBuilder, type Unwritten } from './partition-builder.js';
 import type { Task } from './task.js';
+import type { Removed } from '../partition/dead/removed.js';
 
 export interface LayoutBuilder {
   readonly layout: Layout;
@@ -17,6 +18,8 @@ export interface LayoutBuilder {
   readonly owned: ReturnType<typeof rangesByPartition>;
   readonly homes: ReturnType<typeof spacesByHome>;
   readonly unwritten: Unwritten;
+  /** The floors of every partition. */
+  readonly removed: Removed | undefined;
 }
 
 /** A hashed partition, and the partitions with the other ranges of its key spaces. */
@@ -27,9 +30,9 @@ export interface HashedBuilder {
   readonly spaces: Map<string, { builder: PartitionBuilder; readonly later: PlacedRange[] }>;
 }
 
-export function startLayout(layout: Layout, at: Timestamp, voters: readonly NodeId[]): LayoutBuilder {
+export function startLayout(layout: Layout, at: Timestamp, voters: readonly NodeId[], removed?: Removed): LayoutBuilder {
   const unwritten = { changes: [], bytes: 0 };
-  return { layout, at, voters, owned: rangesByPartition(layout), homes: spacesByHome(layout), unwritten };
+  return { layout, at, voters, owned: rangesByPartition(layout), homes: spacesByHome(layout), unwritten, removed };
 }
 
 export function startHashed(cluster: LayoutBuilder, group: GroupId): HashedBuilder {
@@ -67,9 +70,9 @@ function* advanceTo(
   return space?.builder ?? home;
 }
 
-function end({ layout, owned, voters }: LayoutBuilder, builder: PartitionBuilder): Task<void> {
+function end({ layout, owned, voters, removed }: LayoutBuilder, builder: PartitionBuilder): Task<void> {
   const { group } = builder;
-  return endPartition(builder, voters, foundingOwnership(group <= layout.partitions, owned.get(group) ?? []));
+  return endPartition(builder, voters, foundingOwnership(group <= layout.partitions, owned.get(group) ?? []), removed);
 }
 
 /** Group 0 begins empty unless a key space is registered. */

@@ -26,6 +26,7 @@ import { encodeVersions } from '../wire/records/archived-revisions.js';
 import { encodeLeaf, STORED_KEYS, STORED_PAST, type StoredMap } from '../wire/records/leaf-pages.js';
 import { snapshotChanges } from './founding.js';
 import type { Task } from './task.js';
+import type { Removed } from '../partition/dead/removed.js';
 
 /** The same on every machine: replicas that are restored one by one must be equal. */
 const APART = { separateFrom: 512, hotRevisions: 1, encodeVersions };
@@ -134,6 +135,7 @@ export function* endPartition(
   builder: PartitionBuilder,
   voters: readonly NodeId[],
   ownership: Ownership | undefined,
+  removed?: Removed,
 ): Task<void> {
   const { group, at, locks, sequences, written, saved, unwritten } = builder;
   const runs = [...builder.past].sort(([a], [b]) => a - b).map(([, run]) => run);
@@ -151,6 +153,7 @@ export function* endPartition(
     ...(written.past === 0 ? {} : { past: { pages: mapOf(runs), written: written.past } }),
     ...(written.leaves === 0 ? {} : { paged: { written: written.leaves, saved } }),
     ...(ownership === undefined ? {} : { ownership }),
+    ...(removed === undefined ? {} : { removed }),
   };
   unwritten.bytes = 0;
   for (const { changes } of snapshotChanges(group, state, voters))

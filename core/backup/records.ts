@@ -19,12 +19,19 @@ import { oneOf } from '../wire/schema/one-of.js';
 import { explicitUnsigned } from '../wire/schema/optional.js';
 import { optionalPart, part } from '../wire/schema/parts.js';
 import { checkedKey } from '../wire/values.js';
+import type { Removed } from '../partition/dead/removed.js';
+import { REMOVED } from '../wire/records/removed.js';
 
 export type BackupRecord = PartitionRecord | KeyRecord | VersionRecord | LockRecord | SequenceRecord;
 
 export interface PartitionRecord {
   readonly type: 'Partition';
   readonly number: number;
+  /**
+   * The highest floors of all partitions; absent if none has removed an entry. If a key was removed that died after the parent's time,
+   * an incremental backup has a record of every key that is left.
+   */
+  readonly removed?: Removed;
 }
 
 export interface KeyRecord {
@@ -57,7 +64,7 @@ export interface SequenceRecord {
 }
 
 const RECORD = oneOf<BackupRecord>({
-  Partition: [1, message<PartitionRecord>('Partition', { type: 'Partition', number: unsigned(1, positive) })],
+  Partition: [1, message<PartitionRecord>('Partition', { type: 'Partition', number: unsigned(1, positive), removed: optionalPart(2, REMOVED) })],
   Key: [
     2,
     message<KeyRecord>('Key', {

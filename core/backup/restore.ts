@@ -8,7 +8,7 @@
 import { compareTimestamps, type Timestamp } from '../clock/hybrid-clock.js';
 import { groupId, type NodeId, type Revision } from '../machine/units.js';
 import { NEVER_WRITTEN, type KeyVersion } from '../partition/key-entry.js';
-import { revisionBefore } from '../partition/mvcc/key-history.js';
+import { isLive, revisionBefore } from '../partition/mvcc/key-history.js';
 import type { SequenceEntry } from '../partition/sequence-entry.js';
 import { withoutLaterExpiry } from './capture.js';
 import { leafOf, type Chain } from './catalog.js';
@@ -21,6 +21,7 @@ import { placeOf, readRecord, startReading, type PartReader } from './parts.js';
 import type { KeyRecord } from './records.js';
 import { sequenceAt } from './sequence-at.js';
 import type { Task } from './task.js';
+import { mergeRemoved, NOTHING_REMOVED, type Removed } from '../partition/dead/removed.js';
 
 export interface RestorePlan {
   readonly chain: Chain;
@@ -51,6 +52,8 @@ interface Merge {
   /** The first backup that reaches the time. Later ones only add fencing tokens. */
   readonly covering: number;
   readonly counts: RestoreCounts;
+  /** By backup: the floors of its cluster. */
+  readonly removed: (Removed | undefined)[];
 }
 
 /** @throws BackupError */
@@ -75,12 +78,16 @@ export function* restoreChain(plan: RestorePlan): Task<RestoreCounts> {
     readers: chain.map(startReading),
     covering: chain.findIndex((link) => link.timeMs >= timeMs),
     counts: { keys: 0, versions: 0, locks: 0, sequences: 0, ranges: 0, splits: 0 },
+    removed: [],
   };
-  for (const reader of merge.readers) yield* readRecord(reader);
+  for (const reader of merge.readers) {
+    yield* readRecord(reader);
+    merge.removed.push(reader.record?.type === 'Partition' ? reader.record.removed : undefined);
+  }
   const layout = newLayout(chain[0].partitions, chain[merge.covering]?.keySpaces ?? []);
   merge.counts.ranges = [...layout.spaces.values()].flat().length;
   merge.counts.splits = merge.counts.ranges - layout.spaces.size;
-  const cluster = startLayout(layout, merge.at, voters);
+  const cluster = startLayout(layout, merge.at, voters, floorsOf(merge));
   for (let group = 1; group <= chain[0].partitions; group += 1) {
     const hashed = startHashed(cluster, groupId(group));
     // Each reader is at the record of this partition.
@@ -95,6 +102,41 @@ export function* restoreChain(plan: RestorePlan): Task<RestoreCounts> {
   }
   yield* writeMap(cluster);
   return merge.counts;
+}
+
+/**
+ * The floors of the new cluster.
+ *
+ * @throws BackupError if a key that lived at the time may be in no backup.
+ */
+function floorsOf({ plan, at, covering, removed: all }: Merge): Removed | undefined {
+  const highest = all.reduce(mergeRemoved);
+  if (highest === undefined) return undefined;
+  const { until } = all.slice(0, covering + 1).reduce(mergeRemoved) ?? NOTHING_REMOVED;
+  if (compareTimestamps(until, at) > 0) {
+    const { chain } = plan;
+    throw new BackupError(
+      'ExactCheckpointUnavailable',
+      `which keys there were at that time is not known: keys that died until ${until.wall} ms were removed (removeDeadEntriesAfterMs). ` +
+        `Restore a later time, the backup before that time, ${chain[covering - 1]?.id}, or the one after it, ${chain[covering]?.id}`,
+    );
+  }
+  return { ...highest, firstToken: highest.firstToken + plan.fencingGap, until };
+}
+
+/** The first backup whose record of a key counts. Earlier ones have a key of the same name that was removed since. */
+function firstLinkOf({ plan, readers, covering, removed }: Merge, records: ReadonlyMap<number, KeyRecord>): number {
+  for (let link = covering; link > 0; link -= 1) {
+    const until = removed[link]?.until;
+    if (until === undefined) continue;
+    const record = records.get(link);
+    const namesAll = until.wall > (plan.chain[link - 1]?.timeMs ?? 0);
+    if (record === undefined && namesAll) return link;
+    const next = readers[link]?.record;
+    const isNew = next?.type === 'Version' && revisionBefore(next.version) === NEVER_WRITTEN;
+    if (record !== undefined && record.previous === undefined && isNew) return link;
+  }
+  return 0;
 }
 
 /** The backups that have the next key, lock or sequence of the partition, oldest first. */
@@ -121,14 +163,20 @@ function* mergeKey(
   /** The newest version so far. It is added when it is known whether the cluster kept it. */
   let head: KeyVersion | undefined;
   let forgotten: Revision | undefined;
+  const records = new Map<number, KeyRecord>();
   for (const link of links) {
     const reader = merge.readers[link] as PartReader;
-    const record = reader.record as KeyRecord;
-    let isOver = link > merge.covering;
+    records.set(link, reader.record as KeyRecord);
+    yield* readRecord(reader);
+  }
+  const firstLink = firstLinkOf(merge, records);
+  for (const [link, record] of records) {
+    const reader = merge.readers[link] as PartReader;
+    let isOver = link > merge.covering || link < firstLink;
     let isKept = head !== undefined && record.previous?.revision === head.revision;
     if (!isOver) forgotten = record.forgotten;
-    if (!isOver && isKept && head && record.previous) head = { ...record.previous, value: head.value };
-    for (yield* readRecord(reader); reader.record?.type === 'Version'; yield* readRecord(reader)) {
+    if (!isOver && isKept && head && record.previous) head = withValueOf(head, record.previous);
+    for (; reader.record?.type === 'Version'; yield* readRecord(reader)) {
       const { version } = reader.record;
       if (isOver) continue;
       isOver = compareTimestamps(version.lastModified, at) > 0;
@@ -143,6 +191,7 @@ function* mergeKey(
   }
   if (head === undefined) return;
   head = withoutLaterExpiry(head, at);
+  if (head.isStripped && isLive(head)) throw notKnown(merge, key);
   yield* add(head);
   if (!head.deleted && head.lapsedAt.node === 0) counts.keys += 1;
   yield* endKey(builder, key, forgotten);
@@ -151,6 +200,11 @@ function* mergeKey(
     counts.versions += 1;
     return addVersion(builder, key, version);
   }
+}
+
+/** The same version as a later backup has it, which omits the value. */
+function withValueOf({ value, isStripped }: KeyVersion, { isStripped: _, ...later }: KeyVersion): KeyVersion {
+  return { ...later, value, ...(isStripped && { isStripped }) };
 }
 
 function follows(version: KeyVersion, older: KeyVersion): boolean {
@@ -182,7 +236,9 @@ function* mergeOther(merge: Merge, builder: PartitionBuilder, links: readonly nu
     const { record } = reader;
     if (record?.type === 'Sequence') sequences.set(link, record.entry);
     if (record?.type === 'Lock' && link === links.at(-1)) {
-      addLock(builder, record.name, record.fencingToken + plan.fencingGap);
+      // It may have been granted again, and removed, before a later backup.
+      const floor = merge.removed.slice(link + 1).reduce(mergeRemoved, undefined)?.firstToken ?? 0;
+      addLock(builder, record.name, Math.max(record.fencingToken, floor - 1) + plan.fencingGap);
       counts.locks += 1;
     }
     yield* readRecord(reader);

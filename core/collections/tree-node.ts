@@ -45,8 +45,20 @@ export interface Page {
   readonly referredBytes: number;
   /** Whether an entry has a time limit, so that a search for those must load it. */
   readonly timed: boolean;
+  /** Absent in a page that an earlier release wrote. */
+  readonly census?: Census;
   readonly keys?: undefined;
   readonly children?: undefined;
+}
+
+/** The live and the dead entries of a subtree (`census.ts`). Times are wall times. */
+export interface Census {
+  readonly live: number;
+  /** When the first and the last of the dead ones died; `NEVER_MS` and 0 for none. */
+  readonly firstDeathMs: number;
+  readonly lastDeathMs: number;
+  /** When the first one died that still has a value or a history; `NEVER_MS` for none. */
+  readonly firstRemainsMs: number;
 }
 
 /** A linked list of pages. */

@@ -32,6 +32,8 @@ export const CLUSTER_VERSIONS = {
     features: [
       // Retention for a prefix, set at run time; `compact` and `erase`.
       'retentionPolicies',
+      // Dead keys and locks are reclaimed, and scans skip them. Locks and sequences are paged.
+      'deadEntries',
     ],
   },
 } as const;

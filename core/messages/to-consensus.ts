@@ -18,7 +18,7 @@ import type { Search } from '../partition/paging/footprint.js';
 import type { PageRecord } from './disk.js';
 
 /** What a leader adds to an operation when it makes a command of it. */
-export type Addition = Pick<Command, 'lapsed' | 'take' | 'trim'>;
+export type Addition = Pick<Command, 'lapsed' | 'take' | 'trim' | 'reclaim'>;
 
 /** The actors that know when leases end. */
 export type LeaseOwner = 'key-values' | 'locks';
@@ -183,6 +183,8 @@ type FromBackgroundWriter =
 export type LeaderWork =
   /** Are there keys or holds that have expired, or revisions that are no longer retained? */
   | { readonly to: 'key-values'; readonly type: 'Sweep'; readonly group: GroupId }
+  /** Are there dead entries that can be reclaimed? */
+  | { readonly to: 'key-values'; readonly type: 'FindDeadEntries'; readonly group: GroupId }
   /** Are there locks that have expired? */
   | { readonly to: 'locks'; readonly type: 'Sweep'; readonly group: GroupId }
   /** Are there transactions that nobody has finished? */
@@ -190,7 +192,7 @@ export type LeaderWork =
 
 /** The pages are in memory with which a leader's search continues. */
 export type SearchGoesOn =
-  | { readonly to: 'key-values'; readonly type: 'FindLeases' | 'FindOldRevisions'; readonly group: GroupId }
+  | { readonly to: 'key-values'; readonly type: 'FindLeases' | 'FindOldRevisions' | 'FindDeadEntries'; readonly group: GroupId }
   | {
       readonly to: 'entities';
       readonly type: 'FindTimers';

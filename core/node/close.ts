@@ -43,6 +43,7 @@ import { upgradedMail } from './upgrade-mail.js';
 import { createReplica, noteMapVersion, purgeReplica } from './replicas.js';
 import { MAIN_THREAD } from '../messages/thread-post.js';
 import { closeMain, countWork, withPostsToWorkers } from './threads/main-thread.js';
+import { reclaimAt } from '../actors/key-values/state.js';
 
 /** What the groups of a turn have for the host together. */
 interface Closing {
@@ -126,7 +127,7 @@ function closeGroup(closing: Closing, opened: OpenGroup): void {
     earlierOf(nextDeadline(raft), earlierOf(keyValues?.sweepAt, locks?.sweepAt)),
     earlierOf(resolver?.unresolved?.wakeAt, keyValues?.trimming?.at),
   );
-  setGroupAlarm(consensus, opened, deadline);
+  setGroupAlarm(consensus, opened, earlierOf(deadline, keyValues && reclaimAt(keyValues)));
   if (writer.writing.length > 0) setGroupAlarm(consensus, opened, endOfPause(turn, writer, group));
   if (hasAppliedEnough(opened)) setGroupAlarm(consensus, opened, turn.now.monotonic);
   const journal = records === undefined ? before.journal : records.journal;

@@ -82,6 +82,8 @@ export interface Command {
   readonly take?: SequenceTake;
   /** Only with a read that the node itself makes; applied before it. */
   readonly trim?: Trim;
+  /** The same. */
+  readonly reclaim?: Reclaim;
   /** In a cluster that the previous release created: proposed after the upgrade, so the current rules apply to it. */
   readonly isUpgraded?: true;
 }
@@ -98,6 +100,17 @@ export interface Trim {
   readonly keep: number;
   /** Also removes pages that were superseded before this time; zero for none. */
   readonly before: Timestamp;
+}
+
+/** Which dead entries to strip or remove (`partition/dead/reclaim.ts`). */
+export interface Reclaim {
+  /** Those to look at. */
+  readonly keys: readonly string[];
+  readonly locks: readonly string[];
+  /** A key that died before this wall time loses its value and its history; 0 for none. */
+  readonly stripBeforeMs: number;
+  /** A key or a lock that died before this wall time loses its entry; 0 for none. */
+  readonly removeBeforeMs: number;
 }
 
 /**

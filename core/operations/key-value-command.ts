@@ -102,7 +102,8 @@ interface PointRead {
   readonly at?: Timestamp;
   /**
    * If the key does not exist, the outcome has its last revision; -1 for one that was never written. Not with
-   * `revision` or `at`.
+   * `revision` or `at`. Where keys were removed, a key without an entry has the revision after which it would begin,
+   * and the partition's time as `lastModified`.
    */
   readonly tombstone?: true;
   /** A statement snapshot: a read with `at` that also shows the writes of its own transaction. */

@@ -10,6 +10,7 @@ import type { KeyEntry, KeyVersion } from '../partition/key-entry.js';
 import type { Floor } from '../partition/mvcc/retention.js';
 import type { KeySpan } from '../placement/key-span.js';
 import { RESERVED_KEY_PREFIX, type KeyValueOutcome, type Value } from './key-value-command.js';
+import type { Removed } from '../partition/dead/removed.js';
 
 export const MAP_PREFIX = `${RESERVED_KEY_PREFIX}map/`;
 /** Its revision is the version of the map. */
@@ -108,6 +109,8 @@ export interface BeginReceiving extends InMove {
   readonly isExclusive: boolean;
   /** That of the source, so that the target keeps the history that holds protect. */
   readonly floor?: Floor;
+  /** Those of the source, so that no revision of the keys repeats. */
+  readonly removed?: Removed;
 }
 
 /**
@@ -225,6 +228,7 @@ export interface RangeOutcome {
   /** The partition's newest timestamp. */
   readonly at?: Timestamp;
   readonly floor?: Floor;
+  readonly removed?: Removed;
   readonly batch?: Batch;
   /** Absent at the end of an export or a purge. */
   readonly next?: Cursor;

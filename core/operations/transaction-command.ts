@@ -92,6 +92,8 @@ export interface KeyObservation {
   readonly exists: boolean;
   /** -1 for a key that was never written. */
   readonly revision: Revision;
+  /** For a key without an entry, in a partition that has removed keys: the partition's time at the read. */
+  readonly at?: Timestamp;
 }
 
 /**

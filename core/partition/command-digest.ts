@@ -19,7 +19,11 @@ export function mixCommand(digest: number, index: LogIndex, command: Command, ou
   for (const { space, name, armedAt } of command.lapsed ?? []) {
     mixed = mixTimestamp(mixNumber(mixText(mixText(mixed, space), name), armedAt), command.stampedAt);
   }
-  const { trim } = command;
+  const { trim, reclaim } = command;
+  if (reclaim !== undefined) {
+    mixed = mixNumber(mixNumber(mixed, reclaim.stripBeforeMs), reclaim.removeBeforeMs);
+    for (const name of [...reclaim.keys, ...reclaim.locks]) mixed = mixText(mixed, name);
+  }
   if (trim !== undefined) {
     mixed = mixTimestamp(mixNumber(mixText(mixText(mixed, trim.from), trim.to), trim.keep), trim.before);
   }

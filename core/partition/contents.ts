@@ -12,6 +12,7 @@ import type { Retention } from './mvcc/retention.js';
 import type { SequenceEntry } from './sequence-entry.js';
 import type { RetryCodec } from './retry-blocks.js';
 import type { Ownership } from './ranges/ownership.js';
+import type { Removed } from './dead/removed.js';
 
 export interface Contents {
   readonly keys: OrderedMap<KeyEntry>;
@@ -31,6 +32,8 @@ export interface Contents {
   readonly paged?: Paged;
   /** Absent until the partition takes part in the move of a range. */
   readonly ownership?: Ownership;
+  /** Absent until a dead entry is removed completely. */
+  readonly removed?: Removed;
 }
 
 export interface Paged {
@@ -96,12 +99,13 @@ export function endOfLease(stampedAt: Timestamp, expiresMs: number): Timestamp {
  */
 export function withRetention<T extends object>(
   made: T & OptionalContents,
-  { retention, past, paged, ownership }: Contents,
+  { retention, past, paged, ownership, removed }: Contents,
 ): T {
   if (retention !== undefined) made.retention = retention;
   if (past !== undefined) made.past = past;
   if (paged !== undefined) made.paged = paged;
   if (ownership !== undefined) made.ownership = ownership;
+  if (removed !== undefined) made.removed = removed;
   return made;
 }
 
@@ -110,4 +114,5 @@ interface OptionalContents {
   past?: Past;
   paged?: Paged;
   ownership?: Ownership;
+  removed?: Removed;
 }

@@ -1,4 +1,4 @@
-/** What a partition stores of a key. The entry is never removed, so that revisions continue after a delete. */
+/** What a partition stores of a key. The entry outlives the key, so that revisions continue after a delete (but see `dead/reclaim.ts`). */
 
 import type { Timestamp } from '../clock/hybrid-clock.js';
 import { revision, type LogIndex, type Revision } from '../machine/units.js';
@@ -32,9 +32,11 @@ export interface KeyVersion {
   readonly lapsedAt: Timestamp;
   /**
    * How many revisions this version stands for, if a transaction wrote the key several times: 2 or more. The other
-   * ones were never visible. Absent for one.
+   * ones were never visible. So too for the first version of a key that began above removed ones. Absent for one.
    */
   readonly revisions?: number;
+  /** It has expired, and retention has removed its value. */
+  readonly isStripped?: true;
 }
 
 /** The number of superseded versions that an entry keeps. */

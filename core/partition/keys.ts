@@ -52,6 +52,7 @@ import { withRetention } from './contents.js';
 import { readPage } from './scan.js';
 import { keptValue, shownValue } from './value-reference.js';
 import { mayChange } from './ranges/ownership.js';
+import { firstRevisionOf, hasRemovedAfter } from './dead/removed.js';
 
 export function writeKey(
   contents: Contents,
@@ -92,7 +93,10 @@ function setKey(
     lastModified: nextStamp(contents, command.stampedAt),
   };
   const life = lifetime(index, command, operation.expiresMs);
-  const version = superseding(current, keepsHistory, fresh, life, apart);
+  const version =
+    current === undefined
+      ? firstVersion(contents, operation.key, fresh, life, apart)
+      : superseding(current, keepsHistory, fresh, life, apart);
   return withVersion(contents, operation.key, KeyValueCode.set, version, apart);
 }
 
@@ -202,6 +206,21 @@ export function superseding(
   return { entry, paged };
 }
 
+/** The entry of a key that has none. It begins above the revisions that it may have had before. */
+export function firstVersion(
+  contents: Contents,
+  key: string,
+  fresh: Fresh,
+  life: Lifetime,
+  apart: KeptApart,
+): NewVersion {
+  const first = firstRevisionOf(contents, key);
+  if (first === 0) return superseding(undefined, false, fresh, life, apart);
+  const above = { ...fresh, revisions: first + (fresh.revisions ?? 1) };
+  const { entry } = superseding(undefined, false, above, life, apart);
+  return { entry: { ...entry, forgotten: revision(first - 1) }, paged: undefined };
+}
+
 function keptVersions(current: KeyEntry | undefined, keepsHistory: boolean, apart: KeptApart): Kept {
   if (current === undefined) return NOTHING_KEPT;
   if (!keepsHistory) return historyWithout(current);
@@ -269,7 +288,7 @@ export function readKeys(contents: Contents, operation: KeyValueRead, atHand: At
   if (operation.type === 'Scan') return readPage(contents, operation, atHand);
   const { key, revision: wanted, at } = operation;
   const entry = mapGet(contents.keys, key);
-  if (entry === undefined) return { outcome: absentOutcome(operation, NEVER_WRITTEN) };
+  if (entry === undefined) return withoutEntry(contents, operation);
   if (wanted === undefined && at === undefined) return seen(entry, operation, isLive(entry), atHand);
   const known = { key, entry, contents, versionsOf: atHand.versionsOf };
   const found = at === undefined ? versionOf(known, revision(wanted ?? 0)) : versionAt(known, at);
@@ -277,7 +296,7 @@ export function readKeys(contents: Contents, operation: KeyValueRead, atHand: At
     case 'elsewhere':
       return PAGE_NOT_LOADED;
     case 'forgotten':
-      return noLongerKnown(at === undefined ? `revision ${wanted}` : `what it was at ${at.wall} ms`, key);
+      return noLongerKnown(operation);
     case 'none':
       return { outcome: refusal(KeyValueCode.doesNotExist) };
     default:
@@ -287,6 +306,15 @@ export function readKeys(contents: Contents, operation: KeyValueRead, atHand: At
         ? seen({ ...found, expires: ZERO_TIMESTAMP }, operation, !found.deleted, atHand)
         : seen(found, operation, wasLive(found, at), atHand);
   }
+}
+
+/** The key was never written, or its entry was removed. */
+function withoutEntry(contents: Contents, operation: GetOperation | ExistsOperation): Answer {
+  const { key, revision: wanted, at, tombstone } = operation;
+  const first = firstRevisionOf(contents, key);
+  if (at === undefined ? (wanted ?? first) < first : hasRemovedAfter(contents, at)) return noLongerKnown(operation);
+  const outcome = absentOutcome(operation, first - 1);
+  return { outcome: tombstone && first > 0 ? { ...outcome, lastModified: contents.lastModified } : outcome };
 }
 
 /** The outcome is a placeholder: the page must be loaded before the read can be answered. */
@@ -310,7 +338,8 @@ function seen(
   return { outcome: outcomeOf(KeyValueCode.got, version, shownValue(version.value, valueOf)) };
 }
 
-function noLongerKnown(what: string, key: string): Answer {
+function noLongerKnown({ key, revision: wanted, at }: GetOperation | ExistsOperation): Answer {
+  const what = at === undefined ? `revision ${wanted}` : `what it was at ${at.wall} ms`;
   const reason = `${what} of the key "${key}" is not known: not all of its superseded versions are kept`;
   return { outcome: refusal(KeyValueCode.errored), reason };
 }

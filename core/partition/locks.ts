@@ -39,7 +39,7 @@ export function writeLock(
   }
 }
 
-/** The first grant has token 0. An owner that already holds the lock gets its existing grant; the lease is unchanged. */
+/** The first grant has token 0, or one above all that were removed. An owner that already holds the lock gets its existing grant; the lease is unchanged. */
 function acquire(
   contents: Contents,
   index: LogIndex,
@@ -53,7 +53,7 @@ function acquire(
   }
   const entry = {
     owner,
-    fencingToken: (current?.fencingToken ?? -1) + 1,
+    fencingToken: current === undefined ? (contents.removed?.firstToken ?? 0) : current.fencingToken + 1,
     ...lease(index, command, expiresMs),
     lapsed: false,
     lastModified: nextStamp(contents, command.stampedAt),

@@ -21,7 +21,7 @@ import { endHold, readFloor, setFloor, writeHold } from './mvcc/holds.js';
 import { endKey, readKeys, writeKey } from './keys.js';
 import { endLock, readLock, writeLock } from './locks.js';
 import { describeOperation, isRead, nameIn, refusalOf } from '../operations/operation.js';
-import { NOTHING_AT_HAND, type AtHand, type PastChange } from './mvcc/archived-revisions.js';
+import { NOTHING_AT_HAND, type AtHand, type PastChange, type PastPage } from './mvcc/archived-revisions.js';
 import { NO_TRANSACTIONS } from './transactions/write-intents.js';
 import { withRetention } from './contents.js';
 import {
@@ -43,6 +43,7 @@ import { changeMap } from './ranges/map-writes.js';
 import { writeMove } from './ranges/moving.js';
 import { sizeOfSpan } from './ranges/size.js';
 import { RangeCode } from '../operations/range-command.js';
+import { reclaim, type Reclaimed } from './dead/reclaim.js';
 
 export interface PartitionState extends Contents {
   readonly retries: RetryTable;
@@ -120,14 +121,15 @@ export function applyCommand(
     return { state: next, outcome: refusalOf(operation, 'invalidInput'), reason };
   }
 
-  const { contents: before, removed } = trimPast(
+  const { contents: trimmed, removed } = trimPast(
     applyExpiries(state, index, command),
     command.trim,
     apart.isPreviousRelease,
   );
-  const change = execute(before, { index, command, window, apart });
+  const reclaimed = command.reclaim && reclaim(trimmed, command.reclaim);
+  const change = execute(reclaimed?.contents ?? trimmed, { index, command, window, apart });
   const { outcome, reason, lacks, fence } = change;
-  const pages = removed.length === 0 ? change.pages : { written: change.pages?.written ?? [], removed };
+  const pages = pagesOf(change, removed, reclaimed);
   const { contents: after } = change;
   const contents =
     after.ownership === undefined
@@ -160,6 +162,17 @@ export function applyCommand(
     ...(fence === undefined ? {} : { fence }),
     ...(pages === undefined ? {} : { pages }),
   };
+}
+
+/** A command that trims or reclaims has a read as its operation, which changes no pages. */
+function pagesOf(
+  { pages }: Change,
+  trimmed: readonly PastPage[],
+  reclaimed: Reclaimed | undefined,
+): PastChange | undefined {
+  if (reclaimed === undefined) return trimmed.length === 0 ? pages : { written: [], removed: trimmed };
+  const { values, freedBytes } = reclaimed;
+  return { written: [], removed: [...trimmed, ...reclaimed.pages], values, freedBytes };
 }
 
 /** An operation that was only postponed is not recorded under its request id, so that the client can repeat it. */

@@ -21,6 +21,7 @@ import type { AtHand, VersionsOf } from './mvcc/archived-revisions.js';
 import { shownValue, sizeOf } from './value-reference.js';
 import { bucketNamed, keySpaceOf } from '../placement/partition-of-key.js';
 import { ownsKey } from './ranges/ownership.js';
+import { hasRemovedAfter } from './dead/removed.js';
 
 /** The highest number of keys on a page, whatever limit was requested. */
 export const MAX_PAGE_ITEMS = 4_096;
@@ -74,6 +75,10 @@ export function walkPage(
 }
 
 export function readPage(contents: Contents, operation: ScanOperation, atHand: AtHand): Answer {
+  if (operation.at !== undefined && hasRemovedAfter(contents, operation.at)) {
+    const reason = `which keys there were at ${operation.at.wall} ms is not known: keys that died later were removed. Read a newer time, or hold it`;
+    return { outcome: refusalOf(operation, 'errored'), reason };
+  }
   const items: PageItem[] = [];
   let bytes = 0;
   let unknown: string | undefined;

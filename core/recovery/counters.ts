@@ -6,6 +6,7 @@
 import { mapForEach, mapSet } from '../collections/ordered-map.js';
 import type { PartitionState } from '../partition/partition.js';
 import { roomIn, valueAfter } from '../partition/sequence-block.js';
+import { withRemoved } from '../partition/dead/removed.js';
 
 export interface SkippedLock {
   readonly name: string;
@@ -45,5 +46,6 @@ export function skipCounters(state: PartitionState, margin: number): Skipped {
     });
     skippedSequences.push({ name, from: record.currentValue, to: currentValue, isExhausted: room <= margin });
   });
-  return { state: { ...state, locks, sequences }, locks: skippedLocks, sequences: skippedSequences };
+  const removed = state.removed && { ...state.removed, firstToken: state.removed.firstToken + margin };
+  return { state: withRemoved({ ...state, locks, sequences }, removed), locks: skippedLocks, sequences: skippedSequences };
 }

@@ -21,6 +21,7 @@ import { partitionOfKeySpace } from '../placement/partition-of-key.js';
 import { laterOf } from '../watches/cursor.js';
 import { piecesOfSpaces, type Claim, type Piece } from './range-claims.js';
 import { applyOwn, withPages, type Reading, type Replayed } from './replay.js';
+import { mergeRemoved, withRemoved } from '../partition/dead/removed.js';
 
 /** Keys whose last owner has not survived, or has lost their arrival. */
 export interface DamagedRange extends KeySpan {
@@ -43,6 +44,7 @@ const PURGED_AT_ONCE = 256;
 export function* settleRanges(map: PartitionMap, given: readonly Replayed[]): Reading<SettledRanges> {
   const byGroup = new Map(given.map((partition) => [partition.group, partition]));
   const newest = given.map(({ state }) => state.lastModified).reduce(laterOf);
+  const removed = given.map(({ state }) => state.removed).reduce(mergeRemoved);
   let nextGroup = Math.max(headOf(map).nextPartition, (given.at(-1)?.group ?? 0) + 1);
   const spaces = new Map<string, PlacedRange[]>();
   const damaged: DamagedRange[] = [];
@@ -62,7 +64,7 @@ export function* settleRanges(map: PartitionMap, given: readonly Replayed[]): Re
         byGroup.set(owner.group, owner);
       }
       // New versions must be later than those that came from another partition.
-      if (claim?.kind !== 'owned') owner.state = datedAt(owner.state, newest);
+      if (claim?.kind !== 'owned') owner.state = withRemoved(datedAt(owner.state, newest), removed);
       ranges.push({ ...span, start: last?.start ?? span.start, partition: owner.group });
       placed.add(owner.group);
       damaged.push(...damageOf(piece));

@@ -20,6 +20,7 @@ import { endOfLease } from '../partition/contents.js';
 import { refusal } from '../operations/operation.js';
 import type { Observation, StagedWrite } from '../operations/transaction-command.js';
 import type { KeyBase, KeyView, SessionWrite } from './session-state.js';
+import { NEVER_WRITTEN } from '../partition/key-entry.js';
 
 /** The result of an operation: its outcome, and the key afterwards. */
 export interface Viewed {
@@ -34,7 +35,8 @@ export function isThere({ staged, base }: KeyView): boolean {
 }
 
 export function revisionIn({ staged, base }: KeyView): number {
-  return base.revision + (staged === undefined || staged.type === 'Extend' ? 0 : staged.revisions);
+  if (staged === undefined || staged.type === 'Extend') return base.revision;
+  return (base.unwritten?.floor ?? base.revision) + staged.revisions;
 }
 
 /** The value that the transaction has written, if any; no read is needed then. */
@@ -177,7 +179,9 @@ function outcomeOf(code: KeyValueCode, view: KeyView, stamp: Timestamp): KeyValu
 export function baseOf(outcome: KeyValueOutcome): KeyBase {
   const { code, revision: at, lastModified, expires } = outcome;
   if (code === KeyValueCode.doesNotExist) {
-    return { exists: false, revision: at, lastModified: ZERO_TIMESTAMP };
+    const absent = { exists: false, revision: at, lastModified: ZERO_TIMESTAMP };
+    if (lastModified.node === 0) return absent;
+    return { ...absent, revision: NEVER_WRITTEN, unwritten: { at: lastModified, floor: at } };
   }
   return { exists: true, revision: at, lastModified, ...(expires !== undefined && { expires }) };
 }
@@ -187,5 +191,6 @@ export function sameBase(a: KeyBase, b: KeyBase): boolean {
 }
 
 export function observationOf({ key, base }: KeyView): Observation {
-  return { type: 'Key', key, exists: base.exists, revision: revision(base.revision) };
+  const observation = { type: 'Key', key, exists: base.exists, revision: revision(base.revision) } as const;
+  return base.unwritten === undefined ? observation : { ...observation, at: base.unwritten.at };
 }

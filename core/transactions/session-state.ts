@@ -226,6 +226,8 @@ export interface KeyBase {
   readonly revision: number;
   readonly lastModified: Timestamp;
   readonly expires?: Timestamp;
+  /** For a key without an entry, in a partition that has removed keys: the time of the read, and the revision after which it would begin. */
+  readonly unwritten?: { readonly at: Timestamp; readonly floor: number };
 }
 
 export interface RangeSeen {

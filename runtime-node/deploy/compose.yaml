@@ -11,6 +11,9 @@ x-node: &node
   cap_drop: [ALL]
   security_opt: ['no-new-privileges:true']
   stop_grace_period: 15s
+  environment:
+    # Dead keys and free locks are removed after two hours.
+    WAVETANK_SET: removeDeadEntriesAfterMs=7200000
 
 x-health: &health
   interval: 5s

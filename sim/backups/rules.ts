@@ -126,6 +126,8 @@ function drawTime(
 function losesHistory(histories: ReadonlyMap<string, History>, at: Timestamp): boolean {
   return [...histories.values()].some((history) =>
     history.some(({ state }) => {
+      const isDead = state.isRemoved ?? state.isStripped ?? false;
+      if (isDead && (isAfter(state.lastModified, at) || isAfter(state.lapsedAt, at))) return true;
       const superseded = state.before?.fact;
       if (superseded === undefined || !isAfter(state.lastModified, at)) return false;
       return mayBeLost(history, superseded.revision);
@@ -169,6 +171,7 @@ function checkKeys(
 ): void {
   const { backup, fail } = given;
   const restored = new Map([...partitions.values()].flatMap(({ keys }) => [...keys]));
+  const firstRevision = Math.min(...[...partitions].map(([group, { state }]) => (group === 0 ? Infinity : (state.removed?.firstRevision ?? 0))));
   for (const key of new Set([...histories.keys(), ...restored.keys()])) {
     const history = histories.get(key) ?? [];
     const last = history[lastWithin(history, backup.committed)]?.state;
@@ -177,7 +180,7 @@ function checkKeys(
         'backups have all earlier commits',
         `revision ${last.revision} of "${key}" is later than the backup`,
       );
-    const wrong = wrongKey(given, history, restored.get(key));
+    const wrong = wrongKey(given, history, restored.get(key), firstRevision);
     if (wrong !== undefined) fail('restores equal the store', `the key "${key}" ${wrong}`);
   }
 }
@@ -189,10 +192,11 @@ function checkCounters(given: Case, reference: Reference, restored: RestoredPart
     const token = stateAt(reference.locks, name, backup.before[group] ?? 0)?.token;
     const lock = mapGet(restored.state.locks, name);
     if (lock?.owner) fail('restores hold no locks', `the lock "${name}" is held`);
-    if (token !== undefined && (lock?.fencingToken ?? -1) < token + FENCING_GAP)
+    const last = lock?.fencingToken ?? (restored.state.removed?.firstToken ?? 0) - 1;
+    if (token !== undefined && last < token + FENCING_GAP)
       fail(
         'tokens grow through restores',
-        `the lock "${name}" had token ${token}, and has ${lock?.fencingToken}`,
+        `the lock "${name}" had token ${token}, and has ${last}`,
       );
   }
   for (const name of reference.sequences.facts.keys()) {
@@ -201,18 +205,24 @@ function checkCounters(given: Case, reference: Reference, restored: RestoredPart
   }
 }
 
-function wrongKey(given: Case, history: History, found: RestoredKey | undefined): string | undefined {
+function wrongKey(given: Case, history: History, found: RestoredKey | undefined, firstRevision: number): string | undefined {
   const { at } = given;
   const fact = history.findLast(({ state }) => !isAfter(state.lastModified, at))?.state;
+  if (fact !== undefined && found === undefined && isRemovedBy(history, fact, at))
+    return firstRevision > fact.revision ? undefined : `was removed at revision ${fact.revision}, but new keys begin at ${firstRevision}`;
   if (fact?.revision !== found?.entry.revision)
     return `has revision ${found?.entry.revision ?? 'none'}, but had ${fact?.revision ?? 'none'}`;
   if (fact === undefined || found === undefined) return undefined;
   const { entry, versions } = found;
-  const expected = [fact, ...fact.kept];
+  // Retention may have stripped the key after that time, and before the backup.
+  const { kept } = history.find(({ state }) => state.revision === fact.revision)?.state ?? fact;
+  const expected = [fact, ...kept];
+  if (entry.isStripped && entry.lapsedAt.node === 0) return 'lives without its value';
   for (const version of versions) {
     const truth = expected.find(({ revision }) => revision === version.revision);
     if (truth === undefined) return `has revision ${version.revision}, which was not kept`;
-    const isSame = truth.deleted === version.deleted && sameBytes(truth.value, version.value);
+    const wasStripped = history.some(({ state }) => state.revision === version.revision && state.isStripped);
+    const isSame = truth.deleted === version.deleted && (version.isStripped ? wasStripped : sameBytes(truth.value, version.value));
     if (!isSame || compareTimestamps(truth.lastModified, version.lastModified) !== 0)
       return `differs in revision ${version.revision}`;
   }
@@ -230,6 +240,11 @@ function wrongKey(given: Case, history: History, found: RestoredKey | undefined)
   const isTimed = entry.expires.node !== 0 && entry.lapsedAt.node === 0;
   const leftMs = isTimed ? Math.max(1, entry.expires.wall - at.wall) : 0;
   return entry.expiresMs === leftMs ? undefined : `has ${entry.expiresMs} ms to live, but had ${leftMs}`;
+}
+
+/** Whether the version was dead at that time, and its entry was removed. */
+function isRemovedBy(history: History, { revision, lapsedAt }: KeyFact, at: Timestamp): boolean {
+  return !isAfter(lapsedAt, at) && history.some(({ state }) => state.revision === revision && state.isRemoved);
 }
 
 /** The expiries that a version may have. Only a restore at the backup's own time takes extensions back. */

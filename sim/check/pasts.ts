@@ -43,18 +43,26 @@ type ReadEvent = PastEvent & {
   readonly answer: ClientAnswer;
 };
 
+/** What the settings remove of dead keys that nobody holds. */
+export type Reclaims = 'nothing' | 'histories' | 'entries';
+
+interface Kept {
+  readonly keeps: number;
+  readonly reclaims: Reclaims;
+}
+
 /**
  * @param keeps of each key so many superseded versions are kept whether anybody holds them or not.
  * @param roundingMs by so much a lease may be shorter than asked, as clocks show whole milliseconds.
  * @throws PropertyBroken when a hold did not do what it promised.
  */
-export function checkPasts(events: readonly PastEvent[], keeps: number, roundingMs: number): void {
+export function checkPasts(events: readonly PastEvent[], keeps: number, roundingMs: number, reclaims: Reclaims = 'nothing'): void {
   const spans = spansOf(events, roundingMs);
   if (spans.length === 0) return;
   const reads = events.filter(isAnsweredRead).sort((a, b) => a.invokedAt - b.invokedAt);
   for (const span of spans) {
     checkLease(span, events);
-    checkReadable(span, reads, events, keeps);
+    checkReadable(span, reads, events, { keeps, reclaims });
   }
 }
 
@@ -127,7 +135,7 @@ function checkReadable(
   span: Span,
   reads: readonly ReadEvent[],
   events: readonly PastEvent[],
-  keeps: number,
+  kept: Kept,
 ): void {
   const seen = new Map<string, ReadEvent[]>();
   for (const read of reads) {
@@ -136,7 +144,7 @@ function checkReadable(
     const name = whatIsRead(operation);
     const earlier = seen.get(name)?.find(({ answeredAt }) => answeredAt <= read.invokedAt);
     if (answer.code === KeyValueCode.errored) {
-      const isHeld = earlier !== undefined || isRemembered(operation, span, events, keeps);
+      const isHeld = earlier !== undefined || isRemembered(operation, span, events, kept);
       if (!isHeld || mayBeReplaced(read, events)) continue;
       throw broken(
         span,
@@ -170,9 +178,11 @@ function mayBeReplaced({ operation: read, answeredAt }: ReadEvent, events: reado
 }
 
 /** Whether so little was written of the key since that time, before the hold stood, that nothing of it was forgotten. */
-function isRemembered(operation: Read, span: Span, events: readonly PastEvent[], keeps: number): boolean {
-  if (operation.type === 'Scan') return false;
+function isRemembered(operation: Read, span: Span, events: readonly PastEvent[], { keeps, reclaims }: Kept): boolean {
+  // Any key that was removed before the hold stood makes the past of keys without an entry unknown.
+  if (operation.type === 'Scan' || reclaims === 'entries') return false;
   let written = 0;
+  let deletes = 0;
   for (const event of events) {
     const { answer, operation: other } = event;
     if ((other.type !== 'Set' && other.type !== 'Delete') || other.key !== operation.key) continue;
@@ -182,8 +192,9 @@ function isRemembered(operation: Read, span: Span, events: readonly PastEvent[],
       'lastModified' in answer &&
       compareTimestamps(answer.lastModified, span.timestamp) <= 0;
     if (!isEarlier) written += 1;
+    if (!isEarlier && other.type === 'Delete') deletes += 1;
   }
-  return written < keeps;
+  return written < keeps && (deletes === 0 || reclaims === 'nothing');
 }
 
 function whatIsRead(operation: Read): string {

@@ -35,6 +35,7 @@ const SHARES: Readonly<Partial<Record<ProfileName, number>>> = {
   'range-transactions': 2,
   placement: 2,
   threads: 2,
+  'dead-entries': 5,
 };
 
 const profileTurns = takeTurns(

@@ -33,6 +33,7 @@ import {
   keepFewKeys,
   keepNoValues,
   ofKinds,
+  reclaimSoon,
   redraw,
   slowLeaders,
   takeSnapshots,
@@ -199,6 +200,10 @@ const PROFILES = {
       'Other profiles in turn, on nodes with several threads that stall, and between which partitions move.',
     change: ({ seed }): KeyValueScenario => withThreads(withOptions(oneOf(THREAD_GROUNDS, seed))),
   },
+  'dead-entries': {
+    about: 'Other profiles in turn, whose dead keys and locks are stripped or removed at once.',
+    change: ({ seed }): KeyValueScenario => reclaimSoon(withOptions(oneOf(DEAD_GROUNDS, seed))),
+  },
   big: {
     about: 'A storm with many clients on many keys.',
     change: (storm) => ({
@@ -287,6 +292,23 @@ const COLD_GROUNDS: readonly ProfileName[] = [
   'hot-keys',
   'membership',
   'hot-transactions',
+];
+
+/** Profiles with deletes, expiries or locks, and with something that must outlast their removal. */
+const DEAD_GROUNDS: readonly ProfileName[] = [
+  'mixed',
+  'ranges',
+  'backups',
+  'hot-locks',
+  'held-pasts',
+  'transactions',
+  'range-backups',
+  'hot-keys',
+  'cold-keys',
+  'range-transactions',
+  'storm',
+  'snapshots',
+  'cold-values',
 ];
 
 /** A partition that moves between threads has most to carry in these. */

@@ -27,7 +27,7 @@ import {
   type SequenceOperation as SequenceEvent,
   type SequenceRequest,
 } from '../check/sequences/index.js';
-import { checkPasts, type PastEvent } from '../check/pasts.js';
+import { checkPasts, type PastEvent, type Reclaims } from '../check/pasts.js';
 import { PropertyBroken } from '../world/world.js';
 import { toText } from './text.js';
 
@@ -59,14 +59,14 @@ const TIMED_RULES: readonly LockRule[] = [...TIMELESS_RULES, 'mutual exclusion',
 const ROUNDING_MS = 2;
 
 /** @throws PropertyBroken when locks or sequences did not do what they promise. */
-export function checkServices(events: readonly ServiceEvent[], clocks: TrueClocks): void {
+export function checkServices(events: readonly ServiceEvent[], clocks: TrueClocks, reclaims: Reclaims = 'nothing'): void {
   const { keepToDrift, mayDifferMs } = clocks;
   const locks = checkLocks(events.flatMap(lockEvent), {
     driftMs: ROUNDING_MS,
     rules: keepToDrift ? TIMED_RULES : TIMELESS_RULES,
   });
   if (locks.verdict === 'invalid') throw new PropertyBroken('locks', explainLocks(locks));
-  if (keepToDrift) checkPasts(events.map(pastEvent), MAX_HISTORY, ROUNDING_MS);
+  if (keepToDrift) checkPasts(events.map(pastEvent), MAX_HISTORY, ROUNDING_MS, reclaims);
   // What an update does to a sequence this checker does not know; the reference does.
   const updated = new Set(
     events.flatMap(({ operation }) => (operation.type === 'UpdateSequence' ? [operation.name] : [])),

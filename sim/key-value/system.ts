@@ -62,6 +62,8 @@ import type { Reference } from '../check/reference.js';
 import { watchStalls } from '../check/stall-rules.js';
 import { checkWatches } from '../check/watch-rules.js';
 import { createWatchers } from './watchers.js';
+import { removingModel } from '../check/linearizability/removing-model.js';
+import type { Reclaims } from '../check/pasts.js';
 
 export type KeyValueSystem = System<
   KeyValueSettings,
@@ -117,6 +119,12 @@ export function nodeOptionsOf({ nodes, settings }: KeyValueScenario, node: NodeI
     partitions: settings.partitions,
     ...settings.node,
   };
+}
+
+function reclaimsOf(options: FullNodeOptions): Reclaims {
+  if (options.removeDeadEntriesAfterMs > 0) return 'entries';
+  const { persistentRevisionRetentionCount: count, persistentRevisionRetentionAgeMs: ageMs } = options;
+  return count > 0 || ageMs > 0 ? 'histories' : 'nothing';
 }
 
 function foundersOf(nodes: number): readonly NodeId[] {
@@ -267,17 +275,18 @@ export function keyValueSystem(
           const clocks = { keepToDrift: keepsToDrift(scenario), mayDifferMs: wallSpreadOf(scenario) };
           // Where too much was destroyed, what the replicas that are left hold is not all that was committed (seed 16169).
           const final = scenario.expect === 'refusal' ? [] : finalKeys(whole, references);
+          const reclaims = reclaimsOf(nodeOptionsOf(scenario, nodeId(1)));
           const failure =
             failureBy(() => checkConvergence(whole), desk.nowUs()) ??
             failureBy(() => checkRecords(whole), desk.nowUs()) ??
             failureBy(() => ranges.checkPurged(whole), desk.nowUs()) ??
             failureBy(() => checkStamps(stamps), desk.nowUs()) ??
-            failureBy(() => checkServices(serviceHistory(history), clocks), desk.nowUs()) ??
+            failureBy(() => checkServices(serviceHistory(history), clocks, reclaims), desk.nowUs()) ??
             failureBy(() => checkTransactions(ownWork?.attempts ?? [], final, desk.nowUs()), desk.nowUs()) ??
             failureBy(() => backups?.check(), desk.nowUs());
           if (failure !== undefined) return { verdict: 'invalid', failure };
           const complete = keyHistory(history).filter(({ key }) => !hasManualTransaction(scenario, key));
-          const checked = checkLinearizable(keyValueModel, complete, {
+          const checked = checkLinearizable(reclaims === 'entries' ? removingModel : keyValueModel, complete, {
             maxSteps: scenario.budgets.maxCheckSteps,
           });
           const { verdict } = checked;

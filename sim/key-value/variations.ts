@@ -103,6 +103,20 @@ export function keepFewKeys(scenario: KeyValueScenario): KeyValueScenario {
   };
 }
 
+/** Dead keys lose their history, or dead keys and locks their entries, a moment after they die. */
+export function reclaimSoon(scenario: KeyValueScenario): KeyValueScenario {
+  const { settings, seed } = scenario;
+  const stream = streamOf(seed, 'fault', 'dead entries');
+  const removeDeadEntriesAfterMs = drawOne(stream, [0, 1, 1, 400], 0);
+  const soon = {
+    removeDeadEntriesAfterMs,
+    persistentRevisionRetentionCount: removeDeadEntriesAfterMs === 1 ? settings.node.persistentRevisionRetentionCount : 18,
+    persistentRevisionRetentionAgeMs: 0,
+    persistentRevisionCleanupMs: drawOne(stream, [30, 100], 1),
+  };
+  return { ...scenario, settings: { ...settings, node: { ...settings.node, ...soon } } };
+}
+
 /** So many clients on so few things of one kind that they meet all the time. */
 export function crowd(storm: KeyValueScenario, serviceKind: ServiceKind): KeyValueScenario {
   const { settings, workload } = storm;

@@ -63,7 +63,9 @@ export function applied(
     pages = NO_PAGES,
   }: Extract<ToBackgroundWriter, { readonly type: 'Applied' }>,
 ): void {
-  const { written, removed } = pages;
+  const { written, removed, freedBytes = 0 } = pages;
+  // Only a checkpoint gives the space back.
+  if (freedBytes > 0) changeValues(own, group, (values) => void (values.appliedBytes += freedBytes));
   const isSeparated = operation.type === 'Set' && sizeOf(operation.value) >= turn.options.separateValuesFrom;
   if (!isSeparated && written.length === 0 && knownValues(own, group) === undefined) return;
   if (isSeparated) {

@@ -244,7 +244,7 @@ function applyEntry(turn: Turn, opened: OpenGroup, index: LogIndex, payload: Uin
     for (const change of changesOfEntry(entry)) notify(turn, change);
   }
   if (after.ownership !== before.ownership) noticeMove(turn, group, command.value, before, after);
-  if (after.past !== before.past || (after.keys !== before.keys && !isPlainSet(turn, command.value))) {
+  if (applied.pages !== undefined || (after.keys !== before.keys && !isPlainSet(turn, command.value))) {
     const { operation } = command.value;
     const { pages } = applied;
     send(turn, {

@@ -9,7 +9,7 @@ import { monotonicMs, NO_NODE, type MonotonicMs } from '../../machine/units.js';
 import { META_GROUP } from '../../messages/roster.js';
 import { closeReads, settleMembers } from '../../raft/step.js';
 import { isSweepDue } from '../leader-state.js';
-import { configuresPlacement, limitsHistory } from '../options.js';
+import { configuresPlacement, reclaimsSpace } from '../options.js';
 import { send, type Turn } from '../turn.js';
 import { applyCommitted } from './applying.js';
 import { resumeWork, serveReads } from './execute.js';
@@ -82,7 +82,7 @@ function remindActors(turn: Turn, { raft: { group }, before, ledIn }: OpenGroup)
   const { keyValues, locks, resolver } = before;
   const now = turn.now.monotonic;
   const isNew = before.ledIn !== ledIn || keyValues === undefined || locks === undefined;
-  if (isNew || isSweepDue(keyValues, now) || limitsHistory(turn.options))
+  if (isNew || isSweepDue(keyValues, now) || reclaimsSpace(turn.options))
     send(turn, { to: 'key-values', type: 'Sweep', group });
   if (isNew || isSweepDue(locks, now)) send(turn, { to: 'locks', type: 'Sweep', group });
   if (isNew || resolver?.unresolved === undefined || resolver.unresolved.wakeAt !== undefined) {

@@ -33,6 +33,7 @@ import { missingForOperation } from '../../partition/paging/footprint.js';
 import { fenced } from '../../partition/ranges/fence.js';
 import { intentsInSpan } from '../../partition/ranges/span-keys.js';
 import { loadOf } from './range-load.js';
+import { reclaimIfDue, reclaimNow, reclaimProposed } from './reclaiming.js';
 
 export function receive(turn: Turn, own: KeyValues, message: ToKeyValues): void {
   switch (message.type) {
@@ -52,13 +53,17 @@ export function receive(turn: Turn, own: KeyValues, message: ToKeyValues): void 
       return applied(turn, own, message);
     case 'Sweep':
       sweepIfDue(turn, own, 'key-values');
+      reclaimIfDue(turn, own);
       return trimIfDue(turn, own);
+    case 'FindDeadEntries':
+      return reclaimNow(turn, own);
     case 'FindLeases':
       return findLeases(turn, own);
     case 'FindOldRevisions':
       return trimNow(turn, own);
     case 'Proposed': {
       const { addition, index } = message;
+      if (addition.reclaim !== undefined) return reclaimProposed(turn, own, index);
       return addition.trim === undefined
         ? sweepProposed(own, index)
         : trimProposed(turn, own, addition.trim, index);

@@ -5,6 +5,7 @@ import { newLeaderState, type LeaderActor, type LeaderState } from '../leader-st
 import type { EndedTransactions } from './ended-transactions.js';
 import type { LockTable } from './lock-table.js';
 import type { Waiting } from './blocked-operations.js';
+import type { DeadSearch } from '../../partition/dead/search.js';
 
 export type KeyValues = LeaderActor<KeyValuesState>;
 
@@ -20,6 +21,22 @@ export interface KeyValuesState extends LeaderState {
   readonly waiting: Waiting | undefined;
   /** How far the leader has come in looking for revisions that are no longer retained; absent while nothing is archived. */
   readonly trimming?: Trimming;
+  /** Absent unless the settings reclaim dead entries. */
+  readonly reclaiming?: Reclaiming;
+}
+
+/** How far a leader has come with the dead entries. */
+export type Reclaiming =
+  /** There were none at this index. */
+  | { readonly type: 'Idle'; readonly applied: LogIndex }
+  /** The search continues at that time; without one, a pass begins. */
+  | { readonly type: 'Paused'; readonly at: MonotonicMs; readonly search: DeadSearch | undefined }
+  /** It continues when this entry is applied. */
+  | { readonly type: 'Proposed'; readonly index: LogIndex; readonly search: DeadSearch };
+
+/** When the leader must look at the dead entries; undefined if it needs no alarm for them. */
+export function reclaimAt({ reclaiming }: KeyValuesState): MonotonicMs | undefined {
+  return reclaiming?.type === 'Paused' ? reclaiming.at : undefined;
 }
 
 /** How far a leader has come with the archived revisions. */

@@ -53,7 +53,7 @@ function requestOf({ options }: Turn, map: PartitionMap, planned: RangeMove, ste
     case 'Send':
       return { type: 'BeginSending', group: source, move, span };
     case 'Receive': {
-      const { floor } = step;
+      const { floor, removed } = step;
       return {
         type: 'BeginReceiving',
         group: target,
@@ -61,6 +61,7 @@ function requestOf({ options }: Turn, map: PartitionMap, planned: RangeMove, ste
         span,
         isExclusive: target > map.pool,
         ...(floor && { floor }),
+        ...(removed && { removed }),
       };
     }
     case 'Export':
@@ -133,10 +134,10 @@ const INTERRUPTED: MoveStep = {
 
 function nextStep(turn: Turn, mover: Mover, answer: RangeOutcome & ClientAnswer): MoveStep {
   const { step } = mover;
-  const { phase, code, next, at = ZERO_TIMESTAMP } = answer;
+  const { phase, code, next, floor, removed, at = ZERO_TIMESTAMP } = answer;
   switch (step.type) {
     case 'Send':
-      return phase === 'sending' ? { type: 'Receive', floor: answer.floor } : INTERRUPTED;
+      return phase === 'sending' ? { type: 'Receive', floor, ...(removed && { removed }) } : INTERRUPTED;
     case 'Receive':
       return phase === 'receiving' ? { type: 'Export', round: FIRST_ROUND } : INTERRUPTED;
     case 'Export': {

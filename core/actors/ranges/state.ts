@@ -8,6 +8,7 @@ import type { Floor } from '../../partition/mvcc/retention.js';
 import type { Batch, Cursor, ExportPart } from '../../operations/range-command.js';
 import type { KeySpan } from '../../placement/key-span.js';
 import type { RangeDescriptor, RangeMove } from '../../placement/map-records.js';
+import type { Removed } from '../../partition/dead/removed.js';
 
 export interface Ranges {
   wakeAt: MonotonicMs | undefined;
@@ -140,7 +141,7 @@ export interface Mover extends Asking {
 
 export type MoveStep =
   | { readonly type: 'Send' }
-  | { readonly type: 'Receive'; readonly floor: Floor | undefined }
+  | { readonly type: 'Receive'; readonly floor: Floor | undefined; readonly removed?: Removed }
   | { readonly type: 'Export'; readonly round: Round }
   /** @param then the round after the batch is stored. */
   | {

@@ -60,8 +60,10 @@ export interface PastPage {
 export interface PastChange {
   readonly written: readonly WrittenPage[];
   readonly removed: readonly PastPage[];
-  /** The separated values of keys that are purged; absent for none. */
+  /** The separated values of keys that are purged or reclaimed; absent for none. */
   readonly values?: readonly ValueReference[];
+  /** About how much less the next checkpoint leaves on the disk, because dead entries were reclaimed. */
+  readonly freedBytes?: number;
 }
 
 export interface WrittenPage {

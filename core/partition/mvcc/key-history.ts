@@ -19,6 +19,7 @@ import {
   type WrittenPage,
 } from './archived-revisions.js';
 import { isReference, sizeOf, type ValueReference } from '../value-reference.js';
+import { hasRemovedAfter } from '../dead/removed.js';
 
 /** Whether the version is visible: neither a tombstone nor expired. */
 export function isLive({ deleted, lapsedAt }: KeyVersion): boolean {
@@ -93,7 +94,7 @@ const UNCOUNTED_BYTES = 4_096;
 
 /** The newest versions of an entry, its current one first. */
 function firstOf(
-  { value, revision, deleted, lastModified, expires, lapsedAt, revisions, history }: KeyEntry,
+  { value, revision, deleted, lastModified, expires, lapsedAt, revisions, isStripped, history }: KeyEntry,
   count: number,
 ): readonly KeyVersion[] {
   const versions = new Array<KeyVersion>(count);
@@ -101,6 +102,7 @@ function firstOf(
     revisions === undefined
       ? { value, revision, deleted, lastModified, expires, lapsedAt }
       : { value, revision, deleted, lastModified, expires, lapsedAt, revisions };
+  if (isStripped) versions[0] = { ...versions[0], isStripped };
   for (let i = 1; i < count; i += 1) versions[i] = history[i - 1] as KeyVersion;
   return versions;
 }
@@ -129,6 +131,12 @@ export interface KnownKey {
 
 /** The newest version that is not later than `at`. */
 export function versionAt(known: KnownKey, at: Timestamp): Found {
+  const found = keptVersionAt(known, at);
+  if (found === 'none') return hasRemovedAfter(known.contents, at) ? 'forgotten' : found;
+  return typeof found === 'object' && found.isStripped && wasLive(found, at) ? 'forgotten' : found;
+}
+
+function keptVersionAt(known: KnownKey, at: Timestamp): Found {
   const { key, entry, contents } = known;
   const own = newestUpTo([entry, ...entry.history], at);
   if ('version' in own) return own.version;
@@ -170,7 +178,12 @@ export function revisionBefore({ revision, revisions = 1 }: KeyVersion): number 
 }
 
 /** The version with this revision. One that a `noRevision` set replaced counts as never written. */
-export function versionOf({ key, entry, contents, versionsOf }: KnownKey, revision: Revision): Found {
+export function versionOf(known: KnownKey, revision: Revision): Found {
+  const found = keptVersionOf(known, revision);
+  return typeof found === 'object' && found.isStripped ? 'forgotten' : found;
+}
+
+function keptVersionOf({ key, entry, contents, versionsOf }: KnownKey, revision: Revision): Found {
   const isWanted = (version: KeyVersion): boolean => version.revision === revision;
   const own = isWanted(entry) ? entry : entry.history.find(isWanted);
   if (own !== undefined) return own;

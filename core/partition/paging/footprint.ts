@@ -11,19 +11,23 @@ import type { Observation } from '../../operations/transaction-command.js';
 import type { Contents } from '../contents.js';
 import { forEachWithin, type KeyRange } from '../key-range.js';
 import { readKeys } from '../keys.js';
-import type { AtHand } from '../mvcc/archived-revisions.js';
+import { pageName, type AtHand } from '../mvcc/archived-revisions.js';
 import { visibleVersion, walkPage } from '../scan.js';
 import { preparedIn } from '../transactions/write-intents.js';
-import { KEYS, PAST } from './paged-maps.js';
+import { isMissing, KEYS, PAST } from './paged-maps.js';
 import { exportRange } from '../ranges/export.js';
 import { purgedBy } from '../ranges/purge.js';
+import { mapGet } from '../../collections/ordered-map.js';
+import { mayHavePages } from '../dead/reclaim.js';
 
 /** A leader's search through a partition, from a name on. */
 export type Search =
   /** For keys with a time to live, or entities with timers. */
   | { readonly type: 'TimedKeys'; readonly from: string }
   /** For archived revisions that are no longer retained, in so many of their pages. */
-  | { readonly type: 'OldRevisions'; readonly from: string; readonly count: number };
+  | { readonly type: 'OldRevisions'; readonly from: string; readonly count: number }
+  /** For whatever is in these pages. */
+  | { readonly type: 'Pages'; readonly pages: readonly Page[] };
 
 const NONE: readonly Page[] = [];
 
@@ -77,18 +81,30 @@ export function missingForOperation(contents: Contents, operation: Operation): r
 }
 
 /** Applying a command may need more: pages of the index of archived revisions. It reports those as page faults. */
-export function missingForCommand(contents: Contents, { operation, lapsed, trim }: Command): readonly Page[] {
+export function missingForCommand(contents: Contents, command: Command): readonly Page[] {
+  const { operation, lapsed, trim, reclaim } = command;
   const missing = missingForOperation(contents, operation);
-  if (contents.paged === undefined || (lapsed === undefined && trim === undefined)) return missing;
+  if (contents.paged === undefined || (lapsed ?? trim ?? reclaim) === undefined) return missing;
   return [
     ...missing,
     ...(lapsed ?? []).flatMap(({ space, name }) => (space === 'key' ? forKey(contents, name) : NONE)),
     ...(trim === undefined ? NONE : forPast(contents, trim.from, (name) => trim.to === '' || name < trim.to)),
+    ...(reclaim?.keys ?? []).flatMap((key) => forDeadKey(contents, key)),
   ];
+}
+
+/** Its entry, and then the first of its archived revisions. */
+function forDeadKey(contents: Contents, key: string): readonly Page[] {
+  const missing = forKey(contents, key);
+  const entry = missing.length === 0 ? mapGet(contents.keys, key) : undefined;
+  if (entry === undefined || !mayHavePages(entry)) return missing;
+  const page = missingPageOf(PAST.of(contents), pageName(key, 0));
+  return page === undefined ? NONE : [page];
 }
 
 export function missingForSearch(contents: Contents, search: Search): readonly Page[] {
   if (contents.paged === undefined) return NONE;
+  if (search.type === 'Pages') return search.pages.filter((page) => isMissing(contents, page));
   if (search.type === 'OldRevisions') return forPast(contents, search.from, (_, seen) => seen < search.count);
   return pagesFrom(contents, search.from, { prefix: '' }, READ_AHEAD).filter(({ timed }) => timed);
 }

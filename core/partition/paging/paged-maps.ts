@@ -10,6 +10,7 @@ import { emptyOrderedMap, type OrderedMap } from '../../collections/ordered-map.
 import {
   measured,
   memoryOf,
+  missingPageOf,
   usedAtOf,
   withoutCleanLeaves,
   type WeighEntry,
@@ -20,6 +21,8 @@ import type { KeyEntry, KeyVersion } from '../key-entry.js';
 import { FIRST_LEAF_PAGE, forEachOfPage, type PastPage } from '../mvcc/archived-revisions.js';
 import { forEachReference } from '../mvcc/key-history.js';
 import type { ValueReference } from '../value-reference.js';
+import type { Mortality } from '../../collections/census.js';
+import { IMMORTAL, KEY_MORTALITY } from '../dead/mortality.js';
 
 export interface PagedMap<V> {
   /** See `Page.map`. */
@@ -27,6 +30,7 @@ export interface PagedMap<V> {
   readonly of: (contents: Contents) => OrderedMap<V>;
   readonly with: <C extends Contents>(contents: C, map: OrderedMap<V>) => C;
   readonly weigh: WeighEntry<V>;
+  readonly mortality: Mortality<V>;
   readonly forEachReference: (value: V, visit: (reference: ValueReference) => void) => void;
 }
 
@@ -45,6 +49,7 @@ export const KEYS: PagedMap<KeyEntry> = {
   with: (contents, keys) =>
     keys === contents.keys ? contents : withFields(contents, { keys } as Partial<typeof contents>),
   weigh: (key, entry) => entry.history.reduce(addVersion, addVersion(KEY_BYTES + key.length, entry)),
+  mortality: KEY_MORTALITY,
   forEachReference,
 };
 
@@ -62,6 +67,7 @@ export const PAST: PagedMap<PastPage> = {
       : { ...contents, past: { pages, written: past.written } };
   },
   weigh: (name, { values }) => PAST_PAGE_BYTES + 2 * name.length + values.length * REFERENCE_BYTES,
+  mortality: IMMORTAL,
   forEachReference: forEachOfPage,
 };
 
@@ -70,6 +76,12 @@ function changeBoth<C extends Contents>(
   change: <V>(map: OrderedMap<V>, kind: PagedMap<V>) => OrderedMap<V>,
 ): C {
   return PAST.with(KEYS.with(contents, change(contents.keys, KEYS)), change(PAST.of(contents), PAST));
+}
+
+/** Whether the contents still refer to this page, and do not have its leaf in memory. */
+export function isMissing(contents: Contents, { map, first, digest }: Page): boolean {
+  const entries: OrderedMap<unknown> = map === KEYS.number ? contents.keys : PAST.of(contents);
+  return missingPageOf(entries, first)?.digest === digest;
 }
 
 export function isLeafPage(reference: ValueReference): reference is Page {

@@ -22,6 +22,7 @@ import { phaseOf, progressOf } from './outcome.js';
 import { newOwnership, type OwnedRange, type Ownership } from './ownership.js';
 import { purge } from './purge.js';
 import { intentsInSpan } from './span-keys.js';
+import { withRemoved } from '../dead/removed.js';
 
 export function writeMove(contents: Contents, moment: Moment, operation: MoveWrite): Change {
   const { ownership } = contents;
@@ -69,7 +70,8 @@ function begin(contents: Contents, operation: BeginSending | BeginReceiving | Ca
   const transfer = { move, span, phase: FIRST_PHASE[type], sourceIndex: logIndex(0) };
   const known =
     contents.ownership ?? newOwnership(transfer, type === 'BeginReceiving' && operation.isExclusive);
-  const next = { ...contents, ownership: { ...known, transfer, changed: emptyOrderedMap<never>() } };
+  const begun = { ...contents, ownership: { ...known, transfer, changed: emptyOrderedMap<never>() } };
+  const next = type === 'BeginReceiving' ? withRemoved(begun, operation.removed) : begun;
   const floor = type === 'BeginReceiving' ? operation.floor : undefined;
   return floor === undefined || knowsFloor(contents, floor.position) ? next : { ...next, retention: floor };
 }

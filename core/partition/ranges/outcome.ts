@@ -8,12 +8,13 @@ export function phaseOf({ ownership }: Contents, move: number): MovePhase {
 }
 
 export function progressOf(contents: Contents, move: number): RangeOutcome {
-  const { lastModified, retention } = contents;
+  const { lastModified, retention, removed } = contents;
   return {
     family: 'range',
     code: RangeCode.done,
     phase: phaseOf(contents, move),
     ...(lastModified.node !== 0 && { at: lastModified }),
     ...(retention?.type === 'Floor' && { floor: retention }),
+    ...(removed && { removed }),
   };
 }

@@ -21,6 +21,7 @@ import type {
   StagedWrite,
   TransactionId,
 } from '../../operations/transaction-command.js';
+import { hasRemovedAfter } from '../dead/removed.js';
 
 /** Why a transaction cannot continue: the conflict, and the other transaction, if there is one. */
 export interface Conflict {
@@ -67,17 +68,22 @@ export function foreignIntent(
 }
 
 function checkKey(
-  { keys, transactions }: Contents,
+  contents: Contents,
   transaction: TransactionId,
-  { key, exists, revision }: KeyObservation,
+  { key, exists, revision, at = ZERO_TIMESTAMP }: KeyObservation,
 ): Checked {
+  const { keys, transactions, removed } = contents;
   const holder = mapGet(transactions.intents, key);
   if (holder !== undefined && holder !== transaction) return broken(intendedBy(key, holder));
   const entry = mapGet(keys, key);
   if ((entry?.revision ?? NEVER_WRITTEN) !== revision) {
     return broken({ reason: `the key "${key}" was written since it was read` });
   }
-  if (entry === undefined) return UNTOUCHED;
+  if (entry === undefined) {
+    // It may have been written, deleted and removed meanwhile.
+    if (hasRemovedAfter(contents, at)) return broken(REMOVED_SINCE);
+    return removed === undefined ? UNTOUCHED : { holds: true, latest: removed.until };
+  }
   if (isLive(entry) !== exists) {
     return broken({ reason: `the key "${key}" ${exists ? 'ended' : 'came back'} since it was read` });
   }
@@ -86,8 +92,11 @@ function checkKey(
 
 const UNTOUCHED: Checked = { holds: true, latest: ZERO_TIMESTAMP };
 
+const REMOVED_SINCE: Conflict = { reason: 'keys have died and were removed since the transaction read' };
+
 function checkRange(contents: Contents, transaction: TransactionId, range: RangeObservation): Checked {
   const { keys, transactions } = contents;
+  if (hasRemovedAfter(contents, range.at)) return broken(REMOVED_SINCE);
   let conflict: Conflict | undefined;
   if (transactions.intents.size > 0) {
     forEachWithin(transactions.intents, range, (key, holder) => {

@@ -8,7 +8,7 @@ import type { Command } from '../../operations/command.js';
 import type { Contents, KeptApart } from '../contents.js';
 import type { KeyEntry } from '../key-entry.js';
 import { isLive } from '../mvcc/key-history.js';
-import { FOR_EVER, lifetime, pageOf, superseding, type NewVersion } from '../keys.js';
+import { firstVersion, FOR_EVER, lifetime, pageOf, superseding, type NewVersion } from '../keys.js';
 import { withPage, type PastChange, type WrittenPage } from '../mvcc/archived-revisions.js';
 import type { StagedWrite } from '../../operations/transaction-command.js';
 
@@ -45,7 +45,7 @@ export function publish(
     const { key } = write;
     const current = mapGet(keys, key);
     checkUnchanged(key, current, publication.unchangedSince);
-    const { entry, paged } = newVersion(current, write, publication);
+    const { entry, paged } = newVersion(contents, current, write, publication);
     keys = mapSet(keys, key, entry);
     revisions.push(entry.revision);
     if (paged === undefined) continue;
@@ -67,6 +67,7 @@ function checkUnchanged(key: string, current: KeyEntry | undefined, since: Times
 }
 
 function newVersion(
+  contents: Contents,
   current: KeyEntry | undefined,
   write: StagedWrite,
   { index, command, at, apart }: Publication,
@@ -75,10 +76,13 @@ function newVersion(
     case 'Set': {
       const { value, revisions, noRevision, expiresMs } = write;
       const fresh = { value, lastModified: at, revisions };
-      return superseding(current, noRevision !== true, fresh, lifetime(index, command, expiresMs), apart);
+      const life = lifetime(index, command, expiresMs);
+      if (current === undefined) return firstVersion(contents, write.key, fresh, life, apart);
+      return superseding(current, noRevision !== true, fresh, life, apart);
     }
     case 'Delete': {
       const fresh = { value: null, lastModified: at, deleted: true, revisions: write.revisions };
+      if (current === undefined) return firstVersion(contents, write.key, fresh, FOR_EVER, apart);
       return superseding(current, true, fresh, FOR_EVER, apart);
     }
     case 'Extend': {

@@ -2,7 +2,7 @@
 
 import { ZERO_TIMESTAMP } from '../../clock/hybrid-clock.js';
 import type { LogIndex } from '../../machine/units.js';
-import type { Command, Lapse, Operation, SequenceTake, Trim } from '../../operations/command.js';
+import type { Command, Lapse, Operation, Reclaim, SequenceTake, Trim } from '../../operations/command.js';
 import { isRead } from '../../operations/operation.js';
 import type { Decoded } from '../decoded.js';
 import {
@@ -30,6 +30,8 @@ import { oneOf } from '../schema/one-of.js';
 import { timestamp } from '../schema/values.js';
 import { keepableWrite } from './transaction-parts.js';
 import { checkedKey, checkedRequestId, readTimestamp, writeTimestamp } from '../values.js';
+import { TEXTS } from '../records/map-records.js';
+import { several } from '../schema/parts.js';
 
 /** The bytes of a command: the payload of its log entry. Equal commands give equal bytes. */
 export function encodeCommand(command: Command): Uint8Array {
@@ -55,6 +57,7 @@ function writeCommand(writer: Writer, command: Command): void {
   if (command.take !== undefined) TAKE.write(writer, command.take);
   if (command.trim !== undefined) writeNested(writer, 442, command.trim, TRIM.write);
   writeBool(writer, 456, command.isUpgraded === true);
+  if (command.reclaim !== undefined) writeNested(writer, 722, command.reclaim, RECLAIM.write);
 }
 
 function readCommand(reader: Reader): Command {
@@ -65,6 +68,7 @@ function readCommand(reader: Reader): Command {
   const lapsed: Lapse[] = [];
   let take: SequenceTake | undefined;
   let trim: Trim | undefined;
+  let reclaim: Reclaim | undefined;
   let isUpgraded = false;
   while (reader.pos < reader.len) {
     const tag = reader.tag();
@@ -88,6 +92,9 @@ function readCommand(reader: Reader): Command {
       case 442:
         trim = readNested(reader, TRIM.read);
         break;
+      case 722:
+        reclaim = readNested(reader, RECLAIM.read);
+        break;
       case 456:
         isUpgraded = readBool(reader, 'Command.is_upgraded');
         break;
@@ -106,6 +113,9 @@ function readCommand(reader: Reader): Command {
   if (trim !== undefined && !isRead(operation)) {
     malformed(reader, `Command.trim is there, but the operation is ${operation.type}`);
   }
+  if (reclaim !== undefined && !isRead(operation)) {
+    malformed(reader, `Command.reclaim is there, but the operation is ${operation.type}`);
+  }
   operation = keepableOperation(operation);
   const plain = {
     requestId: checkedRequestId(reader, requestId, 'Command.request_id'),
@@ -113,12 +123,13 @@ function readCommand(reader: Reader): Command {
     stampedAt,
     operation,
   };
-  if (lapsed.length === 0 && take === undefined && trim === undefined && !isUpgraded) return plain;
+  if (lapsed.length === 0 && (take ?? trim ?? reclaim) === undefined && !isUpgraded) return plain;
   return {
     ...plain,
     ...(lapsed.length === 0 ? {} : { lapsed }),
     ...(take === undefined ? {} : { take }),
     ...(trim === undefined ? {} : { trim }),
+    ...(reclaim === undefined ? {} : { reclaim }),
     ...(isUpgraded ? { isUpgraded } : {}),
   };
 }
@@ -161,6 +172,13 @@ const LAPSE: Codec<Lapse> = {
 };
 
 const TRIM = message<Trim>('Trim', { from: text(1), to: text(2), keep: unsigned(3), before: timestamp(4) });
+
+const RECLAIM = message<Reclaim>('Reclaim', {
+  keys: several(1, TEXTS),
+  locks: several(2, TEXTS),
+  stripBeforeMs: unsigned(3),
+  removeBeforeMs: unsigned(4),
+});
 
 type Block = Extract<SequenceTake, { type: 'Block' }>;
 type Part = Extract<SequenceTake, { type: 'Part' }>;

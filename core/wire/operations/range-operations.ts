@@ -32,6 +32,7 @@ import { keptValue, timestamp } from '../schema/values.js';
 import { checkedKey, checkedRequestId } from '../values.js';
 import { FLOOR } from './hold-operations.js';
 import { KEPT_OUTCOME } from './outcomes.js';
+import { REMOVED } from '../records/removed.js';
 
 const MAP_WRITE = message<MapWrite>('MapWrite', { key: text(1), value: keptValue(2) }, (reader, { key }) => {
   if (!key.startsWith(MAP_PREFIX)) malformed(reader, 'MapWrite.key is no key of the partition map');
@@ -89,6 +90,7 @@ export const MOVE_OPERATIONS = messages<Exclude<RangeOperation, ChangeMapOperati
     span,
     isExclusive: bool(6),
     floor: optionalPart(7, FLOOR),
+    removed: optionalPart(20, REMOVED),
   },
   ExportRange: {
     type: 'ExportRange',
@@ -141,4 +143,5 @@ export const RANGE_OUTCOME = message<RangeOutcome>('RangeOutcome', {
   isFinal: optional(bool(7)),
   size: optionalPart(8, RANGE_SIZE),
   load: optionalPart(9, RANGE_LOAD),
+  removed: optionalPart(20, REMOVED),
 });

@@ -74,7 +74,7 @@ function readObservation(reader: Reader): Observation {
     malformed(reader, 'an Observation is neither of a key nor of a range, or of both');
   }
   if (revision < -1) malformed(reader, `Observation.revision is ${revision}, below -1`);
-  return { type: 'Key', key, exists, revision };
+  return at.node === 0 ? { type: 'Key', key, exists, revision } : { type: 'Key', key, exists, revision, at };
 }
 
 function boundsOf({ from, to }: Pick<RangeLock, 'from' | 'to'>): Pick<RangeLock, 'from' | 'to'> {

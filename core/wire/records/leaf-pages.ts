@@ -2,7 +2,7 @@
 
 import { measuredLeaf, memoryOf, missingPageOf, withLoaded } from '../../collections/paged-map.js';
 import { sha256 } from '../../collections/sha256.js';
-import type { Leaf, Page } from '../../collections/tree-node.js';
+import type { Census, Leaf, Page } from '../../collections/tree-node.js';
 import { assert } from '../../machine/assert.js';
 import { logIndex } from '../../machine/units.js';
 import { isEntityKey } from '../../operations/entity-command.js';
@@ -22,16 +22,18 @@ import {
   type Reader,
   type Writer,
 } from '../fields.js';
-import type { Codec } from '../schema/field.js';
+import type { Codec, Field } from '../schema/field.js';
 import { bool, text, unsigned } from '../schema/kinds.js';
 import { message } from '../schema/message.js';
-import { part } from '../schema/parts.js';
+import { optionalPart, part } from '../schema/parts.js';
 import { checkedKey, readValue } from '../values.js';
 import { PAST_PAGE } from './archived-revisions.js';
 import { hasTimers } from './entity-record.js';
 import { readKeyEntry, writeKeyEntry } from './state-records.js';
 import { PAGE_REFERENCE } from './value-reference.js';
 import type { NewPage, PageRecord } from '../../messages/disk.js';
+import { censusOfValues, NEVER_MS } from '../../collections/census.js';
+import { explicitUnsigned, orElse } from '../schema/optional.js';
 
 /** The record of a page is a `StateChunk` with entries of one kind. */
 export interface StoredMap<V> extends PagedMap<V> {
@@ -106,6 +108,7 @@ export function encodeLeaf<V>(
       count: at - start,
       referredBytes,
       timed,
+      census: censusOfValues(values.slice(start, at), kind.mortality),
     });
     pages.push({ page, bytes, references });
   }
@@ -163,12 +166,14 @@ export function withPageLoaded<C extends Contents>(
     if (page?.digest !== record.page.digest) return { contents, memory: 0 };
     const read = decodeLeaf(kind, { page, bytes: record.bytes });
     assert(read.ok, () => (read.ok ? '' : read.reason));
-    const leaf = measuredLeaf(read.value, kind.weigh, now);
+    const { keys, values } = read.value;
+    const counted = page.census ? page : { ...page, census: censusOfValues(values, kind.mortality) };
+    const leaf = measuredLeaf({ keys, values, page: counted }, kind.weigh, now);
     return { contents: kind.with(contents, withLoaded(kind.of(contents), leaf)), memory: memoryOf(leaf) };
   });
 }
 
-interface PageFields extends Pick<Page, 'map' | 'first' | 'count' | 'referredBytes' | 'timed'> {
+interface PageFields extends Pick<Page, 'map' | 'first' | 'count' | 'referredBytes' | 'timed' | 'census'> {
   readonly reference: ValueReference;
 }
 
@@ -180,8 +185,21 @@ function pageOf({
   count,
   referredBytes,
   timed,
+  census,
 }: PageFields): Page {
-  return { index, bytes, digest, map, first, count, referredBytes, timed };
+  if (census === undefined) return { index, bytes, digest, map, first, count, referredBytes, timed };
+  return { index, bytes, digest, map, first, count, referredBytes, timed, census };
+}
+
+const CENSUS = message<Census>('Census', {
+  live: unsigned(1),
+  firstDeathMs: timeOrNever(2),
+  lastDeathMs: unsigned(3),
+  firstRemainsMs: timeOrNever(4),
+});
+
+function timeOrNever(number: number): Field<number> {
+  return orElse(explicitUnsigned<number>(number), NEVER_MS);
 }
 
 const PAGE_FIELDS = message<PageFields>(
@@ -193,8 +211,11 @@ const PAGE_FIELDS = message<PageFields>(
     count: unsigned(4, positive),
     referredBytes: unsigned(5),
     timed: bool(6),
+    census: optionalPart(20, CENSUS),
   },
-  (reader, { reference, map }) => {
+  (reader, { reference, map, count, census }) => {
+    if (census !== undefined && census.live > count)
+      malformed(reader, `a LeafPage has ${census.live} live entries of ${count}`);
     if (map > PAST.number) malformed(reader, `LeafPage.map ${map} is unknown`);
     if (reference.index < FIRST_LEAF_PAGE)
       malformed(reader, `a LeafPage has the number ${reference.index}, below 2^49`);
@@ -203,8 +224,8 @@ const PAGE_FIELDS = message<PageFields>(
 
 export const LEAF_PAGE: Codec<Page> = {
   write(writer, page) {
-    const { map, first, count, referredBytes, timed } = page;
-    PAGE_FIELDS.write(writer, { reference: page, map, first, count, referredBytes, timed });
+    const { map, first, count, referredBytes, timed, census } = page;
+    PAGE_FIELDS.write(writer, { reference: page, map, first, count, referredBytes, timed, ...(census && { census }) });
   },
   read: (reader) => pageOf(PAGE_FIELDS.read(reader)),
 };

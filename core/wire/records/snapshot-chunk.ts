@@ -86,6 +86,8 @@ import {
   type OwnershipHead,
   type OwnershipRecords,
 } from './ownership.js';
+import type { Removed } from '../../partition/dead/removed.js';
+import { REMOVED } from './removed.js';
 
 type NamedKind =
   'keys' | 'past' | 'locks' | 'sequences' | 'prepared' | 'open' | 'closed' | 'holds' | keyof OwnershipRecords;
@@ -263,6 +265,7 @@ function headOf(state: PartitionState): StateHead {
     ...(retention?.type === 'Holds' ? { holdsChangedAt: retention.changedAt } : {}),
     ...(retention?.type === 'Floor' ? { floor: retention } : {}),
     ...(state.ownership && { ownership: state.ownership }),
+    ...(state.removed && { removed: state.removed }),
   };
 }
 
@@ -304,6 +307,7 @@ interface StateHead {
   readonly holdsChangedAt?: LogIndex;
   readonly floor?: Floor;
   readonly ownership?: OwnershipHead;
+  readonly removed?: Removed;
   /** So many pages of the past were ever written. */
   readonly pagesWritten: number;
   /** See `Paged`. */
@@ -324,6 +328,7 @@ const STATE_HEAD = message<StateHead>(
     holdsChangedAt: optional(unsigned(50)),
     floor: optionalPart(51, FLOOR),
     ownership: optionalPart(55, OWNERSHIP_HEAD),
+    removed: optionalPart(60, REMOVED),
   },
   (reader, { applied, holdsChangedAt, floor }) => {
     if (holdsChangedAt === undefined) return;
@@ -563,6 +568,7 @@ export function wholeState({
     ...state,
     ...(retention === undefined ? {} : { retention }),
     ...(head.ownership && { ownership: { ...head.ownership, ...owned } }),
+    ...(head.removed && { removed: head.removed }),
     ...(written === 0 ? {} : { past: { pages: past?.pages ?? emptyOrderedMap(), written } }),
     ...(head.leafPagesWritten === 0
       ? {}

@@ -52,6 +52,7 @@ export function writeKeyEntry(writer: Writer, key: string, entry: KeyEntry): voi
   if (entry.forgotten !== undefined) writePresentUnsigned(writer, 88, entry.forgotten);
   if (isReference(entry.value)) writeNested(writer, 98, entry.value, VALUE_REFERENCE.write);
   writeUnsigned(writer, 104, entry.revisions ?? 0);
+  writeBool(writer, 160, entry.isStripped === true);
 }
 
 const NO_HISTORY: readonly KeyVersion[] = [];
@@ -73,6 +74,7 @@ export function readKeyEntry(
   let armedAt = 0;
   let history: KeyVersion[] | undefined;
   let forgotten: number | undefined;
+  let isStripped = false;
   let revisions = 0;
   while (reader.pos < reader.len) {
     const tag = reader.tag();
@@ -116,6 +118,9 @@ export function readKeyEntry(
       case 104:
         revisions = readUnsigned(reader, 'KeyEntry.revisions');
         break;
+      case 160:
+        isStripped = readUnsigned(reader, 'KeyEntry.is_stripped') !== 0;
+        break;
       default:
         skipField(reader, tag);
     }
@@ -151,7 +156,7 @@ export function readKeyEntry(
           history: older,
           forgotten: forgotten as Revision,
         };
-  const entry = withRevisions(told, revisions);
+  const entry = withRareFields(told, revisions, isStripped);
   checkVersion(reader, entry, 'KeyEntry');
   checkArmed(reader, expiresMs, armedAt, 'KeyEntry');
   if (expiresMs > 0 && (deleted || lapsedAt.node !== 0)) {
@@ -166,15 +171,17 @@ export function readKeyEntry(
   return { key, entry };
 }
 
-function withRevisions<T extends KeyVersion>(version: T, revisions: number): T {
-  return revisions === 0 ? version : { ...version, revisions };
+function withRareFields<T extends KeyVersion>(version: T, revisions: number, isStripped: boolean): T {
+  const counted = revisions === 0 ? version : { ...version, revisions };
+  return isStripped ? { ...counted, isStripped } : counted;
 }
 
 function checkVersion(
   reader: Reader,
-  { deleted, value, lastModified, revision, revisions }: KeyVersion,
+  { deleted, value, lastModified, revision, revisions, isStripped }: KeyVersion,
   what: string,
 ): void {
+  if (isStripped && value !== null) malformed(reader, `a ${what} is stripped, but has a value`);
   if (revisions !== undefined && (revisions < 2 || revisions > revision + 1)) {
     malformed(reader, `${what}.revisions is ${revisions}, but its revision is ${revision}`);
   }
@@ -193,6 +200,7 @@ function writeVersion(writer: Writer, version: KeyVersion): void {
   writeTimestamp(writer, 50, version.lapsedAt);
   if (isReference(version.value)) writeNested(writer, 58, version.value, VALUE_REFERENCE.write);
   writeUnsigned(writer, 64, version.revisions ?? 0);
+  writeBool(writer, 160, version.isStripped === true);
 }
 
 function readVersion(reader: Reader, readBytes: ReadBytes = readKeptValue): KeyVersion {
@@ -203,6 +211,7 @@ function readVersion(reader: Reader, readBytes: ReadBytes = readKeptValue): KeyV
   let expires = ZERO_TIMESTAMP;
   let lapsedAt = ZERO_TIMESTAMP;
   let revisions = 0;
+  let isStripped = false;
   while (reader.pos < reader.len) {
     const tag = reader.tag();
     switch (tag) {
@@ -230,12 +239,15 @@ function readVersion(reader: Reader, readBytes: ReadBytes = readKeptValue): KeyV
       case 64:
         revisions = readUnsigned(reader, 'KeyVersion.revisions');
         break;
+      case 160:
+        isStripped = readUnsigned(reader, 'KeyVersion.is_stripped') !== 0;
+        break;
       default:
         skipField(reader, tag);
     }
   }
   const plain = { value, revision: revision as Revision, deleted, lastModified, expires, lapsedAt };
-  const version = withRevisions(plain, revisions);
+  const version = withRareFields(plain, revisions, isStripped);
   checkVersion(reader, version, 'KeyVersion');
   return version;
 }

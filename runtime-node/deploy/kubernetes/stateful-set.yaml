@@ -79,6 +79,9 @@ spec:
               value: 0.0.0.0:2070
             - name: WAVETANK_ADVERTISE_CLIENT
               value: https://wavetank-$(WAVETANK_ID).wavetank-nodes.$(NAMESPACE).svc:2070
+            # Two hours: longer than the time between two backups, so that every moment can be restored.
+            - name: WAVETANK_SET
+              value: removeDeadEntriesAfterMs=7200000
             - name: WAVETANK_DATA
               value: /data/node
             - name: WAVETANK_CERTS

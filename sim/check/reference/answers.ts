@@ -26,6 +26,7 @@ import { broken, NO_EFFECT, type Reference } from './reference.js';
 import { tellSequence, wrongGift } from './sequences.js';
 import { stateAt } from './timeline.js';
 import { blockedRead, wrongTransactionRead } from './transactions.js';
+import { floorsAt } from './floors.js';
 
 /** What is wrong with what the command at an index is said to have led to; undefined for nothing. */
 export function wrongOutcome(reference: Reference, index: number, told: Outcome): string | undefined {
@@ -49,7 +50,7 @@ function wrongAnswer(
       return (
         notOwned(reference, index, operation) ??
         blockedRead(reference, index, operation, told) ??
-        wrongRead(keys, index, operation, told, (key) => ownsAt(reference, key, index))
+        wrongRead(keys, index, operation, told, (key) => ownsAt(reference, key, index), floorsAt(reference.floors, index))
       );
     case 'ExportRange':
     case 'MeasureRange':

@@ -14,13 +14,14 @@ import {
 } from '../../../core/index.js';
 import { wrongOutcome } from './answers.js';
 import { holdsAt, wrongFloor, wrongHold } from './holds.js';
-import { wrongEntry } from './keys.js';
+import { unlessRemoved, wrongEntry } from './keys.js';
 import { wrongLock } from './locks.js';
 import { liesIn, ownsAt, stageAt } from './ownership.js';
 import { broken, NO_EFFECT, type Place, type Reference } from './reference.js';
 import { wrongSequence } from './sequences.js';
 import { sameBytes, stateAt } from './timeline.js';
 import { wrongTransaction } from './transactions.js';
+import { wrongFloors } from './dead.js';
 
 /** Compares what a replica changed by applying everything after `from`, up to where it is. */
 export function compareChanges(
@@ -45,9 +46,10 @@ export function compareAll(reference: Reference, node: number, state: PartitionS
   const records = [...reference.map.keys()].filter((name) => stateAt(reference.map, name, applied)?.value);
   for (const name of records) comparePlace(reference, node, { space: 'map', name }, state);
   comparePlace(reference, node, { space: 'move', name: '' }, state);
+  comparePlace(reference, node, { space: 'removed', name: '' }, state);
   const all = [
-    { space: 'key', facts: keys, size: state.keys.size - copies.keys - records.length, isHeld: isOwned },
-    { space: 'lock', facts: locks, size: state.locks.size, isHeld: () => true },
+    { space: 'key', facts: keys, size: state.keys.size - copies.keys - records.length, isHeld: (name: string) => isOwned(name) && !stateAt(keys, name, applied)?.isRemoved },
+    { space: 'lock', facts: locks, size: state.locks.size, isHeld: (name: string) => !stateAt(locks, name, applied)?.isRemoved },
     {
       space: 'sequence',
       facts: sequences.facts,
@@ -131,8 +133,8 @@ function comparePlace(
 ): void {
   const { keys, locks, sequences, transactions, pasts } = reference;
   const { applied } = state;
-  if (space === 'map' || space === 'move') {
-    const wrong = wrongPlacement(reference, { space, name }, state);
+  if (space === 'map' || space === 'move' || space === 'removed') {
+    const wrong = space === 'removed' ? wrongFloors(reference, state) : wrongPlacement(reference, { space, name }, state);
     if (wrong === undefined) return;
     broken('replicas are right', reference, `at index ${applied} node ${node} has ${wrong}`);
   }
@@ -162,7 +164,7 @@ function comparePlace(
   }
   const wrong =
     space === 'key'
-      ? wrongEntry(stateAt(keys, name, applied), mapGet(state.keys, name), pagesIn(reference, state, name))
+      ? wrongEntry(unlessRemoved(stateAt(keys, name, applied)), mapGet(state.keys, name), pagesIn(reference, state, name))
       : space === 'lock'
         ? wrongLock(stateAt(locks, name, applied), mapGet(state.locks, name))
         : wrongSequence(stateAt(sequences.facts, name, applied), mapGet(state.sequences, name));

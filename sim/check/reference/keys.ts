@@ -29,6 +29,8 @@ import {
   type Value,
 } from '../../../core/index.js';
 import { latest, put, sameBytes, stateAt, type Timeline } from './timeline.js';
+import { PropertyBroken } from '../../world/world.js';
+import { NO_FLOORS, type Floors } from './floors.js';
 
 export interface KeyFact {
   readonly value: Value;
@@ -46,6 +48,9 @@ export interface KeyFact {
   readonly mayBeGone: number;
   /** It has come from another partition, so the versions that may be gone need not be the oldest ones. */
   readonly wasMoved?: true | undefined;
+  /** A replica has it without its value, or has no entry of the key at all. */
+  readonly isStripped?: true;
+  readonly isRemoved?: true;
 }
 
 /** What a key was before, and before that, for ever: a replica keeps only some of it. */
@@ -66,6 +71,7 @@ export interface Moment {
   readonly floor: Timestamp | undefined;
   /** Whether all that is superseded is kept, in pages where need be. */
   readonly paged: boolean;
+  readonly floors: Floors;
 }
 
 export type Keys = Timeline<KeyFact>;
@@ -77,6 +83,11 @@ function isNever({ node }: Timestamp): boolean {
 
 export function isThere(fact: KeyFact | undefined): fact is KeyFact {
   return fact !== undefined && !fact.deleted && isNever(fact.lapsedAt);
+}
+
+/** The fact, unless its entry was removed. */
+export function unlessRemoved(fact: KeyFact | undefined): KeyFact | undefined {
+  return fact?.isRemoved ? undefined : fact;
 }
 
 export function writeKey(keys: Keys, moment: Moment, operation: KeyValueWrite): KeyValueOutcome {
@@ -106,14 +117,15 @@ function setKey(
   now: KeyFact | undefined,
 ): KeyValueOutcome {
   const there = isThere(now);
+  const entry = unlessRemoved(now);
   const asked = (flag: number): boolean => (flags & flag) === flag;
   const refused =
     (asked(SetFlag.ifExists) && !there) ||
     (asked(SetFlag.ifNotExists) && there) ||
     (asked(SetFlag.ifEqualToValue) && !sameBytes(there ? now.value : null, compareValue)) ||
-    (asked(SetFlag.ifEqualToRevision) && (now?.revision ?? -1) !== compareRevision);
+    (asked(SetFlag.ifEqualToRevision) && (entry?.revision ?? -1) !== compareRevision);
   if (refused) {
-    return told(KeyValueCode.notSet, now?.revision ?? -1, now?.lastModified ?? ZERO_TIMESTAMP, now?.expires);
+    return told(KeyValueCode.notSet, entry?.revision ?? -1, entry?.lastModified ?? ZERO_TIMESTAMP, entry?.expires);
   }
   const fact: KeyFact = {
     ...supersede(now, !asked(SetFlag.noRevision), moment),
@@ -141,7 +153,7 @@ export function publishKey(keys: Keys, moment: Moment, write: StagedWrite, at: T
     return key;
   }
   const fresh = supersede(now, write.type === 'Delete' || write.noRevision !== true, moment);
-  const revision = (now?.revision ?? -1) + write.revisions;
+  const revision = fresh.revision - 1 + write.revisions;
   const fact =
     write.type === 'Delete'
       ? { ...fresh, revision, deleted: true, lastModified: at }
@@ -152,9 +164,15 @@ export function publishKey(keys: Keys, moment: Moment, write: StagedWrite, at: T
 
 /** A new version after `fact`. A set that keeps no revision leaves none of what it supersedes. */
 function supersede(fact: KeyFact | undefined, archived: boolean, moment: Moment): KeyFact {
+  const entry = unlessRemoved(fact);
+  const revision = entry === undefined ? moment.floors.firstRevision : entry.revision + 1;
+  if (fact !== undefined && revision <= fact.revision) {
+    const detail = `at index ${moment.index} a key that had come to revision ${fact.revision} begins again at ${revision}`;
+    throw new PropertyBroken('revisions never repeat', detail);
+  }
   return {
     value: null,
-    revision: (fact?.revision ?? -1) + 1,
+    revision,
     deleted: false,
     lastModified: ZERO_TIMESTAMP,
     expires: ZERO_TIMESTAMP,
@@ -162,7 +180,7 @@ function supersede(fact: KeyFact | undefined, archived: boolean, moment: Moment)
     expiresMs: 0,
     armedAt: 0,
     before: fact === undefined ? undefined : { fact, older: fact.before },
-    kept: fact === undefined ? [] : archived ? keptAfter(fact, moment) : fact.kept,
+    kept: entry === undefined ? [] : archived ? keptAfter(entry, moment) : entry.kept,
     mayBeGone: fact?.mayBeGone ?? -1,
     wasMoved: fact?.wasMoved,
   };
@@ -288,7 +306,8 @@ function sameVersion(fact: KeyFact, found: KeyVersion | undefined): boolean {
     found !== undefined &&
     found.revision === fact.revision &&
     found.deleted === fact.deleted &&
-    sameValue(found.value, fact.value) &&
+    found.isStripped === fact.isStripped &&
+    sameValue(found.value, fact.isStripped ? null : fact.value) &&
     compareTimestamps(found.lastModified, fact.lastModified) === 0 &&
     compareTimestamps(found.expires, fact.expires) === 0 &&
     compareTimestamps(found.lapsedAt, fact.lapsedAt) === 0
@@ -320,10 +339,9 @@ interface Truth {
   readonly mayBeLost: boolean;
 }
 
-const ABSENT: Truth = { fact: undefined, mayBeLost: false };
-
-function truthAt(now: KeyFact | undefined, at: Timestamp): Truth {
-  if (now === undefined) return ABSENT;
+function truthAt(now: KeyFact | undefined, at: Timestamp, { until }: Floors): Truth {
+  const absent = { fact: undefined, mayBeLost: compareTimestamps(at, until) < 0 };
+  if (now === undefined) return absent;
   let fact: KeyFact | undefined = now;
   let newer = now;
   let past = now.before;
@@ -334,10 +352,10 @@ function truthAt(now: KeyFact | undefined, at: Timestamp): Truth {
   }
   // Where the version after it is gone, nobody knows how long it lasted.
   const isGone = (version: KeyFact): boolean => version !== now && !isKept(now, version);
-  const mayBeLost = fact === undefined ? keepsNotAll(now) : fact !== now && (isGone(fact) || isGone(newer));
-  if (fact === undefined) return { fact, mayBeLost };
-  const over = !isNever(fact.lapsedAt) && compareTimestamps(fact.lapsedAt, at) <= 0;
-  return { fact: fact.deleted || over ? undefined : fact, mayBeLost };
+  if (fact === undefined) return { fact, mayBeLost: absent.mayBeLost || keepsNotAll(now) };
+  const over = fact.deleted || (!isNever(fact.lapsedAt) && compareTimestamps(fact.lapsedAt, at) <= 0);
+  const mayBeLost = isGone(newer) || (fact.isRemoved ? absent.mayBeLost : isGone(fact));
+  return over ? { fact: undefined, mayBeLost } : { fact, mayBeLost: mayBeLost || fact.isStripped === true };
 }
 
 /** Before the oldest version that is kept there may have been others. */
@@ -351,7 +369,7 @@ function isKept({ kept, mayBeGone }: KeyFact, version: KeyFact): boolean {
   return version.revision > mayBeGone && kept.includes(version);
 }
 
-function truthOf(now: KeyFact | undefined, operation: Exclude<KeyValueRead, ScanOperation>): Truth {
+function truthOf(now: KeyFact | undefined, operation: Exclude<KeyValueRead, ScanOperation>, floors: Floors): Truth {
   const { revision, at } = operation;
   if (revision !== undefined) {
     let fact = now;
@@ -360,10 +378,13 @@ function truthOf(now: KeyFact | undefined, operation: Exclude<KeyValueRead, Scan
       fact = past?.fact;
       past = past?.older;
     }
-    const isKnown = now === undefined || fact === undefined || fact === now || isKept(now, fact);
+    const isKnown =
+      now === undefined || fact === undefined
+        ? revision >= floors.firstRevision && revision > (now?.mayBeGone ?? -1)
+        : !fact.isStripped && !fact.isRemoved && (fact === now || isKept(now, fact));
     return { fact: fact?.deleted === true ? undefined : fact, mayBeLost: !isKnown };
   }
-  if (at !== undefined) return truthAt(now, at);
+  if (at !== undefined) return truthAt(now, at, floors);
   return { fact: isThere(now) ? now : undefined, mayBeLost: false };
 }
 
@@ -374,14 +395,15 @@ export function wrongRead(
   operation: KeyValueRead,
   outcome: Outcome,
   isServed: (key: string) => boolean = () => true,
+  floors: Floors = NO_FLOORS,
 ): string | undefined {
   if (operation.type === 'Scan') {
     if (outcome.family !== 'page') return 'a page was asked for';
-    return wrongPage(keys, index, operation, outcome, isServed);
+    return wrongPage(keys, index, operation, outcome, isServed, floors);
   }
   if (outcome.family !== undefined) return 'no key/value outcome';
   const now = stateAt(keys, operation.key, index);
-  const { fact, mayBeLost } = truthOf(now, operation);
+  const { fact, mayBeLost } = truthOf(now, operation, floors);
   const { code } = outcome;
   // What is no longer kept cannot be found; it may not be mistaken for something else. Of a number nobody need know that it was once one.
   const isGone = code === KeyValueCode.doesNotExist && operation.revision !== undefined;
@@ -403,6 +425,7 @@ function wrongPage(
   operation: ScanOperation,
   outcome: PageOutcome,
   isServed: (key: string) => boolean,
+  floors: Floors,
 ): string | undefined {
   const { at, limit, prefix, from, to } = operation;
   const { code, items, hasMore, lastKey } = outcome;
@@ -415,10 +438,11 @@ function wrongPage(
     const now = stateAt(keys, key, index);
     return {
       key,
-      ...(at === undefined ? { fact: isThere(now) ? now : undefined, mayBeLost: false } : truthAt(now, at)),
+      ...(at === undefined ? { fact: isThere(now) ? now : undefined, mayBeLost: false } : truthAt(now, at, floors)),
     };
   });
   if (code === KeyValueCode.errored) {
+    if (at !== undefined && compareTimestamps(at, floors.until) < 0) return undefined;
     return truths.some(({ mayBeLost }) => mayBeLost) || (hasMore && at !== undefined)
       ? undefined
       : 'all of it is known';

@@ -21,6 +21,10 @@ export interface LockFact {
   readonly armedAt: number;
   readonly expires: Timestamp;
   readonly lapsed: boolean;
+  /** The wall time of its release or expiry; absent while it is held. */
+  readonly freedAtMs?: number;
+  /** A replica has no entry of it. */
+  readonly isRemoved?: true;
 }
 
 export type Locks = Timeline<LockFact>;
@@ -35,7 +39,7 @@ export function writeLock(locks: Locks, moment: Moment, operation: LockWrite): L
       if (isHeld) return isOwn ? told(LockCode.locked, now.token, now.expires) : told(LockCode.busy);
       const { owner, expiresMs } = operation;
       const expires = later(stampedAt, expiresMs);
-      const token = (now?.token ?? -1) + 1;
+      const token = now === undefined || now.isRemoved ? moment.floors.firstToken : now.token + 1;
       moment.stamp();
       put(locks, operation.resource, index, {
         owner,
@@ -60,8 +64,8 @@ export function writeLock(locks: Locks, moment: Moment, operation: LockWrite): L
       // Whether the lease is over is not asked: until somebody takes it, its last owner may give it back.
       if (now === undefined || now.owner === null) return told(LockCode.lockDoesNotExist);
       if (!isOwn) return told(LockCode.invalidOwner);
-      moment.stamp();
-      put(locks, operation.resource, index, { ...now, ...NO_LEASE, owner: null, lapsed: false });
+      const freedAtMs = moment.stamp().wall;
+      put(locks, operation.resource, index, { ...now, ...NO_LEASE, owner: null, lapsed: false, freedAtMs });
       return told(LockCode.unlocked);
     }
   }
@@ -73,8 +77,7 @@ const NO_LEASE = { expiresMs: 0, armedAt: 0, expires: ZERO_TIMESTAMP };
 export function endLock(locks: Locks, moment: Moment, resource: string, armedAt: number): void {
   const now = latest(locks, resource);
   if (now === undefined || now.owner === null || now.lapsed || now.armedAt !== armedAt) return;
-  moment.stamp();
-  put(locks, resource, moment.index, { ...now, ...NO_LEASE, lapsed: true });
+  put(locks, resource, moment.index, { ...now, ...NO_LEASE, lapsed: true, freedAtMs: moment.stamp().wall });
 }
 
 function told(code: LockCode, fencingToken = 0, expires: Timestamp = ZERO_TIMESTAMP): LockOutcome {
@@ -83,6 +86,7 @@ function told(code: LockCode, fencingToken = 0, expires: Timestamp = ZERO_TIMEST
 
 /** What a replica holds of a lock departs so from what it must; undefined when it does not. */
 export function wrongLock(fact: LockFact | undefined, found: LockEntry | undefined): string | undefined {
+  if (fact?.isRemoved) return found === undefined ? undefined : 'still, but it must be removed';
   if (fact === undefined && found === undefined) return undefined;
   const same =
     fact !== undefined &&

@@ -21,6 +21,7 @@ import { liesIn, type Handover, type MoveStage } from './ownership.js';
 import type { Reference } from './reference.js';
 import { latest, put, stateAt } from './timeline.js';
 import { intentOf, type Course } from './transactions.js';
+import { raiseFloors } from './dead.js';
 
 /** What the target of a move has done while it receives. */
 export interface Receiving {
@@ -47,6 +48,10 @@ export function writeMove(reference: Reference, course: Course, operation: MoveW
     stages.push({ index, move, span: operation.span, phase: FIRST_PHASE[operation.type] });
     if (operation.type === 'BeginReceiving' && operation.floor !== undefined)
       writeFloor(reference.pasts, course, operation.floor);
+    if (operation.type === 'BeginReceiving' && operation.removed !== undefined) {
+      raiseFloors(reference, index, operation.removed);
+      course.comeTo(operation.removed.until);
+    }
     receiving.sourceIndex = 0;
     receiving.trims.length = 0;
     return [];
@@ -103,6 +108,8 @@ function activate(
   for (const key of source.keys.keys()) {
     const fact = liesIn(span, key) ? stateAt(source.keys, key, ceded.index) : undefined;
     if (fact === undefined) continue;
+    if (fact.isRemoved && fact.revision >= course.floors.firstRevision)
+      throw new PropertyBroken('revisions never repeat', `${what} without a floor above the removed key ${key}`);
     const armedAt = fact.expiresMs === 0 ? 0 : (receiving.imports.get(key)?.at(-1)?.index ?? index);
     put(arrived, key, index, { ...fact, armedAt, wasMoved: true });
   }

@@ -59,6 +59,8 @@ import {
   type PreparedFact,
   type TransactionFacts,
 } from './transactions.js';
+import { reclaimDead } from './dead.js';
+import { floorsAt, type Floors } from './floors.js';
 
 /** What the command at an index does. */
 export interface Effect {
@@ -76,7 +78,7 @@ export interface Effect {
 }
 
 export interface Place {
-  readonly space: 'key' | 'lock' | 'sequence' | 'transaction' | 'hold' | 'floor' | 'map' | 'move';
+  readonly space: 'key' | 'lock' | 'sequence' | 'transaction' | 'hold' | 'floor' | 'map' | 'move' | 'removed';
   readonly name: string;
 }
 
@@ -117,6 +119,7 @@ export interface Reference extends Owner {
   readonly sequences: Sequences;
   readonly transactions: TransactionFacts;
   readonly pasts: Pasts;
+  readonly floors: Timeline<Floors>;
   /** By request id: where it took effect. */
   readonly firstOf: Map<string, { readonly index: number; readonly operation: string }>;
   /** The time of the newest change. */
@@ -154,6 +157,7 @@ export function createReference(group: number, paged = false, cluster: Cluster =
     sequences: createSequences(),
     transactions: createTransactionFacts(),
     pasts: createPasts(),
+    floors: new Map(),
     firstOf: new Map(),
     lastModified: ZERO_TIMESTAMP,
   };
@@ -200,6 +204,7 @@ export function execute(reference: Reference, command: Command | undefined, wind
       reference.receiving.trims.push({ trim: command.trim, floor: moment.floor });
     for (const name of trimKeys(reference.keys, moment, command.trim)) touched.push({ space: 'key', name });
   }
+  if (command.reclaim !== undefined) touched.push(...reclaimDead(reference, moment, command.reclaim));
   const { outcome, wrote, settled } = write(reference, { ...moment, window }, command);
   for (const name of wrote) touched.push({ space: 'key', name });
   if (operation.type === 'ChangeMap')
@@ -290,7 +295,8 @@ function momentOf(reference: Reference, index: number, { stampedAt }: Command): 
   };
   const floor = floorNow(reference.pasts);
   const { paged } = reference;
-  return { index, stampedAt, next, stamp: () => (reference.lastModified = next()), floor, paged };
+  const floors = floorsAt(reference.floors, index);
+  return { index, stampedAt, next, stamp: () => (reference.lastModified = next()), floor, paged, floors };
 }
 
 /** What a command led to, and the keys that it wrote as a transaction's. */

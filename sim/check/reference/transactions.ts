@@ -7,6 +7,7 @@ import {
   compareTimestamps,
   mapGet,
   TransactionCode,
+  ZERO_TIMESTAMP,
   type KeyBound,
   type KeyValueRead,
   type Outcome,
@@ -19,9 +20,10 @@ import {
   type TransactionRead,
   type TransactionWrite,
 } from '../../../core/index.js';
-import { isThere, publishKey, type Keys, type Moment } from './keys.js';
+import { isThere, publishKey, unlessRemoved, type Keys, type Moment } from './keys.js';
 import { canValidate, isWritable, ownsAt, type Owner } from './ownership.js';
 import { latest, put, stateAt, type Timeline } from './timeline.js';
+import { floorsAt, type Floors } from './floors.js';
 
 /** A part of a transaction that is prepared here. */
 export interface PreparedFact {
@@ -54,6 +56,7 @@ export function createTransactionFacts(): TransactionFacts {
 
 export interface HasFacts extends Owner {
   readonly keys: Keys;
+  readonly floors: Timeline<Floors>;
   readonly transactions: TransactionFacts;
 }
 
@@ -229,11 +232,15 @@ function holds(facts: HasFacts, index: number, transaction: string, observation:
     const holder = stateAt(transactions.intents, key, index) ?? transaction;
     return holder !== transaction;
   };
+  // What was removed may have been written since.
+  const isTooOld = compareTimestamps(observation.at ?? ZERO_TIMESTAMP, floorsAt(facts.floors, index).until) < 0;
   if (observation.type === 'Key') {
     const { key, exists, revision } = observation;
-    const fact = stateAt(keys, key, index);
+    const fact = unlessRemoved(stateAt(keys, key, index));
+    if (fact === undefined && isTooOld) return false;
     return !isForeign(key) && (fact?.revision ?? -1) === revision && isThere(fact) === exists;
   }
+  if (isTooOld) return false;
   const { prefix, from, to, at } = observation;
   const isMeant = (key: string): boolean => isWithin({ prefix, from, to }, key) && ownsAt(facts, key, index);
   for (const key of transactions.intents.keys()) if (isMeant(key) && isForeign(key)) return false;

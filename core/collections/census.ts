@@ -1,0 +1,89 @@
+/**
+ * Counts of the live and the dead entries below each node of an ordered map, so that a walk can skip subtrees without loading them.
+ *
+ * A page stores its census. That of a node in memory is computed when it is first asked for, so writes pay nothing for it.
+ */
+
+import { childFor, isBranch, isPage, type Census, type Leaf, type Page, type TreeNode } from './tree-node.js';
+
+/** Later than every time. */
+export const NEVER_MS = Number.MAX_SAFE_INTEGER;
+
+/** Says which entries of a map are dead. */
+export interface Mortality<V> {
+  /** The wall time at which the entry died; undefined while it lives. */
+  readonly diedAtMs: (value: V) => number | undefined;
+  /** Whether a dead entry still has a value or a history. */
+  readonly hasRemains: (value: V) => boolean;
+}
+
+/** A memo of a pure function: nodes never change, and a node belongs to maps of one kind. */
+const memo = new WeakMap<object, Census>();
+
+/** Costs as much as the nodes that are new since the last call. */
+export function censusOf<V>(node: TreeNode<V>, mortality: Mortality<V>): Census {
+  if (isPage(node)) return node.census ?? unknownCensus(node);
+  let census = node.page?.census ?? memo.get(node);
+  if (census !== undefined) return census;
+  census = isBranch(node) ? censusOfNodes(node.children, mortality) : censusOfValues(node.values, mortality);
+  memo.set(node, census);
+  return census;
+}
+
+/** An earlier release wrote the page. No walk skips it, and it gets a census when it is loaded. */
+function unknownCensus({ count }: Page): Census {
+  return { live: count, firstDeathMs: 0, lastDeathMs: NEVER_MS, firstRemainsMs: 0 };
+}
+
+export function censusOfValues<V>(values: readonly V[], { diedAtMs, hasRemains }: Mortality<V>): Census {
+  const census = noEntries();
+  for (const value of values) {
+    const ms = diedAtMs(value);
+    if (ms === undefined) {
+      census.live += 1;
+      continue;
+    }
+    census.firstDeathMs = Math.min(census.firstDeathMs, ms);
+    census.lastDeathMs = Math.max(census.lastDeathMs, ms);
+    if (hasRemains(value)) census.firstRemainsMs = Math.min(census.firstRemainsMs, ms);
+  }
+  return census;
+}
+
+function censusOfNodes<V>(nodes: readonly TreeNode<V>[], mortality: Mortality<V>): Census {
+  const census = noEntries();
+  for (const node of nodes) {
+    const { live, firstDeathMs, lastDeathMs, firstRemainsMs } = censusOf(node, mortality);
+    census.live += live;
+    census.firstDeathMs = Math.min(census.firstDeathMs, firstDeathMs);
+    census.lastDeathMs = Math.max(census.lastDeathMs, lastDeathMs);
+    census.firstRemainsMs = Math.min(census.firstRemainsMs, firstRemainsMs);
+  }
+  return census;
+}
+
+function noEntries(): { -readonly [Field in keyof Census]: number } {
+  return { live: 0, firstDeathMs: NEVER_MS, lastDeathMs: 0, firstRemainsMs: NEVER_MS };
+}
+
+/** Which subtrees a walk enters. */
+export interface Selection<V> {
+  readonly mortality: Mortality<V>;
+  /** Must hold for a subtree if it holds for a part of it. */
+  readonly isWanted: (census: Census) => boolean;
+}
+
+/** Like `forEachLeaf`, but only for the leaves that are wanted. */
+export function forEachWantedLeaf<V>(
+  node: TreeNode<V>,
+  from: string,
+  selection: Selection<V>,
+  visit: (leaf: Leaf<V> | Page) => boolean,
+): boolean {
+  if (!selection.isWanted(censusOf(node, selection.mortality))) return true;
+  if (!isBranch(node)) return visit(node);
+  for (let i = childFor(node.keys, from); i < node.children.length; i += 1) {
+    if (!forEachWantedLeaf(node.children[i] as TreeNode<V>, from, selection, visit)) return false;
+  }
+  return true;
+}

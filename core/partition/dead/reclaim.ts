@@ -1,0 +1,131 @@
+/**
+ * Reclaims the space of dead entries, in one of two ways.
+ *
+ * - A key that is _stripped_ loses its value and its history. Its entry stays, so its revisions continue.
+ * - A key or a lock that is _removed_ loses its entry too. The partition's floors rise instead (`removed.ts`).
+ *
+ * The command names the entries and carries the rules. Each entry is judged again when the command is applied, so a write or a hold that
+ * is earlier in the log protects it.
+ */
+
+import { compareTimestamps } from '../../clock/hybrid-clock.js';
+import { mapDelete, mapGet, mapSet } from '../../collections/ordered-map.js';
+import { revision } from '../../machine/units.js';
+import type { Reclaim } from '../../operations/command.js';
+import { isEntityKey } from '../../operations/entity-command.js';
+import { isInSpan } from '../../placement/key-span.js';
+import type { Contents } from '../contents.js';
+import { NEVER_WRITTEN, type KeyEntry } from '../key-entry.js';
+import type { LockEntry } from '../lock-entry.js';
+import { forEachPageOf, withoutPage, type PastPage } from '../mvcc/archived-revisions.js';
+import { forEachReference, revisionBefore } from '../mvcc/key-history.js';
+import { floorOf } from '../mvcc/retention.js';
+import { ownsKey } from '../ranges/ownership.js';
+import { intentOn } from '../transactions/write-intents.js';
+import { sizeOf, type ValueReference } from '../value-reference.js';
+import { deathOf, KEY_MORTALITY, LOCK_MORTALITY } from './mortality.js';
+import { NOTHING_REMOVED, withRemoved } from './removed.js';
+
+export type ReclaimRules = Pick<Reclaim, 'stripBeforeMs' | 'removeBeforeMs'>;
+
+/** Pages of archived revisions that one command removes at most. A key with more needs several commands. */
+export const MAX_RECLAIMED_PAGES = 4_096;
+
+/** What the rules do to a key in the present state; undefined for nothing. */
+export function fateOfKey(
+  contents: Contents,
+  key: string,
+  entry: KeyEntry,
+  { stripBeforeMs, removeBeforeMs }: ReclaimRules,
+): 'stripped' | 'removed' | undefined {
+  const death = deathOf(entry);
+  if (death === undefined) return undefined;
+  const isRemoved = death.wall < removeBeforeMs && !isEntityKey(key);
+  if (!isRemoved && !(death.wall < stripBeforeMs && KEY_MORTALITY.hasRemains(entry))) return undefined;
+  const floor = floorOf(contents);
+  if (floor !== undefined && compareTimestamps(death, floor) > 0) return undefined;
+  if (intentOn(contents, key) !== undefined || isMoving(contents, key)) return undefined;
+  return isRemoved ? 'removed' : 'stripped';
+}
+
+/** The target of a move may have an older copy, which only the dead entry replaces. */
+function isMoving(contents: Contents, key: string): boolean {
+  const transfer = contents.ownership?.transfer;
+  if (transfer === undefined) return false;
+  const isSending = transfer.phase === 'sending' || transfer.phase === 'frozen';
+  return !ownsKey(contents, key) || (isSending && isInSpan(transfer.span, key));
+}
+
+export function isLockRemoved(entry: LockEntry, { removeBeforeMs }: ReclaimRules): boolean {
+  return (LOCK_MORTALITY.diedAtMs(entry) ?? removeBeforeMs) < removeBeforeMs;
+}
+
+export interface Reclaimed {
+  readonly contents: Contents;
+  /** What the state refers to no more: pages of archived revisions, and the separated values of entries. */
+  readonly pages: readonly PastPage[];
+  readonly values: readonly ValueReference[];
+  /** About how much smaller the stored state is. */
+  readonly freedBytes: number;
+}
+
+/** What a version or a lock takes on the disk beside its name and value. */
+const RECORD_BYTES = 32;
+
+export function reclaim(contents: Contents, command: Reclaim): Reclaimed {
+  let { keys, locks, past } = contents;
+  let { firstRevision, firstToken, until } = NOTHING_REMOVED;
+  const pages: PastPage[] = [];
+  const values: ValueReference[] = [];
+  let freedBytes = 0;
+  for (const key of command.keys) {
+    const entry = mapGet(keys, key);
+    const fate = entry && fateOfKey(contents, key, entry, command);
+    if (entry === undefined || fate === undefined) continue;
+    const from = pages.length;
+    if (mayHavePages(entry)) forEachPageOf(past, key, (page) => pages.push(page) < MAX_RECLAIMED_PAGES);
+    for (const page of pages.slice(from)) {
+      past &&= withoutPage(past, page);
+      freedBytes += page.values.reduce((sum, { bytes }) => sum + bytes, page.versions.bytes);
+    }
+    if (pages.length === MAX_RECLAIMED_PAGES) {
+      keys = mapSet(keys, key, withForgotten(entry, pages.at(-1)?.newest ?? NEVER_WRITTEN));
+      break;
+    }
+    forEachReference(entry, (reference) => values.push(reference));
+    for (const { value } of [entry, ...entry.history]) freedBytes += RECORD_BYTES + sizeOf(value);
+    if (fate === 'stripped') {
+      keys = mapSet(keys, key, stripped(entry));
+      continue;
+    }
+    keys = mapDelete(keys, key);
+    freedBytes += key.length;
+    firstRevision = Math.max(firstRevision, entry.revision + 1);
+    const death = deathOf(entry) ?? until;
+    if (compareTimestamps(death, until) > 0) until = death;
+  }
+  for (const name of command.locks) {
+    const entry = mapGet(locks, name);
+    if (entry === undefined || !isLockRemoved(entry, command)) continue;
+    locks = mapDelete(locks, name);
+    freedBytes += RECORD_BYTES + name.length;
+    firstToken = Math.max(firstToken, entry.fencingToken + 1);
+  }
+  const floors = firstRevision + firstToken === 0 ? undefined : { firstRevision, firstToken, until };
+  const next = withRemoved({ ...contents, keys, locks, ...(past && { past }) }, floors);
+  return { contents: next, pages, values, freedBytes };
+}
+
+/** False if the entry has all versions of its key. */
+export function mayHavePages(entry: KeyEntry): boolean {
+  return revisionBefore(entry.history.at(-1) ?? entry) !== NEVER_WRITTEN;
+}
+
+function stripped(entry: KeyEntry): KeyEntry {
+  const bare = { ...withForgotten(entry, revisionBefore(entry)), history: [] };
+  return entry.value === null ? bare : { ...bare, value: null, isStripped: true };
+}
+
+function withForgotten(entry: KeyEntry, newest: number): KeyEntry {
+  return newest > (entry.forgotten ?? NEVER_WRITTEN) ? { ...entry, forgotten: revision(newest) } : entry;
+}

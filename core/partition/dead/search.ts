@@ -1,0 +1,87 @@
+/** A leader's search for the dead entries that can be reclaimed. It enters only subtrees that have some, so it loads no other pages. */
+
+import { censusOf, forEachWantedLeaf, NEVER_MS, type Selection } from '../../collections/census.js';
+import type { OrderedMap } from '../../collections/ordered-map.js';
+import { forEachInLeaf, isPage, smallestKey, type Page } from '../../collections/tree-node.js';
+import type { Contents } from '../contents.js';
+import { floorOf } from '../mvcc/retention.js';
+import { KEY_MORTALITY, LOCK_MORTALITY } from './mortality.js';
+import { fateOfKey, isLockRemoved, type ReclaimRules } from './reclaim.js';
+
+export interface DeadSearch extends ReclaimRules {
+  readonly space: 'key' | 'lock';
+  readonly from: string;
+}
+
+export interface DeadEntries {
+  /** In ascending order: those of the leaves in memory, and the pages that may have more. */
+  readonly names: readonly string[];
+  readonly missing: readonly Page[];
+  /** Where the search continues; undefined at the end of the space. */
+  readonly next: string | undefined;
+}
+
+/** One search looks at so many leaves, and ends after the leaf with which the names have so many characters. */
+const MOST_LEAVES = 64;
+const MOST_CHARACTERS = 256 << 10;
+
+export function findDead(contents: Contents, search: DeadSearch): DeadEntries {
+  if (search.space === 'lock') {
+    const selection = selectionOf(LOCK_MORTALITY, search, NEVER_MS);
+    return findIn(contents.locks, search.from, selection, (_, entry) => isLockRemoved(entry, search));
+  }
+  const selection = selectionOf(KEY_MORTALITY, search, floorOf(contents)?.wall ?? NEVER_MS);
+  return findIn(
+    contents.keys,
+    search.from,
+    selection,
+    (key, entry) => fateOfKey(contents, key, entry, search) !== undefined,
+  );
+}
+
+/** Whether there is an entry that these rules would reclaim if their times were later. */
+export function hasReclaimable({ keys, locks }: Contents, removes: boolean): boolean {
+  const { firstDeathMs, firstRemainsMs } = censusOf(keys.root, KEY_MORTALITY);
+  if (!removes) return firstRemainsMs < NEVER_MS;
+  return Math.min(firstDeathMs, censusOf(locks.root, LOCK_MORTALITY).firstDeathMs) < NEVER_MS;
+}
+
+function selectionOf<V>(
+  mortality: Selection<V>['mortality'],
+  { stripBeforeMs, removeBeforeMs }: ReclaimRules,
+  heldFromMs: number,
+): Selection<V> {
+  const strip = Math.min(stripBeforeMs, heldFromMs);
+  const remove = Math.min(removeBeforeMs, heldFromMs);
+  return {
+    mortality,
+    isWanted: ({ firstDeathMs, firstRemainsMs }) => firstRemainsMs < strip || firstDeathMs < remove,
+  };
+}
+
+function findIn<V>(
+  { root }: OrderedMap<V>,
+  from: string,
+  selection: Selection<V>,
+  isFound: (name: string, entry: V) => boolean,
+): DeadEntries {
+  const names: string[] = [];
+  const missing: Page[] = [];
+  let next: string | undefined;
+  let leaves = 0;
+  let characters = 0;
+  forEachWantedLeaf(root, from, selection, (leaf) => {
+    if (leaves === MOST_LEAVES || characters >= MOST_CHARACTERS) {
+      next = smallestKey(leaf);
+      return false;
+    }
+    leaves += 1;
+    if (isPage(leaf)) return missing.push(leaf) > 0;
+    return forEachInLeaf(leaf, from, (name, entry) => {
+      if (!isFound(name, entry)) return;
+      names.push(name);
+      characters += name.length;
+    });
+  });
+  return { names, missing, next };
+}
