@@ -214,9 +214,9 @@ function wrongKey(given: Case, history: History, found: RestoredKey | undefined,
     return `has revision ${found?.entry.revision ?? 'none'}, but had ${fact?.revision ?? 'none'}`;
   if (fact === undefined || found === undefined) return undefined;
   const { entry, versions } = found;
-  // Retention may have stripped the key after that time, and before the backup.
-  const { kept } = history.find(({ state }) => state.revision === fact.revision)?.state ?? fact;
-  const expected = [fact, ...kept];
+  // An earlier backup may still have what was reclaimed.
+  const reclaimed = history.flatMap(({ state }) => (state.revision <= fact.mayBeGone ? state : []));
+  const expected = [fact, ...fact.kept, ...reclaimed];
   if (entry.isStripped && entry.lapsedAt.node === 0) return 'lives without its value';
   for (const version of versions) {
     const truth = expected.find(({ revision }) => revision === version.revision);

@@ -702,7 +702,9 @@ function catchUp(
         `group ${reference.group}: index ${index}: ${command.reason}`,
       );
     }
-    if (command !== undefined && !mayCommit(reference, command.value.operation, ranges)) {
+    // A command that reclaims carries a read of the floor, in whichever partition.
+    const isReclaim = command?.value.reclaim !== undefined && command.value.operation.type === 'GetFloor';
+    if (command !== undefined && !isReclaim && !mayCommit(reference, command.value.operation, ranges)) {
       throw new PropertyBroken(
         'keys have one place',
         `group ${reference.group} has committed a write of ${nameIn(command.value.operation)}, which is not its own`,

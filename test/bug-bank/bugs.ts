@@ -12,6 +12,7 @@ import { LIMITS } from './bugs/limits.js';
 import { LIVENESS } from './bugs/liveness.js';
 import { MEMBERSHIP } from './bugs/membership.js';
 import { NODE } from './bugs/node.js';
+import { DEAD_ENTRIES } from './bugs/dead-entries.js';
 import { PAGING } from './bugs/paging.js';
 import { PASTS } from './bugs/pasts.js';
 import { PLACEMENT } from './bugs/placement.js';
@@ -60,6 +61,7 @@ export const BUGS: readonly Bug[] = [
   ...ENTITIES,
   ...VALUES,
   ...PAGING,
+  ...DEAD_ENTRIES,
   ...WATCHES,
   ...BACKUPS,
   ...TRANSACTION_BUGS,

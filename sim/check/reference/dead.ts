@@ -27,7 +27,7 @@ export function reclaimDead(
     if (now === undefined || death === undefined || isProtected(reference, moment, key, death)) continue;
     const bare = { ...now, kept: [], mayBeGone: now.revision - 1 };
     if (death.wall < removeBeforeMs) {
-      put(reference.keys, key, index, { ...bare, isRemoved: true });
+      put(reference.keys, key, index, { ...bare, mayBeGone: now.revision, isRemoved: true });
       raiseFloors(reference, index, { ...NO_FLOORS, firstRevision: now.revision + 1, until: death });
     } else if (death.wall < stripBeforeMs) {
       put(reference.keys, key, index, now.value === null ? bare : { ...bare, isStripped: true });

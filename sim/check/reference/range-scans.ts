@@ -10,6 +10,7 @@ import { wrongRead, type Keys } from './keys.js';
 import { arrivalOf } from './ownership.js';
 import type { Cluster } from './reference.js';
 import { latest, put, stateAt } from './timeline.js';
+import { floorsAt, NO_FLOORS, type Floors } from './floors.js';
 
 /** The keys with the prefix, each from the partition that owns it or has last owned it. */
 function newestKeys({ references }: Cluster, prefix: string): Keys {
@@ -27,6 +28,13 @@ function newestKeys({ references }: Cluster, prefix: string): Keys {
   return keys;
 }
 
+/** Those of the partition that has removed the latest death. */
+function newestFloors({ references }: Cluster): Floors {
+  return references
+    .map((reference) => (reference === undefined ? NO_FLOORS : floorsAt(reference.floors, Infinity)))
+    .reduce((a, b) => (compareTimestamps(a.until, b.until) > 0 ? a : b), NO_FLOORS);
+}
+
 /**
  * What is wrong with the page; undefined for nothing.
  *
@@ -40,7 +48,7 @@ export function wrongRangePage(
 ): string | undefined {
   const keys = newestKeys(cluster, operation.prefix);
   const at = operation.at ?? page.at;
-  const wrong = wrongRead(keys, 0, { ...operation, at }, page);
+  const wrong = wrongRead(keys, 0, { ...operation, at }, page, undefined, newestFloors(cluster));
   if (wrong !== undefined || operation.at !== undefined || page.code !== KeyValueCode.got) return wrong;
   for (const key of keys.keys()) {
     if (key <= (operation.from?.key ?? '') || (page.hasMore && key > page.lastKey)) continue;

@@ -19,6 +19,7 @@ import {
   type Timestamp,
 } from '../../../core/index.js';
 import { finishTask, memoryHost } from '../../../sim/backups/memory-host.js';
+import type { Removed } from '../../../core/partition/dead/removed.js';
 
 export const OWN = { cluster: 'test', clusterId: 'c1' };
 
@@ -51,10 +52,11 @@ export function addBackup(
   parent: Manifest | null = null,
   records: readonly BackupRecord[] = keyRecords(`key-${timeMs}`, [version(0, timeMs)]),
   rest: Partial<ManifestBody> = {},
+  removed?: Removed,
 ): Manifest {
   const id = idOf(timeMs);
   const [host, writer] = [memoryHost(files), startParts(id, 70)];
-  for (const record of [{ type: 'Partition', number: 1 } as const, ...records])
+  for (const record of [{ type: 'Partition', number: 1, ...(removed && { removed }) } as const, ...records])
     finishTask(host, writeRecord(writer, record));
   finishTask(host, endPart(writer));
   const plain = {

@@ -4,15 +4,17 @@ import type { BackupRecord } from '../../../core/backup/records.js';
 import { groupId, mapGet, nodeId, type SequenceRecord } from '../../../core/index.js';
 import { restoreAndStart, type RestoredPartition } from '../../../sim/backups/restored.js';
 import { addBackup, idOf, keyRecords, refusalOf, stamp, version } from './made-up.js';
+import type { Removed } from '../../../core/partition/dead/removed.js';
 
 /** A full backup at 100 ms and an incremental one at 200 ms. */
 function restorer(
   full: readonly BackupRecord[],
   incremental: readonly BackupRecord[],
+  removed?: Removed,
 ): (timeMs: number) => RestoredPartition {
   const files = new Map<string, Uint8Array>();
   const first = addBackup(files, 100, null, full);
-  const chain = [first, addBackup(files, 200, first, incremental)] as const;
+  const chain = [first, addBackup(files, 200, first, incremental, {}, removed)] as const;
   return (timeMs) =>
     restoreAndStart(files, { chain, timeMs, voters: [nodeId(1)], fencingGap: 1_000 }).partitions.get(
       groupId(1),
@@ -114,5 +116,43 @@ describe('a restore', () => {
     expect([100, 150, 200].map((ms) => mapGet(at(ms).state.sequences, 's')?.record.currentValue)).toEqual(
       expected,
     );
+  });
+});
+
+describe('a restore of a cluster that reclaims dead entries', () => {
+  const old = version(0, 50);
+  const removed = { firstRevision: 7, firstToken: 5, until: stamp(150) };
+
+  it('has no key that was removed between two backups, and begins new ones above it', () => {
+    const at = restorer([...keyRecords('a', [old]), ...keyRecords('b', [old])], keyRecords('b', [], old), removed);
+
+    expect([100, 150, 200].map((ms) => [...at(ms).keys.keys()])).toEqual([['a', 'b'], ['b'], ['b']]);
+    expect(at(200).state.removed).toEqual({ ...removed, firstToken: 1_005 });
+  });
+
+  it('refuses a time at which a removed key may have lived', () => {
+    const at = restorer(keyRecords('a', [old]), [], removed);
+
+    expect(refusalOf(() => at(149))).toMatch(/^ExactCheckpointUnavailable: .*removeDeadEntriesAfterMs/);
+  });
+
+  it('has only the new life of a key that was removed and written again', () => {
+    const at = restorer(keyRecords('a', [old]), keyRecords('a', [version(7, 180, { revisions: 8 })]), removed);
+
+    expect([160, 200].map(at).map(revisions)).toEqual([undefined, [7]]);
+  });
+
+  it('continues a lock above the tokens that were removed after its last record', () => {
+    const at = restorer([{ type: 'Lock', name: 'l', fencingToken: 1 }], [], removed);
+
+    expect(mapGet(at(200).state.locks, 'l')?.fencingToken).toBe(1_004);
+  });
+
+  it('refuses a time at which a key lived whose value is stripped', () => {
+    const stripped = version(0, 120, { value: null, isStripped: true, expires: stamp(160), lapsedAt: stamp(160) });
+    const at = restorer([], keyRecords('a', [stripped]));
+
+    expect(refusalOf(() => at(140))).toMatch(/^ExactCheckpointUnavailable: .*"a"/);
+    expect(at(160).keys.get('a')?.entry).toMatchObject({ isStripped: true, value: null });
   });
 });

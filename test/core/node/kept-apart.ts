@@ -22,3 +22,25 @@ export function ask(node: TestNode, request: ClientCall): number {
 export function coldKeys(node: TestNode): readonly string[] {
   return node.stored.flatMap(({ key }) => (key.startsWith('cold/') ? [key] : []));
 }
+
+/** Time passes, as the node asks to be woken, and the disk does what it is asked for. Gives the number of its reads. */
+export function pass(node: TestNode, ms: number): number {
+  const until = node.now + ms;
+  let reads = 0;
+  const goTo = (time: number): void => {
+    node.wall += time - node.now;
+    node.now = time;
+  };
+  for (;;) {
+    while (node.underWay.length + node.reading.length > 0) {
+      while (node.underWay.length > 0) node.complete();
+      reads += node.reading.length;
+      node.answerReads();
+    }
+    if (node.timerAt > until) break;
+    goTo(Math.max(node.now, node.timerAt));
+    node.turn({ type: 'TimerFired' });
+  }
+  goTo(until);
+  return reads;
+}

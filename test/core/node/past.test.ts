@@ -17,7 +17,7 @@ import {
 import { MAX_HISTORY } from '../../../core/partition/key-entry.js';
 import { FIRST_PAGE, pageName, type PastPage } from '../../../core/partition/mvcc/archived-revisions.js';
 import { encodeCommand } from '../../../core/wire/index.js';
-import { ask, coldKeys } from './kept-apart.js';
+import { ask, coldKeys, pass } from './kept-apart.js';
 import { call, commandsAfter } from './operations.js';
 import {
   effectsOf,
@@ -67,21 +67,6 @@ function pagesOf(node: TestNode, group = 1): readonly PastPage[] {
 
 const coldPages = (node: TestNode): readonly string[] =>
   coldKeys(node).filter((key) => Number.parseInt(key.slice(key.lastIndexOf('/') + 1), 16) >= FIRST_PAGE);
-
-/** Time passes, as the node asks to be woken. */
-function pass(node: TestNode, ms: number): void {
-  const until = node.now + ms;
-  const goTo = (time: number): void => {
-    node.wall += time - node.now;
-    node.now = time;
-  };
-  while (node.timerAt <= until) {
-    goTo(Math.max(node.now, node.timerAt));
-    node.turn({ type: 'TimerFired' });
-    while (node.underWay.length > 0) node.complete();
-  }
-  goTo(until);
-}
 
 const ready = (options: Partial<NodeOptions> = COLD): TestNode => startReadyNode(options);
 

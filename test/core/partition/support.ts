@@ -119,6 +119,7 @@ export interface Circumstances {
   readonly lapsed?: readonly Lapse[];
   readonly take?: SequenceTake;
   readonly trim?: Trim;
+  readonly reclaim?: Command['reclaim'];
 }
 
 /** The outcomes of an operation's family. */
@@ -167,6 +168,7 @@ function partitionKeeping(apart: KeptApart, kept: Map<number, Uint8Array>): Part
         ...(circumstances.lapsed === undefined ? {} : { lapsed: circumstances.lapsed }),
         ...(circumstances.take === undefined ? {} : { take: circumstances.take }),
         ...(circumstances.trim === undefined ? {} : { trim: circumstances.trim }),
+        ...(circumstances.reclaim === undefined ? {} : { reclaim: circumstances.reclaim }),
       };
       const window = circumstances.window ?? 1000;
       const applied = pureStep(

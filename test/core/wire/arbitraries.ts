@@ -268,12 +268,12 @@ const stagedWrite: fc.Arbitrary<StagedWrite> = fc.oneof(
 );
 const bound = fc.record({ key: text, inclusive: fc.boolean() });
 const observation: fc.Arbitrary<Observation> = fc.oneof(
-  fc.record({
+  withOptional({
     type: fc.constant('Key' as const),
     key,
     exists: fc.boolean(),
     revision: fc.oneof(fc.constant(-1), numbers(0)) as fc.Arbitrary<Revision>,
-  }),
+  }, { at: madeTimestamp }),
   withOptional(
     { type: fc.constant('Range' as const), prefix: key, at: timestamp },
     { from: bound, to: bound },
@@ -407,7 +407,10 @@ const keyVersion: fc.Arbitrary<KeyVersion> = fc
     expires: timestamp,
     lapsedAt: timestamp,
   })
-  .map((each) => (each.deleted ? { ...each, value: null } : each))
+  .map((each): KeyVersion => {
+    if (each.deleted) return { ...each, value: null };
+    return each.value === null && each.lapsedAt.node !== 0 ? { ...each, isStripped: true } : each;
+  })
   .chain((each) => {
     if (each.revision < 1) return fc.constant(each);
     const many = fc.integer({ min: 2, max: each.revision + 1 > MAX ? MAX : each.revision + 1 });
@@ -442,6 +445,7 @@ const keyEntry: fc.Arbitrary<KeyEntry> = withOptional(
 
 const span = { keySpace: key, start: text, end: text };
 const cursor = fc.record({ name: text, number: numbers(0) });
+const removed = fc.record({ firstRevision: numbers(0), firstToken: numbers(0), until: timestamp });
 const floor = fc.record({
   type: fc.constant('Floor' as const),
   timestamp: heldTimeOrNone,
@@ -486,7 +490,7 @@ const rangeOperation: fc.Arbitrary<RangeOperation> = fc.oneof(
       span: fc.record(span),
       isExclusive: fc.boolean(),
     },
-    { floor },
+    { floor, removed },
   ),
   fc.record({
     type: fc.constant('ExportRange' as const),
@@ -512,6 +516,7 @@ const rangeOutcome: fc.Arbitrary<RangeOutcome> = withOptional(
   {
     at: madeTimestamp,
     floor,
+    removed,
     batch: fc.record(batch),
     next: cursor,
     isFinal: fc.constant(true as const),
@@ -660,6 +665,13 @@ const trim: fc.Arbitrary<Trim> = fc.record({
   before: timestamp,
 });
 
+const reclaim = fc.record({
+  keys: fc.array(key, { maxLength: 3 }),
+  locks: fc.array(key, { maxLength: 3 }),
+  stripBeforeMs: numbers(0),
+  removeBeforeMs: numbers(0),
+});
+
 /** Also reads, and with what had lapsed; only a reservation takes something, and only a read trims the past. */
 export const command: fc.Arbitrary<Command> = fc
   .tuple(
@@ -669,8 +681,11 @@ export const command: fc.Arbitrary<Command> = fc
     ),
     fc.option(take, { nil: undefined }),
     fc.option(trim, { nil: undefined }),
+    fc.option(reclaim, { nil: undefined }),
   )
-  .map(([each, taken, trimmed]) => {
+  .map(([each, taken, trimmed, reclaimed]) => {
+    if (reclaimed !== undefined && isRead(each.operation)) 
+      return { ...each, reclaim: reclaimed, ...(trimmed && { trim: trimmed }) };
     if (trimmed !== undefined && isRead(each.operation)) return { ...each, trim: trimmed };
     return each.operation.type === 'ReserveSequence' && taken !== undefined ? { ...each, take: taken } : each;
   });
@@ -855,6 +870,7 @@ export const partitionState: fc.Arbitrary<PartitionState> = fc
     behind: fc.integer({ min: 1, max: 1000 }),
     retention,
     ownership: fc.option(ownership, { nil: undefined }),
+    removed: fc.option(removed, { nil: undefined }),
     pages: fc.array(loosePage, { maxLength: 5 }),
     trimmed: fc.nat(5),
     lastModified: timestamp,
@@ -887,6 +903,7 @@ export const partitionState: fc.Arbitrary<PartitionState> = fc
       digest,
       ...(past === undefined ? {} : { past }),
       ...(rest.ownership && { ownership: rest.ownership }),
+      ...(rest.removed && { removed: rest.removed }),
     };
     if (kept === undefined) return state;
     const held = 'type' in kept ? kept : { type: 'Holds' as const, live: mapOf(kept), changedAt: applied };

@@ -332,6 +332,7 @@ export function commandObject(command: Command): SchemaObject {
     })),
     ...(take === undefined ? {} : takeField(take)),
     ...(trim === undefined ? {} : { trim: trimObject(trim) }),
+    ...(command.reclaim && { reclaim: { ...command.reclaim } }),
     isUpgraded: command.isUpgraded === true,
   };
 }
@@ -550,6 +551,7 @@ function versionObject(version: KeyVersion): SchemaObject {
     ...timestampField('expires', expires),
     ...timestampField('lapsedAt', lapsedAt),
     revisions,
+    isStripped: version.isStripped === true,
   };
 }
 
@@ -601,6 +603,7 @@ export function partitionStateObject(state: PartitionState): SchemaObject {
     ...(retention?.type === 'Holds' ? { holdsChangedAt: retention.changedAt } : {}),
     ...(retention?.type === 'Floor' ? { floor: floorObject(retention) } : {}),
     pagesWritten: state.past?.written ?? 0,
+    ...removedField(state),
   };
   const past: SchemaObject[] = [];
   mapForEach(state.past?.pages ?? emptyOrderedMap<PastPage>(), (_, page) => void past.push(pageObject(page)));
@@ -627,6 +630,10 @@ export function partitionStateObject(state: PartitionState): SchemaObject {
     ...owned,
     head: { ...head, ownership: { ...ownership, transfer: { ...transfer, phase } } },
   };
+}
+
+function removedField({ removed }: Pick<PartitionState, 'removed'>): SchemaObject {
+  return removed ? { removed: { ...without(removed, 'until'), ...timestampField('until', removed.until) } } : {};
 }
 
 function keyEntryObject(key: string, entry: KeyEntry): SchemaObject {
@@ -662,7 +669,7 @@ function rangeOperationObject(operation: RangeOperation): SchemaObject {
         records: operation.records.map(({ key, value }) => ({ key, ...valueField('value', value) })),
       };
     case 'BeginReceiving':
-      return { ...fields, ...(operation.floor && { floor: floorObject(operation.floor) }) };
+      return { ...fields, ...(operation.floor && { floor: floorObject(operation.floor) }), ...removedField(operation) };
     case 'ExportRange':
       return { ...fields, part: EXPORT_PARTS.indexOf(operation.part) };
     case 'ImportRange':
@@ -678,6 +685,7 @@ function rangeOutcomeObject(outcome: RangeOutcome): SchemaObject {
     ...without(outcome, 'family'),
     phase: MOVE_PHASES.indexOf(phase),
     ...(floor && { floor: floorObject(floor) }),
+    ...removedField(outcome),
     ...(batch && { batch: batchObject(batch) }),
   };
 }

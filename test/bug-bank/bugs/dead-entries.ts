@@ -1,0 +1,65 @@
+/** Mistakes in reclaiming dead keys and locks. */
+
+import { bugsOf, edit, under, type Bug } from './bug.js';
+
+const bug = bugsOf('pasts');
+
+const RECLAIM = 'core/partition/dead/reclaim.ts';
+
+export const DEAD_ENTRIES: readonly Bug[] = [
+  bug(
+    'reclaim-ignores-holds',
+    'a dead key is reclaimed although a hold protects a time at which it lived',
+    edit(RECLAIM, 'floor !== undefined && compareTimestamps(death, floor) > 0', 'false'),
+    edit('core/partition/dead/search.ts', 'floorOf(contents)?.wall ?? NEVER_MS', 'NEVER_MS'),
+  ),
+  bug(
+    'reclaim-during-move',
+    'the source of a move removes a dead key of which the target may have an older copy',
+    edit(RECLAIM, '(isSending && isInSpan(transfer.span, key))', 'false'),
+  ),
+  bug(
+    'reclaim-keeps-values',
+    'the separated values of a reclaimed key stay on the disk',
+    edit(RECLAIM, '(reference) => values.push(reference)', '() => undefined'),
+  ),
+  bug(
+    'revision-floor-one-short',
+    'a new key begins at the last revision of a removed one',
+    edit(RECLAIM, 'entry.revision + 1', 'entry.revision'),
+  ),
+  bug(
+    'token-floor-ignored',
+    'a lock whose entry was removed begins at token 0 again',
+    edit('core/partition/locks.ts', 'contents.removed?.firstToken ?? 0', '0'),
+  ),
+  bug(
+    'floors-not-in-snapshot',
+    'a snapshot lacks the floors of removed entries',
+    edit('core/wire/records/snapshot-chunk.ts', '...(state.removed && { removed: state.removed }),', ''),
+  ),
+  bug(
+    'floors-stay-at-source',
+    'the target of a move does not get the floors of removed entries',
+    edit('core/partition/ranges/outcome.ts', '...(removed && { removed }),', ''),
+  ),
+  bug(
+    'scan-misses-removed-keys',
+    'a scan of a past time is answered without the keys that were removed since',
+    edit(
+      'core/partition/scan.ts',
+      'operation.at !== undefined && hasRemovedAfter(contents, operation.at)',
+      'false',
+    ),
+  ),
+  bug(
+    'removed-key-validates',
+    'a transaction that saw no key commits although one may have come and gone',
+    edit('core/partition/transactions/observations.ts', 'hasRemovedAfter(contents, at)', 'false'),
+  ),
+  bug(
+    'removed-key-restored',
+    'a restore brings back a key that was removed between two backups',
+    edit('core/backup/restore.ts', 'record === undefined && namesAll', 'false'),
+  ),
+].map((mistake) => under('dead-entries', mistake));
