@@ -124,10 +124,12 @@ function* forEachVersion(
   visit: (version: KeyVersion, image: Image) => Task<void>,
 ): Task<void> {
   // Of a key that has changed since, the version at the timestamp may be gone, or may have another expiry.
-  const isValueGone = (version: KeyVersion): boolean => version.isStripped === true && wasLive(version, images.at);
-  const atCut = images.late.has(key) || isValueGone(entry)
-    ? (images.early.get(key) ?? []).reduce<KeyVersion | undefined>(changed, yield* entryOf(before, key))
-    : undefined;
+  const isValueGone = (version: KeyVersion): boolean =>
+    version.isStripped === true && wasLive(version, images.at);
+  const atCut =
+    images.late.has(key) || isValueGone(entry)
+      ? (images.early.get(key) ?? []).reduce<KeyVersion | undefined>(changed, yield* entryOf(before, key))
+      : undefined;
   let isKept = false;
   function* visitKept(version: KeyVersion): Task<void> {
     if (isLater(version.lastModified, images.at)) return;

@@ -210,7 +210,9 @@ function advance(cut: Cut): void {
   }
   const { at, before, early, late } = cut.chosen;
   // A range may have left and returned while this node's map was behind.
-  const isSame = groups.every((group) => hasSameRanges(partitionOf(before, group), partitionOf(state, group)));
+  const isSame = groups.every((group) =>
+    hasSameRanges(partitionOf(before, group), partitionOf(state, group)),
+  );
   const removed = groups.map((group) => partitionOf(state, group).removed).reduce(mergeRemoved);
   // A key that lived at the timestamp must still have its entry.
   if (isSame && !(removed && hasRemovedAfter({ removed }, at))) {

@@ -30,9 +30,22 @@ export interface HashedBuilder {
   readonly spaces: Map<string, { builder: PartitionBuilder; readonly later: PlacedRange[] }>;
 }
 
-export function startLayout(layout: Layout, at: Timestamp, voters: readonly NodeId[], removed?: Removed): LayoutBuilder {
+export function startLayout(
+  layout: Layout,
+  at: Timestamp,
+  voters: readonly NodeId[],
+  removed?: Removed,
+): LayoutBuilder {
   const unwritten = { changes: [], bytes: 0 };
-  return { layout, at, voters, owned: rangesByPartition(layout), homes: spacesByHome(layout), unwritten, removed };
+  return {
+    layout,
+    at,
+    voters,
+    owned: rangesByPartition(layout),
+    homes: spacesByHome(layout),
+    unwritten,
+    removed,
+  };
 }
 
 export function startHashed(cluster: LayoutBuilder, group: GroupId): HashedBuilder {
@@ -72,7 +85,12 @@ function* advanceTo(
 
 function end({ layout, owned, voters, removed }: LayoutBuilder, builder: PartitionBuilder): Task<void> {
   const { group } = builder;
-  return endPartition(builder, voters, foundingOwnership(group <= layout.partitions, owned.get(group) ?? []), removed);
+  return endPartition(
+    builder,
+    voters,
+    foundingOwnership(group <= layout.partitions, owned.get(group) ?? []),
+    removed,
+  );
 }
 
 /** Group 0 begins empty unless a key space is registered. */

@@ -64,7 +64,14 @@ export interface SequenceRecord {
 }
 
 const RECORD = oneOf<BackupRecord>({
-  Partition: [1, message<PartitionRecord>('Partition', { type: 'Partition', number: unsigned(1, positive), removed: optionalPart(2, REMOVED) })],
+  Partition: [
+    1,
+    message<PartitionRecord>('Partition', {
+      type: 'Partition',
+      number: unsigned(1, positive),
+      removed: optionalPart(2, REMOVED),
+    }),
+  ],
   Key: [
     2,
     message<KeyRecord>('Key', {

@@ -125,7 +125,10 @@ function floorsOf({ plan, at, covering, removed: all }: Merge): Removed | undefi
 }
 
 /** The first backup whose record of a key counts. Earlier ones have a key of the same name that was removed since. */
-function firstLinkOf({ plan, readers, covering, removed }: Merge, records: ReadonlyMap<number, KeyRecord>): number {
+function firstLinkOf(
+  { plan, readers, covering, removed }: Merge,
+  records: ReadonlyMap<number, KeyRecord>,
+): number {
   for (let link = covering; link > 0; link -= 1) {
     const until = removed[link]?.until;
     if (until === undefined) continue;

@@ -192,7 +192,11 @@ export type LeaderWork =
 
 /** The pages are in memory with which a leader's search continues. */
 export type SearchGoesOn =
-  | { readonly to: 'key-values'; readonly type: 'FindLeases' | 'FindOldRevisions' | 'FindDeadEntries'; readonly group: GroupId }
+  | {
+      readonly to: 'key-values';
+      readonly type: 'FindLeases' | 'FindOldRevisions' | 'FindDeadEntries';
+      readonly group: GroupId;
+    }
   | {
       readonly to: 'entities';
       readonly type: 'FindTimers';

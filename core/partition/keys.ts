@@ -312,7 +312,8 @@ export function readKeys(contents: Contents, operation: KeyValueRead, atHand: At
 function withoutEntry(contents: Contents, operation: GetOperation | ExistsOperation): Answer {
   const { key, revision: wanted, at, tombstone } = operation;
   const first = firstRevisionOf(contents, key);
-  if (at === undefined ? (wanted ?? first) < first : hasRemovedAfter(contents, at)) return noLongerKnown(operation);
+  if (at === undefined ? (wanted ?? first) < first : hasRemovedAfter(contents, at))
+    return noLongerKnown(operation);
   const outcome = absentOutcome(operation, first - 1);
   return { outcome: tombstone && first > 0 ? { ...outcome, lastModified: contents.lastModified } : outcome };
 }

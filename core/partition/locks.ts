@@ -51,9 +51,10 @@ function acquire(
     const again = valuesEqual(current.owner, owner);
     return { contents, outcome: again ? grant(LockCode.locked, current) : nothing(LockCode.busy) };
   }
+  const floor = (contents.removed?.firstToken ?? 0) - 1;
   const entry = {
     owner,
-    fencingToken: current === undefined ? (contents.removed?.firstToken ?? 0) : current.fencingToken + 1,
+    fencingToken: (current?.fencingToken ?? floor) + 1,
     ...lease(index, command, expiresMs),
     lapsed: false,
     lastModified: nextStamp(contents, command.stampedAt),

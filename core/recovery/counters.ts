@@ -47,5 +47,9 @@ export function skipCounters(state: PartitionState, margin: number): Skipped {
     skippedSequences.push({ name, from: record.currentValue, to: currentValue, isExhausted: room <= margin });
   });
   const removed = state.removed && { ...state.removed, firstToken: state.removed.firstToken + margin };
-  return { state: withRemoved({ ...state, locks, sequences }, removed), locks: skippedLocks, sequences: skippedSequences };
+  return {
+    state: withRemoved({ ...state, locks, sequences }, removed),
+    locks: skippedLocks,
+    sequences: skippedSequences,
+  };
 }

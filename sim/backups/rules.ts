@@ -171,7 +171,11 @@ function checkKeys(
 ): void {
   const { backup, fail } = given;
   const restored = new Map([...partitions.values()].flatMap(({ keys }) => [...keys]));
-  const firstRevision = Math.min(...[...partitions].map(([group, { state }]) => (group === 0 ? Infinity : (state.removed?.firstRevision ?? 0))));
+  const firstRevision = Math.min(
+    ...[...partitions].map(([group, { state }]) =>
+      group === 0 ? Infinity : (state.removed?.firstRevision ?? 0),
+    ),
+  );
   for (const key of new Set([...histories.keys(), ...restored.keys()])) {
     const history = histories.get(key) ?? [];
     const last = history[lastWithin(history, backup.committed)]?.state;
@@ -194,10 +198,7 @@ function checkCounters(given: Case, reference: Reference, restored: RestoredPart
     if (lock?.owner) fail('restores hold no locks', `the lock "${name}" is held`);
     const last = lock?.fencingToken ?? (restored.state.removed?.firstToken ?? 0) - 1;
     if (token !== undefined && last < token + FENCING_GAP)
-      fail(
-        'tokens grow through restores',
-        `the lock "${name}" had token ${token}, and has ${last}`,
-      );
+      fail('tokens grow through restores', `the lock "${name}" had token ${token}, and has ${last}`);
   }
   for (const name of reference.sequences.facts.keys()) {
     const wrong = wrongSequence(given, reference, restored, name);
@@ -205,11 +206,18 @@ function checkCounters(given: Case, reference: Reference, restored: RestoredPart
   }
 }
 
-function wrongKey(given: Case, history: History, found: RestoredKey | undefined, firstRevision: number): string | undefined {
+function wrongKey(
+  given: Case,
+  history: History,
+  found: RestoredKey | undefined,
+  firstRevision: number,
+): string | undefined {
   const { at } = given;
   const fact = history.findLast(({ state }) => !isAfter(state.lastModified, at))?.state;
   if (fact !== undefined && found === undefined && isRemovedBy(history, fact, at))
-    return firstRevision > fact.revision ? undefined : `was removed at revision ${fact.revision}, but new keys begin at ${firstRevision}`;
+    return firstRevision > fact.revision
+      ? undefined
+      : `was removed at revision ${fact.revision}, but new keys begin at ${firstRevision}`;
   if (fact?.revision !== found?.entry.revision)
     return `has revision ${found?.entry.revision ?? 'none'}, but had ${fact?.revision ?? 'none'}`;
   if (fact === undefined || found === undefined) return undefined;
@@ -222,7 +230,9 @@ function wrongKey(given: Case, history: History, found: RestoredKey | undefined,
     const truth = expected.find(({ revision }) => revision === version.revision);
     if (truth === undefined) return `has revision ${version.revision}, which was not kept`;
     const wasStripped = history.some(({ state }) => state.revision === version.revision && state.isStripped);
-    const isSame = truth.deleted === version.deleted && (version.isStripped ? wasStripped : sameBytes(truth.value, version.value));
+    const isSame =
+      truth.deleted === version.deleted &&
+      (version.isStripped ? wasStripped : sameBytes(truth.value, version.value));
     if (!isSame || compareTimestamps(truth.lastModified, version.lastModified) !== 0)
       return `differs in revision ${version.revision}`;
   }
@@ -244,7 +254,9 @@ function wrongKey(given: Case, history: History, found: RestoredKey | undefined,
 
 /** Whether the version was dead at that time, and its entry was removed. */
 function isRemovedBy(history: History, { revision, lapsedAt }: KeyFact, at: Timestamp): boolean {
-  return !isAfter(lapsedAt, at) && history.some(({ state }) => state.revision === revision && state.isRemoved);
+  return (
+    !isAfter(lapsedAt, at) && history.some(({ state }) => state.revision === revision && state.isRemoved)
+  );
 }
 
 /** The expiries that a version may have. Only a restore at the backup's own time takes extensions back. */

@@ -56,7 +56,12 @@ interface Kept {
  * @param roundingMs by so much a lease may be shorter than asked, as clocks show whole milliseconds.
  * @throws PropertyBroken when a hold did not do what it promised.
  */
-export function checkPasts(events: readonly PastEvent[], keeps: number, roundingMs: number, reclaims: Reclaims = 'nothing'): void {
+export function checkPasts(
+  events: readonly PastEvent[],
+  keeps: number,
+  roundingMs: number,
+  reclaims: Reclaims = 'nothing',
+): void {
   const spans = spansOf(events, roundingMs);
   if (spans.length === 0) return;
   const reads = events.filter(isAnsweredRead).sort((a, b) => a.invokedAt - b.invokedAt);
@@ -178,7 +183,12 @@ function mayBeReplaced({ operation: read, answeredAt }: ReadEvent, events: reado
 }
 
 /** Whether so little was written of the key since that time, before the hold stood, that nothing of it was forgotten. */
-function isRemembered(operation: Read, span: Span, events: readonly PastEvent[], { keeps, reclaims }: Kept): boolean {
+function isRemembered(
+  operation: Read,
+  span: Span,
+  events: readonly PastEvent[],
+  { keeps, reclaims }: Kept,
+): boolean {
   // Any key that was removed before the hold stood makes the past of keys without an entry unknown.
   if (operation.type === 'Scan' || reclaims === 'entries') return false;
   let written = 0;

@@ -59,7 +59,11 @@ const TIMED_RULES: readonly LockRule[] = [...TIMELESS_RULES, 'mutual exclusion',
 const ROUNDING_MS = 2;
 
 /** @throws PropertyBroken when locks or sequences did not do what they promise. */
-export function checkServices(events: readonly ServiceEvent[], clocks: TrueClocks, reclaims: Reclaims = 'nothing'): void {
+export function checkServices(
+  events: readonly ServiceEvent[],
+  clocks: TrueClocks,
+  reclaims: Reclaims = 'nothing',
+): void {
   const { keepToDrift, mayDifferMs } = clocks;
   const locks = checkLocks(events.flatMap(lockEvent), {
     driftMs: ROUNDING_MS,

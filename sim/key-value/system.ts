@@ -286,9 +286,13 @@ export function keyValueSystem(
             failureBy(() => backups?.check(), desk.nowUs());
           if (failure !== undefined) return { verdict: 'invalid', failure };
           const complete = keyHistory(history).filter(({ key }) => !hasManualTransaction(scenario, key));
-          const checked = checkLinearizable(reclaims === 'entries' ? removingModel : keyValueModel, complete, {
-            maxSteps: scenario.budgets.maxCheckSteps,
-          });
+          const checked = checkLinearizable(
+            reclaims === 'entries' ? removingModel : keyValueModel,
+            complete,
+            {
+              maxSteps: scenario.budgets.maxCheckSteps,
+            },
+          );
           const { verdict } = checked;
           if (verdict !== 'invalid') {
             const ofWatches = failureBy(() => checkWatches(watchers.finish(), references), desk.nowUs());

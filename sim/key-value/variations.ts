@@ -110,7 +110,8 @@ export function reclaimSoon(scenario: KeyValueScenario): KeyValueScenario {
   const removeDeadEntriesAfterMs = drawOne(stream, [0, 1, 1, 400], 0);
   const soon = {
     removeDeadEntriesAfterMs,
-    persistentRevisionRetentionCount: removeDeadEntriesAfterMs === 1 ? settings.node.persistentRevisionRetentionCount : 18,
+    persistentRevisionRetentionCount:
+      removeDeadEntriesAfterMs === 1 ? settings.node.persistentRevisionRetentionCount : 18,
     persistentRevisionRetentionAgeMs: 0,
     persistentRevisionCleanupMs: drawOne(stream, [30, 100], 1),
   };

@@ -225,7 +225,15 @@ const PAGE_FIELDS = message<PageFields>(
 export const LEAF_PAGE: Codec<Page> = {
   write(writer, page) {
     const { map, first, count, referredBytes, timed, census } = page;
-    PAGE_FIELDS.write(writer, { reference: page, map, first, count, referredBytes, timed, ...(census && { census }) });
+    PAGE_FIELDS.write(writer, {
+      reference: page,
+      map,
+      first,
+      count,
+      referredBytes,
+      timed,
+      ...(census && { census }),
+    });
   },
   read: (reader) => pageOf(PAGE_FIELDS.read(reader)),
 };

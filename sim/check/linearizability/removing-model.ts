@@ -21,8 +21,7 @@ const { contradiction: _contradiction, explain: _explain, ...shared } = keyValue
 
 export const removingModel: Model<RemovingState, KeyValueInput, KeyValueOutput> = {
   ...shared,
-  step: (state, input, output) =>
-    asRemoved(state, input, output) ?? asKept(state, input, output),
+  step: (state, input, output) => asRemoved(state, input, output) ?? asKept(state, input, output),
   stateKey: (state) => `${state.isAtLeast ? '≥' : ''}${keyValueModel.stateKey(state)}`,
   impossibleFrom: (state, input, output) =>
     !(output.type === 'notSet' && output.revision === -1) &&

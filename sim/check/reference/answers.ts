@@ -50,7 +50,14 @@ function wrongAnswer(
       return (
         notOwned(reference, index, operation) ??
         blockedRead(reference, index, operation, told) ??
-        wrongRead(keys, index, operation, told, (key) => ownsAt(reference, key, index), floorsAt(reference.floors, index))
+        wrongRead(
+          keys,
+          index,
+          operation,
+          told,
+          (key) => ownsAt(reference, key, index),
+          floorsAt(reference.floors, index),
+        )
       );
     case 'ExportRange':
     case 'MeasureRange':

@@ -48,8 +48,18 @@ export function compareAll(reference: Reference, node: number, state: PartitionS
   comparePlace(reference, node, { space: 'move', name: '' }, state);
   comparePlace(reference, node, { space: 'removed', name: '' }, state);
   const all = [
-    { space: 'key', facts: keys, size: state.keys.size - copies.keys - records.length, isHeld: (name: string) => isOwned(name) && !stateAt(keys, name, applied)?.isRemoved },
-    { space: 'lock', facts: locks, size: state.locks.size, isHeld: (name: string) => !stateAt(locks, name, applied)?.isRemoved },
+    {
+      space: 'key',
+      facts: keys,
+      size: state.keys.size - copies.keys - records.length,
+      isHeld: (name: string) => isOwned(name) && !stateAt(keys, name, applied)?.isRemoved,
+    },
+    {
+      space: 'lock',
+      facts: locks,
+      size: state.locks.size,
+      isHeld: (name: string) => !stateAt(locks, name, applied)?.isRemoved,
+    },
     {
       space: 'sequence',
       facts: sequences.facts,
@@ -134,7 +144,8 @@ function comparePlace(
   const { keys, locks, sequences, transactions, pasts } = reference;
   const { applied } = state;
   if (space === 'map' || space === 'move' || space === 'removed') {
-    const wrong = space === 'removed' ? wrongFloors(reference, state) : wrongPlacement(reference, { space, name }, state);
+    const wrong =
+      space === 'removed' ? wrongFloors(reference, state) : wrongPlacement(reference, { space, name }, state);
     if (wrong === undefined) return;
     broken('replicas are right', reference, `at index ${applied} node ${node} has ${wrong}`);
   }
@@ -164,7 +175,11 @@ function comparePlace(
   }
   const wrong =
     space === 'key'
-      ? wrongEntry(unlessRemoved(stateAt(keys, name, applied)), mapGet(state.keys, name), pagesIn(reference, state, name))
+      ? wrongEntry(
+          unlessRemoved(stateAt(keys, name, applied)),
+          mapGet(state.keys, name),
+          pagesIn(reference, state, name),
+        )
       : space === 'lock'
         ? wrongLock(stateAt(locks, name, applied), mapGet(state.locks, name))
         : wrongSequence(stateAt(sequences.facts, name, applied), mapGet(state.sequences, name));

@@ -125,7 +125,12 @@ function setKey(
     (asked(SetFlag.ifEqualToValue) && !sameBytes(there ? now.value : null, compareValue)) ||
     (asked(SetFlag.ifEqualToRevision) && (entry?.revision ?? -1) !== compareRevision);
   if (refused) {
-    return told(KeyValueCode.notSet, entry?.revision ?? -1, entry?.lastModified ?? ZERO_TIMESTAMP, entry?.expires);
+    return told(
+      KeyValueCode.notSet,
+      entry?.revision ?? -1,
+      entry?.lastModified ?? ZERO_TIMESTAMP,
+      entry?.expires,
+    );
   }
   const fact: KeyFact = {
     ...supersede(now, !asked(SetFlag.noRevision), moment),
@@ -369,7 +374,11 @@ function isKept({ kept, mayBeGone }: KeyFact, version: KeyFact): boolean {
   return version.revision > mayBeGone && kept.includes(version);
 }
 
-function truthOf(now: KeyFact | undefined, operation: Exclude<KeyValueRead, ScanOperation>, floors: Floors): Truth {
+function truthOf(
+  now: KeyFact | undefined,
+  operation: Exclude<KeyValueRead, ScanOperation>,
+  floors: Floors,
+): Truth {
   const { revision, at } = operation;
   if (revision !== undefined) {
     let fact = now;
@@ -438,7 +447,9 @@ function wrongPage(
     const now = stateAt(keys, key, index);
     return {
       key,
-      ...(at === undefined ? { fact: isThere(now) ? now : undefined, mayBeLost: false } : truthAt(now, at, floors)),
+      ...(at === undefined
+        ? { fact: isThere(now) ? now : undefined, mayBeLost: false }
+        : truthAt(now, at, floors)),
     };
   });
   if (code === KeyValueCode.errored) {

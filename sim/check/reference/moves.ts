@@ -109,7 +109,10 @@ function activate(
     const fact = liesIn(span, key) ? stateAt(source.keys, key, ceded.index) : undefined;
     if (fact === undefined) continue;
     if (fact.isRemoved && fact.revision >= course.floors.firstRevision)
-      throw new PropertyBroken('revisions never repeat', `${what} without a floor above the removed key ${key}`);
+      throw new PropertyBroken(
+        'revisions never repeat',
+        `${what} without a floor above the removed key ${key}`,
+      );
     const armedAt = fact.expiresMs === 0 ? 0 : (receiving.imports.get(key)?.at(-1)?.index ?? index);
     put(arrived, key, index, { ...fact, armedAt, wasMoved: true });
   }

@@ -233,7 +233,8 @@ function holds(facts: HasFacts, index: number, transaction: string, observation:
     return holder !== transaction;
   };
   // What was removed may have been written since.
-  const isTooOld = compareTimestamps(observation.at ?? ZERO_TIMESTAMP, floorsAt(facts.floors, index).until) < 0;
+  const isTooOld =
+    compareTimestamps(observation.at ?? ZERO_TIMESTAMP, floorsAt(facts.floors, index).until) < 0;
   if (observation.type === 'Key') {
     const { key, exists, revision } = observation;
     const fact = unlessRemoved(stateAt(keys, key, index));

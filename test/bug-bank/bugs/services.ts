@@ -21,8 +21,8 @@ export const SERVICES: readonly Bug[] = [
     'a lock that was released is granted anew under the old token',
     edit(
       LOCKS,
-      'fencingToken: (current?.fencingToken ?? -1) + 1,',
-      'fencingToken: (current?.fencingToken ?? -1) + (current?.owner === null ? 0 : 1),',
+      'fencingToken: (current?.fencingToken ?? floor) + 1,',
+      'fencingToken: (current?.fencingToken ?? floor) + (current?.owner === null ? 0 : 1),',
     ),
   ),
   bug(
@@ -30,8 +30,8 @@ export const SERVICES: readonly Bug[] = [
     'the owner of a lease that is over gets the lock back under the old token',
     edit(
       LOCKS,
-      'fencingToken: (current?.fencingToken ?? -1) + 1,',
-      'fencingToken: current?.owner != null && valuesEqual(current.owner, owner) ? current.fencingToken : (current?.fencingToken ?? -1) + 1,',
+      'fencingToken: (current?.fencingToken ?? floor) + 1,',
+      'fencingToken: current?.owner != null && valuesEqual(current.owner, owner) ? current.fencingToken : (current?.fencingToken ?? floor) + 1,',
     ),
   ),
   bug(

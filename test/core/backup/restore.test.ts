@@ -124,7 +124,11 @@ describe('a restore of a cluster that reclaims dead entries', () => {
   const removed = { firstRevision: 7, firstToken: 5, until: stamp(150) };
 
   it('has no key that was removed between two backups, and begins new ones above it', () => {
-    const at = restorer([...keyRecords('a', [old]), ...keyRecords('b', [old])], keyRecords('b', [], old), removed);
+    const at = restorer(
+      [...keyRecords('a', [old]), ...keyRecords('b', [old])],
+      keyRecords('b', [], old),
+      removed,
+    );
 
     expect([100, 150, 200].map((ms) => [...at(ms).keys.keys()])).toEqual([['a', 'b'], ['b'], ['b']]);
     expect(at(200).state.removed).toEqual({ ...removed, firstToken: 1_005 });
@@ -137,7 +141,11 @@ describe('a restore of a cluster that reclaims dead entries', () => {
   });
 
   it('has only the new life of a key that was removed and written again', () => {
-    const at = restorer(keyRecords('a', [old]), keyRecords('a', [version(7, 180, { revisions: 8 })]), removed);
+    const at = restorer(
+      keyRecords('a', [old]),
+      keyRecords('a', [version(7, 180, { revisions: 8 })]),
+      removed,
+    );
 
     expect([160, 200].map(at).map(revisions)).toEqual([undefined, [7]]);
   });
@@ -149,7 +157,12 @@ describe('a restore of a cluster that reclaims dead entries', () => {
   });
 
   it('refuses a time at which a key lived whose value is stripped', () => {
-    const stripped = version(0, 120, { value: null, isStripped: true, expires: stamp(160), lapsedAt: stamp(160) });
+    const stripped = version(0, 120, {
+      value: null,
+      isStripped: true,
+      expires: stamp(160),
+      lapsedAt: stamp(160),
+    });
     const at = restorer([], keyRecords('a', [stripped]));
 
     expect(refusalOf(() => at(140))).toMatch(/^ExactCheckpointUnavailable: .*"a"/);

@@ -80,9 +80,15 @@ describe('a key that is stripped', () => {
     let pages = past?.pages ?? (undefined as never);
     for (let i = 1; i < MAX_RECLAIMED_PAGES + 5; i += 1)
       pages = mapSet(pages, pageName('k', i), { ...page, oldest: i as never });
-    const command = { requestId: 'r' as never, basis: logIndex(41), stampedAt: stamp(5_000), reclaim: REMOVE };
+    const command = {
+      requestId: 'r' as never,
+      basis: logIndex(41),
+      stampedAt: stamp(5_000),
+      reclaim: REMOVE,
+    };
     const step = (state: typeof partition.state) =>
-      applyCommand(state, logIndex(state.applied + 1), { ...command, operation: { type: 'GetFloor' } }, 9).state;
+      applyCommand(state, logIndex(state.applied + 1), { ...command, operation: { type: 'GetFloor' } }, 9)
+        .state;
 
     const first = step({ ...partition.state, past: { pages, written: pages.size } });
     const second = step(first);
@@ -101,7 +107,12 @@ describe('a dead key stays', () => {
     'under a write intent': ({ partition }) =>
       partition.apply(prepareElsewhere('t', { writes: [put('k', null)] })),
     'while its range is sent': ({ partition }) =>
-      partition.apply({ type: 'BeginSending', group: HERE, move: 1, span: { keySpace: 'k', start: '', end: '' } }),
+      partition.apply({
+        type: 'BeginSending',
+        group: HERE,
+        move: 1,
+        span: { keySpace: 'k', start: '', end: '' },
+      }),
     'if it was written again': ({ partition }) => partition.apply(set('k', null)),
   };
 
@@ -191,7 +202,12 @@ describe('after a key is removed', () => {
     reclaim(source, REMOVE);
 
     const { outcome } = source.apply({ type: 'BeginSending', ...move });
-    target.apply({ type: 'BeginReceiving', ...move, isExclusive: false, ...{ removed: (outcome as never)['removed'] } });
+    target.apply({
+      type: 'BeginReceiving',
+      ...move,
+      isExclusive: false,
+      ...{ removed: (outcome as never)['removed'] },
+    });
 
     expect(target.apply(set('k', null)).outcome.revision).toBe(3);
   });

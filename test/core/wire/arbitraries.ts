@@ -268,12 +268,15 @@ const stagedWrite: fc.Arbitrary<StagedWrite> = fc.oneof(
 );
 const bound = fc.record({ key: text, inclusive: fc.boolean() });
 const observation: fc.Arbitrary<Observation> = fc.oneof(
-  withOptional({
-    type: fc.constant('Key' as const),
-    key,
-    exists: fc.boolean(),
-    revision: fc.oneof(fc.constant(-1), numbers(0)) as fc.Arbitrary<Revision>,
-  }, { at: madeTimestamp }),
+  withOptional(
+    {
+      type: fc.constant('Key' as const),
+      key,
+      exists: fc.boolean(),
+      revision: fc.oneof(fc.constant(-1), numbers(0)) as fc.Arbitrary<Revision>,
+    },
+    { at: madeTimestamp },
+  ),
   withOptional(
     { type: fc.constant('Range' as const), prefix: key, at: timestamp },
     { from: bound, to: bound },
@@ -684,7 +687,7 @@ export const command: fc.Arbitrary<Command> = fc
     fc.option(reclaim, { nil: undefined }),
   )
   .map(([each, taken, trimmed, reclaimed]) => {
-    if (reclaimed !== undefined && isRead(each.operation)) 
+    if (reclaimed !== undefined && isRead(each.operation))
       return { ...each, reclaim: reclaimed, ...(trimmed && { trim: trimmed }) };
     if (trimmed !== undefined && isRead(each.operation)) return { ...each, trim: trimmed };
     return each.operation.type === 'ReserveSequence' && taken !== undefined ? { ...each, take: taken } : each;

@@ -633,7 +633,9 @@ export function partitionStateObject(state: PartitionState): SchemaObject {
 }
 
 function removedField({ removed }: Pick<PartitionState, 'removed'>): SchemaObject {
-  return removed ? { removed: { ...without(removed, 'until'), ...timestampField('until', removed.until) } } : {};
+  return removed
+    ? { removed: { ...without(removed, 'until'), ...timestampField('until', removed.until) } }
+    : {};
 }
 
 function keyEntryObject(key: string, entry: KeyEntry): SchemaObject {
@@ -669,7 +671,11 @@ function rangeOperationObject(operation: RangeOperation): SchemaObject {
         records: operation.records.map(({ key, value }) => ({ key, ...valueField('value', value) })),
       };
     case 'BeginReceiving':
-      return { ...fields, ...(operation.floor && { floor: floorObject(operation.floor) }), ...removedField(operation) };
+      return {
+        ...fields,
+        ...(operation.floor && { floor: floorObject(operation.floor) }),
+        ...removedField(operation),
+      };
     case 'ExportRange':
       return { ...fields, part: EXPORT_PARTS.indexOf(operation.part) };
     case 'ImportRange':
