@@ -4,7 +4,7 @@
  *     npm run bench                    everything
  *     npm run bench -- simulation      one part: simulation, sweep, storms, guidance, step, snapshot, restart, cluster, services, transactions,
  *                                      entities, etcd, steady, many-keys, watches, command, page, recorder, overload, groups, isolation, histories, explore, scripts,
- *                                      partition-map, pauses, hot-spot, hot-spot-nemesis, logs, channel, channel-move or threads (which is
+ *                                      partition-map, pauses, large-values, churn, hot-spot, hot-spot-nemesis, logs, channel, channel-move or threads (which is
  *                                      threads-frames, threads-stream, threads-rest, threads-latency, threads-cores and threads-cluster)
  *     npm run bench -- --json          one JSON object
  *
@@ -15,6 +15,7 @@ import { benchChannel } from './channel.js';
 import { benchChannelMove } from './channel-move.js';
 import { benchCluster, benchEntities } from './cluster.js';
 import { benchCommand } from './command.js';
+import { benchLargeValues } from './large-values.js';
 import { benchLogs } from './logs.js';
 import { benchManyKeys } from './many-keys.js';
 import { benchSteady } from './steady.js';
@@ -69,6 +70,7 @@ const PARTS: Readonly<Record<string, () => Section | Promise<Section>>> = {
   scripts: benchScripts,
   'partition-map': benchPartitionMap,
   pauses: benchPauses,
+  'large-values': benchLargeValues,
   'hot-spot': benchHotSpot,
   'hot-spot-nemesis': () => benchHotSpot({ nemesis: true }),
   'threads-frames': () => benchThreads('frames'),
