@@ -19,6 +19,7 @@ import { StartRefused } from '../host/start-refused.js';
 import { METRICS_TYPE } from '../observe/exposition.js';
 import type { Log } from '../observe/log.js';
 import { openLimits } from '../limits/client-port.js';
+import { takingTurns } from '../limits/large-writes.js';
 import type { ClientLimits } from '../limits/settings.js';
 import { ACCESS_METHODS, addAccessRoutes } from '../security/access-routes.js';
 import { guardBackend } from '../security/guarded-backend.js';
@@ -100,8 +101,11 @@ export async function createApi(
   const limits = openLimits(asked, log, memoryBytes);
   const { turns, settings } = limits;
   const { maxRequestsUnderWay, maxResponseBytes } = settings;
+  const large = takingTurns((call) => node.request(call));
   const backend: ApiBackend = {
     ...node,
+    request: large.request,
+    underWay: () => node.underWay() + large.waiting(),
     limits: settings,
     admission: { turns, maxRequestsUnderWay, maxResponseBytes },
   };

@@ -99,7 +99,10 @@ export async function createSegment(
   await createFile(segmentFile(folder, segment), (file) => fillSegment(file, id, segment, bytes));
 }
 
-/** Writes all of a segment once, so that later writes change no metadata. */
+/**
+ * Writes all of a segment once, so that later writes change no metadata. One that is made for a large record is left sparse: that record
+ * fills it at once, and all other writes wait for it.
+ */
 async function fillSegment(
   file: FileHandle,
   folder: FolderId,
@@ -107,6 +110,7 @@ async function fillSegment(
   bytes: number,
 ): Promise<void> {
   await writeWhole(file, encodeSegmentHeader({ folder, segment, bytes }), 0);
+  if (bytes > SEGMENT_BYTES) return file.truncate(bytes);
   for (let at = SEGMENT_HEADER_BYTES; at < bytes; at += ZEROS.length)
     await writeWhole(file, ZEROS.subarray(0, bytes - at), at);
 }

@@ -76,6 +76,8 @@ interface Segment {
 
 export async function createLogWriter(options: LogWriterOptions): Promise<LogWriter> {
   const { folder, id, recovered, settle, segmentBytes = SEGMENT_BYTES } = options;
+  /** Small records follow a large one in its segment, twice this much of them. Half way the next segment is made. */
+  const roomAfterLarge = segmentBytes >>> 4;
   const { live } = recovered;
   let { sequence, offset } = recovered;
   let { stateBatches, count } = recovered.mark;
@@ -118,8 +120,10 @@ export async function createLogWriter(options: LogWriterOptions): Promise<LogWri
     const needed = SEGMENT_HEADER_BYTES + bytes + CONTINUE_BYTES;
     // What could not be made in advance may have room by now; if not, this write fails.
     const prepared = await spare?.catch(() => undefined);
-    let next = prepared ?? (await createNext(Math.max(segmentBytes, needed)));
-    if (next.bytes < needed) next = await createNext(needed);
+    const next =
+      needed > segmentBytes
+        ? await createNext(needed + 2 * roomAfterLarge)
+        : (prepared ?? (await createNext(segmentBytes)));
     spare = undefined;
     const opened = await open(segmentFile(folder, next.number), FOR_RECORDS);
     await put([{ type: 'Continue', segment: next.number }]);
@@ -267,7 +271,7 @@ export async function createLogWriter(options: LogWriterOptions): Promise<LogWri
       const bytes = recordBytes(all);
       const { bytes: room } = newest();
       if (offset + bytes + CONTINUE_BYTES > room) await goOn(bytes);
-      else if (spare === undefined && offset > room >>> 1) {
+      else if (spare === undefined && room - offset < (room > segmentBytes ? roomAfterLarge : room >>> 1)) {
         const next = createNext(segmentBytes);
         spare = next;
         void inBackground(() => next.then(NO_MATTER, NO_MATTER));
