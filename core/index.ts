@@ -39,7 +39,7 @@ export {
   CLUSTER_VERSION,
   CLUSTER_VERSION_RECORD,
   isUpgradePending,
-  PREVIOUS_CLUSTER_VERSION,
+  FIRST_CLUSTER_VERSION as PREVIOUS_CLUSTER_VERSION,
   type ClusterVersion,
   type StoredClusterVersion,
   type Upgrade,

@@ -68,7 +68,7 @@ import { STORED_CODEC } from './threads/encoded-records.js';
 import type { ThreadOptions } from './threads/options.js';
 import { createThreads, type NodeThreads } from './threads/threads.js';
 import type { NodeAuth } from './transport/node-auth.js';
-import { joinsPreviousVersion } from './upgrades/joining.js';
+import { versionToJoin } from './upgrades/joining.js';
 import { nodeUpgrade } from './upgrades/node-upgrade.js';
 import { openSharedTransport } from './watches/relay-channel.js';
 import { createWatchService } from './watches/service.js';
@@ -176,11 +176,11 @@ export async function startServer(options: ServerOptions): Promise<Server> {
       savesMemory,
       hasOthers: hasOthers(options, asked),
       keepsOldFormat: true,
-      beginsInOldFormat: () => joinsPreviousVersion({ ...options, nodeAuth: security.nodeAuth }),
+      beginsInOldFormat: () => versionToJoin({ ...options, nodeAuth: security.nodeAuth }),
       log,
     });
     opened.unshift(storage);
-    const upgrade = nodeUpgrade(storage.isOldFormat === true, log);
+    const upgrade = nodeUpgrade(storage.clusterVersion, stored, log);
     const nodeOptions = { ...nodeOptionsOf(options, storage.identity.voters), ...upgrade.nodeOptions };
     warnOfOtherVoters(asked, nodeOptions, log);
     const capture = options.record && nodeCapture(nodeOptions, options.record.isRedacted === true);

@@ -50,7 +50,7 @@ export interface NodeOptions extends NodeTuning {
   /** The user-defined entities that this node hosts; absent for none. */
   readonly entities?: HostedEntities;
   /**
-   * The previous version, where the previous release wrote the storage or created the cluster that this node joins. The node then keeps
+   * An earlier version, where an earlier release wrote the storage or created the cluster that this node joins. The node then keeps
    * to those formats until the upgrade is finalized. The current version when absent.
    */
   readonly clusterVersion?: ClusterVersion;

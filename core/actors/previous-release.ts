@@ -1,9 +1,16 @@
 /**
- * What a node leaves out while its upgrade is pending, so that the previous release understands all that it sends and stores.
+ * What a node leaves out while its upgrade is pending, so that the release of its cluster version understands all that it sends and stores.
  *
- * New fields that only inform, such as clock reports, need no rule here: the previous release skips them.
+ * New fields that only inform, such as clock reports, need no rule here: earlier releases skip them.
  */
 
+import {
+  beganAtFirstVersion,
+  isEnabled,
+  releaseOf,
+  versionInUse,
+  type Feature,
+} from '../messages/cluster-version.js';
 import type { ClientCall, Command } from '../operations/command.js';
 import type { StartTransaction } from '../transactions/calls.js';
 import type { SessionCall } from '../transactions/session-state.js';
@@ -12,8 +19,8 @@ import type { Turn } from './turn.js';
 
 const NO_LIMIT = Number.MAX_SAFE_INTEGER;
 
-/** The options of a node until the upgrade is finalized. */
-export function previousOptions(options: FullNodeOptions): FullNodeOptions {
+/** The options of a node at the first cluster version. */
+export function firstVersionOptions(options: FullNodeOptions): FullNodeOptions {
   return {
     ...options,
     // These add records, or fields of log entries.
@@ -28,43 +35,43 @@ export function previousOptions(options: FullNodeOptions): FullNodeOptions {
   };
 }
 
-/** Whether the previous release may have applied this command on some replica. Then every replica applies it in that way, also later. */
+/** Whether the first release may have applied this command on some replica. Then every replica applies it in that way, also later. */
 export function isOfPreviousRelease({ published }: Turn, { isUpgraded }: Command): boolean {
-  return published.membership.state.upgrade !== undefined && isUpgraded !== true;
+  return beganAtFirstVersion(published.membership.state) && isUpgraded !== true;
 }
 
 /** Why a request must wait until the upgrade is finalized; undefined when it need not. */
 export function whyRequestMustWait(turn: Turn, { operation, isInternal }: ClientCall): string | undefined {
-  if (!isPending(turn)) return undefined;
-  if (operation.type === 'AskEntity') return needsFinalizing('entities');
-  return isInternal === true ? needsFinalizing('history holds') : undefined;
+  if (operation.type === 'AskEntity') return whyDisabled(turn, 'entities', 'entities');
+  return isInternal === true ? whyDisabled(turn, 'historyHolds', 'history holds') : undefined;
 }
 
 /** The same for a call of a transaction. */
 export function whyCallMustWait(turn: Turn, call: StartTransaction | SessionCall): string | undefined {
-  if (!isPending(turn)) return undefined;
   if (call.type === 'StartTransaction' && call.options.conflictPolicy === 'yield')
-    return needsFinalizing('yielding transactions');
-  // The session may be on a node of the previous release, which would ignore the flag.
+    return whyDisabled(turn, 'yieldingTransactions', 'yielding transactions');
+  // The session may be on a node of the first release, which would ignore the flag.
   const isStatement =
     call.type === 'OperateInTransaction' &&
     'statement' in call.operation &&
     call.operation.statement === true;
-  return isStatement ? needsFinalizing('statement snapshots') : undefined;
+  return isStatement ? whyDisabled(turn, 'statementSnapshots', 'statement snapshots') : undefined;
 }
 
 /** The same for the partition map. */
 export function whyMapMustWait(turn: Turn): string | undefined {
-  return isPending(turn) ? needsFinalizing('key ranges and replica placement') : undefined;
+  return whyDisabled(turn, 'partitionMap', 'key ranges and replica placement');
 }
 
-function isPending({ published }: Turn): boolean {
-  return published.membership.state.upgrade?.phase === 'pending';
-}
-
-function needsFinalizing(features: string): string {
+/**
+ * Why a feature cannot be used yet; undefined when it can.
+ *
+ * @param things what the user asked for, in the plural.
+ */
+export function whyDisabled(turn: Turn, feature: Feature, things: string): string | undefined {
+  if (isEnabled(turn, feature)) return undefined;
   return (
-    `${features} need the new formats, and this cluster still uses those of release 0.1.0: ` +
+    `${things} need the new formats, and this cluster still uses those of ${releaseOf(versionInUse(turn.published.membership.state))}: ` +
     'upgrade every node, then run `wavetank upgrade finalize`'
   );
 }

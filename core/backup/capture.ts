@@ -6,6 +6,7 @@
 import { compareTimestamps, ZERO_TIMESTAMP, type Timestamp } from '../clock/hybrid-clock.js';
 import { mapForEach, mapGet, type OrderedMap } from '../collections/ordered-map.js';
 import { groupId, revision, type GroupId } from '../machine/units.js';
+import { CLUSTER_VERSIONS, versionInUse } from '../messages/cluster-version.js';
 import { NEVER_WRITTEN, type KeyEntry, type KeyVersion } from '../partition/key-entry.js';
 import { revisionBefore, wasLive } from '../partition/mvcc/key-history.js';
 import { isReference } from '../partition/value-reference.js';
@@ -70,6 +71,7 @@ export function* captureBackup(images: Images, plan: BackupPlan): Task<Manifest>
   yield* endPart(writer);
   return withChecksum({
     ...plan,
+    format: CLUSTER_VERSIONS[versionInUse(images.after.membership)].backupFormat,
     parent: parent ?? null,
     clusterId: images.after.identity?.cluster ?? '',
     partitions: layout.partitions,

@@ -27,6 +27,7 @@ import { timeOfTurn } from '../node/turn.js';
 import { KeyValueCode, type ClientAnswer, type ClientCall } from '../operations/command.js';
 import { TransactionCode, type TransactionId } from '../operations/transaction-command.js';
 import type { PartitionState } from '../partition/partition.js';
+import { hasFeature } from '../messages/cluster-version.js';
 import { forEachUnfinished } from '../partition/transactions/transaction-records.js';
 import { BACKUP_LEARNER_KEY_PREFIX } from '../placement/backup-learners.js';
 import { partitionOfKey } from '../placement/partition-of-key.js';
@@ -85,8 +86,8 @@ export function endOfMillisecond(ms: number): Timestamp {
 }
 
 export function startCut(state: NodeState, now: Clocks, options: CutOptions, pin: Cut['pin']): Cut {
-  // Until its upgrade is finalized, a cluster has no map, and refuses the read.
-  const readsMap = options.readsMap && state.membership.upgrade?.phase !== 'pending';
+  // At the first cluster version, a cluster has no map, and refuses the read.
+  const readsMap = options.readsMap && hasFeature(state.membership, 'partitionMap');
   const { partitions } = options;
   return {
     partitions,

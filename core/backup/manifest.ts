@@ -9,15 +9,20 @@ import { bytesToHex } from '@noble/hashes/utils.js';
 
 import { sha256 } from '../collections/sha256.js';
 import { utf8Bytes } from '../collections/utf8.js';
+import { CLUSTER_VERSION, CLUSTER_VERSIONS } from '../messages/cluster-version.js';
 import type { SplitSpace } from './layout.js';
 import { BackupError } from './outcome.js';
 
-/** The newest format. It adds `keySpaces`, so a backup without any still has format 1. */
-export const BACKUP_FORMAT = 2;
+/** The newest format. */
+export const BACKUP_FORMAT: number = CLUSTER_VERSIONS[CLUSTER_VERSION].backupFormat;
+/** It only adds `keySpaces`, so a backup without any has format 1. */
+const FORMAT_WITH_KEY_SPACES = 2;
 
 export type BackupKind = 'Full' | 'Coordinated' | 'Incremental';
 
 export interface ManifestBody {
+  /** That of the cluster version; read it with `formatOf`. */
+  readonly format?: number;
   /** A GUID in lower case. */
   readonly id: string;
   readonly parent: { readonly id: string; readonly checksum: string } | null;
@@ -71,8 +76,9 @@ export function bytesOfBackup({ parts }: ManifestBody): number {
   return parts.reduce((sum, { bytes }) => sum + bytes, 0);
 }
 
-export function formatOf({ keySpaces }: ManifestBody): number {
-  return keySpaces.length === 0 ? 1 : 2;
+export function formatOf({ format = 1, keySpaces }: ManifestBody): number {
+  if (format > FORMAT_WITH_KEY_SPACES) return format;
+  return keySpaces.length === 0 ? 1 : FORMAT_WITH_KEY_SPACES;
 }
 
 /** The hash pool, and the partitions that splits have made. */
@@ -124,9 +130,9 @@ export function parseManifest(id: string, text: string, key: Uint8Array | undefi
   const fields = objectIn(text);
   if (fields === undefined) throw corrupt('is cut short, or is no JSON');
   const { format, checksum, signature } = fields;
-  if (format !== 1 && format !== 2) {
+  if (!isWhole(format) || format < 1 || format > BACKUP_FORMAT) {
     const message = isWhole(format)
-      ? `the backup ${id} has format ${format}, but this program reads formats 1 and ${BACKUP_FORMAT}: use the version that wrote it`
+      ? `the backup ${id} has format ${format}, but this program reads formats 1 to ${BACKUP_FORMAT}: use the version that wrote it`
       : `${manifestName(id)} is no manifest of a Wavetank backup`;
     throw new BackupError('UnsupportedFormat', message);
   }
@@ -171,7 +177,7 @@ const isTime = (value: unknown): boolean => isWhole(value) && value <= 8.64e15;
 const isAscending = (value: unknown): boolean =>
   Array.isArray(value) && value.every((text, i) => isText(text) && text > (i === 0 ? '' : value[i - 1]));
 
-const FIELDS: Readonly<Record<keyof ManifestBody, (value: unknown) => boolean>> = {
+const FIELDS: Readonly<Record<Exclude<keyof ManifestBody, 'format'>, (value: unknown) => boolean>> = {
   id: isId,
   parent: (value) => value === null || (isObject(value) && isId(value['id']) && isDigest(value['checksum'])),
   requested: (value) => value === 'Full' || value === 'Coordinated' || value === 'Incremental',

@@ -158,9 +158,10 @@ export interface MembersReport {
   readonly unsettled: readonly GroupId[];
   /** Of the node that was asked; absent in a cluster that began at the current version. */
   readonly upgrade?: UpgradePhase;
+  readonly clusterVersion?: number;
 }
 
-/** A member runs the previous release, or the current code before or after the upgrade is finalized. */
+/** A member runs an earlier release, or the current code before or after the upgrade is finalized. */
 export type MemberUpgrade = 'previous release' | UpgradePhase;
 
 export interface MemberReport extends Member {
@@ -178,6 +179,9 @@ export interface MemberReport extends Member {
   readonly lagGroup: GroupId | undefined;
   /** Absent where it did not answer, and in a cluster that began at the current version. */
   readonly upgrade?: MemberUpgrade;
+  /** With `upgrade`: the cluster version that it uses, and the newest that its program knows. */
+  readonly clusterVersion?: number;
+  readonly newestVersion?: number;
 }
 
 /** What a leader says of its group. */

@@ -1,6 +1,6 @@
 /**
- * The cluster version says which formats the nodes use, between each other and on their disks. A cluster that the previous release created
- * keeps the previous version until its upgrade is finalized (`actors/membership/upgrade.ts`).
+ * The cluster version says which formats the nodes use, between each other and on their disks. A cluster that an earlier release created
+ * keeps its version until its upgrade is finalized (`actors/membership/upgrade.ts`).
  */
 
 import type { WriteNumber } from '../machine/units.js';
@@ -11,21 +11,21 @@ import type { WriteNumber } from '../machine/units.js';
  */
 export const CLUSTER_VERSIONS = {
   1: {
-    release: '0.1.0 (d69ba8f)',
+    release: 'release 0.1.0 (commit d69ba8f)',
     protocol: 3,
     dataFormat: 2,
     backupFormat: 1,
     features: [],
   },
   2: {
-    release: '0.1.0 (8f834b8c)',
+    release: 'release 0.1.0 (commit 8f834b8c)',
     protocol: 8,
     dataFormat: 7,
     backupFormat: 2,
     features: ['entities', 'historyHolds', 'yieldingTransactions', 'statementSnapshots', 'partitionMap'],
   },
   3: {
-    release: '0.2.0',
+    release: 'release 0.2.0',
     protocol: 9,
     dataFormat: 8,
     backupFormat: 3,
@@ -38,7 +38,15 @@ export const CLUSTER_VERSIONS = {
   },
 } as const;
 
-export type Feature = (typeof CLUSTER_VERSIONS)[keyof typeof CLUSTER_VERSIONS]['features'][number];
+export type ClusterVersion = keyof typeof CLUSTER_VERSIONS;
+export type Feature = (typeof CLUSTER_VERSIONS)[ClusterVersion]['features'][number];
+
+/** Oldest first. */
+export const KNOWN_VERSIONS = Object.keys(CLUSTER_VERSIONS).map(Number) as readonly ClusterVersion[];
+/** The oldest that this program can run in. Its nodes have no identity, and its partitions archive revisions by other rules. */
+export const FIRST_CLUSTER_VERSION = 1;
+/** That of a new cluster, and of an upgraded one after it is finalized. */
+export const CLUSTER_VERSION = 3;
 
 /** The cluster version that enables each feature. */
 const ENABLED_FROM = Object.fromEntries(
@@ -65,34 +73,54 @@ export function isEnabled(
 }
 
 /** The same outside a turn, for the `membership` of a node's state. */
-export function hasFeature({ upgrade }: Versioned, feature: Feature): boolean {
-  return upgrade?.phase !== 'pending' || ENABLED_FROM[feature] <= PREVIOUS_CLUSTER_VERSION;
+export function hasFeature(membership: Versioned, feature: Feature): boolean {
+  return ENABLED_FROM[feature] <= versionInUse(membership);
 }
 
-/** The formats of release 0.1.0. */
-export const PREVIOUS_CLUSTER_VERSION = 1;
-export const CLUSTER_VERSION = 2;
-export type ClusterVersion = typeof PREVIOUS_CLUSTER_VERSION | typeof CLUSTER_VERSION;
+export function versionInUse({ upgrade }: Versioned): ClusterVersion {
+  return upgrade?.phase === 'pending' ? (upgrade.version ?? FIRST_CLUSTER_VERSION) : CLUSTER_VERSION;
+}
+
+/** Whether the cluster began at the first version. Its log may then have commands that must be applied by the rules of that version. */
+export function beganAtFirstVersion({ upgrade }: Versioned): boolean {
+  return upgrade !== undefined && upgrade.beganLater !== true;
+}
+
+/** Names the release whose newest cluster version this is. Two releases call themselves 0.1.0, so the name has the commit. */
+export function releaseOf(version: number): string {
+  return version in CLUSTER_VERSIONS
+    ? CLUSTER_VERSIONS[version as ClusterVersion].release
+    : `a later release (cluster version ${version})`;
+}
 
 /** The storage key of `StoredClusterVersion`. */
 export const CLUSTER_VERSION_RECORD = 'cluster-version';
 
-/** The previous release created this cluster, and the upgrade is finalized. A cluster that began at the current version has no such record. */
+/** An upgrade to this version is finalized. A cluster that was never upgraded has no such record. */
 export interface StoredClusterVersion {
   readonly type: 'ClusterVersion';
   readonly version: number;
+  /** See `Upgrade`. */
+  readonly beganLater?: true;
 }
 
+/** `pending` while a node uses a cluster version before `CLUSTER_VERSION`. */
 export type UpgradePhase = 'pending' | 'finalized';
 
-/** How far a node is, in a cluster that the previous release created. */
+/** How far a node is, in a cluster that an earlier release created. */
 export interface Upgrade {
   readonly phase: UpgradePhase;
-  /** The write that stores the phase; 0 for one of an earlier run. */
+  /** The write that stores the version; 0 for one of an earlier run. */
   readonly write: WriteNumber;
+  /** The cluster version in use. Read it with `versionInUse`. */
+  readonly version?: ClusterVersion;
+  /** The version on the disk until `write` is durable. */
+  readonly before?: ClusterVersion;
+  /** The cluster began after the first version. */
+  readonly beganLater?: true;
 }
 
-/** Whether a node still uses the formats of the previous release. */
-export function isUpgradePending(state: { readonly membership: { readonly upgrade?: Upgrade } }): boolean {
+/** Whether a node still uses the formats of an earlier release. */
+export function isUpgradePending(state: { readonly membership: Versioned }): boolean {
   return state.membership.upgrade?.phase === 'pending';
 }

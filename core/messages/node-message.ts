@@ -238,6 +238,8 @@ export interface SurveyAsk {
   readonly type: 'SurveyAsk';
   /** The asker's name for the question. */
   readonly survey: string;
+  /** The asker's cluster has an upgrade, so the answer shall have the versions. */
+  readonly asksVersions?: true;
 }
 
 export interface SurveyAnswer {
@@ -246,8 +248,11 @@ export interface SurveyAnswer {
   readonly groups: readonly GroupReport[];
   /** The node takes no part in the cluster yet: it has lost its data, or waits for others. */
   readonly isMuted: boolean;
-  /** Absent from the previous release, and in a cluster that began at the current version. */
+  /** In a cluster that began at the first version: whether the node has left it. Absent from the first release. */
   readonly upgrade?: UpgradePhase;
+  /** Where they were asked for: the cluster version on its disk, and the newest that its program knows. Absent from both releases 0.1.0. */
+  readonly clusterVersion?: number;
+  readonly newestVersion?: number;
 }
 
 /** An administrative command, handed on to the node that is believed to lead the group that it concerns. */
@@ -274,6 +279,8 @@ export interface MemberMessage {
   readonly from: NodeId;
   readonly to: NodeId;
   readonly message: NodeMessage;
-  /** The sender has finalized an upgrade (`node/upgrade-mail.ts`). `recorded`: and its roster names a data folder of the receiver. */
+  /** The sender's cluster began at the first version and has left it (`node/upgrade-mail.ts`). `recorded`: and its roster names a data folder of the receiver. */
   readonly upgrade?: 'finalized' | 'recorded';
+  /** The sender has finalized an upgrade to this version, which is 3 or more. */
+  readonly clusterVersion?: number;
 }

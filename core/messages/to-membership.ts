@@ -1,5 +1,6 @@
 /** Messages to membership, which has the roster and administrative requests, and brings groups closer to the roster. */
 
+import type { ClusterVersion } from './cluster-version.js';
 import type { GroupId, MonotonicMs, NodeId } from '../machine/units.js';
 import type { TransferStart } from '../raft/transfer.js';
 import type { AdminAnswer, AdminCommand } from './admin.js';
@@ -69,10 +70,15 @@ export type ToMembership =
     }
   /** Propose a roster that has the storage of a member. */
   | { readonly to: 'membership'; readonly type: 'WriteRoster'; readonly roster: Roster }
-  /** Another node says that the upgrade of the cluster is finalized. */
-  | { readonly to: 'membership'; readonly type: 'UpgradeHeard' }
   /** The disk has stalled, or answers again. */
   | { readonly to: 'membership'; readonly type: 'DiskStallChanged'; readonly isStalled: boolean }
+  /** Another node says that the upgrade of the cluster to this version is finalized. */
+  | {
+      readonly to: 'membership';
+      readonly type: 'UpgradeHeard';
+      readonly version: ClusterVersion;
+      readonly beganLater: boolean;
+    }
   /** The holds actor has something to do at this time. */
   | { readonly to: 'membership'; readonly type: 'WakeHolds'; readonly at: MonotonicMs }
   | { readonly to: 'membership'; readonly type: 'TimerDue' };

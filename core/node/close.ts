@@ -39,7 +39,7 @@ import { mailed } from './member-mail.js';
 import type { GroupState, NodeState } from './state.js';
 import type { NodeTurn, PartitionActors } from './turn.js';
 import type { NodeEffect } from './host.js';
-import { upgradedMail } from './upgrade-mail.js';
+import { announcesUpgrade, upgradedMail } from './upgrade-mail.js';
 import { createReplica, noteMapVersion, purgeReplica } from './replicas.js';
 import { MAIN_THREAD } from '../messages/thread-post.js';
 import { closeMain, countWork, withPostsToWorkers } from './threads/main-thread.js';
@@ -273,7 +273,7 @@ function mailOf(turn: NodeTurn): readonly Addressed[] {
   const { outbox, options, membership, identity } = turn;
   const { messages } = outbox;
   if (messages.length === 0) return messages;
-  if (membership.state.upgrade?.phase === 'finalized') return upgradedMail(turn);
+  if (announcesUpgrade(membership.state)) return upgradedMail(turn);
   return identity.state === undefined ? messages : messages.map((message) => mailed(options.node, message));
 }
 

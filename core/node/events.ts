@@ -74,7 +74,7 @@ function requested(turn: NodeTurn, token: number, request: NodeRequest): void {
 
 function received(turn: NodeTurn, from: NodeId, sent: NodeMessage): void {
   if (sent.type === 'ThreadPost') return postReceived(turn, from, sent);
-  const isUpgraded = sent.type === 'MemberMessage' && sent.upgrade !== undefined;
+  const isUpgraded = sent.type === 'MemberMessage' && (sent.upgrade ?? sent.clusterVersion) !== undefined;
   const mail = isUpgraded ? openUpgradedMail(turn, sent) : sent;
   if (mail !== undefined) mailReceived(turn, from, mail);
 }

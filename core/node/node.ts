@@ -21,9 +21,9 @@ import {
   type ThreadedNodeOptions,
 } from '../actors/options.js';
 import { recoverUpgrade } from '../actors/membership/upgrade.js';
-import { previousOptions } from '../actors/previous-release.js';
+import { firstVersionOptions } from '../actors/previous-release.js';
 import { uniqueId } from '../actors/unique-id.js';
-import { isUpgradePending, PREVIOUS_CLUSTER_VERSION } from '../messages/cluster-version.js';
+import { FIRST_CLUSTER_VERSION, versionInUse, type Upgrade } from '../messages/cluster-version.js';
 import type { Stored } from '../messages/disk.js';
 import { nextDeadline, restartRaft } from '../raft/state.js';
 import { close } from './close.js';
@@ -52,16 +52,17 @@ export function createNode(given: ThreadedNodeOptions): NodeMachine {
   const problems = checkNodeOptions(options);
   assert(problems.length === 0, () => `node options: ${problems.join('; ')}`);
   const machine = options.checksIdentity === true ? withIdentity(options) : withoutIdentity(options);
-  return options.clusterVersion === PREVIOUS_CLUSTER_VERSION ? untilFinalized(options, machine) : machine;
+  return options.clusterVersion === FIRST_CLUSTER_VERSION ? untilUpgraded(options, machine) : machine;
 }
 
-/** A node that runs as the previous release does until its upgrade is finalized, and then as `current`. */
-function untilFinalized(options: FullNodeOptions, current: NodeMachine): NodeMachine {
-  const previous = withoutIdentity(inFixedOrder(previousOptions(options)));
+/** A node that runs as the first release does while it has that cluster version, and then as `current`. */
+function untilUpgraded(options: FullNodeOptions, current: NodeMachine): NodeMachine {
+  const first = withoutIdentity(inFixedOrder(firstVersionOptions(options)));
+  const machineOf = (upgrade: Upgrade | undefined): NodeMachine =>
+    upgrade !== undefined && versionInUse({ upgrade }) === FIRST_CLUSTER_VERSION ? first : current;
   return {
-    start: (boot) =>
-      (recoverUpgrade(options, boot.stored)?.phase === 'pending' ? previous : current).start(boot),
-    step: (state, turn) => (isUpgradePending(state) ? previous : current).step(state, turn),
+    start: (boot) => machineOf(recoverUpgrade(options, boot.stored)).start(boot),
+    step: (state, turn) => machineOf(state.membership.upgrade).step(state, turn),
   };
 }
 

@@ -1,47 +1,91 @@
 /**
- * In a cluster whose upgrade is finalized, every message says so. Its receiver finalizes too, before it looks at the message. The previous
- * release cannot read such a message at all.
+ * In a cluster that has finalized an upgrade, every message says to which version. A receiver at an earlier version finalizes too, before it
+ * looks at the message. The transport keeps such messages from releases that do not know the version.
  */
 
 import { NO_NODE } from '../machine/units.js';
+import { isSameCluster } from '../actors/identity/clusters.js';
 import type { Addressed } from '../actors/outbox.js';
 import { send } from '../actors/turn.js';
 import { rosterOf } from '../actors/views.js';
+import {
+  beganAtFirstVersion,
+  CLUSTER_VERSION,
+  FIRST_CLUSTER_VERSION,
+  versionInUse,
+  type ClusterVersion,
+  type Upgrade,
+} from '../messages/cluster-version.js';
 import { nodeOfMember } from '../messages/member-id.js';
 import type { MemberMessage, NodeMessage } from '../messages/node-message.js';
 import { memberOfNode } from '../messages/roster.js';
 import { mailed } from './member-mail.js';
 import type { NodeTurn } from './turn.js';
 
+/** The version that a message means which has `upgrade` and no `clusterVersion`. */
+const UNNAMED_VERSION = 2;
+
 const OLDER_COPY =
   'the data folder is a copy from before the upgrade was finalized, and the cluster has seen newer data of this node. ' +
   'Move the folder away and start the node again: it then gets its data from the other members';
+
+/** Whether the cluster has left the version at which it began. */
+export function announcesUpgrade(membership: { readonly upgrade?: Upgrade }): boolean {
+  if (membership.upgrade === undefined) return false;
+  return (
+    versionInUse(membership) > (beganAtFirstVersion(membership) ? FIRST_CLUSTER_VERSION : UNNAMED_VERSION)
+  );
+}
 
 /** The messages of a turn as they leave a node that has finalized. */
 export function upgradedMail(turn: NodeTurn): readonly Addressed[] {
   const roster = rosterOf(turn);
   const from = turn.options.node;
+  const { state } = turn.membership;
+  const clusterVersion = versionInUse(state);
   return turn.outbox.messages.map(({ to, message }) => {
     const node = nodeOfMember(to);
-    const upgrade = (memberOfNode(roster, node)?.storage ?? '') === '' ? 'finalized' : 'recorded';
-    return { to: node, message: { type: 'MemberMessage', from, to, message, upgrade } };
+    const mail: { -readonly [Key in keyof MemberMessage]: MemberMessage[Key] } = {
+      type: 'MemberMessage',
+      from,
+      to,
+      message,
+    };
+    if (beganAtFirstVersion(state))
+      mail.upgrade = (memberOfNode(roster, node)?.storage ?? '') === '' ? 'finalized' : 'recorded';
+    if (clusterVersion > UNNAMED_VERSION) mail.clusterVersion = clusterVersion;
+    return { to: node, message: mail };
   });
 }
 
-/** Takes note of the upgrade, and gives the message as a node without one would have sent it; undefined when this node must stop. */
+/** Takes note of the upgrade, and gives the message as a node without one would have sent it; undefined when it must not be read. */
 export function openUpgradedMail(turn: NodeTurn, mail: MemberMessage): NodeMessage | undefined {
-  const { from, to, message } = mail;
-  const phase = turn.membership.state.upgrade?.phase;
-  // A folder gets its id when it is finalized. So this one has forgotten something, perhaps votes and entries too.
-  if (phase === 'pending' && mail.upgrade === 'recorded') {
+  const { from, to, message, clusterVersion = UNNAMED_VERSION } = mail;
+  if (clusterVersion > CLUSTER_VERSION) return undefined;
+  const own = versionInUse(turn.membership.state);
+  // A folder gets its id when it leaves the first version. So this one has forgotten something, perhaps votes and entries too.
+  if (own === FIRST_CLUSTER_VERSION && mail.upgrade === 'recorded') {
     turn.outbox.halt = OLDER_COPY;
     return undefined;
   }
-  // A node that joins learns it from the answer that lets it take part. A node of another cluster learns nothing.
+  // A node that joins learns it from the answer that lets it take part.
   const isJoining =
     turn.identity.state?.phase === 'seeking' &&
     message.type === 'IdentityAnswer' &&
     message.member !== NO_NODE;
-  if (phase === 'pending' || isJoining) send(turn, { to: 'membership', type: 'UpgradeHeard' });
+  // An empty folder of a later version must not make the cluster finalize.
+  if (isJoining && clusterVersion < own && turn.membership.state.upgrade === undefined) return undefined;
+  if (isJoining || (clusterVersion > own && isOfOwnCluster(turn, message))) {
+    const version = clusterVersion as ClusterVersion;
+    send(turn, { to: 'membership', type: 'UpgradeHeard', version, beganLater: mail.upgrade === undefined });
+  }
   return mailed(from, { to, message }).message;
+}
+
+/** A node with the folder of another cluster asks who it is, and answers such questions. */
+function isOfOwnCluster({ identity: { state } }: NodeTurn, message: NodeMessage): boolean {
+  if (state === undefined) return true;
+  if (state.phase === 'refused') return false;
+  const isAboutIdentity = message.type === 'IdentityAsk' || message.type === 'IdentityAnswer';
+  return !isAboutIdentity || isSameCluster(state.cluster, message.cluster);
 }

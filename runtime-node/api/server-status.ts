@@ -20,7 +20,7 @@ export interface ServerStatus {
   readonly groups: readonly GroupStatus[];
   /** Absent while the node starts. */
   readonly clock?: ClockStatus;
-  /** 1 while an upgrade is pending, else 2. Absent while the node starts, and from release 0.1.0. */
+  /** Which formats it uses. Absent while the node starts, and from the first release. */
   readonly clusterVersion?: number;
   /** Of its partition map; 0 without range spaces and placed replicas. Absent from release 0.1.0. */
   readonly mapVersion?: number;

@@ -2,7 +2,7 @@
 
 import { Command } from 'commander';
 
-import { PREVIOUS_CLUSTER_VERSION } from '../../core/messages/cluster-version.js';
+import { CLUSTER_VERSION } from '../../core/messages/cluster-version.js';
 import { CLOCK_REMEDY, distanceInWords } from '../observe/clock-words.js';
 import { askStatus, createClient, type NodeReport, type PlacementReport } from '../client/index.js';
 import { moveTable, partitionTable, rangeTable } from '../ranges/tables.js';
@@ -173,10 +173,11 @@ function whoWaits(reports: readonly NodeReport[]): string {
 
 function pendingUpgrade(reports: readonly NodeReport[]): string {
   const isPending = reports.some(
-    (report) => report.type === 'Reached' && report.status.clusterVersion === PREVIOUS_CLUSTER_VERSION,
+    (report) =>
+      report.type === 'Reached' && (report.status.clusterVersion ?? CLUSTER_VERSION) < CLUSTER_VERSION,
   );
   const note =
-    'An upgrade is pending: the cluster uses the formats of release 0.1.0. See `wavetank upgrade status`.';
+    'An upgrade is pending: the cluster uses the formats of an earlier release. See `wavetank upgrade status`.';
   return isPending ? `${pc.yellow(note)}\n` : '';
 }
 

@@ -2,7 +2,7 @@
 
 import { Command } from 'commander';
 
-import { PREVIOUS_CLUSTER_VERSION } from '../../core/messages/cluster-version.js';
+import { CLUSTER_VERSION, releaseOf } from '../../core/messages/cluster-version.js';
 import { finalizeUpgrade, upgradeStatus } from '../upgrades/client.js';
 import type { MemberVersion, UpgradeReport } from '../upgrades/report.js';
 import { pc } from './colours.js';
@@ -11,11 +11,11 @@ import { table } from './table.js';
 
 export function upgradeCommand(): Command {
   const command = new Command('upgrade')
-    .description('show how far the upgrade from release 0.1.0 is, or finalize it')
+    .description('show how far the upgrade from an earlier release is, or finalize it')
     .addHelpText(
       'after',
       `
-Restart the nodes with this version, one after the other. They keep the old formats, so each can go back to 0.1.0.
+Restart the nodes with this version, one after the other. They keep the old formats, so each can go back.
 \`finalize\` enables the new formats and ends that.
 
 Examples:
@@ -24,7 +24,7 @@ Examples:
     );
   const status = new Command('status').description('show the program and the cluster version of each member');
   const finalize = new Command('finalize').description(
-    'enable the new formats and features; release 0.1.0 cannot run in the cluster afterwards',
+    'enable the new formats and features; earlier releases cannot run in the cluster afterwards',
   );
   withAskOptions(status).action(showStatus);
   withAskOptions(finalize).action(async (flags: AskFlags) =>
@@ -56,7 +56,7 @@ function render(report: UpgradeReport): string {
 
 function programOf({ newestVersion }: MemberVersion): string {
   if (newestVersion === null) return pc.red('does not answer');
-  return newestVersion === PREVIOUS_CLUSTER_VERSION ? pc.yellow('release 0.1.0') : 'current';
+  return newestVersion === CLUSTER_VERSION ? 'current' : pc.yellow(releaseOf(newestVersion));
 }
 
 function nextStep({ clusterVersion, newestVersion, members }: UpgradeReport): string {

@@ -3,16 +3,23 @@
  * another one's log would vote twice; one with another number of partitions would look for keys in the wrong place.
  */
 
+import {
+  CLUSTER_VERSION,
+  CLUSTER_VERSIONS,
+  FIRST_CLUSTER_VERSION,
+  KNOWN_VERSIONS,
+  type ClusterVersion,
+} from '../../core/messages/cluster-version.js';
 import type { FolderId } from '../../core/wal/index.js';
 import { StartRefused } from '../host/start-refused.js';
 import { damagedFolder } from './damage.js';
 
 /** Grows when what this program writes cannot be read by older ones. */
-export const FORMAT_VERSION = 7;
+export const FORMAT_VERSION: number = CLUSTER_VERSIONS[CLUSTER_VERSION].dataFormat;
 /** The first that has the log in files of its own. Later ones only add kinds of records. */
 export const FORMAT_WITH_LOG = 3;
-/** The oldest that this program reads: that of release 0.1.0. Version 1 held a snapshot in a single record. */
-export const OLDEST_FORMAT = 2;
+/** The oldest that this program reads. Format 1 held a snapshot in a single record. */
+export const OLDEST_FORMAT: number = CLUSTER_VERSIONS[FIRST_CLUSTER_VERSION].dataFormat;
 
 export interface DataIdentity {
   readonly cluster: string;
@@ -30,12 +37,29 @@ export interface FolderIdentity extends DataIdentity {
   readonly format: number;
   /** Random; ties the files of the folder together. Empty while the log is in the database: in format 2, and until the first start after it. */
   readonly folder: FolderId;
+  /**
+   * The format before a running node raised it. The machine stores its new cluster version just afterwards. If a crash comes between the
+   * two, the node starts at the earlier version again.
+   */
+  readonly raisedFrom?: number;
 }
 
-export function encodeIdentity(identity: DataIdentity, folder: FolderId): Uint8Array {
+/** The cluster version of a folder, unless the machine has stored a later one. Formats between two releases count as the later one's. */
+export function clusterVersionOfFolder({ format, raisedFrom = format }: FolderIdentity): ClusterVersion {
+  return (
+    KNOWN_VERSIONS.find((version) => CLUSTER_VERSIONS[version].dataFormat >= raisedFrom) ?? CLUSTER_VERSION
+  );
+}
+
+export function encodeIdentity(
+  identity: DataIdentity,
+  folder: FolderId,
+  format: number = FORMAT_VERSION,
+  raisedFrom?: number,
+): Uint8Array {
   const { cluster, node, partitions, voters } = identity;
   return new TextEncoder().encode(
-    JSON.stringify({ format: FORMAT_VERSION, cluster, node, partitions, voters, folder }),
+    JSON.stringify({ format, cluster, node, partitions, voters, folder, raisedFrom }),
   );
 }
 
@@ -88,7 +112,7 @@ export function readIdentity(path: string, bytes: Uint8Array): FolderIdentity {
   const text = new TextDecoder().decode(bytes);
   try {
     const found = JSON.parse(text) as Partial<FolderIdentity> & { readonly log?: unknown };
-    const { format, cluster = '', node = 0, partitions = 0, voters = [], folder = '' } = found;
+    const { format, cluster = '', node = 0, partitions = 0, voters = [], folder = '', raisedFrom } = found;
     const hasId =
       typeof format !== 'number' ||
       format < FORMAT_WITH_LOG ||
@@ -96,7 +120,15 @@ export function readIdentity(path: string, bytes: Uint8Array): FolderIdentity {
       found.log === 'database' ||
       /^[0-9a-f]{32}$/.test(folder);
     if (typeof format === 'number' && Array.isArray(voters) && hasId)
-      return { format, cluster, node, partitions, voters, folder };
+      return {
+        format,
+        cluster,
+        node,
+        partitions,
+        voters,
+        folder,
+        ...(typeof raisedFrom === 'number' && { raisedFrom }),
+      };
   } catch {
     // Said below, with what was found.
   }

@@ -10,6 +10,8 @@ export interface Layout {
   readonly isState: (key: string) => boolean;
   readonly store: BatchStore;
   readonly progress: StateProgress;
+  /** Makes sure that the folder has this format no later than the next write is durable. */
+  raiseFormat(format: number): Promise<void>;
   /** Visits the records of the log files, which it then forgets. */
   takeLogged(visit: (key: string, bytes: Uint8Array) => void): void;
   /** @param settle resolves when all removals from LevelDB are durable. */

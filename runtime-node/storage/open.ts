@@ -9,18 +9,31 @@ import { resolve } from 'node:path';
 
 import { Level } from 'level';
 
-import { COLD_PREFIX, assert, type Persist, type StoredRecord } from '../../core/machine/index.js';
+import {
+  COLD_PREFIX,
+  assert,
+  type Persist,
+  type StorageChange,
+  type StoredRecord,
+} from '../../core/machine/index.js';
+import {
+  CLUSTER_VERSION,
+  CLUSTER_VERSION_RECORD,
+  CLUSTER_VERSIONS,
+  FIRST_CLUSTER_VERSION,
+  type ClusterVersion,
+} from '../../core/messages/cluster-version.js';
 import type { FolderId, RecoveredLog } from '../../core/wal/index.js';
 import { decodeSafely, type Codec, type Decoded } from '../host/codec.js';
 import type { StoragePort, WriteListener } from '../host/host.js';
 import { StartRefused } from '../host/start-refused.js';
 import { damagedFolder } from './damage.js';
 import { examineFolder, folderInUse, missingBatches, type Found } from './examine.js';
-import { checkIdentity, encodeIdentity, FORMAT_VERSION, hasLogFiles, type DataIdentity } from './identity.js';
+import { checkIdentity, encodeIdentity, hasLogFiles, type DataIdentity } from './identity.js';
 import type { Layout } from './layout.js';
 import { createLogWriter } from './log-writer.js';
 import type { Database } from './peek.js';
-import { previousLayout, usesPreviousFormat, type PreviousFormatOptions } from './previous-format.js';
+import { firstLayout, versionToOpen, type PreviousFormatOptions } from './previous-format.js';
 import {
   BATCHES_KEY,
   IDENTITY_KEY,
@@ -42,8 +55,10 @@ export interface Storage<Stored> extends StoragePort<Stored> {
   readonly identity: DataIdentity;
   /** The format that the folder had before this start brought it up to date; undefined where it was. */
   readonly upgradedFrom?: number | undefined;
-  /** It was opened in the format of release 0.1.0; see `keepsOldFormat`. */
+  /** It was opened in the format of an earlier release; see `keepsOldFormat`. */
   readonly isOldFormat?: boolean;
+  /** The cluster version for the machine. A later one that the machine has stored counts instead. */
+  readonly clusterVersion?: ClusterVersion;
   /**
    * All records but the cold ones, in ascending order of keys.
    *
@@ -100,14 +115,17 @@ export async function openStorage<Stored>(options: StorageOptions<Stored>): Prom
 async function openFolder<Stored>(folder: string, options: StorageOptions<Stored>): Promise<Storage<Stored>> {
   const { codec } = options;
   const found = await examineFolder(folder, options.identity);
-  const isOldFormat = await usesPreviousFormat(folder, found, options);
+  const clusterVersion = await versionToOpen(folder, found, options);
+  const format = CLUSTER_VERSIONS[clusterVersion].dataFormat;
+  const isOldFormat = clusterVersion < CLUSTER_VERSION;
   const database = await openDatabase(folder, options.savesMemory === true);
   try {
-    const layout = isOldFormat
-      ? await previousLayout(database, found, options.identity)
-      : await currentLayout(database, folder, found, options);
+    const layout =
+      clusterVersion === FIRST_CLUSTER_VERSION
+        ? await firstLayout(database, found, options.identity)
+        : await currentLayout(database, folder, found, format, options);
     const { identity, isState, progress } = layout;
-    const isConverted = !isOldFormat && found.type !== 'New' && found.identity.format < FORMAT_VERSION;
+    const isConverted = found.type !== 'New' && found.identity.format < format;
 
     let queue: WriteQueue<Stored> | undefined;
     let failedEarly: unknown;
@@ -134,6 +152,7 @@ async function openFolder<Stored>(folder: string, options: StorageOptions<Stored
       identity,
       upgradedFrom: isConverted ? found.identity.format : undefined,
       isOldFormat,
+      clusterVersion,
       async load() {
         const records = await loadRecords(database, folder, codec);
         layout.takeLogged((key, value) => {
@@ -144,7 +163,16 @@ async function openFolder<Stored>(folder: string, options: StorageOptions<Stored
       },
       start(listener: WriteListener) {
         assert(queue === undefined, () => 'the storage was started twice');
-        queue = createWriteQueue({ log, state, isState }, codec, listener);
+        queue = createWriteQueue(
+          {
+            log,
+            state,
+            isState,
+            ...(isOldFormat && { prepare: (changes) => followVersion(layout, changes) }),
+          },
+          codec,
+          listener,
+        );
         if (failedEarly !== undefined) queue.fail(failedEarly);
       },
       write(persist: Persist<Stored>) {
@@ -169,6 +197,17 @@ async function openFolder<Stored>(folder: string, options: StorageOptions<Stored
   }
 }
 
+/** Raises the format of the folder where the changes store a cluster version. */
+function followVersion<Stored>(
+  layout: Layout,
+  changes: readonly StorageChange<Stored>[],
+): Promise<void> | undefined {
+  const put = changes.findLast((change) => change.type === 'Put' && change.key === CLUSTER_VERSION_RECORD);
+  if (put?.type !== 'Put') return undefined;
+  const { version } = put.value as { readonly version: ClusterVersion };
+  return layout.raiseFormat(CLUSTER_VERSIONS[version].dataFormat);
+}
+
 async function openDatabase(folder: string, savesMemory: boolean): Promise<Database> {
   const database: Database = new Level(folder, {
     keyEncoding: 'utf8',
@@ -190,6 +229,7 @@ async function currentLayout<Stored>(
   database: Database,
   folder: string,
   found: Found,
+  format: number,
   options: StorageOptions<Stored>,
 ): Promise<Layout> {
   const isState = (key: string): boolean => key.startsWith(COLD_PREFIX) || (options.isState?.(key) ?? true);
@@ -197,7 +237,7 @@ async function currentLayout<Stored>(
     identity,
     id,
     log: recovered,
-  } = await claimFolder(database, folder, options.identity, found, isState);
+  } = await claimFolder(database, folder, options.identity, found, format, isState);
   const progress = await readProgress(database, folder, recovered);
   await removeAgain(database, recovered, progress);
   return {
@@ -205,6 +245,10 @@ async function currentLayout<Stored>(
     isState,
     store: database,
     progress,
+    async raiseFormat(raised) {
+      if (raised > format)
+        await raiseFormat(database, folder, { ...identity, folder: id, format: raised, raisedFrom: format });
+    },
     takeLogged(visit) {
       recovered.live.forEach((key, { value }) => {
         assert(value !== undefined, () => 'the storage was loaded twice');
@@ -228,11 +272,12 @@ async function claimFolder(
   folder: string,
   expected: DataIdentity,
   found: Found,
+  format: number,
   isState: (key: string) => boolean,
 ): Promise<Claimed> {
   if (found.type !== 'Current') {
     const identity = found.type === 'New' ? expected : found.identity;
-    return { identity, ...(await giveLog(database, folder, identity, isState)) };
+    return { identity, ...(await giveLog(database, folder, identity, format, isState)) };
   }
   const { identity, log } = found;
   const id = identity.folder;
@@ -241,17 +286,20 @@ async function claimFolder(
   if (bytes === undefined) {
     if (log.sequence > 0) throw damagedFolder(folder, 'its database is empty, but its log is not');
     // The first start ended between making the log and this.
-    await database.batch().put(IDENTITY_KEY, encodeIdentity(identity, id)).write({ sync: true });
+    await database
+      .batch()
+      .put(IDENTITY_KEY, encodeIdentity(identity, id, format))
+      .write({ sync: true });
     return { identity, id, log };
   }
   const ofDatabase = checkIdentity(folder, bytes, expected);
   if (!hasLogFiles(ofDatabase)) {
     // An upgrade ended before its last step.
-    return { identity: ofDatabase, ...(await giveLog(database, folder, ofDatabase, isState)) };
+    return { identity: ofDatabase, ...(await giveLog(database, folder, ofDatabase, format, isState)) };
   }
   if (ofDatabase.folder !== id)
     throw damagedFolder(folder, 'its database and its log are of different folders');
-  if (identity.format < FORMAT_VERSION) await raiseFormat(database, folder, identity);
+  if (identity.format < format) await raiseFormat(database, folder, { ...identity, format });
   return { identity, id, log };
 }
 

@@ -1,17 +1,27 @@
 /**
- * A data folder that stays in the format of release 0.1.0 while an upgrade is pending, so that this release can be started on it again.
- * There the log lies in LevelDB too, and every write is one batch.
+ * A data folder stays in the format of its cluster version while an upgrade is pending, so that the earlier release can be started on it
+ * again. At the first version the log lies in LevelDB too, and every write is one batch.
  *
- * The batch with the record of the new cluster version also raises the format. So no crash leaves anything new in a folder that the
+ * There the batch with the record of the new cluster version also raises the format. So no crash leaves anything new in a folder that the
  * release would open. The log moves to its own files at the next start (`upgrade.ts`).
  */
 
 import { readdir } from 'node:fs/promises';
 
 import { ImpossibleState } from '../../core/machine/index.js';
-import { CLUSTER_VERSION_RECORD } from '../../core/messages/cluster-version.js';
+import {
+  CLUSTER_VERSION,
+  CLUSTER_VERSION_RECORD,
+  FIRST_CLUSTER_VERSION,
+  type ClusterVersion,
+} from '../../core/messages/cluster-version.js';
 import type { Found } from './examine.js';
-import { encodeIdentityWithoutLog, FORMAT_VERSION, OLDEST_FORMAT, type DataIdentity } from './identity.js';
+import {
+  clusterVersionOfFolder,
+  encodeIdentityWithoutLog,
+  OLDEST_FORMAT,
+  type DataIdentity,
+} from './identity.js';
 import type { Layout } from './layout.js';
 import type { Database } from './peek.js';
 import { IDENTITY_KEY, storageKey } from './record.js';
@@ -19,36 +29,39 @@ import { isSetAside } from './set-aside.js';
 import type { BatchStore } from './state-store.js';
 
 export interface PreviousFormatOptions {
-  /** A folder of format 2 stays in it until the machine stores a new cluster version. Without this it is converted when it is opened. */
+  /** A folder of an earlier release keeps its format until the machine stores a new cluster version. Without this it is converted when it is opened. */
   readonly keepsOldFormat?: boolean;
-  /** Asked for a new folder: whether it begins in format 2. */
-  readonly beginsInOldFormat?: () => Promise<boolean>;
+  /** Asked for a new folder: the cluster version at which it begins. True is the first one, and false the current one. */
+  readonly beginsInOldFormat?: () => Promise<ClusterVersion | boolean>;
 }
 
-export async function usesPreviousFormat(
+/** The cluster version in whose format the folder is opened. */
+export async function versionToOpen(
   folder: string,
   found: Found,
   { keepsOldFormat, beginsInOldFormat }: PreviousFormatOptions,
-): Promise<boolean> {
+): Promise<ClusterVersion> {
   if (found.type !== 'New')
-    return keepsOldFormat === true && found.type === 'Old' && found.identity.format === OLDEST_FORMAT;
-  // A node whose data was damaged has forgotten its promises, and only the current format makes sure that it breaks none.
-  if (beginsInOldFormat === undefined || (await readdir(folder)).some(isSetAside)) return false;
-  return beginsInOldFormat();
+    return keepsOldFormat === true ? clusterVersionOfFolder(found.identity) : CLUSTER_VERSION;
+  const wanted = (await beginsInOldFormat?.()) ?? false;
+  if (wanted !== true && wanted !== FIRST_CLUSTER_VERSION) return wanted === false ? CLUSTER_VERSION : wanted;
+  // A node whose data was damaged has forgotten its promises, and at the first version nothing makes sure that it breaks none.
+  return (await readdir(folder)).some(isSetAside) ? CLUSTER_VERSION : FIRST_CLUSTER_VERSION;
 }
 
-export async function previousLayout(
-  database: Database,
-  found: Found,
-  expected: DataIdentity,
-): Promise<Layout> {
+export async function firstLayout(database: Database, found: Found, expected: DataIdentity): Promise<Layout> {
   const identity = found.type === 'New' ? expected : found.identity;
   if (found.type === 'New')
     await database.put(IDENTITY_KEY, encodeIdentityWithoutLog(identity, OLDEST_FORMAT), { sync: true });
+  let format = OLDEST_FORMAT;
   return {
     identity,
     isState: () => true,
-    store: raisingFormat(database, identity),
+    store: raisingFormat(database, () => encodeIdentityWithoutLog(identity, format)),
+    raiseFormat(raised) {
+      format = raised;
+      return Promise.resolve();
+    },
     progress: { batches: 0, removedUpTo: 0 },
     takeLogged: () => undefined,
     openLog: () =>
@@ -61,7 +74,7 @@ export async function previousLayout(
   };
 }
 
-function raisingFormat(database: Database, identity: DataIdentity): BatchStore {
+function raisingFormat(database: Database, raisedIdentity: () => Uint8Array): BatchStore {
   const versionKey = storageKey(CLUSTER_VERSION_RECORD);
   return {
     clear: (range) => database.clear(range),
@@ -69,7 +82,7 @@ function raisingFormat(database: Database, identity: DataIdentity): BatchStore {
       const batch = database.batch();
       return {
         put(key, value) {
-          if (key === versionKey) batch.put(IDENTITY_KEY, encodeIdentityWithoutLog(identity, FORMAT_VERSION));
+          if (key === versionKey) batch.put(IDENTITY_KEY, raisedIdentity());
           return batch.put(key, value);
         },
         del: (key) => batch.del(key),

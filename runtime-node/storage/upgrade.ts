@@ -23,10 +23,11 @@ export async function giveLog(
   database: Database,
   folder: string,
   identity: DataIdentity,
+  format: number,
   isState: (key: string) => boolean,
 ): Promise<{ readonly id: FolderId; readonly log: RecoveredLog }> {
   const id = randomBytes(16).toString('hex');
-  const encoded = encodeIdentity(identity, id);
+  const encoded = encodeIdentity(identity, id, format);
   await createLog(folder, id, sealRecord(IDENTITY_KEY, encoded));
   const moved = await copyLog(database, folder, id, isState);
   const batch = database.batch().put(IDENTITY_KEY, encoded);
@@ -35,13 +36,13 @@ export async function giveLog(
   return { id, log: await readBack(folder, id) };
 }
 
-/** Marks a folder of an earlier format with log files as one that older programs cannot read. After a crash in between, the next start does it again. */
+/** Gives a folder with log files this format, which older programs refuse. After a crash in between, it counts as not raised. */
 export async function raiseFormat(
   database: Database,
   folder: string,
   identity: FolderIdentity,
 ): Promise<void> {
-  const encoded = encodeIdentity(identity, identity.folder);
+  const encoded = encodeIdentity(identity, identity.folder, identity.format, identity.raisedFrom);
   await database.batch().put(IDENTITY_KEY, encoded).write({ sync: true });
   await replaceLogIdentity(folder, sealRecord(IDENTITY_KEY, encoded));
 }

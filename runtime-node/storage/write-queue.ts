@@ -6,7 +6,7 @@
  * `orderOf` gives. Whatever fails, fails for good: nothing is known of the disk then but what is read back.
  */
 
-import type { Persist, WriteNumber } from '../../core/machine/index.js';
+import type { Persist, StorageChange, WriteNumber } from '../../core/machine/index.js';
 import { orderOf, type LogChange } from '../../core/wal/index.js';
 import type { Codec } from '../host/codec.js';
 import type { WriteListener } from '../host/host.js';
@@ -19,6 +19,8 @@ export interface Stores<Stored> {
   readonly log: Pick<LogWriter, 'append' | 'note' | 'sequence'>;
   readonly state: Pick<StateStore<Stored>, 'write' | 'remove' | 'batches' | 'settle'>;
   readonly isState: (key: string) => boolean;
+  /** Sees the changes before any of them is written. They wait for the promise, if there is one. */
+  readonly prepare?: (changes: readonly StorageChange<Stored>[]) => Promise<void> | undefined;
 }
 
 export interface WriteQueue<Stored> {
@@ -30,7 +32,7 @@ export interface WriteQueue<Stored> {
 }
 
 export function createWriteQueue<Stored>(
-  { log, state, isState }: Stores<Stored>,
+  { log, state, isState, prepare }: Stores<Stored>,
   codec: Codec<Stored>,
   listener: WriteListener,
 ): WriteQueue<Stored> {
@@ -61,6 +63,8 @@ export function createWriteQueue<Stored>(
       persists.length === 1
         ? (persists[0] as Persist<Stored>).changes
         : persists.flatMap((persist) => persist.changes);
+    const preparing = prepare?.(changes);
+    if (preparing !== undefined) await preparing;
     const order = orderOf(changes, isState);
     if (order.first.length > 0) {
       await state.write(order.first);

@@ -52,7 +52,7 @@ export interface Guest {
   /**
    * Greets back: from now on its messages count.
    *
-   * @param isPlain the protocol of release 0.1.0: each frame holds messages and nothing else, and nothing is sent back.
+   * @param isPlain the protocol of the first cluster version: each frame holds messages and nothing else, and nothing is sent back.
    */
   welcome(mine: Hello, isPlain?: boolean): void;
   /** Closes the connection; with a greeting, the other side learns whom it has reached. */

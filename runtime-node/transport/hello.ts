@@ -3,12 +3,20 @@
  * different clusters, or with different settings, must not exchange a single message.
  */
 
+import {
+  CLUSTER_VERSION,
+  CLUSTER_VERSIONS,
+  FIRST_CLUSTER_VERSION,
+  KNOWN_VERSIONS,
+  releaseOf,
+  type ClusterVersion,
+} from '../../core/messages/cluster-version.js';
 import type { Decoded } from '../host/codec.js';
 
 /** Grows when a node of the one version cannot read the messages of the other. */
-export const PROTOCOL_VERSION = 8;
-/** That of release 0.1.0, which a node speaks too until its upgrade is finalized (`previous-protocol.ts`). */
-export const PREVIOUS_PROTOCOL_VERSION = 3;
+export const PROTOCOL_VERSION: number = CLUSTER_VERSIONS[CLUSTER_VERSION].protocol;
+/** That of the first cluster version (`previous-protocol.ts`). */
+const PLAIN_PROTOCOL: number = CLUSTER_VERSIONS[FIRST_CLUSTER_VERSION].protocol;
 
 /** Enough for any hello, and small enough that a stranger's first bytes cost nothing. */
 export const MAX_HELLO_BYTES = 4 << 10;
@@ -16,10 +24,14 @@ export const MAX_HELLO_BYTES = 4 << 10;
 const MAGIC = 'wavetank-peer';
 
 export interface Hello {
-  /** The oldest protocol version that it speaks. */
+  /** The oldest protocol version that it speaks: that of its cluster version. */
   readonly version: number;
-  /** The other one, where it speaks two. Release 0.1.0 ignores this field. */
+  /** The second one, where it speaks several. The first release ignores this field. */
   readonly newest?: number;
+  /** Those after the second. Both releases 0.1.0 ignore this field. */
+  readonly later?: readonly number[];
+  /** Its messages make a node at an earlier cluster version finalize. */
+  readonly isUpgraded?: true;
   readonly cluster: string;
   readonly node: number;
   readonly partitions: number;
@@ -31,6 +43,23 @@ export interface Hello {
   readonly run: string;
   /** The other side is refused: another process with its node id is connected, and is reached there. */
   readonly twin?: string;
+}
+
+/** What a node at this cluster version says of its protocols: it speaks that of its version, and all later ones. */
+export function protocolsAt(own: ClusterVersion): Pick<Hello, 'version' | 'newest' | 'later'> {
+  const [newest, ...later] = KNOWN_VERSIONS.filter((each) => each > own).map(
+    (each) => CLUSTER_VERSIONS[each].protocol,
+  );
+  return {
+    version: CLUSTER_VERSIONS[own].protocol,
+    ...(newest !== undefined && { newest }),
+    ...(later.length > 0 && { later }),
+  };
+}
+
+/** The cluster version of a node that says this; undefined for one that this program does not know. */
+export function clusterVersionIn({ version }: Pick<Hello, 'version'>): ClusterVersion | undefined {
+  return KNOWN_VERSIONS.find((each) => CLUSTER_VERSIONS[each].protocol === version);
 }
 
 export function encodeHello(hello: Hello): Uint8Array {
@@ -46,7 +75,7 @@ export function decodeHello(bytes: Uint8Array): Decoded<Hello> {
     return { ok: false, reason: 'it does not speak the language of Wavetank nodes' };
   }
   const { magic, version, cluster, node, partitions, address = '', client = '' } = said;
-  const { run = '', twin, newest } = said;
+  const { run = '', twin, newest, later, isUpgraded } = said;
   if (magic !== MAGIC || typeof version !== 'number') {
     return { ok: false, reason: 'it does not speak the language of Wavetank nodes' };
   }
@@ -63,6 +92,8 @@ export function decodeHello(bytes: Uint8Array): Decoded<Hello> {
     client,
     run,
     ...(isCount(newest) && { newest }),
+    ...(Array.isArray(later) && later.every(isCount) && { later }),
+    ...(isUpgraded === true && { isUpgraded }),
   };
   return { ok: true, value: twin === undefined ? value : { ...value, twin } };
 }
@@ -71,16 +102,45 @@ function isCount(value: unknown): value is number {
   return typeof value === 'number' && Number.isSafeInteger(value) && value > 0;
 }
 
-/** The newest protocol version that both speak; undefined for none. */
-export function sharedVersion(mine: Hello, theirs: Hello): number | undefined {
-  return [mine.newest, mine.version].find(
-    (version) => version !== undefined && (version === theirs.newest || version === theirs.version),
-  );
+/** Oldest first. */
+function protocolsOf({ version, newest, later = [] }: Hello): readonly number[] {
+  return newest === undefined ? [version] : [version, newest, ...later];
 }
 
-/** Whether the two speak the protocol of release 0.1.0 with each other. */
+/** The newest protocol version that both speak; undefined for none. */
+function sharedVersion(mine: Hello, theirs: Hello): number | undefined {
+  return protocolsOf(mine).findLast((version) => protocolsOf(theirs).includes(version));
+}
+
+/** Whether the two speak the protocol of the first cluster version with each other. */
 export function isPreviousProtocol(mine: Hello, theirs: Hello): boolean {
-  return sharedVersion(mine, theirs) === PREVIOUS_PROTOCOL_VERSION;
+  return sharedVersion(mine, theirs) === PLAIN_PROTOCOL;
+}
+
+/** Why the versions of two nodes keep them apart; undefined when they do not. */
+export function versionConflict(mine: Hello, theirs: Hello): string | undefined {
+  const [own, other] = [clusterVersionIn(mine), clusterVersionIn(theirs)];
+  if (sharedVersion(mine, theirs) === undefined) {
+    const newest = protocolsOf(theirs).at(-1) as number;
+    const program = clusterVersionIn({ version: newest });
+    if (program === undefined || own === undefined || program > own)
+      return `it speaks protocol version ${newest}, this node ${protocolsOf(mine).at(-1)}: run the same version on both`;
+    return (
+      `it runs ${releaseOf(program)} with protocol version ${newest}, and this node uses the formats of cluster version ${own} (protocol version ${mine.version}), ` +
+      `because its upgrade is finalized or it began with an empty folder: start that node with ${releaseOf(CLUSTER_VERSION)}`
+    );
+  }
+  if (own === undefined || other === undefined || own === other) return undefined;
+  // A cluster at the first version takes in no node that asks for its identity. A later one would, and the node would then use features
+  // that the others have not enabled.
+  const isEarlier = own < other;
+  if (Math.min(own, other) === FIRST_CLUSTER_VERSION || (isEarlier ? theirs : mine).isUpgraded === true)
+    return undefined;
+  const [earlier, later] = isEarlier ? [mine, theirs] : [theirs, mine];
+  return (
+    `node ${later.node} began with an empty folder at cluster version ${Math.max(own, other)}, and node ${earlier.node} has cluster version ${Math.min(own, other)}: ` +
+    'stop the one that is new to the cluster, empty its data folder, and start it while the others run'
+  );
 }
 
 /**
@@ -93,15 +153,8 @@ export function disagreement(
   theirs: Hello,
   peers: readonly number[] | undefined,
 ): string | undefined {
-  if (sharedVersion(mine, theirs) === undefined) {
-    if (theirs.version === PREVIOUS_PROTOCOL_VERSION && theirs.newest === undefined) {
-      return (
-        `it runs release 0.1.0 (protocol version ${theirs.version}), and this node uses the new formats (protocol version ${mine.version}), ` +
-        'because its upgrade is finalized or it began with an empty folder: start that node with this version'
-      );
-    }
-    return `it speaks protocol version ${theirs.newest ?? theirs.version}, this node ${mine.newest ?? mine.version}: run the same version on both`;
-  }
+  const conflict = versionConflict(mine, theirs);
+  if (conflict !== undefined) return conflict;
   if (theirs.cluster !== mine.cluster) {
     return `it is of cluster "${theirs.cluster}", this node of "${mine.cluster}": check --peers and --cluster`;
   }

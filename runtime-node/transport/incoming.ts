@@ -11,7 +11,7 @@ import type { Server, Socket } from 'node:net';
 import type { Log } from '../observe/log.js';
 import { saySeldom } from '../observe/say-seldom.js';
 import { receiveGuest, type Guest, type GuestOptions } from './guest.js';
-import { disagreement, isPreviousProtocol, sharedVersion, type Hello } from './hello.js';
+import { disagreement, isPreviousProtocol, versionConflict, type Hello } from './hello.js';
 import type { Handshake } from './node-auth.js';
 import { createListener } from './sockets.js';
 
@@ -40,7 +40,7 @@ const SIGN_OF_LIFE_MS = 1_000;
 /** A server that is not listening yet. */
 export function createIncoming(options: IncomingOptions): {
   readonly server: Server;
-  /** Closes the connections of those who share no protocol version with this node any more. */
+  /** Closes the connections of those whose version does not fit this node's any more. */
   closeOutdated(): void;
   close(): Promise<void>;
 } {
@@ -161,7 +161,7 @@ export function createIncoming(options: IncomingOptions): {
     closeOutdated() {
       for (const guest of guests) {
         const theirs = guest.theirs();
-        if (theirs !== undefined && sharedVersion(options.hello(), theirs) === undefined) guest.close();
+        if (theirs !== undefined && versionConflict(options.hello(), theirs) !== undefined) guest.close();
       }
     },
     close: () =>

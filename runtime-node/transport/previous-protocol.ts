@@ -1,23 +1,20 @@
 /**
- * The protocol of release 0.1.0, for a cluster whose upgrade is pending. It has the same greeting. After that each frame holds messages and
+ * The protocol of the first cluster version. It has the same greeting. After that each frame holds messages and
  * nothing else: no parts, no signs of life, and nothing comes back. Two nodes of the current code never use it with each other.
  */
 
 import type { Address } from '../host/address.js';
 import { attempt, type Greeted } from './attempt.js';
 import { frameHeader } from './frame.js';
-import { PREVIOUS_PROTOCOL_VERSION, PROTOCOL_VERSION, type Hello } from './hello.js';
+import type { Hello } from './hello.js';
 import type { Handshake } from './node-auth.js';
 import type { Sending, SendingOptions } from './sending.js';
 import { reset } from './sockets.js';
 
-/** What a node whose upgrade is pending says in its greeting. */
-export const BOTH_VERSIONS = { version: PREVIOUS_PROTOCOL_VERSION, newest: PROTOCOL_VERSION } as const;
-
 /** The kernel looks for a peer that has vanished after this time, and a peer that reads nothing for so long is given up. */
 const STALL_MS = 5_000;
 
-/** A connection on which this node sends to a node of release 0.1.0. */
+/** A connection on which this node sends to a node of the first release. */
 export function openPlainSending({ socket }: Greeted, options: SendingOptions): Sending {
   let isOver = false;
   let movedAt = performance.now();

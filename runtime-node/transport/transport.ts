@@ -10,16 +10,20 @@
 import { randomUUID } from 'node:crypto';
 
 import { nodeId, type NodeId } from '../../core/machine/index.js';
+import {
+  CLUSTER_VERSION,
+  FIRST_CLUSTER_VERSION,
+  type ClusterVersion,
+} from '../../core/messages/cluster-version.js';
 import { formatAddress, parseAddress, type Address } from '../host/address.js';
 import { decodeSafely, type Codec } from '../host/codec.js';
 import type { TransportPort } from '../host/host.js';
 import { listen } from '../host/listen.js';
 import type { Log } from '../observe/log.js';
-import { PREVIOUS_PROTOCOL_VERSION, PROTOCOL_VERSION, sharedVersion, type Hello } from './hello.js';
+import { clusterVersionIn, protocolsAt, versionConflict, type Hello } from './hello.js';
 import { createIncoming } from './incoming.js';
 import { handshakeOf, type NodeAuth } from './node-auth.js';
 import { openOutgoing, type Outgoing, type OutgoingOptions } from './outgoing.js';
-import { BOTH_VERSIONS } from './previous-protocol.js';
 import { startPulse } from './pulse.js';
 import { saySeldom } from '../observe/say-seldom.js';
 import { LARGE_BYTES } from './sending.js';
@@ -32,8 +36,8 @@ export interface Transport<Message> extends TransportPort<Message> {
   setPeers(peers: ReadonlyMap<NodeId, Address>): void;
   /** Where clients reach another node, as it said last; undefined when it never did. */
   clientUrlOf(peer: NodeId): string | undefined;
-  /** From now on nodes of release 0.1.0 are refused. */
-  endPreviousProtocol(): void;
+  /** An upgrade to this version, or the current one, is finalized. From now on releases that do not know it are refused. */
+  endPreviousProtocol(clusterVersion?: ClusterVersion): void;
   close(): Promise<void>;
 }
 
@@ -65,9 +69,13 @@ export interface TransportOptions<Message> {
    * This process cannot take part, because another one with the same node id does: it should end. Called at most once.
    */
   readonly onRejected?: (reason: string) => void;
-  /** Whether nodes of release 0.1.0 are welcome too, until `endPreviousProtocol`. */
+  /** Releases that know this version are welcome, until `endPreviousProtocol`. The current version when absent. */
+  readonly clusterVersion?: ClusterVersion;
+  /** This node has finalized an upgrade in an earlier run. */
+  readonly isUpgraded?: boolean;
+  /** The same as `clusterVersion: 1`. */
   readonly speaksPreviousProtocol?: boolean;
-  /** A peer that still speaks that protocol was reached, while this node does not. */
+  /** A peer at the first cluster version was reached, while this node has a later one. */
   readonly onPendingPeer?: (peer: NodeId) => void;
   /** Larger frames are neither sent nor read. */
   readonly maxFrameBytes?: number;
@@ -127,7 +135,10 @@ export async function openTransport<Message>(
   const twins = saySeldom(TWIN_INTERVAL_MS);
   /** What the peer said to which this node sends. */
   const greetings = new Map<NodeId, Hello>();
-  let speaksPrevious = options.speaksPreviousProtocol === true;
+  let clusterVersion =
+    options.clusterVersion ??
+    (options.speaksPreviousProtocol === true ? FIRST_CLUSTER_VERSION : CLUSTER_VERSION);
+  let isUpgraded = options.isUpgraded === true;
   let isRejected = false;
   let isStarted = false;
   let receive: ((from: NodeId, messages: readonly Message[]) => void) | undefined;
@@ -137,7 +148,8 @@ export async function openTransport<Message>(
   function hello(): Hello {
     const client = options.clientUrl?.() ?? '';
     return {
-      ...(speaksPrevious ? BOTH_VERSIONS : { version: PROTOCOL_VERSION }),
+      ...protocolsAt(clusterVersion),
+      ...(isUpgraded && { isUpgraded }),
       cluster,
       node,
       partitions,
@@ -230,7 +242,7 @@ export async function openTransport<Message>(
       met(said) {
         learn(said);
         greetings.set(nodeId(said.node), said);
-        if (!speaksPrevious && said.version === PREVIOUS_PROTOCOL_VERSION)
+        if (clusterVersion !== FIRST_CLUSTER_VERSION && clusterVersionIn(said) === FIRST_CLUSTER_VERSION)
           options.onPendingPeer?.(nodeId(said.node));
       },
       rejected,
@@ -347,11 +359,12 @@ export async function openTransport<Message>(
       reach();
     },
     clientUrlOf: (peer) => clientUrls.get(peer),
-    endPreviousProtocol() {
-      speaksPrevious = false;
+    endPreviousProtocol(finalized = CLUSTER_VERSION) {
+      clusterVersion = finalized;
+      isUpgraded = true;
       incoming.closeOutdated();
       for (const [peer, said] of greetings) {
-        if (sharedVersion(hello(), said) !== undefined) continue;
+        if (versionConflict(hello(), said) === undefined) continue;
         outgoing.get(peer)?.link.close();
         outgoing.delete(peer);
       }

@@ -1,5 +1,6 @@
-/** Asks a cluster about its upgrade. Nodes of release 0.1.0 do not have these routes, so the next node is asked. */
+/** Asks a cluster about its upgrade. Nodes of earlier releases do not know the current version, so the next node is asked. */
 
+import { CLUSTER_VERSION, FIRST_CLUSTER_VERSION, releaseOf } from '../../core/messages/cluster-version.js';
 import { ADMIN_KEY_HEADER } from '../api/admin-keys.js';
 import type { ChangeAnswer } from '../api/cluster.js';
 import type { ClusterAsk, ClusterResult } from '../client/cluster-client.js';
@@ -19,8 +20,15 @@ export function upgradeStatus(ask: ClusterAsk): Promise<ClusterResult<UpgradeAns
 }
 
 /** Repeated until its outcome is known, which is harmless. */
-export function finalizeUpgrade(ask: ClusterAsk): Promise<ClusterResult> {
-  return askCurrentNode(ask, 'POST', '/v1/cluster/upgrade/finalize');
+export async function finalizeUpgrade(ask: ClusterAsk): Promise<ClusterResult> {
+  // A node of an earlier release would finalize its own version, or say that there is nothing to do.
+  const status = await upgradeStatus(ask);
+  if (status.type !== 'Answered' || status.answer.refusal === 'NotUpgraded') return status;
+  const isMixed =
+    status.answer.outcome === 'Done' &&
+    status.answer.members.some(({ newestVersion }) => newestVersion !== CLUSTER_VERSION);
+  const endpoints = isMixed ? [status.endpoint] : ask.endpoints;
+  return askCurrentNode({ ...ask, endpoints }, 'POST', '/v1/cluster/upgrade/finalize');
 }
 
 async function askCurrentNode<Answer extends ChangeAnswer>(
@@ -49,20 +57,24 @@ async function askCurrentNode<Answer extends ChangeAnswer>(
         connections,
       });
       if (got.type === 'Answered') {
-        const answer = parseObject(got.body) as Partial<Answer> | undefined;
+        const answer = parseObject(got.body) as
+          (Partial<Answer> & { readonly newestVersion?: number }) | undefined;
         const reason = answer?.reason ?? messageIn(got.body, got.status);
         if (got.status === 401 || got.status === 403) return refused(endpoint, 'Unauthorized', reason);
-        if (answer?.outcome !== undefined && got.status < 500)
+        const newest =
+          got.status === 404 ? FIRST_CLUSTER_VERSION : (answer?.newestVersion ?? CLUSTER_VERSION);
+        const isOld = newest < CLUSTER_VERSION;
+        if (answer?.outcome !== undefined && got.status < 500 && !isOld)
           return { type: 'Answered', answer: answer as Answer, endpoint };
-        if (got.status === 404) old.add(endpoint);
-        troubles.set(endpoint, got.status === 404 ? 'it runs release 0.1.0' : reason);
+        if (isOld) old.add(endpoint);
+        troubles.set(endpoint, isOld ? `it runs ${releaseOf(newest)}` : reason);
         isUncertain ||= isChange && answer?.outcome === 'Unknown';
       } else {
         if (!troubles.has(endpoint) || performance.now() < deadline) troubles.set(endpoint, got.reason);
         isUncertain ||= isChange && got.type === 'Lost';
       }
       if (endpoints.every((one) => old.has(one))) {
-        const reason = `release 0.1.0 runs at ${endpoints.join(', ')}: restart a node with this version, and ask that one (--endpoints)`;
+        const reason = `an earlier release runs at ${endpoints.join(', ')}: restart a node with ${releaseOf(CLUSTER_VERSION)}, and ask that one (--endpoints)`;
         return refused(endpoint, 'NotUpgraded', reason);
       }
       if ((turn + 1) % endpoints.length === 0) await new Promise((resolve) => setTimeout(resolve, PAUSE_MS));

@@ -9,7 +9,7 @@ export function upgradeFamilies(state: NodeState): readonly MetricFamily[] {
   return [
     gauge(
       'wavetank_cluster_version',
-      'The formats that this node uses: 1 for those of release 0.1.0, 2 for the current ones.',
+      'The cluster version, which says which formats and features this node uses.',
       clusterVersionOf(state),
     ),
     gauge(

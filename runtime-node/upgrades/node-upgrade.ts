@@ -1,47 +1,60 @@
 /** What a server does about the upgrade of its cluster: the options that follow from its folder, and what it logs. */
 
-import type { NodeId, NodeOptions, NodeState } from '../../core/index.js';
+import { recoverUpgrade } from '../../core/actors/membership/upgrade.js';
+import type { NodeId, NodeOptions, NodeState, Stored, StoredRecord } from '../../core/index.js';
 import {
   CLUSTER_VERSION,
-  isUpgradePending,
-  PREVIOUS_CLUSTER_VERSION,
+  releaseOf,
+  versionInUse,
   type ClusterVersion,
 } from '../../core/messages/cluster-version.js';
+import { announcesUpgrade } from '../../core/node/upgrade-mail.js';
 import type { Log } from '../observe/log.js';
 import { saySeldom } from '../observe/say-seldom.js';
 
 export interface NodeUpgrade {
   readonly nodeOptions: Pick<NodeOptions, 'clusterVersion'>;
   readonly transportOptions: {
-    readonly speaksPreviousProtocol: boolean;
+    readonly clusterVersion: ClusterVersion;
+    readonly isUpgraded: boolean;
     readonly onPendingPeer: (peer: NodeId) => void;
   };
   /** To be called with the state after every turn, before its messages are sent. */
-  follow(state: NodeState, transport: { endPreviousProtocol(): void }): void;
+  follow(state: NodeState, transport: { endPreviousProtocol(clusterVersion: ClusterVersion): void }): void;
 }
 
 const HINT_INTERVAL_MS = 30_000;
 
 export function clusterVersionOf(state: NodeState): ClusterVersion {
-  return isUpgradePending(state) ? PREVIOUS_CLUSTER_VERSION : CLUSTER_VERSION;
+  return versionInUse(state.membership);
 }
 
-/** @param isOldFormat whether the data folder was opened in the format of release 0.1.0. */
-export function nodeUpgrade(isOldFormat: boolean, log: Log): NodeUpgrade {
+/** @param ofFolder the cluster version with which the data folder was opened. */
+export function nodeUpgrade(
+  ofFolder: ClusterVersion | undefined,
+  stored: readonly StoredRecord<Stored>[],
+  log: Log,
+): NodeUpgrade {
   const hints = saySeldom(HINT_INTERVAL_MS);
-  let isPending = isOldFormat;
+  const nodeOptions =
+    ofFolder !== undefined && ofFolder < CLUSTER_VERSION ? { clusterVersion: ofFolder } : {};
+  const upgrade = recoverUpgrade(nodeOptions, stored);
+  const atStart = upgrade === undefined ? {} : { upgrade };
+  let clusterVersion = versionInUse(atStart);
+  let isUpgraded = announcesUpgrade(atStart);
   let isSeeking = false;
-  if (isPending) {
+  if (clusterVersion < CLUSTER_VERSION) {
     log.warn(
-      { event: 'upgrade-pending', clusterVersion: PREVIOUS_CLUSTER_VERSION },
-      'this node uses the formats of release 0.1.0, so that release can still run in the cluster and on this folder. ' +
+      { event: 'upgrade-pending', clusterVersion },
+      `this node uses the formats of ${releaseOf(clusterVersion)}, so that release can still run in the cluster. ` +
         'When every node runs this version, enable the new formats and features with `wavetank upgrade finalize`',
     );
   }
   return {
-    nodeOptions: isPending ? { clusterVersion: PREVIOUS_CLUSTER_VERSION } : {},
+    nodeOptions,
     transportOptions: {
-      speaksPreviousProtocol: isPending,
+      clusterVersion,
+      isUpgraded,
       onPendingPeer(peer) {
         if (!isSeeking) return;
         hints.about('pending', () =>
@@ -55,12 +68,15 @@ export function nodeUpgrade(isOldFormat: boolean, log: Log): NodeUpgrade {
     },
     follow(state, transport) {
       isSeeking = state.identity?.phase === 'seeking';
-      if (!isPending || isUpgradePending(state)) return;
-      isPending = false;
-      transport.endPreviousProtocol();
+      const before = clusterVersion;
+      clusterVersion = clusterVersionOf(state);
+      if (clusterVersion === before && isUpgraded === announcesUpgrade(state.membership)) return;
+      isUpgraded = true;
+      transport.endPreviousProtocol(clusterVersion);
+      if (clusterVersion === before) return;
       log.info(
-        { event: 'upgrade-finalized', clusterVersion: CLUSTER_VERSION },
-        'the upgrade is finalized: release 0.1.0 can no longer run in the cluster or on this folder',
+        { event: 'upgrade-finalized', clusterVersion },
+        `the upgrade to cluster version ${clusterVersion} is finalized: ${releaseOf(before)} can no longer run in the cluster or on this folder`,
       );
     },
   };

@@ -1,7 +1,7 @@
 /** What `GET /v1/cluster/upgrade` says of a cluster and its members. */
 
 import type { MemberReport, MembersReport } from '../../core/index.js';
-import { CLUSTER_VERSION, PREVIOUS_CLUSTER_VERSION } from '../../core/messages/cluster-version.js';
+import { CLUSTER_VERSION } from '../../core/messages/cluster-version.js';
 
 export interface UpgradeReport {
   /** Of the node that answers; null when it can say nothing. */
@@ -15,14 +15,14 @@ export interface UpgradeReport {
 export interface MemberVersion {
   readonly nodeId: number;
   readonly endpoint: string;
-  /** The highest cluster version that its program knows: 1 for release 0.1.0. */
+  /** The highest cluster version that its program knows. */
   readonly newestVersion: number | null;
   /** The one that it uses. */
   readonly clusterVersion: number | null;
 }
 
 export function upgradeReport(report: MembersReport | undefined): UpgradeReport {
-  const own = report?.upgrade === 'pending' ? PREVIOUS_CLUSTER_VERSION : CLUSTER_VERSION;
+  const own = report?.clusterVersion ?? CLUSTER_VERSION;
   return {
     clusterVersion: report === undefined ? null : own,
     newestVersion: CLUSTER_VERSION,
@@ -30,13 +30,12 @@ export function upgradeReport(report: MembersReport | undefined): UpgradeReport 
   };
 }
 
-function memberVersion({ node, address, alive, upgrade = 'finalized' }: MemberReport): MemberVersion {
-  const newest = upgrade === 'previous release' ? PREVIOUS_CLUSTER_VERSION : CLUSTER_VERSION;
-  const used = upgrade === 'finalized' ? CLUSTER_VERSION : PREVIOUS_CLUSTER_VERSION;
+function memberVersion(member: MemberReport): MemberVersion {
+  const { node, address, alive, newestVersion = CLUSTER_VERSION, clusterVersion = CLUSTER_VERSION } = member;
   return {
     nodeId: node,
     endpoint: address,
-    newestVersion: alive ? newest : null,
-    clusterVersion: alive ? used : null,
+    newestVersion: alive ? newestVersion : null,
+    clusterVersion: alive ? clusterVersion : null,
   };
 }

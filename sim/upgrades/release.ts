@@ -1,10 +1,11 @@
-/** The previous release as the simulator runs it: its own node machine, behind its own codecs. */
+/** An earlier release as the simulator runs it: its own node machine, behind its own codecs. */
 
 import {
   decodeFrame,
   decodeStored,
   encodeFrame,
   encodeStored,
+  type ClusterVersion,
   type Command,
   type Decoded,
   type NodeEffect,
@@ -18,10 +19,15 @@ import {
   type Stored,
 } from '../../core/index.js';
 import type { Chunk, ChunkPlace } from '../../core/wire/records/snapshot-chunk.js';
+import type { KeyPages } from '../check/key-pages.js';
 import { PropertyBroken } from '../world/world.js';
 
 /** What is needed of the release's core. Its values are typed as ours, which they resemble; only its own functions look into them. */
 export interface Release {
+  /** The newest cluster version that it knows. */
+  readonly newestVersion: ClusterVersion;
+  /** Absent from the first release, which has all keys in memory. */
+  readonly createKeyPages?: () => KeyPages;
   createNode(options: NodeOptions): NodeMachine;
   encodeFrame(messages: readonly NodeMessage[]): Uint8Array;
   decodeFrame(bytes: Uint8Array): Decoded<readonly NodeMessage[]>;
@@ -29,19 +35,27 @@ export interface Release {
   decodeStored(bytes: Uint8Array): Decoded<Stored>;
   encodeCommand(command: Command): Uint8Array;
   decodeCommand(bytes: Uint8Array): Decoded<Command>;
-  encodeChunk(state: PartitionState, from: ChunkPlace, maxBytes: number): Chunk;
+  readonly encodeChunk: (state: PartitionState, from: ChunkPlace, maxBytes: number) => Chunk;
 }
 
 export const COMPATIBLE = 'both versions read each other';
 
-/** The state of the release has no clock reports. */
+/** `releaseNode` marks the states that it gives. */
 export function isOfRelease(state: NodeState): boolean {
-  return !Object.hasOwn(state, 'time');
+  return Object.hasOwn(state, 'isOfRelease');
 }
 
 export function readable<Value>(decoded: Decoded<Value>, reader: string): Value {
   if (decoded.ok) return decoded.value;
   throw new PropertyBroken(COMPATIBLE, `${reader} cannot read ${decoded.reason}`);
+}
+
+/** Whether the transport of the sender has a connection to the release. */
+function reaches({ newestVersion }: Release, message: NodeMessage): boolean {
+  if (message.type === 'MemberMessage')
+    return (message.clusterVersion ?? (message.upgrade === undefined ? 1 : 2)) <= newestVersion;
+  // Only a node of a later version asks for its identity.
+  return newestVersion > 1 || message.type !== 'IdentityAsk';
 }
 
 /** A node of the release. All that it gets and gives goes through bytes, which one version writes and the other reads. */
@@ -53,18 +67,19 @@ export function releaseNode(release: Release, options: NodeOptions): NodeMachine
   function eventsOf(event: NodeEvent): readonly NodeEvent[] {
     switch (event.type) {
       case 'MessageReceived': {
-        // The transport of a node that has finalized refuses the release.
-        if (event.message.type === 'MemberMessage' && event.message.upgrade !== undefined) return [];
-        // So does that of a node which began with an empty folder of the current format.
-        if (event.message.type === 'IdentityAsk') return [];
+        if (!reaches(release, event.message)) return [];
         const messages = readable(release.decodeFrame(encodeFrame([event.message])), 'the release');
         return messages.map((message) => ({ ...event, message }));
       }
       case 'ReadCompleted':
         return [event.value === undefined ? event : { ...event, value: toRelease(event.value) }];
       case 'RequestReceived':
-        // The release has no route for it.
-        return 'admin' in event.request && event.request.admin.type === 'FinalizeUpgrade' ? [] : [event];
+        // The first release has no route for it.
+        return release.newestVersion === 1 &&
+          'admin' in event.request &&
+          event.request.admin.type === 'FinalizeUpgrade'
+          ? []
+          : [event];
       default:
         return [event];
     }
@@ -86,7 +101,7 @@ export function releaseNode(release: Release, options: NodeOptions): NodeMachine
   }
 
   const fromRelease = ({ state, effects }: Step<NodeState, NodeEffect>): Step<NodeState, NodeEffect> => ({
-    state,
+    state: isOfRelease(state) ? state : Object.assign({ isOfRelease: true }, state),
     effects: effects.map(effectOf),
   });
   return {

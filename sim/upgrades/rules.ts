@@ -1,4 +1,4 @@
-/** What must hold between nodes of the previous release and of the current code. */
+/** What must hold between nodes of an earlier release and of the current code. */
 
 import {
   encodeStored,
@@ -24,6 +24,7 @@ import {
   NO_CHUNKS,
   wholeState,
 } from '../../core/wire/records/snapshot-chunk.js';
+import { versionInUse } from '../../core/messages/cluster-version.js';
 import { createKeyPages } from '../check/key-pages.js';
 import type { Desk } from '../system/system.js';
 import { PropertyBroken, type Observer } from '../world/world.js';
@@ -40,7 +41,7 @@ export const REACHED = {
   snapshotUp: 'the current code installs a snapshot of the release',
   snapshotDown: 'the release installs a snapshot of the current code',
   finalized: 'the upgrade is finalized',
-  pages: 'keys are paged out after the upgrade',
+  pages: 'the current code pages out keys',
 } as const;
 
 /** Whole states are compared at every index that is a multiple of this, and at the end. */
@@ -49,6 +50,7 @@ const ONE_CHUNK = 1 << 30;
 
 export function createUpgradeRules(release: Release, desk: Desk): UpgradeRules {
   const pages = createKeyPages();
+  const pagesOfRelease = release.createKeyPages?.();
   /** By group and index. */
   const digests = new Map<string, number>();
   const contents = new Map<string, string>();
@@ -57,9 +59,12 @@ export function createUpgradeRules(release: Release, desk: Desk): UpgradeRules {
 
   /** Which keys are on the disk differs between replicas. All else is the same, byte for byte. */
   function bytesOf(state: NodeState, partition: PartitionState): Uint8Array {
-    if (isOfRelease(state)) return release.encodeChunk(partition, FIRST_CHUNK, ONE_CHUNK).bytes;
-    const whole = { ...pages.whole(partition), paged: { written: 0, saved: 0 } };
-    return encodeChunk(whole, FIRST_CHUNK, ONE_CHUNK).bytes;
+    const [loader, encode] = isOfRelease(state)
+      ? [pagesOfRelease, release.encodeChunk]
+      : [pages, encodeChunk];
+    const whole =
+      loader === undefined ? partition : { ...loader.whole(partition), paged: { written: 0, saved: 0 } };
+    return encode(whole, FIRST_CHUNK, ONE_CHUNK).bytes;
   }
 
   function compare<Value>(
@@ -85,7 +90,8 @@ export function createUpgradeRules(release: Release, desk: Desk): UpgradeRules {
   ): void {
     running.set(node, state);
     pages.note(effects);
-    if (isUpgradePending(state)) {
+    pagesOfRelease?.note(effects);
+    if (!isOfRelease(state) && isUpgradePending(state)) {
       for (const effect of effects) {
         if (effect.type !== 'Persist') continue;
         writtenByCurrent.add(node);
@@ -101,12 +107,12 @@ export function createUpgradeRules(release: Release, desk: Desk): UpgradeRules {
       compare(digests, node, group, applied, digest);
       const isInstalled = known !== undefined && known.applied < raft.log.baseIndex;
       if (isInstalled) noteSnapshot(state, running.get(raft.leader));
-      if (paged !== undefined && isUpgradePending(state))
+      if (paged !== undefined && versionInUse(state.membership) === 1)
         throw new PropertyBroken(
           COMPATIBLE,
           `node ${node} has paged out keys, which the release would not find`,
         );
-      if (paged !== undefined) desk.reach(REACHED.pages);
+      if (paged !== undefined && !isOfRelease(state)) desk.reach(REACHED.pages);
       if (known?.applied !== applied && (applied % COMPARED_EVERY === 0 || isInstalled))
         compare(contents, node, group, applied, sha256(bytesOf(state, partition)));
     });

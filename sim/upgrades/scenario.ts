@@ -1,5 +1,6 @@
 /** Scenarios of an upgrade: those of other profiles, in which nodes also change their program, and an operator finalizes. */
 
+import type { ClusterVersion } from '../../core/index.js';
 import type { Fault } from '../faults/fault.js';
 import { scenarioOf, type ProfileName } from '../faults/profiles.js';
 import type { Scenario } from '../faults/scenario.js';
@@ -10,6 +11,10 @@ import { drawBelow, drawBetween, streamOf } from '../world/chance.js';
 export interface UpgradeSettings extends KeyValueSettings {
   /** From then on the operator tries to finalize, until it is done. Absent for never. */
   readonly finalizeAtMs?: number;
+  /** The version at which the cluster begins; 1 when absent. */
+  readonly beginsAt?: ClusterVersion;
+  /** Until this time, the operator asks nodes of the release to finalize the release's own version. Absent for never. */
+  readonly finalizesReleaseUntilMs?: number;
 }
 
 export type UpgradeScenario = Scenario<UpgradeSettings>;
@@ -31,7 +36,17 @@ const PROFILES: readonly ProfileName[] = [
   'idle',
 ];
 
-/** The release does not survive lost or damaged disks and clocks that jump, and knows nothing of free space. */
+/** Their features are off at the first cluster version. */
+const LATER_PROFILES: readonly ProfileName[] = [
+  'cold-keys',
+  'short-commits',
+  'yielding',
+  'hot-keys',
+  'losses',
+  'mixed',
+];
+
+/** The first release does not survive lost or damaged disks and clocks that jump, and knows nothing of free space. */
 const LEFT_OUT: readonly Fault['type'][] = [
   'Upgrade',
   'LoseDisk',
@@ -42,8 +57,12 @@ const LEFT_OUT: readonly Fault['type'][] = [
   'ClockFreeze',
 ];
 
-export function upgradeScenario(seed: number): UpgradeScenario {
-  const base = shortened(scenarioOf(PROFILES[seed % PROFILES.length] as ProfileName, seed));
+/** @param release the newest cluster version that the release knows. */
+export function upgradeScenario(seed: number, release: ClusterVersion): UpgradeScenario {
+  // Of four clusters, two begin at the version of the release, one is upgraded to it, and one stays at the first.
+  const beginsAt = seed % 4 < 2 ? release : 1;
+  const profiles = beginsAt === 1 ? PROFILES : [...PROFILES, ...LATER_PROFILES];
+  const base = shortened(scenarioOf(profiles[seed % profiles.length] as ProfileName, seed));
   const pick = sizesOf(seed);
   const { settings, calm } = base;
   const finalizeAtMs = pick('finalize', [undefined, 0, calm.atMs >>> 2, calm.atMs >>> 1]);
@@ -57,12 +76,20 @@ export function upgradeScenario(seed: number): UpgradeScenario {
     hotRevisions: 1,
     maxKeyBytesInMemory: pick('key memory after the upgrade', [0, 3_000, 1 << 20]),
   };
-  const faults = base.faults.filter(({ type }) => !LEFT_OUT.includes(type));
+  const faults = base.faults.filter(
+    ({ type }) => !LEFT_OUT.includes(type) || (type === 'LoseDisk' && beginsAt > 1),
+  );
   const changes = changesOfProgram(base, finalizeAtMs !== undefined);
   return {
     ...base,
     system: 'upgrades',
-    settings: { ...settings, node, ...(finalizeAtMs !== undefined && { finalizeAtMs }) },
+    settings: {
+      ...settings,
+      node,
+      beginsAt,
+      ...(finalizeAtMs !== undefined && { finalizeAtMs }),
+      ...(beginsAt < release && seed % 4 === 2 && { finalizesReleaseUntilMs: calm.atMs }),
+    },
     faults: [...faults, ...changes].sort((a, b) => a.atMs - b.atMs),
     calm: { ...calm, heal: 'all', limitMs: 3 * calm.limitMs },
     expect: 'service',

@@ -1,13 +1,13 @@
 /**
- * A cluster that the previous release created, whose nodes are upgraded and downgraded under faults. It has the clients and the checks of
+ * A cluster that an earlier release created, whose nodes are upgraded and downgraded under faults. It has the clients and the checks of
  * histories of our own system. The rules about single steps (`check/node-rules.ts`) describe the current code, so they are left out.
  */
 
 import {
   createNode,
-  isOfGroup,
-  PREVIOUS_CLUSTER_VERSION,
+  CLUSTER_VERSION,
   radixGet,
+  type ClusterVersion,
   type NodeAnswer,
   type NodeId,
   type NodeMachine,
@@ -17,6 +17,7 @@ import {
   type NodeState,
   type Stored,
 } from '../../core/index.js';
+import { versionInUse } from '../../core/messages/cluster-version.js';
 import { checkLinearizable, explainCounterexample, keyValueModel } from '../check/linearizability/index.js';
 import { createStamps } from '../check/stamps.js';
 import { keepsToDrift, wallSpreadOf } from '../key-value/leases.js';
@@ -53,47 +54,70 @@ const FINALIZE_EVERY_MS = 700;
 export function upgradeSystem(release: Release): UpgradeSystem {
   return {
     name: 'upgrades',
-    storm: upgradeScenario,
+    storm: (seed) => upgradeScenario(seed, release.newestVersion),
     sometimes: Object.values(REACHED),
     parcels: { kindOf, bytesOf },
     leads: (state, group) => radixGet(state.groups, group)?.raft.role === 'leader',
     machineOf(scenario) {
-      const seeds = { haveFinalized: false };
-      return (node, program) => machineOf(release, nodeOptionsOf(scenario, node), program, seeds);
+      const cluster: Versions = {
+        beginsAt: scenario.settings.beginsAt ?? 1,
+        ofFolders: new Map(),
+        inUse: new Map(),
+      };
+      return (node, program) => machineOf(release, nodeOptionsOf(scenario, node), program, cluster);
     },
     begin: (scenario, desk) => begin(release, scenario, desk),
   };
 }
 
+/** What a server knows apart from its machine. */
+interface Versions {
+  readonly beginsAt: ClusterVersion;
+  /** By node: the cluster version at which its folder began, and the one that it used last. */
+  readonly ofFolders: Map<NodeId, ClusterVersion>;
+  readonly inUse: Map<NodeId, ClusterVersion>;
+}
+
 /**
- * The folder decides with the program, as on a server; for a node that joins, its seeds do. The release refuses a folder of the new format,
- * and the operator then starts the current code.
+ * The folder decides with the program, as on a server; for an empty folder, the other nodes do. The release refuses a folder of a later
+ * format, and the operator then starts the current code.
  */
-function machineOf(
-  release: Release,
-  options: NodeOptions,
-  program: number,
-  seeds: { haveFinalized: boolean },
-): NodeMachine {
-  const old = releaseNode(release, options);
-  const pending = createNode({ ...options, clusterVersion: PREVIOUS_CLUSTER_VERSION });
-  const current = createNode(options);
+function machineOf(release: Release, options: NodeOptions, program: number, cluster: Versions): NodeMachine {
+  const { node } = options;
+  const { beginsAt, ofFolders, inUse } = cluster;
+  const newest = program === Program.release ? release.newestVersion : CLUSTER_VERSION;
+  const machines = new Map<string, NodeMachine>();
+
+  function machineFor(isRelease: boolean): NodeMachine {
+    const clusterVersion = ofFolders.get(node) ?? beginsAt;
+    const name = `${isRelease} ${clusterVersion}`;
+    const own = { ...options, clusterVersion };
+    const machine = machines.get(name) ?? (isRelease ? releaseNode(release, own) : createNode(own));
+    machines.set(name, machine);
+    return machine;
+  }
+
   return {
     start(boot) {
-      const isNewFormat =
-        boot.stored.some(({ value }) => !isOfGroup(value)) ||
-        (boot.stored.length === 0 &&
-          program === Program.current &&
-          options.voters.length === 0 &&
-          seeds.haveFinalized);
-      return (isNewFormat ? current : program === Program.release ? old : pending).start(boot);
+      // A founder at the first version never loses its folder: it is empty only before the first write.
+      if (boot.stored.length === 0 && (beginsAt > 1 || options.voters.length === 0)) {
+        const others = [...inUse].filter(([other]) => other !== node).map(([, version]) => version);
+        ofFolders.set(node, Math.min(newest, ...(others.length > 0 ? others : [beginsAt])) as ClusterVersion);
+      }
+      const stored = boot.stored.map(({ value }) => (value.type === 'ClusterVersion' ? value.version : 0));
+      const version = stored.reduce((a, b) => Math.max(a, b), ofFolders.get(node) ?? beginsAt);
+      return machineFor(program === Program.release && version <= newest).start(boot);
     },
     step(state, turn) {
-      if (isOfRelease(state)) return old.step(state, turn);
-      seeds.haveFinalized ||= state.membership.upgrade?.phase === 'finalized';
-      return (state.identity === undefined ? pending : current).step(state, turn);
+      inUse.set(node, versionOf(release, state));
+      return machineFor(isOfRelease(state)).step(state, turn);
     },
   };
+}
+
+function versionOf({ newestVersion }: Release, state: NodeState): ClusterVersion {
+  if (!isOfRelease(state)) return versionInUse(state.membership);
+  return state.membership.upgrade?.phase === 'pending' ? 1 : newestVersion;
 }
 
 function begin(
@@ -118,13 +142,25 @@ function begin(
 
   function finalize(opened: NodeWorld, attempt: number): void {
     if (!isFinalizing) return;
-    const { id } = nodes()[attempt % nodes().length] as NodeWorld['nodes'][number];
-    ask(opened, id, { admin: { type: 'FinalizeUpgrade' } }, (answer) => {
-      if (hearOrder(answer) !== 'done') return;
-      isFinalizing = false;
-      desk.reach(REACHED.finalized);
-    });
+    const { id, state } = nodes()[attempt % nodes().length] as NodeWorld['nodes'][number];
+    // The command passes over nodes of the release.
+    if (state !== undefined && !isOfRelease(state)) {
+      ask(opened, id, { admin: { type: 'FinalizeUpgrade' } }, (answer) => {
+        if (hearOrder(answer) !== 'done') return;
+        isFinalizing = false;
+        desk.reach(REACHED.finalized);
+      });
+    }
     callAt(opened, opened.nowUs + FINALIZE_EVERY_MS * MS, () => finalize(opened, attempt + 1));
+  }
+
+  /** The command of the release finalizes the release's version, also while some nodes run the current code. */
+  function finalizeRelease(opened: NodeWorld, untilMs: number): void {
+    const old = nodes().find(({ state }) => state !== undefined && isOfRelease(state));
+    if (old !== undefined) ask(opened, old.id, { admin: { type: 'FinalizeUpgrade' } }, () => undefined);
+    const isDone = nodes().some(({ state }) => state !== undefined && versionOf(release, state) > 1);
+    if (!isDone && opened.nowUs < untilMs * MS)
+      callAt(opened, opened.nowUs + FINALIZE_EVERY_MS * MS, () => finalizeRelease(opened, untilMs));
   }
 
   return {
@@ -143,6 +179,8 @@ function begin(
         scenario.workload,
         keyValueLoad(settings, createStamps(), transactions?.perform),
       );
+      if (settings.finalizesReleaseUntilMs !== undefined)
+        finalizeRelease(opened, settings.finalizesReleaseUntilMs);
       if (settings.finalizeAtMs !== undefined)
         callAt(opened, settings.finalizeAtMs * MS, () => finalize(opened, 0));
     },

@@ -1,4 +1,4 @@
-/** The previous release, unpacked into `dist/previous-release`. `pack-release.ts` makes the packed file. */
+/** The earlier releases, unpacked into `dist/previous-release`. `pack-release.ts` makes the packed files. */
 
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
@@ -8,19 +8,23 @@ import { brotliDecompressSync } from 'node:zlib';
 import type { Release } from '../../sim/upgrades/release.js';
 import { ROOT } from '../bug-bank/mutant.js';
 
-/** Release 0.1.0. */
-export const RELEASE_COMMIT = 'd69ba8f';
-export const PACKED_RELEASE = join(ROOT, 'test/upgrades/previous-release.json.br');
+/** The commit of each release, by the newest cluster version that it knows. */
+export const RELEASE_COMMITS = { 1: 'd69ba8f', 2: '8f834b8c' } as const;
+export type ReleaseNumber = keyof typeof RELEASE_COMMITS;
 const BUILDS = join(ROOT, 'dist', 'previous-release');
 
+export function packedRelease(release: ReleaseNumber): string {
+  return join(ROOT, `test/upgrades/release-${RELEASE_COMMITS[release]}.json.br`);
+}
+
 /** The folder of the release's package. It uses our `node_modules`. */
-export function releaseFolder(): string {
-  const folder = join(BUILDS, RELEASE_COMMIT);
+export function releaseFolder(release: ReleaseNumber): string {
+  const folder = join(BUILDS, RELEASE_COMMITS[release]);
   if (existsSync(folder)) return folder;
   mkdirSync(BUILDS, { recursive: true });
   const unfinished = mkdtempSync(join(BUILDS, 'unfinished-'));
   try {
-    unpack(unfinished);
+    unpack(release, unfinished);
     renameSync(unfinished, folder);
   } catch (error) {
     rmSync(unfinished, { recursive: true, force: true });
@@ -31,22 +35,27 @@ export function releaseFolder(): string {
 }
 
 /** The release's command `wavetank`. */
-export function releaseProgram(): string {
-  return join(releaseFolder(), 'dist/runtime-node/cli/main.js');
+export function releaseProgram(release: ReleaseNumber): string {
+  return join(releaseFolder(release), 'dist/runtime-node/cli/main.js');
 }
 
-export async function importRelease<Module>(file: string): Promise<Module> {
-  return (await import(pathToFileURL(join(releaseFolder(), 'dist', file)).href)) as Module;
+export async function importRelease<Module>(release: ReleaseNumber, file: string): Promise<Module> {
+  return (await import(pathToFileURL(join(releaseFolder(release), 'dist', file)).href)) as Module;
 }
 
-export async function loadRelease(): Promise<Release> {
-  const core = await importRelease<Omit<Release, 'encodeChunk'>>('core/index.js');
-  const { encodeChunk } = await importRelease<Pick<Release, 'encodeChunk'>>('core/wire/snapshot-chunk.js');
-  return { ...core, encodeChunk };
+export async function loadRelease(release: ReleaseNumber): Promise<Release> {
+  const files =
+    release === 1
+      ? ['core/wire/snapshot-chunk.js']
+      : ['core/wire/records/snapshot-chunk.js', 'sim/check/key-pages.js'];
+  const modules = await Promise.all(
+    ['core/index.js', ...files].map((file) => importRelease<object>(release, file)),
+  );
+  return Object.assign({ newestVersion: release }, ...modules) as Release;
 }
 
-function unpack(folder: string): void {
-  const text = brotliDecompressSync(readFileSync(PACKED_RELEASE)).toString();
+function unpack(release: ReleaseNumber, folder: string): void {
+  const text = brotliDecompressSync(readFileSync(packedRelease(release))).toString();
   for (const [name, content] of Object.entries(JSON.parse(text) as Record<string, string>)) {
     mkdirSync(dirname(join(folder, name)), { recursive: true });
     writeFileSync(join(folder, name), content);

@@ -1,18 +1,17 @@
-/** Real processes of the previous release and of this version in one cluster, under load. */
+/** Real processes of earlier releases and of this version in one cluster, under load. */
 
-import { execFile } from 'node:child_process';
-import { existsSync } from 'node:fs';
+import { existsSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFailed, onTestFinished, test } from 'vitest';
 
+import type { MembersAnswer } from '../../runtime-node/api/cluster.js';
 import { createClient } from '../../runtime-node/client/index.js';
-import { ROOT } from '../bug-bank/mutant.js';
 import { createRealCluster, type RealCluster } from '../integration/real-cluster.js';
 import { COUNTERS, pause, startLoad } from './load.js';
-import { releaseProgram } from './release.js';
+import { CURRENT, run } from './program.js';
+import { RELEASE_COMMITS, releaseProgram } from './release.js';
 
 const NODES = [1, 2, 3];
-const CURRENT = join(ROOT, 'dist/runtime-node/cli/main.js');
 /** A node that was away gets a snapshot. Leaders move only when their node stops, because the release refuses a new member during an election. */
 const SETTINGS = [
   '--partitions',
@@ -22,103 +21,139 @@ const SETTINGS = [
   ),
 ];
 
-test('a cluster under load is upgraded, downgraded, upgraded again and finalized without a failed request', async () => {
-  const release = releaseProgram();
-  const cluster = await createRealCluster(3, 5, SETTINGS);
-  onTestFinished(() => cluster.destroy());
-  onTestFailed(() => void process.stderr.write(cluster.logs()));
-  const endpoints = cluster.endpoints.slice(0, 3);
-  const wavetank = (...args: string[]) => run([...args, '--endpoints', endpoints.join(',')]);
-  const programs = new Map<number, string>();
-  const start = (node: number, program: string): void => {
-    programs.set(node, program);
-    cluster.setProgram(node, program);
-    cluster.start(node);
-  };
-  for (const node of NODES) start(node, release);
-  await untilLevel(cluster, NODES);
-  const load = await startLoad(endpoints);
-  onTestFinished(async () => void (await load.stop()));
-  const restart = async (node: number, program: string): Promise<void> => {
-    // The release does not wait for its sessions, so a slow one could lose its commit.
-    if (programs.get(node) === release) await load.drain(endpoints[node - 1]);
-    expect(await cluster.stop(node)).toBe(0);
-    start(node, program);
+test.each([
+  { beganAt: 1, from: 1 },
+  { beganAt: 2, from: 2 },
+  { beganAt: 1, from: 2 },
+] as const)(
+  'a cluster that began at version $beganAt and has version $from is upgraded, downgraded, upgraded again and finalized without a failed request',
+  async ({ beganAt, from }) => {
+    const release = releaseProgram(from);
+    const name = `release 0.1.0 (commit ${RELEASE_COMMITS[from]})`;
+    const cluster = await createRealCluster(3, 5, SETTINGS);
+    onTestFinished(() => cluster.destroy());
+    onTestFailed(() => void process.stderr.write(cluster.logs()));
+    const endpoints = cluster.endpoints.slice(0, 3);
+    const wavetank = (...args: string[]) => run([...args, '--endpoints', endpoints.join(',')]);
+    const programs = new Map<number, string>();
+    const start = (node: number, program: string): void => {
+      programs.set(node, program);
+      cluster.setProgram(node, program);
+      cluster.start(node);
+    };
+    for (const node of NODES) start(node, releaseProgram(beganAt));
     await untilLevel(cluster, NODES);
-    await load.drain(undefined);
-    await load.rounds(2);
-  };
-  await load.rounds(10);
+    if (beganAt < from) {
+      for (const node of NODES) await cluster.kill(node);
+      for (const node of NODES) start(node, release);
+      await untilLevel(cluster, NODES);
+      expect((await run(['upgrade', 'finalize', '--endpoints', endpoints.join(',')], release)).code).toBe(0);
+    }
+    const load = await startLoad(endpoints);
+    onTestFinished(async () => void (await load.stop()));
+    const restart = async (node: number, program: string): Promise<void> => {
+      // The first release does not wait for its sessions, so a slow one could lose its commit.
+      if (programs.get(node) === releaseProgram(1)) await load.drain(endpoints[node - 1]);
+      expect(await cluster.stop(node)).toBe(0);
+      start(node, program);
+      await untilLevel(cluster, NODES);
+      await load.drain(undefined);
+      await load.rounds(2);
+    };
+    await load.rounds(10);
 
-  await restart(1, CURRENT);
-  const [mixed, early, status] = await Promise.all([
-    untilAllAnswer(() => wavetank('upgrade', 'status')),
-    wavetank('upgrade', 'finalize'),
-    wavetank('status'),
-  ]);
-  expect(mixed.text).toMatch(/1 +\S+ +current +1\s+2 +\S+ +release 0\.1\.0 +1\s+3 +\S+ +release 0\.1\.0 +1/);
-  expect(early).toEqual({
-    code: 1,
-    text: expect.stringContaining('release 0.1.0 still runs on nodes 2 and 3'),
-  });
-  expect(status.text).toContain('An upgrade is pending');
-  expect(await metricsOf(cluster, 1)).toContain('wavetank_upgrade_pending 1');
-  for (const node of [2, 3]) await restart(node, CURRENT);
-  for (const node of NODES) await restart(node, release);
+    await restart(1, CURRENT);
+    const [mixed, early, status] = await Promise.all([
+      untilAllAnswer(() => wavetank('upgrade', 'status')),
+      run(['upgrade', 'finalize', '--endpoints', endpoints.toReversed().join(',')]),
+      wavetank('status'),
+    ]);
+    expect(
+      mixed.text
+        .split('\n')
+        .slice(1, 4)
+        .map((row) => row.split(/ {2,}/).slice(2)),
+    ).toEqual(['current', name, name].map((program) => [program, `${from}`]));
+    expect(early).toEqual({
+      code: 1,
+      text: expect.stringContaining(`${name} still runs on nodes 2 and 3`),
+    });
+    expect(status.text).toContain('An upgrade is pending');
+    expect(await metricsOf(cluster, 1)).toContain('wavetank_upgrade_pending 1');
+    for (const node of [2, 3]) await restart(node, CURRENT);
+    // The second release also runs at the first version.
+    for (const node of NODES) await restart(node, node === 2 ? releaseProgram(2) : release);
+    if (from > 1) {
+      // A node that has lost its folder takes the version of the others, and can go back too.
+      expect(await cluster.stop(3)).toBe(0);
+      rmSync(cluster.folderOf(3), { recursive: true });
+      start(3, CURRENT);
+      await untilReplaced(cluster, 3);
+      await restart(3, release);
+    }
 
-  cluster.start(4);
-  const added = await wavetank('members', 'add', '4', '--learner', '--address', cluster.peerAddress(4));
-  expect(added.code, added.text).toBe(0);
-  for (const node of NODES) await restart(node, CURRENT);
-  await untilLevel(cluster, [...NODES, 4]);
-  expect(await wavetank('upgrade', 'finalize')).toEqual({
-    code: 0,
-    text: expect.stringContaining('done: the cluster has version 2'),
-  });
-  await load.rounds(10);
-  expect(await metricsOf(cluster, 4)).toContain('wavetank_upgrade_pending 0');
+    cluster.start(4);
+    const added = await wavetank('members', 'add', '4', '--learner', '--address', cluster.peerAddress(4));
+    expect(added.code, added.text).toBe(0);
+    for (const node of NODES) await restart(node, CURRENT);
+    await untilLevel(cluster, [...NODES, 4]);
+    expect(await wavetank('upgrade', 'finalize')).toEqual({
+      code: 0,
+      text: expect.stringContaining('done: the cluster has version 3'),
+    });
+    await load.rounds(10);
+    expect(await metricsOf(cluster, 4)).toContain('wavetank_upgrade_pending 0');
 
-  start(5, release);
-  await cluster.kill(4);
-  const refused = await run(
-    [
-      'serve',
-      '--id',
-      '4',
-      '--join',
-      cluster.peerAddress(1),
-      '--listen',
-      cluster.peerAddress(4),
-      '--data',
-      cluster.folderOf(4),
-      ...SETTINGS,
-    ],
-    release,
-  );
-  expect(refused.text).toContain('has format version 7');
-  while (!cluster.logs().includes('it runs release 0.1.0')) await pause();
-  await restart(1, CURRENT);
-  expect(existsSync(join(cluster.folderOf(1), 'wal'))).toBe(true);
+    start(5, release);
+    await cluster.kill(4);
+    const refused = await run(
+      [
+        'serve',
+        '--id',
+        '4',
+        '--join',
+        cluster.peerAddress(1),
+        '--listen',
+        cluster.peerAddress(4),
+        '--data',
+        cluster.folderOf(4),
+        ...SETTINGS,
+      ],
+      release,
+    );
+    expect(refused.text).toContain('has format version 8');
+    while (!cluster.logs().includes(`it runs ${name}`)) await pause();
+    await restart(1, CURRENT);
+    expect(existsSync(join(cluster.folderOf(1), 'wal'))).toBe(true);
 
-  const { failures, keys, fencingTokens, sequenceValues, transactions } = await load.stop();
-  expect(failures).toEqual([]);
-  expect(cluster.logs()).not.toMatch(/malformed|"level":"fatal"/);
-  for (const numbers of [fencingTokens, sequenceValues])
-    expect(numbers).toEqual([...new Set(numbers)].sort((a, b) => a - b));
-  await using client = createClient({ endpoints: endpoints.slice(0, 1), routed: false });
-  const onNode1 = (key: string) => client.keys.getText(key, { read: 'follower' });
-  expect(await Promise.all([...keys.keys()].map(onNode1))).toEqual([...keys.values()]);
-  expect(await Promise.all(COUNTERS.map(onNode1))).toEqual(COUNTERS.map(() => `${transactions}`));
-  expect(await client.keys.getText('often', { revision: 0 })).toBe('value 1');
-  while (!(await isSameEverywhere(cluster))) await pause();
-});
+    const { failures, keys, fencingTokens, sequenceValues, transactions } = await load.stop();
+    expect(failures).toEqual([]);
+    expect(cluster.logs()).not.toMatch(/malformed|"level":"fatal"/);
+    for (const numbers of [fencingTokens, sequenceValues])
+      expect(numbers).toEqual([...new Set(numbers)].sort((a, b) => a - b));
+    await using client = createClient({ endpoints: endpoints.slice(0, 1), routed: false });
+    const onNode1 = (key: string) => client.keys.getText(key, { read: 'follower' });
+    expect(await Promise.all([...keys.keys()].map(onNode1))).toEqual([...keys.values()]);
+    expect(await Promise.all(COUNTERS.map(onNode1))).toEqual(COUNTERS.map(() => `${transactions}`));
+    expect(await client.keys.getText('often', { revision: 0 })).toBe('value 1');
+    while (!(await isSameEverywhere(cluster))) await pause();
+  },
+);
 
-function run(args: readonly string[], program = CURRENT): Promise<{ code: unknown; text: string }> {
-  return new Promise((resolve) =>
-    execFile(process.execPath, [program, ...args], (error, stdout, stderr) =>
-      resolve({ code: error?.code ?? 0, text: stdout + stderr }),
-    ),
-  );
+/** Until the new member of a node has replaced the old one in every group. */
+async function untilReplaced(cluster: RealCluster, node: number): Promise<void> {
+  for (; ; await pause()) {
+    const answer = await fetch(`${cluster.endpoints[0]}/v1/cluster/members`);
+    const { members, unsettled, groups } = (await answer.json()) as MembersAnswer;
+    const member = members.find(({ nodeId }) => nodeId === node);
+    if (
+      member !== undefined &&
+      member.joinedVersion > 0 &&
+      member.votesIn === groups &&
+      unsettled.length === 0
+    )
+      return;
+  }
 }
 
 /** A node that is busy for a moment is shown as silent. */

@@ -1,6 +1,6 @@
-/** The previous release and the current code in one simulated cluster. `sweep.ts` runs many more seeds. */
+/** An earlier release and the current code in one simulated cluster. `sweep.ts` runs many more seeds. */
 
-import { beforeAll, expect, test } from 'vitest';
+import { expect, test } from 'vitest';
 
 import { logIndex, nodeId, type Command, type PartitionState } from '../../core/index.js';
 import type { KeptApart } from '../../core/partition/contents.js';
@@ -9,31 +9,31 @@ import { applyCommand, EMPTY_PARTITION } from '../../core/partition/partition.js
 import { encodeVersions } from '../../core/wire/records/archived-revisions.js';
 import { encodeChunk, FIRST_CHUNK } from '../../core/wire/records/snapshot-chunk.js';
 import { runSystem } from '../../sim/index.js';
-import type { Release } from '../../sim/upgrades/release.js';
 import { upgradeSystem } from '../../sim/upgrades/system.js';
 import { importRelease, loadRelease } from './release.js';
 
-const SEEDS = [3, 15, 16];
+test.each([
+  { newestVersion: 1, seeds: [3, 15, 16] },
+  { newestVersion: 2, seeds: [3, 14, 16] },
+] as const)(
+  'upgrades from the release of cluster version $newestVersion, downgrades and finalization under faults break nothing',
+  async ({ newestVersion, seeds }) => {
+    const release = await loadRelease(newestVersion);
+    const system = upgradeSystem(release);
 
-let release: Release;
+    const reports = seeds.map((seed) => runSystem(system, system.storm(seed)));
 
-beforeAll(async () => {
-  release = await loadRelease();
-});
+    expect(reports.map(({ verdict, failure }) => failure ?? verdict)).toEqual(seeds.map(() => 'valid'));
+    expect(system.sometimes.filter((feature) => !reports.some(({ reached }) => feature in reached))).toEqual(
+      [],
+    );
+  },
+);
 
-test('upgrades, downgrades and finalization under faults break nothing', () => {
-  const system = upgradeSystem(release);
-
-  const reports = SEEDS.map((seed) => runSystem(system, system.storm(seed)));
-
-  expect(reports.map(({ verdict, failure }) => failure ?? verdict)).toEqual(SEEDS.map(() => 'valid'));
-  expect(system.sometimes.filter((feature) => !reports.some(({ reached }) => feature in reached))).toEqual(
-    [],
-  );
-});
-
-test('revisions are archived and trimmed as the release does it', async () => {
+test('revisions are archived and trimmed as the first release does it', async () => {
+  const release = await loadRelease(1);
   const old = await importRelease<{ applyCommand: typeof applyCommand; EMPTY_PARTITION: PartitionState }>(
+    1,
     'core/partition/partition.js',
   );
   const apart: KeptApart = {

@@ -1,16 +1,21 @@
-/** Simulates upgrades from the previous release: `node dist/test/upgrades/sweep.js [COUNT] [FIRST SEED]`. */
+/** Simulates upgrades from an earlier release: `node dist/test/upgrades/sweep.js [COUNT] [FIRST SEED] [ITS CLUSTER VERSION]`. */
 
 import { runSystem } from '../../sim/index.js';
 import { upgradeSystem } from '../../sim/upgrades/system.js';
-import { loadRelease } from './release.js';
+import { loadRelease, RELEASE_COMMITS, type ReleaseNumber } from './release.js';
 
-const [count = 100, first = 1] = process.argv.slice(2).map(Number);
-if (![count, first].every((number) => Number.isSafeInteger(number) && number > 0)) {
-  process.stderr.write('give the number of seeds and the first seed, as whole numbers of 1 or more\n');
+const [count = 100, first = 1, release = 2] = process.argv.slice(2).map(Number);
+if (
+  ![count, first].every((number) => Number.isSafeInteger(number) && number > 0) ||
+  !(release in RELEASE_COMMITS)
+) {
+  process.stderr.write(
+    'give the number of seeds and the first seed, as whole numbers of 1 or more, and the release as 1 or 2\n',
+  );
   process.exit(2);
 }
 
-const system = upgradeSystem(await loadRelease());
+const system = upgradeSystem(await loadRelease(release as ReleaseNumber));
 const reached = new Map(system.sometimes.map((feature) => [feature, 0]));
 let failed = 0;
 for (let seed = first; seed < first + count; seed += 1) {

@@ -24,6 +24,7 @@ import { propose } from '../../raft/replication.js';
 import { encodeCommand } from '../../wire/index.js';
 import { answer, executed, overloaded, tryAgain } from '../answer.js';
 import { newTimestamp } from '../outbox.js';
+import { beganAtFirstVersion, FIRST_CLUSTER_VERSION, versionInUse } from '../../messages/cluster-version.js';
 import { send, type Turn } from '../turn.js';
 import { refusedHold } from './hold-limits.js';
 import type { OpenGroup, Waiter } from './state.js';
@@ -127,7 +128,8 @@ export function proposeOwn(
 }
 
 function payloadOf({ published }: Turn, command: Command): Uint8Array {
-  const isUpgraded = published.membership.state.upgrade?.phase === 'finalized';
+  const { state } = published.membership;
+  const isUpgraded = beganAtFirstVersion(state) && versionInUse(state) > FIRST_CLUSTER_VERSION;
   return encodeCommand(isUpgraded ? { ...command, isUpgraded } : command);
 }
 

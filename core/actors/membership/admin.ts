@@ -254,7 +254,7 @@ function surveyDue(turn: Turn, own: MembershipActor, task: AdminTask, stage: Sur
   if (command.type === 'ListMembers') {
     const roster = rosterOf(turn);
     const report = withUpgrades(
-      own,
+      turn,
       membersReport(roster, reports, groupsOf(turn), wantedMembers(turn)),
       reports,
     );

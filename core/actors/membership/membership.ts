@@ -54,7 +54,7 @@ export function receive(turn: Turn, own: MembershipActor, message: ToMembership)
       if (knowsNewestRoster(turn)) writeRoster(turn, own, message.roster, { task: NO_TASK, summary: '' });
       return;
     case 'UpgradeHeard':
-      return finalize(turn, own);
+      return finalize(turn, own, message.version, message.beganLater);
     case 'DiskStallChanged':
       return diskStallChanged(turn, own, message.isStalled);
     case 'WakeHolds':

@@ -96,6 +96,8 @@ export interface MemberSurvey {
   /** See `SurveyAnswer`. */
   readonly isMuted: boolean;
   readonly upgrade?: UpgradePhase;
+  readonly clusterVersion?: number;
+  readonly newestVersion?: number;
 }
 
 /** Whether this node hands over what it leads. */

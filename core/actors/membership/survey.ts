@@ -21,7 +21,7 @@ export function beginSurvey(turn: Turn, own: MembershipActor, task: AdminTask): 
   const { options, now, isMuted } = turn;
   const number = takeNumber(own);
   const reports: readonly MemberSurvey[] = [
-    { node: options.node, groups: reportLed(turn), isMuted, ...reportedUpgrade(turn) },
+    { node: options.node, groups: reportLed(turn), isMuted, ...reportedUpgrade(turn, hasUpgrade(turn)) },
   ];
   const { monotonic } = now;
   keep(turn, own, task, { type: 'Survey', number, begunAt: monotonic, askedAt: monotonic, reports });
@@ -32,8 +32,16 @@ function askMembers(turn: Turn, task: AdminTask, number: number, reports: readon
   const name = `${task.number}:${number}:${turn.incarnation}`;
   for (const node of informed(turn)) {
     if (reports.some((report) => report.node === node)) continue;
-    sendAtOnce(turn, node, { type: 'SurveyAsk', survey: name });
+    sendAtOnce(turn, node, {
+      type: 'SurveyAsk',
+      survey: name,
+      ...(hasUpgrade(turn) && { asksVersions: true }),
+    });
   }
+}
+
+function hasUpgrade({ published }: Turn): boolean {
+  return published.membership.state.upgrade !== undefined;
 }
 
 /** All members, and nodes that still lead a group although they are no members any more: a replaced node does until the new one is level. */
@@ -44,14 +52,14 @@ function informed(turn: Turn): ReadonlySet<NodeId> {
   return nodes;
 }
 
-export function surveyAsked(turn: Turn, from: NodeId, { survey }: SurveyAsk): void {
+export function surveyAsked(turn: Turn, from: NodeId, { survey, asksVersions }: SurveyAsk): void {
   const { isMuted } = turn;
   sendAtOnce(turn, from, {
     type: 'SurveyAnswer',
     survey,
     groups: reportLed(turn),
     isMuted,
-    ...reportedUpgrade(turn),
+    ...reportedUpgrade(turn, asksVersions === true),
   });
 }
 
@@ -62,8 +70,10 @@ export function surveyAnswered(turn: Turn, own: MembershipActor, from: NodeId, m
   const { stage } = task;
   if (String(stage.number) !== survey) return;
   const others = stage.reports.filter((report) => report.node !== from);
-  const { groups, isMuted, upgrade } = message;
-  const report = { node: from, groups, isMuted, ...(upgrade && { upgrade }) };
+  const { groups, isMuted, upgrade, clusterVersion, newestVersion } = message;
+  const versions = clusterVersion !== undefined &&
+    newestVersion !== undefined && { clusterVersion, newestVersion };
+  const report = { node: from, groups, isMuted, ...(upgrade && { upgrade }), ...versions };
   keep(turn, own, task, { ...stage, reports: [...others, report] });
   // Maintenance decides what follows from the answers, so that one place does it.
   maintainAt(own, turn.now.monotonic);

@@ -1,20 +1,24 @@
 /**
- * Finalizing an upgrade: a cluster that the previous release created begins to use the current formats.
+ * Finalizing an upgrade: a cluster that an earlier release created begins to use the current formats.
  *
  * The node that is asked makes sure that every member runs the current code, and then finalizes itself. From then on all its messages say so
  * (`node/upgrade-mail.ts`), and whoever gets one finalizes too. So no node takes anything in a new format before the write that closes its
- * folder to the previous release. This needs no entry in a log, and holds whichever nodes crash.
+ * folder to earlier releases. This needs no entry in a log, and holds whichever nodes crash.
  */
 
-import { writeNumber, type NodeId } from '../../machine/units.js';
+import { writeNumber, type NodeId, type WriteNumber } from '../../machine/units.js';
 import type { StoredRecord } from '../../machine/machine.js';
 import type { MembersReport, MemberUpgrade } from '../../messages/admin.js';
 import {
+  beganAtFirstVersion,
   CLUSTER_VERSION,
   CLUSTER_VERSION_RECORD,
-  PREVIOUS_CLUSTER_VERSION,
+  FIRST_CLUSTER_VERSION,
+  KNOWN_VERSIONS,
+  releaseOf,
+  versionInUse,
+  type ClusterVersion,
   type Upgrade,
-  type UpgradePhase,
 } from '../../messages/cluster-version.js';
 import type { Stored } from '../../messages/disk.js';
 import { nodeOfMember } from '../../messages/member-id.js';
@@ -26,53 +30,99 @@ import { rosterOf } from '../views.js';
 import type { AdminTask, MembershipActor, MemberSurvey } from './state.js';
 import { finish, keep, refusedAnswer } from './tasks.js';
 
+/** The cluster version that a member uses, and the newest that its program knows. */
+interface Versions {
+  readonly clusterVersion: number;
+  readonly newestVersion: number;
+}
+
+/** The last version whose release does not report its versions in a survey. */
+const LAST_UNREPORTED = 2;
+
 /** How far the upgrade of a node is when it starts; undefined in a cluster that began at the current version. */
 export function recoverUpgrade(
-  { clusterVersion }: NodeOptions,
+  { clusterVersion = CLUSTER_VERSION }: Pick<NodeOptions, 'clusterVersion'>,
   stored: readonly StoredRecord<Stored>[],
 ): Upgrade | undefined {
   const write = writeNumber(0);
-  if (stored.some(({ key }) => key === CLUSTER_VERSION_RECORD)) return { phase: 'finalized', write };
-  return clusterVersion === PREVIOUS_CLUSTER_VERSION ? { phase: 'pending', write } : undefined;
+  const record = stored.find(({ key }) => key === CLUSTER_VERSION_RECORD)?.value;
+  if (record?.type === 'ClusterVersion') {
+    const version = Math.min(Math.max(record.version, clusterVersion), CLUSTER_VERSION) as ClusterVersion;
+    return upgradeAt(version, record.beganLater === true, write);
+  }
+  if (clusterVersion === CLUSTER_VERSION) return undefined;
+  return upgradeAt(clusterVersion, clusterVersion > FIRST_CLUSTER_VERSION, write);
 }
 
-/** This node uses the current formats from now on. */
-export function finalize(turn: Turn, own: MembershipActor): void {
-  const phase = own.state.upgrade?.phase;
-  if (phase === 'finalized') return;
-  own.state = { ...own.state, upgrade: { phase: 'finalized', write: turn.write } };
-  const value = { type: 'ClusterVersion', version: CLUSTER_VERSION } as const;
+function upgradeAt(version: ClusterVersion, beganLater: boolean, write: WriteNumber): Upgrade {
+  const phase = version === CLUSTER_VERSION ? 'finalized' : 'pending';
+  return { phase, write, version, ...(beganLater && { beganLater }) };
+}
+
+/**
+ * This node uses the formats of a version from now on. That is not the current one where a node of an earlier release has finalized.
+ *
+ * @param beganLater whether the cluster began after the first version.
+ */
+export function finalize(turn: Turn, own: MembershipActor, heard: ClusterVersion, beganLater: boolean): void {
+  const known = own.state.upgrade;
+  const before = versionInUse(own.state);
+  const version = heard > before ? heard : before;
+  if (known !== undefined && version === before && beganLater !== beganAtFirstVersion(own.state)) return;
+  own.state = { ...own.state, upgrade: { ...upgradeAt(version, beganLater, turn.write), before } };
+  const value = { type: 'ClusterVersion', version, ...(beganLater && { beganLater }) } as const;
   store(turn, { type: 'Put', key: CLUSTER_VERSION_RECORD, value });
-  if (phase === 'pending') send(turn, { to: 'identity', type: 'UpgradeFinalized' });
+  if (before === FIRST_CLUSTER_VERSION) send(turn, { to: 'identity', type: 'UpgradeFinalized' });
 }
 
 /** What this node reports in a survey: only what a crash cannot undo. */
-export function reportedUpgrade({ published, durableWrite }: Turn): { readonly upgrade?: UpgradePhase } {
-  const { upgrade } = published.membership.state;
-  if (upgrade === undefined) return {};
-  return { upgrade: upgrade.write <= durableWrite ? upgrade.phase : 'pending' };
+export function reportedUpgrade(
+  { published, durableWrite }: Turn,
+  withVersions: boolean,
+): Pick<MemberSurvey, 'upgrade' | 'clusterVersion' | 'newestVersion'> {
+  const { state } = published.membership;
+  const unsaved =
+    state.upgrade !== undefined && state.upgrade.write > durableWrite ? state.upgrade : undefined;
+  const clusterVersion = unsaved?.before ?? versionInUse(state);
+  const upgrade = clusterVersion === FIRST_CLUSTER_VERSION ? 'pending' : 'finalized';
+  return {
+    ...(beganAtFirstVersion(state) && { upgrade }),
+    ...(withVersions && { clusterVersion, newestVersion: CLUSTER_VERSION }),
+  };
 }
 
 /** Undefined for a member that has not answered. */
-function upgradeOf(surveys: readonly MemberSurvey[], node: NodeId): MemberUpgrade | undefined {
+function versionsOf(turn: Turn, surveys: readonly MemberSurvey[], node: NodeId): Versions | undefined {
   const survey = surveys.find((one) => nodeOfMember(one.node) === nodeOfMember(node));
   if (survey === undefined) return undefined;
-  // Only the current code waits for its identity, and it does so with a folder of the current format.
-  return survey.upgrade ?? (survey.isMuted ? 'finalized' : 'previous release');
+  const { clusterVersion, newestVersion, upgrade, isMuted } = survey;
+  if (clusterVersion !== undefined && newestVersion !== undefined) return { clusterVersion, newestVersion };
+  // The first release reports no upgrade, never waits for its identity, and reaches only nodes at its own version.
+  const isAtFirst = versionInUse(turn.published.membership.state) === FIRST_CLUSTER_VERSION;
+  if (upgrade === undefined && !isMuted && isAtFirst)
+    return { clusterVersion: FIRST_CLUSTER_VERSION, newestVersion: FIRST_CLUSTER_VERSION };
+  const used = upgrade === 'pending' ? FIRST_CLUSTER_VERSION : LAST_UNREPORTED;
+  return { clusterVersion: used, newestVersion: LAST_UNREPORTED };
+}
+
+function upgradeOf({ clusterVersion, newestVersion }: Versions): MemberUpgrade {
+  if (newestVersion < CLUSTER_VERSION) return 'previous release';
+  return clusterVersion < CLUSTER_VERSION ? 'pending' : 'finalized';
 }
 
 /** The report with how far each member is, where the cluster has an upgrade. */
 export function withUpgrades(
-  { state }: MembershipActor,
+  turn: Turn,
   report: MembersReport,
   surveys: readonly MemberSurvey[],
 ): MembersReport {
+  const { state } = turn.published.membership;
   if (state.upgrade === undefined) return report;
   const members = report.members.map((member) => {
-    const upgrade = upgradeOf(surveys, member.node);
-    return upgrade === undefined ? member : { ...member, upgrade };
+    const versions = versionsOf(turn, surveys, member.node);
+    return versions === undefined ? member : { ...member, ...versions, upgrade: upgradeOf(versions) };
   });
-  return { ...report, members, upgrade: state.upgrade.phase };
+  return { ...report, members, upgrade: state.upgrade.phase, clusterVersion: versionInUse(state) };
 }
 
 /**
@@ -100,26 +150,32 @@ export function finalizeSurveyed(
       'a change of members is under way: finalize when `wavetank members` shows that it is done, or call it off by removing the new node';
     return finish(turn, own, task, refusedAnswer(turn, 'ChangeInProgress', reason));
   }
-  finalize(turn, own);
+  finalize(turn, own, CLUSTER_VERSION, !beganAtFirstVersion(own.state));
   // The next survey tells every member, and shows when they have stored it.
   keep(turn, own, { ...task, wrote: true }, { type: 'Seek' });
 }
 
+/** The members whose programs know this version and no later one; undefined for those that have not answered. */
 function membersWith(
   turn: Turn,
   surveys: readonly MemberSurvey[],
-  upgrade: MemberUpgrade | undefined,
+  newest: number | undefined,
 ): readonly NodeId[] {
   return rosterOf(turn)
     .members.map(({ node }) => node)
-    .filter((node) => upgradeOf(surveys, node) === upgrade);
+    .filter((node) => versionsOf(turn, surveys, node)?.newestVersion === newest);
 }
 
 function whoIsUnready(turn: Turn, surveys: readonly MemberSurvey[]): string | undefined {
-  const old = membersWith(turn, surveys, 'previous release');
   const silent = membersWith(turn, surveys, undefined);
   const problems = [
-    old.length > 0 && `release 0.1.0 still runs on ${nameNodes(old)}: restart with this version there`,
+    ...KNOWN_VERSIONS.filter((version) => version < CLUSTER_VERSION).map((version) => {
+      const old = membersWith(turn, surveys, version);
+      return (
+        old.length > 0 &&
+        `${releaseOf(version)} still runs on ${nameNodes(old)}: restart with ${releaseOf(CLUSTER_VERSION)} there`
+      );
+    }),
     silent.length > 0 &&
       `no answer from ${nameNodes(silent)}: start this version there, or use \`wavetank members remove\``,
   ].filter((problem) => problem !== false);
@@ -137,12 +193,14 @@ function hasOtherMembers(turn: Turn, surveys: readonly MemberSurvey[]): boolean 
 
 /** Answers when every member that can be reached has stored the current version. */
 function confirm(turn: Turn, own: MembershipActor, task: AdminTask, surveys: readonly MemberSurvey[]): void {
-  if (surveys.some(({ upgrade }) => upgrade === 'pending')) return keep(turn, own, task, { type: 'Seek' });
+  const isBehind = ({ clusterVersion = CLUSTER_VERSION }: MemberSurvey): boolean =>
+    clusterVersion < CLUSTER_VERSION;
+  if (surveys.some(isBehind)) return keep(turn, own, task, { type: 'Seek' });
   const silent = own.state.upgrade === undefined ? [] : membersWith(turn, surveys, undefined);
   const later =
     silent.length === 0 ? '' : `. No answer from ${nameNodes(silent)}: a node follows when it is back`;
   const what = task.wrote
-    ? `the cluster has version ${CLUSTER_VERSION} now, and release 0.1.0 cannot run in it any more`
+    ? `the cluster has version ${CLUSTER_VERSION} now, and earlier releases cannot run in it any more`
     : `the cluster has version ${CLUSTER_VERSION} already`;
   const outcome = task.wrote ? 'Done' : 'Unchanged';
   finish(turn, own, task, { outcome, reason: what + later, version: rosterOf(turn).version });

@@ -13,7 +13,7 @@ import { send } from '../../actors/turn.js';
 import { assert, present } from '../../machine/assert.js';
 import type { ReadCompleted } from '../../machine/machine.js';
 import type { GroupId } from '../../machine/units.js';
-import { isUpgradePending } from '../../messages/cluster-version.js';
+import { FIRST_CLUSTER_VERSION, versionInUse } from '../../messages/cluster-version.js';
 import type { Stored } from '../../messages/disk.js';
 import { META_GROUP } from '../../messages/roster.js';
 import { MAIN_THREAD, MAX_THREADS, threadAddress, threadOfAddress } from '../../messages/thread-post.js';
@@ -148,7 +148,9 @@ export function moveAsked(turn: NodeTurn, own: OpenThreads, order: MoveOrder): v
     return;
   }
   const isWorker = Number.isInteger(thread) && thread > MAIN_THREAD && thread < (turn.options.threads ?? 1);
-  if (!isWorker || group === META_GROUP || turn.isMuted || isUpgradePending(turn.before)) return;
+  if (!isWorker || group === META_GROUP || turn.isMuted) return;
+  // Workers do not have the options of the first cluster version.
+  if (versionInUse(turn.before.membership) === FIRST_CLUSTER_VERSION) return;
   if (!own.leaving.some((one) => one.group === group)) own.leaving = added(own.leaving, order);
 }
 

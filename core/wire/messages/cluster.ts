@@ -39,7 +39,11 @@ const ROSTER_ASK = message<RosterAsk>('RosterAsk', {
 
 const ROSTER_NEWS = message<RosterNews>('RosterNews', { type: 'RosterNews', roster: part(1, ROSTER) });
 
-const SURVEY_ASK = message<SurveyAsk>('SurveyAsk', { type: 'SurveyAsk', survey: text(1, checkedRequestId) });
+const SURVEY_ASK = message<SurveyAsk>('SurveyAsk', {
+  type: 'SurveyAsk',
+  survey: text(1, checkedRequestId),
+  asksVersions: optional(bool(2)),
+});
 
 const PEER_REPORT = message<PeerReport>('PeerReport', {
   node: unsigned(1, positive),
@@ -64,6 +68,8 @@ const SURVEY_ANSWER = message<SurveyAnswer>('SurveyAnswer', {
   groups: repeated(2, GROUP_REPORT),
   isMuted: called('SurveyAnswer.muted', bool(3)),
   upgrade: optional(choice(4, ['pending', 'finalized'], 1)),
+  clusterVersion: optional(unsigned(5)),
+  newestVersion: optional(unsigned(6)),
 });
 
 const NEW_MEMBER = message<NewMember>('NewMember', {

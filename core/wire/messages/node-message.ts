@@ -199,11 +199,15 @@ function readNodeMessage(reader: Reader, isWithin = false): NodeMessage {
 
 const UPGRADES: readonly MemberMessage['upgrade'][] = [undefined, 'finalized', 'recorded'];
 
-function writeMemberMessage(writer: Writer, { from, to, message, upgrade }: MemberMessage): void {
+function writeMemberMessage(
+  writer: Writer,
+  { from, to, message, upgrade, clusterVersion = 0 }: MemberMessage,
+): void {
   writeUnsigned(writer, 8, from);
   writeUnsigned(writer, 16, to);
   writeNested(writer, 26, message, writeNodeMessage);
   writeUnsigned(writer, 32, UPGRADES.indexOf(upgrade));
+  writeUnsigned(writer, 40, clusterVersion);
 }
 
 function readMemberMessage(reader: Reader): MemberMessage {
@@ -211,12 +215,14 @@ function readMemberMessage(reader: Reader): MemberMessage {
   let to = 0;
   let message: NodeMessage | undefined;
   let place = 0;
+  let clusterVersion = 0;
   while (reader.pos < reader.len) {
     const tag = reader.tag();
     if (tag === 8) from = readUnsigned(reader, 'MemberMessage.from');
     else if (tag === 16) to = readUnsigned(reader, 'MemberMessage.to');
     else if (tag === 26) message = readNested(reader, (inner) => readNodeMessage(inner, true));
     else if (tag === 32) place = readUnsigned(reader, 'MemberMessage.upgrade');
+    else if (tag === 40) clusterVersion = readUnsigned(reader, 'MemberMessage.cluster_version');
     else skipField(reader, tag);
   }
   positive(reader, from, 'MemberMessage.from');
@@ -224,9 +230,9 @@ function readMemberMessage(reader: Reader): MemberMessage {
   if (message === undefined) malformed(reader, 'MemberMessage.message is missing');
   if (place >= UPGRADES.length) malformed(reader, `MemberMessage.upgrade ${place} is unknown`);
   const upgrade = UPGRADES[place];
-  return upgrade === undefined
-    ? { type: 'MemberMessage', from: from as NodeId, to: to as NodeId, message }
-    : { type: 'MemberMessage', from: from as NodeId, to: to as NodeId, message, upgrade };
+  const mail: MemberMessage = { type: 'MemberMessage', from: from as NodeId, to: to as NodeId, message };
+  if (upgrade !== undefined) Object.assign(mail, { upgrade });
+  return clusterVersion === 0 ? mail : Object.assign(mail, { clusterVersion });
 }
 
 function inGroup(group: GroupId, body: Exclude<Body, Heartbeats | HeartbeatAnswers>): NodeMessage {

@@ -103,6 +103,7 @@ const COMMIT = message<StoredCommit>('StoredCommit', { type: 'Commit', index: un
 const CLUSTER_VERSION = message<StoredClusterVersion>('StoredClusterVersion', {
   type: 'ClusterVersion',
   version: unsigned(1),
+  beganLater: optional(bool(2)),
 });
 
 const REPLICA = message<StoredReplica>('StoredReplica', {

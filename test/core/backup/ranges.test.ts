@@ -203,16 +203,16 @@ describe('a backup of key ranges', () => {
     expect(pins).toEqual(['before', 'before']);
   });
 
-  it('has a manifest of format 2, whose split keys are checked', () => {
+  it('has a manifest whose split keys are checked', () => {
     const manifest = backUp(new Map(), cutOf(last, everywhere(last)));
     const text = Buffer.from(encodeManifest(manifest, undefined)).toString();
     const refusal = (from: string, to: string) =>
       refusalOf(() => parseManifest(manifest.id, text.replace(from, to), undefined));
 
-    expect(JSON.parse(text)).toMatchObject({ format: 2, keySpaces: [{ name: 's', splitKeys: ['s/5'] }] });
+    expect(JSON.parse(text)).toMatchObject({ format: 3, keySpaces: [{ name: 's', splitKeys: ['s/5'] }] });
     expect(parseManifest(manifest.id, text, undefined)).toEqual(manifest);
     expect(refusal('"s/5"', '"s/6"')).toContain('checksum does not match');
-    expect(refusal('"format": 2', '"format": 1')).toContain('checksum does not match');
+    expect(refusal('"format": 3', '"format": 1')).toContain('checksum does not match');
     expect(refusal('"s/5"', '"s/5", "s/4"')).toContain('has no valid "keySpaces"');
   });
 });

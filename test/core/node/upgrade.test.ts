@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { mapGet } from '../../../core/collections/ordered-map.js';
 import { nodeId } from '../../../core/machine/units.js';
 import type { AdminAnswer, AdminCommand } from '../../../core/messages/admin.js';
-import { CLUSTER_VERSION_RECORD } from '../../../core/messages/cluster-version.js';
+import { CLUSTER_VERSION_RECORD, hasFeature, type Feature } from '../../../core/messages/cluster-version.js';
 import type { NodeMessage } from '../../../core/messages/node-message.js';
 import { KeyValueCode } from '../../../core/operations/command.js';
 import { SessionCode } from '../../../core/transactions/calls.js';
@@ -196,6 +196,65 @@ describe('finalizing', () => {
 
     expect(phases(cluster)).toEqual(FINALIZED);
     write(cluster, 1);
+  });
+});
+
+describe('a cluster that began at the second version', () => {
+  const SECOND = { ...CURRENT, clusterVersion: 2 } as const;
+  const enabled = (cluster: TestCluster, feature: Feature): readonly boolean[] =>
+    cluster.ids.map((id) => hasFeature(cluster.node(id).state.membership, feature));
+
+  function secondCluster(): TestCluster {
+    const cluster = startCluster(3, SECOND);
+    cluster.pass(3_000);
+    return cluster;
+  }
+
+  it('has the features of that version, and gets the new ones by finalizing, also after restarts', () => {
+    const cluster = secondCluster();
+    write(cluster, 25);
+    expect(enabled(cluster, 'entities')).toEqual([true, true, true]);
+    expect(enabled(cluster, 'retentionPolicies')).toEqual([false, false, false]);
+
+    expect(order(cluster, FINALIZE).outcome).toBe('Done');
+    for (const id of cluster.ids) cluster.restart(id);
+    cluster.pass(4_000);
+
+    expect(enabled(cluster, 'retentionPolicies')).toEqual([true, true, true]);
+    expect(cluster.ids.map((id) => hotRevisionsOn(cluster, id))).toEqual([8, 8, 8]);
+  });
+
+  it('is completed when a node crashes after its write, before any message', () => {
+    const cluster = secondCluster();
+    beginToFinalize(cluster);
+    cluster.complete(1);
+    cluster.network = [];
+
+    cluster.restart(1);
+    cluster.pass(4_000);
+
+    expect(phases(cluster)).toEqual(FINALIZED);
+  });
+
+  it('is not finalized by a node with the folder of another cluster', () => {
+    const cluster = secondCluster();
+    const [from, to] = [nodeId(1), nodeId(2)];
+    const ask = {
+      type: 'IdentityAsk',
+      storage: 's',
+      cluster: 'other',
+      member: from,
+      progress: 1,
+      address: '',
+    } as const;
+
+    cluster.turn(2, {
+      type: 'MessageReceived',
+      from,
+      message: { type: 'MemberMessage', from, to, message: ask, clusterVersion: 3 },
+    });
+
+    expect(phases(cluster)).toEqual(['pending', 'pending', 'pending']);
   });
 });
 

@@ -1057,7 +1057,10 @@ const adminAnswer: fc.Arbitrary<AdminAnswer> = fc.record(
 export const clusterMessage: fc.Arbitrary<ClusterMessage> = fc.oneof(
   fc.record({ type: fc.constant('RosterAsk' as const), version: numbers(0), draining: fc.boolean() }),
   fc.record({ type: fc.constant('RosterNews' as const), roster }),
-  fc.record({ type: fc.constant('SurveyAsk' as const), survey: name }),
+  withOptional(
+    { type: fc.constant('SurveyAsk' as const), survey: name },
+    { asksVersions: fc.constant(true as const) },
+  ),
   withOptional(
     {
       type: fc.constant('SurveyAnswer' as const),
@@ -1065,7 +1068,11 @@ export const clusterMessage: fc.Arbitrary<ClusterMessage> = fc.oneof(
       groups: fc.array(groupReport, { maxLength: 4 }),
       isMuted: fc.boolean(),
     },
-    { upgrade: fc.constantFrom('pending' as const, 'finalized' as const) },
+    {
+      upgrade: fc.constantFrom('pending' as const, 'finalized' as const),
+      clusterVersion: numbers(1),
+      newestVersion: numbers(1),
+    },
   ),
   fc.record({
     type: fc.constant('AdminForward' as const),
@@ -1286,7 +1293,7 @@ export const nodeMessage: fc.Arbitrary<NodeMessage> = fc.oneof(
         to: node,
         message: fc.oneof(plainMessage, identityMessage),
       },
-      { upgrade: fc.constantFrom('finalized' as const, 'recorded' as const) },
+      { upgrade: fc.constantFrom('finalized' as const, 'recorded' as const), clusterVersion: numbers(1) },
     ),
     weight: 1,
   },
@@ -1297,7 +1304,10 @@ export const frame: fc.Arbitrary<readonly NodeMessage[]> = fc.array(nodeMessage,
 export const stored: fc.Arbitrary<Stored> = fc.oneof(
   storedReplica,
   fc.record({ type: fc.constant('HardState' as const), term, vote: nodeOrNone }),
-  fc.record({ type: fc.constant('ClusterVersion' as const), version: numbers(0) }),
+  withOptional(
+    { type: fc.constant('ClusterVersion' as const), version: numbers(0) },
+    { beganLater: fc.constant(true as const) },
+  ),
   fc.record({ type: fc.constant('Commit' as const), index: numbers(0) as fc.Arbitrary<LogIndex> }),
   fc.record({
     type: fc.constant('Segment' as const),

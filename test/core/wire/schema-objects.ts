@@ -130,7 +130,7 @@ export function nodeMessageObject(message: NodeMessage): SchemaObject {
     case 'RosterNews':
       return { rosterNews: { roster: rosterObject(message.roster) } };
     case 'SurveyAsk':
-      return { surveyAsk: { survey: message.survey } };
+      return { surveyAsk: { survey: message.survey, asksVersions: message.asksVersions ?? false } };
     case 'SurveyAnswer':
       return {
         surveyAnswer: {
@@ -138,6 +138,8 @@ export function nodeMessageObject(message: NodeMessage): SchemaObject {
           groups: message.groups,
           muted: message.isMuted,
           upgrade: [undefined, 'pending', 'finalized'].indexOf(message.upgrade),
+          clusterVersion: message.clusterVersion ?? 0,
+          newestVersion: message.newestVersion ?? 0,
         },
       };
     case 'AdminForward':
@@ -166,9 +168,11 @@ export function nodeMessageObject(message: NodeMessage): SchemaObject {
     case 'ThreadPost':
       throw new Error('a post between threads has no wire format');
     case 'MemberMessage': {
-      const { from, to } = message;
+      const { from, to, clusterVersion = 0 } = message;
       const upgrade = [undefined, 'finalized', 'recorded'].indexOf(message.upgrade);
-      return { memberMessage: { from, to, message: nodeMessageObject(message.message), upgrade } };
+      return {
+        memberMessage: { from, to, message: nodeMessageObject(message.message), upgrade, clusterVersion },
+      };
     }
     case 'SessionForward':
       return { sessionForward: { id: message.id, call: callObject(message.call) } };
@@ -311,7 +315,7 @@ export function storedObject(stored: Stored): SchemaObject {
     case 'Replica':
       return { replica: fieldsOf(stored) };
     case 'ClusterVersion':
-      return { clusterVersion: { version: stored.version } };
+      return { clusterVersion: { version: stored.version, beganLater: stored.beganLater ?? false } };
     case 'Identity':
       return { identity: fieldsOf(stored) };
   }

@@ -10,6 +10,15 @@ import { fileURLToPath } from 'node:url';
 import { Level } from 'level';
 import { describe, expect, it } from 'vitest';
 
+import {
+  CLUSTER_VERSION_RECORD,
+  decodeStored,
+  encodeStored,
+  isStateKey,
+  writeNumber,
+  type Stored,
+} from '../../../core/index.js';
+import { openStorage } from '../../../runtime-node/storage/open.js';
 import { startEmbedded } from '../../../runtime-node/embedded/index.js';
 import { temporaryFolder } from '../support/temporary-folder.js';
 import { replaceLogIdentity } from '../../../runtime-node/storage/log-folder.js';
@@ -80,9 +89,10 @@ it.each([
   [4, 4],
   [5, 5],
   [6, 6],
-  [6, 7],
+  [7, 7],
+  [7, 8],
 ])(
-  'a folder whose log has format %d and whose database has format %d gets format 7 in both',
+  'a folder whose log has format %d and whose database has format %d gets format 8 in both',
   async (ofLog, format) => {
     const folder = await copyOfFormat2();
     const greeting = async () => {
@@ -92,18 +102,49 @@ it.each([
     await greeting();
     const database = new Level(folder);
     const identity = await database.get(IDENTITY_KEY);
-    await database.put(IDENTITY_KEY, identity.replace('"format":7', `"format":${format}`));
+    await database.put(IDENTITY_KEY, identity.replace('"format":8', `"format":${format}`));
     await database.close();
     await replaceLogIdentity(
       folder,
-      sealRecord(IDENTITY_KEY, Buffer.from(identity.replace('"format":7', `"format":${ofLog}`))),
+      sealRecord(IDENTITY_KEY, Buffer.from(identity.replace('"format":8', `"format":${ofLog}`))),
     );
 
     expect(await greeting()).toBe('late value 9');
 
     await database.open();
-    expect(await database.get(IDENTITY_KEY)).toContain('"format":7');
+    expect(await database.get(IDENTITY_KEY)).toContain('"format":8');
     await database.close();
-    expect(await readFile(join(folder, 'wal/identity'), 'latin1')).toContain('"format":7');
+    expect(await readFile(join(folder, 'wal/identity'), 'latin1')).toContain('"format":8');
   },
 );
+
+it('a folder of format 7 keeps it until a cluster version is stored, and leaves that version to the record', async () => {
+  const folder = await temporaryFolder();
+  const open = () =>
+    openStorage<Stored>({
+      folder,
+      identity: { cluster: 'c', node: 1, partitions: 1, voters: [1] },
+      codec: { encode: encodeStored, decode: decodeStored },
+      isState: isStateKey,
+      keepsOldFormat: true,
+      beginsInOldFormat: () => Promise.resolve(2),
+    });
+  const write = async (key: string, value: Stored): Promise<string> => {
+    const storage = await open();
+    await new Promise((completed, failed) => {
+      storage.start({ completed, failed });
+      storage.write({ type: 'Persist', write: writeNumber(1), changes: [{ type: 'Put', key, value }] });
+    });
+    await storage.close();
+    return readFile(join(folder, 'wal/identity'), 'latin1');
+  };
+  const value = { type: 'ClusterVersion', version: 3 } as const;
+
+  expect(await write('other', value)).toContain('"format":7');
+  expect(await write(CLUSTER_VERSION_RECORD, value)).toContain('"format":8');
+
+  // After a crash between the two writes, the node must still know that its cluster has an upgrade.
+  const storage = await open();
+  await storage.close();
+  expect(storage.clusterVersion).toBe(2);
+});

@@ -1,0 +1,44 @@
+import { expect, test } from 'vitest';
+
+import type { ClusterVersion } from '../../../core/index.js';
+import {
+  decodeHello,
+  disagreement,
+  encodeHello,
+  protocolsAt,
+  type Hello,
+} from '../../../runtime-node/transport/hello.js';
+
+function helloOf(node: number, more: Partial<Hello> & Pick<Hello, 'version'>): Hello {
+  const said = decodeHello(
+    encodeHello({ cluster: 'c', node, partitions: 1, address: '', client: '', run: 'r', ...more }),
+  );
+  if (!said.ok) throw new Error(said.reason);
+  return said.value;
+}
+
+const at = (version: ClusterVersion, isUpgraded = false) => ({
+  ...protocolsAt(version),
+  ...(isUpgraded && { isUpgraded }),
+});
+
+test.each([
+  ['the first version, and its release', at(1), { version: 3 }],
+  ['the first version, and the second release at the first', at(1), { version: 3, newest: 8 }],
+  ['the first version, and the second release at its own', at(1), { version: 8 }],
+  ['the second version, and its release', at(2), { version: 8 }],
+  ['the first version, and a node that waits with an empty folder', at(1), at(3)],
+  ['the second version, and a node that has finalized', at(2), at(3, true)],
+])('these speak with each other: a node at %s', (_, mine, theirs) => {
+  expect(disagreement(helloOf(1, mine), helloOf(2, theirs), undefined)).toBeUndefined();
+});
+
+test.each([
+  [at(2), { version: 3 }, 'it runs release 0.1.0 (commit d69ba8f)'],
+  [at(3, true), { version: 3, newest: 8 }, 'it runs release 0.1.0 (commit 8f834b8c)'],
+  [at(2), at(3), 'node 2 began with an empty folder at cluster version 3, and node 1 has cluster version 2'],
+  [at(3), at(2), 'node 1 began with an empty folder at cluster version 3, and node 2 has cluster version 2'],
+  [at(3), { version: 99 }, 'it speaks protocol version 99, this node 9'],
+])('%j refuses %j', (mine, theirs, why) => {
+  expect(disagreement(helloOf(1, mine), helloOf(2, theirs), undefined)).toContain(why);
+});
