@@ -77,7 +77,12 @@ export function createWatchers(seed: number, partitions: number): Watchers {
     const changes = replicas.length === 0 ? [] : oneOf(replicas).history.changes;
     const key = changes.findLast((change) => change.type === 'Change')?.key ?? 'key-0';
     const keySpace = key.replace(/\/[^/]*$/, '');
-    return oneOf([{ key }, { prefix: key.slice(0, -1) }, { keySpace, start: key }, { keySpace, end: key }]);
+    return oneOf([
+      { key },
+      { prefix: key.replace(/.$/su, '') },
+      { keySpace, start: key },
+      { keySpace, end: key },
+    ]);
   }
 
   function newClient(number: number, feed: Feed): Client {

@@ -25,7 +25,7 @@ export function describeShrunk<S>({ scenario, failure, before, size, runs, unfin
           `  ${at(fault.atMs)} ${fault.atStep === undefined ? '' : 'or later: '}${describeFault(fault)}`,
       ),
     ...(faults.length > SHOWN ? [`  … and ${faults.length - SHOWN} more faults`] : []),
-    ...(faults.length === 0 ? ['  There is no fault.'] : []),
+    ...(faults.length === 0 && calm.heal !== 'quorum' ? ['  There is no fault.'] : []),
     ...(scenario.interventions ?? [])
       .slice(0, SHOWN)
       .map(({ atUs, type, ...rest }) => `  ${at(Math.floor(atUs / 1_000))} ${type} ${JSON.stringify(rest)}`),

@@ -275,7 +275,7 @@ function stallOf<S, M, Q, A, D>(
     : `${calm.limitMs} ms after the faults ended`;
   const unfinished = trial.unfinished();
   return unfinished > 0
-    ? `${unfinished} clients still wait ${when}: ${trial.describe(healed)}`
+    ? `${unfinished === 1 ? '1 client still waits' : `${unfinished} clients still wait`} ${when}: ${trial.describe(healed)}`
     : `the replicas are not level ${when}: ${trial.describe(healed)}`;
 }
 

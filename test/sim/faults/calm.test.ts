@@ -266,7 +266,7 @@ describe('a stall in the calm', () => {
 
     expect(verdict).toBe('invalid');
     expect(failure?.property).toBe('liveness');
-    expect(failure?.detail).toBe('1 clients still wait 1000 ms after the faults ended: all is quiet');
+    expect(failure?.detail).toBe('1 client still waits 1000 ms after the faults ended: all is quiet');
     expect(failure?.atUs).toBeGreaterThan((CALM_MS + ALL.limitMs) * 1_000);
     expect(excuse).toBeUndefined();
   });
