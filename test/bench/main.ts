@@ -3,7 +3,7 @@
  *
  *     npm run bench                    everything
  *     npm run bench -- simulation      one part: simulation, sweep, storms, guidance, step, snapshot, restart, cluster, services, transactions,
- *                                      entities, etcd, steady, many-keys, watches, command, page, recorder, overload, groups, isolation, histories, explore, scripts,
+ *                                      entities, etcd, steady, many-keys, many-locks, queue, watches, command, page, recorder, overload, groups, isolation, histories, explore, scripts,
  *                                      partition-map, pauses, large-values, churn, hot-spot, hot-spot-nemesis, logs, channel, channel-move or threads (which is
  *                                      threads-frames, threads-stream, threads-rest, threads-latency, threads-cores and threads-cluster)
  *     npm run bench -- --json          one JSON object
@@ -13,8 +13,10 @@
 
 import { benchChannel } from './channel.js';
 import { benchChannelMove } from './channel-move.js';
+import { benchChurn } from './churn.js';
 import { benchCluster, benchEntities } from './cluster.js';
 import { benchCommand } from './command.js';
+import { benchManyLocks, benchQueue } from './dead-entries.js';
 import { benchLargeValues } from './large-values.js';
 import { benchLogs } from './logs.js';
 import { benchManyKeys } from './many-keys.js';
@@ -59,6 +61,9 @@ const PARTS: Readonly<Record<string, () => Section | Promise<Section>>> = {
   etcd: benchEtcd,
   steady: benchSteady,
   'many-keys': benchManyKeys,
+  'many-locks': benchManyLocks,
+  queue: benchQueue,
+  churn: benchChurn,
   watches: benchWatches,
   command: benchCommand,
   page: benchPage,

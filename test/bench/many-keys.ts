@@ -1,15 +1,13 @@
 /** One node with little memory and many keys: it writes them, is killed, starts again and reads them all. Every value is compared. */
 
-import { spawn, type ChildProcess } from 'node:child_process';
-import { once } from 'node:events';
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { Client, credentials } from '@grpc/grpc-js';
 
 import { finish, KeyValueCode } from '../../core/index.js';
 import { openKeyStream, type Message } from './grpc-wire.js';
+import { kill, MEMORY_MB, peakMegabytes, PORT, start } from './lone-node.js';
 import type { Section } from './table.js';
 import { isReady, untilReady } from './three-processes.js';
 
@@ -18,9 +16,7 @@ const KEYS = Number(process.env.BENCH_KEYS ?? 5_000_000);
 const PREFIX = process.env.BENCH_PREFIX ?? 'key-';
 const SAMPLE = Math.ceil(KEYS / 50);
 const VALUE_BYTES = 100;
-const MEMORY_MB = 512;
 const OUTSTANDING = 512;
-const PORT = 23_270;
 
 type Kind = 'put' | 'get';
 
@@ -69,36 +65,6 @@ export async function benchManyKeys(): Promise<Section> {
       `${OUTSTANDING} outstanding requests over gRPC. The peak is the highest resident memory since the process started.`,
     ],
   };
-}
-
-function start(data: string): ChildProcess {
-  const main = fileURLToPath(new URL('../../runtime-node/cli/main.js', import.meta.url));
-  const place = [
-    '--id',
-    '1',
-    '--peers',
-    `1=127.0.0.1:${PORT + 5}`,
-    '--client',
-    `127.0.0.1:${PORT}`,
-    '--data',
-    data,
-  ];
-  return spawn(
-    process.execPath,
-    [main, 'serve', ...place, '--memory', String(MEMORY_MB), '--log-level', 'warn'],
-    { stdio: 'inherit' },
-  );
-}
-
-async function kill(node: ChildProcess): Promise<void> {
-  if (node.kill('SIGKILL')) await once(node, 'exit');
-}
-
-function peakMegabytes({ pid }: ChildProcess): number | string {
-  if (process.platform !== 'linux') return 'unknown';
-  return Math.round(
-    (Number(/VmHWM:\s+(\d+)/.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))?.[1]) * 1_024) / 1e6,
-  );
 }
 
 /** Bytes that cannot be compressed. */
