@@ -6,7 +6,7 @@
  * (`sweep.ts`). If the command comes too late, after the lease was extended, it names an entry that no longer arms the lease, and has no
  * effect.
  *
- * Nothing expires before its lease has run its whole length on this leader's clock, with what two clocks may drift apart (`leases/`). While
+ * Nothing expires before its lease has run its whole length on the clocks of its leaders, with what two clocks may drift apart (`leases/`). While
  * no lease can have ended, an operation pays one comparison for all this.
  */
 
@@ -17,16 +17,20 @@ import {
   leaseIn,
   withLease,
   withoutLease,
+  withRetry,
+  type ArmedLease,
   type Leases,
   type Space,
 } from '../leases/leases.js';
 import { assert } from '../machine/assert.js';
-import type { LogIndex } from '../machine/units.js';
+import { endOfInherited, leadOf } from '../leases/timing.js';
+import { isEnabled } from '../messages/cluster-version.js';
+import { monotonicMs, type LogIndex, type MonotonicMs } from '../machine/units.js';
 import type { Command, Lapse, Operation } from '../operations/command.js';
 import type { Contents } from '../partition/contents.js';
 import { holdIdOf } from '../partition/mvcc/holds.js';
-import { lapsesIn } from '../partition/expired.js';
-import type { Turn } from './turn.js';
+import { lapsesIn, type HasEnded } from '../partition/expired.js';
+import type { GroupView, Turn } from './turn.js';
 import { writtenBy } from './written-keys.js';
 import type { LeaderState } from './leader-state.js';
 import { purgedBy } from '../partition/ranges/purge.js';
@@ -34,39 +38,61 @@ import { purgedBy } from '../partition/ranges/purge.js';
 /** What has expired of all that a persistent operation looks at; undefined for nothing. */
 export function expiriesFor(
   turn: Turn,
-  { leases, unseen, since, inherited }: LeaderState,
-  contents: Contents,
+  { leases, unseen }: LeaderState,
+  group: GroupView,
   operation: Operation,
 ): readonly Lapse[] | undefined {
   const now = turn.now.monotonic;
   if (unseen === undefined && !isAnyOver(leases, now)) return undefined;
-  const { maxClockDriftPercent } = turn.options;
-  const lapsed = lapsesIn(contents, operation, (space, name, { armedAt, expiresMs }) => {
+  const lead = leadOf(group);
+  // An entry of an earlier term may still extend the lease.
+  if (lead === undefined) return undefined;
+  return endedIn(turn, group.partition, operation, (space, name, lease) => {
+    const { armedAt } = lease;
     const known = armedLease(leases, space, name);
-    if (known !== undefined && known.armedAt === armedAt) return now > known.endsAt;
+    if (known !== undefined && known.armedAt === armedAt) return known.endsAt;
     assert(
-      armedAt <= inherited,
+      armedAt < group.raft.termStart,
       () => `the ${space} ${name} was armed at ${armedAt} under this leader, which does not know when`,
     );
-    return now > lastMomentOf(since, expiresMs, maxClockDriftPercent);
+    return endOfInherited(lead, lease, turn.options.maxClockDriftPercent);
   });
-  return lapsed.length === 0 ? undefined : lapsed;
 }
 
 /** What has expired among the ephemeral keys and locks. */
 export function ephemeralExpiriesFor(
   turn: Turn,
-  { ephemeral }: LeaderState,
+  { ephemeral: { state, leases } }: LeaderState,
   operation: Operation,
 ): readonly Lapse[] | undefined {
-  const { state, leases } = ephemeral;
-  const now = turn.now.monotonic;
-  if (!isAnyOver(leases, now)) return undefined;
-  const lapsed = lapsesIn(state, operation, (space, name) => {
-    const known = armedLease(leases, space, name);
-    return known !== undefined && now > known.endsAt;
+  if (!isAnyOver(leases, turn.now.monotonic)) return undefined;
+  return endedIn(turn, state, operation, (space, name) => armedLease(leases, space, name)?.endsAt);
+}
+
+function endedIn(
+  turn: Turn,
+  contents: Contents,
+  operation: Operation,
+  endOf: (...lease: Parameters<HasEnded>) => MonotonicMs | undefined,
+): readonly Lapse[] | undefined {
+  const ended: ArmedLease[] = [];
+  lapsesIn(contents, operation, (space, name, lease) => {
+    const endsAt = endOf(space, name, lease);
+    const isOver = endsAt !== undefined && turn.now.monotonic > endsAt;
+    if (isOver) ended.push({ space, name, armedAt: lease.armedAt, endsAt });
+    return isOver;
   });
-  return lapsed.length === 0 ? undefined : lapsed;
+  return ended.length === 0
+    ? undefined
+    : ended.sort((a, b) => a.endsAt - b.endsAt).map((one) => lapseOf(turn, one));
+}
+
+/** The expiry of a lease that has ended. That of a key says when it was due, so that a read of a later time does not show the key. */
+export function lapseOf(turn: Turn, { space, name, armedAt, endsAt }: ArmedLease): Lapse {
+  const agoMs = turn.now.monotonic - endsAt - 1;
+  return space === 'key' && agoMs > 0 && isEnabled(turn, 'leaseClock')
+    ? { space, name, armedAt, agoMs }
+    : { space, name, armedAt };
 }
 
 /** The leases after a command was applied, at `index`, to what was `before` and is now `contents`. */
@@ -80,7 +106,14 @@ export function leasesAfter(
 ): Leases {
   let next = leases;
   if (lapsed !== undefined) {
-    for (const { space, name } of lapsed) next = noted(turn, next, contents, space, name, index);
+    const retryAt = monotonicMs(turn.now.monotonic + turn.options.expirySweepMs);
+    for (const lapse of lapsed) {
+      const { space, name, armedAt } = lapse;
+      next =
+        leaseIn(contents, space, name)?.armedAt === armedAt
+          ? withRetry(next, lapse, retryAt)
+          : noted(turn, next, contents, space, name, index);
+    }
   }
   switch (operation.type) {
     case 'Set':

@@ -8,7 +8,7 @@
 
 import { NO_LEASES, type Leases, type Space } from '../leases/leases.js';
 import { present } from '../machine/assert.js';
-import { logIndex, monotonicMs, type LogIndex, type MonotonicMs, type Term } from '../machine/units.js';
+import { monotonicMs, type MonotonicMs, type Term } from '../machine/units.js';
 import { EMPTY_PARTITION, type PartitionState } from '../partition/partition.js';
 import type { GroupView, LeaderView, Turn } from './turn.js';
 
@@ -20,23 +20,16 @@ export interface LeaderActor<State extends { readonly term: Term } = LeaderState
 
 export interface LeaderState {
   readonly term: Term;
-  /** When the leadership began, by this node's clock. */
-  readonly since: MonotonicMs;
-  /** What this node had applied by then: what was armed at or before it began under an earlier leader. */
-  readonly inherited: LogIndex;
-  /**
-   * When the leases end. A lease that was armed under an earlier leader begins anew with this leadership: this node
-   * cannot know how much of it has passed, so it lasts longer, never shorter.
-   */
+  /** When the leases end. Those of earlier leaders are added when they are found. */
   readonly leases: Leases;
   /** Where to continue to look for leases of earlier leaders; undefined once they are all among `leases`. */
   readonly unseen: Unseen | undefined;
   /** When to look for what has expired, or for what is unseen; undefined while there is neither. */
   readonly sweepAt: MonotonicMs | undefined;
-  /** Not before this time. */
+  /** Not before this time, unless an operation needs it. */
   readonly sweepFrom: MonotonicMs;
-  /** The newest command that only ends what has expired, 0 for none: there is no other one before it is applied. */
-  readonly sweep: LogIndex;
+  /** When a sweep last left something that was due: there is only one such sweep in a turn. */
+  readonly behindAt: MonotonicMs | undefined;
   readonly ephemeral: Ephemeral;
 }
 
@@ -44,6 +37,8 @@ export interface LeaderState {
 export interface Unseen {
   readonly space: Space;
   readonly from: string;
+  /** When the search continues. */
+  readonly at: MonotonicMs;
 }
 
 /** A partition that is not replicated; its indexes count the writes to it. */
@@ -54,22 +49,15 @@ export interface Ephemeral {
 
 const NOTHING_EPHEMERAL: Ephemeral = { state: EMPTY_PARTITION, leases: NO_LEASES };
 
-/** A leadership that begins now, in a group of which this node has applied so much. */
-export function newLeaderState(
-  space: 'key' | 'lock',
-  term: Term,
-  since: MonotonicMs,
-  inherited: LogIndex,
-): LeaderState {
+/** A leadership that begins now. */
+export function newLeaderState(space: 'key' | 'lock', term: Term, since: MonotonicMs): LeaderState {
   return {
     term,
-    since,
-    inherited,
     leases: NO_LEASES,
-    unseen: { space, from: '' },
+    unseen: { space, from: '', at: since },
     sweepAt: undefined,
     sweepFrom: since,
-    sweep: logIndex(0),
+    behindAt: undefined,
     ephemeral: NOTHING_EPHEMERAL,
   };
 }
@@ -89,22 +77,23 @@ export function presentState<State extends LeaderState>(own: LeaderActor<State>)
 }
 
 /** Whether it is time to look for what has expired (`sweep.ts`). */
-export function isSweepDue({ unseen, sweepFrom, sweepAt }: LeaderView, now: MonotonicMs): boolean {
-  return unseen === undefined ? sweepAt !== undefined && now >= sweepAt : now >= sweepFrom;
+export function isSweepDue({ unseen, sweepAt }: LeaderView, now: MonotonicMs): boolean {
+  return (sweepAt !== undefined && now >= sweepAt) || (unseen !== undefined && now >= unseen.at);
 }
 
-/** When the first lease has ended, but not too soon after the last sweep. */
+/** When the first lease has ended, but not too soon after the last sweep; or when the search continues. */
 export function nextSweep({ leases, ephemeral, unseen, sweepFrom }: LeaderState): MonotonicMs | undefined {
-  if (unseen !== undefined) return sweepFrom;
   const first = Math.min(leases.nextEnd ?? NEVER, ephemeral.leases.nextEnd ?? NEVER);
-  return first === NEVER ? undefined : monotonicMs(Math.max(first + 1, sweepFrom));
+  const at = Math.min(Math.max(first + 1, sweepFrom), unseen?.at ?? NEVER);
+  return at === NEVER ? undefined : monotonicMs(at);
 }
 
 const NEVER = Number.POSITIVE_INFINITY;
 
 /** A state whose leases have changed, with the time of its next sweep. The first sweep of a leadership sets that time itself. */
 export function withSweepTime<State extends LeaderState>({ options }: Turn, state: State): State {
-  if (options.expirySweepMs === 0 || state.unseen !== undefined) return state;
+  if (options.expirySweepMs === 0 || (state.unseen !== undefined && state.sweepAt === undefined))
+    return state;
   const sweepAt = nextSweep(state);
   return sweepAt === state.sweepAt ? state : { ...state, sweepAt };
 }

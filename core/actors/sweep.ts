@@ -2,23 +2,38 @@
  * Sweeping: a leader ends what has expired although nobody asks for it, so that memory does not fill with it.
  *
  * It does so from time to time, in batches, by commands that do nothing else. The alarm of a group is set to the first end that there will
- * be: an idle group is quiescent until then, and one without leases for ever. A new leader first looks for what earlier leaders armed, some
- * entries at a time.
+ * be: an idle group is quiescent until then, and one without leases for ever. A sweep that leaves something continues in the next turn. Keys
+ * are also swept before every operation, so that the partition's time does not pass their ends.
+ *
+ * A new leader first looks for what earlier leaders armed, some entries in each turn.
  */
 
 import { mapForEach } from '../collections/ordered-map.js';
-import { endedLeases, lastMomentOf, leaseIn, withLease, type Leases } from '../leases/leases.js';
-import { monotonicMs, type LogIndex } from '../machine/units.js';
-import type { LeaseOwner } from '../messages/to-consensus.js';
+import {
+  endedLeases,
+  isAnyDue,
+  leaseIn,
+  withEnding,
+  withLease,
+  withRetry,
+  type Leases,
+} from '../leases/leases.js';
+import { endOfInherited, leadOf } from '../leases/timing.js';
+import { present } from '../machine/assert.js';
+import { monotonicMs, type LogIndex, type MonotonicMs } from '../machine/units.js';
+import type { Addition, LeaseOwner } from '../messages/to-consensus.js';
 import { OWN_REQUEST_ID_PREFIX, type Lapse, type Operation, type RequestId } from '../operations/command.js';
+import { mayExpire } from '../partition/expired.js';
 import { liveHolds } from '../partition/mvcc/holds.js';
 import { send, type Turn } from './turn.js';
 import { changeEphemeral } from './ephemeral.js';
+import { lapseOf } from './expiry.js';
 import {
   isSweepDue,
   leadingState,
   nextSweep,
   presentState,
+  withSweepTime,
   type LeaderActor,
   type LeaderState,
   type Unseen,
@@ -29,46 +44,81 @@ import type { Page } from '../collections/tree-node.js';
 /** Entries that a leader looks at in one turn for leases of earlier leaders. */
 const LOOKED_AT_ONCE = 1_024;
 
-/** At most so many ends are in one command. */
-const SWEPT_AT_ONCE = 100;
+/** No more expiries are proposed while so many wait to be applied. */
+const MOST_ENDING = 8_192;
 
 /** Ends what has expired, when it is time, and sets the time for the next sweep. */
 export function sweepIfDue(turn: Turn, own: LeaderActor, actor: LeaseOwner): void {
   const { expirySweepMs } = turn.options;
-  const { raft, partition } = own.group;
-  // A new leader has not applied all that its predecessors armed.
-  if (expirySweepMs === 0 || partition.applied < raft.termStart) return;
-  const now = turn.now.monotonic;
+  const { raft } = own.group;
   const known = leadingState(own);
-  if (known === undefined) return;
+  // A new leader has not applied all that its predecessors armed.
+  if (expirySweepMs === 0 || known === undefined || leadOf(own.group) === undefined) return;
+  const now = turn.now.monotonic;
   if (isSweepDue(known, now)) {
-    const { group } = raft;
     if (raft.rest.asleep) {
-      const then = { to: actor, type: 'Sweep', group } as const;
+      const then = { to: actor, type: 'Sweep', group: raft.group } as const;
       return send(turn, { to: 'consensus', type: 'Wake', then });
     }
-    own.state = { ...known, sweepFrom: monotonicMs(now + expirySweepMs) };
-    lookForUnseen(turn, own);
-    sweepEphemeral(turn, own);
-    sweepPersistent(turn, own, actor);
+    if (known.unseen !== undefined && now >= known.unseen.at) lookForUnseen(turn, own);
+    if (now >= known.sweepFrom)
+      own.state = { ...presentState(own), sweepFrom: monotonicMs(now + expirySweepMs) };
+    catchUp(turn, own, actor);
   }
   const state = presentState(own);
   const sweepAt = nextSweep(state);
   if (sweepAt !== state.sweepAt) own.state = { ...state, sweepAt };
 }
 
+/** Ends one batch of what has expired, however recent the last sweep is. */
+export function catchUp(turn: Turn, own: LeaderActor, actor: LeaseOwner): void {
+  const known = leadingState(own);
+  const now = turn.now.monotonic;
+  if (known === undefined || !hasDue(known, now) || known.behindAt === now) return;
+  const { expirySweepMs, heartbeatIntervalMs } = turn.options;
+  if (expirySweepMs === 0 || own.group.raft.rest.asleep) return;
+  const isLogBehind = known.leases.armed.size - known.leases.byEnd.size >= MOST_ENDING;
+  if (isAnyDue(known.ephemeral.leases, now)) sweepEphemeral(turn, own);
+  if (isAnyDue(known.leases, now) && !isLogBehind) sweepPersistent(turn, own, actor);
+  const state = presentState(own);
+  const pauseMs = isLogBehind && !isAnyDue(state.ephemeral.leases, now) ? heartbeatIntervalMs : 1;
+  own.state = withSweepTime(
+    turn,
+    hasDue(state, now)
+      ? { ...state, behindAt: now, sweepFrom: monotonicMs(now + pauseMs) }
+      : { ...state, sweepFrom: monotonicMs(now + expirySweepMs) },
+  );
+}
+
+function hasDue({ leases, ephemeral }: LeaderState, now: MonotonicMs): boolean {
+  return isAnyDue(leases, now) || isAnyDue(ephemeral.leases, now);
+}
+
 /** The command of a sweep is in the log at this index; undefined when it was refused. */
-export function sweepProposed(own: LeaderActor, index: LogIndex | undefined): void {
+export function sweepProposed(
+  turn: Turn,
+  own: LeaderActor,
+  { addition, index }: { readonly addition: Addition; readonly index: LogIndex | undefined },
+): void {
   const state = leadingState(own);
-  if (state !== undefined && index !== undefined) own.state = { ...state, sweep: index };
+  if (state === undefined || index !== undefined) return;
+  const retryAt = monotonicMs(turn.now.monotonic + turn.options.heartbeatIntervalMs);
+  const leases = (addition.lapsed ?? []).reduce((all, lapse) => withRetry(all, lapse, retryAt), state.leases);
+  own.state = withSweepTime(turn, { ...state, leases });
 }
 
 function sweepPersistent(turn: Turn, own: LeaderActor, actor: LeaseOwner): void {
   const { raft, partition } = own.group;
-  const { sweep, leases } = presentState(own);
-  // What the last command ends is still armed here until it is applied.
-  if (sweep > partition.applied) return;
-  const lapsed = endedLeases(leases, turn.now.monotonic, SWEPT_AT_ONCE);
+  const state = presentState(own);
+  const now = turn.now.monotonic;
+  const ended = endedLeases(state.leases, now);
+  let leases = withEnding(state.leases, ended);
+  const lapsed: Lapse[] = [];
+  for (const lease of ended) {
+    if (lease.space !== 'key' || mayExpire(partition, lease.name)) lapsed.push(lapseOf(turn, lease));
+    else leases = withRetry(leases, lease, monotonicMs(now + turn.options.expirySweepMs));
+  }
+  own.state = { ...state, leases };
   const [first] = lapsed;
   if (first === undefined) return;
   send(turn, {
@@ -85,7 +135,7 @@ function sweepPersistent(turn: Turn, own: LeaderActor, actor: LeaseOwner): void 
 /** Only this leader knows the ephemeral part, so nobody has to agree. */
 function sweepEphemeral(turn: Turn, own: LeaderActor): void {
   const { state, leases } = presentState(own).ephemeral;
-  const lapsed = endedLeases(leases, turn.now.monotonic, SWEPT_AT_ONCE);
+  const lapsed = endedLeases(leases, turn.now.monotonic).map((lease) => lapseOf(turn, lease));
   const [first] = lapsed;
   if (first === undefined) return;
   const requestId = `${OWN_REQUEST_ID_PREFIX}sweep-${state.applied}` as RequestId;
@@ -106,8 +156,9 @@ function harmlessRead({ space, name }: Lapse): Operation {
 
 /** Continues the search for leases of earlier leaders, because the keys that were missing are in memory now. */
 export function findLeases(turn: Turn, own: LeaderActor): void {
-  if (leadingState(own) !== undefined && own.group.partition.applied >= own.group.raft.termStart)
-    lookForUnseen(turn, own);
+  if (leadingState(own) === undefined || leadOf(own.group) === undefined) return;
+  lookForUnseen(turn, own);
+  own.state = withSweepTime(turn, presentState(own));
 }
 
 /** Continues, some entries at a time, through all that there was when this leadership began. */
@@ -123,17 +174,19 @@ function lookForUnseen(turn: Turn, own: LeaderActor): void {
 
 function lookFrom(
   turn: Turn,
-  {
-    group: {
-      partition,
-      raft: { group },
-    },
-  }: LeaderActor,
+  own: LeaderActor,
   state: LeaderState,
   { space, from }: Unseen,
   room: number,
 ): { readonly leases: Leases; readonly lookedAt: number; readonly next: Unseen | undefined } {
-  const { maxClockDriftPercent } = turn.options;
+  const { maxClockDriftPercent, expirySweepMs } = turn.options;
+  const { partition, raft } = own.group;
+  const { group } = raft;
+  const lead = present(
+    leadOf(own.group),
+    () => `group ${group} has not applied the entries of earlier terms`,
+  );
+  let pauseMs = 1;
   let { leases } = state;
   let lookedAt = 0;
   let stoppedAt: string | undefined;
@@ -146,8 +199,8 @@ function lookFrom(
     lookedAt += 1;
     const lease = leaseIn(partition, space, name);
     // What was armed since this leadership began is known.
-    if (lease === undefined || lease.armedAt > state.inherited) return true;
-    const endsAt = lastMomentOf(state.since, lease.expiresMs, maxClockDriftPercent);
+    if (lease === undefined || lease.armedAt >= raft.termStart) return true;
+    const endsAt = endOfInherited(lead, lease, maxClockDriftPercent);
     leases = withLease(leases, { space, name, armedAt: lease.armedAt, endsAt });
     return true;
   };
@@ -158,6 +211,8 @@ function lookFrom(
     }
     stoppedAt = first > from ? first : from;
     if (lookedAt < room) {
+      // The search continues when the pages have come.
+      pauseMs = expirySweepMs;
       const search = { type: 'TimedKeys', from: stoppedAt } as const;
       const then = { to: 'key-values', type: 'FindLeases', group } as const;
       send(turn, { to: 'consensus', type: 'AwaitPages', group, work: { type: 'Search', search, then } });
@@ -168,10 +223,11 @@ function lookFrom(
   if (space === 'key') forEachLoaded(partition.keys, from, visit, visitPage);
   else if (space === 'lock') mapForEach(partition.locks, visit, from);
   else mapForEach(holds, visit, from);
-  if (stoppedAt !== undefined) return { leases, lookedAt, next: { space, from: stoppedAt } };
-  return { leases, lookedAt, next: spaceAfter(space, holds.size > 0) };
-}
-
-function spaceAfter(space: Lapse['space'], hasHolds: boolean): Unseen | undefined {
-  return space === 'key' && hasHolds ? { space: 'hold', from: '' } : undefined;
+  const at = monotonicMs(turn.now.monotonic + pauseMs);
+  if (stoppedAt !== undefined) return { leases, lookedAt, next: { space, from: stoppedAt, at } };
+  return {
+    leases,
+    lookedAt,
+    next: space === 'key' && holds.size > 0 ? { space: 'hold', from: '', at } : undefined,
+  };
 }

@@ -240,7 +240,7 @@ export const NODE_TUNING = {
     default: 1_000,
     least: 0,
     about:
-      'A leader looks this often for keys and locks that have expired and that nobody asks for. 0 for never: they then stay until they are asked for.',
+      'A leader looks this often for keys and locks that have expired and that nobody asks for. 0 for never: they then stay until they are asked for, and leaders write no ticks, so leases begin again with each leader.',
   },
   sequenceBlockSize: {
     default: 1_000,

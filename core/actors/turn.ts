@@ -7,6 +7,8 @@
 
 import { added } from '../collections/list.js';
 import type { RadixArray } from '../collections/radix-array.js';
+import type { Leases } from '../leases/leases.js';
+import type { Timing } from '../leases/timing.js';
 import type { Bend } from '../machine/bend.js';
 import type { Clocks } from '../machine/machine.js';
 import type { GroupId, LogIndex, MonotonicMs, NodeId, Term, WriteNumber } from '../machine/units.js';
@@ -103,6 +105,8 @@ export interface ConsensusView {
 export interface GroupView {
   readonly raft: RaftState<PartitionState>;
   readonly partition: PartitionState;
+  /** Undefined until this node leads the group, or has applied a tick. */
+  readonly timing?: Timing | undefined;
   /** A worker thread has the group, and this is only its summary (`node/threads/summary.ts`). It must not be opened. */
   readonly away?: Away;
 }
@@ -131,8 +135,8 @@ export interface StoredView extends GroupView {
 export interface LeaderView {
   readonly ephemeral: { readonly state: PartitionState };
   /** See `LeaderState`. */
-  readonly unseen: object | undefined;
-  readonly sweepFrom: MonotonicMs;
+  readonly leases: Leases;
+  readonly unseen: { readonly at: MonotonicMs } | undefined;
   readonly sweepAt: MonotonicMs | undefined;
 }
 

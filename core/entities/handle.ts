@@ -13,6 +13,8 @@ export interface EntityInput {
   /** The timer that has fired; absent for a client's message. */
   readonly timer?: EntityTimer | undefined;
   readonly wallMs: number;
+  /** The lease clock of the partition; absent for 0. */
+  readonly clockMs?: number;
 }
 
 /** What a timer counts towards `maxBytes` besides its message. */
@@ -43,7 +45,7 @@ export function failMessage(before: EntityRecord, input: EntityInput, reason: st
   if (timer === undefined) return failed;
   const timersSet = before.timersSet + 1;
   const delayMs = Math.min(Math.max(FIRST_RETRY_MS, 2 * timer.delayMs), LONGEST_RETRY_MS);
-  const again = { ...timer, number: timersSet, delayMs };
+  const again = { number: timersSet, delayMs, dueAt: timer.dueAt, message: timer.message, ...setAt(input) };
   return { ...failed, timersSet, timers: [...timersLeft(before, input), again] };
 }
 
@@ -88,7 +90,7 @@ function runHandler(entity: Entity, before: EntityRecord, input: EntityInput): E
       const delayMs = Math.ceil(ms);
       const bytes = encode(entity, later, 'the message of a timer');
       timersSet += 1;
-      timers.push({ number: timersSet, delayMs, dueAt: now + delayMs, message: bytes });
+      timers.push({ number: timersSet, delayMs, dueAt: now + delayMs, message: bytes, ...setAt(input) });
     },
   });
   isOver = true;
@@ -107,6 +109,10 @@ function runHandler(entity: Entity, before: EntityRecord, input: EntityInput): E
     reply,
     error: '',
   };
+}
+
+function setAt({ clockMs = 0 }: EntityInput): Pick<EntityTimer, 'setAtMs'> {
+  return clockMs === 0 ? {} : { setAtMs: clockMs };
 }
 
 function timeOf(before: EntityRecord, { wallMs, timer }: EntityInput): number {

@@ -27,6 +27,8 @@ export interface EntityTimer {
   /** The least `now` that its handler sees. */
   readonly dueAt: number;
   readonly message: Uint8Array;
+  /** The lease clock of the partition when it was set; absent for 0. A later owner counts from there. */
+  readonly setAtMs?: number;
 }
 
 /** Stands for the record of an entity that never got a message. */

@@ -1,8 +1,8 @@
 /**
  * Leases: when keys, locks and holds expire, by the monotonic clock of a leader.
  *
- * The replicated state has no clock: it has the length of a lease and the entry that armed it. A leader adds when that lease began, as far
- * as it can know, and keeps the leases in the order of their ends, so that finding what has expired costs no more than what has expired.
+ * The replicated state has the length of a lease and the entry that armed it. A leader adds when that lease ends, as far as it can know
+ * (`timing.ts`), and keeps the leases in the order of their ends, so that finding what has expired costs no more than what has expired.
  */
 
 import {
@@ -21,21 +21,31 @@ import { liveHolds } from '../partition/mvcc/holds.js';
 export interface Leases {
   /** By space and name. */
   readonly armed: OrderedMap<ArmedLease>;
-  /** The same in the order of their ends. */
+  /** The same in the order in which they are to be swept, without those whose expiry is proposed. */
   readonly byEnd: OrderedMap<ArmedLease>;
-  /** The first to end ends after this time; undefined for none. */
+  /** The first of these is due after this time; undefined for none. */
   readonly nextEnd: MonotonicMs | undefined;
+  /** How many have a `retryAt`. */
+  readonly postponed: number;
+  /** No lease was armed after this entry, and none ends after this time; both 0 while there are none. */
+  readonly newest: number;
+  readonly lastEnd: number;
 }
 
-export interface ArmedLease extends Lapse {
+export interface ArmedLease extends Omit<Lapse, 'agoMs'> {
   /** The last millisecond of it. */
   readonly endsAt: MonotonicMs;
+  /** It has ended, but its expiry could not be applied. It is swept again after this time. */
+  readonly retryAt?: MonotonicMs;
 }
 
 export const NO_LEASES: Leases = {
   armed: emptyOrderedMap(),
   byEnd: emptyOrderedMap(),
   nextEnd: undefined,
+  postponed: 0,
+  newest: 0,
+  lastEnd: 0,
 };
 
 export type Space = Lapse['space'];
@@ -70,44 +80,86 @@ export function armedLease(leases: Leases, space: Space, name: string): ArmedLea
 }
 
 export function withLease(leases: Leases, lease: ArmedLease): Leases {
-  const { armed, byEnd } = withoutLease(leases, lease.space, lease.name);
-  const ordered = mapSet(byEnd, endKey(lease), lease);
+  const { armed, byEnd, nextEnd, postponed, newest, lastEnd } = withoutLease(leases, lease.space, lease.name);
   return {
     armed: mapSet(armed, lease.space + lease.name, lease),
-    byEnd: ordered,
-    nextEnd: earliestIn(ordered),
+    byEnd: mapSet(byEnd, endKey(lease), lease),
+    nextEnd: nextEnd !== undefined && nextEnd < dueAt(lease) ? nextEnd : dueAt(lease),
+    postponed: lease.retryAt === undefined ? postponed : postponed + 1,
+    newest: Math.max(newest, lease.armedAt),
+    lastEnd: Math.max(lastEnd, lease.endsAt),
   };
 }
 
 export function withoutLease(leases: Leases, space: Space, name: string): Leases {
   const known = armedLease(leases, space, name);
   if (known === undefined) return leases;
+  if (leases.armed.size === 1) return NO_LEASES;
+  const { nextEnd, postponed, newest, lastEnd } = leases;
   const byEnd = mapDelete(leases.byEnd, endKey(known));
-  return { armed: mapDelete(leases.armed, space + name), byEnd, nextEnd: earliestIn(byEnd) };
+  return {
+    armed: mapDelete(leases.armed, space + name),
+    byEnd,
+    nextEnd: nextEnd === dueAt(known) ? earliestIn(byEnd) : nextEnd,
+    postponed: known.retryAt === undefined ? postponed : postponed - 1,
+    newest,
+    lastEnd,
+  };
 }
 
-/** What has expired by now, the first to end first; at most `limit` of them. */
-export function endedLeases(leases: Leases, now: MonotonicMs, limit: number): readonly Lapse[] {
-  const ended: Lapse[] = [];
-  if (!isAnyOver(leases, now)) return ended;
-  mapForEach(leases.byEnd, (_key, { space, name, armedAt, endsAt }) => {
-    if (endsAt >= now || ended.length >= limit) return false;
-    ended.push({ space, name, armedAt });
+/** The expiry of this lease could not be applied, or not be proposed. */
+export function withRetry(leases: Leases, { space, name, armedAt }: Lapse, retryAt: MonotonicMs): Leases {
+  const known = armedLease(leases, space, name);
+  return known?.armedAt === armedAt ? withLease(leases, { ...known, retryAt }) : leases;
+}
+
+/** One command ends at most so many leases, with names of at most so many characters together. */
+const ENDED_AT_ONCE = 1_024;
+const NAMES_AT_ONCE = 128 << 10;
+
+/** The first leases that are due: as many as one command ends. */
+export function endedLeases({ byEnd }: Leases, now: MonotonicMs): readonly ArmedLease[] {
+  const ended: ArmedLease[] = [];
+  let length = 0;
+  mapForEach(byEnd, (_key, lease) => {
+    if (dueAt(lease) >= now || ended.length === ENDED_AT_ONCE || length >= NAMES_AT_ONCE) return false;
+    ended.push(lease);
+    length += lease.name.length;
     return true;
   });
   return ended;
 }
 
-/** Whether any lease has ended. */
-export function isAnyOver({ nextEnd }: Leases, now: MonotonicMs): boolean {
+/** The expiries of these leases are proposed. They stay armed until those are applied. */
+export function withEnding(leases: Leases, ending: readonly ArmedLease[]): Leases {
+  const byEnd = ending.reduce((left, lease) => mapDelete(left, endKey(lease)), leases.byEnd);
+  return { ...leases, byEnd, nextEnd: earliestIn(byEnd) };
+}
+
+/** Whether a lease is due to be swept. */
+export function isAnyDue({ nextEnd }: Pick<Leases, 'nextEnd'>, now: MonotonicMs): boolean {
   return nextEnd !== undefined && now > nextEnd;
+}
+
+/** Whether an expiry is proposed and not yet applied. */
+export function isAnyEnding({ armed, byEnd }: Leases): boolean {
+  return armed.size > byEnd.size;
+}
+
+/** Whether any lease has ended. */
+export function isAnyOver(leases: Leases, now: MonotonicMs): boolean {
+  return isAnyDue(leases, now) || isAnyEnding(leases) || leases.postponed > 0;
+}
+
+function dueAt({ endsAt, retryAt }: ArmedLease): MonotonicMs {
+  return retryAt ?? endsAt;
 }
 
 function earliestIn(byEnd: OrderedMap<ArmedLease>): MonotonicMs | undefined {
   let earliest: MonotonicMs | undefined;
   if (byEnd.size === 0) return earliest;
-  mapForEach(byEnd, (_key, { endsAt }) => {
-    earliest = endsAt;
+  mapForEach(byEnd, (_key, lease) => {
+    earliest = dueAt(lease);
     return false;
   });
   return earliest;
@@ -116,6 +168,6 @@ function earliestIn(byEnd: OrderedMap<ArmedLease>): MonotonicMs | undefined {
 /** Text sorts as the number does when it has as many digits as the largest one. */
 const DIGITS = 16;
 
-function endKey({ endsAt, space, name }: ArmedLease): string {
-  return `${String(endsAt).padStart(DIGITS, '0')}${space}${name}`;
+function endKey(lease: ArmedLease): string {
+  return `${String(dueAt(lease)).padStart(DIGITS, '0')}${lease.space}${lease.name}`;
 }

@@ -34,6 +34,10 @@ export const CLUSTER_VERSIONS = {
       'retentionPolicies',
       // Dead keys and locks are reclaimed, and scans skip them. Locks and sequences are paged.
       'deadEntries',
+      // Ticks in the log, and expiries that say when they were due.
+      'leaseClock',
+      // Times to live and leases of more than 2^31 - 1 ms.
+      'longLeases',
     ],
   },
 } as const;

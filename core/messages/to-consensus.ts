@@ -18,7 +18,7 @@ import type { Search } from '../partition/paging/footprint.js';
 import type { PageRecord } from './disk.js';
 
 /** What a leader adds to an operation when it makes a command of it. */
-export type Addition = Pick<Command, 'lapsed' | 'take' | 'trim' | 'reclaim'>;
+export type Addition = Pick<Command, 'lapsed' | 'take' | 'trim' | 'reclaim' | 'tick'>;
 
 /** The actors that know when leases end. */
 export type LeaseOwner = 'key-values' | 'locks';
@@ -100,7 +100,16 @@ type Proposals =
       readonly purpose: string;
       readonly operation: Operation;
       readonly addition: Addition;
-    };
+    }
+  /** When the first timer of the partition's entities is due; undefined when there is none any more. */
+  | {
+      readonly to: 'consensus';
+      readonly type: 'TimersChanged';
+      readonly group: GroupId;
+      readonly firstAt: number | undefined;
+    }
+  /** It is time for a tick (`actors/consensus/ticks.ts`). */
+  | { readonly to: 'consensus'; readonly type: 'Tick'; readonly group: GroupId };
 
 type FromMembership =
   /** Bring the members of a group that this node leads closer to the roster. Membership gets `Reconciled`. */

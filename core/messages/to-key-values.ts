@@ -1,5 +1,6 @@
 /** Messages to the key-values actor, which has what the leader of a partition adds to the replicated keys. */
 
+import type { GroupId } from '../machine/units.js';
 import type { TransactionId } from '../operations/transaction-command.js';
 import type { Execution } from './execution.js';
 import type { ToLeaseOwner } from './to-lease-owner.js';
@@ -8,6 +9,8 @@ import type { SearchGoesOn } from './to-consensus.js';
 export type ToKeyValues =
   | Extract<SearchGoesOn, { readonly to: 'key-values' }>
   | ToLeaseOwner<'key-values'>
+  /** Keys have expired, and something is about to advance the partition's time. */
+  | { readonly to: 'key-values'; readonly type: 'CatchUp'; readonly group: GroupId }
   /** The log holds this operation, but it was not executed: the write intent of that transaction excluded it. */
   | {
       readonly to: 'key-values';

@@ -8,13 +8,12 @@ import type { Addition, LeaderWork, LeaseOwner } from './to-consensus.js';
 
 export type ToLeaseOwner<Owner extends LeaseOwner> =
   | Extract<LeaderWork, { readonly to: Owner }>
-  /** This node leads the group in that term, or leads it no longer. So much was applied by then. */
+  /** This node leads the group in that term, or leads it no longer. */
   | {
       readonly to: Owner;
       readonly type: 'LeadershipChanged';
       readonly group: GroupId;
       readonly term: Term | undefined;
-      readonly applied: LogIndex;
     }
   /** Execute an operation. `confirmed`: this node was seen to lead in that term after the operation came. */
   | {

@@ -23,6 +23,7 @@ import { bundleAnswer, bundleHeartbeat, takeBundles } from '../actors/consensus/
 import { countQuiescence, setBeatAlarm } from '../actors/consensus/liveness.js';
 import { setGroupAlarm, silenceCountsFrom } from '../actors/consensus/settle.js';
 import type { OpenGroup } from '../actors/consensus/state.js';
+import { planTick } from '../actors/consensus/ticks.js';
 import { identityAlarm, noteProgress, saveWhatWasHeard } from '../actors/identity/identifying.js';
 import { progressOf } from '../actors/identity/state.js';
 import { linkAlarm } from '../actors/links.js';
@@ -128,6 +129,7 @@ function closeGroup(closing: Closing, opened: OpenGroup): void {
     earlierOf(resolver?.unresolved?.wakeAt, keyValues?.trimming?.at),
   );
   setGroupAlarm(consensus, opened, earlierOf(deadline, keyValues && reclaimAt(keyValues)));
+  setGroupAlarm(consensus, opened, planTick(turn, opened, keyValues, locks));
   if (writer.writing.length > 0) setGroupAlarm(consensus, opened, endOfPause(turn, writer, group));
   if (hasAppliedEnough(opened)) setGroupAlarm(consensus, opened, turn.now.monotonic);
   const journal = records === undefined ? before.journal : records.journal;
@@ -150,6 +152,7 @@ function closeGroup(closing: Closing, opened: OpenGroup): void {
     silenceCountsFrom: opened.silenceCountsFrom,
     keyBytes: opened.keyBytes,
     paging: opened.paging,
+    timing: opened.timing,
     journal,
     keyValues,
     locks,

@@ -84,8 +84,19 @@ export interface Command {
   readonly trim?: Trim;
   /** The same. */
   readonly reclaim?: Reclaim;
+  /** Advances the lease clock; absent in most commands. */
+  readonly tick?: Tick;
   /** In a cluster that the previous release created: proposed after the upgrade, so the current rules apply to it. */
   readonly isUpgraded?: true;
+}
+
+/** A leader's reading of the lease clock (`partition/lease-clock.ts`), when it proposed the command. */
+export interface Tick {
+  readonly nowMs: number;
+  /** An index that was committed by then, and that gets a mark; 0 for none. */
+  readonly committed: LogIndex;
+  /** No lease is left that needs the earlier marks. */
+  readonly forgets: boolean;
 }
 
 /** Which archived revisions to remove (`partition/mvcc/trim.ts`). */
@@ -122,6 +133,8 @@ export interface Lapse {
   readonly space: 'key' | 'lock' | 'hold';
   readonly name: string;
   readonly armedAt: LogIndex;
+  /** Of a key: it expired so long before the command's time. Its history says so, unless the partition's time has passed that. */
+  readonly agoMs?: number;
 }
 
 /** What a reservation takes, as the leader planned it. */

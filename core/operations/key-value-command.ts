@@ -43,8 +43,11 @@ export const RESERVED_KEY_PREFIX = '__kahuna:';
 /** The largest value, in bytes: one write must fit into one message. */
 export const MAX_VALUE_BYTES = 64 << 20;
 
-/** The longest lease and time to live, in milliseconds. */
-export const MAX_EXPIRES_MS = 0x7fff_ffff;
+/** The longest time to live, lease of a lock, and timer, in milliseconds: 100 years. */
+export const MAX_EXPIRES_MS = 3_155_760_000_000;
+
+/** The longest lease of a hold and of a transaction's lock: 24.8 days. */
+export const MAX_SHORT_LEASE_MS = 0x7fff_ffff;
 
 /** `null` means "no value" and differs from an empty array. */
 export type Value = Uint8Array | null;
@@ -63,7 +66,7 @@ export interface SetOperation {
   readonly compareValue: Value;
   /** Used only with `SetFlag.ifEqualToRevision`. -1 matches a key that was never written. */
   readonly compareRevision: Revision;
-  /** The time to live in milliseconds: 1 … 2^31 - 1. If absent, the key does not expire, whatever it had before. */
+  /** The time to live in milliseconds: 1 … 100 years. If absent, the key does not expire, whatever it had before. */
   readonly expiresMs?: number;
   /** Stored only in the leader's memory, in a key space of its own, and lost with the leadership. */
   readonly ephemeral?: true;
@@ -79,7 +82,7 @@ export interface DeleteOperation {
 export interface ExtendOperation {
   readonly type: 'Extend';
   readonly key: string;
-  /** 1 … 2^31 - 1 milliseconds. */
+  /** In milliseconds: 1 … 100 years. */
   readonly expiresMs: number;
   readonly ephemeral?: true;
 }

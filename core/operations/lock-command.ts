@@ -30,7 +30,7 @@ export interface AcquireLockOperation {
   readonly resource: string;
   /** One or more bytes that identify the owner. */
   readonly owner: Uint8Array;
-  /** The lease, in milliseconds: 1 … 2^31 - 1. */
+  /** The lease, in milliseconds: 1 … 100 years. */
   readonly expiresMs: number;
   /** Stored only in the leader's memory, and lost with the leadership; absent for a replicated lock. */
   readonly ephemeral?: true;

@@ -2,7 +2,7 @@
 
 import type { Timestamp } from '../clock/hybrid-clock.js';
 import { MAX_HOLDER_LENGTH, type HoldOperation, type SetFloorOperation } from './hold-command.js';
-import { MAX_EXPIRES_MS } from './key-value-command.js';
+import { MAX_SHORT_LEASE_MS } from './key-value-command.js';
 import { problemWithName } from './validate-name.js';
 
 /** What is wrong with the operation, as text for its sender; undefined for a valid one. */
@@ -49,6 +49,6 @@ function isWhole(...numbers: readonly number[]): boolean {
 }
 
 function problemWithLease(leaseMs: number): string | undefined {
-  if (Number.isSafeInteger(leaseMs) && leaseMs >= 1 && leaseMs <= MAX_EXPIRES_MS) return undefined;
-  return `leaseMs must be a whole number from 1 to ${MAX_EXPIRES_MS}, but is ${leaseMs}`;
+  if (Number.isSafeInteger(leaseMs) && leaseMs >= 1 && leaseMs <= MAX_SHORT_LEASE_MS) return undefined;
+  return `leaseMs must be a whole number from 1 to ${MAX_SHORT_LEASE_MS}, but is ${leaseMs}`;
 }

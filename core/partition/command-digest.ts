@@ -16,9 +16,12 @@ export function mixCommand(digest: number, index: LogIndex, command: Command, ou
   mixed = mixText(mixed, command.requestId);
   mixed = mixText(mixed, nameIn(command.operation));
   mixed = mixOperation(mixed, command.operation);
-  for (const { space, name, armedAt } of command.lapsed ?? []) {
+  for (const { space, name, armedAt, agoMs } of command.lapsed ?? []) {
     mixed = mixTimestamp(mixNumber(mixText(mixText(mixed, space), name), armedAt), command.stampedAt);
+    if (agoMs !== undefined) mixed = mixNumber(mixed, agoMs);
   }
+  if (command.tick !== undefined)
+    mixed = mixNumber(mixNumber(mixed, command.tick.nowMs), command.tick.committed);
   const { trim, reclaim } = command;
   if (reclaim !== undefined) {
     mixed = mixNumber(mixNumber(mixed, reclaim.stripBeforeMs), reclaim.removeBeforeMs);

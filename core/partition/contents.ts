@@ -5,6 +5,7 @@ import type { OrderedMap } from '../collections/ordered-map.js';
 import { wallMs } from '../machine/units.js';
 import type { Outcome } from '../operations/command.js';
 import type { KeyEntry } from './key-entry.js';
+import type { LeaseClock } from './lease-clock.js';
 import type { LockEntry } from './lock-entry.js';
 import type { EncodeVersions, Past, PastChange } from './mvcc/archived-revisions.js';
 import type { Transactions } from './transactions/write-intents.js';
@@ -34,6 +35,8 @@ export interface Contents {
   readonly ownership?: Ownership;
   /** Absent until a dead entry is removed completely. */
   readonly removed?: Removed;
+  /** Absent until the first tick. */
+  readonly clock?: LeaseClock;
 }
 
 export interface Paged {
@@ -99,13 +102,14 @@ export function endOfLease(stampedAt: Timestamp, expiresMs: number): Timestamp {
  */
 export function withRetention<T extends object>(
   made: T & OptionalContents,
-  { retention, past, paged, ownership, removed }: Contents,
+  { retention, past, paged, ownership, removed, clock }: Contents,
 ): T {
   if (retention !== undefined) made.retention = retention;
   if (past !== undefined) made.past = past;
   if (paged !== undefined) made.paged = paged;
   if (ownership !== undefined) made.ownership = ownership;
   if (removed !== undefined) made.removed = removed;
+  if (clock !== undefined) made.clock = clock;
   return made;
 }
 
@@ -115,4 +119,5 @@ interface OptionalContents {
   paged?: Paged;
   ownership?: Ownership;
   removed?: Removed;
+  clock?: LeaseClock;
 }

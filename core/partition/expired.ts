@@ -1,7 +1,8 @@
 /** Finds the expired entries that an operation reads or writes. The leader's clock decides what has expired. */
 
-import { compareTimestamps } from '../clock/hybrid-clock.js';
+import { compareTimestamps, type Timestamp } from '../clock/hybrid-clock.js';
 import { mapForEach, mapGet } from '../collections/ordered-map.js';
+import { wallMs } from '../machine/units.js';
 import type { Lapse, Operation } from '../operations/command.js';
 import type { ScanOperation } from '../operations/key-value-command.js';
 import { isAboutHolds } from '../operations/operation.js';
@@ -12,7 +13,8 @@ import { liveHolds } from './mvcc/holds.js';
 import type { LockEntry } from './lock-entry.js';
 import { intentOn } from './transactions/write-intents.js';
 import type { HoldEntry } from './mvcc/retention.js';
-import { walkPage } from './scan.js';
+import { MAX_PAGE_BYTES, walkPage } from './scan.js';
+import { sizeOf } from './value-reference.js';
 import { mayChange } from './ranges/ownership.js';
 
 export type HasEnded = (space: Lapse['space'], name: string, entry: Expiring) => boolean;
@@ -35,6 +37,12 @@ export function lapsesIn(contents: Contents, operation: Operation, hasEnded: Has
   return operation.type === 'Scan' ? expiriesInPage(contents, operation, hasEnded) : NONE;
 }
 
+/** When a key expired whose expiry is in a command of that time. */
+export function timeOfLapse(stampedAt: Timestamp, { agoMs }: Lapse): Timestamp {
+  if (agoMs === undefined) return stampedAt;
+  return { node: stampedAt.node, wall: wallMs(Math.max(1, stampedAt.wall - agoMs)), counter: 0 };
+}
+
 const NONE: readonly Lapse[] = [];
 
 /** A read of a past time or of a revision does not depend on later expiries. */
@@ -46,14 +54,17 @@ function isHistorical(
 }
 
 /** A key with a write intent does not expire, nor one that is moving (`endKey`). */
+export function mayExpire(contents: Contents, key: string): boolean {
+  return mayChange(contents, key) && intentOn(contents, key) === undefined;
+}
+
 function expiryOfKey(
   contents: Contents,
   key: string,
   entry: KeyEntry | undefined,
   hasEnded: HasEnded,
 ): readonly Lapse[] {
-  if (!mayChange(contents, key)) return NONE;
-  return intentOn(contents, key) === undefined ? expiryOf('key', key, entry, hasEnded) : NONE;
+  return mayExpire(contents, key) ? expiryOf('key', key, entry, hasEnded) : NONE;
 }
 
 function expiryOf(
@@ -85,4 +96,13 @@ function expiriesInPage(contents: Contents, operation: ScanOperation, hasEnded: 
     return isLive(entry) && expiry.length === 0 ? 'shown' : 'passed over';
   });
   return expired;
+}
+
+/** Whether more pages may follow this one, whatever expires before it is read. */
+export function mayHaveMore(contents: Contents, operation: ScanOperation): boolean {
+  let bytes = 0;
+  return walkPage(contents, operation, (key, entry) => {
+    bytes += key.length + sizeOf(entry.value);
+    return bytes > MAX_PAGE_BYTES ? 'stop' : 'shown';
+  }).hasMore;
 }

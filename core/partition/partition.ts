@@ -19,6 +19,8 @@ import { mixCommand } from './command-digest.js';
 import { NOTHING_KEPT_APART, type Answer, type Change, type Contents, type KeptApart } from './contents.js';
 import { endHold, readFloor, setFloor, writeHold } from './mvcc/holds.js';
 import { endKey, readKeys, writeKey } from './keys.js';
+import { timeOfLapse } from './expired.js';
+import { afterTick } from './lease-clock.js';
 import { endLock, readLock, writeLock } from './locks.js';
 import { describeOperation, isRead, nameIn, refusalOf } from '../operations/operation.js';
 import { NOTHING_AT_HAND, type AtHand, type PastChange, type PastPage } from './mvcc/archived-revisions.js';
@@ -304,13 +306,17 @@ export function answerRead(
   }
 }
 
-/** Applies the expiries that the leader found when it proposed the command. */
-function applyExpiries(contents: Contents, index: LogIndex, { lapsed = [], stampedAt }: Command): Contents {
-  let ended = contents;
+/** Applies the expiries that the leader found when it proposed the command, and its tick. */
+function applyExpiries(
+  contents: Contents,
+  index: LogIndex,
+  { lapsed = [], stampedAt, tick }: Command,
+): Contents {
+  let ended = tick === undefined ? contents : { ...contents, clock: afterTick(contents.clock, tick) };
   for (const lapse of lapsed) {
     switch (lapse.space) {
       case 'key':
-        ended = endKey(ended, lapse, stampedAt);
+        ended = endKey(ended, lapse, timeOfLapse(stampedAt, lapse));
         break;
       case 'lock':
         ended = endLock(ended, lapse, stampedAt);

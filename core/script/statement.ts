@@ -2,6 +2,7 @@
  * From a store statement and what its operands evaluate to, to the operation to ask; and from the answer to what the script sees of it.
  */
 
+import { MAX_EXPIRES_MS } from '../operations/key-value-command.js';
 import { mapGet, type OrderedMap } from '../collections/ordered-map.js';
 import { SetFlag } from '../operations/key-value-command.js';
 import { bucketNamed } from '../placement/partition-of-key.js';
@@ -58,7 +59,7 @@ export function prepare(statement: StoreStatement, scope: Scope, setting: Settin
       return { type: 'Ask', operation: { type: 'Delete', key, ...space } };
     case 'Extend': {
       const { ms } = statement;
-      if (ms < 0n || !fits32(ms)) return invalidExpiry('EXTEND', ms, line);
+      if (!isExpiry(ms)) return invalidExpiry('EXTEND', ms, line);
       const expiry = ms === 0n ? {} : { expiresMs: Number(ms) };
       return { type: 'Ask', operation: { type: 'Extend', key, ...expiry, ...space } };
     }
@@ -155,11 +156,15 @@ function expiryOf(value: ScriptValue, line: number): bigint | Failure {
   if (ms === undefined) {
     return failed(`EX takes a whole number of milliseconds, not ${aOrAn(value)}`, line);
   }
-  return ms >= 0n && fits32(ms) ? ms : invalidExpiry('EX', ms, line);
+  return isExpiry(ms) ? ms : invalidExpiry('EX', ms, line);
+}
+
+function isExpiry(ms: bigint): boolean {
+  return ms >= 0n && ms <= BigInt(MAX_EXPIRES_MS);
 }
 
 function invalidExpiry(clause: string, ms: bigint, line: number): Failure {
-  return failed(`${clause} takes 0 to 2147483647 milliseconds, not ${ms}`, line);
+  return failed(`${clause} takes 0 to ${MAX_EXPIRES_MS} milliseconds, not ${ms}`, line);
 }
 
 function aOrAn({ type }: ScriptValue): string {

@@ -1,7 +1,7 @@
 /** Checks calls of a session at the node that receives them. */
 
 import { problemWith, problemWithId } from '../operations/validate.js';
-import { MAX_EXPIRES_MS } from '../operations/key-value-command.js';
+import { MAX_SHORT_LEASE_MS } from '../operations/key-value-command.js';
 import { brokenText, problemWithName, problemWithPlace } from '../operations/validate-name.js';
 import type { RequestId } from '../operations/command.js';
 import type { LockNeed } from '../operations/transaction-command.js';
@@ -25,8 +25,8 @@ function problemWithOperation(operation: SessionOperation): string | undefined {
   switch (operation.type) {
     case 'LockInTransaction': {
       const { leaseMs } = operation;
-      if (!Number.isSafeInteger(leaseMs) || leaseMs > MAX_EXPIRES_MS) {
-        return `the lease of a lock must be a whole number of milliseconds up to ${MAX_EXPIRES_MS}, but is ${leaseMs}`;
+      if (!Number.isSafeInteger(leaseMs) || leaseMs > MAX_SHORT_LEASE_MS) {
+        return `the lease of a lock must be a whole number of milliseconds up to ${MAX_SHORT_LEASE_MS}, but is ${leaseMs}`;
       }
       return problemWithNeed(operation.need);
     }

@@ -2,7 +2,7 @@
 
 import { compareTimestamps, ZERO_TIMESTAMP, type Timestamp } from '../clock/hybrid-clock.js';
 import { MAX_HOLDER_LENGTH } from '../operations/hold-command.js';
-import { KeyValueCode, MAX_EXPIRES_MS, type SetOperation } from '../operations/key-value-command.js';
+import { KeyValueCode, MAX_SHORT_LEASE_MS, type SetOperation } from '../operations/key-value-command.js';
 import { problemWithName } from '../operations/validate-name.js';
 import type { Contents } from '../partition/contents.js';
 import { headOf, mapIn, rangesOf, type PartitionMap } from '../placement/partition-map.js';
@@ -153,7 +153,7 @@ function problemWithRequest(
   if ('ids' in request && request.ids.length === 0) return 'holdIds is empty: name at least one hold';
   if (!('leaseMs' in request)) return undefined;
   const { leaseMs, timestamp } = request;
-  const most = limits.historyHoldMaxLeaseMs || MAX_EXPIRES_MS;
+  const most = limits.historyHoldMaxLeaseMs || MAX_SHORT_LEASE_MS;
   if (!Number.isInteger(leaseMs) || leaseMs < 1 || leaseMs > most)
     return `leaseMs must be a whole number from 1 to ${most} (historyHoldMaxLeaseMs), but is ${leaseMs}`;
   if (!isValidTimestamp(timestamp)) return 'a part of the timestamp is negative, too large or not whole';

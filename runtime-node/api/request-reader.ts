@@ -5,6 +5,7 @@
  * Readers throw `BadRequest` for what has the wrong type; what a value means is for others to say.
  */
 
+import { MAX_EXPIRES_MS } from '../../core/index.js';
 import type { NodeId, Timestamp, WallMs } from '../../core/index.js';
 
 export interface RequestReader {
@@ -37,7 +38,13 @@ export interface IntegerRange {
 }
 
 export const INT32: IntegerRange = { least: -(2 ** 31), most: 2 ** 31 - 1, name: 'a 32-bit integer' };
-/** How long a lease or a time to live lasts, in milliseconds. */
+/** A time to live, or the lease of a lock, in milliseconds. */
+export const LIFETIME: IntegerRange = {
+  least: INT32.least,
+  most: MAX_EXPIRES_MS,
+  name: `an integer of milliseconds (at most ${MAX_EXPIRES_MS}, which is 100 years)`,
+};
+/** The lease of a hold or of a transaction's lock, in milliseconds. */
 export const DURATION: IntegerRange = {
   ...INT32,
   name: 'a 32-bit integer of milliseconds (at most 2147483647, which is 24.8 days)',

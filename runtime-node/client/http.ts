@@ -48,7 +48,10 @@ export function exchange(options: ExchangeOptions): Promise<Exchange> {
     };
     const cancelled = (): void => giveUp('cancelled by the caller');
     const giveUp = connections.ask(url, requestOf(options, connections.headers), settle);
-    const timeout = setTimeout(() => giveUp(`no answer within ${Math.round(timeoutMs)} ms`), timeoutMs);
+    const timeout = setTimeout(
+      () => giveUp(`no answer within ${Math.round(timeoutMs)} ms`),
+      Math.min(timeoutMs, 2 ** 31 - 1),
+    );
     signal?.addEventListener('abort', cancelled, { once: true });
   });
 }

@@ -28,7 +28,7 @@ export interface SetConditions {
 }
 
 export interface WriteOptions extends SetConditions {
-  /** How long the key lives, in milliseconds: 1 … 2^31 - 1; for ever when absent, whatever it had before. */
+  /** How long the key lives, in milliseconds: 1 … 100 years; for ever when absent, whatever it had before. */
   readonly expiresMs?: number;
   /** Do not keep what is replaced in the key's history. */
   readonly noRevision?: boolean;

@@ -43,6 +43,9 @@ const EXTEND_AFTER = 1 / 3;
 /** And when it failed, again after this part of the lease. */
 const EXTEND_AGAIN_AFTER = 1 / 10;
 
+/** Node.js would fire a longer timer at once. An early alarm only sets the next one, or extends the lease early. */
+const LONGEST_TIMEOUT_MS = 2 ** 31 - 1;
+
 export function acquiredLock(acquired: AcquiredLock): Lock {
   const { locks, resource, owner, fencingToken, options, onBackgroundError } = acquired;
   const space: LockOptions = options.ephemeral === true ? { ephemeral: true } : {};
@@ -63,7 +66,10 @@ export function acquiredLock(acquired: AcquiredLock): Lock {
 
   function setAlarm(afterMs: number, alarm: () => void): void {
     clearTimeout(timer);
-    timer = setTimeout(alarm, Math.max(0, Math.min(afterMs, endsAt - performance.now()))).unref();
+    timer = setTimeout(
+      alarm,
+      Math.max(0, Math.min(afterMs, endsAt - performance.now(), LONGEST_TIMEOUT_MS)),
+    ).unref();
   }
 
   function watch(): void {
@@ -79,7 +85,7 @@ export function acquiredLock(acquired: AcquiredLock): Lock {
 
   function keep(): void {
     if (leftMs() === 0) return lapse();
-    void extend(expiresMs, { timeoutMs: leftMs() }).catch((error: unknown) => {
+    void extend(expiresMs, { timeoutMs: Math.min(leftMs(), LONGEST_TIMEOUT_MS) }).catch((error: unknown) => {
       if (isReleased) return;
       onBackgroundError(error);
       if (!lost.signal.aborted) setAlarm(expiresMs * EXTEND_AGAIN_AFTER, keep);

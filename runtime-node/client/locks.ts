@@ -20,7 +20,7 @@ export interface LockOptions extends CallOptions {
 }
 
 export interface AcquireOptions extends LockOptions {
-  /** The lease, in milliseconds: 1 … 2^31 - 1. */
+  /** The lease, in milliseconds: 1 … 100 years. */
   readonly expiresMs: number;
   /** How long to wait for a lock that somebody else holds. Default 0: one attempt. */
   readonly waitMs?: number;

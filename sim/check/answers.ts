@@ -248,11 +248,12 @@ export function createAnswerRules(desk: AnswerDesk): AnswerRules {
     const { operation, requestId } = known;
     if (known.rested.has(index)) return desk.reach('read answered from the disk');
     // What stands in the log was agreed on.
-    if (isOfRequest(desk.referenceOf(group), index, requestId, operation)) return;
+    if (isOfRequest(desk.referenceOf(group), index, requestId, operation))
+      return desk.shown(node, group, operation, { index, told, nowMs: turn.nowMs, isLogged: true });
     const mode = 'mode' in operation ? operation.mode : undefined;
     if (mode === 'stale') return desk.reach('stale read answered');
     if (mode !== 'follower' && !isEphemeral(operation)) {
-      desk.shown(node, group, operation, { index, told, nowMs: turn.nowMs });
+      desk.shown(node, group, operation, { index, told, nowMs: turn.nowMs, isLogged: false });
     }
     if (known.isConfirmed) desk.reach('read waited for keys from the disk');
     else checkMode(node, group, index, known, turn);

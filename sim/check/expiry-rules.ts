@@ -25,6 +25,7 @@ const ROUNDING_US = 2_000;
 /** @param trustsClocks whether clocks keep to what the nodes are told of their drift. */
 export function createExpiryRules(
   trustsClocks: boolean,
+  driftPercent: number,
   nowUs: () => number,
   reach: (feature: string) => void,
 ): ExpiryRules {
@@ -32,9 +33,19 @@ export function createExpiryRules(
   const committedAtUs: number[][] = [];
   const timesOf = (group: number): number[] => (committedAtUs[group] ??= [0]);
   return {
-    executed({ group, effects }) {
+    executed({ group, effects, receiving }) {
       const times = timesOf(group);
       while (times.length < effects.length) times.push(nowUs());
+      for (const { key, source, had, has } of receiving.carried.splice(0)) {
+        const livedUs = (times[has.armedAt] ?? 0) - (timesOf(source)[had.armedAt] ?? 0);
+        const lostMs = had.expiresMs - has.expiresMs;
+        if (lostMs > 0) reach('time to live continued by the target of a move');
+        if (lostMs >= 0 && (!trustsClocks || lostMs * 1_000 <= livedUs + ROUNDING_US)) continue;
+        throw new PropertyBroken(
+          'nothing ends before its time',
+          `group ${group}: the key ${key} arrives with ${has.expiresMs} ms to live, ${Math.floor(livedUs / 1_000)} ms after it got ${had.expiresMs} ms in group ${source}`,
+        );
+      }
     },
     checkProposed(reference, before, after) {
       if (after.role !== 'leader' || before?.log === after.log) return;
@@ -45,7 +56,7 @@ export function createExpiryRules(
         if (entry === undefined || entry.payload.length === 0 || entry.term !== after.term) continue;
         const decoded = decodeCommand(entry.payload);
         for (const lapse of (decoded.ok ? decoded.value.lapsed : undefined) ?? []) {
-          const { space, name, armedAt } = lapse;
+          const { space, name, armedAt, agoMs = 0 } = lapse;
           const say = (what: string): never => {
             throw new PropertyBroken(
               'nothing ends before its time',
@@ -55,7 +66,9 @@ export function createExpiryRules(
           const expiresMs = armedBy(reference, lapse);
           if (expiresMs === undefined) return say('where nothing gave it a time to live');
           reach(`${space} came to its end`);
-          const livedUs = nowUs() - (timesOf(after.group)[armedAt] ?? nowUs());
+          // The leader's clock has measured how long ago the key expired, and it may be fast.
+          const agoUs = (agoMs * 100_000) / (100 + driftPercent);
+          const livedUs = nowUs() - agoUs - (timesOf(after.group)[armedAt] ?? nowUs());
           if (!trustsClocks || livedUs >= expiresMs * 1_000 - ROUNDING_US) continue;
           say(`${Math.floor(livedUs / 1_000)} ms after that, but it was to live for ${expiresMs} ms`);
         }

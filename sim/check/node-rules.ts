@@ -58,6 +58,7 @@ import { createReachRules } from './reach-rules.js';
 import type { ThreadTurn } from './thread-turn.js';
 import { createValueRules, newReads, valueReadsOf } from './value-rules.js';
 import { createClockRules, type ClockLimits } from './clock-rules.js';
+import { hasFeature } from '../../core/messages/cluster-version.js';
 import { createEndRules } from './end-rules.js';
 import { createExpiryRules } from './expiry-rules.js';
 import {
@@ -116,7 +117,7 @@ const NO_DESK: Desk = {
   },
 };
 
-type NodeLimits = GroupLimits & Bounds;
+type NodeLimits = GroupLimits & Bounds & { readonly expirySweepMs?: number };
 
 export interface RuleSettings {
   readonly partitions: number;
@@ -145,6 +146,7 @@ function nodeLimitsOf(given: NodeLimits): NodeLimits {
     maxInflightBytes,
     electionTimeoutMs,
     heartbeatIntervalMs,
+    expirySweepMs = 0,
   } = given;
   return {
     maxPromotionLag,
@@ -152,6 +154,7 @@ function nodeLimitsOf(given: NodeLimits): NodeLimits {
     maxInflightBytes,
     electionTimeoutMs,
     heartbeatIntervalMs,
+    expirySweepMs,
     ...boundsOf(given),
   };
 }
@@ -238,7 +241,7 @@ export function createNodeRules(
   const leases =
     settings.leases === undefined ? undefined : createLeaseRules(settings.leases, () => desk.nowUs());
   const contact = createReachRules(reach);
-  const ends = createEndRules(settings.maxClockDriftPercent);
+  const ends = createEndRules(settings.maxClockDriftPercent, reach);
   const clocks =
     settings.clocks === undefined ? undefined : createClockRules(settings.clocks, () => desk.nowUs(), reach);
   const answers = createAnswerRules({
@@ -252,7 +255,12 @@ export function createNodeRules(
     shown: (node, group, operation, shown) => ends.checkShown(node, referenceOf(group), operation, shown),
     reach,
   });
-  const expiries = createExpiryRules(leases !== undefined, () => desk.nowUs(), reach);
+  const expiries = createExpiryRules(
+    leases !== undefined,
+    settings.maxClockDriftPercent,
+    () => desk.nowUs(),
+    reach,
+  );
   const transactions = createTransactionRules(reach);
   const values = createValueRules({
     maxValueReads: settings.maxValueReads ?? NODE_TUNING.maxValueReads.default,
@@ -309,7 +317,12 @@ export function createNodeRules(
       catchUp(reference, historyOf(id), retryWindow, transactions, ranges);
       keeping.check(known, group);
       if (known?.partition !== group.partition) clocks?.checkPartition(group.raft.self, id, group.partition);
-      ends.noted(known, group, nowMs);
+      ends.noted(
+        known,
+        group,
+        nowMs,
+        ofNode.expirySweepMs !== 0 && hasFeature(after.membership, 'leaseClock'),
+      );
       expiries.executed(reference);
       expiries.checkProposed(reference, known?.raft, group.raft);
       checkPartition(reference, known, group, retryWindow, pages);
@@ -702,9 +715,11 @@ function catchUp(
         `group ${reference.group}: index ${index}: ${command.reason}`,
       );
     }
-    // A command that reclaims carries a read of the floor, in whichever partition.
-    const isReclaim = command?.value.reclaim !== undefined && command.value.operation.type === 'GetFloor';
-    if (command !== undefined && !isReclaim && !mayCommit(reference, command.value.operation, ranges)) {
+    // A command that only reclaims or ticks carries a read of the floor, in whichever partition.
+    const isOwn =
+      (command?.value.reclaim ?? command?.value.tick) !== undefined &&
+      command?.value.operation.type === 'GetFloor';
+    if (command !== undefined && !isOwn && !mayCommit(reference, command.value.operation, ranges)) {
       throw new PropertyBroken(
         'keys have one place',
         `group ${reference.group} has committed a write of ${nameIn(command.value.operation)}, which is not its own`,

@@ -17,6 +17,5 @@ export {
   createReference,
   type Cluster,
   execute,
-  shownUntil,
   type Reference,
 } from './reference/reference.js';

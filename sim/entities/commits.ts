@@ -24,6 +24,8 @@ export interface Commit {
   readonly revision: number;
   readonly record: EntityRecord;
   readonly value: Uint8Array;
+  /** When it was first in a log. */
+  readonly proposedAtUs: number;
 }
 
 export interface CommitWatch {
@@ -32,15 +34,22 @@ export interface CommitWatch {
   readonly applied: ReadonlyMap<number, number>;
 }
 
-export function watchCommits(onCommit: (commit: Commit) => void): CommitWatch {
+export function watchCommits(onCommit: (commit: Commit) => void, nowUs: () => number): CommitWatch {
   const applied = new Map<number, number>();
   const digests = new Map<string, number>();
+  const proposedAtUs = new Map<string, number>();
   return {
     applied,
     stepped(node, before, after) {
       radixForEach(after.groups, (now, group) => {
         const earlier = radixGet(before.groups, group) ?? now;
-        const { partition } = now;
+        const { partition, raft } = now;
+        for (
+          let index = earlier.raft.log.lastIndex + 1;
+          raft.role === 'leader' && index <= raft.log.lastIndex;
+          index += 1
+        )
+          proposedAtUs.set(`${group}/${index}`, nowUs());
         if (partition === earlier.partition) return;
         const place = `index ${partition.applied} of group ${group}`;
         if ((digests.get(place) ?? partition.digest) !== partition.digest) {
@@ -50,14 +59,19 @@ export function watchCommits(onCommit: (commit: Commit) => void): CommitWatch {
         for (let index = (applied.get(group) ?? 0) + 1; index <= partition.applied; index += 1) {
           applied.set(group, index);
           const commit = commitAt(earlier, now, index);
-          if (commit !== undefined) onCommit(commit);
+          if (commit !== undefined)
+            onCommit({ ...commit, proposedAtUs: proposedAtUs.get(`${group}/${index}`) ?? nowUs() });
         }
       });
     },
   };
 }
 
-function commitAt(earlier: GroupState, now: GroupState, index: number): Commit | undefined {
+function commitAt(
+  earlier: GroupState,
+  now: GroupState,
+  index: number,
+): Omit<Commit, 'proposedAtUs'> | undefined {
   // A checkpoint may have cut the log in the same step.
   const { log } = (index > now.raft.log.baseIndex ? now : earlier).raft;
   if (index > log.lastIndex) return undefined;

@@ -108,7 +108,7 @@ export function createEntityRules(
     }
   }
 
-  function checkTimers(key: string, before: EntityRecord, record: EntityRecord): void {
+  function checkTimers({ key, record, proposedAtUs }: Commit, before: EntityRecord): void {
     const nameOf = (number: number): string => `timer ${number} of ${describeEntityKey(key)}`;
     const fired = timers.get(nameOf(record.timer));
     const atUs = desk.nowUs();
@@ -133,7 +133,7 @@ export function createEntityRules(
     }
     for (const { number, delayMs } of record.timers) {
       if (number <= before.timersSet) continue;
-      timers.set(nameOf(number), { atUs, delayMs });
+      timers.set(nameOf(number), { atUs: proposedAtUs, delayMs });
     }
   }
 
@@ -145,6 +145,7 @@ export function createEntityRules(
       id: parseEntityKey(key).id,
       message,
       wallMs: now,
+      clockMs: record.timers.find(({ number }) => number > before.timersSet)?.setAtMs ?? 0,
       timer: before.timers.find(({ number }) => number === record.timer),
     };
     // The record of a failure does not say which version has failed.
@@ -192,7 +193,7 @@ export function createEntityRules(
         if (byRequest.has(requestId))
           throw new PropertyBroken(ONCE, `the request ${requestId} was handled twice`);
         byRequest.set(requestId, commit);
-        checkTimers(key, before, record);
+        checkTimers(commit, before);
         checkHandler(key, before, record);
       });
       noteCoverage(key, before, record);

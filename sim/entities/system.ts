@@ -136,7 +136,7 @@ function begin(
     desk,
   );
   const pages = createKeyPages();
-  const commits = watchCommits(rules.committed);
+  const commits = watchCommits(rules.committed, () => desk.nowUs());
   let nodes: NodeWorld['nodes'] = [];
   let clients: Clients<EntityCall, true> | undefined;
   /** When the clients had finished. Timers may go on for ever, so the run waits only for what was there by then. */

@@ -8,6 +8,7 @@ import { DURABILITY } from './bugs/durability.js';
 import { ELECTIONS } from './bugs/elections.js';
 import { ENTITIES } from './bugs/entities.js';
 import { IDENTITIES } from './bugs/identity.js';
+import { LEASE_CLOCK } from './bugs/lease-clock.js';
 import { LIMITS } from './bugs/limits.js';
 import { LIVENESS } from './bugs/liveness.js';
 import { MEMBERSHIP } from './bugs/membership.js';
@@ -56,6 +57,7 @@ export const BUGS: readonly Bug[] = [
   ...LIVENESS,
   ...QUIESCENCES,
   ...SERVICES,
+  ...LEASE_CLOCK,
   ...SEQUENCE_BUGS,
   ...PASTS,
   ...ENTITIES,

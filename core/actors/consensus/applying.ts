@@ -39,6 +39,7 @@ import {
   WRITE_BYTES,
 } from '../../partition/paging/paged-maps.js';
 import { writtenBy } from '../written-keys.js';
+import { noteApplied } from './ticks.js';
 import { loadForLog } from './page-faults.js';
 import type { StagedWrite } from '../../operations/transaction-command.js';
 import { RETRY_CODEC } from '../../wire/records/retry-blocks.js';
@@ -48,6 +49,7 @@ import { changesOfEntry, type ChangeNotice } from '../../watches/change.js';
 export function applyCommitted(turn: Turn, own: Consensus, opened: OpenGroup): void {
   const { raft } = opened;
   const { group } = raft;
+  const { clock } = opened.partition;
   if (opened.partition.applied < raft.log.baseIndex) installImage(turn, own, opened);
   while (opened.partition.applied < raft.commit && !hasAppliedEnough(opened)) {
     const index = logIndex(opened.partition.applied + 1);
@@ -81,6 +83,7 @@ export function applyCommitted(turn: Turn, own: Consensus, opened: OpenGroup): v
     if (command === undefined || opened.ledIn === undefined) continue;
     tellActors(turn, opened, command, before, { index, term: entry.term, outcome: given.outcome });
   }
+  noteApplied(turn, opened, clock);
   if (opened.partition.keys.stale === undefined && opened.partition.past?.pages.stale === undefined) return;
   const { contents, pages } = takeStalePages(opened.partition);
   opened.partition = contents;

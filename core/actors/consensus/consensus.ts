@@ -20,11 +20,11 @@ import { afterHardState } from '../../raft/turn.js';
 import { answer, tryAgain } from '../answer.js';
 import { send, type Turn } from '../turn.js';
 import { groupView, hasGroup, isAway, isHosted, openView } from '../views.js';
-import { confirm, proposeRead, reserve, submit, write } from './execute.js';
+import { confirm, expireKeysFirst, proposeRead, reserve, submit, write } from './execute.js';
 import { heartbeatsAnswered, heartbeatsReceived } from './heartbeats.js';
 import { wakeToLead } from './leadership.js';
 import { countQuiescence } from './liveness.js';
-import { isInFlight, proposeOperation, proposeOwn } from './proposals.js';
+import { isInFlight, proposeOperation, proposeOwn, proposeTick } from './proposals.js';
 import { handOver, moveLeader, reconcile, transfer, yieldTo } from './reconcile.js';
 import {
   openGroup,
@@ -34,6 +34,8 @@ import {
   type ConsensusGroup,
   type OpenGroup,
 } from './state.js';
+import { changeLead } from './ticks.js';
+import { leadOf } from '../../leases/timing.js';
 import { added } from '../../collections/list.js';
 import { planWriteBack } from './eviction.js';
 import { awaitPages } from './page-faults.js';
@@ -56,8 +58,10 @@ export function receive(turn: Turn, own: Consensus, message: ToConsensus): void 
     case 'Submit':
       return submitIfHosted(turn, own, message.execution);
     case 'Resume':
+      expireKeysFirst(turn, openGroup(turn, own, message.execution.group));
       return write(turn, own, openGroup(turn, own, message.execution.group), message.execution);
     case 'ResumeReservation':
+      expireKeysFirst(turn, openGroup(turn, own, message.execution.group));
       return reserve(turn, openGroup(turn, own, message.execution.group), message.execution, true);
     case 'Confirm':
       return confirm(turn, own, message.execution);
@@ -85,6 +89,17 @@ export function receive(turn: Turn, own: Consensus, message: ToConsensus): void 
       const { from, group, purpose, operation, addition } = message;
       const index = proposeOwn(turn, openGroup(turn, own, group), purpose, operation, addition);
       return send(turn, { to: from, type: 'Proposed', group, addition, index });
+    }
+    case 'Tick': {
+      const opened = openGroup(turn, own, message.group);
+      if (wakeToLead(turn, opened)) proposeTick(turn, opened);
+      return;
+    }
+    case 'TimersChanged': {
+      const opened = openGroup(turn, own, message.group);
+      const lead = leadOf(opened);
+      if (lead !== undefined) changeLead(opened, { ...lead, timerAt: message.firstAt });
+      return;
     }
     case 'Reconcile':
       return reconcile(turn, openGroup(turn, own, message.group), message.roster);

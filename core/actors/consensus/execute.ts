@@ -8,6 +8,8 @@
 
 import { EMPTY_LIST } from '../../collections/list.js';
 import { radixDelete, radixGet, radixSet } from '../../collections/radix-array.js';
+import { isAnyDue, NO_LEASES } from '../../leases/leases.js';
+import { lapsesIn } from '../../partition/expired.js';
 import { assert, present } from '../../machine/assert.js';
 import type { Execution } from '../../messages/execution.js';
 import { intentsIn, isAhead } from '../../partition/transactions/blocking.js';
@@ -46,11 +48,18 @@ export function submit(turn: Turn, own: Consensus, execution: Execution): void {
     return answer(turn, execution, tryAgain(opened, 'this node does not lead the partition'));
   }
   noticeLeadership(turn, opened);
+  if (opened.submitted === 1) expireKeysFirst(turn, opened);
   const isForMemory = isEphemeral(operation) || isTransactionLocking(operation);
   if (isRead(operation) || isForMemory) confirm(turn, own, execution);
   else if (operation.type === 'ReserveSequence') reserve(turn, opened, execution, false);
   else if (operation.type === 'AskEntity') send(turn, { to: 'entities', type: 'Execute', execution });
   else write(turn, own, opened, execution);
+}
+
+/** Keys expire before an operation advances the partition's time past their ends. */
+export function expireKeysFirst(turn: Turn, { before, raft }: OpenGroup): void {
+  if (isAnyDue(before.keyValues?.leases ?? NO_LEASES, turn.now.monotonic))
+    send(turn, { to: 'key-values', type: 'CatchUp', group: raft.group });
 }
 
 /** Whether an operation needs keys that are on the disk. Then it is submitted again when they are in memory. */
@@ -252,6 +261,13 @@ function serveAsFollower(
   const { partition } = opened;
   if (isAhead(partition, operation) || intentsIn(partition, operation).length > 0) {
     const reason = 'only the leader can say whether a prepared transaction is committed';
+    return answer(turn, execution, { ...tryAgain(opened, reason), atLeader: true });
+  }
+  // The wall clock only chooses who answers.
+  if (
+    lapsesIn(partition, operation, (_space, _name, { expires }) => expires.wall < turn.now.wall).length > 0
+  ) {
+    const reason = 'only the leader can say whether a time to live has ended';
     return answer(turn, execution, { ...tryAgain(opened, reason), atLeader: true });
   }
   show(turn, execution, operation, partition);

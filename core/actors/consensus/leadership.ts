@@ -16,11 +16,10 @@ export function noticeLeadership(turn: Turn, opened: OpenGroup): void {
   if (role === 'leader' ? opened.ledIn === term : opened.ledIn === undefined) return;
   const ledIn = role === 'leader' ? term : undefined;
   opened.ledIn = ledIn;
-  const { applied } = opened.partition;
   send(turn, { to: 'intent-resolver', type: 'LeadershipChanged', group, term: ledIn });
   send(turn, { to: 'sequences', type: 'LeadershipChanged', group, isLeading: ledIn !== undefined });
-  send(turn, { to: 'key-values', type: 'LeadershipChanged', group, term: ledIn, applied });
-  send(turn, { to: 'locks', type: 'LeadershipChanged', group, term: ledIn, applied });
+  send(turn, { to: 'key-values', type: 'LeadershipChanged', group, term: ledIn });
+  send(turn, { to: 'locks', type: 'LeadershipChanged', group, term: ledIn });
   if (turn.options.entities !== undefined)
     send(turn, { to: 'entities', type: 'LeadershipChanged', group, term: ledIn });
 }

@@ -28,6 +28,8 @@ import { beganAtFirstVersion, FIRST_CLUSTER_VERSION, versionInUse } from '../../
 import { send, type Turn } from '../turn.js';
 import { refusedHold } from './hold-limits.js';
 import type { OpenGroup, Waiter } from './state.js';
+import { changeLead, tickForTimers, tickOf, tickProposed } from './ticks.js';
+import { leadOf } from '../../leases/timing.js';
 import { findStoredRetry } from '../../wire/records/retry-blocks.js';
 
 /**
@@ -95,9 +97,15 @@ export function proposeOperation(
     answer(turn, execution, executed(noHold, opened.partition.applied));
     return undefined;
   }
+  // The entities actor has answered its callers when that term ended.
+  if (replyTo.type === 'Entity' && replyTo.term !== opened.raft.term) return undefined;
+  const tick = replyTo.type === 'Entity' ? tickForTimers(turn, opened, operation) : undefined;
   const plain: Command = { requestId, basis, stampedAt: newTimestamp(turn), operation };
   const command: Command = addition === undefined ? plain : { ...plain, ...addition };
-  const proposal = propose(opened.raftTurn, payloadOf(turn, command));
+  const proposal = propose(
+    opened.raftTurn,
+    payloadOf(turn, tick === undefined ? command : { ...command, tick }),
+  );
   if (proposal.type === 'Refused') {
     const { why } = proposal;
     const refused = tryAgain(opened, `the leader cannot take the write now: ${why}`);
@@ -125,6 +133,17 @@ export function proposeOwn(
   const command: Command = { requestId, basis, stampedAt, operation, ...addition };
   const proposal = propose(opened.raftTurn, payloadOf(turn, command));
   return proposal.type === 'Refused' ? undefined : proposal.index;
+}
+
+/** Proposes the tick that is due. One that is refused is tried again later. */
+export function proposeTick(turn: Turn, opened: OpenGroup): void {
+  const lead = leadOf(opened);
+  const now = turn.now.monotonic;
+  if (lead?.tickAt === undefined || lead.tickAt > now) return;
+  const tick = tickOf(turn, opened, lead);
+  if (proposeOwn(turn, opened, 'tick', { type: 'GetFloor' }, { tick }) !== undefined)
+    tickProposed(turn, opened, lead, tick);
+  else changeLead(opened, { ...lead, tickAt: undefined, isRefused: true });
 }
 
 function payloadOf({ published }: Turn, command: Command): Uint8Array {

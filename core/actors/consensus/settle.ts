@@ -5,6 +5,7 @@
  */
 
 import { addDeadline } from '../../collections/deadlines.js';
+import { isAnyDue } from '../../leases/leases.js';
 import { monotonicMs, NO_NODE, type MonotonicMs } from '../../machine/units.js';
 import { META_GROUP } from '../../messages/roster.js';
 import { closeReads, settleMembers } from '../../raft/step.js';
@@ -78,13 +79,19 @@ function settleGroup(turn: Turn, own: Consensus, opened: OpenGroup): void {
  * The actors of a partition share the alarm of its group. Those get a message that may have something to do now; in most turns none has. What
  * becomes due during this turn sets the alarm.
  */
-function remindActors(turn: Turn, { raft: { group }, before, ledIn }: OpenGroup): void {
+function remindActors(turn: Turn, { raft: { group }, before, ledIn, timing }: OpenGroup): void {
   const { keyValues, locks, resolver } = before;
   const now = turn.now.monotonic;
   const isNew = before.ledIn !== ledIn || keyValues === undefined || locks === undefined;
   if (isNew || isSweepDue(keyValues, now) || reclaimsSpace(turn.options))
     send(turn, { to: 'key-values', type: 'Sweep', group });
-  if (isNew || isSweepDue(locks, now)) send(turn, { to: 'locks', type: 'Sweep', group });
+  if (isNew || isSweepDue(locks, now)) {
+    // The expiry of a lock advances the partition's time.
+    if (!isNew && isAnyDue(keyValues.leases, now)) send(turn, { to: 'key-values', type: 'CatchUp', group });
+    send(turn, { to: 'locks', type: 'Sweep', group });
+  }
+  if (now >= (timing?.lead?.tickAt ?? Number.POSITIVE_INFINITY))
+    send(turn, { to: 'consensus', type: 'Tick', group });
   if (isNew || resolver?.unresolved === undefined || resolver.unresolved.wakeAt !== undefined) {
     send(turn, { to: 'intent-resolver', type: 'Resolve', group });
   }

@@ -4,6 +4,7 @@ import type { DeadlineHeap } from '../../collections/deadlines.js';
 import { added, EMPTY_LIST } from '../../collections/list.js';
 import type { OrderedMap } from '../../collections/ordered-map.js';
 import { radixGet, type RadixArray } from '../../collections/radix-array.js';
+import type { Timing } from '../../leases/timing.js';
 import { ImpossibleState } from '../../machine/assert.js';
 import type { GroupId, LogIndex, MonotonicMs, NodeId, Term } from '../../machine/units.js';
 import type { Execution, ReplyAddress } from '../../messages/execution.js';
@@ -71,6 +72,8 @@ export interface ConsensusGroup {
   readonly keyBytes: number;
   /** Undefined while the partition is small. */
   readonly paging: Paging | undefined;
+  /** See `ticks.ts`. */
+  readonly timing?: Timing | undefined;
 }
 
 /** See `page-faults.ts` and `eviction.ts`. */
@@ -104,6 +107,7 @@ export interface OpenGroup {
   silenceCountsFrom: MonotonicMs | undefined;
   keyBytes: number;
   paging: Paging | undefined;
+  timing: Timing | undefined;
   /** Pages that were loaded, and are not in the state yet. */
   arrived: readonly PageRecord[];
   /** As the turn found it. */
@@ -173,6 +177,7 @@ export function openGroup(turn: Turn, own: Consensus, id: GroupId): OpenGroup {
     silenceCountsFrom: before.silenceCountsFrom,
     keyBytes: before.keyBytes,
     paging: before.paging,
+    timing: before.timing,
     arrived: EMPTY_LIST,
     before,
     stage: Stage.touched,

@@ -11,6 +11,7 @@ import { SessionCode, type StartTransaction } from '../../transactions/calls.js'
 import type { SessionCall } from '../../transactions/session-state.js';
 import { problemWithCall } from '../../transactions/validate-call.js';
 import { takeDue } from '../alarms.js';
+import { whyLeaseMustWait } from '../long-leases.js';
 import { whyCallMustWait } from '../previous-release.js';
 import { send, type Turn } from '../turn.js';
 import { isMemberHere, rosterOf } from '../views.js';
@@ -59,7 +60,8 @@ function requested(turn: Turn, own: Coordinator, token: number, call: StartTrans
     return refuse(turn, { type: 'Client', token }, SessionCode.invalidInput, tooEarly);
   if (call.type === 'StartTransaction') return start(turn, own, { token, call });
   const place: CallerPlace = { type: 'Client', token };
-  const problem = problemWithCall(call);
+  const problem =
+    problemWithCall(call) ?? ('operation' in call ? whyLeaseMustWait(turn, call.operation) : undefined);
   if (problem !== undefined) return refuse(turn, place, SessionCode.invalidInput, problem);
   const { node } = call.handle.id;
   if (node === turn.options.node) return called(turn, own, place, call);

@@ -23,7 +23,7 @@ import { advance, enqueue, ownRequest } from './calls.js';
 import { loaded, recalled, written } from './results.js';
 import { runBatch } from './running.js';
 import { activationOf, changeActivation, type Entities, type WakeUp } from './state.js';
-import { searchTimers, takeWakeUps } from './timers.js';
+import { searchTimers, takeWakeUps, tellOfTimers } from './timers.js';
 
 export function receive(turn: Turn, own: Entities, message: ToEntities): void {
   switch (message.type) {
@@ -108,6 +108,7 @@ function timerDue(turn: Turn, own: Entities): void {
     const group = groupId(id);
     if (radixGet(own.partitions, group)?.alarmAt !== at) continue;
     for (const wakeUp of takeWakeUps(turn, own, group)) wake(turn, own, group, wakeUp);
+    tellOfTimers(turn, own, group);
   }
   if (own.nextRun === 'alarm') runBatch(turn, own);
 }

@@ -40,7 +40,7 @@ export function loaded(turn: Turn, own: Entities, place: EntityPlace, result: Fo
     waits: undefined,
     head: { record, revision: found?.revision ?? NEVER_WRITTEN },
   });
-  armTimers(turn, own, place, record);
+  armTimers(turn, own, place, record, 'loaded');
 }
 
 /**
@@ -78,7 +78,7 @@ export function written(
   changeActivation(own, place, { writing: activation.writing - 1, head });
   if (found === undefined) return putOff(turn, own, place, call, retryAfter(result));
   const record = present(call.result, () => `the request ${requestId} was written without a result`);
-  armTimers(turn, own, place, record);
+  armTimers(turn, own, place, record, 'written');
   count(own, parseEntityKey(place.key).name, record);
   finish(turn, own, place, call, answerOf(record, found));
 }

@@ -29,7 +29,7 @@ import {
   type EntityPlace,
   type Head,
 } from './state.js';
-import { wakeAt } from './timers.js';
+import { leaseClockOf, wakeAt } from './timers.js';
 import { findStoredRetry } from '../../wire/records/retry-blocks.js';
 
 const MOST_JOBS = 256;
@@ -130,15 +130,16 @@ function compute(turn: Turn, own: Entities, jobs: readonly Job[]): readonly Enti
 
 /** Undefined where no handler runs: for a repetition, and for a timer that the record does not have. */
 function inputOf(
-  { now }: Turn,
+  turn: Turn,
   { place, call: { message }, earlier }: Job,
   before: EntityRecord,
 ): EntityInput | undefined {
   if (earlier !== undefined) return undefined;
   const { id } = parseEntityKey(place.key);
-  if (typeof message !== 'number') return { id, message, wallMs: now.wall };
+  const times = { wallMs: turn.now.wall, clockMs: leaseClockOf(turn, place.group) };
+  if (typeof message !== 'number') return { id, message, ...times };
   const timer = before.timers.find(({ number }) => number === message);
-  return timer === undefined ? undefined : { id, message: timer.message, timer, wallMs: now.wall };
+  return timer === undefined ? undefined : { id, message: timer.message, timer, ...times };
 }
 
 function headOf(own: Entities, place: EntityPlace): Head {

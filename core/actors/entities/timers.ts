@@ -1,11 +1,12 @@
 /**
- * When the timers of entities fire. A record has the delay of each timer. The owner counts it from when it learns of the timer, with the
- * margin for clock drift that leases have. A new owner counts from the start again, so a timer may be late but is never early.
+ * When the timers of entities fire. The owner counts the delay from when the record is committed, with the margin for clock drift that
+ * leases have. A later owner takes off what has passed on the lease clock, so a timer may be late but is never early.
  */
 
 import { mapDelete, mapForEach, mapGet, mapSet } from '../../collections/ordered-map.js';
 import type { EntityRecord } from '../../entities/record.js';
 import { lastMomentOf } from '../../leases/leases.js';
+import { leadOf, readingOf } from '../../leases/timing.js';
 import type { GroupId } from '../../machine/units.js';
 import { isEntityKey } from '../../operations/entity-command.js';
 import { sizeOf } from '../../partition/value-reference.js';
@@ -55,22 +56,42 @@ export function takeWakeUps({ now }: Turn, own: Entities, group: GroupId): reado
 
 /** Starts those timers of a committed record that do not run yet. */
 export function armTimers(
-  { now, options }: Turn,
+  turn: Turn,
   own: Entities,
   { group, key }: EntityPlace,
   { timers, timersSet }: EntityRecord,
+  source: 'written' | 'loaded',
 ): void {
   const { armed } = ledPartition(own, group);
   const known = mapGet(armed, key) ?? 0;
   if (known === 0 && timers.length === 0) return;
-  for (const { number, delayMs } of timers) {
+  const { now, options } = turn;
+  const clockMs = source === 'loaded' ? leaseClockOf(turn, group) : 0;
+  for (const { number, delayMs, setAtMs = 0 } of timers) {
     if (number <= known) continue;
-    const at = lastMomentOf(now.monotonic, delayMs, options.maxClockDriftPercent) + 1;
+    // A reading that is ahead of the clock is from the cluster whose backup was restored.
+    const leftMs = Math.max(0, delayMs - (setAtMs > clockMs ? clockMs : clockMs - setAtMs));
+    const at = lastMomentOf(now.monotonic, leftMs, options.maxClockDriftPercent) + 1;
     wakeAt(own, group, at, { type: 'Timer', key, number });
   }
   changePartition(own, group, {
     armed: timers.length === 0 ? mapDelete(armed, key) : mapSet(armed, key, timersSet),
   });
+  tellOfTimers(turn, own, group);
+}
+
+/** The lease clock of a partition that this node leads; 0 while it has none. */
+export function leaseClockOf(turn: Turn, group: GroupId): number {
+  const lead = leadOf(groupView(turn, group));
+  return lead === undefined ? 0 : readingOf(lead, turn.now.monotonic, turn.options.maxClockDriftPercent);
+}
+
+/** The leader ticks while there are timers, and more often when one is nearly due. */
+export function tellOfTimers(turn: Turn, own: Entities, group: GroupId): void {
+  const { armed, alarmAt } = ledPartition(own, group);
+  const firstAt = armed.size === 0 ? undefined : alarmAt;
+  if (firstAt !== leadOf(groupView(turn, group))?.timerAt)
+    send(turn, { to: 'consensus', type: 'TimersChanged', group, firstAt });
 }
 
 /** A new leader looks through the keys of entities, some in each turn, and has those with timers loaded. */

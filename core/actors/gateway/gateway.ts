@@ -35,6 +35,7 @@ import { whyNotHosted } from '../hosted.js';
 import { whyFull } from '../mailbox.js';
 import { isLastRelease, isTransactionLocking, modeOf } from '../operation-kinds.js';
 import { reply, sendAtOnce } from '../outbox.js';
+import { whyLeaseMustWait } from '../long-leases.js';
 import { whyRequestMustWait } from '../previous-release.js';
 import { whyCutOff } from '../reach.js';
 import { send, type Turn } from '../turn.js';
@@ -90,6 +91,7 @@ function clientRequested(turn: Turn, own: Gateway, token: number, request: Clien
     problemWithRequest(operation, request.isInternal) ??
     idProblem ??
     whyRequestMustWait(turn, request) ??
+    whyLeaseMustWait(turn, operation) ??
     whyNotHosted(turn.options, operation);
   if (problem !== undefined) return reply(turn, token, refusedFor(operation, problem));
   if (isAboutHolds(operation) && !turn.options.meta) {

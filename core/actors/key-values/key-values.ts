@@ -15,7 +15,10 @@ import { intentsIn, isAhead } from '../../partition/transactions/blocking.js';
 import type { Operation, ReadOperation } from '../../operations/command.js';
 import type { Contents } from '../../partition/contents.js';
 import { isRead, refusalOf } from '../../operations/operation.js';
-import { answerRead } from '../../partition/partition.js';
+import { isAnyDue, isAnyEnding } from '../../leases/leases.js';
+import { leadOf, readingOf } from '../../leases/timing.js';
+import { mayHaveMore } from '../../partition/expired.js';
+import { answerRead, type PartitionState } from '../../partition/partition.js';
 import type { TransactionId } from '../../operations/transaction-command.js';
 import { answer, executed, tryAgain } from '../answer.js';
 import { isEphemeral, isTransactionLocking, isTransactionWrite } from '../operation-kinds.js';
@@ -27,7 +30,7 @@ import { displaceLocks, executeLocking, refusedByLock, releaseAfter } from './lo
 import { refusedByBound } from './prepared-bound.js';
 import { trimIfDue, trimNow, trimProposed } from './retention.js';
 import { newKeyValues, type KeyValues } from './state.js';
-import { findLeases, sweepIfDue, sweepProposed } from '../sweep.js';
+import { catchUp, findLeases, sweepIfDue, sweepProposed } from '../sweep.js';
 import { resolveBlocker, resolveNow, takeWaiting, wait } from './waiting.js';
 import { missingForOperation } from '../../partition/paging/footprint.js';
 import { fenced } from '../../partition/ranges/fence.js';
@@ -57,6 +60,8 @@ export function receive(turn: Turn, own: KeyValues, message: ToKeyValues): void 
       return trimIfDue(turn, own);
     case 'FindDeadEntries':
       return reclaimNow(turn, own);
+    case 'CatchUp':
+      return catchUp(turn, own, 'key-values');
     case 'FindLeases':
       return findLeases(turn, own);
     case 'FindOldRevisions':
@@ -65,7 +70,7 @@ export function receive(turn: Turn, own: KeyValues, message: ToKeyValues): void 
       const { addition, index } = message;
       if (addition.reclaim !== undefined) return reclaimProposed(turn, own, index);
       return addition.trim === undefined
-        ? sweepProposed(own, index)
+        ? sweepProposed(turn, own, message)
         : trimProposed(turn, own, addition.trim, index);
     }
     default:
@@ -77,10 +82,10 @@ export function receive(turn: Turn, own: KeyValues, message: ToKeyValues): void 
 function leadershipChanged(
   turn: Turn,
   own: KeyValues,
-  { group, term, applied: inherited }: Extract<ToKeyValues, { readonly type: 'LeadershipChanged' }>,
+  { group, term }: Extract<ToKeyValues, { readonly type: 'LeadershipChanged' }>,
 ): void {
   const lost = own.state?.waiting;
-  own.state = term === undefined ? undefined : newKeyValues(term, turn.now.monotonic, inherited);
+  own.state = term === undefined ? undefined : newKeyValues(term, turn.now.monotonic);
   if (lost === undefined) return;
   const result = tryAgain(
     own.group,
@@ -93,7 +98,7 @@ function executeWrite(turn: Turn, own: KeyValues, execution: Execution): void {
   const state = leadingState(own);
   const { partition } = own.group;
   if (state !== undefined && isHeldUp(turn, own, execution, partition)) return;
-  const lapsed = state === undefined ? undefined : expiriesFor(turn, state, partition, execution.operation);
+  const lapsed = state === undefined ? undefined : expiriesFor(turn, state, own.group, execution.operation);
   send(turn, { to: 'consensus', type: 'Propose', execution, lapsed });
 }
 
@@ -128,6 +133,7 @@ function executeConfirmed(
   const { applied: index } = own.group.partition;
   const ofMove = fenced(own.group.partition, operation);
   if (ofMove !== undefined) return answer(turn, execution, executed(ofMove, index));
+  catchUp(turn, own, 'key-values');
   if (isRead(operation) && !isEphemeral(operation)) return read(turn, own, execution, operation);
   if (isTransactionLocking(operation)) {
     return answer(turn, execution, executed(executeLocking(turn, own, operation), index));
@@ -136,7 +142,10 @@ function executeConfirmed(
     ? refusedAsFuture(turn, own, operation)
     : undefined;
   if (refused !== undefined) return answer(turn, execution, refused);
-  if (isHeldUp(turn, own, execution, state.ephemeral.state)) return;
+  const { ephemeral } = presentState(own);
+  if (isHeldUp(turn, own, execution, ephemeral.state)) return;
+  if (isAnyDue(ephemeral.leases, turn.now.monotonic) && beginsListing(turn, ephemeral.state, operation))
+    return answer(turn, execution, tryAgain(own.group, SWEEP_IS_BEHIND));
   const given = executeEphemeral(turn, own, execution.requestId, operation);
   answer(turn, execution, executed(given, index));
   resolveBlocker(turn, own, 'ephemeral', given.outcome);
@@ -158,8 +167,12 @@ function read(turn: Turn, own: KeyValues, execution: Execution, operation: ReadO
   const refused = ahead ? refusedAsFuture(turn, own, operation) : undefined;
   if (refused !== undefined) return answer(turn, execution, refused);
   if (isHeldUp(turn, own, execution, partition)) return;
-  const lapsed = expiriesFor(turn, presentState(own), partition, operation);
-  if (lapsed !== undefined || ahead) {
+  const state = presentState(own);
+  const isBehind = isAnyDue(state.leases, turn.now.monotonic);
+  const awaitsSweep = (isBehind || isAnyEnding(state.leases)) && beginsListing(turn, partition, operation);
+  if (awaitsSweep && isBehind) return answer(turn, execution, tryAgain(own.group, SWEEP_IS_BEHIND));
+  const lapsed = expiriesFor(turn, state, own.group, operation);
+  if (lapsed !== undefined || ahead || awaitsSweep) {
     // The log gets what has expired before the read is answered, or the time to which the partition has not come yet.
     return send(turn, { to: 'consensus', type: 'ProposeRead', execution, lapsed });
   }
@@ -176,7 +189,25 @@ function read(turn: Turn, own: KeyValues, execution: Execution, operation: ReadO
   }
   if (operation.type === 'Validate')
     resolveBlocker(turn, own, 'persistent', answerRead(partition, operation).outcome);
-  send(turn, { to: 'background-writer', type: 'Show', group, operation, replyTo, image: partition });
+  const image = operation.type === 'ExportRange' ? withPresentClock(turn, own) : partition;
+  send(turn, { to: 'background-writer', type: 'Show', group, operation, replyTo, image });
+}
+
+const SWEEP_IS_BEHIND = 'many keys have expired at once, and the leader is still removing them';
+
+/** Whether later pages will be read at the time of this one. That time must be after the expiry of all keys that have ended by now. */
+function beginsListing({ options }: Turn, contents: Contents, operation: Operation): boolean {
+  if (operation.type !== 'Scan' || operation.at !== undefined || options.expirySweepMs === 0) return false;
+  return mayHaveMore(contents, operation);
+}
+
+/** An export has what is left of each time to live now, not at the last tick. */
+function withPresentClock({ now, options }: Turn, { group }: KeyValues): PartitionState {
+  const { partition } = group;
+  const lead = leadOf(group);
+  if (partition.clock === undefined || lead === undefined) return partition;
+  const nowMs = readingOf(lead, now.monotonic, options.maxClockDriftPercent);
+  return { ...partition, clock: { ...partition.clock, nowMs } };
 }
 
 /**
@@ -219,7 +250,9 @@ function applied(
 ): void {
   const state = leadingState(own);
   if (state === undefined) return;
-  const leases = leasesAfter(turn, state.leases, before, after, index, command);
+  // Leases of earlier terms are found by the search.
+  const isInherited = index < own.group.raft.termStart;
+  const leases = isInherited ? state.leases : leasesAfter(turn, state.leases, before, after, index, command);
   if (leases !== state.leases) own.state = withSweepTime(turn, { ...state, leases });
   const { operation } = command;
   if (

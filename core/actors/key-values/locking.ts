@@ -144,7 +144,7 @@ function shownUnder(
           needs,
           (read) => ephemeralExpiriesFor(turn, state, read) !== undefined,
         )
-      : keysUnder(partition, needs, (read) => expiriesFor(turn, state, partition, read) !== undefined);
+      : keysUnder(partition, needs, (read) => expiriesFor(turn, state, own.group, read) !== undefined);
   return { keys };
 }
 

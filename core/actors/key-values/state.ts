@@ -54,7 +54,7 @@ export interface TransactionLocks {
   readonly ephemeral?: LockTable;
 }
 
-/** A leadership that begins now, in a group of which this node has applied so much. */
-export function newKeyValues(term: Term, since: MonotonicMs, inherited: LogIndex): KeyValuesState {
-  return { ...newLeaderState('key', term, since, inherited), locks: undefined, waiting: undefined };
+/** A leadership that begins now. */
+export function newKeyValues(term: Term, since: MonotonicMs): KeyValuesState {
+  return { ...newLeaderState('key', term, since), locks: undefined, waiting: undefined };
 }

@@ -21,9 +21,8 @@ import { send, type Turn } from '../turn.js';
 export function receive(turn: Turn, own: LeaderActor, message: ToLocks): void {
   switch (message.type) {
     case 'LeadershipChanged': {
-      const { term, applied: inherited } = message;
-      own.state =
-        term === undefined ? undefined : newLeaderState('lock', term, turn.now.monotonic, inherited);
+      const { term } = message;
+      own.state = term === undefined ? undefined : newLeaderState('lock', term, turn.now.monotonic);
       return;
     }
     case 'Execute':
@@ -33,7 +32,7 @@ export function receive(turn: Turn, own: LeaderActor, message: ToLocks): void {
     case 'Sweep':
       return sweepIfDue(turn, own, 'locks');
     case 'Proposed':
-      return sweepProposed(own, message.index);
+      return sweepProposed(turn, own, message);
     default:
       return unreachable(message);
   }
@@ -41,7 +40,7 @@ export function receive(turn: Turn, own: LeaderActor, message: ToLocks): void {
 
 function propose(turn: Turn, own: LeaderActor, execution: Execution): void {
   const state = leadingState(own);
-  const lapsed = state && expiriesFor(turn, state, own.group.partition, execution.operation);
+  const lapsed = state && expiriesFor(turn, state, own.group, execution.operation);
   send(turn, { to: 'consensus', type: 'Propose', execution, lapsed });
 }
 
@@ -65,7 +64,7 @@ function executeConfirmed(
     const given = executeEphemeral(turn, own, requestId, operation);
     return answer(turn, execution, executed(given, partition.applied));
   }
-  const lapsed = expiriesFor(turn, state, partition, operation);
+  const lapsed = expiriesFor(turn, state, own.group, operation);
   // The leader appends the expiry to the log before it answers.
   if (lapsed !== undefined) return send(turn, { to: 'consensus', type: 'ProposeRead', execution, lapsed });
   answer(turn, execution, executed(answerRead(partition, operation), partition.applied));
@@ -78,7 +77,8 @@ function applied(
   { command, before, after, index }: Extract<ToLocks, { readonly type: 'Applied' }>,
 ): void {
   const state = leadingState(own);
-  if (state === undefined) return;
+  // Leases of earlier terms are found by the search.
+  if (state === undefined || index < own.group.raft.termStart) return;
   const leases = leasesAfter(turn, state.leases, before, after, index, command);
   if (leases !== state.leases) own.state = withSweepTime(turn, { ...state, leases });
 }

@@ -35,6 +35,7 @@ import {
 import { DEFAULT_ADMISSION_WAIT_MS } from '../../transactions/start.js';
 import { enter, moveUp } from '../admission.js';
 import { newNumber } from '../alarms.js';
+import { whyLeaseMustWait } from '../long-leases.js';
 import { send, type Turn } from '../turn.js';
 import { answered, newRun, runWaiting, saveRun, saveWait, type ScriptRun, type Scripts } from './state.js';
 import { mapOf } from '../views.js';
@@ -172,7 +173,8 @@ function callStore(turn: Turn, own: Scripts, site: CallSite, call: StoreCall): v
   const { next } = call;
   const isForever = next.type === 'Extend' && next.expiresMs === 0;
   const isCommittedRevision = (next.type === 'Get' || next.type === 'Exists') && next.revision === -1;
-  const problem = isForever || isCommittedRevision ? undefined : problemWith(next);
+  const problem =
+    isForever || isCommittedRevision ? undefined : (problemWith(next) ?? whyLeaseMustWait(turn, next));
   if (problem !== undefined) {
     const code = ScriptCode.invalidInput;
     return answered(turn, own, site, { type: 'Answered', code, entries: [], reason: problem });

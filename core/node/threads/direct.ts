@@ -15,6 +15,7 @@ import { monotonicMs, type MonotonicMs } from '../../machine/units.js';
 import type { DirectCall } from '../../messages/admin.js';
 import type { ToThreads } from '../../messages/to-threads.js';
 import { refusalOf } from '../../operations/operation.js';
+import { whyLeaseMustWait } from '../../actors/long-leases.js';
 import { problemWithId, problemWithRequest } from '../../operations/validate.js';
 import type { DirectRequest } from './state.js';
 import type { OpenThreads } from './turn.js';
@@ -49,6 +50,7 @@ export function directRequested(
     operation.type !== 'AskEntity' &&
     whyFull(turn, 'gateway', state.directCount) === undefined &&
     problemWithRequest(operation, request.isInternal) === undefined &&
+    whyLeaseMustWait(turn, operation) === undefined &&
     (request.requestId === undefined || problemWithId(request.requestId) === undefined);
   if (!mayTry) {
     const continued = tokenOnMain(state.own, token);

@@ -15,6 +15,7 @@ import {
 } from '../../operations/range-command.js';
 import type { Answer, Contents } from '../contents.js';
 import type { KeyEntry, KeyVersion } from '../key-entry.js';
+import { leftOf } from '../lease-clock.js';
 import { pageName, type AtHand, type PastPage } from '../mvcc/archived-revisions.js';
 import type { RetryTable } from '../retry-table.js';
 import { isReference, sizeOf } from '../value-reference.js';
@@ -58,7 +59,7 @@ export function exportRange(source: Source, operation: ExportRange, atHand: AtHa
     const reason = `the key "${picked.at(-1)?.key}" has ${bytes} bytes with its recent versions, and at most ${MAX_BATCH_BYTES} can be moved: split so that it stays`;
     return { outcome: { ...outcome, code: RangeCode.errored }, reason };
   }
-  const keys = picked.map((one) => movedKey(one, atHand));
+  const keys = picked.map((one) => movedKey(source, one, atHand));
   const whole = { ...outcome, batch: { keys, retries: [] }, ...(next && { next }) };
   const lacks = picked.some(({ pages }, i) => keys[i]?.pages.length !== pages.length);
   return lacks ? { outcome: whole, lacks } : { outcome: whole };
@@ -138,16 +139,21 @@ function pickChanged(
   );
 }
 
-/** Leaves out the pages that are not in memory. */
-function movedKey({ key, entry, pages }: Picked, { valueOf, versionsOf }: AtHand): MovedKey {
+/** Leaves out the pages that are not in memory. The time to live is what is left of it. */
+function movedKey(
+  { clock }: Contents,
+  { key, entry, pages }: Picked,
+  { valueOf, versionsOf }: AtHand,
+): MovedKey {
   const withBytes = <V extends KeyVersion>(version: V): V =>
     isReference(version.value) ? { ...version, value: valueOf(version.value) } : version;
   const moved = pages.flatMap((page): readonly MovedPage[] => {
     const versions = versionsOf(page)?.map(withBytes);
     return versions === undefined ? [] : [{ versions, before: page.before, until: page.until }];
   });
+  const expiresMs = entry.expiresMs === 0 ? 0 : (leftOf(clock, entry) ?? entry.expiresMs);
   return {
-    stored: { key, entry: { ...withBytes(entry), history: entry.history.map(withBytes) } },
+    stored: { key, entry: { ...withBytes(entry), expiresMs, history: entry.history.map(withBytes) } },
     pages: moved,
   };
 }

@@ -46,7 +46,7 @@ export function importBatch(
   };
 }
 
-/** A time to live begins again, as it does under a new leader: it may last longer, never shorter. */
+/** What was left of a time to live at the export counts from this entry. */
 function imported(entry: KeyEntry, known: KeyEntry | undefined, index: LogIndex): KeyEntry {
   const armed = entry.expiresMs === 0 ? entry : { ...entry, armedAt: index };
   // The target may have trimmed more than the source.

@@ -2,7 +2,15 @@
 
 import { ZERO_TIMESTAMP } from '../../clock/hybrid-clock.js';
 import type { LogIndex } from '../../machine/units.js';
-import type { Command, Lapse, Operation, Reclaim, SequenceTake, Trim } from '../../operations/command.js';
+import type {
+  Command,
+  Lapse,
+  Operation,
+  Reclaim,
+  SequenceTake,
+  Tick,
+  Trim,
+} from '../../operations/command.js';
 import { isRead } from '../../operations/operation.js';
 import type { Decoded } from '../decoded.js';
 import {
@@ -58,6 +66,7 @@ function writeCommand(writer: Writer, command: Command): void {
   if (command.trim !== undefined) writeNested(writer, 442, command.trim, TRIM.write);
   writeBool(writer, 456, command.isUpgraded === true);
   if (command.reclaim !== undefined) writeNested(writer, 722, command.reclaim, RECLAIM.write);
+  if (command.tick !== undefined) writeNested(writer, 762, command.tick, TICK.write);
 }
 
 function readCommand(reader: Reader): Command {
@@ -69,6 +78,7 @@ function readCommand(reader: Reader): Command {
   let take: SequenceTake | undefined;
   let trim: Trim | undefined;
   let reclaim: Reclaim | undefined;
+  let tick: Tick | undefined;
   let isUpgraded = false;
   while (reader.pos < reader.len) {
     const tag = reader.tag();
@@ -98,6 +108,9 @@ function readCommand(reader: Reader): Command {
       case 456:
         isUpgraded = readBool(reader, 'Command.is_upgraded');
         break;
+      case 762:
+        tick = readNested(reader, TICK.read);
+        break;
       default: {
         const read = OPERATION.read(reader, tag);
         if (read === undefined) skipField(reader, tag);
@@ -123,13 +136,14 @@ function readCommand(reader: Reader): Command {
     stampedAt,
     operation,
   };
-  if (lapsed.length === 0 && (take ?? trim ?? reclaim) === undefined && !isUpgraded) return plain;
+  if (lapsed.length === 0 && (take ?? trim ?? reclaim ?? tick) === undefined && !isUpgraded) return plain;
   return {
     ...plain,
     ...(lapsed.length === 0 ? {} : { lapsed }),
     ...(take === undefined ? {} : { take }),
     ...(trim === undefined ? {} : { trim }),
     ...(reclaim === undefined ? {} : { reclaim }),
+    ...(tick === undefined ? {} : { tick }),
     ...(isUpgraded ? { isUpgraded } : {}),
   };
 }
@@ -153,6 +167,7 @@ interface LapseFields {
   readonly armedAt: LogIndex;
   readonly lock: boolean;
   readonly hold: boolean;
+  readonly agoMs: number;
 }
 
 const LAPSE_FIELDS = message<LapseFields>('Lapse', {
@@ -160,16 +175,20 @@ const LAPSE_FIELDS = message<LapseFields>('Lapse', {
   armedAt: unsigned(2, positive),
   lock: bool(3),
   hold: bool(50),
+  agoMs: unsigned(51),
 });
 
 const LAPSE: Codec<Lapse> = {
-  write: (writer, { space, name, armedAt }) =>
-    LAPSE_FIELDS.write(writer, { name, armedAt, lock: space === 'lock', hold: space === 'hold' }),
+  write: (writer, { space, name, armedAt, agoMs = 0 }) =>
+    LAPSE_FIELDS.write(writer, { name, armedAt, lock: space === 'lock', hold: space === 'hold', agoMs }),
   read: (reader) => {
-    const { name, armedAt, lock, hold } = LAPSE_FIELDS.read(reader);
-    return { space: hold ? 'hold' : lock ? 'lock' : 'key', name, armedAt };
+    const { name, armedAt, lock, hold, agoMs } = LAPSE_FIELDS.read(reader);
+    const space = hold ? 'hold' : lock ? 'lock' : 'key';
+    return agoMs === 0 ? { space, name, armedAt } : { space, name, armedAt, agoMs };
   },
 };
+
+const TICK = message<Tick>('Tick', { nowMs: unsigned(1), committed: unsigned(2), forgets: bool(3) });
 
 const TRIM = message<Trim>('Trim', { from: text(1), to: text(2), keep: unsigned(3), before: timestamp(4) });
 

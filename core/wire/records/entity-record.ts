@@ -10,6 +10,7 @@ import type { Decoded } from '../decoded.js';
 import { decoded, encoded, positive } from '../fields.js';
 import { text, unsigned } from '../schema/kinds.js';
 import { message } from '../schema/message.js';
+import { optional } from '../schema/optional.js';
 import { repeated } from '../schema/parts.js';
 import { bytes, value } from '../schema/values.js';
 import { readValue } from '../values.js';
@@ -41,6 +42,7 @@ const TIMER = message<EntityTimer>('EntityTimer', {
   delayMs: unsigned(2),
   dueAt: unsigned(3),
   message: bytes(4, readValue),
+  setAtMs: optional(unsigned(5, positive)),
 });
 
 const RECORD = message<EntityRecord>('EntityRecord', {

@@ -72,6 +72,8 @@ import {
 import { appendEntries, appendLeaf, forEachLoaded, missingPageOf } from '../../collections/paged-map.js';
 import type { Page } from '../../collections/tree-node.js';
 import { KEYS } from '../../partition/paging/paged-maps.js';
+import type { LeaseClock } from '../../partition/lease-clock.js';
+import { LEASE_CLOCK } from './lease-clock.js';
 import { LEAF_PAGE } from './leaf-pages.js';
 import { countUpTo } from '../../partition/retry-blocks.js';
 import { findStoredRetry, RETRY_CODEC } from './retry-blocks.js';
@@ -266,6 +268,7 @@ function headOf(state: PartitionState): StateHead {
     ...(retention?.type === 'Floor' ? { floor: retention } : {}),
     ...(state.ownership && { ownership: state.ownership }),
     ...(state.removed && { removed: state.removed }),
+    ...(state.clock && { clock: state.clock }),
   };
 }
 
@@ -308,6 +311,7 @@ interface StateHead {
   readonly floor?: Floor;
   readonly ownership?: OwnershipHead;
   readonly removed?: Removed;
+  readonly clock?: LeaseClock;
   /** So many pages of the past were ever written. */
   readonly pagesWritten: number;
   /** See `Paged`. */
@@ -329,6 +333,7 @@ const STATE_HEAD = message<StateHead>(
     floor: optionalPart(51, FLOOR),
     ownership: optionalPart(55, OWNERSHIP_HEAD),
     removed: optionalPart(60, REMOVED),
+    clock: optionalPart(90, LEASE_CLOCK),
   },
   (reader, { applied, holdsChangedAt, floor }) => {
     if (holdsChangedAt === undefined) return;
@@ -569,6 +574,7 @@ export function wholeState({
     ...(retention === undefined ? {} : { retention }),
     ...(head.ownership && { ownership: { ...head.ownership, ...owned } }),
     ...(head.removed && { removed: head.removed }),
+    ...(head.clock && { clock: head.clock }),
     ...(written === 0 ? {} : { past: { pages: past?.pages ?? emptyOrderedMap(), written } }),
     ...(head.leafPagesWritten === 0
       ? {}

@@ -13,7 +13,7 @@ import {
   type Revision,
   type Timestamp,
 } from '../../../core/index.js';
-import { DURATION, INT32, INT64, type RequestReader } from '../request-reader.js';
+import { LIFETIME, INT32, INT64, type RequestReader } from '../request-reader.js';
 import {
   askedUnless,
   fieldsOfMode,
@@ -33,7 +33,7 @@ const NEWEST = -1;
 
 /** @throws BadRequest, as all of these do. */
 export function readSet(reader: RequestReader): Asked {
-  const expiresMs = reader.integer('expiresMs', DURATION, 0);
+  const expiresMs = reader.integer('expiresMs', LIFETIME, 0);
   return finish(
     reader,
     {
@@ -56,7 +56,7 @@ export function readDelete(reader: RequestReader, session = readSession(reader))
 }
 
 export function readExtend(reader: RequestReader): Asked {
-  const expiresMs = reader.integer('expiresMs', DURATION, 0);
+  const expiresMs = reader.integer('expiresMs', LIFETIME, 0);
   const problem = expiresMs > 0 ? undefined : `expiresMs must be 1 or more, but is ${expiresMs}`;
   return finish(reader, { type: 'Extend', key: reader.text('key'), expiresMs }, problem);
 }

@@ -4,7 +4,7 @@
  */
 
 import type { LockOperation } from '../../../core/index.js';
-import { DURATION, type RequestReader } from '../request-reader.js';
+import { LIFETIME, type RequestReader } from '../request-reader.js';
 import {
   askedUnless,
   problemWithDurability,
@@ -20,7 +20,7 @@ export function readAcquire(reader: RequestReader): Asked {
     type: 'AcquireLock',
     resource: reader.text('resource'),
     owner: readOwner(reader),
-    expiresMs: reader.integer('expiresMs', DURATION, 0),
+    expiresMs: reader.integer('expiresMs', LIFETIME, 0),
   });
 }
 
@@ -29,7 +29,7 @@ export function readExtendLock(reader: RequestReader): Asked {
     type: 'ExtendLock',
     resource: reader.text('resource'),
     owner: readOwner(reader),
-    expiresMs: reader.integer('expiresMs', DURATION, 0),
+    expiresMs: reader.integer('expiresMs', LIFETIME, 0),
   });
 }
 

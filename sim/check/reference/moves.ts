@@ -16,7 +16,8 @@ import {
 } from '../../../core/index.js';
 import { PropertyBroken } from '../../world/world.js';
 import { writeFloor } from './holds.js';
-import { trimKeys, type Keys } from './keys.js';
+import { trimKeys, type KeyFact, type Keys } from './keys.js';
+import { mostLeft } from './lease-clock.js';
 import { liesIn, type Handover, type MoveStage } from './ownership.js';
 import type { Reference } from './reference.js';
 import { latest, put, stateAt } from './timeline.js';
@@ -26,10 +27,20 @@ import { raiseFloors } from './dead.js';
 /** What the target of a move has done while it receives. */
 export interface Receiving {
   sourceIndex: number;
-  /** By key: its imports. Its time to live begins again with each. */
+  /** By key: its imports. Each has what was left of its time to live (`expiry-rules.ts` checks that). */
   readonly imports: Map<string, { readonly index: number; readonly expiresMs: number }[]>;
+  /** The times to live that came with activated ranges, and are not checked yet. */
+  readonly carried: Carried[];
   /** They may have removed archived revisions that were already there. */
   readonly trims: { readonly trim: Trim; readonly floor: Timestamp | undefined }[];
+}
+
+export interface Carried {
+  readonly key: string;
+  readonly source: number;
+  /** At the source, and at the target. */
+  readonly had: Pick<KeyFact, 'armedAt' | 'expiresMs'>;
+  readonly has: Pick<KeyFact, 'armedAt' | 'expiresMs'>;
 }
 
 const FIRST_PHASE = {
@@ -113,8 +124,16 @@ function activate(
         'revisions never repeat',
         `${what} without a floor above the removed key ${key}`,
       );
-    const armedAt = fact.expiresMs === 0 ? 0 : (receiving.imports.get(key)?.at(-1)?.index ?? index);
-    put(arrived, key, index, { ...fact, armedAt, wasMoved: true });
+    const last = fact.expiresMs === 0 ? undefined : receiving.imports.get(key)?.at(-1);
+    const life = { armedAt: last?.index ?? 0, expiresMs: last?.expiresMs ?? fact.expiresMs };
+    const mostMs = mostLeft(source.ticks, fact, source.stages.find((one) => one.move === move)?.index ?? 0);
+    if (last !== undefined && last.expiresMs > mostMs)
+      throw new PropertyBroken(
+        'a lease does not begin again',
+        `${what}: the key ${key} has ${last.expiresMs} ms to live, but had at most ${mostMs} ms left`,
+      );
+    if (last !== undefined) receiving.carried.push({ key, source: source.group, had: fact, has: life });
+    put(arrived, key, index, { ...fact, ...life, wasMoved: true });
   }
   for (const { trim, floor } of receiving.trims) trimKeys(arrived, { ...course, floor }, trim);
   for (const key of arrived.keys()) {

@@ -16,7 +16,6 @@ import {
   isRead,
   MAP_HEAD_KEY,
   KeyValueCode,
-  LockCode,
   nameIn,
   nextTimestamp,
   OWN_REQUEST_ID_PREFIX,
@@ -43,13 +42,13 @@ import {
   canValidate,
   ownsAllAt,
   ownsAt,
-  isFrozenAt,
   isOlderThanRange,
   isWritable,
   type Handover,
   type MoveStage,
   type Owner,
 } from './ownership.js';
+import type { Ticks } from './lease-clock.js';
 import { latest, put, stateAt, type Timeline } from './timeline.js';
 import {
   createTransactionFacts,
@@ -122,6 +121,8 @@ export interface Reference extends Owner {
   readonly floors: Timeline<Floors>;
   /** By request id: where it took effect. */
   readonly firstOf: Map<string, { readonly index: number; readonly operation: string }>;
+  /** The ticks of the lease clock, in their order. */
+  readonly ticks: Ticks;
   /** The time of the newest change. */
   lastModified: Timestamp;
 }
@@ -148,7 +149,7 @@ export function createReference(group: number, paged = false, cluster: Cluster =
     },
     moves: [],
     stages: [],
-    receiving: { sourceIndex: 0, imports: new Map(), trims: [] },
+    receiving: { sourceIndex: 0, imports: new Map(), carried: [], trims: [] },
     map: new Map(),
     paged,
     effects: [NO_EFFECT],
@@ -159,6 +160,7 @@ export function createReference(group: number, paged = false, cluster: Cluster =
     pasts: createPasts(),
     floors: new Map(),
     firstOf: new Map(),
+    ticks: [],
     lastModified: ZERO_TIMESTAMP,
   };
 }
@@ -192,12 +194,18 @@ export function execute(reference: Reference, command: Command | undefined, wind
   const { lapsed = [] } = command;
   const touched: Place[] = lapsed.map(({ space, name }) => ({ space, name }));
   const moment = momentOf(reference, index, command);
-  for (const { space, name, armedAt } of lapsed) {
+  if (command.tick !== undefined) reference.ticks.push({ ...command.tick, index });
+  for (const { space, name, armedAt, agoMs } of lapsed) {
     if (space === 'lock') endLock(reference.locks, moment, name, armedAt);
     else if (space === 'hold') endHold(reference.pasts, moment, name, armedAt);
     // Who waits for an intent to be settled sees to the end of the key afterwards.
     else if (intentOf(reference, name, index) === undefined && isWritable(reference, name))
-      endKey(reference.keys, moment, name, armedAt);
+      endKey(
+        reference.keys,
+        agoMs === undefined ? moment : momentOf(reference, index, before(command, agoMs)),
+        name,
+        armedAt,
+      );
   }
   if (command.trim !== undefined) {
     if (reference.stages.at(-1)?.phase === 'receiving')
@@ -286,7 +294,14 @@ function spaceOf(operation: Operation): Place['space'] {
 }
 
 /** Each change has a time of its own, later than all before. */
-function momentOf(reference: Reference, index: number, { stampedAt }: Command): Moment {
+/** An expiry counts from when it was due. */
+function before({ stampedAt }: Command, agoMs: number): Pick<Command, 'stampedAt'> {
+  return {
+    stampedAt: { ...stampedAt, wall: Math.max(1, stampedAt.wall - agoMs) as Timestamp['wall'], counter: 0 },
+  };
+}
+
+function momentOf(reference: Reference, index: number, { stampedAt }: Pick<Command, 'stampedAt'>): Moment {
   const next = (): Timestamp => {
     const { lastModified } = reference;
     return compareTimestamps(stampedAt, lastModified) > 0
@@ -417,38 +432,4 @@ export function armedBy(
     armedAt,
   );
   return fact?.armedAt === armedAt && fact.expiresMs > 0 ? fact.expiresMs : undefined;
-}
-
-/** A thing with a time to live that a read of the present shows; undefined where it shows none. */
-export function shownUntil(
-  reference: Reference,
-  operation: Operation,
-  index: number,
-  told: Outcome,
-): Perishable | undefined {
-  const { keys, locks } = reference;
-  if (operation.type === 'GetLock') {
-    if (told.family !== 'lock' || told.code !== LockCode.got) return undefined;
-    return perishable(operation.resource, stateAt(locks, operation.resource, index));
-  }
-  if (operation.type !== 'Get' && operation.type !== 'Exists') return undefined;
-  // A frozen key does not expire: its time to live begins again in the next partition.
-  if (isFrozenAt(reference, operation.key, index)) return undefined;
-  const isOfNow = operation.at === undefined && operation.revision === undefined;
-  const shows = told.code === KeyValueCode.got || told.code === KeyValueCode.exists;
-  return isOfNow && shows ? perishable(operation.key, stateAt(keys, operation.key, index)) : undefined;
-}
-
-export interface Perishable {
-  readonly name: string;
-  readonly armedAt: number;
-  readonly expiresMs: number;
-}
-
-function perishable(
-  name: string,
-  fact: Pick<Perishable, 'armedAt' | 'expiresMs'> | undefined,
-): Perishable | undefined {
-  if (fact === undefined || fact.expiresMs === 0) return undefined;
-  return { name, armedAt: fact.armedAt, expiresMs: fact.expiresMs };
 }

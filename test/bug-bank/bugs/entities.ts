@@ -62,8 +62,8 @@ export const ENTITIES: readonly Bug[] = [
     'a timer has no margin for the drift of clocks',
     edit(
       'core/actors/entities/timers.ts',
-      'delayMs, options.maxClockDriftPercent)',
-      'delayMs, 0 * options.maxClockDriftPercent)',
+      'leftMs, options.maxClockDriftPercent)',
+      'leftMs, 0 * options.maxClockDriftPercent)',
     ),
   ),
   bug(

@@ -119,20 +119,19 @@ export const SERVICES: readonly Bug[] = [
   bug(
     'lease-not-restarted',
     'a new leader takes the leases of its predecessors for over at once',
-    edit(EXPIRY, 'return now > lastMomentOf(since, expiresMs, maxClockDriftPercent);', 'return now > since;'),
+    edit(
+      EXPIRY,
+      'return endOfInherited(lead, lease, turn.options.maxClockDriftPercent);',
+      'return Math.min(lead.since, endOfInherited(lead, lease, 0)) as MonotonicMs;',
+    ),
   ),
   bug(
     'lease-ends-by-wall-clock',
     'a lease is over when the wall clock says so',
     edit(
       EXPIRY,
-      'if (known !== undefined && known.armedAt === armedAt) return now > known.endsAt;',
-      'const entry = space === "key" ? undefined : contents.locks;\n    if (entry !== undefined && known !== undefined && known.armedAt === armedAt) return turn.now.wall > (mapGet(contents.locks, name)?.expires.wall ?? 0);\n    if (known !== undefined && known.armedAt === armedAt) return now > known.endsAt;',
-    ),
-    edit(
-      EXPIRY,
-      "import { lapsesIn } from '../partition/expired.js';",
-      "import { mapGet } from '../collections/ordered-map.js';\nimport { lapsesIn } from '../partition/expired.js';",
+      'if (known !== undefined && known.armedAt === armedAt) return known.endsAt;',
+      "if (known !== undefined && known.armedAt === armedAt) return space === 'key' ? known.endsAt : monotonicMs(now + lease.expires.wall - turn.now.wall);",
     ),
     edit(EXPIRY, 'if (unseen === undefined && !isAnyOver(leases, now)) return undefined;\n', ''),
   ),
@@ -309,8 +308,8 @@ export const SERVICES: readonly Bug[] = [
     'what a leader kept to itself is still there when it leads again',
     edit(
       'core/actors/key-values/key-values.ts',
-      '  own.state = term === undefined ? undefined : newKeyValues(term, turn.now.monotonic, inherited);',
-      '  own.state = term === undefined ? own.state : newKeyValues(term, turn.now.monotonic, inherited);',
+      '  own.state = term === undefined ? undefined : newKeyValues(term, turn.now.monotonic);',
+      '  own.state = term === undefined ? own.state : newKeyValues(term, turn.now.monotonic);',
     ),
   ),
   bug(
@@ -332,8 +331,8 @@ export const SERVICES: readonly Bug[] = [
     ),
     edit(
       EXPIRY,
-      'return known !== undefined && now > known.endsAt;\n  });\n  return lapsed.length === 0 ? undefined : lapsed;\n}\n\n/** The leases after',
-      'return known !== undefined && (now > known.endsAt || leases.nextEnd === 0);\n  });\n  return lapsed.length === 0 ? undefined : lapsed;\n}\n\n/** The leases after',
+      'armedLease(leases, space, name)?.endsAt);',
+      '(leases.nextEnd === 0 ? leases.nextEnd : armedLease(leases, space, name)?.endsAt));',
     ),
   ),
 ];

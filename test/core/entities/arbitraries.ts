@@ -6,6 +6,7 @@ const timer = fc.record({
   delayMs: fc.nat(),
   dueAt: fc.maxSafeNat(),
   message: bytes,
+  setAtMs: fc.integer({ min: 1 }),
 });
 
 export const entityRecord = fc.record({

@@ -9,6 +9,7 @@ import {
   type ClientCall,
   type RequestId,
 } from '../../../core/index.js';
+import { commandsAfter } from './operations.js';
 import {
   get,
   set,
@@ -84,20 +85,22 @@ it('messages are proposed without waiting for each other, and answered after the
 });
 
 it.each([1e9, 0])(
-  'a new owner with %d bytes for keys finds all timers without a message, and counts them from the start',
+  'a new owner with %d bytes for keys finds all timers without a message',
   (maxKeyBytesInMemory) => {
     const cluster = startReadyCluster(3, { entities, maxKeyBytesInMemory });
     for (let i = 0; i < 70; i += 1) answerTo(cluster, call('later', `${i}`, KEY + i));
-    const { id } = cluster.leader();
+    const { id, now: setAt } = cluster.leader();
     const isOfOthers = ({ from, to }: InFlight) => from !== id && to !== id;
     cluster.succeed(1, isOfOthers);
     cluster.pass(200, isOfOthers);
     const { applied } = cluster.leader().group();
+    const fired = () =>
+      commandsAfter(cluster.leader(), applied).filter(({ operation }) => operation.type === 'Set');
 
-    cluster.pass(9_700, isOfOthers);
-    expect(cluster.leader().group().applied).toBe(applied);
-    cluster.pass(2_000, isOfOthers);
-    expect(cluster.leader().group().applied).toBe(applied + 70);
+    cluster.pass(setAt + 10_000 - cluster.leader().now, isOfOthers);
+    expect(fired()).toHaveLength(0);
+    cluster.pass(4_000, isOfOthers);
+    expect(fired()).toHaveLength(70);
   },
 );
 

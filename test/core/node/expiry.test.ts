@@ -225,7 +225,10 @@ describe('a read that finds something over', () => {
 });
 
 describe('a read that the leader does not answer', () => {
-  it.each(['follower', 'stale'] as const)('%s sees the state as it is', (mode) => {
+  it.each([
+    ['follower', 'goes to the leader', KeyValueCode.doesNotExist],
+    ['stale', 'sees the state as it is', KeyValueCode.got],
+  ] as const)('%s %s when the key may have expired', (mode, _, code) => {
     const { cluster, other } = startHeld(setFor(LEASE_MS, 'k'));
     cluster.pass(LEASE_BY_LEADER_MS + 10);
     const read = (token: number): number | undefined => {
@@ -238,12 +241,12 @@ describe('a read that the leader does not answer', () => {
     cluster.ask(other, 11, get('k'));
     cluster.pass(300);
 
-    expect([before, read(12)]).toEqual([KeyValueCode.got, KeyValueCode.doesNotExist]);
+    expect([before, read(12)]).toEqual([code, KeyValueCode.doesNotExist]);
   });
 });
 
 describe('a lease under another leader', () => {
-  it('starts afresh when that leadership begins, and is not cut short', () => {
+  it('starts afresh without ticks, and is not cut short', () => {
     const { cluster, leader, other } = startHeld(acquire('a'));
     cluster.pass(LEASE_MS - 50);
     const since = passUntilNext(cluster, leader);

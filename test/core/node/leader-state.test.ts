@@ -23,7 +23,7 @@ function openReelected(node: TestNode) {
 }
 
 describe('a leadership that was lost and won again in one turn', () => {
-  it('begins with nothing ephemeral, at the present time', () => {
+  it('begins with nothing ephemeral', () => {
     const node = startReadyNode();
     node.turn({ type: 'RequestReceived', token: 1, request: ephemeral(set('k', 'v')) });
     node.now += 500;
@@ -36,8 +36,6 @@ describe('a leadership that was lost and won again in one turn', () => {
     expect(before).toBeUndefined();
     expect(leadingState(actors.keyValues)).toMatchObject({
       term: opened.raft.term,
-      since: node.now,
-      inherited: node.group().applied,
       ephemeral: { state: { applied: 0, keys: { size: 0 } } },
     });
   });

@@ -18,8 +18,8 @@ function armed(leases: Leases, name: string, endsAt: number, armedAt = 1, space:
   return withLease(leases, { space, name, armedAt: logIndex(armedAt), endsAt: monotonicMs(endsAt) });
 }
 
-const namesOver = (leases: Leases, now: number, limit = 100): readonly string[] =>
-  endedLeases(leases, monotonicMs(now), limit).map(({ name }) => name);
+const namesOver = (leases: Leases, now: number): readonly string[] =>
+  endedLeases(leases, monotonicMs(now)).map(({ name }) => name);
 
 describe('the last moment of a lease', () => {
   it.each([
@@ -29,6 +29,7 @@ describe('the last moment of a lease', () => {
     [1, 5, 2],
     [1_000, 90, 19_000],
     [2 ** 31 - 1, 5, 2_373_534_558],
+    [3_155_760_000_000, 90, 59_959_440_000_000],
   ])('of %i ms, with a drift of %i percent, is %i ms away', (expiresMs, drift, expected) => {
     expect(lastMomentOf(monotonicMs(10_000), expiresMs, drift)).toBe(10_000 + expected);
   });
@@ -47,7 +48,7 @@ describe('leases', () => {
     const leases = armed(armed(armed(NO_LEASES, 'late', 10_000), 'soon', 9), 'next', 100);
 
     expect(namesOver(leases, 20_000)).toEqual(['soon', 'next', 'late']);
-    expect(namesOver(leases, 20_000, 2)).toEqual(['soon', 'next']);
+    expect(namesOver(leases, 101)).toEqual(['soon', 'next']);
   });
 
   it('are not over in the millisecond in which they end', () => {

@@ -214,7 +214,8 @@ describe('a leader that has slept through the loss of its majority', () => {
   it('finds out before it says that something is over, though old answers come in the same turn', () => {
     const cluster = startReadyCluster(3, { ...OPTIONS, partitions: 1, expirySweepMs: 100 });
     cluster.ask(cluster.leader().id, 1, setFor(2_000, 'k'));
-    cluster.pass(REST_MS);
+    // It rests after its tick.
+    cluster.pass(REST_MS + 300);
     const leader = cluster.leader();
     const { asleep, lastIndex } = leader.group(1);
     // It stands still while the answers to its last beat arrive.

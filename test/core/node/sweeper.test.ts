@@ -61,21 +61,21 @@ describe('a leader', () => {
     expect(groupOf(node.state, groupId(1)).locks?.leases.armed.size).toBe(0);
   });
 
-  it('says no more than a hundred ends in one command, and the others after it is applied', () => {
-    const node = startReadyNode({ expirySweepMs: 100 });
+  it('ends at most 1,024 leases in a turn, and the others in the next millisecond', () => {
+    const node = startReadyNode({ expirySweepMs: 100, maxRequests: 2_000 });
     node.turn(
       ...Array.from(
-        { length: 150 },
+        { length: 1_500 },
         (_, i) => ({ type: 'RequestReceived', token: i + 1, request: setFor(LEASE_MS, `k${i}`) }) as const,
       ),
     );
     finish(node);
     const { applied } = node.group();
 
-    passTo(node, node.now + 3_000);
+    passTo(node, node.now + LEASE_BY_LEADER_MS + 2);
 
-    const counts = commandsAfter(node, applied).map(({ lapsed = [] }) => lapsed.length);
-    expect(counts).toEqual([100, 50]);
+    const counts = commandsAfter(node, applied).flatMap(({ lapsed }) => lapsed?.length ?? []);
+    expect(counts).toEqual([1_024, 476]);
   });
 
   it('does not repeat what is said and not yet applied', () => {
@@ -103,7 +103,7 @@ describe('a leader', () => {
 
     passTo(node, node.now + 50_000);
 
-    expect(node.group().applied).toBe(applied);
+    expect(lapsesOf(commandsAfter(node, applied))).toEqual([]);
   });
 
   it('sweeps its ephemeral things without a word', () => {
@@ -192,7 +192,7 @@ describe('a group', () => {
     expect(lapsesOf(commandsAfter(next, applied))).toEqual(['lock r']);
   });
 
-  it('sleeps until the first end, and again after it', () => {
+  it('sleeps between ticks until the first end, and again after it', () => {
     const cluster = startReadyCluster(3, OPTIONS);
     const leader = cluster.leader();
     const other = cluster.node((leader.id % 3) + 1);
@@ -201,14 +201,14 @@ describe('a group', () => {
     const { applied } = leader.group();
     const stale = { type: 'Get', key: 'k', mode: 'stale' } as Operation;
 
-    cluster.pass(3_500);
+    cluster.pass(3_800);
     const asleep = leader.group().asleep;
     cluster.ask(other.id, 2, call(stale));
     cluster.pass(3_000);
     cluster.ask(other.id, 3, call(stale));
 
     expect([asleep, leader.group().asleep]).toEqual([true, true]);
-    expect(leader.group().applied).toBe(applied + 1);
+    expect(lapsesOf(commandsAfter(leader, applied))).toEqual(['key k']);
     expect(other.answers.get(2)).toMatchObject({ code: KeyValueCode.got });
     expect(other.answers.get(3)).toMatchObject({ code: KeyValueCode.doesNotExist });
   });

@@ -205,7 +205,7 @@ describe('numbers', () => {
     expect(valueOf('-1 * 0.0')).toBe('got -0');
   });
 
-  it('EX beyond 32 bits is refused, not cut', () => {
-    expect(resultOf('set k 1 ex 4294967297')).toContain('EX takes 0 to 2147483647 milliseconds');
+  it('EX beyond 100 years is refused, not cut', () => {
+    expect(resultOf('set k 1 ex 4398046511105')).toContain('EX takes 0 to 3155760000000 milliseconds');
   });
 });

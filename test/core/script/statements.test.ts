@@ -103,7 +103,7 @@ describe('SET', () => {
     ['ex 1.5', 'EX takes a whole number of milliseconds, not float'],
     ['ex null', 'EX takes a whole number of milliseconds, not null'],
     ['ex "soon"', 'EX takes a whole number of milliseconds, not a string that is none'],
-    ['ex 2147483648', 'EX takes 0 to 2147483647 milliseconds, not 2147483648'],
+    ['ex 3155760000001', 'EX takes 0 to 3155760000000 milliseconds, not 3155760000001'],
     ['cmp 1..2', 'An array cannot be compared with a value'],
   ])('%s fails', (option, why) => {
     expect(resultOf(`set k 1 ${option}`)).toBe(`errored: ${why} at line 1`);
@@ -179,8 +179,11 @@ describe('DELETE and EXTEND', () => {
     ['extend k 0', 'extended'],
     ['extend lapsed 5', 'doesNotExist'],
     ['extend gone 5', 'doesNotExist'],
-    ['extend k -5', 'errored: EXTEND takes 0 to 2147483647 milliseconds, not -5 at line 1'],
-    ['extend k 2147483648', 'errored: EXTEND takes 0 to 2147483647 milliseconds, not 2147483648 at line 1'],
+    ['extend k -5', 'errored: EXTEND takes 0 to 3155760000000 milliseconds, not -5 at line 1'],
+    [
+      'extend k 3155760000001',
+      'errored: EXTEND takes 0 to 3155760000000 milliseconds, not 3155760000001 at line 1',
+    ],
   ])('%s: %s', (script, result) => {
     const shelf = after('set lapsed 1 ex 5', 'set gone 1', 'delete gone', 'set k 1 ex 60000');
 

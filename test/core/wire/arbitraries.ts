@@ -161,7 +161,8 @@ const madeTimestamp: fc.Arbitrary<Timestamp> = fc.record({
 });
 const timestamp = fc.oneof(fc.constant(ZERO_TIMESTAMP), madeTimestamp);
 
-const expiresMs = fc.integer({ min: 1, max: 0x7fff_ffff });
+const expiresMs = fc.integer({ min: 1, max: 3_155_760_000_000 });
+const leaseMs = fc.integer({ min: 1, max: 0x7fff_ffff });
 const ephemeral = fc.constant(true as const);
 const mode = fc.constantFrom('lease' as const, 'follower' as const, 'stale' as const);
 const revision = numbers(0) as fc.Arbitrary<Revision>;
@@ -343,7 +344,7 @@ const transactionOperation: fc.Arbitrary<TransactionOperation> = fc.oneof(
       type: fc.constant('AcquireTransactionLocks' as const),
       ...inTransaction,
       needs: fc.array(need, { maxLength: 4 }),
-      leaseMs: expiresMs,
+      leaseMs,
     },
     {
       ephemeral,
@@ -371,9 +372,9 @@ const holdOperation: fc.Arbitrary<Operation> = fc.oneof(
     type: fc.constant('AcquireHold' as const),
     holder: key,
     timestamp: heldTime,
-    leaseMs: expiresMs,
+    leaseMs,
   }),
-  fc.record({ type: fc.constant('RenewHold' as const), hold: key, leaseMs: expiresMs }),
+  fc.record({ type: fc.constant('RenewHold' as const), hold: key, leaseMs }),
   fc.record({ type: fc.constant('ReleaseHold' as const), hold: key }),
   fc.record({ type: fc.constant('GetFloor' as const) }),
   fc.record({
@@ -645,11 +646,14 @@ const remembered: fc.Arbitrary<Outcome> = fc.oneof(
 );
 const outcome: fc.Arbitrary<Outcome> = fc.oneof(remembered, pageOutcome, rangeOutcome);
 
-const lapse: fc.Arbitrary<Lapse> = fc.record({
-  space: fc.constantFrom('key' as const, 'lock' as const, 'hold' as const),
-  name: key,
-  armedAt: numbers(1) as fc.Arbitrary<LogIndex>,
-});
+const lapse: fc.Arbitrary<Lapse> = withOptional(
+  {
+    space: fc.constantFrom('key' as const, 'lock' as const, 'hold' as const),
+    name: key,
+    armedAt: numbers(1) as fc.Arbitrary<LogIndex>,
+  },
+  { agoMs: numbers(1) },
+);
 const take: fc.Arbitrary<SequenceTake> = fc.oneof(
   fc.record({ type: fc.constant('Block' as const), window: numbers(1) }),
   fc.record({
@@ -680,7 +684,11 @@ export const command: fc.Arbitrary<Command> = fc
   .tuple(
     withOptional(
       { requestId, basis: index, stampedAt: madeTimestamp, operation },
-      { lapsed: fc.array(lapse, { minLength: 1, maxLength: 4 }), isUpgraded: fc.constant(true as const) },
+      {
+        lapsed: fc.array(lapse, { minLength: 1, maxLength: 4 }),
+        isUpgraded: fc.constant(true as const),
+        tick: fc.record({ nowMs: numbers(0), committed: index, forgets: fc.boolean() }),
+      },
     ),
     fc.option(take, { nil: undefined }),
     fc.option(trim, { nil: undefined }),
@@ -741,6 +749,16 @@ const holdEntry: fc.Arbitrary<HoldEntry> = fc.record({
 });
 
 /** The position among the holds is made to fit by whoever takes it. */
+const leaseClock = fc.record({
+  nowMs: numbers(0),
+  marks: fc
+    .uniqueArray(fc.record({ index: armedAt, atMs: numbers(0) }), {
+      selector: (mark) => mark.index,
+      maxLength: 3,
+    })
+    .map((marks) => marks.sort((a, b) => a.index - b.index)),
+});
+
 const retention = fc.option(
   fc.oneof(
     fc.uniqueArray(fc.tuple(key, holdEntry), { selector: ([name]) => name, maxLength: 6 }),
@@ -876,6 +894,7 @@ export const partitionState: fc.Arbitrary<PartitionState> = fc
     removed: fc.option(removed, { nil: undefined }),
     pages: fc.array(loosePage, { maxLength: 5 }),
     trimmed: fc.nat(5),
+    clock: fc.option(leaseClock, { nil: undefined }),
     lastModified: timestamp,
     digest: fc.oneof(fc.constant(0), fc.integer()),
   })
@@ -907,6 +926,7 @@ export const partitionState: fc.Arbitrary<PartitionState> = fc
       ...(past === undefined ? {} : { past }),
       ...(rest.ownership && { ownership: rest.ownership }),
       ...(rest.removed && { removed: rest.removed }),
+      ...(rest.clock && { clock: rest.clock }),
     };
     if (kept === undefined) return state;
     const held = 'type' in kept ? kept : { type: 'Holds' as const, live: mapOf(kept), changedAt: applied };

@@ -72,7 +72,7 @@ const MOST: Record<string, number> = {
   flags: 63,
   counter: 2 ** 32 - 1,
   digest: 2 ** 31 - 1,
-  expiresMs: 2 ** 31 - 1,
+  expiresMs: 3_155_760_000_000,
 };
 const TEXT_BOUNDS: Record<string, { least: number; most: number }> = {
   requestId: { least: 1, most: 128 },
@@ -352,7 +352,15 @@ describe('decoding says what is wrong, and where', () => {
   const owner = (writer: protobufjs.Writer): protobufjs.Writer => writer.uint32(18).bytes(Uint8Array.of(1));
 
   it.each<[string, number, Fill, string]>([
-    ['a time to live that is too long', 34, (w) => name(w).uint32(48).uint32(0x8000_0000), 'Set.expires_ms'],
+    [
+      'a time to live that is too long',
+      34,
+      (w) =>
+        name(w)
+          .uint32(48)
+          .uint64(2 ** 42),
+      'Set.expires_ms',
+    ],
     ['an extension without a time to live', 66, name, 'Extend.expires_ms'],
     ['a page of no keys', 74, name, 'Scan.limit'],
     ['a scan of everything', 74, (w) => w.uint32(40).uint32(1), 'Scan.prefix is missing or empty'],
@@ -371,7 +379,7 @@ describe('decoding says what is wrong, and where', () => {
       (w) =>
         owner(name(w))
           .uint32(24)
-          .uint32(2 ** 31),
+          .uint64(2 ** 42),
       'the lease of a lock',
     ],
     ['a sequence without an increment', 114, name, 'CreateSequence.increment'],

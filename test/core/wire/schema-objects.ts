@@ -328,15 +328,17 @@ export function commandObject(command: Command): SchemaObject {
     basis,
     ...timestampField('stampedAt', stampedAt),
     ...operationObject(operation),
-    lapsed: lapsed.map(({ space, name, armedAt }) => ({
+    lapsed: lapsed.map(({ space, name, armedAt, agoMs = 0 }) => ({
       name,
       armedAt,
+      agoMs,
       lock: space === 'lock',
       hold: space === 'hold',
     })),
     ...(take === undefined ? {} : takeField(take)),
     ...(trim === undefined ? {} : { trim: trimObject(trim) }),
     ...(command.reclaim && { reclaim: { ...command.reclaim } }),
+    ...(command.tick && { tick: { ...command.tick } }),
     isUpgraded: command.isUpgraded === true,
   };
 }
@@ -608,6 +610,9 @@ export function partitionStateObject(state: PartitionState): SchemaObject {
     ...(retention?.type === 'Floor' ? { floor: floorObject(retention) } : {}),
     pagesWritten: state.past?.written ?? 0,
     ...removedField(state),
+    ...(state.clock && {
+      clock: { nowMs: state.clock.nowMs, marks: state.clock.marks.map((mark) => ({ ...mark })) },
+    }),
   };
   const past: SchemaObject[] = [];
   mapForEach(state.past?.pages ?? emptyOrderedMap<PastPage>(), (_, page) => void past.push(pageObject(page)));

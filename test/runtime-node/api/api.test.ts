@@ -407,7 +407,7 @@ describe('a body that cannot be read is a 400 that names the field and what was 
     [{ key: 'k', flags: 1.5 }, 'flags: expected a 32-bit integer, but got the number 1.5'],
     [{ key: 'k', flags: null }, 'flags: expected a 32-bit integer, but got null'],
     [{ key: 'k', flags: 'many' }, 'flags: expected a 32-bit integer, but got the string "many"'],
-    [{ key: 'k', expiresMs: 2 ** 31 }, 'at most 2147483647, which is 24.8 days'],
+    [{ key: 'k', expiresMs: 2 ** 42 }, 'at most 3155760000000, which is 100 years'],
     [{ key: 'k', durability: true }, 'durability: expected a 32-bit integer, but got the boolean true'],
     [{ key: 'k', operationIdLow: -1 }, 'operationIdLow: expected an unsigned 64-bit integer'],
     [

@@ -61,20 +61,22 @@ beforeEach(() => {
   reference = createReference(1);
   execute(reference, commandOf(set), 100);
   execute(reference, commandOf(acquire), 100);
-  rules = createEndRules(PERCENT);
+  rules = createEndRules(PERCENT, () => undefined);
 });
 
 const at = (applied: number, state = leader(NODE, [1, 1], { term: 1 })): GroupState =>
   ({ raft: state, partition: { applied: logIndex(applied) } }) as unknown as GroupState;
 
 function show(nowMs: number, operation: Operation, told: Outcome): string {
-  return verdictOf(() => rules.checkShown(NODE, reference, operation, { index: 2, told, nowMs }));
+  return verdictOf(() =>
+    rules.checkShown(NODE, reference, operation, { index: 2, told, nowMs, isLogged: false }),
+  );
 }
 
 /** Leads from 1,000 ms on and applies both at 5,000 ms. */
 function lead(): void {
-  rules.noted(undefined, at(0), 1_000);
-  rules.noted(at(0), at(2), 5_000);
+  rules.noted(undefined, at(0), 1_000, true);
+  rules.noted(at(0), at(2), 5_000, true);
 }
 
 describe('a leader that reads the present', () => {
@@ -95,7 +97,7 @@ describe('a leader that reads the present', () => {
   });
 
   it('counts what an earlier leader armed since its own leadership began', () => {
-    rules.noted(at(2, raft(NODE, [1, 1], { term: 1 })), at(2), 9_000);
+    rules.noted(at(2, raft(NODE, [1, 1], { term: 1 })), at(2), 9_000, true);
 
     expect(show(9_000 + LONGEST_MS, { type: 'Get', key: 'k' }, shownKey)).toBe('holds');
     expect(show(9_001 + LONGEST_MS, { type: 'Get', key: 'k' }, shownKey)).toBe('what is over is not shown');
@@ -103,7 +105,7 @@ describe('a leader that reads the present', () => {
 
   it('begins anew with each leadership, and with each run', () => {
     lead();
-    rules.noted(at(2), at(2, leader(NODE, [1, 1], { term: 3 })), 20_000);
+    rules.noted(at(2), at(2, leader(NODE, [1, 1], { term: 3 })), 20_000, true);
     expect(show(20_000 + LONGEST_MS, { type: 'Get', key: 'k' }, shownKey)).toBe('holds');
 
     rules.crashed(NODE);

@@ -41,6 +41,7 @@ beforeEach(() => {
 function endAfter(ms: number, armedAt = 1, trusted = true, role: 'leader' | 'follower' = 'leader'): string {
   const rules = createExpiryRules(
     trusted,
+    0,
     () => nowUs,
     () => undefined,
   );

@@ -1,0 +1,136 @@
+/**
+ * Ticks: while a partition has leases or timers, its leader writes the time into the log now and then (`partition/lease-clock.ts`).
+ *
+ * A restart loses at most the time since the last tick. So ticks are frequent while a lease is about to end and while the leadership is
+ * young. Otherwise they are rare, and the group is quiescent in between.
+ */
+
+import { leadOf, readingOf, type Lead } from '../../leases/timing.js';
+import { logIndex, monotonicMs, type MonotonicMs } from '../../machine/units.js';
+import { isEnabled } from '../../messages/cluster-version.js';
+import type { Operation, Tick } from '../../operations/command.js';
+import type { LeaseClock } from '../../partition/lease-clock.js';
+import { hasTimers } from '../../wire/records/entity-record.js';
+import type { LeaderView, Turn } from '../turn.js';
+import type { OpenGroup } from './state.js';
+
+/** The time between ticks is one election timeout at least, and so many at most. */
+const LONGEST_PAUSE = 500;
+/** Within these limits, it is this part of the shortest remaining lease, or of the leadership so far. */
+const PART_OF_LEASE = 1 / 20;
+const PART_OF_LEADERSHIP = 1 / 4;
+/** More marks than this are worth an entry that removes them when the last lease has ended. */
+const FEW_MARKS = 16;
+
+/** Must be called when entries were applied, with the clock as it was before. */
+export function noteApplied({ now }: Turn, opened: OpenGroup, before: LeaseClock | undefined): void {
+  const { timing, ledIn, partition, raft } = opened;
+  const { clock } = partition;
+  const isSame = clock === before && timing?.tickedAt !== undefined;
+  const tickedAt = clock === undefined ? undefined : isSame ? timing.tickedAt : now.monotonic;
+  let lead = timing?.lead?.term === ledIn ? timing?.lead : undefined;
+  if (lead === undefined && ledIn !== undefined && partition.applied >= raft.termStart) {
+    lead = {
+      term: ledIn,
+      since: now.monotonic,
+      inherited: clock,
+      origin: tickedAt,
+      hasTicked: false,
+      marked: clock?.marks.at(-1)?.index ?? 0,
+      tickAt: undefined,
+      timerAt: undefined,
+    };
+  }
+  if (tickedAt !== timing?.tickedAt || lead !== timing?.lead) opened.timing = { tickedAt, lead };
+}
+
+/** Decides when the next tick is due, from the leases as the turn leaves them. */
+export function planTick(
+  turn: Turn,
+  opened: OpenGroup,
+  keys: LeaderView | undefined,
+  locks: LeaderView | undefined,
+): MonotonicMs | undefined {
+  const lead = leadOf(opened);
+  if (lead === undefined || keys === undefined || locks === undefined) return undefined;
+  const pauseMs = pauseOf(turn, opened, lead, keys, locks);
+  const tickAt =
+    pauseMs === undefined
+      ? undefined
+      : monotonicMs(Math.min(turn.now.monotonic + pauseMs, lead.tickAt ?? NEVER));
+  if (tickAt !== lead.tickAt) changeLead(opened, { ...lead, tickAt });
+  return tickAt;
+}
+
+const NEVER = Number.POSITIVE_INFINITY;
+
+/** How long the next tick may wait; undefined if none is needed. */
+function pauseOf(
+  turn: Turn,
+  opened: OpenGroup,
+  lead: Lead,
+  keys: LeaderView,
+  locks: LeaderView,
+): number | undefined {
+  const { electionTimeoutMs, expirySweepMs } = turn.options;
+  const firstEnd = Math.min(
+    keys.leases.nextEnd ?? NEVER,
+    locks.leases.nextEnd ?? NEVER,
+    lead.timerAt ?? NEVER,
+  );
+  if (firstEnd === NEVER) return hasUselessMarks(opened, keys, locks) ? electionTimeoutMs : undefined;
+  if (expirySweepMs === 0 || !isEnabled(turn, 'leaseClock')) return undefined;
+  const now = turn.now.monotonic;
+  const endsSoon = Math.max(keys.leases.lastEnd, locks.leases.lastEnd) <= now + electionTimeoutMs;
+  if (endsSoon && lead.timerAt === undefined) return undefined;
+  const newest = Math.max(keys.leases.newest, locks.leases.newest);
+  // A lease without a mark begins again with every leadership, so those of earlier leaders get one at once.
+  if (newest > lead.marked)
+    return newest < opened.raft.termStart && lead.isRefused !== true ? 0 : electionTimeoutMs;
+  const wantedMs = Math.min((firstEnd - now) * PART_OF_LEASE, (now - lead.since) * PART_OF_LEADERSHIP);
+  return Math.min(Math.max(Math.floor(wantedMs), electionTimeoutMs), LONGEST_PAUSE * electionTimeoutMs);
+}
+
+function hasUselessMarks({ partition }: OpenGroup, keys?: LeaderView, locks?: LeaderView): boolean {
+  return (partition.clock?.marks.length ?? 0) > FEW_MARKS && hasNoLeases(keys) && hasNoLeases(locks);
+}
+
+function hasNoLeases(view: LeaderView | undefined): boolean {
+  return view !== undefined && view.unseen === undefined && view.leases.armed.size === 0;
+}
+
+/** The tick for a command that is proposed now. */
+export function tickOf({ now, options }: Turn, opened: OpenGroup, lead: Lead): Tick {
+  const { keyValues, locks } = opened.before;
+  const isKnown = opened.before.ledIn === lead.term;
+  const newest = Math.max(keyValues?.leases.newest ?? 0, locks?.leases.newest ?? 0);
+  const forgets = isKnown && hasUselessMarks(opened, keyValues, locks);
+  return {
+    nowMs: readingOf(lead, now.monotonic, options.maxClockDriftPercent),
+    committed: !lead.hasTicked || newest > lead.marked ? opened.partition.applied : logIndex(0),
+    forgets,
+  };
+}
+
+/**
+ * The tick that goes with the record of an entity with timers. They have readings of this leader's clock. Without it the next leader would
+ * count on from an older tick, and a faster clock would make them early.
+ */
+export function tickForTimers(turn: Turn, opened: OpenGroup, operation: Operation): Tick | undefined {
+  const lead = leadOf(opened);
+  if (lead?.origin === undefined || operation.type !== 'Set' || !hasTimers(operation.value?.length ?? 0))
+    return undefined;
+  const nowMs = readingOf(lead, turn.now.monotonic, turn.options.maxClockDriftPercent);
+  return { nowMs, committed: logIndex(0), forgets: false };
+}
+
+/** The command with this tick is in the log. */
+export function tickProposed({ now }: Turn, opened: OpenGroup, lead: Lead, { committed }: Tick): void {
+  const origin = lead.origin ?? now.monotonic;
+  const marked = Math.max(lead.marked, committed);
+  changeLead(opened, { ...lead, origin, hasTicked: true, marked, tickAt: undefined });
+}
+
+export function changeLead(opened: OpenGroup, lead: Lead): void {
+  opened.timing = { tickedAt: opened.timing?.tickedAt, lead };
+}

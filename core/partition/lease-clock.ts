@@ -1,0 +1,59 @@
+/**
+ * The lease clock of a partition: a replicated lower bound of the time that has passed. With it a new leader, or the target of a move,
+ * knows how much of a lease is left.
+ *
+ * Leaders advance it by ticks in the log (`actors/consensus/ticks.ts`). Between the proposals of two ticks, every clock that keeps to
+ * `maxClockDriftPercent` counts at least the difference of their readings. No command's outcome depends on it.
+ */
+
+import type { LogIndex } from '../machine/units.js';
+import type { Tick } from '../operations/command.js';
+
+export interface LeaseClock {
+  /** The reading of the newest tick. */
+  readonly nowMs: number;
+  /** In ascending order. Old ones are thinned out, so ten years need fewer than 3,300. */
+  readonly marks: readonly Mark[];
+}
+
+/** All entries up to this index were committed when the clock had this reading. */
+export interface Mark {
+  readonly index: LogIndex;
+  readonly atMs: number;
+}
+
+/** A mark is dropped if that costs no entry more than one part in so many of its age. */
+const PRECISION = 100;
+
+export function afterTick(clock: LeaseClock | undefined, { nowMs, committed, forgets }: Tick): LeaseClock {
+  const known = clock === undefined || forgets ? [] : clock.marks;
+  if (committed <= (known.at(-1)?.index ?? 0)) return { nowMs, marks: known };
+  const marks: Mark[] = [];
+  known.forEach((mark, i) => {
+    const [older, newer] = [marks.at(-1), known[i + 1]];
+    const isNeeded =
+      older === undefined ||
+      newer === undefined ||
+      (newer.atMs - older.atMs) * PRECISION > nowMs - newer.atMs;
+    if (isNeeded) marks.push(mark);
+  });
+  marks.push({ index: committed, atMs: nowMs });
+  return { nowMs, marks };
+}
+
+/** How much of a lease was left at the newest tick, at most; undefined if it was armed after the newest mark. */
+export function leftOf(
+  clock: LeaseClock | undefined,
+  { armedAt, expiresMs }: { readonly armedAt: LogIndex; readonly expiresMs: number },
+): number | undefined {
+  if (clock === undefined) return undefined;
+  const { nowMs, marks } = clock;
+  let [low, high] = [0, marks.length];
+  while (low < high) {
+    const middle = (low + high) >>> 1;
+    if ((marks[middle] as Mark).index < armedAt) low = middle + 1;
+    else high = middle;
+  }
+  const mark = marks[low];
+  return mark === undefined ? undefined : Math.max(1, expiresMs - (nowMs - mark.atMs));
+}
