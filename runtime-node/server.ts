@@ -63,6 +63,7 @@ import { openRecorder } from './recorder/recorder.js';
 import { openSecurity, type SecurityFiles } from './security/security.js';
 import { createFace, type NodeHost, type Surroundings } from './server-face.js';
 import { untilSessionsEnd } from './session-drain.js';
+import type { RetentionNode } from './retention/node.js';
 import { openData } from './storage/index.js';
 import { STORED_CODEC } from './threads/encoded-records.js';
 import type { ThreadOptions } from './threads/options.js';
@@ -245,10 +246,11 @@ export async function startServer(options: ServerOptions): Promise<Server> {
       threads: nodeOptions.threads ?? 1,
       ...security.status(),
     });
+    const clientUrlOf = (id: NodeId): string | undefined => (id === node ? ownClientUrl() : transport.clientUrlOf(id));
     const face = createFace(
       nodeOptions,
       surroundings,
-      (id) => (id === node ? ownClientUrl() : transport.clientUrlOf(id)),
+      clientUrlOf,
       log,
       threads,
     );
@@ -268,7 +270,8 @@ export async function startServer(options: ServerOptions): Promise<Server> {
       (await import('./observe/open-telemetry.js')).openTelemetry(options.tracing, { cluster, node, log });
     if (tracing !== undefined) opened.unshift(tracing);
     const served = threads?.direct.serving(face) ?? face;
-    const backend = { ...(monitor?.measuring(served) ?? served), watches: feed, backups, tracing };
+    let retention: RetentionNode | undefined = undefined;
+    const backend = { ...(monitor?.measuring(served) ?? served), watches: feed, backups, tracing, retention: () => retention };
     const api = await createApi(backend, log, {
       security,
       entities: options.entities ?? [],
@@ -303,6 +306,7 @@ export async function startServer(options: ServerOptions): Promise<Server> {
     stopHost = host.stop;
     endWatches = feed.close;
     face.attach(host);
+    retention = { options: nodeOptions, host, storage, clientUrlOf, onMainThread: threads?.onMainThread, log };
     const disk = watchDisk(storage.folder, host, log);
     face.setDisk(disk.space);
     const placement = followPlacement(face);

@@ -1,15 +1,17 @@
 /**
  * Which operations a leader refuses when its disk has little free space (`minFreeDiskBytes`): those that add data.
  *
- * What is left below that limit is for everything that ends or frees something: deletes, releases and extensions, the end of prepared
+ * What is left below that limit is for everything that ends or frees something: deletes, retention policies, releases and extensions, the end of prepared
  * transactions, changes of members, and checkpoints, after which the log is cut. A follower accepts what its leader sends.
  */
 
 import { KeyValueCode, type Operation, type Outcome } from '../operations/command.js';
+import { RETENTION_POLICIES_KEY } from '../operations/hold-command.js';
 
 export function addsData(operation: Operation): boolean {
   switch (operation.type) {
     case 'Set':
+      return operation.key !== RETENTION_POLICIES_KEY;
     case 'AcquireLock':
     case 'AcquireHold':
     case 'CreateSequence':

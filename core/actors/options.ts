@@ -82,11 +82,6 @@ export function limitsHistory(options: NodeOptions): boolean {
   return options.persistentRevisionRetentionCount > 0 || options.persistentRevisionRetentionAgeMs > 0;
 }
 
-/** Whether dead entries are stripped or removed. */
-export function reclaimsSpace(options: FullNodeOptions): boolean {
-  return limitsHistory(options) || options.removeDeadEntriesAfterMs > 0;
-}
-
 /** Whether the settings ask for more than a replica of every partition on every node, with leaders by the roster. */
 export function configuresPlacement({
   replicationFactor,

@@ -17,6 +17,8 @@ import type { Upgrade } from '../messages/cluster-version.js';
 import type { Tally } from '../messages/node-message.js';
 import type { Roster } from '../messages/roster.js';
 import type { PartitionState } from '../partition/partition.js';
+import type { RetentionPolicies } from '../partition/mvcc/policies.js';
+import type { ValueStore } from './background-writer/values.js';
 import type { RaftState } from '../raft/state.js';
 import type { FullNodeOptions } from './options.js';
 import type { HybridClock, Outbox } from './outbox.js';
@@ -62,6 +64,7 @@ export interface Shared {
   /** See `Membership`. */
   readonly reluctant: boolean;
   readonly upgrade: Upgrade | undefined;
+  readonly retention?: RetentionPolicies;
   /** Whether the cluster has a partition map. */
   readonly hasMap: boolean;
   readonly memory: MemoryLimits;
@@ -86,6 +89,7 @@ export interface Published {
 }
 
 export interface WriterView {
+  readonly values: Pick<ValueStore, 'groups'> | undefined;
   /** The checkpoints that are being written. */
   readonly writing: readonly { readonly group: GroupId }[];
   /** How far the log of each group was written when the turn began. */
@@ -147,6 +151,7 @@ export interface MembershipView {
   readonly book: Roster | undefined;
   /** Absent in a cluster that began at the current version. */
   readonly upgrade?: Upgrade;
+  readonly retention?: RetentionPolicies;
 }
 
 export interface IdentityView {

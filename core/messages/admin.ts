@@ -42,7 +42,13 @@ export function isAdminAnswer(answer: NodeAnswer): answer is AdminAnswer {
 }
 
 export interface AdminRequest {
-  readonly admin: AdminCommand | ReportSpace;
+  readonly admin: AdminCommand | ReportSpace | Compact;
+}
+
+/** The host begins a step of `node/compaction.ts`; answered with `Done` at once. */
+export interface Compact {
+  readonly type: 'Compact';
+  readonly step: 'retention' | 'checkpoints';
 }
 
 /** The host tells how much room the disk has; answered with `Done`. */

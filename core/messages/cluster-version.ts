@@ -30,7 +30,7 @@ export const CLUSTER_VERSIONS = {
     dataFormat: 8,
     backupFormat: 3,
     features: [
-      // Retention for a prefix, set at run time; `compact` and `erase`.
+      // Retention for a prefix, set at run time, and `erase`.
       'retentionPolicies',
       // Dead keys and locks are reclaimed, and scans skip them. Locks and sequences are paged.
       'deadEntries',

@@ -59,13 +59,15 @@ export type ToBackgroundWriter =
       readonly group: GroupId;
       readonly state: PartitionState;
     }
-  /** Is a checkpoint of the partition due, or its next chunk? `hasChanged`: something was applied in this turn. */
+  /** Is a checkpoint of the partition due, or its next chunk? `hasChanged`: something was applied in this turn, or freed before. */
   | {
       readonly to: 'background-writer';
       readonly type: 'Checkpoint';
       readonly group: GroupId;
       readonly hasChanged: boolean;
     }
+  /** An operator wants a checkpoint now, and the dead records dropped. */
+  | { readonly to: 'background-writer'; readonly type: 'CheckpointNow'; readonly group: GroupId }
   /** The group lacks the snapshot to which this chunk belongs. An answer must not leave before the write `after` is durable. */
   | {
       readonly to: 'background-writer';

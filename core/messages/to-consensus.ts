@@ -144,7 +144,7 @@ type FromMembership =
       readonly roster: Roster;
       readonly task: number;
     }
-  /** Look whether the transfer of leadership has timed out. */
+  /** Open the group, so that it looks whether a transfer of leadership has timed out, or a checkpoint is due. */
   | { readonly to: 'consensus'; readonly type: 'CheckTransfer'; readonly group: GroupId };
 
 type FromBackgroundWriter =

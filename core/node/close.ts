@@ -16,7 +16,7 @@ import { endOfPause } from '../actors/background-writer/checkpoint.js';
 import { checkReceiving } from '../actors/background-writer/snapshot-receiving.js';
 import { offerSnapshot, checkSending } from '../actors/background-writer/snapshot-sending.js';
 import { openedRecords } from '../actors/background-writer/state.js';
-import { evictValues, flushValues } from '../actors/background-writer/value-writer.js';
+import { dropSuperseded, evictValues, flushValues } from '../actors/background-writer/value-writer.js';
 import { openStore } from '../actors/background-writer/values.js';
 import { hasAppliedEnough } from '../actors/consensus/applying.js';
 import { bundleAnswer, bundleHeartbeat, takeBundles } from '../actors/consensus/heartbeats.js';
@@ -40,6 +40,7 @@ import { mailed } from './member-mail.js';
 import type { GroupState, NodeState } from './state.js';
 import type { NodeTurn, PartitionActors } from './turn.js';
 import type { NodeEffect } from './host.js';
+import { hasDeadRecords, isWorthCheckpoint } from '../actors/background-writer/garbage.js';
 import { announcesUpgrade, upgradedMail } from './upgrade-mail.js';
 import { createReplica, noteMapVersion, purgeReplica } from './replicas.js';
 import { MAIN_THREAD } from '../messages/thread-post.js';
@@ -111,6 +112,7 @@ function closeGroup(closing: Closing, opened: OpenGroup): void {
   }
   const { outgoing } = raftTurn;
   if (write !== undefined) writeGroup(turn, writer, opened, write, outgoing);
+  if (writer.values !== undefined && !turn.isMuted) tidyGroup(turn, opened, write !== undefined);
   const records = openedRecords(writer, group);
   if (write !== undefined || records?.writes === true) closing.writing = added(closing.writing, group);
   for (const one of outgoing) sendOut(turn, opened, one);
@@ -269,6 +271,14 @@ function stateOf(turn: NodeTurn, groups: NodeState['groups'], lastWrite: NodeSta
   if (turn.placement.state !== undefined) Object.assign(state, { placement: turn.placement.state });
   if (turn.threads !== undefined) Object.assign(state, { threads: turn.threads.state });
   return entities === undefined ? state : Object.assign(state, { entities });
+}
+
+/** Drops dead records also when the group writes nothing else, and looks again soon while garbage is left. */
+function tidyGroup(turn: NodeTurn, opened: OpenGroup, hasWritten: boolean): void {
+  const { writer, options, now } = turn;
+  if (!hasWritten && hasDeadRecords(writer, opened)) dropSuperseded(turn, writer, opened, opened.raftTurn.outgoing);
+  if (hasDeadRecords(writer, opened) || isWorthCheckpoint(turn, opened))
+    setGroupAlarm(turn.consensus, opened, monotonicMs(now.monotonic + options.heartbeatIntervalMs));
 }
 
 /** The messages as they travel between nodes. */

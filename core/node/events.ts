@@ -15,6 +15,7 @@ import { clockHeard } from './clock-reports.js';
 import { delivered, isIdentityMessage } from './member-mail.js';
 import type { NodeEvent } from './host.js';
 import type { NodeTurn } from './turn.js';
+import { beginCompaction } from './compaction.js';
 import { openUpgradedMail } from './upgrade-mail.js';
 import { MAIN_THREAD, threadOfAddress, type ThreadPost } from '../messages/thread-post.js';
 import { noteReadEnded, noteWriteEnded } from './disk-stall.js';
@@ -62,6 +63,10 @@ function requested(turn: NodeTurn, token: number, request: NodeRequest): void {
     return send(turn, { to: 'ranges', type: 'RangesRequested', token, command: request.ranges });
   if (!('admin' in request)) return send(turn, { to: 'gateway', type: 'ClientRequested', token, request });
   const { admin: command } = request;
+  if (command.type === 'Compact') {
+ beginCompaction(turn, command);
+ return reply(turn, token, { outcome: 'Done', reason: '', version: rosterOf(turn).version });
+ }
   if (command.type !== 'ReportSpace') {
     return send(turn, { to: 'membership', type: 'AdminRequested', token, command });
   }

@@ -24,6 +24,7 @@ import { EMPTY_VALUE_STORE, emptyGroupValues, type GroupValues } from '../actors
 import { isReluctant } from '../actors/membership/groups-to-reconcile.js';
 import { rosterIn, rosterInLog } from '../actors/membership/roster-in-log.js';
 import { emptyMembership, type Membership } from '../actors/membership/state.js';
+import { policiesIn } from '../partition/mvcc/policies.js';
 import { recoverUpgrade } from '../actors/membership/upgrade.js';
 import type { NodeOptions } from '../actors/options.js';
 import type { Stored } from '../messages/disk.js';
@@ -207,5 +208,6 @@ function restoreMembership(
   const maintenanceAt = meta ? monotonicMs(now.monotonic + electionTimeoutMs) : undefined;
   const restored = { ...emptyMembership(book, isReluctant(false, book, node)), roster, maintenanceAt };
   const upgrade = recoverUpgrade(options, stored);
-  return upgrade === undefined ? restored : { ...restored, upgrade };
+  const retention = policiesIn(partition);
+  return { ...restored, ...(upgrade && { upgrade }), ...(retention && { retention }) };
 }

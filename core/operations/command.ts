@@ -111,6 +111,8 @@ export interface Trim {
   readonly keep: number;
   /** Also removes pages that were superseded before this time; zero for none. */
   readonly before: Timestamp;
+  /** Only the pages of these keys, because others have another retention policy; absent for all. */
+  readonly keys?: readonly string[];
 }
 
 /** Which dead entries to strip or remove (`partition/dead/reclaim.ts`). */

@@ -34,10 +34,13 @@ export const HISTORY_HOLD_KEY_PREFIX: string = `${RESERVED_KEY_PREFIX}history-ho
 /** The same for the leases of nodes that take a backup (`placement/backup-learners.ts`). */
 const BACKUP_LEARNER_KEY_PREFIX = `${RESERVED_KEY_PREFIX}backup-learner:`;
 
-/** Whether the key is one of those leases in group 0. */
+/** The key of that group with the retention policies (`partition/mvcc/policies.ts`). */
+export const RETENTION_POLICIES_KEY: string = `${RESERVED_KEY_PREFIX}retention`;
+
+/** Whether the key is one of those in group 0. */
 export function isAboutHistoryHold({ key }: { readonly type: string; readonly key?: string }): boolean {
   if (key?.startsWith(RESERVED_KEY_PREFIX) !== true) return false;
-  return key.startsWith(HISTORY_HOLD_KEY_PREFIX) || key.startsWith(BACKUP_LEARNER_KEY_PREFIX);
+  return key.startsWith(HISTORY_HOLD_KEY_PREFIX) || key.startsWith(BACKUP_LEARNER_KEY_PREFIX) || key === RETENTION_POLICIES_KEY;
 }
 
 export type HoldWrite = AcquireHoldOperation | RenewHoldOperation | ReleaseHoldOperation;

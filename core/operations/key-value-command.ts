@@ -75,6 +75,8 @@ export interface SetOperation {
 export interface DeleteOperation {
   readonly type: 'Delete';
   readonly key: string;
+  /** One step of erasing the key (`partition/dead/erase.ts`). Only a node's own host may ask for it. */
+  readonly erases?: true;
   readonly ephemeral?: true;
 }
 

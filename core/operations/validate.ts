@@ -54,8 +54,10 @@ export function problemWithRequest(operation: Operation, isInternal: boolean = f
   if (isInternal && isRangeOperation(operation)) return undefined;
   if (isInternal && isAboutHistoryHold(operation)) {
     if (operation.type === 'Set') return problemWithSet(operation);
-    if (operation.type === 'Exists') return problemWithRead(operation);
+    if (operation.type === 'Exists' || operation.type === 'Get') return problemWithRead(operation);
   }
+  if (isInternal && operation.type === 'Delete' && operation.erases === true && operation.ephemeral !== true)
+ return problemWith({ type: 'Delete', key: operation.key });
   if (operation.type !== 'Get' || !isEntityKey(operation.key)) return problemWith(operation);
   return problemWithEntityKey(operation.key) ?? problemWithRead(operation);
 }
@@ -72,7 +74,7 @@ function problemWithPoint(operation: Exclude<KeyValueOperation, ScanOperation>):
     case 'Exists':
       return problemWithRead(operation);
     case 'Delete':
-      return undefined;
+      return operation.erases && 'a key is erased with `wavetank erase`, or its route';
   }
 }
 

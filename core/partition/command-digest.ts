@@ -29,6 +29,7 @@ export function mixCommand(digest: number, index: LogIndex, command: Command, ou
   }
   if (trim !== undefined) {
     mixed = mixTimestamp(mixNumber(mixText(mixText(mixed, trim.from), trim.to), trim.keep), trim.before);
+    for (const key of trim.keys ?? []) mixed = mixText(mixed, key);
   }
   mixed = mixNumber(mixed, outcome.code);
   switch (outcome.family) {
@@ -54,7 +55,7 @@ export function mixCommand(digest: number, index: LogIndex, command: Command, ou
 function mixOperation(digest: number, operation: Operation): number {
   switch (operation.type) {
     case 'Delete':
-      return digest;
+      return operation.erases === true ? mixText(digest, 'erases') : digest;
     case 'Set': {
       let mixed = operation.value === null ? digest : mixBytes(digest, operation.value);
       if ((operation.flags & SetFlag.noRevision) !== 0) mixed = mixNumber(mixed, SetFlag.noRevision);

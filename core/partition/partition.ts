@@ -23,7 +23,7 @@ import { timeOfLapse } from './expired.js';
 import { afterTick } from './lease-clock.js';
 import { endLock, readLock, writeLock } from './locks.js';
 import { describeOperation, isRead, nameIn, refusalOf } from '../operations/operation.js';
-import { NOTHING_AT_HAND, type AtHand, type PastChange, type PastPage } from './mvcc/archived-revisions.js';
+import { bytesOfPage, NOTHING_AT_HAND, type AtHand, type PastChange, type PastPage } from './mvcc/archived-revisions.js';
 import { NO_TRANSACTIONS } from './transactions/write-intents.js';
 import { withRetention } from './contents.js';
 import {
@@ -45,6 +45,7 @@ import { changeMap } from './ranges/map-writes.js';
 import { writeMove } from './ranges/moving.js';
 import { sizeOfSpan } from './ranges/size.js';
 import { RangeCode } from '../operations/range-command.js';
+import { eraseKey } from './dead/erase.js';
 import { reclaim, type Reclaimed } from './dead/reclaim.js';
 
 export interface PartitionState extends Contents {
@@ -172,7 +173,7 @@ function pagesOf(
   trimmed: readonly PastPage[],
   reclaimed: Reclaimed | undefined,
 ): PastChange | undefined {
-  if (reclaimed === undefined) return trimmed.length === 0 ? pages : { written: [], removed: trimmed };
+  if (reclaimed === undefined) return trimmed.length === 0 ? pages : { written: [], removed: trimmed, freedBytes: trimmed.reduce((sum, page) => sum + bytesOfPage(page), 0) };
   const { values, freedBytes } = reclaimed;
   return { written: [], removed: [...trimmed, ...reclaimed.pages], values, freedBytes };
 }
@@ -195,8 +196,9 @@ function execute(contents: Contents, moment: Moment): Change {
     return { contents: comeTo(contents, operation), outcome: refusalOf(operation, 'mustRetry'), reason };
   }
   switch (operation.type) {
-    case 'Set':
     case 'Delete':
+      return (operation.erases && eraseKey(contents, operation.key)) ?? writeKey(contents, index, command, operation, apart);
+    case 'Set':
     case 'Extend':
       return writeKey(contents, index, command, operation, apart);
     case 'AcquireLock':

@@ -70,8 +70,14 @@ export interface ReplicaDropped {
   readonly partition: GroupId;
 }
 
+/** The values that a key had must not be shown any more. */
+export interface KeyErased {
+  readonly type: 'KeyErased';
+  readonly key: string;
+}
+
 /** What a step of a node reports in `Step.notices`. */
-export type ChangeNotice = KeyChange | StateReplaced | RangeMoved | ReplicaDropped;
+export type ChangeNotice = KeyChange | StateReplaced | RangeMoved | ReplicaDropped | KeyErased;
 
 /** An entry that was applied for the first time under its request id. */
 export interface AppliedEntry {

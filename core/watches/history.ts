@@ -71,6 +71,15 @@ export function appendChange(history: ChangeHistory, applied: KeyChange): KeyCha
   return change;
 }
 
+/** The changes of the key stay, without their values. */
+export function eraseValues(history: ChangeHistory, key: string): void {
+  history.changes.forEach((item, at) => {
+    if (item.type !== 'Change' || item.key !== key || item.value === null) return;
+    history.changes[at] = { ...item, value: null };
+    history.bytes -= item.value.length;
+  });
+}
+
 export function appendHandover(history: ChangeHistory, handover: RangeHandover): void {
   history.changes.push(handover);
   history.handovers.push(handover);

@@ -22,7 +22,7 @@ export const NEEDS_ADMIN_KEY =
 
 /** @param route as it was registered, not as the request spells it. */
 export function isAdminRoute(method: string, route: string): boolean {
-  return method === 'POST' && /^\/v1\/(cluster|ranges|backups|restore)\b/.test(route);
+  return method === 'POST' && /^\/v1\/(cluster|ranges|backups|restore|retention)\b/.test(route);
 }
 
 /** All gRPC methods about the cluster and backups that do more than look, so that a new one is guarded too. */

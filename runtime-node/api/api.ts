@@ -29,6 +29,7 @@ import type { Security } from '../security/security.js';
 import { createAdminGuard, isAdminRoute, NEEDS_ADMIN_KEY, type AdminGuard } from './admin-guard.js';
 import { ADMIN_KEY_HEADER } from './admin-keys.js';
 import type { ApiBackend } from './backend.js';
+import { addRetentionRoutes, RETENTION_METHODS } from '../retention/routes.js';
 import { addBackupRoutes, BACKUP_METHODS } from './backups.js';
 import { acceptJsonBodies, declaredLength, type Bodies } from './body.js';
 import { addClusterRoutes, CLUSTER_METHODS } from './cluster.js';
@@ -84,6 +85,7 @@ const METHODS: Readonly<Record<string, string>> = {
   ...CLUSTER_METHODS,
   ...Object.fromEntries(Object.entries(PARTITIONING_ROUTES).map(([path, { method }]) => [path, method])),
   ...BACKUP_METHODS,
+  ...RETENTION_METHODS,
   ...ACCESS_METHODS,
   ...Object.fromEntries(Object.keys(REST_LOOKS).map((path) => [path, 'GET'])),
   ...Object.fromEntries(Object.keys(REST_ROUTES).map((path) => [path, 'POST'])),
@@ -166,6 +168,7 @@ export async function createApi(
   addClusterRoutes(app, backend, sendJson);
   addPartitioningRoutes(app, backend, sendJson);
   addBackupRoutes(app, sendJson, backend);
+  addRetentionRoutes(app, () => backend.retention?.(), sendJson);
   addAccessRoutes(app, security, callerOf);
   addEntityRoutes(app, backendOf, entities, send);
   addWatchRoute(app, backendOf, bodies, limits.sending);

@@ -23,6 +23,7 @@ import { operate, type SessionedAnswer } from './calls/session.js';
 import { operationIn, refused, type Asked } from './requests/asked.js';
 import type { Tracing } from '../observe/tracing.js';
 import { mapOf } from '../ranges/service.js';
+import type { RetentionNode } from '../retention/node.js';
 import type { WatchService } from '../watches/service.js';
 
 export interface ApiBackend extends ClusterBackend {
@@ -45,6 +46,8 @@ export interface ApiBackend extends ClusterBackend {
   readonly watches?: WatchService;
   /** Absent on a node without a backup store. */
   readonly backups?: BackupService | undefined;
+  /** Gives undefined while the node starts. */
+  readonly retention?: () => RetentionNode | undefined;
   readonly tracing?: Tracing | undefined;
   readonly limits?: ClientLimits;
   /** Absent on a node with one thread. Requests that take it do not go through `request`. */

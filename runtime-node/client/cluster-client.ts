@@ -60,11 +60,13 @@ export function transferLeader(
   return operate(ask, 'POST', '/v1/cluster/transfer', transfer);
 }
 
-async function operate<Answer extends ChangeAnswer>(
+/** @param attemptMs how long one request may take, also beyond the timeout. */
+export async function operate<Answer extends ChangeAnswer>(
   ask: ClusterAsk,
   method: 'GET' | 'POST',
   path: string,
   body: unknown,
+  attemptMs?: number,
 ): Promise<ClusterResult<Answer>> {
   const problem = ask.adminApiKey === undefined ? undefined : problemWithAdminKey(ask.adminApiKey);
   if (problem !== undefined) throw new TypeError(`adminApiKey: ${problem}`);
@@ -73,7 +75,7 @@ async function operate<Answer extends ChangeAnswer>(
     ...(ask.token === undefined ? {} : { token: ask.token }),
   });
   try {
-    return await askAll<Answer>(ask, connections, method, path, body);
+    return await askAll<Answer>(ask, connections, method, path, body, attemptMs);
   } finally {
     connections.destroy();
   }
@@ -85,6 +87,7 @@ async function askAll<Answer extends ChangeAnswer>(
   method: 'GET' | 'POST',
   path: string,
   body: unknown,
+  attemptMs: number | undefined,
 ): Promise<ClusterResult<Answer>> {
   const deadline = performance.now() + timeoutMs;
   const text = body === undefined ? {} : { body: JSON.stringify(body) };
@@ -98,7 +101,7 @@ async function askAll<Answer extends ChangeAnswer>(
         return { type: isUncertain ? 'Unknown' : 'Unavailable', reason: tellTroubles(troubles) };
       }
       const url = new URL(path, endpoint);
-      const patienceMs = Math.min(leftMs, ATTEMPT_TIMEOUT_MS);
+      const patienceMs = attemptMs ?? Math.min(leftMs, ATTEMPT_TIMEOUT_MS);
       const got = await exchange({ method, url, ...text, headers, timeoutMs: patienceMs, connections });
       const answer = got.type === 'Answered' ? readAnswer<Answer>(got.body) : undefined;
       const isFinal =

@@ -14,6 +14,7 @@ export const SERVICES = {
   permissions: ['read', 'write'],
   settings: ['write'],
   backups: ['read', 'write', 'restore'],
+  retention: ['read', 'write', 'erase'],
   upgrades: ['read', 'write'],
 } as const;
 

@@ -21,6 +21,7 @@ const GET_RULES: Rules = [
   [/^\/v1\/cluster\/(membership|members|placement(\/report|\/plan)?)$/, 'members:read'],
   [/^\/v1\/ranges\/plan$/, 'members:read'],
   [/^\/v1\/cluster\//, 'upgrades:read'],
+  [/^\/v1\/retention$/, 'retention:read'],
   [/^\/v1\/access$/, 'permissions:read'],
   [/^\/v1\/backups(\/|$)/, 'backups:read'],
   [/^\/v1\/(kv\/snapshot-floor|entities\/:name\/\*)$/, 'data'],
@@ -32,6 +33,8 @@ const CHANGE_RULES: Rules = [
   [/^\/v1\/cluster\/(change|transfer|leave|placement\/move)$/, 'members:write'],
   [/^\/v1\/(cluster\/replication-factor$|ranges\/)/, 'settings:write'],
   [/^\/v1\/cluster\//, 'upgrades:write'],
+  [/^\/v1\/retention\/erase$/, 'retention:erase'],
+  [/^\/v1\/retention\//, 'retention:write'],
   [/^\/v1\/access\/reload$/, 'permissions:write'],
   [/^\/v1\/backups(\/|$)/, 'backups:write'],
   [/^\/v1\/restore(\/|$)/, 'backups:restore'],
@@ -63,7 +66,7 @@ export function ruleOfMethod(path: string): Rule | undefined {
 
 /** Whether such requests change the cluster, and so are written to the audit log. */
 export function isAudited(rule: Rule | undefined): rule is Action {
-  return rule !== undefined && /:(write|restore)$/.test(rule);
+  return rule !== undefined && /:(write|restore|erase)$/.test(rule);
 }
 
 function ruleIn(rules: Rules, path: string): Rule | undefined {

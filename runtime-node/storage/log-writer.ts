@@ -39,6 +39,12 @@ export interface LogWriter {
   sequence(): number;
   /** Notes soon that so many batches of the state store are durable. */
   note(stateBatches: number): void;
+  /** Whether more calls of `append`, also without changes, would remove a segment. */
+  isUntidy(): boolean;
+  /** Begins a new segment, and lets `append` remove all older ones. Not during an `append`. */
+  retire(): Promise<void>;
+  /** Resolves when the files of the removed segments are gone. */
+  removed(): Promise<void>;
   /** Bytes of all files of the log. */
   size(): number;
   close(): Promise<void>;
@@ -89,6 +95,7 @@ export async function createLogWriter(options: LogWriterOptions): Promise<LogWri
   let seed = segmentSeed(id, recovered.segment);
   let spare: Promise<Segment> | undefined;
   let copying: Copy | undefined;
+  let retiredBefore = 0;
   /** What failed in the background; the next record fails with it. */
   let failure: Error | undefined;
   const background = new Set<Promise<void>>();
@@ -179,7 +186,7 @@ export async function createLogWriter(options: LogWriterOptions): Promise<LogWri
       if (live.bytesIn(oldest.number) === 0) {
         return [{ type: 'Begin', segment: second.number }];
       }
-      if (size() <= 2 * live.totalBytes() + 2 * segmentBytes) return NOTHING;
+      if (!isWorthCopying(oldest)) return NOTHING;
       copying = { ready: [], isRead: false };
       const copy = copying;
       void inBackground(() => readLive(oldest, copy));
@@ -196,6 +203,10 @@ export async function createLogWriter(options: LogWriterOptions): Promise<LogWri
     }
     if (copying.isRead && copying.ready.length === 0) copying = undefined;
     return copies;
+  }
+
+  function isWorthCopying(oldest: Segment): boolean {
+    return oldest.number < retiredBefore || size() > 2 * live.totalBytes() + 2 * segmentBytes;
   }
 
   /** Called when the record is durable that says that the log begins later. One after another: there is never a gap. */
@@ -268,6 +279,7 @@ export async function createLogWriter(options: LogWriterOptions): Promise<LogWri
       stateBatches = Math.max(stateBatches, batches);
       const tidied = tidying();
       const all = tidied.length === 0 ? changes : [...tidied, ...changes];
+      if (all.length === 0) return;
       const bytes = recordBytes(all);
       const { bytes: room } = newest();
       if (offset + bytes + CONTINUE_BYTES > room) await goOn(bytes);
@@ -279,6 +291,15 @@ export async function createLogWriter(options: LogWriterOptions): Promise<LogWri
       await put(all);
       if (tidied[0]?.type === 'Begin') removeOldest();
     },
+    isUntidy() {
+      const [oldest, second] = segments;
+      return oldest !== undefined && second !== undefined && (live.bytesIn(oldest.number) === 0 || isWorthCopying(oldest));
+    },
+    async retire() {
+      await goOn(0);
+      retiredBefore = newest().number;
+    },
+    removed: () => removing,
     sequence: () => sequence,
     note(batches) {
       stateBatches = Math.max(stateBatches, batches);

@@ -44,6 +44,7 @@ import {
   unsealRecord,
   WARM_RANGES,
 } from './record.js';
+import { startShrinking, type Shrinking } from './shrinking.js';
 import { createStateStore, type StateProgress } from './state-store.js';
 import { codeOf, reasonOf, refusalFor } from './trouble.js';
 import { giveLog, raiseFormat } from './upgrade.js';
@@ -67,6 +68,8 @@ export interface Storage<Stored> extends StoragePort<Stored> {
    */
   load(): Promise<readonly StoredRecord<Stored>[]>;
   pin(): PinnedStorage<Stored>;
+  /** Rewrites the files, so that they have nothing that was removed before the call. It needs little free space, and writes go on. */
+  compact?(): Promise<void>;
   /** Waits for what is being written, then lets go of the folder. */
   close(): Promise<void>;
 }
@@ -128,6 +131,8 @@ async function openFolder<Stored>(folder: string, options: StorageOptions<Stored
     const isConverted = found.type !== 'New' && found.identity.format < format;
 
     let queue: WriteQueue<Stored> | undefined;
+    let shrinking: Shrinking | undefined;
+    let pins = 0;
     let failedEarly: unknown;
     const state = createStateStore(layout.store, codec, progress, (error) => {
       failedEarly = error;
@@ -165,14 +170,13 @@ async function openFolder<Stored>(folder: string, options: StorageOptions<Stored
         assert(queue === undefined, () => 'the storage was started twice');
         queue = createWriteQueue(
           {
-            log,
-            state,
-            isState,
+            log, state: { ...state, remove(removals, sequence) { state.remove(removals, sequence); shrinking?.note(removals); } }, isState,
             ...(isOldFormat && { prepare: (changes) => followVersion(layout, changes) }),
           },
           codec,
           listener,
         );
+        shrinking = startShrinking({ database, log, queue, settle: () => state.settle(), isPinned: () => pins > 0 });
         if (failedEarly !== undefined) queue.fail(failedEarly);
       },
       write(persist: Persist<Stored>) {
@@ -182,9 +186,13 @@ async function openFolder<Stored>(folder: string, options: StorageOptions<Stored
       read: (key) => read(key),
       pin() {
         const snapshot = database.snapshot();
-        return { read: (key) => read(key, snapshot), release: () => snapshot.close() };
+        let released: Promise<void> | undefined;
+ pins += 1;
+        return { read: (key) => read(key, snapshot), release: () => (released ??= snapshot.close().finally(() => (pins -= 1))) };
       },
+ compact: () => shrinking?.compact() ?? Promise.resolve(),
       async close() {
+        await shrinking?.close();
         await queue?.settled();
         await log.close();
         await database.close();

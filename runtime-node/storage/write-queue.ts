@@ -25,6 +25,8 @@ export interface Stores<Stored> {
 
 export interface WriteQueue<Stored> {
   write(persist: Persist<Stored>): void;
+  /** Runs a job after the writes so far, while no other is under way. Rejects when the queue has failed. */
+  between(job: () => Promise<void>): Promise<void>;
   /** The state store failed beside the queue. */
   fail(error: unknown): void;
   /** Resolves when nothing is waiting or under way any more, or when the queue has failed. */
@@ -37,6 +39,7 @@ export function createWriteQueue<Stored>(
   listener: WriteListener,
 ): WriteQueue<Stored> {
   let waiting: Persist<Stored>[] = [];
+  const jobs: (() => Promise<void>)[] = [];
   let draining: Promise<void> | undefined;
   let failed = false;
   let durable = 0 as WriteNumber;
@@ -44,15 +47,17 @@ export function createWriteQueue<Stored>(
   async function drain(): Promise<void> {
     // `draining` is set before anything can be done.
     await Promise.resolve();
-    while (waiting.length > 0 && !failed) {
+    while (waiting.length + jobs.length > 0) {
       const persists = waiting;
       waiting = [];
-      const { write } = persists[persists.length - 1] as Persist<Stored>;
+      const job = jobs.shift();
+      const write = persists.at(-1)?.write;
       try {
-        await writeAll(persists, write);
+        if (write !== undefined) await writeAll(persists, write);
       } catch (error) {
-        fail(write, error);
+        fail(write ?? durable, error);
       }
+      if (job !== undefined) await job();
     }
     // Before anything else can run: a write that comes now must find that nobody is at work.
     draining = undefined;
@@ -104,6 +109,14 @@ export function createWriteQueue<Stored>(
       waiting.push(persist);
       draining ??= drain();
     },
+    between: (job) =>
+      new Promise((resolve, reject) => {
+        jobs.push(() => (failed ? Promise.reject(new Error('a write has failed before')) : job()).then(resolve, (error: unknown) => {
+ fail(durable, error);
+ reject(error instanceof Error ? error : new Error(String(error)));
+ }));
+        draining ??= drain();
+      }),
     fail: (error) => fail(durable, error),
     async settled() {
       while (!failed && draining !== undefined) await draining;

@@ -198,6 +198,8 @@ function describeCommand(command: AdminRequest['admin']): string {
       return command.isDryRun ? 'plan moves' : 'report the placement';
     case 'FinalizeUpgrade':
       return 'finalize the upgrade';
+    case 'Compact':
+      return `compact: ${command.step}`;
     case 'ReportSpace':
       return `${command.freeBytes} of ${command.totalBytes} bytes are free on the disk`;
     case 'HandOver':

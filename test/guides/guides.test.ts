@@ -23,6 +23,7 @@ const GUIDES: readonly (readonly [guide: string, before: string | undefined])[] 
   ['README.md', undefined],
   ['runtime-node/cli/README.md', 'npm start'],
   ['runtime-node/watches/README.md', 'npm start'],
+  ['runtime-node/retention/README.md', 'npm start'],
   ['runtime-node/security/README.md', undefined],
   ['core/machine/README.md', undefined],
   ['core/entities/README.md', undefined],

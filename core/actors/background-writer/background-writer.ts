@@ -14,8 +14,10 @@ import type { PartitionState } from '../../partition/partition.js';
 import type { RaftWrite } from '../../raft/durability.js';
 import type { Outgoing } from '../../raft/turn.js';
 import { store } from '../outbox.js';
-import type { GroupView, Turn } from '../turn.js';
+import { send, type GroupView, type Turn } from '../turn.js';
 import { checkpointIfDue } from './checkpoint.js';
+import { CHECKPOINT_NOW } from '../../partition/dead/erase.js';
+import { noteFreed } from './garbage.js';
 import { recordWrite } from './journal.js';
 import { chunkReceived } from './snapshot-receiving.js';
 import { snapshotAnswered, snapshotConfirmed, valuesLoaded } from './snapshot-sending.js';
@@ -50,6 +52,9 @@ export function receive(turn: Turn, own: BackgroundWriter, message: ToBackground
       return snapshotInstalled(turn, own, message.group, message.state);
     case 'Checkpoint':
       return checkpointIfDue(turn, own, message.group, message.hasChanged);
+    case 'CheckpointNow':
+      noteFreed(own, message.group, CHECKPOINT_NOW);
+      return send(turn, { to: 'consensus', type: 'CheckTransfer', group: message.group });
     case 'ChunkReceived':
       return chunkReceived(turn, own, message.from, message.chunk, message.after);
     case 'SnapshotAnswered':

@@ -35,7 +35,8 @@ import {
 import { countFromHere, isUnwritten, writeValue } from './value-writer.js';
 import { knownValues } from './values.js';
 import { withoutCache } from '../../partition/paging/paged-maps.js';
-import { countRetries } from '../../partition/retry-table.js';
+import { CHECKPOINT_NOW } from '../../partition/dead/erase.js';
+import { isWorthCheckpoint, RECORD_BYTES, shareOfRecords } from './garbage.js';
 
 /** Takes a checkpoint once enough was applied since the last one, or continues with the one that is being taken. */
 export function checkpointIfDue(
@@ -57,21 +58,15 @@ function isDue(turn: Turn, own: BackgroundWriter, group: GroupId): boolean {
   const { partition, raft } = groupView(turn, group);
   const since = partition.applied - (raft.snapshot?.index ?? 0);
   if (since > 0 && isBent(turn.bend, SNAPSHOT_NOW)) return true;
-  const { snapshotEveryEntries, snapshotEveryValueBytes, snapshotPercentOfRecords } = turn.options;
+  if (isWorthCheckpoint(turn, groupView(turn, group))) return true;
+  const { snapshotEveryEntries, snapshotEveryValueBytes } = turn.options;
   // The log has the separated values too: it is cut sooner, so that memory has room for others.
   const appliedBytes = knownValues(own, group)?.appliedBytes ?? 0;
-  const { keys, locks, sequences, retries, paged } = partition;
+  const { paged } = partition;
   const pages = (paged?.written ?? 0) - (raft.snapshot?.state.paged?.written ?? 0);
   if (since < snapshotEveryEntries && appliedBytes < snapshotEveryValueBytes && pages < REPLAYED_PAGES)
     return false;
-  const records =
-    keys.size +
-    locks.size +
-    sequences.size +
-    countRetries(retries) +
-    (partition.past?.pages.size ?? 0) -
-    (paged?.saved ?? 0);
-  const share = (records * snapshotPercentOfRecords) / 100;
+  const share = shareOfRecords(turn.options, partition);
   if (Math.min(since, pages) >= Math.max(REPLAYED_PAGES, share / ENTRIES_PER_PAGE)) return true;
   if (since >= snapshotEveryEntries && since >= share)
     return isItsTurn(turn, group, since, Math.max(snapshotEveryEntries, share));
@@ -103,13 +98,11 @@ const REPLAYED_PAGES = 2_500;
 /** A write of a cold key costs about as much as so many other entries. */
 const ENTRIES_PER_PAGE = 8;
 
-/** About what a record of a snapshot takes. */
-const RECORD_BYTES = 128;
-
 const SNAPSHOT_NOW = 'a snapshot now';
 
 function begin(turn: Turn, own: BackgroundWriter, group: GroupId): void {
   const number = beginSnapshot(own, group);
+  const keepsNoEntries = knownValues(own, group)?.freedBytes === CHECKPOINT_NOW;
   countFromHere(own, group);
   writeChunk(turn, own, {
     group,
@@ -119,6 +112,7 @@ function begin(turn: Turn, own: BackgroundWriter, group: GroupId): void {
     digest: 0,
     next: FIRST_CHUNK,
     write: writeNumber(0),
+    ...(keepsNoEntries && { keepsNoEntries }),
   });
 }
 
@@ -142,7 +136,7 @@ function goOn(turn: Turn, own: BackgroundWriter, writing: SnapshotWriting): void
 /** Writes the next chunk; after the last one the snapshot is taken. */
 function writeChunk(turn: Turn, own: BackgroundWriter, writing: SnapshotWriting): void {
   const { options } = turn;
-  const { group, state, number, chunks } = writing;
+  const { group, state, number, chunks, keepsNoEntries } = writing;
   const unwritten: LogIndex[] = [];
   const weigh = (reference: ValueReference): number => {
     if (!isUnwritten(own, group, reference)) return 0;
@@ -159,7 +153,7 @@ function writeChunk(turn: Turn, own: BackgroundWriter, writing: SnapshotWriting)
     const written = { number, chunks: chunks + 1, digest };
     setSnapshotRecords(own, group, state, generation === undefined ? written : { ...written, generation });
     const keepEntries = isBent(turn.bend, 'nothing kept behind a snapshot') ? 0 : options.keepEntries;
-    return send(turn, { to: 'consensus', type: 'Compact', group, state, keepEntries });
+    return send(turn, { to: 'consensus', type: 'Compact', group, state, keepEntries: keepsNoEntries ? 0 : keepEntries });
   }
   const { write } = turn;
   own.writing = listWith(own.writing, {
@@ -170,6 +164,7 @@ function writeChunk(turn: Turn, own: BackgroundWriter, writing: SnapshotWriting)
     digest,
     next,
     write,
+    ...(keepsNoEntries && { keepsNoEntries }),
     ...pauseAfter(turn, own, writing),
   });
 }

@@ -52,6 +52,8 @@ export interface SnapshotWriting {
   readonly next: ChunkPlace;
   /** The write that has the newest chunk: the next one is made when it is durable. */
   readonly write: WriteNumber;
+  /** No entries are kept behind it, because they may hold an erased value. */
+  readonly keepsNoEntries?: true;
   /** The next one also waits until this time, or until some entries after this index are applied. */
   readonly pause?: { readonly until: MonotonicMs; readonly applied: LogIndex };
 }

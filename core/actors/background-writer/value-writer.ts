@@ -38,6 +38,7 @@ import type { Outgoing } from '../../raft/turn.js';
 import { store } from '../outbox.js';
 import type { GroupView, Turn } from '../turn.js';
 import { writtenBy } from '../written-keys.js';
+import { noteFreed } from './garbage.js';
 import type { BackgroundWriter } from './state.js';
 import { putValue, valueKey } from './value-records.js';
 import {
@@ -65,7 +66,7 @@ export function applied(
 ): void {
   const { written, removed, freedBytes = 0 } = pages;
   // Only a checkpoint gives the space back.
-  if (freedBytes > 0) changeValues(own, group, (values) => void (values.appliedBytes += freedBytes));
+  if (freedBytes > 0) noteFreed(own, group, freedBytes);
   const isSeparated = operation.type === 'Set' && sizeOf(operation.value) >= turn.options.separateValuesFrom;
   if (!isSeparated && written.length === 0 && knownValues(own, group) === undefined) return;
   if (isSeparated) {
@@ -363,5 +364,6 @@ export function countFromHere(own: BackgroundWriter, group: GroupId): void {
   if (knownValues(own, group) === undefined) return;
   changeValues(own, group, (values) => {
     values.appliedBytes = 0;
+    if (values.freedBytes !== undefined) values.freedBytes = 0;
   });
 }

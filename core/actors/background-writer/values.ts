@@ -55,8 +55,10 @@ export interface GroupValues {
   readonly loading: RadixArray<number>;
   /** The values to which the group's state refers no more, in the order in which that happened. */
   readonly superseded: Fifo<Superseded>;
-  /** The bytes of the values that were applied or reclaimed since the last checkpoint was begun. */
+  /** The bytes of the values that were applied since the last checkpoint was begun. */
   readonly appliedBytes: number;
+  /** The same of what retention has freed (`garbage.ts`); absent if it never did. */
+  readonly freedBytes?: number;
 }
 
 export type HeldValue =

@@ -18,13 +18,14 @@ import {
   type ReadOperation,
 } from '../../operations/command.js';
 import { NOTHING_KEPT_APART, type Answer as PartitionAnswer } from '../../partition/contents.js';
-import { isRead, refusal } from '../../operations/operation.js';
+import { nameIn, isRead, refusal } from '../../operations/operation.js';
 import { applyCommand, applyNothing, type PartitionState } from '../../partition/partition.js';
 import { entryAt } from '../../raft/log.js';
 import { decodeCommand } from '../../wire/index.js';
 import { encodeVersions } from '../../wire/records/archived-revisions.js';
 import { executed, tryAgain } from '../answer.js';
 import { actorFor, isTransactionWrite } from '../operation-kinds.js';
+import { CHECKPOINT_NOW } from '../../partition/dead/erase.js';
 import { isOfPreviousRelease } from '../previous-release.js';
 import { send, type Turn } from '../turn.js';
 import { answerApplied } from './proposals.js';
@@ -246,6 +247,7 @@ function applyEntry(turn: Turn, opened: OpenGroup, index: LogIndex, payload: Uin
     const entry = { group, command: command.value, outcome: applied.outcome, before, after };
     for (const change of changesOfEntry(entry)) notify(turn, change);
   }
+  if (applied.pages?.freedBytes === CHECKPOINT_NOW) notify(turn, { type: 'KeyErased', key: nameIn(command.value.operation) });
   if (after.ownership !== before.ownership) noticeMove(turn, group, command.value, before, after);
   if (applied.pages !== undefined || (after.keys !== before.keys && !isPlainSet(turn, command.value))) {
     const { operation } = command.value;

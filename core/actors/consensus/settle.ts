@@ -10,7 +10,9 @@ import { monotonicMs, NO_NODE, type MonotonicMs } from '../../machine/units.js';
 import { META_GROUP } from '../../messages/roster.js';
 import { closeReads, settleMembers } from '../../raft/step.js';
 import { isSweepDue } from '../leader-state.js';
-import { configuresPlacement, reclaimsSpace } from '../options.js';
+import { configuresPlacement } from '../options.js';
+import { reclaimsSpace } from '../key-values/policies.js';
+import { isWorthCheckpoint } from '../background-writer/garbage.js';
 import { send, type Turn } from '../turn.js';
 import { applyCommitted } from './applying.js';
 import { resumeWork, serveReads } from './execute.js';
@@ -69,7 +71,7 @@ function settleGroup(turn: Turn, own: Consensus, opened: OpenGroup): void {
   }
   announceLeader(turn, opened);
   if (opened.ledIn !== undefined) remindActors(turn, opened);
-  const hasChanged = opened.partition !== opened.before.partition;
+  const hasChanged = opened.partition !== opened.before.partition || isWorthCheckpoint(turn, opened);
   if (hasChanged || turn.published.writer.writing.length > 0) {
     send(turn, { to: 'background-writer', type: 'Checkpoint', group, hasChanged });
   }
@@ -83,7 +85,7 @@ function remindActors(turn: Turn, { raft: { group }, before, ledIn, timing }: Op
   const { keyValues, locks, resolver } = before;
   const now = turn.now.monotonic;
   const isNew = before.ledIn !== ledIn || keyValues === undefined || locks === undefined;
-  if (isNew || isSweepDue(keyValues, now) || reclaimsSpace(turn.options))
+  if (isNew || isSweepDue(keyValues, now) || reclaimsSpace(turn))
     send(turn, { to: 'key-values', type: 'Sweep', group });
   if (isNew || isSweepDue(locks, now)) {
     // The expiry of a lock advances the partition's time.

@@ -28,7 +28,7 @@ import { executeEphemeral } from '../ephemeral.js';
 import { expiriesFor, leasesAfter } from '../expiry.js';
 import { displaceLocks, executeLocking, refusedByLock, releaseAfter } from './locking.js';
 import { refusedByBound } from './prepared-bound.js';
-import { trimIfDue, trimNow, trimProposed } from './retention.js';
+import { beginTrimming, trimIfDue, trimNow, trimProposed } from './retention.js';
 import { newKeyValues, type KeyValues } from './state.js';
 import { catchUp, findLeases, sweepIfDue, sweepProposed } from '../sweep.js';
 import { resolveBlocker, resolveNow, takeWaiting, wait } from './waiting.js';
@@ -36,7 +36,7 @@ import { missingForOperation } from '../../partition/paging/footprint.js';
 import { fenced } from '../../partition/ranges/fence.js';
 import { intentsInSpan } from '../../partition/ranges/span-keys.js';
 import { loadOf } from './range-load.js';
-import { reclaimIfDue, reclaimNow, reclaimProposed } from './reclaiming.js';
+import { beginReclaiming, reclaimIfDue, reclaimNow, reclaimProposed } from './reclaiming.js';
 
 export function receive(turn: Turn, own: KeyValues, message: ToKeyValues): void {
   switch (message.type) {
@@ -58,6 +58,9 @@ export function receive(turn: Turn, own: KeyValues, message: ToKeyValues): void 
       sweepIfDue(turn, own, 'key-values');
       reclaimIfDue(turn, own);
       return trimIfDue(turn, own);
+    case 'ApplyRetention':
+      beginReclaiming(turn, own, message.isUrgent);
+      return beginTrimming(turn, own, message.isUrgent);
     case 'FindDeadEntries':
       return reclaimNow(turn, own);
     case 'CatchUp':

@@ -1,5 +1,5 @@
 /**
- * The leader's part in reclaiming dead keys and locks (`partition/dead/reclaim.ts`), if the settings ask for that.
+ * The leader's part in reclaiming dead keys and locks (`partition/dead/reclaim.ts`), if retention asks for that.
  *
  * Once in every cleanup interval it makes a pass over the keys and then the locks. It proposes one batch at a time, and the next one as
  * soon as that is applied. A partition without dead entries has no alarm, and none is woken before an entry is due.
@@ -8,17 +8,17 @@
 import { logIndex, monotonicMs, type LogIndex, type MonotonicMs } from '../../machine/units.js';
 import { isEnabled } from '../../messages/cluster-version.js';
 import { META_GROUP } from '../../messages/roster.js';
-import type { ReclaimRules } from '../../partition/dead/reclaim.js';
 import { findDead, hasReclaimable, type DeadSearch } from '../../partition/dead/search.js';
 import { leadingState } from '../leader-state.js';
-import { limitsHistory, reclaimsSpace } from '../options.js';
+import { limitsRevisions, nextBorder } from '../../partition/mvcc/policies.js';
+import { policiesOf, policyFor, reclaimsSpace } from './policies.js';
 import { send, type Turn } from '../turn.js';
 import type { KeyValues, Reclaiming } from './state.js';
 
 export function reclaimIfDue(turn: Turn, own: KeyValues): void {
   const { options, now } = turn;
-  const { raft, partition } = own.group;
-  if (!reclaimsSpace(options) || raft.group === META_GROUP || !isEnabled(turn, 'deadEntries')) return;
+  const { partition } = own.group;
+  if (!mayReclaim(turn, own)) return;
   const state = leadingState(own);
   if (state === undefined) return;
   const known = state.reclaiming;
@@ -28,13 +28,28 @@ export function reclaimIfDue(turn: Turn, own: KeyValues): void {
     return remember({ type: 'Paused', at: nextPassAt, search: undefined });
   if (known.type === 'Idle') return;
   if (known.type === 'Paused' ? now.monotonic < known.at : partition.applied < known.index) return;
-  const next = advance(turn, own, known.search ?? { space: 'key', from: '', ...rulesNow(turn) });
+  const next = advance(turn, own, known.search ?? searchFrom(turn, 'key', ''));
   if (next !== undefined) return remember(next);
   remember(
-    hasReclaimable(partition, options.removeDeadEntriesAfterMs > 0)
+    hasReclaimable(partition, options.removeDeadEntriesAfterMs > 0 || policiesOf(turn).some(({ removeAfterMs }) => removeAfterMs > 0))
       ? { type: 'Paused', at: nextPassAt, search: undefined }
       : { type: 'Idle', applied: partition.applied },
   );
+}
+
+function mayReclaim(turn: Turn, { group }: KeyValues): boolean {
+  return reclaimsSpace(turn) && group.raft.group !== META_GROUP && isEnabled(turn, 'deadEntries');
+}
+
+/** Begins a pass now, in place of one that is under way. Without any retention, it only ends that one. */
+export function beginReclaiming(turn: Turn, own: KeyValues, isUrgent: boolean): void {
+  const state = leadingState(own);
+  if (state === undefined) return;
+  const { reclaiming, ...idle } = state;
+  const staysUrgent = isUrgent || (reclaiming?.type !== 'Idle' && reclaiming?.search?.isUrgent === true);
+  const search = searchFrom(turn, 'key', '', staysUrgent);
+  own.state = mayReclaim(turn, own) ? { ...idle, reclaiming: { type: 'Paused', at: turn.now.monotonic, search } } : idle;
+  reclaimIfDue(turn, own);
 }
 
 /** Does the next step of a pass. Undefined when the pass is complete. */
@@ -48,11 +63,12 @@ function advance(turn: Turn, own: KeyValues, search: DeadSearch): Reclaiming | u
   if (first === undefined && page !== undefined) {
     const work = { type: 'Search', search: { type: 'Pages', pages: missing }, then } as const;
     send(turn, { to: 'consensus', type: 'AwaitPages', group, work });
-    return { type: 'Paused', at: soon(turn), search: { ...search, from: page.first } };
+    return { type: 'Paused', at: soon(turn), search: { ...search, from: laterOf(search.from, page.first) } };
   }
   if (first === undefined) {
     if (next !== undefined) return { type: 'Paused', at: soon(turn), search: { ...search, from: next } };
-    return search.space === 'key' ? advance(turn, own, { ...search, space: 'lock', from: '' }) : undefined;
+    if (search.to !== undefined) return advance(turn, own, searchFrom(turn, search.space, search.to, search.isUrgent));
+    return search.space === 'key' ? advance(turn, own, searchFrom(turn, 'lock', '', search.isUrgent)) : undefined;
   }
   if (raft.rest.asleep) {
     send(turn, { to: 'consensus', type: 'Wake', then });
@@ -71,8 +87,13 @@ function advance(turn: Turn, own: KeyValues, search: DeadSearch): Reclaiming | u
     addition: { reclaim: { ...named, stripBeforeMs, removeBeforeMs } },
   });
   // A key with a long history needs several commands, so the search continues with the same names.
-  const from = page !== undefined && page.first < first ? page.first : first;
+  const from = page !== undefined && page.first < first ? laterOf(search.from, page.first) : first;
   return { type: 'Proposed', index: ASKED, search: { ...search, from } };
+}
+
+/** A page may begin before the border of a policy. */
+function laterOf(a: string, b: string): string {
+  return a > b ? a : b;
 }
 
 /** No log reaches this index. */
@@ -101,14 +122,21 @@ function soon({ options, now }: Turn): MonotonicMs {
 }
 
 /**
- * The rules by the settings of this node and its clock. An entry stays for one interval at least, so that scans, transactions and backups
- * that are under way still find it.
+ * The search from a name to the next border of a policy, with the rules by this node's clock. Unless an operator asks, an entry stays for
+ * one interval at least, so that scans, transactions and backups that are under way still find it.
  */
-function rulesNow({ options, now }: Turn): ReclaimRules {
-  const keptMs = Math.max(options.persistentRevisionRetentionAgeMs, options.persistentRevisionCleanupMs);
-  const { removeDeadEntriesAfterMs: removeAfterMs } = options;
+function searchFrom(turn: Turn, space: DeadSearch['space'], from: string, isUrgent: boolean = false): DeadSearch {
+  const { options, now } = turn;
+  const policy = policyFor(turn, from);
+  const { keepMs, removeAfterMs } = policy;
+  const keptMs = Math.max(keepMs, isUrgent ? 0 : options.persistentRevisionCleanupMs);
+  const to = nextBorder(policiesOf(turn), from);
   return {
-    stripBeforeMs: limitsHistory(options) ? Math.max(0, now.wall - keptMs) : 0,
+    space,
+    from,
+    stripBeforeMs: limitsRevisions(policy) ? Math.max(0, now.wall - keptMs) : 0,
     removeBeforeMs: removeAfterMs > 0 ? Math.max(0, now.wall - Math.max(keptMs, removeAfterMs)) : 0,
+    ...(to !== undefined && { to }),
+    ...(isUrgent && { isUrgent }),
   };
 }

@@ -1,5 +1,5 @@
 /**
- * Retention: the leader's part in limiting the archived revisions of keys (`partition/mvcc/trim.ts`), if the settings ask for that.
+ * Retention: the leader's part in limiting the archived revisions of keys (`partition/mvcc/trim.ts`), if the settings or policies ask for that.
  *
  * It looks at all pages of archived revisions in turn, some at a time, and begins again when the interval is over. It proposes which rules
  * apply to which pages; while no page is to be removed, it writes nothing.
@@ -14,6 +14,8 @@ import type { PastPage } from '../../partition/mvcc/archived-revisions.js';
 import { isTrimmed, type Retained } from '../../partition/mvcc/trim.js';
 import { leadingState } from '../leader-state.js';
 import { limitsHistory } from '../options.js';
+import { policyOf, type RetentionPolicy } from '../../partition/mvcc/policies.js';
+import { defaultPolicy, policiesOf } from './policies.js';
 import { send, type Turn } from '../turn.js';
 import type { KeyValues, KeyValuesState, Trimming } from './state.js';
 import { missingForSearch } from '../../partition/paging/footprint.js';
@@ -24,11 +26,10 @@ const LOOKED_AT_ONCE = 1_000;
 export function trimIfDue(turn: Turn, own: KeyValues): void {
   const { options, now } = turn;
   const { raft, partition } = own.group;
-  if (!limitsHistory(options)) return;
   const known = leadingState(own);
   if (known === undefined) return;
   const pages = partition.past?.pages.size ?? 0;
-  if (pages === 0) return forget(own, known);
+  if (pages === 0 || !(limitsHistory(options) || policiesOf(turn).length > 0)) return forget(own, known);
   const trimming = known.trimming ?? {
     from: '',
     at: monotonicMs(now.monotonic + options.persistentRevisionCleanupMs),
@@ -47,12 +48,12 @@ export function trimIfDue(turn: Turn, own: KeyValues): void {
     const then = { to: 'key-values', type: 'FindOldRevisions', group } as const;
     return send(turn, { to: 'consensus', type: 'AwaitPages', group, work: { type: 'Search', search, then } });
   }
-  const retained = retainedNow(turn);
-  const { first, to } = lookFrom(partition, trimming.from, retained);
-  const at = to === '' ? monotonicMs(now.monotonic + options.persistentRevisionCleanupMs) : soon(turn);
-  remember(own, known, { from: to, at, proposed: trimming.proposed });
+  const { first, keys, retained, to, next = to } = lookFrom(turn, partition, trimming.from);
+  const at = next === '' ? monotonicMs(now.monotonic + options.persistentRevisionCleanupMs) : soon(turn);
+  const isUrgent = next !== '' && trimming.isUrgent === true;
+  remember(own, known, { from: next, at, proposed: trimming.proposed, ...(isUrgent && { isUrgent }) });
   if (first === undefined) return;
-  const trim = { from: trimming.from, to, ...retained };
+  const trim = { from: trimming.from, to, ...retained, ...(policiesOf(turn).length > 0 && { keys: [...keys] }) };
   send(turn, {
     to: 'consensus',
     type: 'ProposeOwn',
@@ -62,6 +63,15 @@ export function trimIfDue(turn: Turn, own: KeyValues): void {
     operation: { type: 'Exists', key: first.key },
     addition: { trim },
   });
+}
+
+/** Begins a pass now, in place of one that is under way. */
+export function beginTrimming(turn: Turn, own: KeyValues, isUrgent: boolean): void {
+  const known = leadingState(own);
+  if (known === undefined) return;
+  const { proposed = logIndex(0), isUrgent: wasUrgent } = known.trimming ?? {};
+  remember(own, known, { from: '', at: turn.now.monotonic, proposed, ...((wasUrgent ?? isUrgent) && { isUrgent: true }) });
+  trimIfDue(turn, own);
 }
 
 /** Continues at once, because the keys that were missing are in memory now. */
@@ -101,23 +111,32 @@ function forget(own: KeyValues, { trimming, ...state }: KeyValuesState): void {
   if (trimming !== undefined) own.state = state;
 }
 
-/** The rules by the settings of this node and its clock. */
-function retainedNow({ options, now }: Turn): Retained {
-  const { persistentRevisionRetentionCount: keep, persistentRevisionRetentionAgeMs: age } = options;
-  const wall = Math.max(0, now.wall - age);
-  const before = age === 0 ? ZERO_TIMESTAMP : { node: options.node, wall: wallMs(wall), counter: 0 };
+/** The rules of a policy by this node's clock. */
+function retainedNow({ options, now }: Turn, { keepRevisions: keep, keepMs }: RetentionPolicy): Retained {
+  const wall = Math.max(0, now.wall - keepMs);
+  const before = keepMs === 0 ? ZERO_TIMESTAMP : { node: options.node, wall: wallMs(wall), counter: 0 };
   return { keep, before };
 }
 
+/** One command has the rules of one policy. */
 interface LookedAt {
   /** The first page that is to be removed; undefined for none. */
   readonly first: PastPage | undefined;
-  /** The name of the page that comes next; empty at the end. */
+  /** The rules of its policy, and the keys that lose pages by them. */
+  readonly retained: Retained;
+  readonly keys: ReadonlySet<string>;
+  /** The name of the page after those that were looked at; empty at the end. */
   readonly to: string;
+  /** The name of the first page that is to be removed by another policy. */
+  readonly next: string | undefined;
 }
 
-function lookFrom(partition: PartitionState, from: string, retained: Retained): LookedAt {
+function lookFrom(turn: Turn, partition: PartitionState, from: string): LookedAt {
+  const [policies, fallback] = [policiesOf(turn), defaultPolicy(turn.options)];
+  const keys = new Set<string>();
   let first: PastPage | undefined;
+  let chosen = fallback;
+  let next: string | undefined;
   let to = '';
   let count = 0;
   const visit = (name: string, page: PastPage): boolean => {
@@ -126,9 +145,13 @@ function lookFrom(partition: PartitionState, from: string, retained: Retained): 
       return false;
     }
     count += 1;
-    if (first === undefined && isTrimmed(partition, page, retained)) first = page;
+    const policy = policyOf(policies, page.key) ?? fallback;
+    if (!isTrimmed(partition, page, retainedNow(turn, policy))) return true;
+    if (first === undefined) [first, chosen] = [page, policy];
+    if (policy === chosen) keys.add(page.key);
+    else next ??= name;
     return true;
   };
   if (partition.past !== undefined) mapForEach(partition.past.pages, visit, from);
-  return { first, to };
+  return { first, retained: retainedNow(turn, chosen), keys, to, next };
 }

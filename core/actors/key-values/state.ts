@@ -41,6 +41,8 @@ export function reclaimAt({ reclaiming }: KeyValuesState): MonotonicMs | undefin
 
 /** How far a leader has come with the archived revisions. */
 export interface Trimming {
+  /** An operator waits for the end of this pass. */
+  readonly isUrgent?: true;
   /** The name of the page at which it continues. */
   readonly from: string;
   readonly at: MonotonicMs;

@@ -4,7 +4,10 @@ import { unreachable } from '../../machine/assert.js';
 import { monotonicMs, type NodeId } from '../../machine/units.js';
 import type { ClusterMessage } from '../../messages/node-message.js';
 import type { ToMembership } from '../../messages/to-membership.js';
-import type { Turn } from '../turn.js';
+import { META_GROUP } from '../../messages/roster.js';
+import { policiesIn } from '../../partition/mvcc/policies.js';
+import { send, type Turn } from '../turn.js';
+import { forEachGroup, groupView } from '../views.js';
 import {
   adminForwarded,
   adminRequested,
@@ -31,6 +34,7 @@ export function receive(turn: Turn, own: MembershipActor, message: ToMembership)
     case 'MessageReceived':
       return messageReceived(turn, own, message.from, message.message);
     case 'MetaApplied':
+      followPolicies(turn, own);
       return metaApplied(turn, own);
     case 'GroupChanged':
       return noteGroup(turn, own, message.group);
@@ -67,6 +71,16 @@ export function receive(turn: Turn, own: MembershipActor, message: ToMembership)
     default:
       return unreachable(message);
   }
+}
+
+/** Leaders apply new retention policies at once. */
+function followPolicies(turn: Turn, own: MembershipActor): void {
+  const retention = policiesIn(groupView(turn, META_GROUP).partition, own.state.retention);
+  if (retention === undefined || retention === own.state.retention) return;
+  own.state = { ...own.state, retention };
+  forEachGroup(turn, ({ raft }, group) => {
+    if (raft.role === 'leader') send(turn, { to: 'key-values', type: 'ApplyRetention', group, isUrgent: false });
+  });
 }
 
 function messageReceived(turn: Turn, own: MembershipActor, from: NodeId, message: ClusterMessage): void {

@@ -4,6 +4,7 @@ import { EMPTY_LIST } from '../../collections/list.js';
 import { emptyRadixArray, type RadixArray } from '../../collections/radix-array.js';
 import type { GroupId, MonotonicMs, NodeId } from '../../machine/units.js';
 import type { AdminCommand, GroupReport } from '../../messages/admin.js';
+import type { RetentionPolicies } from '../../partition/mvcc/policies.js';
 import type { Upgrade, UpgradePhase } from '../../messages/cluster-version.js';
 import type { Roster } from '../../messages/roster.js';
 
@@ -42,6 +43,8 @@ export interface Membership {
   readonly movesLeft: number;
   /** Absent in a cluster that began at the current version. */
   readonly upgrade?: Upgrade;
+  /** As group 0 has applied them; absent if none was ever set. */
+  readonly retention?: RetentionPolicies;
 }
 
 export interface Leaving {

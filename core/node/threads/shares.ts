@@ -55,13 +55,14 @@ export function tellWorkers(turn: NodeTurn, own: OpenThreads, hasMoved: boolean)
   const { shared: told } = state;
   if (told === undefined && !hasMoved) return;
   const { isDiskLow } = consensus;
-  const { reluctant, upgrade } = membership.state;
+  const { reluctant, upgrade, retention } = membership.state;
   const hasMap = (hosting.state?.mapVersion ?? 0) > 0;
   const isSame =
     told !== undefined &&
     told.isDiskLow === isDiskLow &&
     told.reluctant === reluctant &&
     told.upgrade === upgrade &&
+    told.retention === retention &&
     told.hasMap === hasMap &&
     told.time.source === time.source &&
     told.time.wrongSince === time.wrongSince;
@@ -84,6 +85,7 @@ export function tellWorkers(turn: NodeTurn, own: OpenThreads, hasMoved: boolean)
     isDiskLow,
     reluctant,
     upgrade,
+    ...(retention && { retention }),
     hasMap,
     memory: partOf(main),
   };

@@ -93,10 +93,10 @@ function stepWorker(
 }
 
 function withShared(state: NodeState, shared: Shared): NodeState {
-  const { isDiskLow, reluctant, upgrade, memory } = shared;
+  const { isDiskLow, reluctant, upgrade, retention, memory } = shared;
   return withFields(state, {
     isDiskLow,
-    membership: { ...state.membership, reluctant, ...(upgrade && { upgrade }) },
+    membership: { ...state.membership, reluctant, ...(upgrade && { upgrade }), ...(retention && { retention }) },
     threads: withFields(state.threads as Threads, { shared, memory }),
   });
 }

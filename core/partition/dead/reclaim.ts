@@ -17,7 +17,7 @@ import { isInSpan } from '../../placement/key-span.js';
 import type { Contents } from '../contents.js';
 import { NEVER_WRITTEN, type KeyEntry } from '../key-entry.js';
 import type { LockEntry } from '../lock-entry.js';
-import { forEachPageOf, withoutPage, type PastPage } from '../mvcc/archived-revisions.js';
+import { bytesOfPage, forEachPageOf, withoutPage, type PastPage } from '../mvcc/archived-revisions.js';
 import { forEachReference, revisionBefore } from '../mvcc/key-history.js';
 import { floorOf } from '../mvcc/retention.js';
 import { ownsKey } from '../ranges/ownership.js';
@@ -86,7 +86,7 @@ export function reclaim(contents: Contents, command: Reclaim): Reclaimed {
     if (mayHavePages(entry)) forEachPageOf(past, key, (page) => pages.push(page) < MAX_RECLAIMED_PAGES);
     for (const page of pages.slice(from)) {
       past &&= withoutPage(past, page);
-      freedBytes += page.values.reduce((sum, { bytes }) => sum + bytes, page.versions.bytes);
+      freedBytes += bytesOfPage(page);
     }
     if (pages.length === MAX_RECLAIMED_PAGES) {
       keys = mapSet(keys, key, withForgotten(entry, pages.at(-1)?.newest ?? NEVER_WRITTEN));

@@ -11,13 +11,17 @@ import { fateOfKey, isLockRemoved, type ReclaimRules } from './reclaim.js';
 export interface DeadSearch extends ReclaimRules {
   readonly space: 'key' | 'lock';
   readonly from: string;
+  /** The rules hold for the names before this one; absent for all. */
+  readonly to?: string;
+  /** An operator waits for the end of this pass. */
+  readonly isUrgent?: true;
 }
 
 export interface DeadEntries {
   /** In ascending order: those of the leaves in memory, and the pages that may have more. */
   readonly names: readonly string[];
   readonly missing: readonly Page[];
-  /** Where the search continues; undefined at the end of the space. */
+  /** Where the search continues; undefined at `to`, or at the end of the space. */
   readonly next: string | undefined;
 }
 
@@ -28,12 +32,12 @@ const MOST_CHARACTERS = 256 << 10;
 export function findDead(contents: Contents, search: DeadSearch): DeadEntries {
   if (search.space === 'lock') {
     const selection = selectionOf(LOCK_MORTALITY, search, NEVER_MS);
-    return findIn(contents.locks, search.from, selection, (_, entry) => isLockRemoved(entry, search));
+    return findIn(contents.locks, search, selection, (_, entry) => isLockRemoved(entry, search));
   }
   const selection = selectionOf(KEY_MORTALITY, search, floorOf(contents)?.wall ?? NEVER_MS);
   return findIn(
     contents.keys,
-    search.from,
+    search,
     selection,
     (key, entry) => fateOfKey(contents, key, entry, search) !== undefined,
   );
@@ -61,7 +65,7 @@ function selectionOf<V>(
 
 function findIn<V>(
   { root }: OrderedMap<V>,
-  from: string,
+  { from, to }: DeadSearch,
   selection: Selection<V>,
   isFound: (name: string, entry: V) => boolean,
 ): DeadEntries {
@@ -71,6 +75,7 @@ function findIn<V>(
   let leaves = 0;
   let characters = 0;
   forEachWantedLeaf(root, from, selection, (leaf) => {
+    if (to !== undefined && smallestKey(leaf) >= to) return false;
     if (leaves === MOST_LEAVES || characters >= MOST_CHARACTERS) {
       next = smallestKey(leaf);
       return false;
@@ -78,7 +83,7 @@ function findIn<V>(
     leaves += 1;
     if (isPage(leaf)) return missing.push(leaf) > 0;
     return forEachInLeaf(leaf, from, (name, entry) => {
-      if (!isFound(name, entry)) return;
+      if ((to !== undefined && name >= to) || !isFound(name, entry)) return;
       names.push(name);
       characters += name.length;
     });

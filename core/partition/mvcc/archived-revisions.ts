@@ -56,13 +56,18 @@ export interface PastPage {
   readonly values: readonly ValueReference[];
 }
 
+/** What a page and its separated values take on the disk. */
+export function bytesOfPage({ versions, values }: PastPage): number {
+  return values.reduce((sum, { bytes }) => sum + bytes, versions.bytes);
+}
+
 /** The pages that a command writes and removes, for the node that stores the bytes. */
 export interface PastChange {
   readonly written: readonly WrittenPage[];
   readonly removed: readonly PastPage[];
   /** The separated values of keys that are purged or reclaimed; absent for none. */
   readonly values?: readonly ValueReference[];
-  /** About how much less the next checkpoint leaves on the disk, because dead entries were reclaimed. */
+  /** About how much less the next checkpoint leaves on the disk, because of retention. */
   readonly freedBytes?: number;
 }
 

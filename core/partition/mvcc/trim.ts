@@ -53,9 +53,10 @@ export function trimPast(
   const { past } = contents;
   if (trim === undefined || past === undefined) return { contents, removed: [] };
   const removed: PastPage[] = [];
+  const named = trim.keys && new Set(trim.keys);
   const visit = (name: string, page: PastPage): boolean => {
     if (trim.to !== '' && name >= trim.to) return false;
-    if (isTrimmed(contents, page, trim, isPreviousRelease)) removed.push(page);
+    if (named?.has(page.key) !== false && isTrimmed(contents, page, trim, isPreviousRelease)) removed.push(page);
     return true;
   };
   mapForEach(past.pages, visit, trim.from);

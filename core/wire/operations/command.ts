@@ -34,6 +34,7 @@ import { OPERATION } from './operations.js';
 import { bool, needed, readBool, signed, text, unsigned } from '../schema/kinds.js';
 import type { Codec } from '../schema/field.js';
 import { message } from '../schema/message.js';
+import { optional } from '../schema/optional.js';
 import { oneOf } from '../schema/one-of.js';
 import { timestamp } from '../schema/values.js';
 import { keepableWrite } from './transaction-parts.js';
@@ -190,7 +191,7 @@ const LAPSE: Codec<Lapse> = {
 
 const TICK = message<Tick>('Tick', { nowMs: unsigned(1), committed: unsigned(2), forgets: bool(3) });
 
-const TRIM = message<Trim>('Trim', { from: text(1), to: text(2), keep: unsigned(3), before: timestamp(4) });
+const TRIM = message<Trim>('Trim', { from: text(1), to: text(2), keep: unsigned(3), before: timestamp(4), keys: optional(several(5, TEXTS)) });
 
 const RECLAIM = message<Reclaim>('Reclaim', {
   keys: several(1, TEXTS),

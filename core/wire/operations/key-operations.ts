@@ -122,19 +122,23 @@ export const DELETE: Codec<DeleteOperation> = { write: writeDelete, read: readDe
 
 function writeDelete(writer: Writer, operation: DeleteOperation): void {
   writeText(writer, 10, operation.key);
+  if (operation.erases === true) writeUnsigned(writer, 16, 1);
   writeEphemeral(writer, operation);
 }
 
 function readDelete(reader: Reader): DeleteOperation {
+  let erases = 0;
   let key = '';
   let ephemeral = 0;
   while (reader.pos < reader.len) {
     const tag = reader.tag();
     if (tag === 10) key = readText(reader, 'Delete.key');
     else if (tag === IN_MEMORY) ephemeral = readUnsigned(reader, 'Delete.ephemeral');
+    else if (tag === 16) erases = readUnsigned(reader, 'Delete.erases');
     else skipField(reader, tag);
   }
-  return { type: 'Delete', key: checkedKey(reader, key, 'Delete.key'), ...ephemeralIf(ephemeral) };
+  const operation: DeleteOperation = { type: 'Delete', key: checkedKey(reader, key, 'Delete.key'), ...ephemeralIf(ephemeral) };
+  return erases === 0 ? operation : { ...operation, erases: true };
 }
 
 export const EXTEND = message<ExtendOperation>('Extend', {

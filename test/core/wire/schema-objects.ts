@@ -343,8 +343,8 @@ export function commandObject(command: Command): SchemaObject {
   };
 }
 
-function trimObject({ before, ...rest }: Trim): SchemaObject {
-  return { ...rest, ...timestampField('before', before) };
+function trimObject({ before, keys = [], ...rest }: Trim): SchemaObject {
+  return { ...rest, keys, ...timestampField('before', before) };
 }
 
 function takeField(take: SequenceTake): SchemaObject {

@@ -272,6 +272,9 @@ const LISTED: readonly Case[] = [
     'ValidateChain',
     'RunBackupGarbageCollection',
   ),
+  ...gets('retention:read', '/v1/retention'),
+  ...posts('retention:write', ...['set', 'remove', 'compact'].map((name) => `/v1/retention/${name}`)),
+  ...posts('retention:erase', '/v1/retention/erase'),
   ...posts('backups:restore', '/v1/restore'),
   ...calls('backups:restore', 'Backups', 'Restore'),
 ];

@@ -1,0 +1,51 @@
+/**
+ * What retention frees leaves the disk in two steps: a checkpoint no longer refers to it, and then its records are dropped. A partition
+ * that nobody writes to would do neither. So a group has an alarm while one of them is due.
+ */
+
+import { fifoPeek } from '../../collections/fifo.js';
+import { radixGet } from '../../collections/radix-array.js';
+import type { GroupId } from '../../machine/units.js';
+import { CHECKPOINT_NOW } from '../../partition/dead/erase.js';
+import type { PartitionState } from '../../partition/partition.js';
+import { countRetries } from '../../partition/retry-table.js';
+import type { FullNodeOptions } from '../options.js';
+import type { GroupView, Turn, WriterView } from '../turn.js';
+import { changeValues, type OpenValues } from './values.js';
+
+/** About what a record of a snapshot takes. */
+export const RECORD_BYTES = 128;
+
+/** Freed bytes make a checkpoint due so many times sooner than written ones. */
+const FREED_WEIGHT = 8;
+
+export function noteFreed(own: OpenValues, group: GroupId, bytes: number): void {
+  changeValues(own, group, (values) => {
+    values.freedBytes = Math.min((values.freedBytes ?? 0) + bytes, CHECKPOINT_NOW);
+  });
+}
+
+/** The work of a checkpoint is spread over at least so many entries. */
+export function shareOfRecords({ snapshotPercentOfRecords }: FullNodeOptions, partition: PartitionState): number {
+  const { keys, locks, sequences, retries, paged, past } = partition;
+  const records = keys.size + locks.size + sequences.size + countRetries(retries) + (past?.pages.size ?? 0) - (paged?.saved ?? 0);
+  return (records * snapshotPercentOfRecords) / 100;
+}
+
+/** Whether enough was freed for a checkpoint. */
+export function isWorthCheckpoint({ options, published }: Turn, { raft, partition }: GroupView): boolean {
+  const { values } = published.writer;
+  const freedBytes = (values && radixGet(values.groups, raft.group)?.freedBytes) ?? 0;
+  return (
+    freedBytes * FREED_WEIGHT >= options.snapshotEveryValueBytes &&
+    partition.applied > (raft.snapshot?.index ?? 0) &&
+    freedBytes >= shareOfRecords(options, partition) * RECORD_BYTES
+  );
+}
+
+/** Whether the group has freed something, and has records to which its snapshot does not refer. */
+export function hasDeadRecords({ values }: Pick<WriterView, 'values'>, { raft }: GroupView): boolean {
+  const known = values && radixGet(values.groups, raft.group);
+  if (known?.freedBytes === undefined) return false;
+  return (fifoPeek(known.superseded)?.at ?? Infinity) <= (raft.snapshot?.index ?? 0);
+}

@@ -1,0 +1,45 @@
+/**
+ * Compaction at an operator's request, for the groups of one node. First its leaders apply the retention. Then every replica takes a
+ * checkpoint and drops its dead records. The host begins each step, and watches the state for its end.
+ */
+
+import { hasDeadRecords } from '../actors/background-writer/garbage.js';
+import { send, type Turn } from '../actors/turn.js';
+import { forEachGroup } from '../actors/views.js';
+import { radixForEach, radixGet } from '../collections/radix-array.js';
+import { groupId, type GroupId } from '../machine/units.js';
+import type { Compact } from '../messages/admin.js';
+import { META_GROUP } from '../messages/roster.js';
+import type { NodeState } from './state.js';
+
+export function beginCompaction(turn: Turn, { step }: Compact): void {
+  if (turn.isMuted) return;
+  forEachGroup(turn, ({ raft }, group) => {
+    if (group === META_GROUP) return;
+    if (step === 'checkpoints') send(turn, { to: 'background-writer', type: 'CheckpointNow', group });
+    else if (raft.role === 'leader') send(turn, { to: 'key-values', type: 'ApplyRetention', group, isUrgent: true });
+  });
+}
+
+/** The partitions whose leaders have not ended the first step. All groups must be on the main thread. */
+export function stillApplyingRetention({ groups }: NodeState): readonly GroupId[] {
+  const busy: GroupId[] = [];
+  radixForEach(groups, ({ keyValues, partition }, group) => {
+    const { reclaiming, trimming } = keyValues ?? {};
+    const isReclaiming = reclaiming?.type !== 'Idle' && reclaiming?.search?.isUrgent === true;
+    const isTrimming = trimming !== undefined && (trimming.isUrgent ?? trimming.proposed > partition.applied);
+    if (isReclaiming || isTrimming) busy.push(groupId(group));
+  });
+  return busy;
+}
+
+/** The same for the second step, which began in the state `before`. */
+export function stillCheckpointing(before: NodeState, state: NodeState): readonly GroupId[] {
+  const busy: GroupId[] = [];
+  radixForEach(state.groups, (view, group) => {
+    const goal = group === META_GROUP ? 0 : (radixGet(before.groups, group)?.partition.applied ?? 0);
+    const isBehind = (view.raft.snapshot?.index ?? 0) < Math.min(goal, view.partition.applied);
+    if (isBehind || hasDeadRecords({ values: state.values }, view)) busy.push(groupId(group));
+  });
+  return busy;
+}

@@ -1,0 +1,102 @@
+/**
+ * Makes LevelDB give back the space of removed records. By itself it does so only while it is written to.
+ *
+ * Removals are noted by span of keys. When they are estimated to be a large part of the database, their spans are compacted. So the bytes
+ * that are rewritten stay in proportion to those that are freed.
+ */
+
+import type { Removal } from '../../core/wal/index.js';
+import type { Database } from './peek.js';
+import { storageKey } from './record.js';
+
+export interface DeadSpace {
+  note(removals: readonly Removal[]): void;
+  /** Compacts if that is worth it. `settle` resolves when the noted removals are carried out. */
+  compactIfDue(settle: () => Promise<void>): Promise<void>;
+  /** Rewrites all tables. */
+  compactAll(): Promise<void>;
+}
+
+/** What `level` has in Node.js, and leaves out of its types. */
+interface Compactable {
+  approximateSize(from: string, to: string): Promise<number>;
+  compactRange(from: string, to: string): Promise<void>;
+}
+
+interface Span {
+  from: string;
+  to: string;
+  /** Single keys that were removed, and every `stride`th of them. A span without any was removed as a whole. */
+  count: number;
+  samples: string[];
+  stride: number;
+}
+
+const LEAST_DEAD_BYTES = 8 << 20;
+const DEAD_PART = 1 / 4;
+const MOST_SAMPLES = 32;
+/** Before and after every key that is in use. */
+const [FIRST_KEY, LAST_KEY] = ['\x00', '\x7f'];
+
+export function createDeadSpace(database: Database, signal: AbortSignal): DeadSpace {
+  const level = database as unknown as Compactable;
+  const spans = new Map<string, Span>();
+  let hasNews = false;
+
+  function spanOf(name: string, from: string, to: string): Span {
+    const span = spans.get(name) ?? { from, to, count: 0, samples: [], stride: 1 };
+    if (from < span.from) span.from = from;
+    if (to > span.to) span.to = to;
+    spans.set(name, span);
+    return span;
+  }
+
+  function noteKey(key: string): void {
+    const span = spanOf(`keys of ${key.slice(0, key.lastIndexOf('/'))}`, key, `${key}\x00`);
+    if (span.count % span.stride === 0) span.samples.push(key);
+    span.count += 1;
+    if (span.samples.length < MOST_SAMPLES) return;
+    span.samples = span.samples.filter((_, at) => at % 2 === 0);
+    span.stride *= 2;
+  }
+
+  /** What LevelDB has dropped by itself meanwhile has no size any more. */
+  async function deadBytesIn({ from, to, count, samples }: Span): Promise<number> {
+    if (count === 0) return level.approximateSize(from, to);
+    let bytes = 0;
+    for (const key of samples) bytes += await level.approximateSize(key, `${key}\x00`);
+    return (bytes * count) / samples.length;
+  }
+
+  return {
+    note(removals) {
+      hasNews = true;
+      for (const removal of removals) {
+        if (removal.type === 'Drop') noteKey(storageKey(removal.key));
+        else spanOf(removal.from, storageKey(removal.from), storageKey(removal.before));
+      }
+    },
+    async compactIfDue(settle) {
+      if (!hasNews) return;
+      hasNews = false;
+      const noted = [...spans].map(([name, span]) => ({ name, span: { ...span, samples: [...span.samples] }, deadBytes: 0 }));
+      await settle();
+      for (const one of noted) if (!signal.aborted) one.deadBytes = await deadBytesIn(one.span);
+      const deadBytes = noted.reduce((sum, one) => sum + one.deadBytes, 0);
+      const isDue = deadBytes >= Math.max(LEAST_DEAD_BYTES, DEAD_PART * (await level.approximateSize(FIRST_KEY, LAST_KEY)));
+      for (const { name, span, deadBytes: bytes } of noted) {
+        if (signal.aborted) return;
+        const isWorth = isDue && bytes > 0 && bytes >= DEAD_PART * (await level.approximateSize(span.from, span.to));
+        const now = spans.get(name);
+        if ((isWorth || bytes === 0) && now?.count === span.count && now.to === span.to) spans.delete(name);
+        if (isWorth) await level.compactRange(span.from, span.to);
+      }
+    },
+    async compactAll() {
+      // A table that has a record and its removal is rewritten only if a newer table overlaps it. The first call makes that table.
+      await level.compactRange(FIRST_KEY, FIRST_KEY);
+      await database.batch().del(FIRST_KEY).del(LAST_KEY).write();
+      await level.compactRange(FIRST_KEY, LAST_KEY);
+    },
+  };
+}

@@ -1,0 +1,78 @@
+/** Lets a data folder shrink after records were removed: by itself from time to time, and at once on request. */
+
+import { setTimeout as sleep } from 'node:timers/promises';
+
+import type { Removal } from '../../core/wal/index.js';
+import { createDeadSpace } from './dead-space.js';
+import type { LogWriter } from './log-writer.js';
+import type { Database } from './peek.js';
+import type { WriteQueue } from './write-queue.js';
+
+export interface Shrinking {
+  readonly note: (removals: readonly Removal[]) => void;
+  /** Rewrites the files, so that none has a record that was removed before the call. */
+  compact(): Promise<void>;
+  close(): Promise<void>;
+}
+
+export interface ShrinkingOptions {
+  readonly database: Database;
+  readonly log: Pick<LogWriter, 'append' | 'isUntidy' | 'retire' | 'removed'>;
+  readonly queue: Pick<WriteQueue<unknown>, 'between' | 'fail'>;
+  /** Resolves when the removals from LevelDB are durable. */
+  readonly settle: () => Promise<void>;
+  /** LevelDB keeps what a pinned state refers to. */
+  readonly isPinned: () => boolean;
+}
+
+const LOOK_EVERY_MS = 5_000;
+/** The log reads what it must copy in the background. */
+const TIDY_PAUSE_MS = 5;
+
+export function startShrinking({ database, log, queue, settle, isPinned }: ShrinkingOptions): Shrinking {
+  const closing = new AbortController();
+  const deadSpace = createDeadSpace(database, closing.signal);
+  let last: Promise<void> = Promise.resolve();
+  const timer = setTimeout(() => void inTurn(look).catch(() => undefined), LOOK_EVERY_MS).unref();
+
+  /** One job at a time. A disk that fails here has failed for the node. */
+  function inTurn(job: () => Promise<void>): Promise<void> {
+    const done = last.then(() => (closing.signal.aborted ? undefined : job()));
+    last = done.catch((error: unknown) => queue.fail(error));
+    return done;
+  }
+
+  /** The log removes old files only while records are appended. */
+  async function tidyLog(): Promise<void> {
+    while (log.isUntidy() && !closing.signal.aborted) {
+      await queue.between(() => log.append([], 0));
+      await sleep(TIDY_PAUSE_MS);
+    }
+    await log.removed();
+  }
+
+  async function look(): Promise<void> {
+    await tidyLog();
+    if (!isPinned()) await deadSpace.compactIfDue(settle);
+    if (!closing.signal.aborted) timer.refresh();
+  }
+
+  return {
+    note: (removals) => deadSpace.note(removals),
+    // What frees space without taking any comes first.
+    compact: () =>
+      inTurn(async () => {
+        await queue.between(() => Promise.resolve());
+        await tidyLog();
+        await settle();
+        await deadSpace.compactAll();
+        await queue.between(() => log.retire());
+        await tidyLog();
+      }),
+    close() {
+      closing.abort();
+      clearTimeout(timer);
+      return last;
+    },
+  };
+}
