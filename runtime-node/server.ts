@@ -246,14 +246,9 @@ export async function startServer(options: ServerOptions): Promise<Server> {
       threads: nodeOptions.threads ?? 1,
       ...security.status(),
     });
-    const clientUrlOf = (id: NodeId): string | undefined => (id === node ? ownClientUrl() : transport.clientUrlOf(id));
-    const face = createFace(
-      nodeOptions,
-      surroundings,
-      clientUrlOf,
-      log,
-      threads,
-    );
+    const clientUrlOf = (id: NodeId): string | undefined =>
+      id === node ? ownClientUrl() : transport.clientUrlOf(id);
+    const face = createFace(nodeOptions, surroundings, clientUrlOf, log, threads);
     const watchSettings = watchSettingsOf(limits, memoryLimit(options.memoryBytes));
     const feed = createWatchService(face, nodeOptions, watchSettings, transport.relay);
     const backups =
@@ -271,7 +266,13 @@ export async function startServer(options: ServerOptions): Promise<Server> {
     if (tracing !== undefined) opened.unshift(tracing);
     const served = threads?.direct.serving(face) ?? face;
     let retention: RetentionNode | undefined = undefined;
-    const backend = { ...(monitor?.measuring(served) ?? served), watches: feed, backups, tracing, retention: () => retention };
+    const backend = {
+      ...(monitor?.measuring(served) ?? served),
+      watches: feed,
+      backups,
+      tracing,
+      retention: () => retention,
+    };
     const api = await createApi(backend, log, {
       security,
       entities: options.entities ?? [],
@@ -306,7 +307,14 @@ export async function startServer(options: ServerOptions): Promise<Server> {
     stopHost = host.stop;
     endWatches = feed.close;
     face.attach(host);
-    retention = { options: nodeOptions, host, storage, clientUrlOf, onMainThread: threads?.onMainThread, log };
+    retention = {
+      options: nodeOptions,
+      host,
+      storage,
+      clientUrlOf,
+      onMainThread: threads?.onMainThread,
+      log,
+    };
     const disk = watchDisk(storage.folder, host, log);
     face.setDisk(disk.space);
     const placement = followPlacement(face);

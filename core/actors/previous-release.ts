@@ -44,8 +44,10 @@ export function isOfPreviousRelease({ published }: Turn, { isUpgraded }: Command
 /** Why a request must wait until the upgrade is finalized; undefined when it need not. */
 export function whyRequestMustWait(turn: Turn, { operation, isInternal }: ClientCall): string | undefined {
   if (operation.type === 'AskEntity') return whyDisabled(turn, 'entities', 'entities');
-  if (operation.type === 'Delete' && operation.erases === true) return whyDisabled(turn, 'retentionPolicies', 'erasures');
-  if ('key' in operation && operation.key === RETENTION_POLICIES_KEY) return whyDisabled(turn, 'retentionPolicies', 'retention policies');
+  if (operation.type === 'Delete' && operation.erases === true)
+    return whyDisabled(turn, 'retentionPolicies', 'erasures');
+  if ('key' in operation && operation.key === RETENTION_POLICIES_KEY)
+    return whyDisabled(turn, 'retentionPolicies', 'retention policies');
   return isInternal === true ? whyDisabled(turn, 'historyHolds', 'history holds') : undefined;
 }
 

@@ -12,7 +12,12 @@ export type ToKeyValues =
   /** Keys have expired, and something is about to advance the partition's time. */
   | { readonly to: 'key-values'; readonly type: 'CatchUp'; readonly group: GroupId }
   /** Begin a pass over old revisions and dead entries now. `isUrgent`: an operator waits for it. */
-  | { readonly to: 'key-values'; readonly type: 'ApplyRetention'; readonly group: GroupId; readonly isUrgent: boolean }
+  | {
+      readonly to: 'key-values';
+      readonly type: 'ApplyRetention';
+      readonly group: GroupId;
+      readonly isUrgent: boolean;
+    }
   /** The log holds this operation, but it was not executed: the write intent of that transaction excluded it. */
   | {
       readonly to: 'key-values';

@@ -276,7 +276,8 @@ function stateOf(turn: NodeTurn, groups: NodeState['groups'], lastWrite: NodeSta
 /** Drops dead records also when the group writes nothing else, and looks again soon while garbage is left. */
 function tidyGroup(turn: NodeTurn, opened: OpenGroup, hasWritten: boolean): void {
   const { writer, options, now } = turn;
-  if (!hasWritten && hasDeadRecords(writer, opened)) dropSuperseded(turn, writer, opened, opened.raftTurn.outgoing);
+  if (!hasWritten && hasDeadRecords(writer, opened))
+    dropSuperseded(turn, writer, opened, opened.raftTurn.outgoing);
   if (hasDeadRecords(writer, opened) || isWorthCheckpoint(turn, opened))
     setGroupAlarm(turn.consensus, opened, monotonicMs(now.monotonic + options.heartbeatIntervalMs));
 }

@@ -17,7 +17,8 @@ export function beginCompaction(turn: Turn, { step }: Compact): void {
   forEachGroup(turn, ({ raft }, group) => {
     if (group === META_GROUP) return;
     if (step === 'checkpoints') send(turn, { to: 'background-writer', type: 'CheckpointNow', group });
-    else if (raft.role === 'leader') send(turn, { to: 'key-values', type: 'ApplyRetention', group, isUrgent: true });
+    else if (raft.role === 'leader')
+      send(turn, { to: 'key-values', type: 'ApplyRetention', group, isUrgent: true });
   });
 }
 

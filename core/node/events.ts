@@ -64,9 +64,9 @@ function requested(turn: NodeTurn, token: number, request: NodeRequest): void {
   if (!('admin' in request)) return send(turn, { to: 'gateway', type: 'ClientRequested', token, request });
   const { admin: command } = request;
   if (command.type === 'Compact') {
- beginCompaction(turn, command);
- return reply(turn, token, { outcome: 'Done', reason: '', version: rosterOf(turn).version });
- }
+    beginCompaction(turn, command);
+    return reply(turn, token, { outcome: 'Done', reason: '', version: rosterOf(turn).version });
+  }
   if (command.type !== 'ReportSpace') {
     return send(turn, { to: 'membership', type: 'AdminRequested', token, command });
   }

@@ -40,7 +40,11 @@ export const RETENTION_POLICIES_KEY: string = `${RESERVED_KEY_PREFIX}retention`;
 /** Whether the key is one of those in group 0. */
 export function isAboutHistoryHold({ key }: { readonly type: string; readonly key?: string }): boolean {
   if (key?.startsWith(RESERVED_KEY_PREFIX) !== true) return false;
-  return key.startsWith(HISTORY_HOLD_KEY_PREFIX) || key.startsWith(BACKUP_LEARNER_KEY_PREFIX) || key === RETENTION_POLICIES_KEY;
+  return (
+    key.startsWith(HISTORY_HOLD_KEY_PREFIX) ||
+    key.startsWith(BACKUP_LEARNER_KEY_PREFIX) ||
+    key === RETENTION_POLICIES_KEY
+  );
 }
 
 export type HoldWrite = AcquireHoldOperation | RenewHoldOperation | ReleaseHoldOperation;

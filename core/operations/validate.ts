@@ -57,7 +57,7 @@ export function problemWithRequest(operation: Operation, isInternal: boolean = f
     if (operation.type === 'Exists' || operation.type === 'Get') return problemWithRead(operation);
   }
   if (isInternal && operation.type === 'Delete' && operation.erases === true && operation.ephemeral !== true)
- return problemWith({ type: 'Delete', key: operation.key });
+    return problemWith({ type: 'Delete', key: operation.key });
   if (operation.type !== 'Get' || !isEntityKey(operation.key)) return problemWith(operation);
   return problemWithEntityKey(operation.key) ?? problemWithRead(operation);
 }

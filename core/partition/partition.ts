@@ -23,7 +23,13 @@ import { timeOfLapse } from './expired.js';
 import { afterTick } from './lease-clock.js';
 import { endLock, readLock, writeLock } from './locks.js';
 import { describeOperation, isRead, nameIn, refusalOf } from '../operations/operation.js';
-import { bytesOfPage, NOTHING_AT_HAND, type AtHand, type PastChange, type PastPage } from './mvcc/archived-revisions.js';
+import {
+  bytesOfPage,
+  NOTHING_AT_HAND,
+  type AtHand,
+  type PastChange,
+  type PastPage,
+} from './mvcc/archived-revisions.js';
 import { NO_TRANSACTIONS } from './transactions/write-intents.js';
 import { withRetention } from './contents.js';
 import {
@@ -173,7 +179,14 @@ function pagesOf(
   trimmed: readonly PastPage[],
   reclaimed: Reclaimed | undefined,
 ): PastChange | undefined {
-  if (reclaimed === undefined) return trimmed.length === 0 ? pages : { written: [], removed: trimmed, freedBytes: trimmed.reduce((sum, page) => sum + bytesOfPage(page), 0) };
+  if (reclaimed === undefined)
+    return trimmed.length === 0
+      ? pages
+      : {
+          written: [],
+          removed: trimmed,
+          freedBytes: trimmed.reduce((sum, page) => sum + bytesOfPage(page), 0),
+        };
   const { values, freedBytes } = reclaimed;
   return { written: [], removed: [...trimmed, ...reclaimed.pages], values, freedBytes };
 }
@@ -197,7 +210,10 @@ function execute(contents: Contents, moment: Moment): Change {
   }
   switch (operation.type) {
     case 'Delete':
-      return (operation.erases && eraseKey(contents, operation.key)) ?? writeKey(contents, index, command, operation, apart);
+      return (
+        (operation.erases && eraseKey(contents, operation.key)) ??
+        writeKey(contents, index, command, operation, apart)
+      );
     case 'Set':
     case 'Extend':
       return writeKey(contents, index, command, operation, apart);

@@ -153,9 +153,9 @@ export function followStep(feed: Feed, { state, notices }: NodeStep): void {
   for (const notice of (notices ?? NO_NOTICES) as readonly ChangeNotice[]) {
     if (notice.type === 'StateReplaced') replace(feed, notice, before);
     else if (notice.type === 'KeyErased') {
- // The key may have been in another partition before.
- for (const { history } of sourcesOf(feed)) eraseValues(history, notice.key);
- } else if (notice.type === 'ReplicaDropped') {
+      // The key may have been in another partition before.
+      for (const { history } of sourcesOf(feed)) eraseValues(history, notice.key);
+    } else if (notice.type === 'ReplicaDropped') {
       retire(feed, notice.partition, before);
       dropReplica(feed.replicas, notice.partition);
     } else if (notice.type === 'RangeMoved') {

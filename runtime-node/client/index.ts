@@ -9,7 +9,14 @@ export {
 export { READ_MODES, type ReadMode, type Value } from '../../core/operations/command.js';
 export type { Timestamp } from '../../core/clock/hybrid-clock.js';
 export * from './client.js';
-export { changeMembers, listMembers, transferLeader, type ClusterAsk, type ClusterResult, type MembersChange } from './cluster-client.js';
+export {
+  changeMembers,
+  listMembers,
+  transferLeader,
+  type ClusterAsk,
+  type ClusterResult,
+  type MembersChange,
+} from './cluster-client.js';
 export type { Entities, EntityClient, EntityReadOptions } from './entities.js';
 export type { EntityRevision } from './entity-revision.js';
 export * from './error.js';

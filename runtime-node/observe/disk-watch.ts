@@ -55,7 +55,11 @@ export function watchDisk(
     if ((host.state().isDiskLow === true) === wasLow) return;
     wasLow = !wasLow;
     const room = `${Math.round(freeBytes / (1 << 20))} MiB are free on the disk of ${folder}`;
-    if (wasLow) log.warn({ event: 'disk-low', freeBytes }, `${room}: new writes are refused, deletes go on. Make the disk larger, or delete keys and run \`wavetank compact\``);
+    if (wasLow)
+      log.warn(
+        { event: 'disk-low', freeBytes },
+        `${room}: new writes are refused, deletes go on. Make the disk larger, or delete keys and run \`wavetank compact\``,
+      );
     else log.info({ event: 'disk-well', freeBytes }, `${room}: writes are taken again`);
   }
 

@@ -18,11 +18,17 @@ export interface CompactAnswer extends ChangeAnswer {
   readonly bytesAfter?: number;
 }
 
-export function answerOf(outcome: 'Done' | 'Unchanged' | 'Unavailable' | 'Unknown', reason: string): ChangeAnswer {
+export function answerOf(
+  outcome: 'Done' | 'Unchanged' | 'Unavailable' | 'Unknown',
+  reason: string,
+): ChangeAnswer {
   const retryable = outcome === 'Unavailable' || outcome === 'Unknown';
   return { outcome, refusal: null, reason, membershipVersion: 0, retryable };
 }
 
-export function refusedAnswer(refusal: 'InvalidInput' | 'NotUpgraded' | 'Held' | 'LimitReached', reason: string): ChangeAnswer {
+export function refusedAnswer(
+  refusal: 'InvalidInput' | 'NotUpgraded' | 'Held' | 'LimitReached',
+  reason: string,
+): ChangeAnswer {
   return { outcome: 'Refused', refusal, reason, membershipVersion: 0, retryable: false };
 }

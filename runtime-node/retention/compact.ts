@@ -4,7 +4,16 @@ import { readdir, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 
-import { groupId, META_GROUP, radixForEach, radixGet, type ClientAnswer, type GroupId, type NodeState, type TransactionId } from '../../core/index.js';
+import {
+  groupId,
+  META_GROUP,
+  radixForEach,
+  radixGet,
+  type ClientAnswer,
+  type GroupId,
+  type NodeState,
+  type TransactionId,
+} from '../../core/index.js';
 import { fifoPeek } from '../../core/collections/fifo.js';
 import { isMuted } from '../../core/actors/identity/state.js';
 import type { Compact } from '../../core/messages/admin.js';
@@ -23,9 +32,14 @@ class Stalled extends Error {}
  * @param rewritesFiles false for only the first step, whose entries the other nodes need for their compaction.
  * @throws HostStopped
  */
-export async function compactNode(node: RetentionNode, rewritesFiles: boolean, stopping: AbortSignal): Promise<CompactAnswer> {
+export async function compactNode(
+  node: RetentionNode,
+  rewritesFiles: boolean,
+  stopping: AbortSignal,
+): Promise<CompactAnswer> {
   const { host, storage, log, onMainThread = (work) => work() } = node;
-  if (isMuted(host.state())) return answerOf('Unavailable', 'this node takes no part in the cluster yet: see `wavetank status`');
+  if (isMuted(host.state()))
+    return answerOf('Unavailable', 'this node takes no part in the cluster yet: see `wavetank status`');
 
   async function until(what: string, left: (state: NodeState) => readonly GroupId[]): Promise<void> {
     let [seen, seenAt] = ['', performance.now()];
@@ -34,19 +48,24 @@ export async function compactNode(node: RetentionNode, rewritesFiles: boolean, s
       const progress = progressOf(host.state(), busy);
       if (progress !== seen) [seen, seenAt] = [progress, performance.now()];
       if (performance.now() - seenAt > STALL_MS)
-        throw new Stalled(`partition ${busy[0]} did not ${what} within ${STALL_MS / 1_000} s: see \`wavetank status\`, and try again`);
+        throw new Stalled(
+          `partition ${busy[0]} did not ${what} within ${STALL_MS / 1_000} s: see \`wavetank status\`, and try again`,
+        );
       await sleep(POLL_MS);
     }
   }
 
-  const begin = (step: Compact['step']): Promise<unknown> => host.request({ admin: { type: 'Compact', step } });
+  const begin = (step: Compact['step']): Promise<unknown> =>
+    host.request({ admin: { type: 'Compact', step } });
 
   async function steps(): Promise<void> {
     // A policy that was just set at another node counts too.
     const committed = async (): Promise<void> => {
       const goals = await committedIndexes(node);
       await until('catch up', ({ groups }) =>
-        goals.filter(({ group, index }) => (radixGet(groups, group)?.partition.applied ?? index) < index).map(({ group }) => group),
+        goals
+          .filter(({ group, index }) => (radixGet(groups, group)?.partition.applied ?? index) < index)
+          .map(({ group }) => group),
       );
     };
     await committed();
@@ -76,7 +95,9 @@ export async function compactNode(node: RetentionNode, rewritesFiles: boolean, s
 }
 
 /** What the leaders of this node's groups have committed. A group whose leader does not answer is left out. */
-async function committedIndexes({ host }: RetentionNode): Promise<readonly { group: GroupId; index: number }[]> {
+async function committedIndexes({
+  host,
+}: RetentionNode): Promise<readonly { group: GroupId; index: number }[]> {
   const asked: Promise<unknown>[] = [];
   radixForEach(host.state().groups, ({ raft }, id) => {
     const group = groupId(id);
@@ -93,7 +114,7 @@ function progressOf({ groups, writing, values }: NodeState, busy: readonly Group
     const reclaiming = keyValues?.reclaiming;
     const from = reclaiming?.type === 'Idle' ? '' : reclaiming?.search?.from;
     const dead = values && radixGet(values.groups, group)?.superseded;
- return [group, partition?.applied, from, keyValues?.trimming?.from, dead && fifoPeek(dead)];
+    return [group, partition?.applied, from, keyValues?.trimming?.from, dead && fifoPeek(dead)];
   });
   return JSON.stringify([places, writing.map(({ chunks }) => chunks)]);
 }
@@ -101,7 +122,14 @@ function progressOf({ groups, writing, values }: NodeState, busy: readonly Group
 async function bytesIn(folder: string): Promise<number> {
   const names = await readdir(folder, { recursive: true });
   // A file may be removed meanwhile.
-  const sizes = await Promise.all(names.map((name) => stat(join(folder, name)).then(({ size }) => size, () => 0)));
+  const sizes = await Promise.all(
+    names.map((name) =>
+      stat(join(folder, name)).then(
+        ({ size }) => size,
+        () => 0,
+      ),
+    ),
+  );
   return sizes.reduce((sum, size) => sum + size, 0);
 }
 

@@ -19,12 +19,16 @@ export async function eraseKey(node: RetentionNode, key: string): Promise<Change
     const { code } = answer;
     if (code === KeyValueCode.doesNotExist) return answerOf('Done', `${name} and its history are erased`);
     if (code === KeyValueCode.errored) {
-      const remedy = 'release it (`wavetank hold floor` shows the earliest held time), or erase the key when it has ended';
+      const remedy =
+        'release it (`wavetank hold floor` shows the earliest held time), or erase the key when it has ended';
       return refusedAnswer('Held', `a snapshot hold protects the history of ${name}: ${remedy}`);
     }
     if (code === KeyValueCode.invalidInput) return failure(node, answer, 'Unknown');
     if (performance.now() > deadline)
-      return answerOf('Unknown', `${name} is not erased yet: ${answer.reason ?? 'it is locked, or is written again and again'}`);
+      return answerOf(
+        'Unknown',
+        `${name} is not erased yet: ${answer.reason ?? 'it is locked, or is written again and again'}`,
+      );
     if (code !== KeyValueCode.deleted) await sleep(PAUSE_MS);
   }
 }

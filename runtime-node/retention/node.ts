@@ -1,6 +1,14 @@
 /** What the retention routes need of their node. */
 
-import type { ClientAnswer, ClientCall, NodeAnswer, NodeId, NodeOptions, NodeRequest, NodeState } from '../../core/index.js';
+import type {
+  ClientAnswer,
+  ClientCall,
+  NodeAnswer,
+  NodeId,
+  NodeOptions,
+  NodeRequest,
+  NodeState,
+} from '../../core/index.js';
 import type { Host } from '../host/index.js';
 import type { Log } from '../observe/log.js';
 import type { Storage } from '../storage/open.js';

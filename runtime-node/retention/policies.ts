@@ -2,10 +2,22 @@
 
 import { defaultPolicy } from '../../core/actors/key-values/policies.js';
 import { withDefaultTuning } from '../../core/actors/options.js';
-import { KeyValueCode, nodeOfMember, revision, SetFlag, type ClientAnswer, type KeyValueOutcome } from '../../core/index.js';
+import {
+  KeyValueCode,
+  nodeOfMember,
+  revision,
+  SetFlag,
+  type ClientAnswer,
+  type KeyValueOutcome,
+} from '../../core/index.js';
 import { hasFeature } from '../../core/messages/cluster-version.js';
 import { RETENTION_POLICIES_KEY as key } from '../../core/operations/hold-command.js';
-import { decodePolicies, encodePolicies, MAX_POLICIES, type RetentionPolicy } from '../../core/partition/mvcc/policies.js';
+import {
+  decodePolicies,
+  encodePolicies,
+  MAX_POLICIES,
+  type RetentionPolicy,
+} from '../../core/partition/mvcc/policies.js';
 import type { ChangeAnswer } from '../api/cluster.js';
 import { answerOf, refusedAnswer, type PoliciesAnswer } from './answers.js';
 import { ask, type RetentionNode } from './node.js';
@@ -30,15 +42,23 @@ export async function listPolicies(node: RetentionNode): Promise<PoliciesAnswer 
 }
 
 /** Sets the policy of a prefix, or without one removes it. */
-export async function changePolicy(node: RetentionNode, prefix: string, policy?: RetentionPolicy): Promise<ChangeAnswer> {
-  if (!node.options.meta) return refusedAnswer('InvalidInput', 'policies are kept in group 0, and this cluster has none');
+export async function changePolicy(
+  node: RetentionNode,
+  prefix: string,
+  policy?: RetentionPolicy,
+): Promise<ChangeAnswer> {
+  if (!node.options.meta)
+    return refusedAnswer('InvalidInput', 'policies are kept in group 0, and this cluster has none');
   const name = `the prefix ${JSON.stringify(prefix)}`;
   for (let attempt = 0; attempt < MOST_ATTEMPTS; attempt += 1) {
     const read = await readPolicies(node);
     if (!('policies' in read)) return read;
     const others = read.policies.filter((one) => one.prefix !== prefix);
     if (policy !== undefined && others.length >= MAX_POLICIES)
-      return refusedAnswer('LimitReached', `at most ${MAX_POLICIES} policies are allowed: remove one, or use a shorter prefix for several`);
+      return refusedAnswer(
+        'LimitReached',
+        `at most ${MAX_POLICIES} policies are allowed: remove one, or use a shorter prefix for several`,
+      );
     const value = encodePolicies(policy === undefined ? others : [...others, policy]);
     if (Buffer.compare(value, encodePolicies(read.policies)) === 0)
       return answerOf('Unchanged', `${name} has ${policy === undefined ? 'no' : 'this'} policy`);
@@ -74,5 +94,8 @@ export function failure(
   otherwise: 'Unavailable' | 'Unknown',
 ): ChangeAnswer {
   if (code !== KeyValueCode.invalidInput) return answerOf(otherwise, reason);
-  return refusedAnswer(hasFeature(host.state().membership, 'retentionPolicies') ? 'InvalidInput' : 'NotUpgraded', reason);
+  return refusedAnswer(
+    hasFeature(host.state().membership, 'retentionPolicies') ? 'InvalidInput' : 'NotUpgraded',
+    reason,
+  );
 }

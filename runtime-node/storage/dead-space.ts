@@ -79,14 +79,21 @@ export function createDeadSpace(database: Database, signal: AbortSignal): DeadSp
     async compactIfDue(settle) {
       if (!hasNews) return;
       hasNews = false;
-      const noted = [...spans].map(([name, span]) => ({ name, span: { ...span, samples: [...span.samples] }, deadBytes: 0 }));
+      const noted = [...spans].map(([name, span]) => ({
+        name,
+        span: { ...span, samples: [...span.samples] },
+        deadBytes: 0,
+      }));
       await settle();
       for (const one of noted) if (!signal.aborted) one.deadBytes = await deadBytesIn(one.span);
       const deadBytes = noted.reduce((sum, one) => sum + one.deadBytes, 0);
-      const isDue = deadBytes >= Math.max(LEAST_DEAD_BYTES, DEAD_PART * (await level.approximateSize(FIRST_KEY, LAST_KEY)));
+      const isDue =
+        deadBytes >=
+        Math.max(LEAST_DEAD_BYTES, DEAD_PART * (await level.approximateSize(FIRST_KEY, LAST_KEY)));
       for (const { name, span, deadBytes: bytes } of noted) {
         if (signal.aborted) return;
-        const isWorth = isDue && bytes > 0 && bytes >= DEAD_PART * (await level.approximateSize(span.from, span.to));
+        const isWorth =
+          isDue && bytes > 0 && bytes >= DEAD_PART * (await level.approximateSize(span.from, span.to));
         const now = spans.get(name);
         if ((isWorth || bytes === 0) && now?.count === span.count && now.to === span.to) spans.delete(name);
         if (isWorth) await level.compactRange(span.from, span.to);

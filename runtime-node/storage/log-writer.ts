@@ -293,7 +293,11 @@ export async function createLogWriter(options: LogWriterOptions): Promise<LogWri
     },
     isUntidy() {
       const [oldest, second] = segments;
-      return oldest !== undefined && second !== undefined && (live.bytesIn(oldest.number) === 0 || isWorthCopying(oldest));
+      return (
+        oldest !== undefined &&
+        second !== undefined &&
+        (live.bytesIn(oldest.number) === 0 || isWorthCopying(oldest))
+      );
     },
     async retire() {
       await goOn(0);

@@ -170,13 +170,27 @@ async function openFolder<Stored>(folder: string, options: StorageOptions<Stored
         assert(queue === undefined, () => 'the storage was started twice');
         queue = createWriteQueue(
           {
-            log, state: { ...state, remove(removals, sequence) { state.remove(removals, sequence); shrinking?.note(removals); } }, isState,
+            log,
+            state: {
+              ...state,
+              remove(removals, sequence) {
+                state.remove(removals, sequence);
+                shrinking?.note(removals);
+              },
+            },
+            isState,
             ...(isOldFormat && { prepare: (changes) => followVersion(layout, changes) }),
           },
           codec,
           listener,
         );
-        shrinking = startShrinking({ database, log, queue, settle: () => state.settle(), isPinned: () => pins > 0 });
+        shrinking = startShrinking({
+          database,
+          log,
+          queue,
+          settle: () => state.settle(),
+          isPinned: () => pins > 0,
+        });
         if (failedEarly !== undefined) queue.fail(failedEarly);
       },
       write(persist: Persist<Stored>) {
@@ -187,10 +201,13 @@ async function openFolder<Stored>(folder: string, options: StorageOptions<Stored
       pin() {
         const snapshot = database.snapshot();
         let released: Promise<void> | undefined;
- pins += 1;
-        return { read: (key) => read(key, snapshot), release: () => (released ??= snapshot.close().finally(() => (pins -= 1))) };
+        pins += 1;
+        return {
+          read: (key) => read(key, snapshot),
+          release: () => (released ??= snapshot.close().finally(() => (pins -= 1))),
+        };
       },
- compact: () => shrinking?.compact() ?? Promise.resolve(),
+      compact: () => shrinking?.compact() ?? Promise.resolve(),
       async close() {
         await shrinking?.close();
         await queue?.settled();

@@ -68,9 +68,9 @@ export async function firstLayout(database: Database, found: Found, expected: Da
       Promise.resolve({
         append: () => Promise.reject(new ImpossibleState('a folder of format 2 has no files for the log')),
         note: () => undefined,
- isUntidy: () => false,
- retire: () => Promise.resolve(),
- removed: () => Promise.resolve(),
+        isUntidy: () => false,
+        retire: () => Promise.resolve(),
+        removed: () => Promise.resolve(),
         sequence: () => 0,
         close: () => Promise.resolve(),
       }),

@@ -111,10 +111,15 @@ export function createWriteQueue<Stored>(
     },
     between: (job) =>
       new Promise((resolve, reject) => {
-        jobs.push(() => (failed ? Promise.reject(new Error('a write has failed before')) : job()).then(resolve, (error: unknown) => {
- fail(durable, error);
- reject(error instanceof Error ? error : new Error(String(error)));
- }));
+        jobs.push(() =>
+          (failed ? Promise.reject(new Error('a write has failed before')) : job()).then(
+            resolve,
+            (error: unknown) => {
+              fail(durable, error);
+              reject(error instanceof Error ? error : new Error(String(error)));
+            },
+          ),
+        );
         draining ??= drain();
       }),
     fail: (error) => fail(durable, error),

@@ -121,7 +121,7 @@ export function nodeOptionsOf({ nodes, settings }: KeyValueScenario, node: NodeI
   };
 }
 
-function reclaimsOf(options: FullNodeOptions): Reclaims {
+export function reclaimsOf(options: FullNodeOptions): Reclaims {
   if (options.removeDeadEntriesAfterMs > 0) return 'entries';
   const { persistentRevisionRetentionCount: count, persistentRevisionRetentionAgeMs: ageMs } = options;
   return count > 0 || ageMs > 0 ? 'histories' : 'nothing';

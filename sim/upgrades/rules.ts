@@ -41,6 +41,7 @@ export const REACHED = {
   snapshotUp: 'the current code installs a snapshot of the release',
   snapshotDown: 'the release installs a snapshot of the current code',
   finalized: 'the upgrade is finalized',
+  removed: 'dead entries are removed after the upgrade',
   pages: 'the current code pages out keys',
 } as const;
 
@@ -113,6 +114,7 @@ export function createUpgradeRules(release: Release, desk: Desk): UpgradeRules {
           `node ${node} has paged out keys, which the release would not find`,
         );
       if (paged !== undefined && !isOfRelease(state)) desk.reach(REACHED.pages);
+      if (partition.removed !== undefined) desk.reach(REACHED.removed);
       if (known?.applied !== applied && (applied % COMPARED_EVERY === 0 || isInstalled))
         compare(contents, node, group, applied, sha256(bytesOf(state, partition)));
     });

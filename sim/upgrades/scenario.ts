@@ -6,6 +6,7 @@ import { scenarioOf, type ProfileName } from '../faults/profiles.js';
 import type { Scenario } from '../faults/scenario.js';
 import { sizesOf } from '../faults/storm.js';
 import type { KeyValueScenario, KeyValueSettings } from '../key-value/settings.js';
+import { reclaimSoon } from '../key-value/variations.js';
 import { drawBelow, drawBetween, streamOf } from '../world/chance.js';
 
 export interface UpgradeSettings extends KeyValueSettings {
@@ -62,7 +63,8 @@ export function upgradeScenario(seed: number, release: ClusterVersion): UpgradeS
   // Of four clusters, two begin at the version of the release, one is upgraded to it, and one stays at the first.
   const beginsAt = seed % 4 < 2 ? release : 1;
   const profiles = beginsAt === 1 ? PROFILES : [...PROFILES, ...LATER_PROFILES];
-  const base = shortened(scenarioOf(profiles[seed % profiles.length] as ProfileName, seed));
+  const ground = shortened(scenarioOf(profiles[seed % profiles.length] as ProfileName, seed));
+  const base = release > 1 && seed % 3 === 0 ? withDeadEntries(ground) : ground;
   const pick = sizesOf(seed);
   const { settings, calm } = base;
   const finalizeAtMs = pick('finalize', [undefined, 0, calm.atMs >>> 2, calm.atMs >>> 1]);
@@ -94,6 +96,12 @@ export function upgradeScenario(seed: number, release: ClusterVersion): UpgradeS
     calm: { ...calm, heal: 'all', limitMs: 3 * calm.limitMs },
     expect: 'service',
   };
+}
+
+/** Keys expire and are deleted, locks are released, and the settings ask to reclaim them at once. */
+function withDeadEntries(scenario: KeyValueScenario): KeyValueScenario {
+  const { services = 40 } = scenario.settings;
+  return reclaimSoon({ ...scenario, settings: { ...scenario.settings, services } });
 }
 
 /** A third as long: many short runs meet more orders of upgrades and faults than few long ones. */

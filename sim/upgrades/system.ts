@@ -6,6 +6,7 @@
 import {
   createNode,
   CLUSTER_VERSION,
+  nodeId,
   radixGet,
   type ClusterVersion,
   type NodeAnswer,
@@ -19,6 +20,7 @@ import {
 } from '../../core/index.js';
 import { versionInUse } from '../../core/messages/cluster-version.js';
 import { checkLinearizable, explainCounterexample, keyValueModel } from '../check/linearizability/index.js';
+import { removingModel } from '../check/linearizability/removing-model.js';
 import { createStamps } from '../check/stamps.js';
 import { keepsToDrift, wallSpreadOf } from '../key-value/leases.js';
 import {
@@ -32,7 +34,7 @@ import { hearOrder, toCommand, unsettled, watched, watchMembers } from '../key-v
 import { bytesOf, kindOf } from '../key-value/parcels.js';
 import type { NodeWorld } from '../key-value/replicas.js';
 import { checkServices } from '../key-value/service-histories.js';
-import { nodeOptionsOf } from '../key-value/system.js';
+import { nodeOptionsOf, reclaimsOf } from '../key-value/system.js';
 import { finalKeys } from '../key-value/transactions/final.js';
 import { checkTransactions } from '../key-value/transactions/judge.js';
 import { leftBehind } from '../key-value/transactions/left.js';
@@ -55,7 +57,7 @@ export function upgradeSystem(release: Release): UpgradeSystem {
   return {
     name: 'upgrades',
     storm: (seed) => upgradeScenario(seed, release.newestVersion),
-    sometimes: Object.values(REACHED),
+    sometimes: Object.values(REACHED).filter((what) => what !== REACHED.removed || release.newestVersion > 1),
     parcels: { kindOf, bytesOf },
     leads: (state, group) => radixGet(state.groups, group)?.raft.role === 'leader',
     machineOf(scenario) {
@@ -191,15 +193,22 @@ function begin(
     judge() {
       const history = clients?.history ?? [];
       const clocks = { keepToDrift: keepsToDrift(scenario), mayDifferMs: wallSpreadOf(scenario) };
+      // Until the upgrade is finalized, nothing that the release keeps may be missing.
+      const reclaims =
+        settings.finalizeAtMs === undefined ? 'nothing' : reclaimsOf(nodeOptionsOf(scenario, nodeId(1)));
       const failure = failureBy(() => {
         const whole = nodes().map(({ id, state }) => ({ state: state && rules.whole(id, state) }));
-        checkServices(serviceHistory(history), clocks);
+        checkServices(serviceHistory(history), clocks, reclaims);
         checkTransactions(transactions?.attempts ?? [], finalKeys(whole), desk.nowUs());
       }, desk.nowUs());
       if (failure !== undefined) return { verdict: 'invalid', failure };
-      const checked = checkLinearizable(keyValueModel, keyHistory(history), {
-        maxSteps: scenario.budgets.maxCheckSteps,
-      });
+      const checked = checkLinearizable(
+        reclaims === 'entries' ? removingModel : keyValueModel,
+        keyHistory(history),
+        {
+          maxSteps: scenario.budgets.maxCheckSteps,
+        },
+      );
       if (checked.verdict !== 'invalid') return { verdict: checked.verdict, failure: undefined };
       const detail = explainCounterexample(checked);
       return { verdict: 'invalid', failure: { property: 'linearizability', detail, atUs: desk.nowUs() } };

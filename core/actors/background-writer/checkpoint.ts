@@ -153,7 +153,13 @@ function writeChunk(turn: Turn, own: BackgroundWriter, writing: SnapshotWriting)
     const written = { number, chunks: chunks + 1, digest };
     setSnapshotRecords(own, group, state, generation === undefined ? written : { ...written, generation });
     const keepEntries = isBent(turn.bend, 'nothing kept behind a snapshot') ? 0 : options.keepEntries;
-    return send(turn, { to: 'consensus', type: 'Compact', group, state, keepEntries: keepsNoEntries ? 0 : keepEntries });
+    return send(turn, {
+      to: 'consensus',
+      type: 'Compact',
+      group,
+      state,
+      keepEntries: keepsNoEntries ? 0 : keepEntries,
+    });
   }
   const { write } = turn;
   own.writing = listWith(own.writing, {

@@ -26,9 +26,18 @@ export function noteFreed(own: OpenValues, group: GroupId, bytes: number): void 
 }
 
 /** The work of a checkpoint is spread over at least so many entries. */
-export function shareOfRecords({ snapshotPercentOfRecords }: FullNodeOptions, partition: PartitionState): number {
+export function shareOfRecords(
+  { snapshotPercentOfRecords }: FullNodeOptions,
+  partition: PartitionState,
+): number {
   const { keys, locks, sequences, retries, paged, past } = partition;
-  const records = keys.size + locks.size + sequences.size + countRetries(retries) + (past?.pages.size ?? 0) - (paged?.saved ?? 0);
+  const records =
+    keys.size +
+    locks.size +
+    sequences.size +
+    countRetries(retries) +
+    (past?.pages.size ?? 0) -
+    (paged?.saved ?? 0);
   return (records * snapshotPercentOfRecords) / 100;
 }
 

@@ -247,7 +247,8 @@ function applyEntry(turn: Turn, opened: OpenGroup, index: LogIndex, payload: Uin
     const entry = { group, command: command.value, outcome: applied.outcome, before, after };
     for (const change of changesOfEntry(entry)) notify(turn, change);
   }
-  if (applied.pages?.freedBytes === CHECKPOINT_NOW) notify(turn, { type: 'KeyErased', key: nameIn(command.value.operation) });
+  if (applied.pages?.freedBytes === CHECKPOINT_NOW)
+    notify(turn, { type: 'KeyErased', key: nameIn(command.value.operation) });
   if (after.ownership !== before.ownership) noticeMove(turn, group, command.value, before, after);
   if (applied.pages !== undefined || (after.keys !== before.keys && !isPlainSet(turn, command.value))) {
     const { operation } = command.value;

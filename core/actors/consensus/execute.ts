@@ -171,7 +171,7 @@ function refusedByDisk(
   const reason =
     `the disk of node ${options.node}, which leads the partition, has less than ${options.minFreeDiskBytes} bytes left ` +
     '(minFreeDiskBytes): nothing was written. Make the disk larger, or delete keys and run `wavetank compact`. ' +
- 'Deleted values stay unless retention limits them: `wavetank retention set PREFIX --keep-revisions 1`';
+    'Deleted values stay unless retention limits them: `wavetank retention set PREFIX --keep-revisions 1`';
   // The coordinator of a transaction then aborts it on its record: an earlier attempt may still be on its way.
   return { outcome: refusalOf(operation, 'errored'), reason };
 }

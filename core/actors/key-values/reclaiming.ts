@@ -31,7 +31,10 @@ export function reclaimIfDue(turn: Turn, own: KeyValues): void {
   const next = advance(turn, own, known.search ?? searchFrom(turn, 'key', ''));
   if (next !== undefined) return remember(next);
   remember(
-    hasReclaimable(partition, options.removeDeadEntriesAfterMs > 0 || policiesOf(turn).some(({ removeAfterMs }) => removeAfterMs > 0))
+    hasReclaimable(
+      partition,
+      options.removeDeadEntriesAfterMs > 0 || policiesOf(turn).some(({ removeAfterMs }) => removeAfterMs > 0),
+    )
       ? { type: 'Paused', at: nextPassAt, search: undefined }
       : { type: 'Idle', applied: partition.applied },
   );
@@ -48,7 +51,9 @@ export function beginReclaiming(turn: Turn, own: KeyValues, isUrgent: boolean): 
   const { reclaiming, ...idle } = state;
   const staysUrgent = isUrgent || (reclaiming?.type !== 'Idle' && reclaiming?.search?.isUrgent === true);
   const search = searchFrom(turn, 'key', '', staysUrgent);
-  own.state = mayReclaim(turn, own) ? { ...idle, reclaiming: { type: 'Paused', at: turn.now.monotonic, search } } : idle;
+  own.state = mayReclaim(turn, own)
+    ? { ...idle, reclaiming: { type: 'Paused', at: turn.now.monotonic, search } }
+    : idle;
   reclaimIfDue(turn, own);
 }
 
@@ -67,8 +72,11 @@ function advance(turn: Turn, own: KeyValues, search: DeadSearch): Reclaiming | u
   }
   if (first === undefined) {
     if (next !== undefined) return { type: 'Paused', at: soon(turn), search: { ...search, from: next } };
-    if (search.to !== undefined) return advance(turn, own, searchFrom(turn, search.space, search.to, search.isUrgent));
-    return search.space === 'key' ? advance(turn, own, searchFrom(turn, 'lock', '', search.isUrgent)) : undefined;
+    if (search.to !== undefined)
+      return advance(turn, own, searchFrom(turn, search.space, search.to, search.isUrgent));
+    return search.space === 'key'
+      ? advance(turn, own, searchFrom(turn, 'lock', '', search.isUrgent))
+      : undefined;
   }
   if (raft.rest.asleep) {
     send(turn, { to: 'consensus', type: 'Wake', then });
@@ -125,7 +133,12 @@ function soon({ options, now }: Turn): MonotonicMs {
  * The search from a name to the next border of a policy, with the rules by this node's clock. Unless an operator asks, an entry stays for
  * one interval at least, so that scans, transactions and backups that are under way still find it.
  */
-function searchFrom(turn: Turn, space: DeadSearch['space'], from: string, isUrgent: boolean = false): DeadSearch {
+function searchFrom(
+  turn: Turn,
+  space: DeadSearch['space'],
+  from: string,
+  isUrgent: boolean = false,
+): DeadSearch {
   const { options, now } = turn;
   const policy = policyFor(turn, from);
   const { keepMs, removeAfterMs } = policy;

@@ -53,7 +53,12 @@ export function trimIfDue(turn: Turn, own: KeyValues): void {
   const isUrgent = next !== '' && trimming.isUrgent === true;
   remember(own, known, { from: next, at, proposed: trimming.proposed, ...(isUrgent && { isUrgent }) });
   if (first === undefined) return;
-  const trim = { from: trimming.from, to, ...retained, ...(policiesOf(turn).length > 0 && { keys: [...keys] }) };
+  const trim = {
+    from: trimming.from,
+    to,
+    ...retained,
+    ...(policiesOf(turn).length > 0 && { keys: [...keys] }),
+  };
   send(turn, {
     to: 'consensus',
     type: 'ProposeOwn',
@@ -70,7 +75,12 @@ export function beginTrimming(turn: Turn, own: KeyValues, isUrgent: boolean): vo
   const known = leadingState(own);
   if (known === undefined) return;
   const { proposed = logIndex(0), isUrgent: wasUrgent } = known.trimming ?? {};
-  remember(own, known, { from: '', at: turn.now.monotonic, proposed, ...((wasUrgent ?? isUrgent) && { isUrgent: true }) });
+  remember(own, known, {
+    from: '',
+    at: turn.now.monotonic,
+    proposed,
+    ...((wasUrgent ?? isUrgent) && { isUrgent: true }),
+  });
   trimIfDue(turn, own);
 }
 

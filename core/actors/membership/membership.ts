@@ -79,7 +79,8 @@ function followPolicies(turn: Turn, own: MembershipActor): void {
   if (retention === undefined || retention === own.state.retention) return;
   own.state = { ...own.state, retention };
   forEachGroup(turn, ({ raft }, group) => {
-    if (raft.role === 'leader') send(turn, { to: 'key-values', type: 'ApplyRetention', group, isUrgent: false });
+    if (raft.role === 'leader')
+      send(turn, { to: 'key-values', type: 'ApplyRetention', group, isUrgent: false });
   });
 }
 

@@ -96,7 +96,12 @@ function withShared(state: NodeState, shared: Shared): NodeState {
   const { isDiskLow, reluctant, upgrade, retention, memory } = shared;
   return withFields(state, {
     isDiskLow,
-    membership: { ...state.membership, reluctant, ...(upgrade && { upgrade }), ...(retention && { retention }) },
+    membership: {
+      ...state.membership,
+      reluctant,
+      ...(upgrade && { upgrade }),
+      ...(retention && { retention }),
+    },
     threads: withFields(state.threads as Threads, { shared, memory }),
   });
 }

@@ -20,7 +20,11 @@ export function eraseKey(contents: Contents, key: string): Change | undefined {
   const entry = mapGet(contents.keys, key);
   const death = entry && deathOf(entry);
   const floor = floorOf(contents);
-  if (entry !== undefined && floor !== undefined && (death === undefined || compareTimestamps(death, floor) > 0)) {
+  if (
+    entry !== undefined &&
+    floor !== undefined &&
+    (death === undefined || compareTimestamps(death, floor) > 0)
+  ) {
     const reason = 'a hold protects its history';
     return { contents, outcome: refusal(KeyValueCode.errored), reason };
   }

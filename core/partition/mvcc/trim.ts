@@ -56,7 +56,8 @@ export function trimPast(
   const named = trim.keys && new Set(trim.keys);
   const visit = (name: string, page: PastPage): boolean => {
     if (trim.to !== '' && name >= trim.to) return false;
-    if (named?.has(page.key) !== false && isTrimmed(contents, page, trim, isPreviousRelease)) removed.push(page);
+    if (named?.has(page.key) !== false && isTrimmed(contents, page, trim, isPreviousRelease))
+      removed.push(page);
     return true;
   };
   mapForEach(past.pages, visit, trim.from);

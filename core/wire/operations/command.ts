@@ -191,7 +191,13 @@ const LAPSE: Codec<Lapse> = {
 
 const TICK = message<Tick>('Tick', { nowMs: unsigned(1), committed: unsigned(2), forgets: bool(3) });
 
-const TRIM = message<Trim>('Trim', { from: text(1), to: text(2), keep: unsigned(3), before: timestamp(4), keys: optional(several(5, TEXTS)) });
+const TRIM = message<Trim>('Trim', {
+  from: text(1),
+  to: text(2),
+  keep: unsigned(3),
+  before: timestamp(4),
+  keys: optional(several(5, TEXTS)),
+});
 
 const RECLAIM = message<Reclaim>('Reclaim', {
   keys: several(1, TEXTS),

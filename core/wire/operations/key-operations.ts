@@ -137,7 +137,11 @@ function readDelete(reader: Reader): DeleteOperation {
     else if (tag === 16) erases = readUnsigned(reader, 'Delete.erases');
     else skipField(reader, tag);
   }
-  const operation: DeleteOperation = { type: 'Delete', key: checkedKey(reader, key, 'Delete.key'), ...ephemeralIf(ephemeral) };
+  const operation: DeleteOperation = {
+    type: 'Delete',
+    key: checkedKey(reader, key, 'Delete.key'),
+    ...ephemeralIf(ephemeral),
+  };
   return erases === 0 ? operation : { ...operation, erases: true };
 }
 

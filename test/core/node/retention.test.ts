@@ -2,7 +2,16 @@
 
 import { describe, expect, it } from 'vitest';
 
-import { KeyValueCode, mapGet, revision, SetFlag, type ClientAnswer, type ClientCall, type NodeOptions, type Operation } from '../../../core/index.js';
+import {
+  KeyValueCode,
+  mapGet,
+  revision,
+  SetFlag,
+  type ClientAnswer,
+  type ClientCall,
+  type NodeOptions,
+  type Operation,
+} from '../../../core/index.js';
 import { stillApplyingRetention, stillCheckpointing } from '../../../core/node/compaction.js';
 import { RETENTION_POLICIES_KEY } from '../../../core/operations/hold-command.js';
 import { encodePolicies, nextBorder, type RetentionPolicy } from '../../../core/partition/mvcc/policies.js';
@@ -32,7 +41,10 @@ function internally(node: TestNode, operation: Operation): ClientAnswer {
   return ask(node, { operation, isInternal: true });
 }
 
-function setPolicies(node: TestNode, ...policies: readonly (Partial<RetentionPolicy> & { prefix: string })[]): ClientAnswer {
+function setPolicies(
+  node: TestNode,
+  ...policies: readonly (Partial<RetentionPolicy> & { prefix: string })[]
+): ClientAnswer {
   const value = encodePolicies(policies.map((policy) => ({ ...KEEP_ALL, ...policy })));
   const unconditionally = { flags: SetFlag.noRevision, compareRevision: revision(0), compareValue: null };
   return internally(node, { type: 'Set', key: RETENTION_POLICIES_KEY, value, ...unconditionally });
@@ -59,17 +71,20 @@ function compact(node: TestNode, step: 'retention' | 'checkpoints'): void {
 }
 
 describe('retention policies', () => {
-  it.each([{}, { maxKeyBytesInMemory: 0 }])('decide by the longest prefix what stays of dead keys, with %j', (options) => {
-    const node = start({ ...options, persistentRevisionRetentionCount: 1 });
-    setPolicies(node, { prefix: 'a/', removeAfterMs: 1 }, { prefix: 'a/keep/' }, { prefix: 'c' });
-    const keys = ['a', 'a/1', 'a/keep/1', 'a/keep0', 'a0', 'c/1', 'd'];
-    writeAndDelete(node, ...keys);
+  it.each([{}, { maxKeyBytesInMemory: 0 }])(
+    'decide by the longest prefix what stays of dead keys, with %j',
+    (options) => {
+      const node = start({ ...options, persistentRevisionRetentionCount: 1 });
+      setPolicies(node, { prefix: 'a/', removeAfterMs: 1 }, { prefix: 'a/keep/' }, { prefix: 'c' });
+      const keys = ['a', 'a/1', 'a/keep/1', 'a/keep0', 'a0', 'c/1', 'd'];
+      writeAndDelete(node, ...keys);
 
-    pass(node, 4 * CLEANUP_MS);
+      pass(node, 4 * CLEANUP_MS);
 
-    expect(keys.filter((key) => hasFirstRevision(node, key))).toEqual(['a/keep/1', 'c/1']);
-    expect(groupOf(node.state, 1).partition.keys.size).toBe(5);
-  });
+      expect(keys.filter((key) => hasFirstRevision(node, key))).toEqual(['a/keep/1', 'c/1']);
+      expect(groupOf(node.state, 1).partition.keys.size).toBe(5);
+    },
+  );
 
   it('decide which keys lose old revisions', () => {
     const node = start();
@@ -94,19 +109,29 @@ describe('retention policies', () => {
 
     const again = startNode({ options: node.options, stored: node.stored, now: node.now });
     pass(again, 3_000);
-    expect(again.state.membership.retention?.policies).toEqual([{ ...KEEP_ALL, prefix: 'a/', removeAfterMs: 1 }]);
+    expect(again.state.membership.retention?.policies).toEqual([
+      { ...KEEP_ALL, prefix: 'a/', removeAfterMs: 1 },
+    ]);
   });
 
   it('have a border after the last name of a prefix, also if that ends in the highest character', () => {
     const policies = ['', 'a\uffff', '\uffff'].map((prefix) => ({ ...KEEP_ALL, prefix }));
 
-    expect(['', 'a\uffffz', 'b', '\uffff'].map((name) => nextBorder(policies, name))).toEqual(['a\uffff', 'b', '\uffff', undefined]);
+    expect(['', 'a\uffffz', 'b', '\uffff'].map((name) => nextBorder(policies, name))).toEqual([
+      'a\uffff',
+      'b',
+      '\uffff',
+      undefined,
+    ]);
   });
 
   it('are refused, like erasures, until an upgrade is finalized', () => {
     const node = start({ clusterVersion: 2 });
 
-    const answers = [setPolicies(node, { prefix: '' }), internally(node, { type: 'Delete', key: 'k', erases: true })];
+    const answers = [
+      setPolicies(node, { prefix: '' }),
+      internally(node, { type: 'Delete', key: 'k', erases: true }),
+    ];
 
     for (const { reason } of answers) expect(reason).toContain('wavetank upgrade finalize');
   });
@@ -116,13 +141,22 @@ describe('the records of dead keys', () => {
   const SEPARATED = { separateValuesFrom: 100, maxValueBytesInMemory: 0 };
 
   it('leave an idle partition also when they are more than one write drops', () => {
-    const node = start({ ...SEPARATED, persistentRevisionRetentionCount: 1, persistentRevisionCleanupMs: 60_000 });
-    writeAndDelete(node, ...Array.from({ length: 2_500 }, (_, i) => `k/${i}`));
-    expect(coldKeys(node)).toHaveLength(2_500);
+    const node = start({ ...SEPARATED, persistentRevisionRetentionCount: 1, snapshotEveryValueBytes: 8 });
+    const keys = Array.from({ length: 3_000 }, (_, i) => `k/${i}`);
+    for (const requests of [
+      keys.map((key) => set(key, SECRET)),
+      keys.map((key) => call({ type: 'Delete', key })),
+    ]) {
+      node.turn(
+        ...requests.map((request) => ({ type: 'RequestReceived', token: newToken(), request }) as const),
+      );
+      pass(node, 0);
+    }
+    expect(coldKeys(node).length).toBe(3_000);
 
-    pass(node, 130_000);
+    pass(node, 4 * CLEANUP_MS);
 
-    expect(coldKeys(node)).toEqual([]);
+    expect(coldKeys(node).length).toBe(0);
   });
 
   it('leave at once in a compaction, also while writes are refused for lack of space', () => {
@@ -143,7 +177,11 @@ describe('the records of dead keys', () => {
     pass(node, 200);
 
     expect(stillCheckpointing(before, node.state)).toEqual([]);
-    expect([fateOf(node, 'a/1'), fateOf(node, 'b/1'), coldKeys(node).length]).toEqual(['stripped', 'kept', 1]);
+    expect([fateOf(node, 'a/1'), fateOf(node, 'b/1'), coldKeys(node).length]).toEqual([
+      'stripped',
+      'kept',
+      1,
+    ]);
   });
 });
 
@@ -159,7 +197,11 @@ describe('erasing a key', () => {
 
     expect(codes).toEqual([KeyValueCode.deleted, KeyValueCode.doesNotExist]);
     const { log } = groupOf(node.state, 1).raft;
-    expect([coldKeys(node), log.lastIndex - log.baseIndex, hasFirstRevision(node, 'k')]).toEqual([[], 0, false]);
+    expect([coldKeys(node), log.lastIndex - log.baseIndex, hasFirstRevision(node, 'k')]).toEqual([
+      [],
+      0,
+      false,
+    ]);
     expect(ask(node, set('k', 'new'))).toMatchObject({ revision: 41 });
   });
 

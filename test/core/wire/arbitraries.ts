@@ -189,7 +189,10 @@ const keyOperation: fc.Arbitrary<KeyValueOperation> = fc.oneof(
     },
     { expiresMs, ephemeral },
   ),
-  withOptional({ type: fc.constant('Delete' as const), key }, { ephemeral, erases: fc.constant(true as const) }),
+  withOptional(
+    { type: fc.constant('Delete' as const), key },
+    { ephemeral, erases: fc.constant(true as const) },
+  ),
   withOptional({ type: fc.constant('Extend' as const), key, expiresMs }, { ephemeral }),
   withOptional(
     { type: fc.constantFrom('Get' as const, 'Exists' as const), key },
@@ -665,12 +668,15 @@ const take: fc.Arbitrary<SequenceTake> = fc.oneof(
   }),
 );
 
-const trim: fc.Arbitrary<Trim> = withOptional({
-  from: text,
-  to: text,
-  keep: numbers(0),
-  before: timestamp,
-}, { keys: fc.array(key, { minLength: 1, maxLength: 3 }) });
+const trim: fc.Arbitrary<Trim> = withOptional(
+  {
+    from: text,
+    to: text,
+    keep: numbers(0),
+    before: timestamp,
+  },
+  { keys: fc.array(key, { minLength: 1, maxLength: 3 }) },
+);
 
 const reclaim = fc.record({
   keys: fc.array(key, { maxLength: 3 }),

@@ -24,18 +24,26 @@ function sizeOf(files: readonly string[]): number {
 function holds(folder: string, bytes: Uint8Array): boolean {
   // A part of it, because a record may be cut at the end of a block.
   const parts = [bytes.subarray(0, 16), bytes.subarray(-16)];
-  return filesIn(folder).some((file) => statSync(file).isFile() && parts.some((part) => readFileSync(file).includes(Buffer.from(part))));
+  return filesIn(folder).some(
+    (file) => statSync(file).isFile() && parts.some((part) => readFileSync(file).includes(Buffer.from(part))),
+  );
 }
 
 async function post(url: string, route: string, body: object): Promise<{ status: number; text: string }> {
   const headers = { 'content-type': 'application/json' };
-  const answer = await fetch(`${url}/v1/retention/${route}`, { method: 'POST', headers, body: JSON.stringify(body) });
+  const answer = await fetch(`${url}/v1/retention/${route}`, {
+    method: 'POST',
+    headers,
+    body: JSON.stringify(body),
+  });
   return { status: answer.status, text: await answer.text() };
 }
 
 async function oneNode(tuning: object = {}) {
   const folder = await temporaryFolder();
-  const server = await loneServer(folder, { tuning: { electionTimeoutMs: 200, heartbeatIntervalMs: 20, ...tuning } });
+  const server = await loneServer(folder, {
+    tuning: { electionTimeoutMs: 200, heartbeatIntervalMs: 20, ...tuning },
+  });
   const url = `http://127.0.0.1:${server.clientAddress.port}`;
   const client = createClient({ endpoints: [url], timeoutMs: 60_000 });
   onTestFinished(() => client.close());
@@ -48,9 +56,16 @@ it('a policy, a compaction and an erasure reach the folders of all nodes', async
   const nodes = [1, 2, 3];
   for (const node of nodes) cluster.start(node);
   await using client = createClient({ endpoints: cluster.endpoints, timeoutMs: 120_000 });
-  const wavetank = (...args: string[]) => run([...args, '--endpoints', cluster.endpoints.join(','), '--timeout', '120000']);
-  const foldersWith = (bytes: Uint8Array): number => nodes.filter((node) => holds(cluster.folderOf(node), bytes)).length;
-  const [job, audit, small, large] = [randomBytes(5_000), randomBytes(5_000), randomBytes(64), randomBytes(5_000)];
+  const wavetank = (...args: string[]) =>
+    run([...args, '--endpoints', cluster.endpoints.join(','), '--timeout', '120000']);
+  const foldersWith = (bytes: Uint8Array): number =>
+    nodes.filter((node) => holds(cluster.folderOf(node), bytes)).length;
+  const [job, audit, small, large] = [
+    randomBytes(5_000),
+    randomBytes(5_000),
+    randomBytes(64),
+    randomBytes(5_000),
+  ];
   await client.keys.set('jobs/1', job);
   await client.keys.set('audit/1', audit);
   await client.keys.set('users/1', small);
@@ -58,23 +73,34 @@ it('a policy, a compaction and an erasure reach the folders of all nodes', async
   await client.keys.delete('jobs/1');
   await client.keys.delete('audit/1');
 
-  expect(await wavetank('compact')).toEqual({ code: 0, text: expect.stringContaining('no retention is set') });
+  expect(await wavetank('compact')).toEqual({
+    code: 0,
+    text: expect.stringContaining('no retention is set'),
+  });
   expect([job, small, large].map(foldersWith)).toEqual([3, 3, 3]);
-  expect(await wavetank('retention', 'set', 'jobs/', '--keep-revisions', '1', '--remove-after', '2h')).toMatchObject({ code: 0 });
+  expect(
+    await wavetank('retention', 'set', 'jobs/', '--keep-revisions', '1', '--remove-after', '2h'),
+  ).toMatchObject({ code: 0 });
   expect((await wavetank('retention')).text).toMatch(/"jobs\/" +1 +no limit +2h/);
   const erased = await wavetank('erase', 'users/1', '--json');
 
-  expect(JSON.parse(erased.text)).toMatchObject({ outcome: 'Done', nodes: nodes.map((nodeId) => ({ nodeId, outcome: 'Done' })) });
+  expect(JSON.parse(erased.text)).toMatchObject({
+    outcome: 'Done',
+    nodes: nodes.map((nodeId) => ({ nodeId, outcome: 'Done' })),
+  });
   expect([job, small, large, audit].map(foldersWith)).toEqual([0, 0, 0, 3]);
   for (const node of nodes) await cluster.kill(node);
   for (const node of nodes) cluster.start(node);
-  expect(await client.keys.getText('users/1', { revision: 0 })).toBeUndefined();
+  await expect(client.keys.getText('users/1', { revision: 0 })).rejects.toThrow('is not known');
   expect(await client.keys.set('users/1', 'new')).toMatchObject({ revision: 3 });
   expect((await client.keys.get('audit/1', { revision: 0 }))?.value).toEqual(new Uint8Array(audit));
 });
 
 it('a folder shrinks by itself when its data is gone', async () => {
-  const { folder, client } = await oneNode({ persistentRevisionRetentionCount: 1, persistentRevisionCleanupMs: 200 });
+  const { folder, client } = await oneNode({
+    persistentRevisionRetentionCount: 1,
+    persistentRevisionCleanupMs: 200,
+  });
   const keys = Array.from({ length: 100 }, (_, i) => `bucket-${i % 4}/${i}`);
   const tables = (): number => sizeOf(filesIn(folder).filter((file) => file.endsWith('.ldb')));
   for (const key of keys) await client.keys.set(key, randomBytes(MB / 2));
@@ -100,7 +126,11 @@ it('an erased value is not shown to a watch that resumes from before it', async 
   const seen: unknown[] = [];
   for await (const { kind, key, value } of client.keys.watch('users/', { from: cursors }))
     if (seen.push([kind, key, value?.length]) === 3) break;
-  expect(seen).toEqual([['set', 'users/1', undefined], ['set', 'users/2', 5], ['deleted', 'users/1', undefined]]);
+  expect(seen).toEqual([
+    ['set', 'users/1', undefined],
+    ['set', 'users/2', 5],
+    ['deleted', 'users/1', undefined],
+  ]);
 });
 
 it('bad requests are refused with their cause', async () => {
@@ -119,14 +149,16 @@ it('bad requests are refused with their cause', async () => {
   ];
 
   expect(answers).toEqual(
-    ([
-      [400, 'keepRevision\\" is unknown'],
-      [400, 'keepMs must be a whole number'],
-      [400, 'prefix must be a text'],
-      [400, 'empty'],
-      [400, 'reserved'],
-      [409, 'at most 100 policies'],
-      [200, 'has no policy'],
-    ] as const).map(([status, text]) => ({ status, text: expect.stringContaining(text) })),
+    (
+      [
+        [400, 'keepRevision\\" is unknown'],
+        [400, 'keepMs must be a whole number'],
+        [400, 'prefix must be a text'],
+        [400, 'empty'],
+        [400, 'reserved'],
+        [409, 'at most 100 policies'],
+        [200, 'has no policy'],
+      ] as const
+    ).map(([status, text]) => ({ status, text: expect.stringContaining(text) })),
   );
 });
