@@ -48,11 +48,7 @@ export const VALUES: readonly Bug[] = [
       '    store.writing = fifoPush(store.writing, { write: turn.write, places: writer.valuesWritten });\n',
       '    store.writing = fifoPush(store.writing, { write: 0 as never, places: writer.valuesWritten });\n    valuesDurable(writer, turn.durableWrite);\n    evictValues(turn, writer);\n',
     ),
-    edit(
-      'core/node/close.ts',
-      'import { evictValues, flushValues }',
-      'import { evictValues, flushValues, valuesDurable }',
-    ),
+    edit('core/node/close.ts', 'evictValues, flushValues }', 'evictValues, flushValues, valuesDurable }'),
   ),
   bug(
     'value-never-written',
