@@ -86,7 +86,10 @@ export function startChurn(client: WavetankClient): ChurnLoad {
   async function repeat(perSecond: number, work: (round: number) => Promise<unknown>): Promise<void> {
     for (let round = 0; !isStopping; round += 1) {
       const pause = sleep(1_000 / perSecond);
-      await work(round).catch(() => (counts.failed += 1));
+      await work(round).catch((error: unknown) => {
+        counts.failed += 1;
+        process.stderr.write(`a round failed: ${String(error)}\n`);
+      });
       counts.done += 1;
       await pause;
     }
