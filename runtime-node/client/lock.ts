@@ -8,6 +8,7 @@
 
 import { WavetankError, isWavetankError } from './error.js';
 import type { AcquireOptions, LockInfo, LockOptions, Locks, Owner } from './locks.js';
+import { suspendedMs } from './suspension.js';
 
 export interface Lock extends AsyncDisposable {
   readonly resource: string;
@@ -32,7 +33,7 @@ export interface AcquiredLock {
   readonly resource: string;
   readonly owner: Owner;
   readonly fencingToken: number;
-  /** When the lease was first asked for, by the monotonic clock. */
+  /** When the lease was first asked for, by the monotonic clock with `suspendedMs` added. */
   readonly startedAt: number;
   readonly options: AcquireOptions;
   readonly onBackgroundError: (error: unknown) => void;
@@ -53,47 +54,47 @@ export function acquiredLock(acquired: AcquiredLock): Lock {
   let expiresMs = options.expiresMs;
   let endsAt = acquired.startedAt + expiresMs;
   let isReleased = false;
+  let isOver = false;
   let timer: NodeJS.Timeout | undefined;
 
   function over(reason: unknown): void {
     clearTimeout(timer);
+    isOver = true;
     lost.abort(reason);
   }
 
   function leftMs(): number {
-    return lost.signal.aborted ? 0 : Math.max(0, endsAt - performance.now());
+    if (isOver) return 0;
+    const left = endsAt - leaseClock();
+    if (left <= 0) over(leaseOver(resource));
+    return Math.max(0, left);
   }
 
   function setAlarm(afterMs: number, alarm: () => void): void {
     clearTimeout(timer);
     timer = setTimeout(
       alarm,
-      Math.max(0, Math.min(afterMs, endsAt - performance.now(), LONGEST_TIMEOUT_MS)),
+      Math.max(0, Math.min(afterMs, endsAt - leaseClock(), LONGEST_TIMEOUT_MS)),
     ).unref();
   }
 
   function watch(): void {
-    if (lost.signal.aborted) return;
+    if (leftMs() === 0) return;
     if (options.autoExtend === true) setAlarm(expiresMs * EXTEND_AFTER - (expiresMs - leftMs()), keep);
-    else setAlarm(leftMs(), lapse);
-  }
-
-  function lapse(): void {
-    if (leftMs() > 0) return watch();
-    over(leaseOver(resource));
+    else setAlarm(leftMs(), watch);
   }
 
   function keep(): void {
-    if (leftMs() === 0) return lapse();
+    if (leftMs() === 0) return;
     void extend(expiresMs, { timeoutMs: Math.min(leftMs(), LONGEST_TIMEOUT_MS) }).catch((error: unknown) => {
       if (isReleased) return;
       onBackgroundError(error);
-      if (!lost.signal.aborted) setAlarm(expiresMs * EXTEND_AGAIN_AFTER, keep);
+      if (leftMs() > 0) setAlarm(expiresMs * EXTEND_AGAIN_AFTER, keep);
     });
   }
 
   async function extend(askedMs: number, extra: LockOptions): Promise<void> {
-    const startedAt = performance.now();
+    const startedAt = leaseClock();
     try {
       await locks.extend(resource, owner, askedMs, { ...space, ...extra });
     } catch (error) {
@@ -125,7 +126,7 @@ export function acquiredLock(acquired: AcquiredLock): Lock {
     isAcquired: true,
     owner,
     fencingToken,
-    signal: lost.signal,
+    signal: checkedOnRead(lost.signal, leftMs),
     leftMs,
     extend: (askedMs = options.expiresMs, extra = {}) => extend(askedMs, extra),
     release,
@@ -134,6 +135,26 @@ export function acquiredLock(acquired: AcquiredLock): Lock {
       if (!isReleased) await release().catch(onBackgroundError);
     },
   };
+}
+
+function leaseClock(): number {
+  return performance.now() + suspendedMs();
+}
+
+/** After a pause of the process, the holder's code may run before the timer does. So whoever looks at the signal checks the clock first. */
+function checkedOnRead(signal: AbortSignal, check: () => void): AbortSignal {
+  const read = (name: keyof AbortSignal): PropertyDescriptor => ({
+    configurable: true,
+    get(): unknown {
+      check();
+      return Reflect.get(AbortSignal.prototype, name, signal);
+    },
+  });
+  return Object.defineProperties(signal, {
+    aborted: read('aborted'),
+    reason: read('reason'),
+    throwIfAborted: read('throwIfAborted'),
+  });
 }
 
 /** What somebody else holds. */

@@ -10,6 +10,7 @@ import { spaceOf } from './key-options.js';
 import { acquiredLock, refusedLock, type Lock } from './lock.js';
 import { persist, signalOf, sleepUnlessAborted, type CallOptions } from './patience.js';
 import type { AnswerTo, ClientPort, PointAsk, Settled } from './port.js';
+import { suspendedMs } from './suspension.js';
 
 /** Who holds a lock: bytes, or text as UTF-8. */
 export type Owner = string | Uint8Array;
@@ -121,6 +122,7 @@ export function createLocks({ port, timeoutMs, onBackgroundError }: LocksContext
       // Timers may be early by a part of a millisecond, so the clock does not tell which attempt is the last.
       let isLast = waitMs <= 0;
       for (;;) {
+        const suspendedBefore = suspendedMs();
         const settled = await persist(port, ask, { ...patience, ...signalOf(signal) }).catch(
           (error: unknown) => {
             giveBack(error, resource, options, owner);
@@ -129,7 +131,7 @@ export function createLocks({ port, timeoutMs, onBackgroundError }: LocksContext
         );
         const { code, fencingToken } = settled.answer;
         if (code === LockCode.locked) {
-          const { startedAt } = settled;
+          const startedAt = settled.startedAt + suspendedBefore;
           return acquiredLock({
             locks,
             resource,

@@ -1,0 +1,22 @@
+/** The monotonic clock stands still while the machine is suspended, but leases go on. */
+
+import { uptime } from 'node:os';
+
+/** The wall clock only says when to look: it may also have been set. The uptime counts a suspension, and costs a system call. */
+const JUMP_MS = 200;
+/** Some systems give the uptime in whole seconds. */
+const LEAST_SUSPENSION_MS = 1_100;
+
+let known: { wallAhead: number; uptimeAhead: number; suspendedMs: number } | undefined;
+
+/** How long the machine has been suspended since the first call. */
+export function suspendedMs(): number {
+  const now = performance.now();
+  const wallAhead = Date.now() - now;
+  if (known !== undefined && Math.abs(wallAhead - known.wallAhead) < JUMP_MS) return known.suspendedMs;
+  const uptimeAhead = uptime() * 1_000 - performance.now();
+  const gained = uptimeAhead - (known?.uptimeAhead ?? uptimeAhead);
+  const before = known?.suspendedMs ?? 0;
+  known = { wallAhead, uptimeAhead, suspendedMs: before + (gained >= LEAST_SUSPENSION_MS ? gained : 0) };
+  return known.suspendedMs;
+}
