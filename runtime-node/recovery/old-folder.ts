@@ -3,7 +3,7 @@
  * opened. The tables, which are most of the data, are only linked. The folder's lock is held meanwhile, so that no node starts on it.
  */
 
-import { chmod, copyFile, mkdir, readdir, symlink } from 'node:fs/promises';
+import { chmod, copyFile, link, mkdir, readdir, symlink } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 
 import { Level } from 'level';
@@ -89,7 +89,7 @@ async function namesIn(path: string): Promise<readonly string[]> {
 /** An empty database whose file `LOCK` is a link to that of the folder. Undefined where that file cannot be opened for writing. */
 async function lockFolder(path: string, holder: string): Promise<Lock | undefined> {
   await mkdir(holder);
-  await symlink(resolve(path, 'LOCK'), join(holder, 'LOCK'));
+  await linkTo(resolve(path, 'LOCK'), join(holder, 'LOCK'));
   const database = new Level(holder);
   try {
     await database.open();
@@ -110,13 +110,23 @@ async function copyFolder(from: string, to: string): Promise<void> {
   const tables = await liveTables(from);
   for (const name of await readdir(from)) {
     if (/^\d+\.(ldb|sst)$/.test(name) && tables.has(Number.parseInt(name, 10)))
-      await symlink(resolve(from, name), join(to, name));
+      await linkTo(resolve(from, name), join(to, name));
     else if (/^(CURRENT|MANIFEST-\d+|\d+\.log)$/.test(name)) await copyWritable(from, to, name);
     else if (join(from, name) === logFolder(from)) {
       await mkdir(logFolder(to));
       for (const file of await readdir(logFolder(from)))
         await copyWritable(logFolder(from), logFolder(to), file);
     }
+  }
+}
+
+/** Windows makes symbolic links only for administrators, and hard links only within a volume. */
+async function linkTo(file: string, path: string): Promise<void> {
+  try {
+    await symlink(file, path);
+  } catch (error) {
+    if (codeOf(error) !== 'EPERM') throw error;
+    await link(file, path).catch(() => copyFile(file, path));
   }
 }
 

@@ -1,6 +1,8 @@
 /** What is free where a data folder lies. */
 
+import { execFile } from 'node:child_process';
 import { statfs } from 'node:fs/promises';
+import { promisify } from 'node:util';
 
 export interface DiskSpace {
   /** What this user may still write: not what is kept for root. */
@@ -8,8 +10,29 @@ export interface DiskSpace {
   readonly totalBytes: number;
 }
 
+/** Larger blocks are usually the best size of a transfer, as on virtiofs, and not the unit of the counts. */
+const USUAL_BLOCK_BYTES = 4_096;
+
+/** The last answer of `stat`. */
+let asked: { readonly folder: string; readonly unit: Promise<number | undefined> } | undefined;
+
 /** Of the file system on which the folder lies. */
 export async function diskSpaceOf(folder: string): Promise<DiskSpace> {
-  const { bsize, bavail, blocks } = await statfs(folder);
-  return { freeBytes: bsize * bavail, totalBytes: bsize * blocks };
+  const stats: { bsize: number; bavail: number; blocks: number; frsize?: number } = await statfs(folder);
+  const { bsize, bavail, blocks, frsize } = stats;
+  const mayDiffer = process.platform === 'linux' && bsize > USUAL_BLOCK_BYTES;
+  const unit = frsize || (mayDiffer && (await fragmentBytes(folder))) || bsize;
+  return { freeBytes: unit * bavail, totalBytes: unit * blocks };
+}
+
+/** Linux counts in fragments (statvfs(3)), whose size older versions of Node do not tell. */
+function fragmentBytes(folder: string): Promise<number | undefined> {
+  if (asked?.folder !== folder) {
+    const unit = promisify(execFile)('stat', ['-f', '-c', '%S', '--', folder]).then(
+      ({ stdout }) => Number(stdout),
+      () => undefined,
+    );
+    asked = { folder, unit };
+  }
+  return asked.unit;
 }

@@ -3,7 +3,7 @@
  * refused here is left byte for byte as it was found.
  */
 
-import { mkdir, open, readdir, stat } from 'node:fs/promises';
+import { mkdir, readdir, stat } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 
 import type { RecoveredLog } from '../../core/wal/index.js';
@@ -16,6 +16,7 @@ import { isInUse, peek, PEEK_FOLDER, type Database } from './peek.js';
 import { IDENTITY_KEY, unsealRecord } from './record.js';
 import { isSetAside } from './set-aside.js';
 import { codeOf, reasonOf, refusalFor } from './trouble.js';
+import { syncFolder } from './files.js';
 
 export type Found =
   /** Nothing, or what a first start left behind that ended too early. */
@@ -69,12 +70,7 @@ async function prepareFolder(folder: string): Promise<readonly string[]> {
 /** A new folder is safe from a power failure when its parent is synced. */
 async function syncParents(folder: string, firstMade: string): Promise<void> {
   for (let made = folder; ; made = dirname(made)) {
-    const parent = await open(dirname(made), 'r');
-    try {
-      await parent.sync();
-    } finally {
-      await parent.close();
-    }
+    await syncFolder(dirname(made));
     if (made === firstMade || dirname(made) === made) return;
   }
 }
