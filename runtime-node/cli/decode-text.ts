@@ -1,17 +1,36 @@
 /** Text from bytes in UTF-8 or UTF-16. The page uses it too, so it needs nothing of Node. */
 
+/** Just below the longest string of V8. */
+const MAX_TEXT_BYTES = 500 << 20;
+
 export function decodeText(bytes: Uint8Array): string {
-  const encoding = encodingOf(bytes);
-  try {
-    // Leaves out the mark.
-    return new TextDecoder(encoding, { fatal: true }).decode(bytes);
-  } catch (error) {
-    throw new Error(
-      `it is no text in ${encoding.toUpperCase()}. Save it as UTF-8 ("iconv -f WINDOWS-1252 -t UTF-8" does that for ` +
-        'files of older Windows programs)',
-      { cause: error },
-    );
-  }
+  checkTextSize(bytes.length);
+  return decoderFor(bytes)(bytes, true);
+}
+
+/** @throws Error for a file that is too large to be read. */
+export function checkTextSize(bytes: number): void {
+  if (bytes <= MAX_TEXT_BYTES) return;
+  throw new Error(
+    `it has ${Math.ceil(bytes / (1 << 20))} MiB, and a text file may have ${MAX_TEXT_BYTES >> 20} MiB. Record a shorter run, or check its parts one by one`,
+  );
+}
+
+/** Decodes a text piece by piece, in the encoding that its first two bytes show. It leaves out the mark. */
+export function decoderFor(first: Uint8Array): (piece: Uint8Array, isLast: boolean) => string {
+  const encoding = encodingOf(first);
+  const decoder = new TextDecoder(encoding, { fatal: true });
+  return (piece, isLast) => {
+    try {
+      return decoder.decode(piece, { stream: !isLast });
+    } catch (error) {
+      throw new Error(
+        `it is no text in ${encoding.toUpperCase()}. Save it as UTF-8 ("iconv -f WINDOWS-1252 -t UTF-8" does that for ` +
+          'files of older Windows programs)',
+        { cause: error },
+      );
+    }
+  };
 }
 
 /** Shells on Windows write UTF-16 with a mark. Without one it shows in the zeros beside every ASCII character. */

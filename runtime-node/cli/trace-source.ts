@@ -4,6 +4,7 @@ import { createHash } from 'node:crypto';
 import { existsSync, readFileSync } from 'node:fs';
 import { dirname, relative, resolve, sep } from 'node:path';
 import type { Scenario, SystemSource } from '../../sim/index.js';
+import { localFilesOf } from './local-imports.js';
 
 /** What the header of a trace says of its system. */
 export interface Origin {
@@ -20,7 +21,7 @@ export function sourceFor(
   const file = relative(dirname(resolve(traceFile)), resolve(systemFile))
     .split(sep)
     .join('/');
-  return { source: { file, sha256: hashOf(systemFile) } };
+  return { source: { file, sha256: hashOf(systemFile), ...importsOf(systemFile) } };
 }
 
 /**
@@ -43,9 +44,11 @@ export function systemFileOf(traceFile: string, { scenario, source }: Origin): s
   );
 }
 
-/** Whether the file has another text than when the trace was recorded. */
+/** Whether the file, or one of the user's files that it imports, has another text than when the trace was recorded. */
 export function hasChanged(systemFile: string, { source }: Origin): boolean {
-  return source !== undefined && hashOf(systemFile) !== source.sha256;
+  if (source === undefined) return false;
+  if (hashOf(systemFile) !== source.sha256) return true;
+  return source.importsSha256 !== undefined && importsOf(systemFile).importsSha256 !== source.importsSha256;
 }
 
 function fromHere(traceFile: string, source: SystemSource): string {
@@ -56,4 +59,12 @@ function fromHere(traceFile: string, source: SystemSource): string {
 
 function hashOf(file: string): string {
   return createHash('sha256').update(readFileSync(file)).digest('hex');
+}
+
+function importsOf(systemFile: string): Pick<SystemSource, 'importsSha256'> {
+  const imported = localFilesOf(resolve(systemFile)).slice(1);
+  if (imported.length === 0) return {};
+  const hash = createHash('sha256');
+  for (const { bytes } of imported) hash.update(`${bytes.length}:`).update(bytes);
+  return { importsSha256: hash.digest('hex') };
 }

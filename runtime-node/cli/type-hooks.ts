@@ -1,20 +1,34 @@
 /**
- * Lets `import` take TypeScript: types are taken out, and `./counter.js` means `counter.ts` where only that is there, as in programs that
- * are compiled.
+ * Lets `import` take TypeScript as `tsx` does, with the same compiler. Unlike there, a `.ts` file is always an ES module, because
+ * Wavetank is one.
  *
- * From 22.18 on Node takes types out itself. For older versions the same code of its makers is a package. The hooks give what `next` gives,
- * so they serve `registerHooks`, which waits for nothing, as well as the older `register`.
+ * The hooks give what `next` gives, so they serve `registerHooks`, which waits for nothing, as well as the older `register`.
  */
 
-import { existsSync, readFileSync } from 'node:fs';
+import { isUtf8 } from 'node:buffer';
+import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
-import { fileURLToPath } from 'node:url';
+import { fileURLToPath, pathToFileURL } from 'node:url';
 
-export const TYPESCRIPT = /\.m?ts$/;
+import type * as Esbuild from 'esbuild';
+
+import { isInPackage, localFileOf, sourceText, tsconfigOf, TYPESCRIPT } from './local-imports.js';
+
+/** Wavetank's own compiled code needs no help. */
+const OURS = /^file:.*\/dist\//.exec(import.meta.url)?.[0];
 
 interface Context {
   readonly parentURL?: string | undefined;
-  readonly format?: string | null | undefined;
+  readonly conditions?: readonly string[] | undefined;
+  readonly importAttributes?: Readonly<Record<string, string | undefined>> | undefined;
+}
+
+/** The path, if this is a file of the user's or TypeScript. */
+function userFileOf(url: string | undefined): string | undefined {
+  if (url?.startsWith('file:') !== true) return undefined;
+  const file = fileURLToPath(url);
+  const isOthers = isInPackage(file) || (OURS !== undefined && url.startsWith(OURS));
+  return isOthers && !TYPESCRIPT.test(file) ? undefined : file;
 }
 
 export function resolve<Result>(
@@ -22,19 +36,20 @@ export function resolve<Result>(
   context: Context,
   next: (specifier: string, context: Context) => Result,
 ): Result {
-  const { parentURL } = context;
-  if (parentURL === undefined || !TYPESCRIPT.test(parentURL) || !/^\.{1,2}\/.*\.m?js$/.test(specifier)) {
-    return next(specifier, context);
-  }
-  const typed = specifier.replace(/js$/, 'ts');
-  const isThere = (name: string): boolean => existsSync(new URL(name, parentURL));
-  return next(!isThere(specifier) && isThere(typed) ? typed : specifier, context);
+  const parent = userFileOf(context.parentURL);
+  const file = parent === undefined ? undefined : localFileOf(specifier, parent);
+  if (file === undefined) return next(specifier, context);
+  return next(isRequired(context) ? file : pathToFileURL(file).href, context);
+}
+
+function isRequired({ conditions = [] }: Context): boolean {
+  return [...conditions].includes('require');
 }
 
 interface Loaded {
   readonly format: string;
-  readonly source?: unknown;
-  readonly shortCircuit?: boolean;
+  readonly source: string;
+  readonly shortCircuit: true;
 }
 
 export function load<Result>(
@@ -42,41 +57,46 @@ export function load<Result>(
   context: Context,
   next: (url: string, context: Context) => Result,
 ): Result | Loaded {
-  if (!url.startsWith('file:') || !TYPESCRIPT.test(url)) return next(url, context);
-  // Node refuses to take types out of a package's files, such as our examples.
+  const file = userFileOf(url);
+  if (file === undefined || !/\.(?:m?[jt]s|cts|[jt]sx|json)$/.test(file)) return next(url, context);
+  const bytes = readFileSync(file);
+  const isJson = file.endsWith('.json');
   if (
-    'typescript' in process.features &&
-    process.features.typescript !== false &&
-    !url.includes('/node_modules/')
-  ) {
-    return next(url, { ...context, format: 'module-typescript' });
-  }
-  const file = fileURLToPath(url);
-  return { format: 'module', source: withoutTypes(readFileSync(file, 'utf8'), file), shortCircuit: true };
+    isJson ? isRequired(context) : /\.m?js$/.test(file) && isUtf8(bytes) && !bytes.subarray(0, 2).includes(0)
+  )
+    return next(url, context);
+  const text = sourceText(file, bytes);
+  if (isJson && context.importAttributes?.['type'] === 'json')
+    return { format: 'json', source: text, shortCircuit: true };
+  const isCommon = file.endsWith('.cts');
+  return {
+    format: isCommon ? 'commonjs' : 'module',
+    source: compiled(text, file, isCommon),
+    shortCircuit: true,
+  };
 }
 
-interface Stripper {
-  transformSync(
-    source: string,
-    options: { readonly mode: 'strip-only'; readonly module: true; readonly filename: string },
-  ): { readonly code: string };
-}
-
-/** What the package throws, which is no `Error`. */
-interface Problem {
-  readonly code: string;
-  readonly message: string;
-  readonly snippet?: string;
-  readonly startLine?: number;
-}
-
-function withoutTypes(source: string, filename: string): string {
+function compiled(text: string, file: string, isCommon: boolean): string {
   // Only here is it worth the time that it takes to load.
-  const { transformSync } = createRequire(import.meta.url)('@swc/wasm-typescript') as Stripper;
+  const { transformSync } = createRequire(import.meta.url)('esbuild') as typeof Esbuild;
+  const loader = /(?:tsx?|jsx?|json)$/.exec(file)?.[0] as Esbuild.Loader;
   try {
-    return transformSync(source, { mode: 'strip-only', module: true, filename }).code;
+    return transformSync(text, {
+      loader,
+      format: isCommon ? 'cjs' : 'esm',
+      target: `node${process.versions.node}`,
+      sourcefile: pathToFileURL(file).href,
+      keepNames: true,
+      sourcemap: 'inline',
+      sourcesContent: false,
+      tsconfigRaw: {
+        compilerOptions: (isInPackage(file) ? null : tsconfigOf(file))?.config.compilerOptions ?? {},
+      } as Esbuild.TsconfigRaw,
+    }).code;
   } catch (error) {
-    const { message, snippet = '', startLine } = error as Problem;
-    throw new SyntaxError(`${message}\n${filename}:${startLine}\n${snippet.trimEnd()}`, { cause: error });
+    const [first] = (error as Partial<Esbuild.TransformFailure>).errors ?? [];
+    if (!first?.location) throw error;
+    const { line, column, lineText } = first.location;
+    throw new SyntaxError(`${first.text}\n${file}:${line}\n${lineText}\n${' '.repeat(column)}^`);
   }
 }

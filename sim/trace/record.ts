@@ -41,6 +41,8 @@ export interface SystemSource {
   readonly file: string;
   /** Of the text of the file when the trace was recorded: SHA-256 in hexadecimal. */
   readonly sha256: string;
+  /** The same of the user's own files that it imports, together; absent where there are none. */
+  readonly importsSha256?: string;
 }
 
 /** A header but for what makes it one. */

@@ -160,7 +160,9 @@ describe('a system in TypeScript, in a folder with a space', () => {
     const gone = await wavetank('replay', 'one.jsonl');
     const named = await wavetank('replay', 'one.jsonl', '--system', join('my systems', 'moved.ts'));
 
-    expect(changed.output).toContain(`${file} has changed since the trace was recorded`);
+    expect(changed.output).toContain(
+      `${file}, or a file that it imports, has changed since the trace was recorded`,
+    );
     expect(gone).toMatchObject({ exitCode: 2 });
     expect(gone.errors).toContain(
       'there is no such file. If it is elsewhere now, name it with --system FILE',
@@ -179,8 +181,7 @@ describe('a file that is no system is refused with the cause and what to do', ()
     ['b.ts', 'const a = 1;\nconst = 2;', 'b.ts:2\n'],
     ['c.mjs', 'const a = 1;\nconst = 2;', 'c.mjs:2\n'],
     ['d.mjs', "throw new Error('boom');", 'boom\n  at file:'],
-    ['e.ts', 'enum Kind { one }', 'compile the file with tsc, and name the .js file'],
-    ['f.ts', `import { Machine } from '${CORE}';`, 'import it with `type`'],
+    ['f.ts', `export { Machine } from '${CORE}';`, 'import it with `type`'],
     ['g.json', '{}', 'it must be a .ts, .js or .mjs file'],
   ])('%s', async (name, text, words) => {
     writeFileSync(join(folder, name), text);
