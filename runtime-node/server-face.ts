@@ -160,7 +160,14 @@ export function createFace(
     const hostedPartitions = groups().filter(({ group }) => group > 0).length;
     const role = localRole();
     const ready = whyNotReady() === undefined;
-    return { ready, initialized, localRole: isLeaving ? 'Leaving' : role, hostedPartitions };
+    const storageFault = host && whyStalled(options, host);
+    return {
+      ready,
+      initialized,
+      localRole: isLeaving ? 'Leaving' : role,
+      hostedPartitions,
+      ...(storageFault !== undefined && { storageFault }),
+    };
   }
 
   return {

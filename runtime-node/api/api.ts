@@ -159,8 +159,13 @@ export async function createApi(
   app.get('/v1/status', (_request, reply) => sendJson(reply, JSON.stringify(backend.status())));
   app.get('/v1/cluster/health', (_request, reply) => {
     const health = backend.health();
-    // A node exits at a fatal fault, so it never has one to report.
-    return sendJson(reply.code(health.ready ? 200 : 503), JSON.stringify({ ...health, fatalFault: null }));
+    // A node exits at a fatal fault, so it never has one to report. All its partitions share one disk.
+    const faults = {
+      fatalFault: null,
+      storageFault: health.storageFault ?? null,
+      partitionStorageFaults: [],
+    };
+    return sendJson(reply.code(health.ready ? 200 : 503), JSON.stringify({ ...health, ...faults }));
   });
   app.get('/v1/cluster/routing', ({ query }, reply) =>
     sendJson(reply, JSON.stringify(routingMap(backend, readBody(JSON.stringify(query))))),

@@ -36,6 +36,8 @@ export interface HealthStatus {
   readonly initialized: boolean;
   readonly localRole: LocalRole;
   readonly hostedPartitions: number;
+  /** Why the disk counts as stalled; absent while it does not. */
+  readonly storageFault?: string;
 }
 
 export type LocalRole = 'Voter' | 'Learner' | 'Leaving' | 'NotMember';

@@ -95,6 +95,7 @@ function traceRest(app: FastifyInstance, startSpan: StartSpan): void {
 function traceGrpc(startSpan: StartSpan): ServerInterceptor {
   return ({ path }, call) => {
     const [, service = '', method = ''] = path.split('/');
+    if (service === 'grpc.health.v1.Health') return new ServerInterceptingCall(call);
     let span: Span | undefined;
     const end = (code: status): void => {
       span?.setAttribute('rpc.grpc.status_code', code);

@@ -4,7 +4,7 @@ import { unreachable } from '../../machine/assert.js';
 import { monotonicMs } from '../../machine/units.js';
 import type { ChangeMembers } from '../../messages/admin.js';
 import type { ForwardResult } from '../../messages/node-message.js';
-import { META_GROUP, type Roster } from '../../messages/roster.js';
+import { META_GROUP, type Roster, rosterVoters } from '../../messages/roster.js';
 import { KeyValueCode } from '../../operations/command.js';
 import type { Turn } from '../turn.js';
 import { groupView, rosterOf } from '../views.js';
@@ -50,7 +50,14 @@ export function changeMembers(
   if (!knowsNewestRoster(turn)) return keep(turn, own, task, { type: 'Seek' });
   saveTask(own, { ...task, stage: { type: 'Writing' }, wrote: true });
   maintainAt(own, task.deadline);
-  writeRoster(turn, own, expecting(turn, judged.roster), { task: task.number, summary: judged.summary });
+  const summary = judged.summary + warningOf(turn, roster, judged.roster);
+  writeRoster(turn, own, expecting(turn, judged.roster), { task: task.number, summary });
+}
+
+function warningOf({ options: { replicationFactor } }: Turn, before: Roster, after: Roster): string {
+  const { length } = rosterVoters(after);
+  if (length >= replicationFactor || length >= rosterVoters(before).length) return '';
+  return `. Warning: the replication factor is ${replicationFactor}, but partitions now have at most ${length} ${length === 1 ? 'replica' : 'replicas'}. Add nodes, or lower it`;
 }
 
 /** A node that is new in a roster has a data folder that the roster does not know yet (`identity/enrolling.ts`). */

@@ -163,9 +163,13 @@ function overLimit(
     reason: `${what}: merge ranges, or raise the limit`,
   });
   if (maxPartitions > 0 && partitionsOf(map).length >= maxPartitions)
-    return reached(`the cluster has ${maxPartitions} partitions (maxPartitions)`);
+    return reached(
+      `the cluster has ${partitionsOf(map).length} partitions, and maxPartitions is ${maxPartitions}`,
+    );
   if (maxRanges > 0 && rangesOf(map, keySpace).length >= maxRanges)
-    return reached(`"${keySpace}" has ${maxRanges} ranges (rangeMaxRangesPerKeySpace)`);
+    return reached(
+      `"${keySpace}" has ${rangesOf(map, keySpace).length} ranges, and rangeMaxRangesPerKeySpace is ${maxRanges}`,
+    );
   return undefined;
 }
 

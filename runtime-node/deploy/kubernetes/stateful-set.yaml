@@ -116,6 +116,11 @@ spec:
             periodSeconds: 2
             timeoutSeconds: 2
             failureThreshold: 3
+          # Services need a moment to stop sending new connections to a pod that is being deleted.
+          lifecycle:
+            preStop:
+              exec:
+                command: [sleep, '5']
           # The caches are sized by the memory limit. There is no CPU limit: throttling delays heartbeats.
           resources:
             requests:

@@ -521,7 +521,7 @@ describe('the other routes', () => {
     expect(root.type).toContain('text/plain');
     expect([health.status, health.text]).toEqual([
       200,
-      '{"ready":true,"initialized":true,"localRole":"Voter","hostedPartitions":8,"fatalFault":null}',
+      '{"ready":true,"initialized":true,"localRole":"Voter","hostedPartitions":8,"fatalFault":null,"storageFault":null,"partitionStorageFaults":[]}',
     ]);
     expect([notReady.status, JSON.parse(notReady.text)]).toMatchObject([503, { ready: false }]);
     expect(JSON.parse(status.text)).toMatchObject({ node: 1, pid: 2, cluster: 'test', groups: [] });

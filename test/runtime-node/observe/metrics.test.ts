@@ -205,7 +205,7 @@ describe('a node', () => {
     expect(text).toMatch(/^wavetank_queue_requests 0$/m);
     expect(text).toMatch(/^process_resident_memory_bytes \d+$/m);
     // Every line is a comment or a sample.
-    const bad = text.split('\n').filter((line) => !/^(#.*|\w+(\{[^}]*\})? -?[\d.e+-]+|)$/.test(line));
+    const bad = text.split('\n').filter((line) => !/^(#.*|\w+(\{[^}]*\})? (-?[\d.e+-]+|\+Inf)|)$/.test(line));
     expect(bad).toEqual([]);
   });
 
