@@ -6,6 +6,8 @@
  * outside in, so that what is under way is finished first.
  */
 
+import { resolve } from 'node:path';
+
 import {
   checkNodeOptions,
   createNode,
@@ -59,7 +61,7 @@ import { createMonitor } from './page/monitor.js';
 import { followPlacement } from './page/placement-tables.js';
 import { nodeCapture } from './recorder/capture.js';
 import type { RecordOptions } from './recorder/options.js';
-import { openRecorder } from './recorder/recorder.js';
+import { openRecorder, recordingFolderOf } from './recorder/recorder.js';
 import { openSecurity, type SecurityFiles } from './security/security.js';
 import { createFace, type NodeHost, type Surroundings } from './server-face.js';
 import { untilSessionsEnd } from './session-drain.js';
@@ -164,6 +166,7 @@ export async function startServer(options: ServerOptions): Promise<Server> {
   const asked = nodeOptionsOf(options, [...options.peers.keys()]);
   const { node } = asked;
   const opened: { close(): Promise<void> }[] = [];
+  log.info({ event: 'places' }, describePlaces(options));
   try {
     const security = openSecurity(options, log);
     opened.unshift(security);
@@ -388,6 +391,14 @@ export async function startServer(options: ServerOptions): Promise<Server> {
     for (const part of opened) await part.close();
     throw error;
   }
+}
+
+function describePlaces({ node, dataFolder, backups, record }: ServerOptions): string {
+  const store = backups && (/^s3:\/\//i.test(backups.store) ? backups.store : resolve(backups.store));
+  return (
+    `node ${node} starts: data in ${resolve(dataFolder)}, ${store === undefined ? 'no backups' : `backups in ${store}`}, ` +
+    (record === undefined ? 'no recording' : `recordings in ${recordingFolderOf(dataFolder, record)}`)
+  );
 }
 
 /** Answers what is under way; whoever still waits after the grace is told that the outcome is unknown. */

@@ -9,7 +9,7 @@ import { once } from 'node:events';
 import { finished } from 'node:stream/promises';
 import { parentPort, Worker, workerData } from 'node:worker_threads';
 
-const STOP_SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
+import { endBy, STOP_SIGNALS } from './first-process.js';
 
 interface Shared {
   /** Its one element is 1 from the moment at which the worker handles signals. */
@@ -27,8 +27,7 @@ export async function continueInThread(maxYoungGenerationSizeMb: number): Promis
   onStopSignal((signal) => {
     if (Atomics.load(shared.handlesSignals, 0) === 1) return worker.postMessage(signal);
     // The command is still starting, so the signal has its default effect.
-    process.removeAllListeners(signal);
-    process.kill(process.pid, signal);
+    endBy(signal);
   });
   const [code] = (await once(worker, 'exit')) as [number];
   await Promise.all([finished(worker.stdout), finished(worker.stderr)]);

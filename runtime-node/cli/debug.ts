@@ -2,6 +2,7 @@
 
 import { createInterface } from 'node:readline';
 import { debugCommand, debugCompletion, tellPlace, type Session } from '../../sim/index.js';
+import { printable, unguardOutput } from './terminal.js';
 
 export interface DebugStreams {
   readonly input: NodeJS.ReadableStream;
@@ -22,7 +23,8 @@ export async function debug(opened: Session, { input, output, interactive }: Deb
   let session = opened;
   let misunderstood = 0;
   const print = (lines: readonly string[]): void =>
-    void output.write(lines.map((line) => `${line}\n`).join(''));
+    void output.write(lines.map((line) => `${printable(line)}\n`).join(''));
+  if (interactive) unguardOutput();
   const terminal = createInterface({
     input,
     output: interactive ? output : undefined,

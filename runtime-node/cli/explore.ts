@@ -2,7 +2,7 @@
  * `wavetank explore`: looks at every schedule within a bound, instead of at many drawn ones, and says whether all holds.
  */
 
-import { readFileSync, writeFileSync } from 'node:fs';
+import { writeFileSync } from 'node:fs';
 import { Command, Option } from 'commander';
 import {
   DEFAULT_NODE_BOUND,
@@ -33,6 +33,7 @@ import { createMeter } from './progress.js';
 import { reasonOf, refuseArguments } from './refuse.js';
 import { loadSystem, trySystem, variantOption, type AnySystem } from './system-file.js';
 import { sourceFor } from './trace-source.js';
+import { readTextFile } from './text-file.js';
 
 /** 0: all holds within the bound. 1: a property failed. 2: bad arguments. 3: a limit came first, or nothing was checked. */
 const EXIT_CODES: Readonly<Record<ExploreVerdict, number>> = { holds: 0, broken: 1, unknown: 3 };
@@ -501,7 +502,7 @@ function replay(file: string, command: Command): number {
   let schedule: Schedule;
   let subject: Subject;
   try {
-    schedule = parseSchedule(readFileSync(file, 'utf8'));
+    schedule = parseSchedule(readTextFile(file));
     subject = subjectFrom(schedule.model, schedule.settings);
   } catch (error) {
     return refuseArguments(command, `cannot read ${file}: ${reasonOf(error)}`);

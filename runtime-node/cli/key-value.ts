@@ -5,6 +5,7 @@ import { InvalidArgumentError, Option, type Command } from 'commander';
 import { READ_MODES, type KeyInfo, type ReadMode, type ReadOptions, type Value } from '../client/index.js';
 import { wholeNumber, written } from './arguments.js';
 import { timeJson, withEphemeralOption, withServiceOptions, type ServiceFlags } from './service.js';
+import { nameText } from './terminal.js';
 
 /** How a read is to be answered, for the commands that read. */
 export interface ReadFlags extends ServiceFlags {
@@ -96,5 +97,5 @@ export function valueText(value: Value): string {
   const text = textOf(value);
   if (value === null) return '(null)';
   if (text === null) return `base64:${base64(value)}`;
-  return text === '' || /[\u0000-\u001f\u007f-\u009f]/.test(text) ? JSON.stringify(text) : text;
+  return nameText(text);
 }

@@ -18,6 +18,7 @@ import {
   type Seat,
   type ServiceFlags,
 } from './service.js';
+import { nameText } from './terminal.js';
 
 interface OwnerFlags extends ServiceFlags {
   readonly owner?: string;
@@ -68,7 +69,7 @@ Examples:
         if (!lock.isAcquired) return no(`${JSON.stringify(resource)} is held by somebody else`, 'busy');
         const holder = String(lock.owner);
         seat.held?.took({ resource, ephemeral, owner: holder });
-        const text = `locked ${JSON.stringify(resource)} for ${ms} ms, owner ${holder}, fencing token ${lock.fencingToken}`;
+        const text = `locked ${JSON.stringify(resource)} for ${ms} ms, owner ${nameText(holder)}, fencing token ${lock.fencingToken}`;
         return done(text, 'locked', { owner: holder, fencingToken: lock.fencingToken });
       }),
     );

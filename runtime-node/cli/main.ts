@@ -3,8 +3,13 @@
 
 import { CommanderError } from 'commander';
 
+import { endOnSignalsAsFirstProcess } from './first-process.js';
 import { createProgram } from './program.js';
 import { exitCodeOf } from './refuse.js';
+import { guardOutput } from './terminal.js';
+
+endOnSignalsAsFirstProcess();
+guardOutput();
 
 // Whoever reads only the first lines of an output closes the pipe; that is no failure.
 process.stdout.on('error', (error: NodeJS.ErrnoException) => {

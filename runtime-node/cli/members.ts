@@ -20,6 +20,7 @@ import { ExitCode } from './exit-codes.js';
 import { refuseArguments } from './refuse.js';
 import { table } from './table.js';
 import { tlsOf, withTlsOptions, type TlsFlags } from './tls-options.js';
+import { rewriteLine } from './terminal.js';
 
 export interface AskFlags extends AdminKeyFlags, TlsFlags {
   readonly endpoints: readonly string[];
@@ -277,16 +278,14 @@ async function waitUntilSettled(
       const { groups, unsettled, leaderless } = result.answer;
       const left = unsettled.length + leaderless.length;
       if (showProgress) {
-        process.stderr.write(
-          left === 0
-            ? '\r\x1b[K'
-            : `\r${pc.dim(`${groups - left} of ${groups} partitions have made the change`)}\x1b[K`,
-        );
+        const progress = pc.dim(`${groups - left} of ${groups} partitions have made the change`);
+        rewriteLine(process.stderr, left === 0 ? '' : progress);
       }
       if (left === 0) return result.answer;
       const awaited = isLate ? describeAwaited(result.answer) : '';
       if (awaited !== '' && awaited !== told) {
-        process.stderr.write(`${showProgress ? '\r\x1b[K' : ''}${pc.yellow(awaited)}\n`);
+        if (showProgress) rewriteLine(process.stderr, '');
+        process.stderr.write(`${pc.yellow(awaited)}\n`);
         told = awaited;
       }
     }

@@ -3,6 +3,7 @@
 import { Command } from 'commander';
 
 import { packageVersion } from '../observe/version.js';
+import { cleanValues } from './flag-values.js';
 
 /** In the order of the help. */
 export const COMMANDS: Readonly<Record<string, () => Promise<Command>>> = {
@@ -61,7 +62,8 @@ export async function createProgram(args: readonly string[] = []): Promise<Comma
     .description('Run and use a Wavetank cluster, and test distributed systems in a simulator.')
     .version(packageVersion())
     .showHelpAfterError(AFTER_ERRORS)
-    .exitOverride();
+    .exitOverride()
+    .hook('preSubcommand', (_root, command) => cleanValues(command, process.env));
   const [first = ''] = args;
   if (first === '--version' || first === '-V') return root;
   for (const [name, load] of Object.entries(COMMANDS)) {

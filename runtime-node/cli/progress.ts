@@ -1,5 +1,7 @@
 /** A progress bar with rate and time left, on a terminal; nothing at all in a pipe. */
 
+import { rewriteLine } from './terminal.js';
+
 const WIDTH = 30;
 const REDRAW_MS = 100;
 
@@ -25,7 +27,7 @@ export function createProgress(total: number, quiet: boolean): Progress {
     const filled = Math.round((done / total) * WIDTH);
     const bar = '#'.repeat(filled) + '.'.repeat(WIDTH - filled);
     const left = rate > 0 ? `${Math.ceil((total - done) / rate)} s left` : '';
-    stream.write(`\r[${bar}] ${done}/${total}  ${rate.toFixed(1)} seeds/s  ${left}\x1b[K`);
+    rewriteLine(stream, `[${bar}] ${done}/${total}  ${rate.toFixed(1)} seeds/s  ${left}`);
   };
   return {
     advance() {
@@ -33,7 +35,7 @@ export function createProgress(total: number, quiet: boolean): Progress {
       if (!silent) draw();
     },
     finish() {
-      if (!silent) stream.write('\r\x1b[K');
+      if (!silent) rewriteLine(stream, '');
     },
   };
 }
@@ -58,10 +60,10 @@ export function createMeter(quiet: boolean): Meter {
       const now = performance.now();
       if (now - drawnAt < REDRAW_MS) return;
       drawnAt = now;
-      stream.write(`\r${text(Math.max((now - startedAt) / 1_000, 0.001))}\x1b[K`);
+      rewriteLine(stream, text(Math.max((now - startedAt) / 1_000, 0.001)));
     },
     finish() {
-      if (!silent) stream.write('\r\x1b[K');
+      if (!silent) rewriteLine(stream, '');
     },
   };
 }

@@ -3,7 +3,7 @@
  * the ways to look into a trace: the debugger, causes, comparisons and exports.
  */
 
-import { readFileSync, writeFileSync } from 'node:fs';
+import { writeFileSync } from 'node:fs';
 import { Command, Option } from 'commander';
 import {
   buildTimeline,
@@ -42,6 +42,7 @@ import {
   type ExportFormat,
   type View,
 } from './replay-views.js';
+import { readTextFile } from './text-file.js';
 
 interface ReplayFlags {
   readonly system?: string;
@@ -187,7 +188,7 @@ async function openPaths(
 
 /** @param named the file that exports the system; that which the trace names when undefined. */
 async function openTrace(file: string, named: string | undefined, command: Command): Promise<OpenTrace> {
-  const trace = orRefuse(file, command, () => parseTrace(readFileSync(file, 'utf8')));
+  const trace = orRefuse(file, command, () => parseTrace(readTextFile(file)));
   const { header } = trace;
   try {
     const systemFile = named ?? systemFileOf(file, header);
@@ -200,7 +201,7 @@ async function openTrace(file: string, named: string | undefined, command: Comma
     }
     const changed =
       systemFile !== undefined && hasChanged(systemFile, header)
-        ? `${systemFile} has changed since the trace was recorded`
+        ? `${systemFile}${header.source?.importsSha256 === undefined ? '' : ', or a file that it imports,'} has changed since the trace was recorded`
         : undefined;
     return { trace, file, subject: subjectOf(system), systemFile, changed };
   } catch (error) {

@@ -15,6 +15,7 @@ import {
 } from './key-value.js';
 import { done, PROCESS_SEAT, runService, type Seat, type Telling } from './service.js';
 import { table } from './table.js';
+import { nameText } from './terminal.js';
 
 interface RangeFlags extends ReadFlags {
   readonly start?: string;
@@ -110,7 +111,7 @@ function rangeOptions(flags: RangeFlags): RangeOptions {
 
 /** @param cursor null after the last page, undefined where there are no pages. */
 function tell(items: readonly Row[], cursor?: string | null): Telling {
-  const rows = items.map(({ key, value, revision }) => [key, `${revision}`, valueText(value)]);
+  const rows = items.map(({ key, value, revision }) => [nameText(key), `${revision}`, valueText(value)]);
   const list = rows.length === 0 ? 'no keys' : table(['key', 'revision', 'value'], rows).trimEnd();
   const text = typeof cursor === 'string' ? `${list}\nmore: --cursor ${cursor}` : list;
   const json = items.map((row) => ({ key: row.key, ...valueJson(row.value), ...infoJson(row) }));

@@ -1,7 +1,6 @@
 /** `wavetank run`: runs a script, from a file or from stdin, as one transaction. */
 
-import { readFile } from 'node:fs/promises';
-import { text as textFrom } from 'node:stream/consumers';
+import { buffer } from 'node:stream/consumers';
 
 import { Command, InvalidArgumentError, Option } from 'commander';
 
@@ -28,6 +27,9 @@ import {
   type Telling,
 } from './service.js';
 import { table } from './table.js';
+import { decodeText } from './decode-text.js';
+import { nameText } from './terminal.js';
+import { readTextFile } from './text-file.js';
 
 interface RunFlags extends ServiceFlags {
   readonly param?: ScriptParameters;
@@ -67,9 +69,8 @@ Examples:
 
 /** @throws TypeError where it cannot be read. */
 async function textOf(file: string): Promise<string> {
-  if (file === '-') return textFrom(process.stdin);
   try {
-    return await readFile(file, 'utf8');
+    return file === '-' ? decodeText(await buffer(process.stdin)) : readTextFile(file);
   } catch (error) {
     throw new TypeError(`the script cannot be read: ${reasonOf(error)}`, { cause: error });
   }
@@ -127,7 +128,11 @@ function shownAll(entries: readonly ScriptEntry[]): string {
   const [first] = entries;
   if (first === undefined) return 'done';
   if (entries.length === 1 || first.key === undefined) return entries.map(shown).join('\n');
-  const rows = entries.map((entry) => [entry.key ?? '', `${entry.revision}`, shown(entry)]);
+  const rows = entries.map((entry) => [
+    entry.key === undefined ? '' : nameText(entry.key),
+    `${entry.revision}`,
+    shown(entry),
+  ]);
   return table(['key', 'revision', 'value'], rows).trimEnd();
 }
 

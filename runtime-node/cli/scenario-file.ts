@@ -1,6 +1,7 @@
 /** Scenarios from files: plain JSON, or the header of a trace; checked before anything is done with them. */
 
 import type { Command } from 'commander';
+import { parseJsonFile } from '../../core/data/json-file.js';
 import { describeProblem, parseScenario, systemsOf, type Scenario } from '../../sim/index.js';
 import { reasonOf, refuseArguments } from './refuse.js';
 import type { AnySystem } from './system-file.js';
@@ -62,12 +63,12 @@ export function systemFileFor(
 
 /** A scenario's text is one JSON value; a trace's is one a line, of which the first holds the scenario. */
 function scenarioIn(text: string): unknown {
-  return headerIn(text)?.scenario ?? JSON.parse(text);
+  return headerIn(text)?.scenario ?? parseJsonFile(text);
 }
 
 /** The first line of a trace; undefined for the text of a scenario. */
 function headerIn(text: string): Origin | undefined {
-  const [first = ''] = text.split('\n', 1);
+  const [first = ''] = text.trimStart().split('\n', 1);
   try {
     const header: unknown = JSON.parse(first);
     const isHeader =

@@ -19,6 +19,7 @@ import { pc } from './colours.js';
 import { ExitCode } from './exit-codes.js';
 import type { HeldLocks } from './held-locks.js';
 import { tlsOf, withTlsOptions, type TlsFlags } from './tls-options.js';
+import { nameText } from './terminal.js';
 
 export interface ServiceFlags extends TlsFlags {
   readonly endpoints: readonly string[];
@@ -169,7 +170,7 @@ function wordsFor({ code, reason, operation, isOutcomeUnknown }: WavetankError):
     case 'invalidInput':
       return `refused: ${reason}`;
     default:
-      return `${operation}: ${reason}`;
+      return `${nameText(operation)}: ${reason}`;
   }
 }
 
@@ -193,7 +194,6 @@ function exitCodeOf({ code, isOutcomeUnknown }: WavetankError): number {
     case 'unavailable':
     case 'mustRetry':
     case 'admissionRefused':
-    case 'limitReached':
     case 'cancelled':
       return ExitCode.unreachable;
     default:

@@ -15,6 +15,7 @@ import { SERVICE_COMMANDS } from './services.js';
 import { createShellScripts, parametersOf } from './shell-scripts.js';
 import { createShellTransactions } from './shell-transactions.js';
 import { wordsIn } from './words.js';
+import { nameText } from './terminal.js';
 
 export interface ShellOptions {
   readonly client: WavetankClient;
@@ -90,7 +91,7 @@ export function createShell({ client, out, complain }: ShellOptions): Shell {
       const locks = held.all();
       const lines = locks.map(
         ({ resource, owner, ephemeral }) =>
-          `${JSON.stringify(resource)} owner ${owner}${ephemeral ? ' ephemeral' : ''}`,
+          `${JSON.stringify(resource)} owner ${nameText(owner)}${ephemeral ? ' ephemeral' : ''}`,
       );
       out(locks.length === 0 ? 'none' : lines.join('\n'));
     });

@@ -11,6 +11,9 @@ import { pc } from './colours.js';
 import { paint } from './shell-scripts.js';
 import { createShell, type Shell } from './shell-session.js';
 import { clientFor, withConnectionOptions, type ServiceFlags } from './service.js';
+import { printable, printableInColour, unguardOutput } from './terminal.js';
+import { textStream } from './text-file.js';
+import { ExitCode } from './exit-codes.js';
 
 interface ShellFlags extends ServiceFlags {
   /** False for `--no-history`. */
@@ -47,12 +50,13 @@ async function runShell(flags: ShellFlags): Promise<void> {
   await using client = clientFor(flags);
   const shell = createShell({
     client,
-    out: (text) => process.stdout.write(typeof text === 'string' ? `${text}\n` : text),
-    complain: (text) => process.stderr.write(`${pc.yellow(text)}\n`),
+    out: (text) => process.stdout.write(typeof text === 'string' ? `${printableInColour(text)}\n` : text),
+    complain: (text) => process.stderr.write(`${pc.yellow(printable(text))}\n`),
   });
   const isTerminal = process.stdin.isTTY;
+  if (isTerminal) unguardOutput();
   const lines = createInterface({
-    input: process.stdin,
+    input: isTerminal ? process.stdin : textStream(process.stdin, refuseInput),
     ...(isTerminal ? { output: process.stdout } : {}),
     terminal: isTerminal,
     prompt: PROMPT,
@@ -74,7 +78,12 @@ async function runShell(flags: ShellFlags): Promise<void> {
     lines.close();
     await shell.end();
   }
-  process.exitCode = shell.exitCode();
+  process.exitCode ||= shell.exitCode();
+}
+
+function refuseInput(reason: string): void {
+  process.stderr.write(`error: the input cannot be read on: ${reason}\n`);
+  process.exitCode = ExitCode.badArguments;
 }
 
 async function follow(shell: Shell, lines: Interface): Promise<void> {

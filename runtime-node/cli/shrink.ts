@@ -16,6 +16,7 @@ import { tellRun, writeScenario, writeTrace, type WrittenTrace } from './failure
 import { inputOf, NOTHING_FAILS, withInputOptions, type InputFlags } from './failing-input.js';
 import { systemFileFor } from './scenario-file.js';
 import { trySystem, type AnySystem } from './system-file.js';
+import { rewriteLine } from './terminal.js';
 
 const REDRAW_MS = 100;
 
@@ -113,10 +114,10 @@ function createDisplay(quiet: boolean): Display {
       const now = performance.now();
       if (silent || now - drawnAt < REDRAW_MS) return;
       drawnAt = now;
-      stream.write(`\r${runs} runs  ${pass}  ${describeSize(size)}\x1b[K`);
+      rewriteLine(stream, `${runs} runs  ${pass}  ${describeSize(size)}`);
     },
     finish() {
-      if (!silent) stream.write('\r\x1b[K');
+      if (!silent) rewriteLine(stream, '');
     },
   };
 }

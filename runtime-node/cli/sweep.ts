@@ -1,6 +1,6 @@
 /** A sweep of `wavetank sim`: many seeds on all cores, resumable, in shards, guided or not. */
 
-import { existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
+import { existsSync, renameSync, writeFileSync } from 'node:fs';
 import type { Command } from 'commander';
 import {
   beginSweep,
@@ -24,6 +24,8 @@ import { createPool, type Pool } from './sim-pool.js';
 import type { Task } from './sim-task.js';
 import { describeCoverage, describeSweep, sweepJson } from './sweep-text.js';
 import type { AnySystem } from './system-file.js';
+import { readTextFile } from './text-file.js';
+import { parseJsonFile } from '../../core/data/json-file.js';
 
 /**
  * Seeds in one message to a worker. A worker ends what it was given, so a sweep that stops at its first failure hands out single seeds;
@@ -135,7 +137,7 @@ function startOf(flags: SimFlags, system: AnySystem, command: Command): SweepRep
 /** A report from a file. */
 export function readSweep(file: string, command: Command): SweepReport {
   try {
-    const value = JSON.parse(readFileSync(file, 'utf8')) as Partial<SweepReport>;
+    const value = parseJsonFile(readTextFile(file)) as Partial<SweepReport>;
     if (value.wavetank !== 'sweep') throw new Error('it does not say {"wavetank":"sweep", …}');
     if (value.format !== 1 && value.format !== SWEEP_FORMAT) {
       throw new Error(

@@ -41,7 +41,9 @@ export function startChild(
   if (child.stderr !== null) {
     createInterface({ input: child.stderr }).on('line', (line) => {
       const { level, message, event } = parseLine(line);
-      const isNews = level in COLOURS || QUIET_EVENTS.includes(event);
+      // `up` has started all nodes, and says so itself when one of them ends.
+      const isNews =
+        (level in COLOURS && !message.includes('--bootstrap-without')) || QUIET_EVENTS.includes(event);
       if (verbose || isNews)
         show(renderLine(planned.id, level, message), level === 'error' || level === 'fatal');
     });

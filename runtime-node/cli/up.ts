@@ -40,6 +40,7 @@ import { stopOnSignals } from './signals.js';
 import { describeEnd, startChild, type ChildNode } from './up-child.js';
 import { lastPort, planCluster, shellLine, type PlannedNode } from './up-plan.js';
 import { threadCountOf, threadsOption, type ThreadFlags } from './thread-flags.js';
+import { rewriteLine } from './terminal.js';
 
 interface UpFlags
   extends BackupFlags, AdminKeyFlags, SecurityFlags, RecordFlags, PlacementFlags, ThreadFlags {
@@ -363,11 +364,11 @@ function createWaitingLine(): WaitingLine {
   return {
     show(text) {
       if (!stdout.isTTY) return;
-      stdout.write(`\r${pc.dim(text)}\x1b[K`);
+      rewriteLine(stdout, pc.dim(text));
       shown = true;
     },
     clear() {
-      if (shown) stdout.write('\r\x1b[K');
+      if (shown) rewriteLine(stdout, '');
       shown = false;
     },
   };

@@ -12,6 +12,7 @@ import { wholeNumber } from './arguments.js';
 import { inputOf, NOTHING_FAILS, withInputOptions, type InputFlags } from './failing-input.js';
 import { systemFileFor } from './scenario-file.js';
 import { trySystem } from './system-file.js';
+import { rewriteLine } from './terminal.js';
 
 interface WhyFlags extends InputFlags {
   readonly runs: number;
@@ -44,7 +45,7 @@ Examples:
 async function why(file: string | undefined, given: WhyFlags, command: Command): Promise<void> {
   const flags = { ...given, ...systemFileFor(file, given.system, command) };
   const { system, scenario } = await inputOf(file, flags, command);
-  const show = (text: string): void => void (process.stderr.isTTY && process.stderr.write(`\r${text}\x1b[K`));
+  const show = (text: string): void => void (process.stderr.isTTY && rewriteLine(process.stderr, text));
   let runs = 0;
   const text = await trySystem(flags.system, command, () => {
     const found = failureProbability(system, scenario, {

@@ -226,7 +226,7 @@ function settingsOf(record: RecordOptions, dataFolder: string): RingLimits & { r
       `record.maxBytes and record.maxAgeMs must be above 0, but are ${maxBytes} and ${maxAgeMs}`,
     );
   const data = resolve(dataFolder);
-  const folder = resolve(record.folder ?? `${data}-recording`);
+  const folder = recordingFolderOf(data, record);
   if ((folder + sep).startsWith(data + sep)) {
     throw new StartRefused(
       `the recording cannot be in the data folder ${data}, which holds nothing but data. Give another folder (--record).`,
@@ -237,4 +237,8 @@ function settingsOf(record: RecordOptions, dataFolder: string): RingLimits & { r
 
 function nowUs(): number {
   return Math.round(performance.now() * 1_000);
+}
+
+export function recordingFolderOf(dataFolder: string, { folder }: RecordOptions): string {
+  return resolve(folder ?? `${resolve(dataFolder)}-recording`);
 }

@@ -1,6 +1,7 @@
 /** The access file: roles, users, and the hashes of their tokens, as JSON. It holds no secret. */
 
 import { parsePermission } from './permissions.js';
+import { parseJsonFile } from '../../core/data/json-file.js';
 
 export interface AccessFile {
   /** The permissions of each role, as they are written. */
@@ -141,12 +142,9 @@ function readLastChange(value: unknown): LastChange | undefined {
 
 function jsonIn(text: string): unknown {
   try {
-    return JSON.parse(text);
+    return parseJsonFile(text);
   } catch (error) {
-    // The rest of the message quotes the text, which is a secret if the wrong file was named.
-    const place = /at position (\d+)/.exec((error as Error).message)?.[1];
-    const line = place === undefined ? '' : ` (line ${text.slice(0, Number(place)).split('\n').length})`;
-    return fail(`it is not valid JSON${line}`);
+    return fail((error as Error).message);
   }
 }
 

@@ -6,6 +6,7 @@
  */
 
 import type { StateModel } from './model.js';
+import { parseJsonFile } from '../../core/data/json-file.js';
 
 export const SCHEDULE_FORMAT = 1;
 
@@ -23,12 +24,7 @@ export interface Schedule {
 
 /** Reads a schedule from its text. @throws Error that says what is wrong. */
 export function parseSchedule(text: string): Schedule {
-  let value: Partial<Schedule> | null;
-  try {
-    value = JSON.parse(text) as Partial<Schedule> | null;
-  } catch {
-    throw new Error('it is not JSON; was the file cut off?');
-  }
+  const value = parseJsonFile(text) as Partial<Schedule> | null;
   if (value?.wavetank !== 'schedule') throw new Error('it does not say {"wavetank":"schedule", …}');
   if (value.format !== SCHEDULE_FORMAT) {
     throw new Error(

@@ -16,6 +16,7 @@ import type { GivenFile, Probability } from './protocol.js';
 import { replayedRun } from './replayed-run.js';
 import { MAX_EVENTS, type Run } from './run.js';
 import { simulatedRun } from './simulated-run.js';
+import { parseJsonFile } from '../../core/data/json-file.js';
 
 export interface Opened {
   readonly title: string;
@@ -96,11 +97,10 @@ function openTrace(text: string, systems: readonly AnySystem[]): Omit<Opened, 't
 function openJson(text: string, systems: readonly AnySystem[]): Omit<Opened, 'title'> {
   let json: Readonly<Record<string, unknown>>;
   try {
-    json = { ...(JSON.parse(text) as object) };
-  } catch {
-    throw new Error(
-      `${text.trim() === '' ? 'it is empty.' : 'it is not JSON; was the file cut off?'} ${KINDS}`,
-    );
+    json = { ...(parseJsonFile(text) as object) };
+  } catch (error) {
+    const why = text.trim() === '' ? 'it is empty' : (error as Error).message;
+    throw new Error(`${why}${why.endsWith('?') ? '' : '.'} ${KINDS}`, { cause: error });
   }
   if ('model' in json) {
     if (json['steps'] === null)

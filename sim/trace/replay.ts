@@ -29,15 +29,15 @@ export interface Trace<Tried extends Scenario = KeyValueScenario> {
 
 /** Reads a trace from its text. @throws Error that says which line is wrong, and how. */
 export function parseTrace(text: string): Trace {
-  const rows = text.split(/\r?\n/).filter((row) => row.length > 0);
-  const values = rows.map((row, i): unknown => {
+  const rows = text.split(/\r?\n/).flatMap((row, i) => (/\S/.test(row) ? [{ row, line: i + 1 }] : []));
+  const values = rows.map(({ row, line }, i): unknown => {
     try {
       return JSON.parse(row);
     } catch {
       throw new Error(
         i === 0 && !row.startsWith('{"wavetank":"trace"')
           ? whatInstead(text)
-          : `line ${i + 1} of the trace is not JSON; was the file cut off?`,
+          : `line ${line} of the trace is not JSON; was the file cut off?`,
       );
     }
   });
@@ -56,7 +56,7 @@ export function parseTrace(text: string): Trace {
       line?.n !== i + 1 ||
       !('start' in line || 'turn' in line || 'crash' in line)
     ) {
-      throw new Error(`line ${i + 2} of the trace is not event ${i + 1}; was the file changed?`);
+      throw new Error(`line ${rows[i + 1]?.line} of the trace is not event ${i + 1}; was the file changed?`);
     }
   });
   return { header: { failure: null, ...header } as TraceHeader, lines: lines as TraceLine[] };

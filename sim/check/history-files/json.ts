@@ -81,6 +81,7 @@ function readElements(cursor: Cursor): readonly Form[] {
 function readMembers(cursor: Cursor): readonly (readonly [Form, Form])[] {
   const start = cursor.at++;
   const entries: (readonly [Form, Form])[] = [];
+  const names = new Set<string>();
   if (skipBlanks(cursor) === '}') {
     cursor.at++;
     return entries;
@@ -90,6 +91,13 @@ function readMembers(cursor: Cursor): readonly (readonly [Form, Form])[] {
       refuse(cursor, cursor.at, 'the quoted name of a member', 'Names of members are quoted in JSON.');
     const at = cursor.at;
     const key: Form = { type: 'text', value: readQuoted(cursor, escapes), at };
+    if (names.size === names.add(key.value).size)
+      refuse(
+        cursor,
+        at,
+        'another name',
+        `The object has the member "${key.value.slice(0, 40)}" twice; keep one.`,
+      );
     if (skipBlanks(cursor) !== ':') {
       refuse(
         cursor,
