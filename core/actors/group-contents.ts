@@ -2,10 +2,11 @@
 
 import { estimateBytes } from '../partition/size-estimate.js';
 import type { Away, GroupView, StoredView } from './turn.js';
+import { countLiveKeys } from '../partition/dead/walk.js';
 
 export function sizeOfGroup({ partition, away }: GroupView): Pick<Away, 'keys' | 'bytes'> {
   return away === undefined
-    ? { keys: partition.keys.size, bytes: estimateBytes(partition) }
+    ? { keys: countLiveKeys(partition), bytes: estimateBytes(partition) }
     : { keys: away.keys, bytes: away.bytes };
 }
 

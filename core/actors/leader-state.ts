@@ -45,6 +45,8 @@ export interface Unseen {
 export interface Ephemeral {
   readonly state: PartitionState;
   readonly leases: Leases;
+  /** The estimated memory of its entries, when they were last measured. */
+  readonly bytes?: number;
 }
 
 const NOTHING_EPHEMERAL: Ephemeral = { state: EMPTY_PARTITION, leases: NO_LEASES };

@@ -142,7 +142,7 @@ export const NODE_TUNING = {
     default: 512 << 20,
     least: 0,
     about:
-      'Estimated memory for keys with their small values, in all partitions of a node; the rest is on the disk. A server lowers the default to fit its memory limit.',
+      'Estimated memory for keys with their small values, locks and sequences, in all partitions of a node; the rest is on the disk. Leases, ephemeral entries and references to pages take up to three quarters of it. A server lowers the default to fit its memory limit.',
   },
   separateValuesFrom: {
     default: 512,

@@ -4,7 +4,6 @@
  */
 
 import { compareTimestamps, ZERO_TIMESTAMP, type Timestamp } from '../clock/hybrid-clock.js';
-import { mapForEach, mapGet, type OrderedMap } from '../collections/ordered-map.js';
 import { groupId, revision, type GroupId } from '../machine/units.js';
 import { CLUSTER_VERSIONS, versionInUse } from '../messages/cluster-version.js';
 import { NEVER_WRITTEN, type KeyEntry, type KeyVersion } from '../partition/key-entry.js';
@@ -13,13 +12,15 @@ import { isReference } from '../partition/value-reference.js';
 import type { KeyChange } from '../watches/change.js';
 import { endOfMillisecond, type Images } from './cut.js';
 import { forEachHashedKey } from './hashed-keys.js';
-import { bytesOf, entryOf, forEachArchived, openImage, type Image } from './image.js';
+import { bytesOf, entryOf, forEachArchived, nextEntry, openCursor, openImage, type Image } from './image.js';
 import { spacesByHome, splitSpacesOf } from './layout.js';
 import { withChecksum, type Manifest, type ManifestBody } from './manifest.js';
 import { endPart, PART_BYTES, startParts, writeRecord, type PartWriter } from './parts.js';
 import { sequenceAt } from './sequence-at.js';
 import { PAUSE, type Task } from './task.js';
 import { hasRemovedAfter } from '../partition/dead/removed.js';
+import type { LockEntry } from '../partition/lock-entry.js';
+import { STORED_LOCKS, STORED_SEQUENCES } from '../wire/records/leaf-pages.js';
 
 export interface BackupPlan extends Pick<
   ManifestBody,
@@ -165,30 +166,27 @@ function changed(current: KeyVersion | undefined, change: KeyChange): KeyVersion
 
 /** Only the fencing tokens. One that is newer than the timestamp does no harm. */
 function* captureLocks({ after, since, writer }: Capture): Task<void> {
-  for (const batch of batchesOf(after.partition.locks)) {
-    for (const [name, { fencingToken, lastModified }] of batch)
-      if (isLater(lastModified, since)) yield* writeRecord(writer, { type: 'Lock', name, fencingToken });
-    yield PAUSE;
+  const locks = openCursor(after, STORED_LOCKS, '');
+  for (let seen = 1; yield* nextEntry(locks); seen += 1) {
+    const { fencingToken, lastModified } = locks.value as LockEntry;
+    if (isLater(lastModified, since)) yield* writeRecord(writer, { type: 'Lock', name: locks.key, fencingToken });
+    if (seen % LOCKS_BETWEEN_PAUSES === 0) yield PAUSE;
   }
 }
 
 /** All of them, also in an incremental backup: a deleted sequence leaves no trace. */
 function* captureSequences({ images, before, after, writer }: Capture): Task<void> {
-  const [earlier, later] = [before.partition.sequences, after.partition.sequences];
-  const names = new Set<string>();
-  for (const sequences of [earlier, later]) mapForEach(sequences, (name) => void names.add(name));
-  for (const name of [...names].sort((a, b) => (a < b ? -1 : 1))) {
-    const entry = sequenceAt(images.at, mapGet(earlier, name), mapGet(later, name));
+  const earlier = openCursor(before, STORED_SEQUENCES, '');
+  const later = openCursor(after, STORED_SEQUENCES, '');
+  let hasEarlier = yield* nextEntry(earlier);
+  let hasLater = yield* nextEntry(later);
+  while (hasEarlier || hasLater) {
+    const isInEarlier = hasEarlier && (!hasLater || earlier.key <= later.key);
+    const isInLater = hasLater && (!hasEarlier || later.key <= earlier.key);
+    const entry = sequenceAt(images.at, isInEarlier ? earlier.value : undefined, isInLater ? later.value : undefined);
     if (entry !== undefined) yield* writeRecord(writer, { type: 'Sequence', entry });
-  }
-}
-
-function* batchesOf<V>(map: OrderedMap<V>): Generator<readonly (readonly [string, V])[]> {
-  for (let from: string | undefined = ''; from !== undefined;) {
-    const batch: (readonly [string, V])[] = [];
-    mapForEach(map, (name, value) => batch.push([name, value]) <= LOCKS_BETWEEN_PAUSES, from);
-    from = batch.length > LOCKS_BETWEEN_PAUSES ? batch.pop()?.[0] : undefined;
-    yield batch;
+    if (isInEarlier) hasEarlier = yield* nextEntry(earlier);
+    if (isInLater) hasLater = yield* nextEntry(later);
   }
 }
 

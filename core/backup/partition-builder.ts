@@ -6,7 +6,7 @@
 import { putValue } from '../actors/background-writer/value-records.js';
 import { ZERO_TIMESTAMP, type Timestamp } from '../clock/hybrid-clock.js';
 import { mixNumber } from '../collections/digest.js';
-import { emptyOrderedMap, mapSet, type OrderedMap } from '../collections/ordered-map.js';
+import { emptyOrderedMap, type OrderedMap } from '../collections/ordered-map.js';
 import { appendLeaf } from '../collections/paged-map.js';
 import { MAX_KEYS, type Leaf, type Page } from '../collections/tree-node.js';
 import type { StorageChange } from '../machine/machine.js';
@@ -23,7 +23,7 @@ import type { Ownership } from '../partition/ranges/ownership.js';
 import type { SequenceEntry } from '../partition/sequence-entry.js';
 import { isReference, keptValue } from '../partition/value-reference.js';
 import { encodeVersions } from '../wire/records/archived-revisions.js';
-import { encodeLeaf, STORED_KEYS, STORED_PAST, type StoredMap } from '../wire/records/leaf-pages.js';
+import { encodeLeaf, STORED_KEYS, STORED_LOCKS, STORED_PAST, STORED_SEQUENCES, type StoredMap } from '../wire/records/leaf-pages.js';
 import { snapshotChanges } from './founding.js';
 import type { Task } from './task.js';
 import type { Removed } from '../partition/dead/removed.js';
@@ -42,8 +42,8 @@ export interface PartitionBuilder {
   readonly keys: Run<KeyEntry>;
   /** By the length of the key, which comes first in the name of a page. */
   readonly past: Map<number, Run<PastPage>>;
-  locks: OrderedMap<LockEntry>;
-  sequences: OrderedMap<SequenceEntry>;
+  readonly locks: Run<LockEntry>;
+  readonly sequences: Run<SequenceEntry>;
   /** How many separated values, pages of revisions and pages of leaves were written. */
   readonly written: { values: number; past: number; leaves: number };
   /** See `Paged.saved`. */
@@ -76,8 +76,8 @@ export function startPartition(group: GroupId, at: Timestamp, unwritten: Unwritt
     entry: undefined,
     keys: emptyRun(),
     past: new Map(),
-    locks: emptyOrderedMap(),
-    sequences: emptyOrderedMap(),
+    locks: emptyRun(),
+    sequences: emptyRun(),
     written: { values: 0, past: 0, leaves: 0 },
     saved: 0,
     unwritten,
@@ -122,13 +122,13 @@ export function* endKey(builder: PartitionBuilder, key: string, forgotten: Revis
 }
 
 /** A lock that nobody holds. Its next grant has the token after this one. */
-export function addLock(builder: PartitionBuilder, name: string, fencingToken: number): void {
+export function addLock(builder: PartitionBuilder, name: string, fencingToken: number): Task<void> {
   const free = { owner: null, expiresMs: 0, armedAt: logIndex(0), expires: ZERO_TIMESTAMP, lapsed: false };
-  builder.locks = mapSet(builder.locks, name, { ...free, fencingToken, lastModified: builder.at });
+  return append(builder, STORED_LOCKS, builder.locks, name, { ...free, fencingToken, lastModified: builder.at });
 }
 
-export function addSequence(builder: PartitionBuilder, entry: SequenceEntry): void {
-  builder.sequences = mapSet(builder.sequences, entry.record.name, entry);
+export function addSequence(builder: PartitionBuilder, entry: SequenceEntry): Task<void> {
+  return append(builder, STORED_SEQUENCES, builder.sequences, entry.record.name, entry);
 }
 
 export function* endPartition(
@@ -144,8 +144,8 @@ export function* endPartition(
   const state: PartitionState = {
     ...EMPTY_PARTITION,
     keys: mapOf([builder.keys]),
-    locks,
-    sequences,
+    locks: mapOf([locks]),
+    sequences: mapOf([sequences]),
     retries: { ...EMPTY_PARTITION.retries, forgotten: applied },
     applied,
     lastModified: at,

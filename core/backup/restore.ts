@@ -241,7 +241,7 @@ function* mergeOther(merge: Merge, builder: PartitionBuilder, links: readonly nu
     if (record?.type === 'Lock' && link === links.at(-1)) {
       // It may have been granted again, and removed, before a later backup.
       const floor = merge.removed.slice(link + 1).reduce(mergeRemoved, undefined)?.firstToken ?? 0;
-      addLock(builder, record.name, Math.max(record.fencingToken, floor - 1) + plan.fencingGap);
+      yield* addLock(builder, record.name, Math.max(record.fencingToken, floor - 1) + plan.fencingGap);
       counts.locks += 1;
     }
     yield* readRecord(reader);
@@ -251,6 +251,6 @@ function* mergeOther(merge: Merge, builder: PartitionBuilder, links: readonly nu
     ? sequenceAt(at, sequences.get(covering - 1), sequences.get(covering))
     : sequences.get(covering);
   if (entry === undefined) return;
-  addSequence(builder, entry);
+  yield* addSequence(builder, entry);
   counts.sequences += 1;
 }

@@ -17,13 +17,21 @@ export interface Mortality<V> {
   readonly hasRemains: (value: V) => boolean;
 }
 
+/** That of a branch has more. */
+interface Counted extends Census {
+  /** The position of its first child with a live entry. */
+  readonly firstLive?: number;
+  /** The pages below it, whether their leaves are in memory or not. */
+  readonly pages?: number;
+}
+
 /** A memo of a pure function: nodes never change, and a node belongs to maps of one kind. */
-const memo = new WeakMap<object, Census>();
+const memo = new WeakMap<object, Counted>();
 
 /** Costs as much as the nodes that are new since the last call. */
-export function censusOf<V>(node: TreeNode<V>, mortality: Mortality<V>): Census {
+export function censusOf<V>(node: TreeNode<V>, mortality: Mortality<V>): Counted {
   if (isPage(node)) return node.census ?? unknownCensus(node);
-  let census = node.page?.census ?? memo.get(node);
+  let census: Counted | undefined = node.page?.census ?? memo.get(node);
   if (census !== undefined) return census;
   census = isBranch(node) ? censusOfNodes(node.children, mortality) : censusOfValues(node.values, mortality);
   memo.set(node, census);
@@ -50,16 +58,26 @@ export function censusOfValues<V>(values: readonly V[], { diedAtMs, hasRemains }
   return census;
 }
 
-function censusOfNodes<V>(nodes: readonly TreeNode<V>[], mortality: Mortality<V>): Census {
-  const census = noEntries();
+function censusOfNodes<V>(nodes: readonly TreeNode<V>[], mortality: Mortality<V>): Counted {
+  const census = { ...noEntries(), firstLive: 0, pages: 0 };
   for (const node of nodes) {
-    const { live, firstDeathMs, lastDeathMs, firstRemainsMs } = censusOf(node, mortality);
+    const { live, firstDeathMs, lastDeathMs, firstRemainsMs, pages } = censusOf(node, mortality);
     census.live += live;
+    if (census.live === 0) census.firstLive += 1;
+    census.pages += pages ?? pagesOfLeaf(node);
     census.firstDeathMs = Math.min(census.firstDeathMs, firstDeathMs);
     census.lastDeathMs = Math.max(census.lastDeathMs, lastDeathMs);
     census.firstRemainsMs = Math.min(census.firstRemainsMs, firstRemainsMs);
   }
   return census;
+}
+
+export function countPages<V>(node: TreeNode<V>, mortality: Mortality<V>): number {
+  return censusOf(node, mortality).pages ?? pagesOfLeaf(node);
+}
+
+function pagesOfLeaf<V>(leaf: TreeNode<V>): number {
+  return isPage(leaf) || leaf.page !== undefined ? 1 : 0;
 }
 
 function noEntries(): { -readonly [Field in keyof Census]: number } {
@@ -69,8 +87,9 @@ function noEntries(): { -readonly [Field in keyof Census]: number } {
 /** Which subtrees a walk enters. */
 export interface Selection<V> {
   readonly mortality: Mortality<V>;
+  readonly wantsLive: boolean;
   /** Must hold for a subtree if it holds for a part of it. */
-  readonly isWanted: (census: Census) => boolean;
+  readonly wantsDead: (census: Census) => boolean;
 }
 
 /** Like `forEachLeaf`, but only for the leaves that are wanted. */
@@ -80,9 +99,12 @@ export function forEachWantedLeaf<V>(
   selection: Selection<V>,
   visit: (leaf: Leaf<V> | Page) => boolean,
 ): boolean {
-  if (!selection.isWanted(censusOf(node, selection.mortality))) return true;
+  const census = censusOf(node, selection.mortality);
+  const wantsDead = selection.wantsDead(census);
+  if (!wantsDead && !(selection.wantsLive && census.live > 0)) return true;
   if (!isBranch(node)) return visit(node);
-  for (let i = childFor(node.keys, from); i < node.children.length; i += 1) {
+  const first = wantsDead ? 0 : (census.firstLive ?? 0);
+  for (let i = Math.max(first, childFor(node.keys, from)); i < node.children.length; i += 1) {
     if (!forEachWantedLeaf(node.children[i] as TreeNode<V>, from, selection, visit)) return false;
   }
   return true;

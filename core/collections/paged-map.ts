@@ -85,8 +85,8 @@ function measuredBranch<V>(keys: readonly string[], children: readonly TreeNode<
   return { keys, values: undefined, children, page: undefined, memory, usedAt };
 }
 
-/** The map with this leaf in the place of its page, which must be missing. */
-export function withLoaded<V>(map: OrderedMap<V>, leaf: Leaf<V>): OrderedMap<V> {
+/** The map with this leaf, or this other reference, in the place of its page, which must be missing. */
+export function withLoaded<V>(map: OrderedMap<V>, leaf: Leaf<V> | Page): OrderedMap<V> {
   const replace = (node: TreeNode<V>): TreeNode<V> => {
     if (!isBranch(node)) return leaf;
     const at = childFor(node.keys, smallestKey(leaf));
@@ -101,14 +101,16 @@ export function withLoaded<V>(map: OrderedMap<V>, leaf: Leaf<V>): OrderedMap<V> 
  * Replaces leaves of a measured map that were last used at `usedBy` or before, in the order of their keys.
  *
  * @param replace gives pages or measured leaves with the same entries; undefined to stop.
+ * @param isWanted false for a subtree that is left as it is.
  */
 export function replaceLeaves<V>(
   map: OrderedMap<V>,
   usedBy: number,
   replace: (leaf: Leaf<V>) => readonly (Leaf<V> | Page)[] | undefined,
+  isWanted: (node: TreeNode<V>) => boolean = () => true,
 ): OrderedMap<V> {
   let hasStopped = false;
-  const isLeftAlone = (node: TreeNode<V>): boolean => hasStopped || usedAtOf(node) > usedBy;
+  const isLeftAlone = (node: TreeNode<V>): boolean => hasStopped || usedAtOf(node) > usedBy || !isWanted(node);
   const visit = (node: TreeNode<V>): readonly TreeNode<V>[] => {
     if (isPage(node)) return [node];
     if (!isBranch(node)) {

@@ -65,6 +65,8 @@ export type ToBackgroundWriter =
       readonly type: 'Checkpoint';
       readonly group: GroupId;
       readonly hasChanged: boolean;
+      /** The group is at rest, and the image of its last checkpoint may keep so much memory that its state no longer needs. */
+      readonly freedBytes?: number;
     }
   /** An operator wants a checkpoint now, and the dead records dropped. */
   | { readonly to: 'background-writer'; readonly type: 'CheckpointNow'; readonly group: GroupId }

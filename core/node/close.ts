@@ -46,6 +46,8 @@ import { createReplica, noteMapVersion, purgeReplica } from './replicas.js';
 import { MAIN_THREAD } from '../messages/thread-post.js';
 import { closeMain, countWork, withPostsToWorkers } from './threads/main-thread.js';
 import { reclaimAt } from '../actors/key-values/state.js';
+import { leaderBytes } from '../actors/table-bytes.js';
+import { addKeyBytes } from '../actors/consensus/state.js';
 
 /** What the groups of a turn have for the host together. */
 interface Closing {
@@ -133,6 +135,9 @@ function closeGroup(closing: Closing, opened: OpenGroup): void {
   setGroupAlarm(consensus, opened, earlierOf(deadline, keyValues && reclaimAt(keyValues)));
   setGroupAlarm(consensus, opened, planTick(turn, opened, keyValues, locks));
   if (writer.writing.length > 0) setGroupAlarm(consensus, opened, endOfPause(turn, writer, group));
+  if (!turn.isMuted) setGroupAlarm(consensus, opened, opened.paging?.dead?.at);
+  const grown = leaderBytes(keyValues, locks) - leaderBytes(before.keyValues, before.locks);
+  if (grown !== 0) addKeyBytes(consensus, opened, Math.max(grown, -opened.keyBytes));
   if (hasAppliedEnough(opened)) setGroupAlarm(consensus, opened, turn.now.monotonic);
   const journal = records === undefined ? before.journal : records.journal;
   if (records !== undefined)

@@ -10,6 +10,7 @@ import { mapIn, partitionRecord, type PartitionMap } from '../placement/partitio
 import { isServing } from '../actors/views.js';
 import { MAIN_THREAD } from '../messages/thread-post.js';
 import { usageOfNode } from './threads/shares.js';
+import { countLiveKeys } from '../partition/dead/walk.js';
 
 export interface GroupStatus {
   readonly group: GroupId;
@@ -61,7 +62,7 @@ export function describeNode(options: Pick<NodeOptions, 'node'>, state: NodeStat
       applied: partition.applied,
       lastIndex: raft.log.lastIndex,
       snapshotIndex: raft.snapshot?.index ?? raft.log.baseIndex,
-      keys: away?.keys ?? partition.keys.size,
+      keys: away?.keys ?? countLiveKeys(partition),
       digest: partition.digest,
       ...(state.threads && { thread: away?.thread ?? MAIN_THREAD }),
     });

@@ -131,6 +131,8 @@ export interface ScanOperation {
   readonly inRange?: true;
   /** `at` is the time of another partition, not of a client, so it may be far ahead of this leader's clock. The page is whole, or refused. */
   readonly isOwnTime?: true;
+  /** Dead keys count as examined, as in release 0.1.0. A node sets this until the upgrade is finalized. */
+  readonly countsDead?: true;
   /** Bounds within the prefix; absent for none. */
   readonly from?: KeyBound;
   readonly to?: KeyBound;

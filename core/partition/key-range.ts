@@ -12,17 +12,27 @@ export interface KeyRange {
 /** Calls `visit` for the entries of a map whose keys are in the range, in ascending order, until it returns false. */
 export function forEachWithin<V>(
   entries: OrderedMap<V>,
-  { prefix, from, to }: KeyRange,
+  range: KeyRange,
   visit: (key: string, entry: V) => boolean,
 ): void {
+  const { from } = range;
   mapForEach(
     entries,
     (key, entry) => {
-      if (!key.startsWith(prefix)) return false;
-      if (to !== undefined && (key > to.key || (key === to.key && !to.inclusive))) return false;
+      if (isBeyond(range, key)) return false;
       if (key === from?.key && !from.inclusive) return true;
       return visit(key, entry);
     },
-    from !== undefined && from.key > prefix ? from.key : prefix,
+    startOf(range),
   );
+}
+
+export function startOf({ prefix, from }: KeyRange): string {
+  return from !== undefined && from.key > prefix ? from.key : prefix;
+}
+
+/** For a key that is not before the start of the range. */
+export function isBeyond({ prefix, to }: KeyRange, key: string): boolean {
+  if (!key.startsWith(prefix)) return true;
+  return to !== undefined && (key > to.key || (key === to.key && !to.inclusive));
 }

@@ -1,8 +1,8 @@
 /**
  * Pages of keys (key/value specification, section 6).
  *
- * Everything that a page costs has a limit: the keys that it shows, the dead keys that it skips, and its bytes. So a
- * page may be short or empty although more pages follow.
+ * Everything that a page costs has a limit: the keys that it shows, those that it examines and does not show, and its
+ * bytes. So a page may be short or empty although more pages follow. Keys that were dead at its time cost nothing.
  */
 
 import type { Timestamp } from '../clock/hybrid-clock.js';
@@ -22,6 +22,7 @@ import { shownValue, sizeOf } from './value-reference.js';
 import { bucketNamed, keySpaceOf } from '../placement/partition-of-key.js';
 import { ownsKey } from './ranges/ownership.js';
 import { hasRemovedAfter } from './dead/removed.js';
+import { forEachNotDead } from './dead/walk.js';
 
 /** The highest number of keys on a page, whatever limit was requested. */
 export const MAX_PAGE_ITEMS = 4_096;
@@ -59,7 +60,7 @@ export function walkPage(
   let shown = 0;
   let lastKey = '';
   let hasMore = false;
-  forEachWithin(keys, operation, (key, entry) => {
+  const examine = (key: string, entry: KeyEntry): boolean => {
     hasMore = shown === items || lookedAt === most;
     if (hasMore) return false;
     const isServed = ownsKey(contents, key) && (keySpace === undefined || keySpaceOf(key) === keySpace);
@@ -70,7 +71,9 @@ export function walkPage(
     if (step === 'shown') shown += 1;
     lastKey = key;
     return true;
-  });
+  };
+  if (operation.countsDead) forEachWithin(keys, operation, examine);
+  else forEachNotDead(keys, operation, operation.at, examine);
   return { hasMore, lastKey };
 }
 

@@ -1,8 +1,11 @@
-/** The size of a partition's keys and values, estimated from a few leaves, so that it costs the same for any number of keys. */
+/** The size of a partition's live keys and their values, estimated from a few leaves, so that it costs the same for any number of keys. */
 
+import { censusOf } from '../collections/census.js';
 import { isBranch, isPage, type TreeNode } from '../collections/tree-node.js';
 import type { Contents } from './contents.js';
+import { KEY_MORTALITY } from './dead/mortality.js';
 import type { KeyEntry } from './key-entry.js';
+import { isLive } from './mvcc/key-history.js';
 import { sizeOf } from './value-reference.js';
 
 const SAMPLED_LEAVES = 8;
@@ -10,32 +13,35 @@ const SAMPLED_LEAVES = 8;
 /** What a version takes on the disk beside its value. */
 const VERSION_BYTES = 24;
 
-export function estimateBytes({ keys: { root, size } }: Pick<Contents, 'keys'>): number {
-  if (root === undefined || size === 0) return 0;
+export function estimateBytes({ keys: { root } }: Pick<Contents, 'keys'>): number {
+  const live = liveIn(root);
+  if (live === 0) return 0;
   let bytes = 0;
-  let count = 0;
-  for (let sample = 0; sample < SAMPLED_LEAVES; sample += 1) {
-    const leaf = sizeOfLeaf(root, (sample + 0.5) / SAMPLED_LEAVES);
-    bytes += leaf.bytes;
-    count += leaf.count;
-  }
-  return Math.round((bytes / count) * size);
+  for (let sample = 0; sample < SAMPLED_LEAVES; sample += 1)
+    bytes += bytesOfKeyNear(root, Math.floor((live * (sample + 0.5)) / SAMPLED_LEAVES));
+  return Math.round((bytes / SAMPLED_LEAVES) * live);
 }
 
-/** @param place 0 for the first leaf, nearly 1 for the last one. */
-function sizeOfLeaf(
-  node: TreeNode<KeyEntry>,
-  place: number,
-): { readonly bytes: number; readonly count: number } {
+function liveIn(node: TreeNode<KeyEntry>): number {
+  return censusOf(node, KEY_MORTALITY).live;
+}
+
+/** The mean size in the leaf of the live key that has so many others before it. */
+function bytesOfKeyNear(node: TreeNode<KeyEntry>, rank: number): number {
+  if (isPage(node)) return (node.bytes + node.referredBytes) / node.count;
   if (isBranch(node)) {
-    const scaled = place * node.children.length;
-    return sizeOfLeaf(node.children[Math.floor(scaled)] as TreeNode<KeyEntry>, scaled % 1);
+    let left = rank;
+    for (const child of node.children) {
+      if (left < liveIn(child)) return bytesOfKeyNear(child, left);
+      left -= liveIn(child);
+    }
+    return 0;
   }
-  if (isPage(node)) return { bytes: node.bytes + node.referredBytes, count: node.count };
   let bytes = 0;
-  for (const key of node.keys) bytes += key.length;
-  for (const entry of node.values) {
+  node.values.forEach((entry, i) => {
+    if (!isLive(entry)) return;
+    bytes += node.keys[i]?.length ?? 0;
     for (const { value } of [entry, ...entry.history]) bytes += VERSION_BYTES + sizeOf(value);
-  }
-  return { bytes, count: node.keys.length };
+  });
+  return bytes / liveIn(node);
 }

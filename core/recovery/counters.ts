@@ -7,6 +7,8 @@ import { mapForEach, mapSet } from '../collections/ordered-map.js';
 import type { PartitionState } from '../partition/partition.js';
 import { roomIn, valueAfter } from '../partition/sequence-block.js';
 import { withRemoved } from '../partition/dead/removed.js';
+import { LOCKS, SEQUENCES } from '../partition/paging/paged-maps.js';
+import { withPages, type Reading, type Replayed } from './replay.js';
 
 export interface SkippedLock {
   readonly name: string;
@@ -24,6 +26,14 @@ export interface Skipped {
   readonly state: PartitionState;
   readonly locks: readonly SkippedLock[];
   readonly sequences: readonly SkippedSequence[];
+}
+
+/** Brings all locks and sequences into memory. */
+export function* loadCounters(partition: Replayed): Reading<void> {
+  for (const { of } of [LOCKS, SEQUENCES]) {
+    let from = '';
+    yield* withPages(partition, () => mapForEach<unknown>(of(partition.state), (name) => void (from = name), from));
+  }
 }
 
 /** A lock that is held stays held, so that its owner's lease does not end early. */

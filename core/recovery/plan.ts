@@ -16,12 +16,13 @@ import {
   type PartitionMap,
 } from '../placement/partition-map.js';
 import { bestLog } from './best-log.js';
-import { skipCounters, type SkippedLock, type SkippedSequence } from './counters.js';
+import { loadCounters, skipCounters, type Skipped, type SkippedLock, type SkippedSequence } from './counters.js';
 import { withFloorOf, withoutMembers } from './meta-group.js';
 import { settleRanges, type DamagedRange } from './ranges.js';
 import { replay, type Reading, type Replayed, type ReplayTuning } from './replay.js';
 import { survivorsOf, type Folder, type Survivor } from './survivors.js';
 import { endTransaction, judgeTransactions, type TransactionFate } from './transactions.js';
+import { takeStalePages } from '../partition/paging/paged-maps.js';
 
 export interface RecoveryOptions {
   readonly tuning: ReplayTuning;
@@ -92,13 +93,13 @@ export function* planRecovery(folders: readonly Folder[], options: RecoveryOptio
   for (const fate of transactions) {
     for (const { group } of fate.parts) yield* endTransaction(byGroup.get(group) as Replayed, fate);
   }
-  const skipped = partitions
-    .filter((partition) => !isComplete(partition))
-    .map((partition) => {
-      const counters = skipCounters(partition.state, options.skip);
-      partition.state = counters.state;
-      return counters;
-    });
+  const skipped: Skipped[] = [];
+  for (const partition of partitions.filter((each) => !isComplete(each))) {
+    yield* loadCounters(partition);
+    const counters = skipCounters(partition.state, options.skip);
+    partition.state = takeStalePages(counters.state).contents;
+    skipped.push(counters);
+  }
   const { layout, partitions: others, damaged } = yield* settleRanges(map, partitions.slice(1));
   meta.state = withoutMembers(meta.state);
   for (const partition of others) partition.state = withFloorOf(meta.state, partition.state);

@@ -292,6 +292,8 @@ const COLD_GROUNDS: readonly ProfileName[] = [
   'hot-keys',
   'membership',
   'hot-transactions',
+  'hot-locks',
+  'hot-sequences',
 ];
 
 /** Profiles with deletes, expiries or locks, and with something that must outlast their removal. */

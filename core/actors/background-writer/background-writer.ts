@@ -51,7 +51,7 @@ export function receive(turn: Turn, own: BackgroundWriter, message: ToBackground
     case 'SnapshotInstalled':
       return snapshotInstalled(turn, own, message.group, message.state);
     case 'Checkpoint':
-      return checkpointIfDue(turn, own, message.group, message.hasChanged);
+      return checkpointIfDue(turn, own, message.group, message.hasChanged, message.freedBytes);
     case 'CheckpointNow':
       noteFreed(own, message.group, CHECKPOINT_NOW);
       return send(turn, { to: 'consensus', type: 'CheckTransfer', group: message.group });

@@ -44,17 +44,18 @@ export function checkpointIfDue(
   own: BackgroundWriter,
   group: GroupId,
   hasChanged: boolean,
+  freedBytes: number = 0,
 ): void {
   // One in a turn: Raft does not take the snapshot of a node that knows no members yet.
   if ((openedRecords(own, group)?.snapshots ?? EMPTY_LIST).length > 0) return;
   const known = own.writing.find((writing) => writing.group === group);
   if (known !== undefined) goOn(turn, own, known);
-  else if (hasChanged && isDue(turn, own, group) && own.writing.length < turn.options.maxSnapshotsWriting) {
+  else if (hasChanged && isDue(turn, own, group, freedBytes) && own.writing.length < turn.options.maxSnapshotsWriting) {
     begin(turn, own, group);
   }
 }
 
-function isDue(turn: Turn, own: BackgroundWriter, group: GroupId): boolean {
+function isDue(turn: Turn, own: BackgroundWriter, group: GroupId, freedBytes: number): boolean {
   const { partition, raft } = groupView(turn, group);
   const since = partition.applied - (raft.snapshot?.index ?? 0);
   if (since > 0 && isBent(turn.bend, SNAPSHOT_NOW)) return true;
@@ -64,9 +65,10 @@ function isDue(turn: Turn, own: BackgroundWriter, group: GroupId): boolean {
   const appliedBytes = knownValues(own, group)?.appliedBytes ?? 0;
   const { paged } = partition;
   const pages = (paged?.written ?? 0) - (raft.snapshot?.state.paged?.written ?? 0);
-  if (since < snapshotEveryEntries && appliedBytes < snapshotEveryValueBytes && pages < REPLAYED_PAGES)
+  if (freedBytes === 0 && since < snapshotEveryEntries && appliedBytes < snapshotEveryValueBytes && pages < REPLAYED_PAGES)
     return false;
   const share = shareOfRecords(turn.options, partition);
+  if (since > 0 && freedBytes > share * RECORD_BYTES) return true;
   if (Math.min(since, pages) >= Math.max(REPLAYED_PAGES, share / ENTRIES_PER_PAGE)) return true;
   if (since >= snapshotEveryEntries && since >= share)
     return isItsTurn(turn, group, since, Math.max(snapshotEveryEntries, share));

@@ -34,6 +34,7 @@ import { PageFault, type Page } from '../../collections/tree-node.js';
 import { missingForCommand } from '../../partition/paging/footprint.js';
 import {
   bytesInMemory,
+  hasStalePages,
   KEYS,
   measure,
   takeStalePages,
@@ -62,7 +63,8 @@ export function applyCommitted(turn: Turn, own: Consensus, opened: OpenGroup): v
       loadForLog(turn, opened, missing);
       break;
     }
-    if (command !== undefined && opened.partition.keys !== before.keys)
+    const { keys, locks, sequences } = opened.partition;
+    if (command !== undefined && (keys !== before.keys || locks !== before.locks || sequences !== before.sequences))
       addKeyBytes(own, opened, addedBy(before, command));
     if (waiter !== undefined) {
       opened.waiting = radixDelete(opened.waiting, index);
@@ -85,7 +87,7 @@ export function applyCommitted(turn: Turn, own: Consensus, opened: OpenGroup): v
     tellActors(turn, opened, command, before, { index, term: entry.term, outcome: given.outcome });
   }
   noteApplied(turn, opened, clock);
-  if (opened.partition.keys.stale === undefined && opened.partition.past?.pages.stale === undefined) return;
+  if (!hasStalePages(opened.partition)) return;
   const { contents, pages } = takeStalePages(opened.partition);
   opened.partition = contents;
   send(turn, { to: 'background-writer', type: 'DropPages', group, pages, index: contents.applied });
@@ -107,6 +109,8 @@ function addedBy(before: PartitionState, { operation }: Command): number {
 }
 
 function addedByWrite(write: Command['operation'] | StagedWrite): number {
+  if ('owner' in write) return WRITE_BYTES + write.resource.length + write.owner.length;
+  if ('name' in write) return 2 * WRITE_BYTES + write.name.length;
   return WRITE_BYTES + (write.type === 'Set' ? write.key.length + (write.value?.length ?? 0) : 0);
 }
 

@@ -1,5 +1,6 @@
 /**
- * Eviction: keeps the keys in a node's memory within `maxKeyBytesInMemory`. Leaves that were written or loaded longest ago go first, in
+ * Eviction: keeps the keys, locks and sequences in a node's memory within `maxKeyBytesInMemory`. What cannot be evicted counts too, but
+ * leaves a quarter of the limit to the leaves. Leaves that were written or loaded longest ago go first, in
  * whichever partition they are; a dirty one is written as a page.
  *
  * Write-back: a leaf that has not changed from one checkpoint to the next becomes a page too, but stays in memory. Later checkpoints only
@@ -14,9 +15,9 @@ import { radixForEach } from '../../collections/radix-array.js';
 import { groupId } from '../../machine/units.js';
 import type { NewPage } from '../../messages/disk.js';
 import type { PartitionState } from '../../partition/partition.js';
-import { bytesInMemory, earliestUse, measure } from '../../partition/paging/paged-maps.js';
-import { encodeLeaf, STORED_KEYS, STORED_PAST, type StoredMap } from '../../wire/records/leaf-pages.js';
-import { send, type Turn } from '../turn.js';
+import { bytesInMemory, bytesOfReferences, earliestUse, LOCKS, measure } from '../../partition/paging/paged-maps.js';
+import { encodeLeaf, STORED_MAPS, type StoredMap } from '../../wire/records/leaf-pages.js';
+import { send, type StoredView, type Turn } from '../turn.js';
 import { openView } from '../views.js';
 import {
   changePaging,
@@ -26,9 +27,12 @@ import {
   type ConsensusGroup,
   type OpenGroup,
 } from './state.js';
+import type { TreeNode } from '../../collections/tree-node.js';
+import { isEnabled } from '../../messages/cluster-version.js';
+import { leaderBytes } from '../table-bytes.js';
 
 /** The memory of the leaves that one turn handles, beside as much as the turn has added. */
-const BYTES_PER_TURN = 1 << 20;
+export const BYTES_PER_TURN = 1 << 20;
 
 /** A leaf that takes more memory is split into several pages. */
 const PAGE_BYTES = 64 << 10;
@@ -47,30 +51,51 @@ export function evictIfDue(turn: Turn, own: Consensus): void {
 }
 
 function evict(turn: Turn, own: Consensus, mostBytes: number): void {
-  const { maxKeyBytesInMemory: limit } = turn.memory;
+  const kinds = mapsInUse(turn);
+  let fixed = 0;
   const groups: ConsensusGroup[] = [];
   radixForEach(own.groups, (stored, id) => {
     const group = openView(own, groupId(id)) ?? stored;
     if (group.keyBytes === 0) return;
-    const isMeasured = group.keyBytes === bytesInMemory(group.partition);
-    groups.push(isMeasured ? group : measureGroup(turn, own, openGroup(turn, own, groupId(id))));
+    const isMeasured = group.keyBytes === bytesInMemory(group.partition, kinds) + fixedBytes(group, stored);
+    const measured = isMeasured ? group : measureGroup(turn, own, openGroup(turn, own, groupId(id)));
+    const evictable = bytesInMemory(measured.partition, kinds);
+    fixed += measured.keyBytes - evictable;
+    if (evictable > 0) groups.push(measured);
   });
+  const { maxKeyBytesInMemory } = turn.memory;
+  const limit = Math.max(maxKeyBytesInMemory - fixed, maxKeyBytesInMemory / 4);
+  if (own.keyBytes <= fixed + limit) return;
   // Somewhat more than is needed, so that pages are written in batches.
-  const goal = Math.max(limit - Math.min(limit >>> 4, BYTES_PER_TURN), own.keyBytes - mostBytes);
-  groups.sort((a, b) => earliestUse(a.partition) - earliestUse(b.partition));
+  const goal = Math.max(fixed + limit - Math.min(limit >>> 4, BYTES_PER_TURN), own.keyBytes - mostBytes);
+  groups.sort((a, b) => earliestUse(a.partition, kinds) - earliestUse(b.partition, kinds));
   for (const { raft } of groups) {
     if (own.keyBytes <= goal) return;
     const opened = measureGroup(turn, own, openGroup(turn, own, raft.group));
     const pinned = pinnedFrom(opened);
-    for (let hasFreed = true; hasFreed && own.keyBytes > goal && earliestUse(opened.partition) < pinned;) {
-      const usedBy = turn.isMuted ? pinned - 1 : earliestUse(opened.partition);
+    for (let hasFreed = true; hasFreed && own.keyBytes > goal && earliestUse(opened.partition, kinds) < pinned;) {
+      const usedBy = turn.isMuted ? pinned - 1 : earliestUse(opened.partition, kinds);
       hasFreed = pageOut(turn, own, opened, { usedBy, bytes: own.keyBytes - goal, stays: false }) > 0;
     }
   }
 }
 
+/** The previous release has no pages of locks and sequences. */
+function mapsInUse(turn: Turn): typeof STORED_MAPS {
+  return isEnabled(turn, 'deadEntries') ? STORED_MAPS : STORED_MAPS.slice(0, LOCKS.number);
+}
+
+/** The leader's tables count as the turn found them: what it adds to them is counted when it ends. */
+function fixedBytes({ partition }: Pick<ConsensusGroup, 'partition'>, { keyValues, locks }: StoredView): number {
+  return bytesOfReferences(partition) + leaderBytes(keyValues, locks);
+}
+
+function countBytes(turn: Turn, own: Consensus, opened: OpenGroup): void {
+  setKeyBytes(own, opened, bytesInMemory(opened.partition, mapsInUse(turn)) + fixedBytes(opened, opened.before));
+}
+
 /** Leaves that were loaded for work that still waits stay. Otherwise work that needs many pages might never have them all. */
-function pinnedFrom({ paging, partition }: OpenGroup): number {
+export function pinnedFrom({ paging, partition }: OpenGroup): number {
   if (paging === undefined) return NEVER_USED;
   const { prefetch, waits } = paging;
   const forLog = prefetch !== undefined && prefetch.through > partition.applied ? prefetch.since : NEVER_USED;
@@ -80,6 +105,7 @@ function pinnedFrom({ paging, partition }: OpenGroup): number {
 /** A checkpoint of the group is complete. */
 export function planWriteBack(turn: Turn, own: Consensus, opened: OpenGroup): void {
   const { snapshotChunkBytes, maxKeyBytesInMemory } = turn.options;
+  if (opened.paging?.freedBytes !== undefined) changePaging(opened, { freedBytes: 0 });
   const small = Math.max(SMALL_CHUNKS * snapshotChunkBytes, maxKeyBytesInMemory / 256);
   if (opened.keyBytes < small || measureGroup(turn, own, opened).keyBytes < small) return;
   changePaging(opened, { writeBackTo: opened.paging?.checkpointAt, checkpointAt: turn.now.monotonic });
@@ -94,9 +120,9 @@ function writeBack(turn: Turn, own: Consensus, opened: OpenGroup, usedBy: number
   if (written < BYTES_PER_TURN) changePaging(opened, { writeBackTo: undefined });
 }
 
-function measureGroup({ now }: Turn, own: Consensus, opened: OpenGroup): OpenGroup {
-  opened.partition = measure(opened.partition, now.monotonic);
-  setKeyBytes(own, opened, bytesInMemory(opened.partition));
+export function measureGroup(turn: Turn, own: Consensus, opened: OpenGroup): OpenGroup {
+  opened.partition = measure(opened.partition, turn.now.monotonic);
+  countBytes(turn, own, opened);
   return opened;
 }
 
@@ -105,10 +131,13 @@ interface Selection {
   readonly usedBy: number;
   readonly bytes: number;
   readonly stays: boolean;
+  /** False for a subtree that is left as it is. */
+  readonly isWanted?: <V>(node: TreeNode<V>, kind: StoredMap<V>) => boolean;
 }
 
 /** @returns the memory of the leaves that were handled. */
-function pageOut(turn: Turn, own: Consensus, opened: OpenGroup, { usedBy, bytes, stays }: Selection): number {
+export function pageOut(turn: Turn, own: Consensus, opened: OpenGroup, selection: Selection): number {
+  const { usedBy, bytes, stays, isWanted = () => true } = selection;
   const { written, saved } = opened.partition.paged ?? { written: 0, saved: 0 };
   const pageBytes = Math.min(PAGE_BYTES, SMALL_CHUNKS * turn.options.snapshotChunkBytes);
   const pages: NewPage[] = [];
@@ -131,16 +160,17 @@ function pageOut(turn: Turn, own: Consensus, opened: OpenGroup, { usedBy, bytes,
           const part = { keys: leaf.keys.slice(start, end), values: leaf.values.slice(start, end), page };
           return measuredLeaf(part, kind.weigh, usedAtOf(leaf));
         });
-      }),
+      }, (node) => isWanted(node, kind)),
     );
-  opened.partition = change(change(opened.partition, STORED_PAST), STORED_KEYS);
-  setKeyBytes(own, opened, bytesInMemory(opened.partition));
-  if (pages.length === 0) return handled;
+  opened.partition = mapsInUse(turn).reduceRight(change, opened.partition);
+  if (pages.length > 0) {
   const paged = {
     written: written + pages.length,
     saved: pages.reduce((sum, { page }) => sum + page.count - 1, saved),
   };
   opened.partition = withFields(opened.partition, { paged });
   send(turn, { to: 'background-writer', type: 'WritePages', group: opened.raft.group, pages });
+  }
+  countBytes(turn, own, opened);
   return handled;
 }

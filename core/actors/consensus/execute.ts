@@ -31,9 +31,11 @@ import { awaitPages, takeReadyWork } from './page-faults.js';
 import { fenced } from '../../partition/ranges/fence.js';
 import { mapGet } from '../../collections/ordered-map.js';
 import type { Answer as PartitionAnswer } from '../../partition/contents.js';
+import { isEnabled } from '../../messages/cluster-version.js';
 
 /** Starts an operation. Its result comes now or in a later turn, unless this node crashes first. */
-export function submit(turn: Turn, own: Consensus, execution: Execution): void {
+export function submit(turn: Turn, own: Consensus, given: Execution): void {
+  const execution = withRulesInUse(turn, given);
   const { group, operation } = execution;
   const mode = modeOf(operation);
   if (isRead(operation) && mode === 'stale') {
@@ -60,6 +62,13 @@ export function submit(turn: Turn, own: Consensus, execution: Execution): void {
 export function expireKeysFirst(turn: Turn, { before, raft }: OpenGroup): void {
   if (isAnyDue(before.keyValues?.leases ?? NO_LEASES, turn.now.monotonic))
     send(turn, { to: 'key-values', type: 'CatchUp', group: raft.group });
+}
+
+/** A scan may get into the log, and a replica of the previous release must end it at the same key. */
+function withRulesInUse(turn: Turn, execution: Execution): Execution {
+  const { operation } = execution;
+  if (operation.type !== 'Scan' || isEnabled(turn, 'deadEntries')) return execution;
+  return { ...execution, operation: { ...operation, countsDead: true } };
 }
 
 /** Whether an operation needs keys that are on the disk. Then it is submitted again when they are in memory. */
@@ -120,6 +129,10 @@ export function confirm(turn: Turn, own: Consensus, execution: Execution): void 
 /** Has the sequences actor execute a reservation, unless it is a repetition. */
 export function reserve(turn: Turn, opened: OpenGroup, execution: Execution, confirmed: boolean): void {
   if (isRepetition(turn, opened, execution)) return;
+  if (missingForOperation(opened.partition, execution.operation).length > 0) {
+    const work = { type: 'Submitted', execution } as const;
+    return send(turn, { to: 'consensus', type: 'AwaitPages', group: execution.group, work });
+  }
   send(turn, { to: 'sequences', type: 'Reserve', execution, confirmed });
 }
 

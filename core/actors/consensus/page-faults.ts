@@ -44,7 +44,7 @@ export function awaitPages(turn: Turn, own: Consensus, opened: OpenGroup, work: 
 /** Puts the pages that have arrived into the state. */
 export function installPages({ now }: Turn, own: Consensus, opened: OpenGroup): void {
   for (const record of opened.arrived) {
-    const { contents, memory } = withPageLoaded(opened.partition, record, now.monotonic);
+    const { contents, memory } = withPageLoaded(opened.partition, record, now.monotonic, true);
     opened.partition = contents;
     addKeyBytes(own, opened, memory);
   }

@@ -23,6 +23,7 @@ import { Stage, type Consensus, type OpenGroup } from './state.js';
 import { evictIfDue } from './eviction.js';
 import { installPages } from './page-faults.js';
 import { mapVersion } from '../../placement/partition-map.js';
+import { evictDeadIfDue } from './dead-leaves.js';
 
 export function settle(turn: Turn, own: Consensus): void {
   if (!own.areLinksChecked) {
@@ -43,7 +44,9 @@ export function settle(turn: Turn, own: Consensus): void {
     closeReads(opened.raftTurn);
     serveReads(turn, own, opened);
   }
-  if (turn.mail.length === sent && turn.outbox.halt === undefined) evictIfDue(turn, own);
+  if (turn.mail.length > sent || turn.outbox.halt !== undefined) return;
+  if (!turn.isMuted) for (const opened of own.open) evictDeadIfDue(turn, own, opened);
+  if (turn.mail.length === sent) evictIfDue(turn, own);
 }
 
 function settleGroup(turn: Turn, own: Consensus, opened: OpenGroup): void {

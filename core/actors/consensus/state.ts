@@ -68,7 +68,7 @@ export interface ConsensusGroup {
   readonly alarmAt: MonotonicMs | undefined;
   /** See `reach.ts`. */
   readonly silenceCountsFrom: MonotonicMs | undefined;
-  /** The estimated memory of its keys: as last measured, and all that was applied or loaded since. 0 for group 0, which stays in memory. */
+  /** The estimated memory of its entries, its references to pages and its leader's tables: as last measured, and all that came since. 0 for group 0, which stays in memory. */
   readonly keyBytes: number;
   /** Undefined while the partition is small. */
   readonly paging: Paging | undefined;
@@ -86,6 +86,17 @@ export interface Paging {
   readonly checkpointAt: MonotonicMs | undefined;
   /** Dirty leaves that have not changed since this time are still to become pages. */
   readonly writeBackTo: MonotonicMs | undefined;
+  /** See `dead-leaves.ts`: the next round, and the memory of the dead leaves that were evicted since the last checkpoint. */
+  readonly dead?: DeadLeaves | undefined;
+  readonly freedBytes?: number;
+}
+
+export interface DeadLeaves {
+  readonly at: MonotonicMs;
+  /** It evicts leaves that were last used by this time. */
+  readonly usedBy: number;
+  /** Whether anything was written or loaded since then. */
+  readonly hasGrown: boolean;
 }
 
 export interface PageWait {

@@ -203,7 +203,8 @@ function applied(
   const { name } = operation;
   const blocks = blocksOf(own, name);
   const old = mapGet(before.sequences, name);
-  const entry = mapGet(after.sequences, name);
+  // The name of a deleted sequence may lead to another leaf, which is on the disk.
+  const entry = operation.type === 'DeleteSequence' ? undefined : mapGet(after.sequences, name);
   const landed = blocks.inFlight === index;
   if (old?.record === entry?.record && !landed) return;
   const allocation = outcome.family === 'sequence' ? outcome.allocation : null;

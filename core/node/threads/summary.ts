@@ -19,6 +19,7 @@ import { NO_FOLLOWER_READS, NO_LEASE } from '../../raft/read-state.js';
 import { watermarkOf } from '../../watches/cursor.js';
 import { spansOf } from '../../watches/ownership.js';
 import type { GroupState } from '../state.js';
+import { countLiveKeys } from '../../partition/dead/walk.js';
 
 /** What a worker tells of a group. The last three parts seldom change, and are left out while they do not. */
 export interface GroupNews {
@@ -39,7 +40,7 @@ export interface GroupNews {
 
 /** All there is to tell of a group. */
 export function allNews(group: GroupState, withBytes: boolean = true): GroupNews {
-  const size = withBytes ? sizeOfGroup(group) : { keys: group.partition.keys.size };
+  const size = withBytes ? sizeOfGroup(group) : { keys: countLiveKeys(group.partition) };
   const contents = { ...size, hasEphemeral: hasEphemeral(group) };
   return newsWith(group, standingOf(group), spansOf(group.partition), contents);
 }

@@ -59,7 +59,8 @@ function selectionOf<V>(
   const remove = Math.min(removeBeforeMs, heldFromMs);
   return {
     mortality,
-    isWanted: ({ firstDeathMs, firstRemainsMs }) => firstRemainsMs < strip || firstDeathMs < remove,
+    wantsLive: false,
+    wantsDead: ({ firstDeathMs, firstRemainsMs }) => firstRemainsMs < strip || firstDeathMs < remove,
   };
 }
 

@@ -9,7 +9,7 @@ import type { Command, Operation } from '../../operations/command.js';
 import type { ScanOperation } from '../../operations/key-value-command.js';
 import type { Observation } from '../../operations/transaction-command.js';
 import type { Contents } from '../contents.js';
-import { forEachWithin, type KeyRange } from '../key-range.js';
+import { isBeyond, type KeyRange } from '../key-range.js';
 import { readKeys } from '../keys.js';
 import { pageName, type AtHand } from '../mvcc/archived-revisions.js';
 import { visibleVersion, walkPage } from '../scan.js';
@@ -17,13 +17,17 @@ import { preparedIn } from '../transactions/write-intents.js';
 import { isMissing, KEYS, PAST } from './paged-maps.js';
 import { exportRange } from '../ranges/export.js';
 import { purgedBy } from '../ranges/purge.js';
-import { mapGet } from '../../collections/ordered-map.js';
+import { mapGet, type OrderedMap } from '../../collections/ordered-map.js';
 import { mayHavePages } from '../dead/reclaim.js';
+import { forEachWantedLeaf } from '../../collections/census.js';
+import { forEachNotDead, keysNotDeadAt } from '../dead/walk.js';
 
 /** A leader's search through a partition, from a name on. */
 export type Search =
   /** For keys with a time to live, or entities with timers. */
   | { readonly type: 'TimedKeys'; readonly from: string }
+  /** For locks that are held. */
+  | { readonly type: 'TimedLocks'; readonly from: string }
   /** For archived revisions that are no longer retained, in so many of their pages. */
   | { readonly type: 'OldRevisions'; readonly from: string; readonly count: number }
   /** For whatever is in these pages. */
@@ -49,6 +53,17 @@ export function missingForOperation(contents: Contents, operation: Operation): r
       return operation.at === undefined && operation.revision === undefined
         ? forKey(contents, operation.key)
         : faultOf(() => readKeys(contents, operation, EMPTY_HANDED));
+    case 'AcquireLock':
+    case 'ExtendLock':
+    case 'ReleaseLock':
+    case 'GetLock':
+      return forName(contents.locks, operation.resource);
+    case 'CreateSequence':
+    case 'UpdateSequence':
+    case 'ReserveSequence':
+    case 'DeleteSequence':
+    case 'GetSequence':
+      return forName(contents.sequences, operation.name);
     case 'Scan':
       return forScan(contents, operation);
     case 'Prepare':
@@ -87,9 +102,10 @@ export function missingForCommand(contents: Contents, command: Command): readonl
   if (contents.paged === undefined || (lapsed ?? trim ?? reclaim) === undefined) return missing;
   return [
     ...missing,
-    ...(lapsed ?? []).flatMap(({ space, name }) => (space === 'key' ? forKey(contents, name) : NONE)),
+    ...(lapsed ?? []).flatMap(({ space, name }) => space === 'hold' ? NONE : forName<unknown>(space === 'key' ? contents.keys : contents.locks, name)),
     ...(trim === undefined ? NONE : forPast(contents, trim.from, (name) => trim.to === '' || name < trim.to)),
     ...(reclaim?.keys ?? []).flatMap((key) => forDeadKey(contents, key)),
+    ...(reclaim?.locks ?? []).flatMap((name) => forName(contents.locks, name)),
   ];
 }
 
@@ -98,19 +114,22 @@ function forDeadKey(contents: Contents, key: string): readonly Page[] {
   const missing = forKey(contents, key);
   const entry = missing.length === 0 ? mapGet(contents.keys, key) : undefined;
   if (entry === undefined || !mayHavePages(entry)) return missing;
-  const page = missingPageOf(PAST.of(contents), pageName(key, 0));
-  return page === undefined ? NONE : [page];
+  return forName(PAST.of(contents), pageName(key, 0));
 }
 
 export function missingForSearch(contents: Contents, search: Search): readonly Page[] {
   if (contents.paged === undefined) return NONE;
   if (search.type === 'Pages') return search.pages.filter((page) => isMissing(contents, page));
   if (search.type === 'OldRevisions') return forPast(contents, search.from, (_, seen) => seen < search.count);
-  return pagesFrom(contents, search.from, { prefix: '' }, READ_AHEAD).filter(({ timed }) => timed);
+  return timedPages(search.type === 'TimedLocks' ? contents.locks : contents.keys, search.from);
 }
 
 function forKey({ keys }: Contents, key: string): readonly Page[] {
-  const page = missingPageOf(keys, key);
+  return forName(keys, key);
+}
+
+function forName<V>(map: OrderedMap<V>, name: string): readonly Page[] {
+  const page = missingPageOf(map, name);
   return page === undefined ? NONE : [page];
 }
 
@@ -122,7 +141,7 @@ function forObservations(contents: Contents, reads: readonly Observation[]): rea
   return reads.flatMap((read) =>
     read.type === 'Key'
       ? forKey(contents, read.key)
-      : forRange(contents, read, READ_AHEAD, () => forEachWithin(contents.keys, read, () => true)),
+      : forRange(contents, read, READ_AHEAD, () => forEachNotDead(contents.keys, read, read.at, () => true)),
   );
 }
 
@@ -137,27 +156,39 @@ function forScan(contents: Contents, operation: ScanOperation): readonly Page[] 
   );
 }
 
-function forRange(contents: Contents, range: KeyRange, leaves: number, walk: () => unknown): readonly Page[] {
+function forRange(contents: Contents, range: KeyRange & Pick<ScanOperation, 'at'>, leaves: number, walk: () => unknown): readonly Page[] {
   return faultOf(walk).flatMap((page) =>
-    page.map === KEYS.number ? pagesFrom(contents, page.first, range, leaves) : [page],
+    page.map === KEYS.number ? pagesFrom(contents, page, range, leaves) : [page],
   );
 }
 
-/** The pages among so many leaves, from that of a key on. Ends after the first leaf that begins beyond the range. */
+/** A page that a walk has met, and those among the next leaves that it would not skip. */
 function pagesFrom(
   { keys }: Contents,
-  from: string,
-  { prefix, to }: KeyRange,
+  met: Page,
+  range: KeyRange & Pick<ScanOperation, 'at'>,
   leaves: number,
 ): readonly Page[] {
+  const pages = [met];
+  let seen = 0;
+  forEachWantedLeaf(keys.root, met.first, keysNotDeadAt(range.at), (leaf) => {
+    if (leaf === met) return true;
+    seen += 1;
+    if (seen >= leaves || isBeyond(range, smallestKey(leaf))) return false;
+    if (isPage(leaf)) pages.push(leaf);
+    return true;
+  });
+  return pages;
+}
+
+/** The pages with time limits among the next leaves. */
+function timedPages({ root, size }: OrderedMap<unknown>, from: string): readonly Page[] {
   const pages: Page[] = [];
   let seen = 0;
-  if (keys.size === 0) return pages;
-  forEachLeaf(keys.root, from, (leaf) => {
-    if (isPage(leaf)) pages.push(leaf);
-    seen += 1;
-    const first = smallestKey(leaf);
-    return seen < leaves && first.startsWith(prefix) && (to === undefined || first < to.key);
+  if (size === 0) return pages;
+  forEachLeaf(root, from, (leaf) => {
+    if (isPage(leaf) && leaf.timed) pages.push(leaf);
+    return (seen += 1) < READ_AHEAD;
   });
   return pages;
 }

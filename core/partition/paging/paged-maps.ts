@@ -1,5 +1,5 @@
 /**
- * The two maps of a partition whose leaves may be on the disk: its keys, and the index of its archived revisions.
+ * The maps of a partition whose leaves may be on the disk: its keys, the index of its archived revisions, its locks and its sequences.
  *
  * Which leaves are pages differs from replica to replica, and no command depends on it. A page is stored like a separated value
  * (`value-reference.ts`), under a number from `FIRST_LEAF_PAGE` on.
@@ -21,8 +21,10 @@ import type { KeyEntry, KeyVersion } from '../key-entry.js';
 import { FIRST_LEAF_PAGE, forEachOfPage, type PastPage } from '../mvcc/archived-revisions.js';
 import { forEachReference } from '../mvcc/key-history.js';
 import type { ValueReference } from '../value-reference.js';
-import type { Mortality } from '../../collections/census.js';
-import { IMMORTAL, KEY_MORTALITY } from '../dead/mortality.js';
+import { censusOf, countPages, type Mortality } from '../../collections/census.js';
+import { IMMORTAL, KEY_MORTALITY, LOCK_MORTALITY } from '../dead/mortality.js';
+import type { LockEntry } from '../lock-entry.js';
+import type { SequenceEntry } from '../sequence-entry.js';
 
 export interface PagedMap<V> {
   /** See `Page.map`. */
@@ -39,6 +41,11 @@ const VERSION_BYTES = 360;
 const KEY_BYTES = 80;
 const PAST_PAGE_BYTES = 480;
 const REFERENCE_BYTES = 140;
+const LOCK_BYTES = 400;
+const SEQUENCE_BYTES = 400;
+const ALLOCATION_BYTES = 240;
+/** The reference to a page, with its digest, its first name and its census. */
+const PAGE_REFERENCE_BYTES = 400;
 
 /** What a write adds to memory at most, beside its key and value. */
 export const WRITE_BYTES = KEY_BYTES + VERSION_BYTES;
@@ -71,40 +78,82 @@ export const PAST: PagedMap<PastPage> = {
   forEachReference: forEachOfPage,
 };
 
-function changeBoth<C extends Contents>(
+export const LOCKS: PagedMap<LockEntry> = {
+  number: 2,
+  of: ({ locks }) => locks,
+  with: (contents, locks) =>
+    locks === contents.locks ? contents : withFields(contents, { locks } as Partial<typeof contents>),
+  weigh: (name, { owner }) => LOCK_BYTES + name.length + (owner?.length ?? 0),
+  mortality: LOCK_MORTALITY,
+  forEachReference: () => undefined,
+};
+
+export const SEQUENCES: PagedMap<SequenceEntry> = {
+  number: 3,
+  of: ({ sequences }) => sequences,
+  with: (contents, sequences) =>
+    sequences === contents.sequences ? contents : withFields(contents, { sequences } as Partial<typeof contents>),
+  weigh: (name, { keyed }) =>
+    keyed.reduce((bytes, { key }) => bytes + ALLOCATION_BYTES + key.length, SEQUENCE_BYTES + name.length),
+  mortality: IMMORTAL,
+  forEachReference: () => undefined,
+};
+
+/** By their numbers. A function that gets one of them passes it only entries of its own map. */
+export const PAGED_MAPS = [KEYS, PAST, LOCKS, SEQUENCES] as readonly unknown[] as PagedMaps;
+export type PagedMaps = readonly PagedMap<unknown>[];
+
+function changeMaps<C extends Contents>(
   contents: C,
   change: <V>(map: OrderedMap<V>, kind: PagedMap<V>) => OrderedMap<V>,
 ): C {
-  return PAST.with(KEYS.with(contents, change(contents.keys, KEYS)), change(PAST.of(contents), PAST));
+  return PAGED_MAPS.reduce((changed, kind) => kind.with(changed, change(kind.of(changed), kind)), contents);
 }
 
 /** Whether the contents still refer to this page, and do not have its leaf in memory. */
 export function isMissing(contents: Contents, { map, first, digest }: Page): boolean {
-  const entries: OrderedMap<unknown> = map === KEYS.number ? contents.keys : PAST.of(contents);
-  return missingPageOf(entries, first)?.digest === digest;
+  const entries = PAGED_MAPS[map]?.of(contents);
+  return entries !== undefined && missingPageOf(entries, first)?.digest === digest;
 }
 
 export function isLeafPage(reference: ValueReference): reference is Page {
   return reference.index >= FIRST_LEAF_PAGE;
 }
 
-/** The contents with both maps measured; leaves that have changed count as used now. */
+/** The contents with all maps measured; leaves that have changed count as used now. */
 export function measure<C extends Contents>(contents: C, now: number): C {
-  return changeBoth(contents, (map, { weigh }) => measured(map, weigh, now));
+  return changeMaps(contents, (map, { weigh }) => measured(map, weigh, now));
 }
 
-/** Of measured contents. */
-export function bytesInMemory(contents: Contents): number {
-  return memoryOf(contents.keys.root) + memoryOf(PAST.of(contents).root);
+/** What the leaves of measured contents take. */
+export function bytesInMemory(contents: Contents, kinds: PagedMaps = PAGED_MAPS): number {
+  return kinds.reduce((bytes, { of }) => bytes + memoryOf(of(contents).root), 0);
 }
 
-export function earliestUse(contents: Contents): number {
-  return Math.min(usedAtOf(contents.keys.root), usedAtOf(PAST.of(contents).root));
+/** What the references to pages take. They stay in memory. */
+export function bytesOfReferences(contents: Contents): number {
+  if (contents.paged === undefined) return 0;
+  const pages = PAGED_MAPS.reduce((sum, { of, mortality }) => sum + countPages(of(contents).root, mortality), 0);
+  return pages * PAGE_REFERENCE_BYTES;
+}
+
+export function earliestUse(contents: Contents, kinds: PagedMaps = PAGED_MAPS): number {
+  return Math.min(...kinds.map(({ of }) => usedAtOf(of(contents).root)));
+}
+
+/** Dead keys and locks, in memory or not. */
+export function countDead({ keys, locks }: Contents): number {
+  const live = censusOf(keys.root, KEY_MORTALITY).live + censusOf(locks.root, LOCK_MORTALITY).live;
+  return keys.size + locks.size - live;
 }
 
 /** The contents for a snapshot, which is kept for long: without the leaves that have pages. */
 export function withoutCache<C extends Contents>(contents: C): C {
-  return contents.paged === undefined ? contents : changeBoth(contents, withoutCleanLeaves);
+  return contents.paged === undefined ? contents : changeMaps(contents, withoutCleanLeaves);
+}
+
+export function hasStalePages({ keys, past, locks, sequences }: Contents): boolean {
+  return (keys.stale ?? past?.pages.stale ?? locks.stale ?? sequences.stale) !== undefined;
 }
 
 /** Takes the pages out of the contents whose leaves have changed. */
@@ -112,7 +161,7 @@ export function takeStalePages<C extends Contents>(
   contents: C,
 ): { readonly contents: C; readonly pages: readonly Page[] } {
   const pages: Page[] = [];
-  const taken = changeBoth(contents, (map) => {
+  const taken = changeMaps(contents, (map) => {
     for (let stale = map.stale; stale !== undefined; stale = stale.rest) pages.push(stale.page);
     return map.stale === undefined ? map : { size: map.size, root: map.root };
   });

@@ -1,6 +1,8 @@
 /** The size of a span, without reading the disk. */
 
-import { forEachLoaded } from '../../collections/paged-map.js';
+import { forEachWantedLeaf } from '../../collections/census.js';
+import { forEachInLeaf, isPage } from '../../collections/tree-node.js';
+import { LIVE_KEYS } from '../dead/walk.js';
 import type { RangeSize } from '../../operations/range-command.js';
 import type { KeySpan } from '../../placement/key-span.js';
 import { keySpaceOf } from '../../placement/partition-of-key.js';
@@ -25,21 +27,19 @@ export function sizeOfSpan(contents: Contents, span: KeySpan): RangeSize {
   return { keys, middle, upperQuarter, unfinished: prepared.size + open.size };
 }
 
-/** Calls `add` for each live key in memory, and for the first key of each page. */
+/** Calls `add` for each live key in memory, and for the first key of each page that has live ones. */
 function count({ keys }: Contents, span: KeySpan, add: (key: string, keys: number) => void): void {
   for (const { from, before } of stretchesOf(span)) {
-    forEachLoaded(
-      keys,
-      from,
-      (key, entry) => {
+    forEachWantedLeaf(keys.root, from, LIVE_KEYS, (leaf) => {
+      if (isPage(leaf)) {
+        // The page of a key without a slash mostly has other keys.
+        if (leaf.first < before && from !== span.keySpace) add(leaf.first, leaf.census?.live ?? leaf.count);
+        return leaf.first < before;
+      }
+      return forEachInLeaf(leaf, from, (key, entry) => {
         if (key < before && isLive(entry) && keySpaceOf(key) === span.keySpace) add(key, 1);
         return key < before;
-      },
-      ({ first, count: entries }) => {
-        // The page of a key without a slash mostly has other keys.
-        if (first < before && from !== span.keySpace) add(first, entries);
-        return first < before;
-      },
-    );
+      });
+    });
   }
 }

@@ -22,6 +22,7 @@ import type {
   TransactionId,
 } from '../../operations/transaction-command.js';
 import { hasRemovedAfter } from '../dead/removed.js';
+import { forEachNotDead } from '../dead/walk.js';
 
 /** Why a transaction cannot continue: the conflict, and the other transaction, if there is one. */
 export interface Conflict {
@@ -105,7 +106,7 @@ function checkRange(contents: Contents, transaction: TransactionId, range: Range
     });
     if (conflict !== undefined) return broken(conflict);
   }
-  forEachWithin(keys, range, (key, entry) => {
+  forEachNotDead(keys, range, range.at, (key, entry) => {
     if (compareTimestamps(lastChange(entry), range.at) > 0) {
       conflict = { reason: `the key "${key}" was written or ended since its range was read` };
     }

@@ -68,6 +68,7 @@ function writeCommand(writer: Writer, command: Command): void {
   writeBool(writer, 456, command.isUpgraded === true);
   if (command.reclaim !== undefined) writeNested(writer, 722, command.reclaim, RECLAIM.write);
   if (command.tick !== undefined) writeNested(writer, 762, command.tick, TICK.write);
+  if (command.operation.type === 'Scan') writeBool(writer, 728, command.operation.countsDead !== true);
 }
 
 function readCommand(reader: Reader): Command {
@@ -81,6 +82,7 @@ function readCommand(reader: Reader): Command {
   let reclaim: Reclaim | undefined;
   let tick: Tick | undefined;
   let isUpgraded = false;
+  let skipsDead = false;
   while (reader.pos < reader.len) {
     const tag = reader.tag();
     switch (tag) {
@@ -102,6 +104,9 @@ function readCommand(reader: Reader): Command {
         break;
       case 442:
         trim = readNested(reader, TRIM.read);
+        break;
+      case 728:
+        skipsDead = readBool(reader, 'Command.skips_dead');
         break;
       case 722:
         reclaim = readNested(reader, RECLAIM.read);
@@ -131,6 +136,7 @@ function readCommand(reader: Reader): Command {
     malformed(reader, `Command.reclaim is there, but the operation is ${operation.type}`);
   }
   operation = keepableOperation(operation);
+  if (operation.type === 'Scan' && !skipsDead) operation = { ...operation, countsDead: true };
   const plain = {
     requestId: checkedRequestId(reader, requestId, 'Command.request_id'),
     basis: basis as LogIndex,

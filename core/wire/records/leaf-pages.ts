@@ -3,13 +3,13 @@
 import { measuredLeaf, memoryOf, missingPageOf, withLoaded } from '../../collections/paged-map.js';
 import { sha256 } from '../../collections/sha256.js';
 import type { Census, Leaf, Page } from '../../collections/tree-node.js';
-import { assert } from '../../machine/assert.js';
+import { assert, present } from '../../machine/assert.js';
 import { logIndex } from '../../machine/units.js';
 import { isEntityKey } from '../../operations/entity-command.js';
 import type { Contents } from '../../partition/contents.js';
 import type { KeyEntry } from '../../partition/key-entry.js';
 import { FIRST_LEAF_PAGE, pageName, type PastPage } from '../../partition/mvcc/archived-revisions.js';
-import { KEYS, PAST, type PagedMap } from '../../partition/paging/paged-maps.js';
+import { KEYS, LOCKS, PAST, SEQUENCES, type PagedMap } from '../../partition/paging/paged-maps.js';
 import { sizeOf, type ValueReference } from '../../partition/value-reference.js';
 import type { Decoded } from '../decoded.js';
 import {
@@ -34,6 +34,10 @@ import { PAGE_REFERENCE } from './value-reference.js';
 import type { NewPage, PageRecord } from '../../messages/disk.js';
 import { censusOfValues, NEVER_MS } from '../../collections/census.js';
 import { explicitUnsigned, orElse } from '../schema/optional.js';
+import type { LockEntry } from '../../partition/lock-entry.js';
+import type { SequenceEntry } from '../../partition/sequence-entry.js';
+import { LOCK_ENTRY } from '../operations/lock-operations.js';
+import { SEQUENCE_ENTRY } from './sequence-records.js';
 
 /** The record of a page is a `StateChunk` with entries of one kind. */
 export interface StoredMap<V> extends PagedMap<V> {
@@ -62,6 +66,31 @@ export const STORED_PAST: StoredMap<PastPage> = {
   },
   isTimed: () => false,
 };
+
+export const STORED_LOCKS: StoredMap<LockEntry> = {
+  ...LOCKS,
+  tag: 34,
+  write: (writer, name, record) => LOCK_ENTRY.write(writer, { name, record }),
+  read(reader) {
+    const { name, record } = LOCK_ENTRY.read(reader);
+    return { key: name, entry: record };
+  },
+  isTimed: (_, { expiresMs }) => expiresMs > 0,
+};
+
+export const STORED_SEQUENCES: StoredMap<SequenceEntry> = {
+  ...SEQUENCES,
+  tag: 42,
+  write: (writer, _, entry) => SEQUENCE_ENTRY.write(writer, entry),
+  read(reader) {
+    const entry = SEQUENCE_ENTRY.read(reader);
+    return { key: entry.record.name, entry };
+  },
+  isTimed: () => false,
+};
+
+/** By their numbers, like `PAGED_MAPS`. */
+export const STORED_MAPS = [STORED_KEYS, STORED_PAST, STORED_LOCKS, STORED_SEQUENCES] as readonly unknown[] as readonly StoredMap<unknown>[];
 
 /**
  * The pages of a leaf, numbered after the `written` ones. A page travels in one chunk of a snapshot with all that it refers to, so a leaf
@@ -140,7 +169,7 @@ export function decodeLeaf<V>(kind: StoredMap<V>, { page, bytes }: PageRecord): 
 }
 
 function withKindOf<Result>({ map }: Page, use: <V>(kind: StoredMap<V>) => Result): Result {
-  return map === KEYS.number ? use(STORED_KEYS) : use(STORED_PAST);
+  return use(present(STORED_MAPS[map], () => `a page belongs to the unknown map ${map}`));
 }
 
 /** What the entries of a page refer to, in their order; undefined if the record cannot be read. */
@@ -155,11 +184,17 @@ export function referencesIn(record: PageRecord): readonly ValueReference[] | un
   });
 }
 
-/** The contents with this page in memory, if they miss it, and the memory that this takes. */
+/**
+ * The contents with this page in memory, if they miss it, and the memory that this takes.
+ *
+ * @param mayOnlyCount a page of an earlier release without live entries only gets its census. A scan skips it then, so it does not fill
+ *   the memory with such pages; other work asks for it again.
+ */
 export function withPageLoaded<C extends Contents>(
   contents: C,
   record: PageRecord,
   now: number,
+  mayOnlyCount: boolean = false,
 ): { readonly contents: C; readonly memory: number } {
   return withKindOf(record.page, (kind) => {
     const page = missingPageOf(kind.of(contents), record.page.first);
@@ -168,6 +203,8 @@ export function withPageLoaded<C extends Contents>(
     assert(read.ok, () => (read.ok ? '' : read.reason));
     const { keys, values } = read.value;
     const counted = page.census ? page : { ...page, census: censusOfValues(values, kind.mortality) };
+    if (mayOnlyCount && counted !== page && counted.census?.live === 0)
+      return { contents: kind.with(contents, withLoaded(kind.of(contents), counted)), memory: 0 };
     const leaf = measuredLeaf({ keys, values, page: counted }, kind.weigh, now);
     return { contents: kind.with(contents, withLoaded(kind.of(contents), leaf)), memory: memoryOf(leaf) };
   });
@@ -216,7 +253,7 @@ const PAGE_FIELDS = message<PageFields>(
   (reader, { reference, map, count, census }) => {
     if (census !== undefined && census.live > count)
       malformed(reader, `a LeafPage has ${census.live} live entries of ${count}`);
-    if (map > PAST.number) malformed(reader, `LeafPage.map ${map} is unknown`);
+    if (map >= STORED_MAPS.length) malformed(reader, `LeafPage.map ${map} is unknown`);
     if (reference.index < FIRST_LEAF_PAGE)
       malformed(reader, `a LeafPage has the number ${reference.index}, below 2^49`);
   },

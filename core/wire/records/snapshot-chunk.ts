@@ -71,9 +71,9 @@ import {
 } from './transaction-records.js';
 import { appendEntries, appendLeaf, forEachLoaded, missingPageOf } from '../../collections/paged-map.js';
 import type { Page } from '../../collections/tree-node.js';
-import { KEYS } from '../../partition/paging/paged-maps.js';
 import type { LeaseClock } from '../../partition/lease-clock.js';
 import { LEASE_CLOCK } from './lease-clock.js';
+import { KEYS, LOCKS, SEQUENCES } from '../../partition/paging/paged-maps.js';
 import { LEAF_PAGE } from './leaf-pages.js';
 import { countUpTo } from '../../partition/retry-blocks.js';
 import { findStoredRetry, RETRY_CODEC } from './retry-blocks.js';
@@ -421,11 +421,17 @@ function readChunk(
       case 418: {
         const page = readNested(reader, LEAF_PAGE.read);
         appendRead();
-        if (page.first <= (page.map === KEYS.number ? lastKey : (past?.last ?? '')))
+        if (page.first <= ([lastKey, past?.last, lastLock, lastSequence][page.map] ?? ''))
           malformed(reader, 'a LeafPage is not in ascending order');
         if (page.map === KEYS.number) {
           keys = appendLeaf(keys, page);
           lastKey = page.first;
+        } else if (page.map === LOCKS.number) {
+          locks = appendLeaf(locks, page);
+          lastLock = page.first;
+        } else if (page.map === SEQUENCES.number) {
+          sequences = appendLeaf(sequences, page);
+          lastSequence = page.first;
         } else past = { pages: appendLeaf(past?.pages ?? emptyOrderedMap(), page), last: page.first };
         apart?.(page);
         break;
@@ -433,7 +439,7 @@ function readChunk(
       case 34: {
         const { name: resource, record: entry } = readNested(reader, LOCK_ENTRY.read);
         if (resource <= lastLock) malformed(reader, 'the locks of a state are not in ascending order');
-        locks = mapSet(locks, resource, entry);
+        locks = appendEntries(locks, [resource], [entry]);
         lastLock = resource;
         break;
       }
@@ -441,7 +447,7 @@ function readChunk(
         const entry = readNested(reader, SEQUENCE_ENTRY.read);
         const { name } = entry.record;
         if (name <= lastSequence) malformed(reader, 'the sequences of a state are not in ascending order');
-        sequences = mapSet(sequences, name, entry);
+        sequences = appendEntries(sequences, [name], [entry]);
         lastSequence = name;
         break;
       }

@@ -337,6 +337,7 @@ export function commandObject(command: Command): SchemaObject {
     })),
     ...(take === undefined ? {} : takeField(take)),
     ...(trim === undefined ? {} : { trim: trimObject(trim) }),
+    skipsDead: operation.type === 'Scan',
     ...(command.reclaim && { reclaim: { ...command.reclaim } }),
     ...(command.tick && { tick: { ...command.tick } }),
     isUpgraded: command.isUpgraded === true,

@@ -1,0 +1,68 @@
+/**
+ * Leaves that are mostly dead leave memory soon after their last use, even if it has room.
+ *
+ * While a group grows, its leaves are measured in rounds. Each round evicts the dead leaves that the round before it had already seen.
+ * The last checkpoint may still have them in its image. So a group that has come to rest takes a new one.
+ */
+
+import { censusOf } from '../../collections/census.js';
+import { isBranch, isPage, type TreeNode } from '../../collections/tree-node.js';
+import { monotonicMs } from '../../machine/units.js';
+import { isEnabled } from '../../messages/cluster-version.js';
+import { countDead, type PagedMap } from '../../partition/paging/paged-maps.js';
+import { send, type Turn } from '../turn.js';
+import { BYTES_PER_TURN, measureGroup, pageOut, pinnedFrom } from './eviction.js';
+import { proposeOwn } from './proposals.js';
+import { changePaging, isLeading, type Consensus, type DeadLeaves, type OpenGroup } from './state.js';
+
+const ROUND_MS = 500;
+
+/** Dead entries that take less memory than this, or than a sixteenth of the limit, are not worth a page. */
+const FEW_BYTES = 128 << 10;
+const DEAD_ENTRY_BYTES = 400;
+
+export function evictDeadIfDue(turn: Turn, own: Consensus, opened: OpenGroup): void {
+  const now = turn.now.monotonic;
+  const known = opened.paging?.dead;
+  if (known !== undefined && now >= known.at) return changePaging(opened, { dead: round(turn, own, opened, known) });
+  if (opened.keyBytes <= opened.before.keyBytes || known?.hasGrown === true) return;
+  if (known !== undefined) return changePaging(opened, { dead: { ...known, hasGrown: true } });
+  if (opened.keyBytes < fewBytes(turn) || !isEnabled(turn, 'deadEntries')) return;
+  changePaging(opened, { dead: { at: monotonicMs(now + ROUND_MS), usedBy: now - 1, hasGrown: true } });
+}
+
+function fewBytes({ options }: Turn): number {
+  return Math.min(FEW_BYTES, options.maxKeyBytesInMemory / 16);
+}
+
+/** @returns the next round; undefined for none. */
+function round(turn: Turn, own: Consensus, opened: OpenGroup, known: DeadLeaves): DeadLeaves | undefined {
+  const now = turn.now.monotonic;
+  if (countDead(opened.partition) * DEAD_ENTRY_BYTES <= fewBytes(turn)) return undefined;
+  const usedBy = Math.min(known.usedBy, pinnedFrom(opened) - 1);
+  const selection = { usedBy, bytes: BYTES_PER_TURN, stays: false, isWanted: hasDeadLeaves };
+  const freed = pageOut(turn, own, measureGroup(turn, own, opened), selection);
+  changePaging(opened, { freedBytes: (opened.paging?.freedBytes ?? 0) + freed });
+  if (freed >= BYTES_PER_TURN) return { ...known, at: monotonicMs(now + 1) };
+  const hasMore = known.hasGrown || askForCheckpoint(turn, opened) === 'later';
+  return hasMore ? { at: monotonicMs(now + ROUND_MS), usedBy: now, hasGrown: false } : undefined;
+}
+
+function hasDeadLeaves<V>(node: TreeNode<V>, { mortality }: PagedMap<V>): boolean {
+  if (isPage(node)) return false;
+  const { live, lastDeathMs } = censusOf(node, mortality);
+  return isBranch(node) ? lastDeathMs > 0 : 2 * live <= node.keys.length;
+}
+
+function askForCheckpoint(turn: Turn, opened: OpenGroup): 'later' | 'done' {
+  const { raft, partition, paging } = opened;
+  const freedBytes = paging?.freedBytes ?? 0;
+  if (raft.snapshot === undefined || freedBytes <= fewBytes(turn)) return 'done';
+  if (partition.applied > raft.snapshot.index) {
+    send(turn, { to: 'background-writer', type: 'Checkpoint', group: raft.group, hasChanged: true, freedBytes });
+    return 'done';
+  }
+  // A checkpoint needs an entry after the last one. This one changes nothing.
+  const mayPropose = isLeading(opened) && !raft.rest.asleep && raft.log.lastIndex === partition.applied;
+  return mayPropose && proposeOwn(turn, opened, 'checkpoint', { type: 'GetFloor' }, {}) !== undefined ? 'later' : 'done';
+}
