@@ -6,7 +6,7 @@
  * its number. A repeated request finds its outcome there, for as long as the leadership lasts and for `retryWindow` further changes.
  */
 
-import { logIndex } from '../machine/units.js';
+import { logIndex, monotonicMs } from '../machine/units.js';
 import { isAhead } from '../partition/transactions/blocking.js';
 import type { Lapse, Operation, RequestId } from '../operations/command.js';
 import type { Answer } from '../partition/contents.js';
@@ -15,7 +15,7 @@ import { answerRead, applyCommand } from '../partition/partition.js';
 import { newTimestamp } from './outbox.js';
 import type { Turn } from './turn.js';
 import { ephemeralExpiriesFor, leasesAfter } from './expiry.js';
-import { presentState, withSweepTime, type LeaderActor } from './leader-state.js';
+import { EPHEMERAL_CHECK_MS, presentState, withSweepTime, type LeaderActor } from './leader-state.js';
 
 /** Executes an operation now. Must be called only where it is confirmed that this node leads. */
 export function executeEphemeral(
@@ -41,7 +41,8 @@ export function changeEphemeral(
   lapsed: readonly Lapse[] | undefined,
 ): Answer {
   const known = presentState(own);
-  const { state, leases } = known.ephemeral;
+  const { state, leases, bytes = 0, checkAt } = known.ephemeral;
+  const soon = monotonicMs(turn.now.monotonic + EPHEMERAL_CHECK_MS);
   const plain = { requestId, basis: state.applied, stampedAt: newTimestamp(turn), operation };
   const command = lapsed === undefined ? plain : { ...plain, lapsed };
   const index = logIndex(state.applied + 1);
@@ -51,6 +52,8 @@ export function changeEphemeral(
     ephemeral: {
       state: applied.state,
       leases: leasesAfter(turn, leases, state, applied.state, index, command),
+      bytes,
+      checkAt: checkAt !== undefined && checkAt < soon ? checkAt : soon,
     },
   });
   const { outcome, reason } = applied;

@@ -47,7 +47,12 @@ export interface Ephemeral {
   readonly leases: Leases;
   /** The estimated memory of its entries, when they were last measured. */
   readonly bytes?: number;
+  /** When it is measured next, and its dead entries are looked at (`dead-ephemeral.ts`); undefined while nothing changes. */
+  readonly checkAt?: MonotonicMs | undefined;
 }
+
+/** That happens so long after a change. */
+export const EPHEMERAL_CHECK_MS = 250;
 
 const NOTHING_EPHEMERAL: Ephemeral = { state: EMPTY_PARTITION, leases: NO_LEASES };
 

@@ -213,15 +213,15 @@ function lookFrom(
     if (lookedAt < room) {
       // The search continues when the pages have come.
       pauseMs = expirySweepMs;
-      const search = { type: 'TimedKeys', from: stoppedAt } as const;
-      const then = { to: 'key-values', type: 'FindLeases', group } as const;
+      const search = { type: space === 'lock' ? 'TimedLocks' : 'TimedKeys', from: stoppedAt } as const;
+      const then = { to: space === 'lock' ? 'locks' : 'key-values', type: 'FindLeases', group } as const;
       send(turn, { to: 'consensus', type: 'AwaitPages', group, work: { type: 'Search', search, then } });
     }
     lookedAt = room;
     return false;
   };
   if (space === 'key') forEachLoaded(partition.keys, from, visit, visitPage);
-  else if (space === 'lock') mapForEach(partition.locks, visit, from);
+  else if (space === 'lock') forEachLoaded(partition.locks, from, visit, visitPage);
   else mapForEach(holds, visit, from);
   const at = monotonicMs(turn.now.monotonic + pauseMs);
   if (stoppedAt !== undefined) return { leases, lookedAt, next: { space, from: stoppedAt, at } };

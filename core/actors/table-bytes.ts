@@ -1,17 +1,15 @@
 /** The estimated memory of what a leader keeps beside its partition. It cannot be evicted, so the cache of keys makes room for it. */
 
-import type { LeaderState } from './leader-state.js';
+import type { LeaderView } from './turn.js';
 
 const LEASE_BYTES = 400;
 
-type Tables = Pick<LeaderState, 'leases' | 'ephemeral'>;
-
 /** Of the key-values actor and the locks actor. */
-export function leaderBytes(keyValues: Tables | undefined, locks: Tables | undefined): number {
+export function leaderBytes(keyValues: LeaderView | undefined, locks: LeaderView | undefined): number {
   return bytesOf(keyValues) + bytesOf(locks);
 }
 
-function bytesOf(tables: Tables | undefined): number {
+function bytesOf(tables: LeaderView | undefined): number {
   if (tables === undefined) return 0;
   const { leases, ephemeral } = tables;
   return (leases.armed.size + ephemeral.leases.armed.size) * LEASE_BYTES + (ephemeral.bytes ?? 0);

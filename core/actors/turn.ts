@@ -27,6 +27,7 @@ import type { LedPartition, LoadReport } from '../messages/placement-messages.js
 import type { ClusterTime } from '../clock/cluster-time.js';
 import type { Timestamp } from '../clock/hybrid-clock.js';
 import type { OwnedSpan } from '../watches/ownership.js';
+import type { Leases } from '../leases/leases.js';
 
 export interface Turn {
   readonly options: FullNodeOptions;
@@ -137,7 +138,13 @@ export interface StoredView extends GroupView {
 
 /** What a leader keeps in its memory alone. */
 export interface LeaderView {
-  readonly ephemeral: { readonly state: PartitionState };
+  readonly ephemeral: {
+    readonly state: PartitionState;
+    readonly leases: Leases;
+    readonly bytes?: number;
+    readonly checkAt?: MonotonicMs | undefined;
+  };
+  readonly leases: Leases;
   /** See `LeaderState`. */
   readonly leases: Leases;
   readonly unseen: { readonly at: MonotonicMs } | undefined;

@@ -201,6 +201,7 @@ export type LeaderWork =
 
 /** The pages are in memory with which a leader's search continues. */
 export type SearchGoesOn =
+  | { readonly to: 'locks'; readonly type: 'FindLeases'; readonly group: GroupId }
   | {
       readonly to: 'key-values';
       readonly type: 'FindLeases' | 'FindOldRevisions' | 'FindDeadEntries';

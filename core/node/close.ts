@@ -136,6 +136,7 @@ function closeGroup(closing: Closing, opened: OpenGroup): void {
   setGroupAlarm(consensus, opened, planTick(turn, opened, keyValues, locks));
   if (writer.writing.length > 0) setGroupAlarm(consensus, opened, endOfPause(turn, writer, group));
   if (!turn.isMuted) setGroupAlarm(consensus, opened, opened.paging?.dead?.at);
+  setGroupAlarm(consensus, opened, earlierOf(keyValues?.ephemeral.checkAt, locks?.ephemeral.checkAt));
   const grown = leaderBytes(keyValues, locks) - leaderBytes(before.keyValues, before.locks);
   if (grown !== 0) addKeyBytes(consensus, opened, Math.max(grown, -opened.keyBytes));
   if (hasAppliedEnough(opened)) setGroupAlarm(consensus, opened, turn.now.monotonic);

@@ -3,7 +3,7 @@
  * leadership, nothing ephemeral ends before its time, and who waits in line waits for something. Beyond the leadership nothing is promised.
  */
 
-import { mapForEach, mapGet, type GroupState, type KeyEntry, type LockEntry } from '../../core/index.js';
+import { mapForEach, mapGet, type GroupState, type KeyEntry, type LockEntry, type PartitionState } from '../../core/index.js';
 import { broken } from './raft/broken.js';
 import type { Raft } from './raft/group-history.js';
 
@@ -51,6 +51,7 @@ export function createLeadRules(trustsClocks: boolean, nowUs: () => number): Lea
       }
       look('lock', name, lock, old, lock.lapsed && lock.fencingToken === old?.fencingToken);
     });
+    if (known !== undefined) checkRemoved(raft, known, state);
     mapForEach(state.keys, (name, key) => {
       const old = known && mapGet(known.keys, name);
       look('key', name, key, old, key.lapsedAt.node !== 0 && key.revision === old?.revision);
@@ -63,6 +64,19 @@ export function createLeadRules(trustsClocks: boolean, nowUs: () => number): Lea
       checkState(raft, before?.locks, locks);
     },
   };
+}
+
+/** The name of a removed entry continues above it. */
+function checkRemoved(raft: Raft, before: PartitionState, after: PartitionState): void {
+  const { firstToken = 0, firstRevision = 0 } = after.removed ?? {};
+  mapForEach(before.locks, (name, { fencingToken }) => {
+    if (mapGet(after.locks, name) === undefined && firstToken <= fencingToken)
+      broken('tokens never go back', raft, `the ephemeral lock ${name} is removed at token ${fencingToken}, and begins at ${firstToken}`);
+  });
+  mapForEach(before.keys, (name, { revision }) => {
+    if ((mapGet(after.keys, name)?.revision ?? firstRevision - 1) < revision)
+      broken('revisions never repeat', raft, `the ephemeral key ${name} has gone back from revision ${revision}`);
+  });
 }
 
 /** Reservations wait for a command that is on its way, and for nothing else. */

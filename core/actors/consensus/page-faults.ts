@@ -32,7 +32,8 @@ const PREFETCHED_ENTRIES = 512;
 export function awaitPages(turn: Turn, own: Consensus, opened: OpenGroup, work: WaitingWork): void {
   let waits = opened.paging?.waits ?? EMPTY_LIST;
   if (work.type === 'Search') {
-    waits = waits.filter((wait) => wait.work.type !== 'Search' || wait.work.then.type !== work.then.type);
+    const { to, type } = work.then;
+    waits = waits.filter(({ work: other }) => other.type !== 'Search' || other.then.to !== to || other.then.type !== type);
   } else {
     const full = whyFull(turn, 'consensus', own.openReads);
     if (full !== undefined) return answer(turn, work.execution, overloaded(opened, full));

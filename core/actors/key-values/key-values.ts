@@ -37,6 +37,7 @@ import { fenced } from '../../partition/ranges/fence.js';
 import { intentsInSpan } from '../../partition/ranges/span-keys.js';
 import { loadOf } from './range-load.js';
 import { beginReclaiming, reclaimIfDue, reclaimNow, reclaimProposed } from './reclaiming.js';
+import { reclaimEphemeralIfDue } from '../dead-ephemeral.js';
 
 export function receive(turn: Turn, own: KeyValues, message: ToKeyValues): void {
   switch (message.type) {
@@ -57,6 +58,7 @@ export function receive(turn: Turn, own: KeyValues, message: ToKeyValues): void 
     case 'Sweep':
       sweepIfDue(turn, own, 'key-values');
       reclaimIfDue(turn, own);
+      reclaimEphemeralIfDue(turn, own);
       return trimIfDue(turn, own);
     case 'ApplyRetention':
       beginReclaiming(turn, own, message.isUrgent);

@@ -15,8 +15,9 @@ import { executeEphemeral } from '../ephemeral.js';
 import { expiriesFor, leasesAfter } from '../expiry.js';
 import { leadingState, newLeaderState, withSweepTime, type LeaderActor } from '../leader-state.js';
 import { isEphemeral } from '../operation-kinds.js';
-import { sweepIfDue, sweepProposed } from '../sweep.js';
+import { findLeases, sweepIfDue, sweepProposed } from '../sweep.js';
 import { send, type Turn } from '../turn.js';
+import { reclaimEphemeralIfDue } from '../dead-ephemeral.js';
 
 export function receive(turn: Turn, own: LeaderActor, message: ToLocks): void {
   switch (message.type) {
@@ -30,7 +31,10 @@ export function receive(turn: Turn, own: LeaderActor, message: ToLocks): void {
     case 'Applied':
       return applied(turn, own, message);
     case 'Sweep':
+      reclaimEphemeralIfDue(turn, own);
       return sweepIfDue(turn, own, 'locks');
+    case 'FindLeases':
+      return findLeases(turn, own);
     case 'Proposed':
       return sweepProposed(turn, own, message);
     default:

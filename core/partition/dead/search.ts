@@ -44,10 +44,13 @@ export function findDead(contents: Contents, search: DeadSearch): DeadEntries {
 }
 
 /** Whether there is an entry that these rules would reclaim if their times were later. */
-export function hasReclaimable({ keys, locks }: Contents, removes: boolean): boolean {
-  const { firstDeathMs, firstRemainsMs } = censusOf(keys.root, KEY_MORTALITY);
-  if (!removes) return firstRemainsMs < NEVER_MS;
-  return Math.min(firstDeathMs, censusOf(locks.root, LOCK_MORTALITY).firstDeathMs) < NEVER_MS;
+export function hasReclaimable(contents: Contents, removes: boolean): boolean {
+  return (removes ? earliestDeathMs(contents) : censusOf(contents.keys.root, KEY_MORTALITY).firstRemainsMs) < NEVER_MS;
+}
+
+/** Of all dead keys and locks; `NEVER_MS` for none. */
+export function earliestDeathMs({ keys, locks }: Contents): number {
+  return Math.min(censusOf(keys.root, KEY_MORTALITY).firstDeathMs, censusOf(locks.root, LOCK_MORTALITY).firstDeathMs);
 }
 
 function selectionOf<V>(

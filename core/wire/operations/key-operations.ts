@@ -243,7 +243,7 @@ const mode: Optional<SpecialReadMode> = (what) => ({
   value: (reader, number) => modeOf(reader, number as number).mode as SpecialReadMode,
 });
 
-export const SCAN = message<ScanOperation>('Scan', {
+export const SCAN = message<Omit<ScanOperation, 'countsDead'>>('Scan', {
   type: 'Scan',
   prefix: text(1, checkedKey),
   group: optional(unsigned(2)),

@@ -1,0 +1,61 @@
+/**
+ * Dead ephemeral keys and locks. They have no place on the disk, so a leader keeps only a few. It removes the others as
+ * `partition/dead/reclaim.ts` does, with floors, so no revision or token repeats within its leadership.
+ */
+
+import { monotonicMs } from '../machine/units.js';
+import { isEnabled } from '../messages/cluster-version.js';
+import { reclaim } from '../partition/dead/reclaim.js';
+import { findDead, earliestDeathMs } from '../partition/dead/search.js';
+import { bytesInMemory, countDead, measure } from '../partition/paging/paged-maps.js';
+import type { PartitionState } from '../partition/partition.js';
+import { EPHEMERAL_CHECK_MS, leadingState, type LeaderActor } from './leader-state.js';
+import type { Turn } from './turn.js';
+
+/** Up to so many dead entries, of about so many bytes together, stay unless `removeDeadEntriesAfterMs` is set. */
+export const KEPT_DEAD_EPHEMERAL = 1_000;
+const KEPT_BYTES = 4 << 20;
+
+/** Even of more, each stays so long, for the scans and transactions that are under way. */
+const LEAST_KEPT_MS = 1_000;
+
+export function reclaimEphemeralIfDue(turn: Turn, own: LeaderActor): void {
+  const { now } = turn;
+  const known = leadingState(own);
+  if (known?.ephemeral.checkAt === undefined || now.monotonic < known.ephemeral.checkAt) return;
+  let state = measure(known.ephemeral.state, 0);
+  let waitMs: number | undefined;
+  const keptMs = keptFor(turn, hasTooManyDead(state));
+  if (keptMs !== undefined) {
+    const rules = { stripBeforeMs: 0, removeBeforeMs: Math.max(0, now.wall - keptMs) };
+    const keys = findDead(state, { space: 'key', from: '', ...rules });
+    const locks = findDead(state, { space: 'lock', from: '', ...rules });
+    const { contents } = reclaim(state, { keys: keys.names, locks: locks.names, ...rules });
+    const hasRemoved = keys.names.length + locks.names.length > 0;
+    if (hasRemoved) state = measure({ ...state, ...contents }, 0);
+    waitMs = hasRemoved && (keys.next ?? locks.next) !== undefined ? 1 : nextCheckMs(turn, state);
+  }
+  const checkAt = waitMs === undefined ? undefined : monotonicMs(now.monotonic + waitMs);
+  own.state = { ...known, ephemeral: { ...known.ephemeral, state, bytes: bytesInMemory(state), checkAt } };
+}
+
+/** Of a measured state. */
+function hasTooManyDead(state: PartitionState): boolean {
+  const dead = countDead(state);
+  return dead > KEPT_DEAD_EPHEMERAL || dead * bytesInMemory(state) > KEPT_BYTES * (state.keys.size + state.locks.size);
+}
+
+/** How long a dead entry stays; undefined for ever. */
+function keptFor(turn: Turn, isSurplus: boolean): number | undefined {
+  if (!isEnabled(turn, 'deadEntries')) return undefined;
+  const { removeDeadEntriesAfterMs: afterMs, persistentRevisionCleanupMs: cleanupMs } = turn.options;
+  const bySetting = afterMs > 0 ? Math.max(afterMs, cleanupMs) : undefined;
+  return isSurplus ? Math.min(LEAST_KEPT_MS, bySetting ?? LEAST_KEPT_MS) : bySetting;
+}
+
+/** The time until the next entry is due; undefined for none. */
+function nextCheckMs(turn: Turn, state: PartitionState): number | undefined {
+  const keptMs = keptFor(turn, hasTooManyDead(state));
+  if (keptMs === undefined || countDead(state) === 0) return undefined;
+  return Math.max(EPHEMERAL_CHECK_MS, Math.min(keptMs, earliestDeathMs(state) + keptMs - turn.now.wall) + 1);
+}
