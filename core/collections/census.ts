@@ -44,32 +44,40 @@ function unknownCensus({ count }: Page): Census {
 }
 
 export function censusOfValues<V>(values: readonly V[], { diedAtMs, hasRemains }: Mortality<V>): Census {
-  const census = noEntries();
+  let live = 0;
+  let firstDeathMs = NEVER_MS;
+  let lastDeathMs = 0;
+  let firstRemainsMs = NEVER_MS;
   for (const value of values) {
     const ms = diedAtMs(value);
     if (ms === undefined) {
-      census.live += 1;
+      live += 1;
       continue;
     }
-    census.firstDeathMs = Math.min(census.firstDeathMs, ms);
-    census.lastDeathMs = Math.max(census.lastDeathMs, ms);
-    if (hasRemains(value)) census.firstRemainsMs = Math.min(census.firstRemainsMs, ms);
+    firstDeathMs = Math.min(firstDeathMs, ms);
+    lastDeathMs = Math.max(lastDeathMs, ms);
+    if (hasRemains(value)) firstRemainsMs = Math.min(firstRemainsMs, ms);
   }
-  return census;
+  return { live, firstDeathMs, lastDeathMs, firstRemainsMs };
 }
 
 function censusOfNodes<V>(nodes: readonly TreeNode<V>[], mortality: Mortality<V>): Counted {
-  const census = { ...noEntries(), firstLive: 0, pages: 0 };
+  let live = 0;
+  let firstDeathMs = NEVER_MS;
+  let lastDeathMs = 0;
+  let firstRemainsMs = NEVER_MS;
+  let firstLive = 0;
+  let pages = 0;
   for (const node of nodes) {
-    const { live, firstDeathMs, lastDeathMs, firstRemainsMs, pages } = censusOf(node, mortality);
-    census.live += live;
-    if (census.live === 0) census.firstLive += 1;
-    census.pages += pages ?? pagesOfLeaf(node);
-    census.firstDeathMs = Math.min(census.firstDeathMs, firstDeathMs);
-    census.lastDeathMs = Math.max(census.lastDeathMs, lastDeathMs);
-    census.firstRemainsMs = Math.min(census.firstRemainsMs, firstRemainsMs);
+    const census = censusOf(node, mortality);
+    live += census.live;
+    firstDeathMs = Math.min(firstDeathMs, census.firstDeathMs);
+    lastDeathMs = Math.max(lastDeathMs, census.lastDeathMs);
+    firstRemainsMs = Math.min(firstRemainsMs, census.firstRemainsMs);
+    if (live === 0) firstLive += 1;
+    pages += census.pages ?? pagesOfLeaf(node);
   }
-  return census;
+  return { live, firstDeathMs, lastDeathMs, firstRemainsMs, firstLive, pages };
 }
 
 export function countPages<V>(node: TreeNode<V>, mortality: Mortality<V>): number {
@@ -78,10 +86,6 @@ export function countPages<V>(node: TreeNode<V>, mortality: Mortality<V>): numbe
 
 function pagesOfLeaf<V>(leaf: TreeNode<V>): number {
   return isPage(leaf) || leaf.page !== undefined ? 1 : 0;
-}
-
-function noEntries(): { -readonly [Field in keyof Census]: number } {
-  return { live: 0, firstDeathMs: NEVER_MS, lastDeathMs: 0, firstRemainsMs: NEVER_MS };
 }
 
 /** Which subtrees a walk enters. */

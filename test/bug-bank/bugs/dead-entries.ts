@@ -62,4 +62,24 @@ export const DEAD_ENTRIES: readonly Bug[] = [
     'a restore brings back a key that was removed between two backups',
     edit('core/backup/restore.ts', 'record === undefined && namesAll', 'false'),
   ),
+  bug(
+    'scan-skips-the-newly-dead',
+    'a scan of a past time skips subtrees whose keys have died since',
+    edit('core/partition/dead/walk.ts', 'lastDeathMs >= at.wall', 'lastDeathMs < 0'),
+  ),
+  bug(
+    'census-counts-no-live',
+    'the census of a leaf with a dead entry has no live ones',
+    edit('core/collections/census.ts', 'if (hasRemains(value))', 'live = 0;\n    if (hasRemains(value))'),
+  ),
+  bug(
+    'cold-lock-not-loaded',
+    'a read of a lock does not wait for its page',
+    edit('core/partition/paging/footprint.ts', 'return forName(contents.locks, operation.resource);', 'return NONE;'),
+  ),
+  bug(
+    'cold-lock-not-timed',
+    'a new leader does not look for leases in pages of locks',
+    edit('core/wire/records/leaf-pages.ts', 'isTimed: (_, { expiresMs }) => expiresMs > 0', 'isTimed: () => false'),
+  ),
 ].map((mistake) => under('dead-entries', mistake));

@@ -21,6 +21,7 @@ import {
   type TestCluster,
   type TestNode,
 } from './support.js';
+import { bytesOfReferences } from '../../../core/partition/paging/paged-maps.js';
 
 const NO_MEMORY = { maxKeyBytesInMemory: 0 };
 const keyOf = (i: number) => `k/${String(i).padStart(4, '0')}`;
@@ -90,7 +91,8 @@ it('a scan gets all its pages, although they do not fit into memory', () => {
   const [page] = answers(cluster, [call({ type: 'Scan', prefix: 'k/', limit: 150 })]);
 
   expect(page).toMatchObject({ items: range(150).map((i) => ({ key: keyOf(i) })), hasMore: true });
-  expect(cluster.node(1).state.keyBytes).toBe(0);
+  const { keyBytes, partition } = groupOf(cluster.node(1).state, 1);
+  expect(keyBytes).toBe(bytesOfReferences(partition));
 });
 
 it('writes of a key that wait for its page keep their order, and share one read', () => {

@@ -1,6 +1,6 @@
 /** What tests of values and pages that are kept apart have in common: a node that is asked, and what of theirs is on its disk. */
 
-import type { ClientCall } from '../../../core/operations/command.js';
+import type { ClientCall, Operation } from '../../../core/operations/command.js';
 import type { TestNode } from './support.js';
 
 let token = 0;
@@ -44,3 +44,14 @@ export function pass(node: TestNode, ms: number): number {
   goTo(until);
   return reads;
 }
+
+/** Executes the operations in one turn. */
+export function execute(node: TestNode, count: number, make: (i: number) => Operation): void {
+  node.turn(
+    ...Array.from({ length: count }, (_, i) => {
+      return { type: 'RequestReceived', token: newToken(), request: { operation: make(i) } } as const;
+    }),
+  );
+  pass(node, 0);
+}
+

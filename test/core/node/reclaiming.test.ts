@@ -1,8 +1,8 @@
 /** Dead entries on a node: when its leader reclaims them, what it reads for that, and what is left on the disk. */
 
 import { expect, it } from 'vitest';
-import { forEachLeaf, type NodeOptions, type Operation } from '../../../core/index.js';
-import { ask, coldKeys, newToken, pass } from './kept-apart.js';
+import { forEachLeaf, type NodeOptions } from '../../../core/index.js';
+import { ask, coldKeys, execute, pass } from './kept-apart.js';
 import { call } from './operations.js';
 import { groupOf, set, startReadyNode, type TestNode } from './support.js';
 
@@ -10,16 +10,6 @@ const CLEANUP_MS = 1_000;
 const RETENTION = { persistentRevisionRetentionCount: 1, persistentRevisionCleanupMs: CLEANUP_MS };
 const REMOVAL = { removeDeadEntriesAfterMs: 1, persistentRevisionCleanupMs: CLEANUP_MS };
 const keyOf = (i: number) => `k/${String(i).padStart(5, '0')}`;
-
-/** Executes the operations in one turn. */
-function execute(node: TestNode, count: number, make: (i: number) => Operation): void {
-  node.turn(
-    ...Array.from({ length: count }, (_, i) => {
-      return { type: 'RequestReceived', token: newToken(), request: call(make(i)) } as const;
-    }),
-  );
-  pass(node, 0);
-}
 
 /** So many keys are written, and every `step`th is deleted. */
 function withDeadKeys(count: number, step: number, options: Partial<NodeOptions>, value = 'v'): TestNode {
@@ -49,7 +39,7 @@ it('under retention the values of dead keys leave memory and disk, although noth
 });
 
 it('one pass removes all that is due, in several commands, and then the group needs no alarm for it', () => {
-  const node = withDeadKeys(5_000, 1, REMOVAL);
+  const node = withDeadKeys(5_000, 1, { ...REMOVAL, snapshotEveryEntries: 1_000_000 });
   const { applied } = groupOf(node.state, 1).partition;
 
   pass(node, 2 * CLEANUP_MS + 10);
