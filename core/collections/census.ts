@@ -4,7 +4,7 @@
  * A page stores its census. That of a node in memory is computed when it is first asked for, so writes pay nothing for it.
  */
 
-import { childFor, isBranch, isPage, type Census, type Leaf, type Page, type TreeNode } from './tree-node.js';
+import { childFor, isBranch, isPage, smallestKey, type Branch, type Census, type Leaf, type Page, type TreeNode } from './tree-node.js';
 
 /** Later than every time. */
 export const NEVER_MS = Number.MAX_SAFE_INTEGER;
@@ -31,11 +31,15 @@ const memo = new WeakMap<object, Counted>();
 /** Costs as much as the nodes that are new since the last call. */
 export function censusOf<V>(node: TreeNode<V>, mortality: Mortality<V>): Counted {
   if (isPage(node)) return node.census ?? unknownCensus(node);
-  let census: Counted | undefined = node.page?.census ?? memo.get(node);
+  let census = knownCensus(node);
   if (census !== undefined) return census;
   census = isBranch(node) ? censusOfNodes(node.children, mortality) : censusOfValues(node.values, mortality);
   memo.set(node, census);
   return census;
+}
+
+function knownCensus<V>(node: Leaf<V> | Branch<V>): Counted | undefined {
+  return node.page?.census ?? memo.get(node);
 }
 
 /** An earlier release wrote the page. No walk skips it, and it gets a census when it is loaded. */
@@ -96,20 +100,28 @@ export interface Selection<V> {
   readonly wantsDead: (census: Census) => boolean;
 }
 
-/** Like `forEachLeaf`, but only for the leaves that are wanted. */
+/**
+ * Like `forEachLeaf`, but it skips subtrees that are not wanted.
+ *
+ * A walk for live entries enters a changed subtree without counting it, and counts it only if it has passed all of it. So it pays nothing
+ * for writes elsewhere in the map, but may visit a leaf in memory that is not wanted.
+ */
 export function forEachWantedLeaf<V>(
   node: TreeNode<V>,
   from: string,
   selection: Selection<V>,
   visit: (leaf: Leaf<V> | Page) => boolean,
 ): boolean {
-  const census = censusOf(node, selection.mortality);
-  const wantsDead = selection.wantsDead(census);
-  if (!wantsDead && !(selection.wantsLive && census.live > 0)) return true;
-  if (!isBranch(node)) return visit(node);
-  const first = wantsDead ? 0 : (census.firstLive ?? 0);
-  for (let i = Math.max(first, childFor(node.keys, from)); i < node.children.length; i += 1) {
-    if (!forEachWantedLeaf(node.children[i] as TreeNode<V>, from, selection, visit)) return false;
-  }
+  const { mortality, wantsLive, wantsDead } = selection;
+  const census = wantsLive && !isPage(node) ? knownCensus(node) : censusOf(node, mortality);
+  const isWanted = census === undefined || wantsDead(census);
+  if (!isWanted && !(wantsLive && census.live > 0)) return true;
+  if (isBranch(node)) {
+    const first = isWanted ? 0 : (census.firstLive ?? 0);
+    for (let i = Math.max(first, childFor(node.keys, from)); i < node.children.length; i += 1) {
+      if (!forEachWantedLeaf(node.children[i] as TreeNode<V>, from, selection, visit)) return false;
+    }
+  } else if (!visit(node)) return false;
+  if (census === undefined && from <= smallestKey(node)) censusOf(node, mortality);
   return true;
 }

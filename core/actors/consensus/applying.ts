@@ -46,12 +46,15 @@ import { loadForLog } from './page-faults.js';
 import type { StagedWrite } from '../../operations/transaction-command.js';
 import { RETRY_CODEC } from '../../wire/records/retry-blocks.js';
 import { changesOfEntry, type ChangeNotice } from '../../watches/change.js';
+import { isLive } from '../../partition/mvcc/key-history.js';
+import { noteDeaths } from './dead-leaves.js';
 
 /** Executes the committed entries, up to one whose keys are on the disk, and answers the requests that wait for them. */
 export function applyCommitted(turn: Turn, own: Consensus, opened: OpenGroup): void {
   const { raft } = opened;
   const { group } = raft;
   const { clock } = opened.partition;
+  let deaths = 0;
   if (opened.partition.applied < raft.log.baseIndex) installImage(turn, own, opened);
   while (opened.partition.applied < raft.commit && !hasAppliedEnough(opened)) {
     const index = logIndex(opened.partition.applied + 1);
@@ -64,8 +67,10 @@ export function applyCommitted(turn: Turn, own: Consensus, opened: OpenGroup): v
       break;
     }
     const { keys, locks, sequences } = opened.partition;
-    if (command !== undefined && (keys !== before.keys || locks !== before.locks || sequences !== before.sequences))
+    if (command !== undefined && (keys !== before.keys || locks !== before.locks || sequences !== before.sequences)) {
       addKeyBytes(own, opened, addedBy(before, command));
+      deaths += deathsBy(before, command);
+    }
     if (waiter !== undefined) {
       opened.waiting = radixDelete(opened.waiting, index);
       opened.proposed = mapDelete(opened.proposed, waiter.requestId);
@@ -87,6 +92,7 @@ export function applyCommitted(turn: Turn, own: Consensus, opened: OpenGroup): v
     tellActors(turn, opened, command, before, { index, term: entry.term, outcome: given.outcome });
   }
   noteApplied(turn, opened, clock);
+  noteDeaths(turn, opened, deaths);
   if (!hasStalePages(opened.partition)) return;
   const { contents, pages } = takeStalePages(opened.partition);
   opened.partition = contents;
@@ -106,6 +112,23 @@ function addedBy(before: PartitionState, { operation }: Command): number {
     return operation.keys.reduce((sum, { stored }) => sum + KEYS.weigh(stored.key, stored.entry), 0);
   if (operation.type !== 'CommitAtOnce' && operation.type !== 'Settle') return addedByWrite(operation);
   return writtenBy(before, operation).reduce((sum, write) => sum + addedByWrite(write), 0);
+}
+
+/** At most so many dead entries are written by a command. */
+function deathsBy(before: PartitionState, { operation, lapsed, reclaim }: Command): number {
+  const others = (lapsed?.length ?? 0) + (reclaim?.keys.length ?? 0);
+  switch (operation.type) {
+    case 'Delete':
+    case 'ReleaseLock':
+      return others + 1;
+    case 'CommitAtOnce':
+    case 'Settle':
+      return others + writtenBy(before, operation).filter(({ type }) => type === 'Delete').length;
+    case 'ImportRange':
+      return others + operation.keys.filter(({ stored }) => !isLive(stored.entry)).length;
+    default:
+      return others;
+  }
 }
 
 function addedByWrite(write: Command['operation'] | StagedWrite): number {

@@ -1,7 +1,7 @@
 /**
  * Leaves that are mostly dead leave memory soon after their last use, even if it has room.
  *
- * While a group grows, its leaves are measured in rounds. Each round evicts the dead leaves that the round before it had already seen.
+ * While entries of a group die, its leaves are measured in rounds. Each round evicts the dead leaves that the round before it had already seen.
  * The last checkpoint may still have them in its image. So a group that has come to rest takes a new one.
  */
 
@@ -14,6 +14,7 @@ import { send, type Turn } from '../turn.js';
 import { BYTES_PER_TURN, measureGroup, pageOut, pinnedFrom } from './eviction.js';
 import { proposeOwn } from './proposals.js';
 import { changePaging, isLeading, type Consensus, type DeadLeaves, type OpenGroup } from './state.js';
+import { META_GROUP } from '../../messages/roster.js';
 
 const ROUND_MS = 500;
 
@@ -21,14 +22,24 @@ const ROUND_MS = 500;
 const FEW_BYTES = 128 << 10;
 const DEAD_ENTRY_BYTES = 400;
 
+/** Rounds continue while at least one of so many log entries has left a dead entry. So their cost is in proportion to the deaths. */
+const ENTRIES_PER_DEATH = 100;
+
+/** So many dead entries have come into the group's memory, from its log or from the disk. */
+export function noteDeaths(turn: Turn, opened: OpenGroup, count: number): void {
+  if (count === 0 || opened.raft.group === META_GROUP || !isEnabled(turn, 'deadEntries')) return;
+  const deaths = (opened.paging?.deaths ?? 0) + count;
+  const begins = opened.paging?.dead === undefined && deaths * DEAD_ENTRY_BYTES > fewBytes(turn);
+  changePaging(opened, begins ? { deaths, dead: nextRound(turn, opened, turn.now.monotonic - 1) } : { deaths });
+}
+
 export function evictDeadIfDue(turn: Turn, own: Consensus, opened: OpenGroup): void {
-  const now = turn.now.monotonic;
   const known = opened.paging?.dead;
-  if (known !== undefined && now >= known.at) return changePaging(opened, { dead: round(turn, own, opened, known) });
-  if (opened.keyBytes <= opened.before.keyBytes || known?.hasGrown === true) return;
-  if (known !== undefined) return changePaging(opened, { dead: { ...known, hasGrown: true } });
-  if (opened.keyBytes < fewBytes(turn) || !isEnabled(turn, 'deadEntries')) return;
-  changePaging(opened, { dead: { at: monotonicMs(now + ROUND_MS), usedBy: now - 1, hasGrown: true } });
+  if (known !== undefined && turn.now.monotonic >= known.at) changePaging(opened, { dead: round(turn, own, opened, known) });
+}
+
+function nextRound({ now }: Turn, { partition }: OpenGroup, usedBy: number): DeadLeaves {
+  return { at: monotonicMs(now.monotonic + ROUND_MS), usedBy, applied: partition.applied };
 }
 
 function fewBytes({ options }: Turn): number {
@@ -38,14 +49,18 @@ function fewBytes({ options }: Turn): number {
 /** @returns the next round; undefined for none. */
 function round(turn: Turn, own: Consensus, opened: OpenGroup, known: DeadLeaves): DeadLeaves | undefined {
   const now = turn.now.monotonic;
-  if (countDead(opened.partition) * DEAD_ENTRY_BYTES <= fewBytes(turn)) return undefined;
+  if (countDead(opened.partition) * DEAD_ENTRY_BYTES <= fewBytes(turn)) {
+    changePaging(opened, { deaths: 0 });
+    return undefined;
+  }
   const usedBy = Math.min(known.usedBy, pinnedFrom(opened) - 1);
   const selection = { usedBy, bytes: BYTES_PER_TURN, stays: false, isWanted: hasDeadLeaves };
   const freed = pageOut(turn, own, measureGroup(turn, own, opened), selection);
   changePaging(opened, { freedBytes: (opened.paging?.freedBytes ?? 0) + freed });
   if (freed >= BYTES_PER_TURN) return { ...known, at: monotonicMs(now + 1) };
-  const hasMore = known.hasGrown || askForCheckpoint(turn, opened) === 'later';
-  return hasMore ? { at: monotonicMs(now + ROUND_MS), usedBy: now, hasGrown: false } : undefined;
+  const isBusy = (opened.paging?.deaths ?? 0) * ENTRIES_PER_DEATH > opened.partition.applied - known.applied;
+  changePaging(opened, { deaths: 0 });
+  return isBusy || askForCheckpoint(turn, opened) === 'later' ? nextRound(turn, opened, now) : undefined;
 }
 
 function hasDeadLeaves<V>(node: TreeNode<V>, { mortality }: PagedMap<V>): boolean {

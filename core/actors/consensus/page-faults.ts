@@ -21,6 +21,7 @@ import { answer, overloaded } from '../answer.js';
 import { whyFull } from '../mailbox.js';
 import { send, type Turn } from '../turn.js';
 import { addKeyBytes, changePaging, type Consensus, type OpenGroup, type PageWait } from './state.js';
+import { noteDeaths } from './dead-leaves.js';
 
 /** Pages that a group loads at a time, for the log and for other work each. A single operation may need more. */
 const MOST_LOADS = 128;
@@ -43,11 +44,13 @@ export function awaitPages(turn: Turn, own: Consensus, opened: OpenGroup, work: 
 }
 
 /** Puts the pages that have arrived into the state. */
-export function installPages({ now }: Turn, own: Consensus, opened: OpenGroup): void {
+export function installPages(turn: Turn, own: Consensus, opened: OpenGroup): void {
   for (const record of opened.arrived) {
-    const { contents, memory } = withPageLoaded(opened.partition, record, now.monotonic, true);
+    const { contents, memory } = withPageLoaded(opened.partition, record, turn.now.monotonic, true);
     opened.partition = contents;
     addKeyBytes(own, opened, memory);
+    const { count, census } = record.page;
+    noteDeaths(turn, opened, count - (census?.live ?? count));
   }
   opened.arrived = EMPTY_LIST;
 }

@@ -86,8 +86,9 @@ export interface Paging {
   readonly checkpointAt: MonotonicMs | undefined;
   /** Dirty leaves that have not changed since this time are still to become pages. */
   readonly writeBackTo: MonotonicMs | undefined;
-  /** See `dead-leaves.ts`: the next round, and the memory of the dead leaves that were evicted since the last checkpoint. */
+  /** See `dead-leaves.ts`: the next round, the deaths since the last one, and the memory that was freed since the last checkpoint. */
   readonly dead?: DeadLeaves | undefined;
+  readonly deaths?: number;
   readonly freedBytes?: number;
 }
 
@@ -95,8 +96,8 @@ export interface DeadLeaves {
   readonly at: MonotonicMs;
   /** It evicts leaves that were last used by this time. */
   readonly usedBy: number;
-  /** Whether anything was written or loaded since then. */
-  readonly hasGrown: boolean;
+  /** How far the log was applied at the round before. */
+  readonly applied: LogIndex;
 }
 
 export interface PageWait {

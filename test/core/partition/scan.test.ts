@@ -117,14 +117,28 @@ describe('a page', () => {
   });
 
   it('looks at so many keys and no more: it may be empty and yet have others after it', () => {
+    const later = Array.from({ length: keysLookedAt(1) }, (_, i) => `k${i + 1000}`);
+    const partition = withKeys(['kz']);
+    const asked = { ...scan('k', 1), at: partition.state.lastModified };
+    for (const key of later) partition.apply(set(key, null));
+
+    const page = partition.read(asked);
+
+    expect(page).toMatchObject({ items: [], hasMore: true, lastKey: later.at(-1) });
+    expect(keysOf(allPages(partition, asked))).toEqual(['kz']);
+  });
+
+  it('does not count dead keys among them, except by the rules of the previous release', () => {
     const dead = Array.from({ length: keysLookedAt(1) }, (_, i) => `k${i + 1000}`);
     const partition = withKeys([...dead, 'kz']);
     for (const key of dead) partition.apply(remove(key));
 
-    const page = partition.read(scan('k', 1));
-
-    expect(page).toMatchObject({ items: [], hasMore: true, lastKey: dead.at(-1) });
-    expect(keysOf(allPages(partition, scan('k', 1)))).toEqual(['kz']);
+    expect(partition.read(scan('k', 1))).toMatchObject({ items: [{ key: 'kz' }], hasMore: false });
+    expect(partition.read({ ...scan('k', 1), countsDead: true })).toMatchObject({
+      items: [],
+      hasMore: true,
+      lastKey: dead.at(-1),
+    });
   });
 
   it('shows so many keys and no more, however many are asked for', () => {
