@@ -42,7 +42,10 @@ export function reclaimEphemeralIfDue(turn: Turn, own: LeaderActor): void {
 /** Of a measured state. */
 function hasTooManyDead(state: PartitionState): boolean {
   const dead = countDead(state);
-  return dead > KEPT_DEAD_EPHEMERAL || dead * bytesInMemory(state) > KEPT_BYTES * (state.keys.size + state.locks.size);
+  return (
+    dead > KEPT_DEAD_EPHEMERAL ||
+    dead * bytesInMemory(state) > KEPT_BYTES * (state.keys.size + state.locks.size)
+  );
 }
 
 /** How long a dead entry stays; undefined for ever. */

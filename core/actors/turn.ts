@@ -27,7 +27,6 @@ import type { LedPartition, LoadReport } from '../messages/placement-messages.js
 import type { ClusterTime } from '../clock/cluster-time.js';
 import type { Timestamp } from '../clock/hybrid-clock.js';
 import type { OwnedSpan } from '../watches/ownership.js';
-import type { Leases } from '../leases/leases.js';
 
 export interface Turn {
   readonly options: FullNodeOptions;
@@ -144,7 +143,6 @@ export interface LeaderView {
     readonly bytes?: number;
     readonly checkAt?: MonotonicMs | undefined;
   };
-  readonly leases: Leases;
   /** See `LeaderState`. */
   readonly leases: Leases;
   readonly unseen: { readonly at: MonotonicMs } | undefined;

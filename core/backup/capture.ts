@@ -169,7 +169,8 @@ function* captureLocks({ after, since, writer }: Capture): Task<void> {
   const locks = openCursor(after, STORED_LOCKS, '');
   for (let seen = 1; yield* nextEntry(locks); seen += 1) {
     const { fencingToken, lastModified } = locks.value as LockEntry;
-    if (isLater(lastModified, since)) yield* writeRecord(writer, { type: 'Lock', name: locks.key, fencingToken });
+    if (isLater(lastModified, since))
+      yield* writeRecord(writer, { type: 'Lock', name: locks.key, fencingToken });
     if (seen % LOCKS_BETWEEN_PAUSES === 0) yield PAUSE;
   }
 }
@@ -183,7 +184,11 @@ function* captureSequences({ images, before, after, writer }: Capture): Task<voi
   while (hasEarlier || hasLater) {
     const isInEarlier = hasEarlier && (!hasLater || earlier.key <= later.key);
     const isInLater = hasLater && (!hasEarlier || later.key <= earlier.key);
-    const entry = sequenceAt(images.at, isInEarlier ? earlier.value : undefined, isInLater ? later.value : undefined);
+    const entry = sequenceAt(
+      images.at,
+      isInEarlier ? earlier.value : undefined,
+      isInLater ? later.value : undefined,
+    );
     if (entry !== undefined) yield* writeRecord(writer, { type: 'Sequence', entry });
     if (isInEarlier) hasEarlier = yield* nextEntry(earlier);
     if (isInLater) hasLater = yield* nextEntry(later);

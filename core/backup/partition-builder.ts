@@ -23,7 +23,14 @@ import type { Ownership } from '../partition/ranges/ownership.js';
 import type { SequenceEntry } from '../partition/sequence-entry.js';
 import { isReference, keptValue } from '../partition/value-reference.js';
 import { encodeVersions } from '../wire/records/archived-revisions.js';
-import { encodeLeaf, STORED_KEYS, STORED_LOCKS, STORED_PAST, STORED_SEQUENCES, type StoredMap } from '../wire/records/leaf-pages.js';
+import {
+  encodeLeaf,
+  STORED_KEYS,
+  STORED_LOCKS,
+  STORED_PAST,
+  STORED_SEQUENCES,
+  type StoredMap,
+} from '../wire/records/leaf-pages.js';
 import { snapshotChanges } from './founding.js';
 import type { Task } from './task.js';
 import type { Removed } from '../partition/dead/removed.js';
@@ -124,7 +131,11 @@ export function* endKey(builder: PartitionBuilder, key: string, forgotten: Revis
 /** A lock that nobody holds. Its next grant has the token after this one. */
 export function addLock(builder: PartitionBuilder, name: string, fencingToken: number): Task<void> {
   const free = { owner: null, expiresMs: 0, armedAt: logIndex(0), expires: ZERO_TIMESTAMP, lapsed: false };
-  return append(builder, STORED_LOCKS, builder.locks, name, { ...free, fencingToken, lastModified: builder.at });
+  return append(builder, STORED_LOCKS, builder.locks, name, {
+    ...free,
+    fencingToken,
+    lastModified: builder.at,
+  });
 }
 
 export function addSequence(builder: PartitionBuilder, entry: SequenceEntry): Task<void> {

@@ -4,7 +4,17 @@
  * A page stores its census. That of a node in memory is computed when it is first asked for, so writes pay nothing for it.
  */
 
-import { childFor, isBranch, isPage, smallestKey, type Branch, type Census, type Leaf, type Page, type TreeNode } from './tree-node.js';
+import {
+  childFor,
+  isBranch,
+  isPage,
+  smallestKey,
+  type Branch,
+  type Census,
+  type Leaf,
+  type Page,
+  type TreeNode,
+} from './tree-node.js';
 
 /** Later than every time. */
 export const NEVER_MS = Number.MAX_SAFE_INTEGER;

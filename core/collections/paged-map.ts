@@ -110,7 +110,8 @@ export function replaceLeaves<V>(
   isWanted: (node: TreeNode<V>) => boolean = () => true,
 ): OrderedMap<V> {
   let hasStopped = false;
-  const isLeftAlone = (node: TreeNode<V>): boolean => hasStopped || usedAtOf(node) > usedBy || !isWanted(node);
+  const isLeftAlone = (node: TreeNode<V>): boolean =>
+    hasStopped || usedAtOf(node) > usedBy || !isWanted(node);
   const visit = (node: TreeNode<V>): readonly TreeNode<V>[] => {
     if (isPage(node)) return [node];
     if (!isBranch(node)) {

@@ -32,7 +32,9 @@ export interface Skipped {
 export function* loadCounters(partition: Replayed): Reading<void> {
   for (const { of } of [LOCKS, SEQUENCES]) {
     let from = '';
-    yield* withPages(partition, () => mapForEach<unknown>(of(partition.state), (name) => void (from = name), from));
+    yield* withPages(partition, () =>
+      mapForEach<unknown>(of(partition.state), (name) => void (from = name), from),
+    );
   }
 }
 

@@ -16,7 +16,13 @@ import {
   type PartitionMap,
 } from '../placement/partition-map.js';
 import { bestLog } from './best-log.js';
-import { loadCounters, skipCounters, type Skipped, type SkippedLock, type SkippedSequence } from './counters.js';
+import {
+  loadCounters,
+  skipCounters,
+  type Skipped,
+  type SkippedLock,
+  type SkippedSequence,
+} from './counters.js';
 import { withFloorOf, withoutMembers } from './meta-group.js';
 import { settleRanges, type DamagedRange } from './ranges.js';
 import { replay, type Reading, type Replayed, type ReplayTuning } from './replay.js';

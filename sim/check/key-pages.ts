@@ -46,7 +46,8 @@ export function createKeyPages(): KeyPages {
       loaded = withPageLoaded(loaded, { page, bytes: bytesOf(page) }, 0).contents;
       return true;
     };
-    for (const map of [partition.keys, partition.locks, partition.sequences]) forEachLoaded<unknown>(map, '', () => true, load);
+    for (const map of [partition.keys, partition.locks, partition.sequences])
+      forEachLoaded<unknown>(map, '', () => true, load);
     if (partition.past !== undefined) forEachLoaded(partition.past.pages, '', () => true, load);
     return loaded;
   };

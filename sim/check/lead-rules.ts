@@ -3,7 +3,14 @@
  * leadership, nothing ephemeral ends before its time, and who waits in line waits for something. Beyond the leadership nothing is promised.
  */
 
-import { mapForEach, mapGet, type GroupState, type KeyEntry, type LockEntry, type PartitionState } from '../../core/index.js';
+import {
+  mapForEach,
+  mapGet,
+  type GroupState,
+  type KeyEntry,
+  type LockEntry,
+  type PartitionState,
+} from '../../core/index.js';
 import { broken } from './raft/broken.js';
 import type { Raft } from './raft/group-history.js';
 
@@ -71,11 +78,19 @@ function checkRemoved(raft: Raft, before: PartitionState, after: PartitionState)
   const { firstToken = 0, firstRevision = 0 } = after.removed ?? {};
   mapForEach(before.locks, (name, { fencingToken }) => {
     if (mapGet(after.locks, name) === undefined && firstToken <= fencingToken)
-      broken('tokens never go back', raft, `the ephemeral lock ${name} is removed at token ${fencingToken}, and begins at ${firstToken}`);
+      broken(
+        'tokens never go back',
+        raft,
+        `the ephemeral lock ${name} is removed at token ${fencingToken}, and begins at ${firstToken}`,
+      );
   });
   mapForEach(before.keys, (name, { revision }) => {
     if ((mapGet(after.keys, name)?.revision ?? firstRevision - 1) < revision)
-      broken('revisions never repeat', raft, `the ephemeral key ${name} has gone back from revision ${revision}`);
+      broken(
+        'revisions never repeat',
+        raft,
+        `the ephemeral key ${name} has gone back from revision ${revision}`,
+      );
   });
 }
 

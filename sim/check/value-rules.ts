@@ -110,7 +110,10 @@ export function valueReadsOf({ values }: Parcel): readonly ReadWait[] {
 }
 
 /** Of a state whose pages of keys are all loaded. */
-function forEachReferred({ keys, past, locks, sequences }: PartitionState, visit: (index: LogIndex) => void): void {
+function forEachReferred(
+  { keys, past, locks, sequences }: PartitionState,
+  visit: (index: LogIndex) => void,
+): void {
   for (const { root } of [keys, locks, sequences, ...(past === undefined ? [] : [past.pages])]) {
     forEachLeaf<unknown>(root, '', (leaf) => {
       if (leaf.keys !== undefined && leaf.page !== undefined) visit(leaf.page.index);

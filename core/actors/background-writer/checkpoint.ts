@@ -50,7 +50,11 @@ export function checkpointIfDue(
   if ((openedRecords(own, group)?.snapshots ?? EMPTY_LIST).length > 0) return;
   const known = own.writing.find((writing) => writing.group === group);
   if (known !== undefined) goOn(turn, own, known);
-  else if (hasChanged && isDue(turn, own, group, freedBytes) && own.writing.length < turn.options.maxSnapshotsWriting) {
+  else if (
+    hasChanged &&
+    isDue(turn, own, group, freedBytes) &&
+    own.writing.length < turn.options.maxSnapshotsWriting
+  ) {
     begin(turn, own, group);
   }
 }
@@ -65,7 +69,12 @@ function isDue(turn: Turn, own: BackgroundWriter, group: GroupId, freedBytes: nu
   const appliedBytes = knownValues(own, group)?.appliedBytes ?? 0;
   const { paged } = partition;
   const pages = (paged?.written ?? 0) - (raft.snapshot?.state.paged?.written ?? 0);
-  if (freedBytes === 0 && since < snapshotEveryEntries && appliedBytes < snapshotEveryValueBytes && pages < REPLAYED_PAGES)
+  if (
+    freedBytes === 0 &&
+    since < snapshotEveryEntries &&
+    appliedBytes < snapshotEveryValueBytes &&
+    pages < REPLAYED_PAGES
+  )
     return false;
   const share = shareOfRecords(turn.options, partition);
   if (since > 0 && freedBytes > share * RECORD_BYTES) return true;

@@ -67,7 +67,10 @@ export function applyCommitted(turn: Turn, own: Consensus, opened: OpenGroup): v
       break;
     }
     const { keys, locks, sequences } = opened.partition;
-    if (command !== undefined && (keys !== before.keys || locks !== before.locks || sequences !== before.sequences)) {
+    if (
+      command !== undefined &&
+      (keys !== before.keys || locks !== before.locks || sequences !== before.sequences)
+    ) {
       addKeyBytes(own, opened, addedBy(before, command));
       deaths += deathsBy(before, command);
     }

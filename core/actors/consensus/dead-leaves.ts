@@ -30,12 +30,16 @@ export function noteDeaths(turn: Turn, opened: OpenGroup, count: number): void {
   if (count === 0 || opened.raft.group === META_GROUP || !isEnabled(turn, 'deadEntries')) return;
   const deaths = (opened.paging?.deaths ?? 0) + count;
   const begins = opened.paging?.dead === undefined && deaths * DEAD_ENTRY_BYTES > fewBytes(turn);
-  changePaging(opened, begins ? { deaths, dead: nextRound(turn, opened, turn.now.monotonic - 1) } : { deaths });
+  changePaging(
+    opened,
+    begins ? { deaths, dead: nextRound(turn, opened, turn.now.monotonic - 1) } : { deaths },
+  );
 }
 
 export function evictDeadIfDue(turn: Turn, own: Consensus, opened: OpenGroup): void {
   const known = opened.paging?.dead;
-  if (known !== undefined && turn.now.monotonic >= known.at) changePaging(opened, { dead: round(turn, own, opened, known) });
+  if (known !== undefined && turn.now.monotonic >= known.at)
+    changePaging(opened, { dead: round(turn, own, opened, known) });
 }
 
 function nextRound({ now }: Turn, { partition }: OpenGroup, usedBy: number): DeadLeaves {
@@ -74,10 +78,18 @@ function askForCheckpoint(turn: Turn, opened: OpenGroup): 'later' | 'done' {
   const freedBytes = paging?.freedBytes ?? 0;
   if (raft.snapshot === undefined || freedBytes <= fewBytes(turn)) return 'done';
   if (partition.applied > raft.snapshot.index) {
-    send(turn, { to: 'background-writer', type: 'Checkpoint', group: raft.group, hasChanged: true, freedBytes });
+    send(turn, {
+      to: 'background-writer',
+      type: 'Checkpoint',
+      group: raft.group,
+      hasChanged: true,
+      freedBytes,
+    });
     return 'done';
   }
   // A checkpoint needs an entry after the last one. This one changes nothing.
   const mayPropose = isLeading(opened) && !raft.rest.asleep && raft.log.lastIndex === partition.applied;
-  return mayPropose && proposeOwn(turn, opened, 'checkpoint', { type: 'GetFloor' }, {}) !== undefined ? 'later' : 'done';
+  return mayPropose && proposeOwn(turn, opened, 'checkpoint', { type: 'GetFloor' }, {}) !== undefined
+    ? 'later'
+    : 'done';
 }

@@ -15,7 +15,13 @@ import { radixForEach } from '../../collections/radix-array.js';
 import { groupId } from '../../machine/units.js';
 import type { NewPage } from '../../messages/disk.js';
 import type { PartitionState } from '../../partition/partition.js';
-import { bytesInMemory, bytesOfReferences, earliestUse, LOCKS, measure } from '../../partition/paging/paged-maps.js';
+import {
+  bytesInMemory,
+  bytesOfReferences,
+  earliestUse,
+  LOCKS,
+  measure,
+} from '../../partition/paging/paged-maps.js';
 import { encodeLeaf, STORED_MAPS, type StoredMap } from '../../wire/records/leaf-pages.js';
 import { send, type StoredView, type Turn } from '../turn.js';
 import { openView } from '../views.js';
@@ -73,7 +79,10 @@ function evict(turn: Turn, own: Consensus, mostBytes: number): void {
     if (own.keyBytes <= goal) return;
     const opened = measureGroup(turn, own, openGroup(turn, own, raft.group));
     const pinned = pinnedFrom(opened);
-    for (let hasFreed = true; hasFreed && own.keyBytes > goal && earliestUse(opened.partition, kinds) < pinned;) {
+    for (
+      let hasFreed = true;
+      hasFreed && own.keyBytes > goal && earliestUse(opened.partition, kinds) < pinned;
+    ) {
       const usedBy = turn.isMuted ? pinned - 1 : earliestUse(opened.partition, kinds);
       hasFreed = pageOut(turn, own, opened, { usedBy, bytes: own.keyBytes - goal, stays: false }) > 0;
     }
@@ -86,12 +95,19 @@ function mapsInUse(turn: Turn): typeof STORED_MAPS {
 }
 
 /** The leader's tables count as the turn found them: what it adds to them is counted when it ends. */
-function fixedBytes({ partition }: Pick<ConsensusGroup, 'partition'>, { keyValues, locks }: StoredView): number {
+function fixedBytes(
+  { partition }: Pick<ConsensusGroup, 'partition'>,
+  { keyValues, locks }: StoredView,
+): number {
   return bytesOfReferences(partition) + leaderBytes(keyValues, locks);
 }
 
 function countBytes(turn: Turn, own: Consensus, opened: OpenGroup): void {
-  setKeyBytes(own, opened, bytesInMemory(opened.partition, mapsInUse(turn)) + fixedBytes(opened, opened.before));
+  setKeyBytes(
+    own,
+    opened,
+    bytesInMemory(opened.partition, mapsInUse(turn)) + fixedBytes(opened, opened.before),
+  );
 }
 
 /** Leaves that were loaded for work that still waits stay. Otherwise work that needs many pages might never have them all. */
@@ -145,31 +161,36 @@ export function pageOut(turn: Turn, own: Consensus, opened: OpenGroup, selection
   const change = <V>(state: PartitionState, kind: StoredMap<V>): PartitionState =>
     kind.with(
       state,
-      replaceLeaves(kind.of(state), usedBy, (leaf) => {
-        if (handled >= bytes) return undefined;
-        if (leaf.page === undefined ? turn.isMuted : stays) return [leaf];
-        handled += memoryOf(leaf);
-        if (leaf.page !== undefined) return [leaf.page];
-        const made = encodeLeaf(kind, leaf, written + pages.length, pageBytes);
-        pages.push(...made);
-        let end = 0;
-        return made.map(({ page }) => {
-          if (!stays) return page;
-          const start = end;
-          end += page.count;
-          const part = { keys: leaf.keys.slice(start, end), values: leaf.values.slice(start, end), page };
-          return measuredLeaf(part, kind.weigh, usedAtOf(leaf));
-        });
-      }, (node) => isWanted(node, kind)),
+      replaceLeaves(
+        kind.of(state),
+        usedBy,
+        (leaf) => {
+          if (handled >= bytes) return undefined;
+          if (leaf.page === undefined ? turn.isMuted : stays) return [leaf];
+          handled += memoryOf(leaf);
+          if (leaf.page !== undefined) return [leaf.page];
+          const made = encodeLeaf(kind, leaf, written + pages.length, pageBytes);
+          pages.push(...made);
+          let end = 0;
+          return made.map(({ page }) => {
+            if (!stays) return page;
+            const start = end;
+            end += page.count;
+            const part = { keys: leaf.keys.slice(start, end), values: leaf.values.slice(start, end), page };
+            return measuredLeaf(part, kind.weigh, usedAtOf(leaf));
+          });
+        },
+        (node) => isWanted(node, kind),
+      ),
     );
   opened.partition = mapsInUse(turn).reduceRight(change, opened.partition);
   if (pages.length > 0) {
-  const paged = {
-    written: written + pages.length,
-    saved: pages.reduce((sum, { page }) => sum + page.count - 1, saved),
-  };
-  opened.partition = withFields(opened.partition, { paged });
-  send(turn, { to: 'background-writer', type: 'WritePages', group: opened.raft.group, pages });
+    const paged = {
+      written: written + pages.length,
+      saved: pages.reduce((sum, { page }) => sum + page.count - 1, saved),
+    };
+    opened.partition = withFields(opened.partition, { paged });
+    send(turn, { to: 'background-writer', type: 'WritePages', group: opened.raft.group, pages });
   }
   countBytes(turn, own, opened);
   return handled;

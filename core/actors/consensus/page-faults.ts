@@ -34,7 +34,9 @@ export function awaitPages(turn: Turn, own: Consensus, opened: OpenGroup, work: 
   let waits = opened.paging?.waits ?? EMPTY_LIST;
   if (work.type === 'Search') {
     const { to, type } = work.then;
-    waits = waits.filter(({ work: other }) => other.type !== 'Search' || other.then.to !== to || other.then.type !== type);
+    waits = waits.filter(
+      ({ work: other }) => other.type !== 'Search' || other.then.to !== to || other.then.type !== type,
+    );
   } else {
     const full = whyFull(turn, 'consensus', own.openReads);
     if (full !== undefined) return answer(turn, work.execution, overloaded(opened, full));

@@ -97,7 +97,8 @@ function remindActors(turn: Turn, { raft: { group }, before, ledIn, timing }: Op
   }
   if (now >= (timing?.lead?.tickAt ?? Number.POSITIVE_INFINITY))
     send(turn, { to: 'consensus', type: 'Tick', group });
-  if (now >= (keyValues?.ephemeral.checkAt ?? Infinity)) send(turn, { to: 'key-values', type: 'Sweep', group });
+  if (now >= (keyValues?.ephemeral.checkAt ?? Infinity))
+    send(turn, { to: 'key-values', type: 'Sweep', group });
   if (now >= (locks?.ephemeral.checkAt ?? Infinity)) send(turn, { to: 'locks', type: 'Sweep', group });
   if (isNew || resolver?.unresolved === undefined || resolver.unresolved.wakeAt !== undefined) {
     send(turn, { to: 'intent-resolver', type: 'Resolve', group });

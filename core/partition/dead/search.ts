@@ -45,12 +45,18 @@ export function findDead(contents: Contents, search: DeadSearch): DeadEntries {
 
 /** Whether there is an entry that these rules would reclaim if their times were later. */
 export function hasReclaimable(contents: Contents, removes: boolean): boolean {
-  return (removes ? earliestDeathMs(contents) : censusOf(contents.keys.root, KEY_MORTALITY).firstRemainsMs) < NEVER_MS;
+  return (
+    (removes ? earliestDeathMs(contents) : censusOf(contents.keys.root, KEY_MORTALITY).firstRemainsMs) <
+    NEVER_MS
+  );
 }
 
 /** Of all dead keys and locks; `NEVER_MS` for none. */
 export function earliestDeathMs({ keys, locks }: Contents): number {
-  return Math.min(censusOf(keys.root, KEY_MORTALITY).firstDeathMs, censusOf(locks.root, LOCK_MORTALITY).firstDeathMs);
+  return Math.min(
+    censusOf(keys.root, KEY_MORTALITY).firstDeathMs,
+    censusOf(locks.root, LOCK_MORTALITY).firstDeathMs,
+  );
 }
 
 function selectionOf<V>(

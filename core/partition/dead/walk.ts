@@ -9,7 +9,11 @@ import type { KeyEntry } from '../key-entry.js';
 import { isBeyond, startOf, type KeyRange } from '../key-range.js';
 import { deathOf, KEY_MORTALITY } from './mortality.js';
 
-export const LIVE_KEYS: Selection<KeyEntry> = { mortality: KEY_MORTALITY, wantsLive: true, wantsDead: () => false };
+export const LIVE_KEYS: Selection<KeyEntry> = {
+  mortality: KEY_MORTALITY,
+  wantsLive: true,
+  wantsDead: () => false,
+};
 
 /** The keys that live now, or have died after that time. */
 export function keysNotDeadAt(at: Timestamp | undefined): Selection<KeyEntry> {

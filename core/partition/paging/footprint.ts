@@ -102,7 +102,9 @@ export function missingForCommand(contents: Contents, command: Command): readonl
   if (contents.paged === undefined || (lapsed ?? trim ?? reclaim) === undefined) return missing;
   return [
     ...missing,
-    ...(lapsed ?? []).flatMap(({ space, name }) => space === 'hold' ? NONE : forName<unknown>(space === 'key' ? contents.keys : contents.locks, name)),
+    ...(lapsed ?? []).flatMap(({ space, name }) =>
+      space === 'hold' ? NONE : forName<unknown>(space === 'key' ? contents.keys : contents.locks, name),
+    ),
     ...(trim === undefined ? NONE : forPast(contents, trim.from, (name) => trim.to === '' || name < trim.to)),
     ...(reclaim?.keys ?? []).flatMap((key) => forDeadKey(contents, key)),
     ...(reclaim?.locks ?? []).flatMap((name) => forName(contents.locks, name)),
@@ -156,7 +158,12 @@ function forScan(contents: Contents, operation: ScanOperation): readonly Page[] 
   );
 }
 
-function forRange(contents: Contents, range: KeyRange & Pick<ScanOperation, 'at'>, leaves: number, walk: () => unknown): readonly Page[] {
+function forRange(
+  contents: Contents,
+  range: KeyRange & Pick<ScanOperation, 'at'>,
+  leaves: number,
+  walk: () => unknown,
+): readonly Page[] {
   return faultOf(walk).flatMap((page) =>
     page.map === KEYS.number ? pagesFrom(contents, page, range, leaves) : [page],
   );

@@ -92,7 +92,9 @@ export const SEQUENCES: PagedMap<SequenceEntry> = {
   number: 3,
   of: ({ sequences }) => sequences,
   with: (contents, sequences) =>
-    sequences === contents.sequences ? contents : withFields(contents, { sequences } as Partial<typeof contents>),
+    sequences === contents.sequences
+      ? contents
+      : withFields(contents, { sequences } as Partial<typeof contents>),
   weigh: (name, { keyed }) =>
     keyed.reduce((bytes, { key }) => bytes + ALLOCATION_BYTES + key.length, SEQUENCE_BYTES + name.length),
   mortality: IMMORTAL,
@@ -133,7 +135,10 @@ export function bytesInMemory(contents: Contents, kinds: PagedMaps = PAGED_MAPS)
 /** What the references to pages take. They stay in memory. */
 export function bytesOfReferences(contents: Contents): number {
   if (contents.paged === undefined) return 0;
-  const pages = PAGED_MAPS.reduce((sum, { of, mortality }) => sum + countPages(of(contents).root, mortality), 0);
+  const pages = PAGED_MAPS.reduce(
+    (sum, { of, mortality }) => sum + countPages(of(contents).root, mortality),
+    0,
+  );
   return pages * PAGE_REFERENCE_BYTES;
 }
 

@@ -90,7 +90,12 @@ export const STORED_SEQUENCES: StoredMap<SequenceEntry> = {
 };
 
 /** By their numbers, like `PAGED_MAPS`. */
-export const STORED_MAPS = [STORED_KEYS, STORED_PAST, STORED_LOCKS, STORED_SEQUENCES] as readonly unknown[] as readonly StoredMap<unknown>[];
+export const STORED_MAPS = [
+  STORED_KEYS,
+  STORED_PAST,
+  STORED_LOCKS,
+  STORED_SEQUENCES,
+] as readonly unknown[] as readonly StoredMap<unknown>[];
 
 /**
  * The pages of a leaf, numbered after the `written` ones. A page travels in one chunk of a snapshot with all that it refers to, so a leaf

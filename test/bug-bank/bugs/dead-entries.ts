@@ -75,11 +75,19 @@ export const DEAD_ENTRIES: readonly Bug[] = [
   bug(
     'cold-lock-not-loaded',
     'a read of a lock does not wait for its page',
-    edit('core/partition/paging/footprint.ts', 'return forName(contents.locks, operation.resource);', 'return NONE;'),
+    edit(
+      'core/partition/paging/footprint.ts',
+      'return forName(contents.locks, operation.resource);',
+      'return NONE;',
+    ),
   ),
   bug(
     'cold-lock-not-timed',
     'a new leader does not look for leases in pages of locks',
-    edit('core/wire/records/leaf-pages.ts', 'isTimed: (_, { expiresMs }) => expiresMs > 0', 'isTimed: () => false'),
+    edit(
+      'core/wire/records/leaf-pages.ts',
+      'isTimed: (_, { expiresMs }) => expiresMs > 0',
+      'isTimed: () => false',
+    ),
   ),
 ].map((mistake) => under('dead-entries', mistake));

@@ -35,7 +35,9 @@ it('a walk finds every live entry, and the census counts them, between any chang
           else live.delete(keyOf(i));
         }
         const from = keyOf(count);
-        expect(liveKeys(map.root, from, Infinity).keys).toEqual([...live].filter((key) => key >= from).sort());
+        expect(liveKeys(map.root, from, Infinity).keys).toEqual(
+          [...live].filter((key) => key >= from).sort(),
+        );
       }
       expect(censusOf(map.root, LIVE.mortality).live).toBe(live.size);
     }),

@@ -21,7 +21,8 @@ const NO_MEMORY = { maxKeyBytesInMemory: 0 };
 const OFTEN = { snapshotEveryEntries: 100, snapshotPercentOfRecords: 0, keepEntries: 0 };
 const nameOf = (i: number) => `k/${String(i).padStart(5, '0')}`;
 const lockOf = (i: number) => ({ resource: nameOf(i), owner: Uint8Array.of(1) });
-const acquire = (i: number, expiresMs = 600_000) => ({ type: 'AcquireLock', ...lockOf(i), expiresMs }) as const;
+const acquire = (i: number, expiresMs = 600_000) =>
+  ({ type: 'AcquireLock', ...lockOf(i), expiresMs }) as const;
 const release = (i: number) => ({ type: 'ReleaseLock', ...lockOf(i) }) as const;
 const leavesBytes = (state: PartitionState | undefined) => state && bytesInMemory(measure(state, 0));
 
@@ -81,7 +82,11 @@ describe('although memory has room', () => {
     pass(node, 3_000);
 
     const { partition, raft, paging } = groupOf(node.state, 1);
-    expect([leavesBytes(partition), leavesBytes(raft.snapshot?.state), paging?.dead]).toEqual([0, 0, undefined]);
+    expect([leavesBytes(partition), leavesBytes(raft.snapshot?.state), paging?.dead]).toEqual([
+      0,
+      0,
+      undefined,
+    ]);
   });
 
   it('deleted keys leave it, and live ones stay', () => {
@@ -92,7 +97,11 @@ describe('although memory has room', () => {
     pass(node, 3_000);
 
     const inMemory: boolean[] = [];
-    forEachLeaf(groupOf(node.state, 1).partition.keys.root, '', ({ keys }) => inMemory.push(keys !== undefined) > 0);
+    forEachLeaf(
+      groupOf(node.state, 1).partition.keys.root,
+      '',
+      ({ keys }) => inMemory.push(keys !== undefined) > 0,
+    );
     expect([inMemory.indexOf(true), inMemory.lastIndexOf(false)]).toEqual([32, 31]);
   });
 

@@ -54,4 +54,3 @@ export function execute(node: TestNode, count: number, make: (i: number) => Oper
   );
   pass(node, 0);
 }
-
