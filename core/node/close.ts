@@ -40,7 +40,7 @@ import { mailed } from './member-mail.js';
 import type { GroupState, NodeState } from './state.js';
 import type { NodeTurn, PartitionActors } from './turn.js';
 import type { NodeEffect } from './host.js';
-import { hasDeadRecords, isWorthCheckpoint } from '../actors/background-writer/garbage.js';
+import { hasDeadRecords, isWorthCheckpoint } from '../actors/garbage.js';
 import { announcesUpgrade, upgradedMail } from './upgrade-mail.js';
 import { createReplica, noteMapVersion, purgeReplica } from './replicas.js';
 import { MAIN_THREAD } from '../messages/thread-post.js';

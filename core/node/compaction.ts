@@ -3,7 +3,7 @@
  * checkpoint and drops its dead records. The host begins each step, and watches the state for its end.
  */
 
-import { hasDeadRecords } from '../actors/background-writer/garbage.js';
+import { hasDeadRecords } from '../actors/garbage.js';
 import { send, type Turn } from '../actors/turn.js';
 import { forEachGroup } from '../actors/views.js';
 import { radixForEach, radixGet } from '../collections/radix-array.js';

@@ -1,6 +1,6 @@
 /** Reads and changes the retention policies: one key of group 0, written by compare-and-set. */
 
-import { defaultPolicy } from '../../core/actors/key-values/policies.js';
+import { defaultPolicy } from '../../core/actors/policies.js';
 import { withDefaultTuning } from '../../core/actors/options.js';
 import {
   KeyValueCode,

@@ -40,6 +40,7 @@ interface Committed {
   readonly fact: KeyFact;
   /** The key was extended here or before, so the change may be later than its version. */
   readonly wasExtended: boolean;
+  readonly mayBeErased: boolean;
 }
 
 /** @throws PropertyBroken */
@@ -203,19 +204,24 @@ function isBy({ fact, wasExtended }: Committed, time: Timestamp): boolean {
   return !wasExtended && compareTimestamps(fact.lastModified, time) <= 0;
 }
 
-function isFaithful(change: KeyChange, { kind, fact, wasExtended }: Committed, keysOnly: boolean): boolean {
+function isFaithful(
+  change: KeyChange,
+  { kind, fact, wasExtended, mayBeErased }: Committed,
+  keysOnly: boolean,
+): boolean {
   const order = compareTimestamps(change.commitTimestamp, fact.lastModified);
   return (
     change.kind === kind &&
     change.revision === fact.revision &&
-    sameBytes(change.value, kind === 'set' && !keysOnly ? fact.value : null) &&
+    (sameBytes(change.value, kind === 'set' && !keysOnly ? fact.value : null) ||
+      (mayBeErased && change.value === null)) &&
     compareTimestamps(change.expires, fact.expires) === 0 &&
     (wasExtended ? order >= 0 : order === 0)
   );
 }
 
 /** In log order. */
-function committedIn({ group: partition, keys, moves }: Reference): readonly Committed[] {
+function committedIn({ group: partition, keys, moves, cluster }: Reference): readonly Committed[] {
   const committed: Committed[] = [];
   for (const [key, moments] of keys) {
     if (key.startsWith(RESERVED_KEY_PREFIX)) continue;
@@ -227,10 +233,15 @@ function committedIn({ group: partition, keys, moves }: Reference): readonly Com
       // The key may have been extended in the partition that it comes from.
       if (arrival?.index === index) wasExtended ||= fact.expiresMs > 0;
       else if (fact.revision !== revision)
-        committed.push({ ...place, kind: fact.deleted ? 'deleted' : 'set', wasExtended });
+        committed.push({
+          mayBeErased: cluster.erased.has(key),
+          ...place,
+          kind: fact.deleted ? 'deleted' : 'set',
+          wasExtended,
+        });
       else if (fact.armedAt === index) {
         wasExtended = true;
-        committed.push({ ...place, kind: 'extended', wasExtended });
+        committed.push({ mayBeErased: cluster.erased.has(key), ...place, kind: 'extended', wasExtended });
       }
       ({ revision } = fact);
     }

@@ -77,11 +77,16 @@ export function keyValueLoad(
         settings.serviceKind,
         settings.ranges && BUCKET_KEYS,
       );
-      return { key: '', input: { type: 'service', operation } };
+      const erases = settings.erases === true && operation.type === 'Delete' && operation.ephemeral !== true;
+      return {
+        key: '',
+        input: { type: 'service', operation: erases ? { ...operation, erases } : operation },
+      };
     },
     toRequest: ({ key, input }, name) => ({
       requestId: `c:${name}` as RequestId,
       operation: input.type === 'service' ? input.operation : toOperation({ key, input }),
+      ...(input.type === 'service' && 'erases' in input.operation && { isInternal: true }),
     }),
     hear({ key, input }, answer, node, client, attempts) {
       if (!isClientAnswer(answer)) {
@@ -134,7 +139,7 @@ function hearService(
   stamps: Stamps,
 ): WorkOutput | undefined {
   if (isPutOff(answer) || isRefused(operation, answer)) return undefined;
-  const mayFail = 'at' in operation || 'revision' in operation;
+  const mayFail = 'at' in operation || 'revision' in operation || 'erases' in operation;
   const mayBeInvalid = operation.type === 'ReserveSequence' && operation.idempotencyKey !== undefined;
   const isAborted = answer.family === 'sequence' && answer.code === SequenceCode.aborted;
   if ((isErrored(answer) && !mayFail) || (isInvalid(answer) && !mayBeInvalid) || isAborted) {

@@ -34,6 +34,7 @@ import {
   keepNoValues,
   ofKinds,
   reclaimSoon,
+  withErasures,
   redraw,
   slowLeaders,
   takeSnapshots,
@@ -201,8 +202,8 @@ const PROFILES = {
     change: ({ seed }): KeyValueScenario => withThreads(withOptions(oneOf(THREAD_GROUNDS, seed))),
   },
   'dead-entries': {
-    about: 'Other profiles in turn, whose dead keys and locks are stripped or removed at once.',
-    change: ({ seed }): KeyValueScenario => reclaimSoon(withOptions(oneOf(DEAD_GROUNDS, seed))),
+    about: 'Other profiles in turn, whose dead keys and locks are stripped, removed or erased at once.',
+    change: ({ seed }): KeyValueScenario => withErasures(reclaimSoon(withOptions(oneOf(DEAD_GROUNDS, seed)))),
   },
   big: {
     about: 'A storm with many clients on many keys.',

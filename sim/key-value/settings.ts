@@ -22,6 +22,8 @@ export interface KeyValueSettings {
   readonly transactions?: TransactionSettings;
   /** An operator takes backups, which are restored and checked at the end; absent for none. */
   readonly backups?: boolean;
+  /** Clients erase the keys of services in place of deleting them, and an operator compacts nodes; absent for neither. */
+  readonly erases?: boolean;
   /** An operator changes ranges and replicas; absent for none. */
   readonly ranges?: RangeSettings;
   /** Absent for one thread on every node. */

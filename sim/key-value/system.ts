@@ -63,6 +63,7 @@ import { watchStalls } from '../check/stall-rules.js';
 import { checkWatches } from '../check/watch-rules.js';
 import { createWatchers } from './watchers.js';
 import { removingModel } from '../check/linearizability/removing-model.js';
+import { compactInTurn } from './compactions.js';
 import type { Reclaims } from '../check/pasts.js';
 
 export type KeyValueSystem = System<
@@ -258,6 +259,7 @@ export function keyValueSystem(
           );
           threads?.start(opened, (healed) => trial.unfinished() === 0 && isLevel(healed));
           backups?.start(opened);
+          if (settings.erases === true) compactInTurn(opened, scenario.calm.atMs);
           ranges.start(opened);
         },
         unfinished: () => (clients?.unfinished ?? 0) + (backups?.unfinished() ?? 0),

@@ -118,6 +118,12 @@ export function reclaimSoon(scenario: KeyValueScenario): KeyValueScenario {
   return { ...scenario, settings: { ...settings, node: { ...settings.node, ...soon } } };
 }
 
+/** In every second scenario, keys are erased and nodes compacted. */
+export function withErasures(scenario: KeyValueScenario): KeyValueScenario {
+  const erases = drawOne(streamOf(scenario.seed, 'fault', 'erasures'), [false, true], 0);
+  return erases ? { ...scenario, settings: { ...scenario.settings, erases } } : scenario;
+}
+
 /** So many clients on so few things of one kind that they meet all the time. */
 export function crowd(storm: KeyValueScenario, serviceKind: ServiceKind): KeyValueScenario {
   const { settings, workload } = storm;

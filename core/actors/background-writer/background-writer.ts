@@ -17,7 +17,6 @@ import { store } from '../outbox.js';
 import { send, type GroupView, type Turn } from '../turn.js';
 import { checkpointIfDue } from './checkpoint.js';
 import { CHECKPOINT_NOW } from '../../partition/dead/erase.js';
-import { noteFreed } from './garbage.js';
 import { recordWrite } from './journal.js';
 import { chunkReceived } from './snapshot-receiving.js';
 import { snapshotAnswered, snapshotConfirmed, valuesLoaded } from './snapshot-sending.js';
@@ -33,7 +32,7 @@ import {
   valuesReplaced,
   writePages,
 } from './value-writer.js';
-import { changeValues, knownValues, openStore } from './values.js';
+import { changeValues, knownValues, noteFreed, openStore } from './values.js';
 
 export function receive(turn: Turn, own: BackgroundWriter, message: ToBackgroundWriter): void {
   switch (message.type) {

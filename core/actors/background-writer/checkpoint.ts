@@ -36,7 +36,7 @@ import { countFromHere, isUnwritten, writeValue } from './value-writer.js';
 import { knownValues } from './values.js';
 import { withoutCache } from '../../partition/paging/paged-maps.js';
 import { CHECKPOINT_NOW } from '../../partition/dead/erase.js';
-import { isWorthCheckpoint, RECORD_BYTES, shareOfRecords } from './garbage.js';
+import { isWorthCheckpoint, RECORD_BYTES, shareOfRecords } from '../garbage.js';
 
 /** Takes a checkpoint once enough was applied since the last one, or continues with the one that is being taken. */
 export function checkpointIfDue(

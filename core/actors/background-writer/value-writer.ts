@@ -38,13 +38,13 @@ import type { Outgoing } from '../../raft/turn.js';
 import { store } from '../outbox.js';
 import type { GroupView, Turn } from '../turn.js';
 import { writtenBy } from '../written-keys.js';
-import { noteFreed } from './garbage.js';
 import type { BackgroundWriter } from './state.js';
 import { putValue, valueKey } from './value-records.js';
 import {
   changeValues,
   emptyGroupValues,
   knownValues,
+  noteFreed,
   openStore,
   presentValues,
   type HeldValue,

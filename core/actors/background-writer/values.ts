@@ -18,6 +18,7 @@ import {
 } from '../../machine/units.js';
 import type { ReplyAddress } from '../../messages/execution.js';
 import type { ReadOperation } from '../../operations/command.js';
+import { CHECKPOINT_NOW } from '../../partition/dead/erase.js';
 import type { PartitionState } from '../../partition/partition.js';
 import type { ValueReference } from '../../partition/value-reference.js';
 import type { Page } from '../../collections/tree-node.js';
@@ -57,7 +58,7 @@ export interface GroupValues {
   readonly superseded: Fifo<Superseded>;
   /** The bytes of the values that were applied since the last checkpoint was begun. */
   readonly appliedBytes: number;
-  /** The same of what retention has freed (`garbage.ts`); absent if it never did. */
+  /** The same of what retention has freed (`../garbage.ts`); absent if it never did. */
   readonly freedBytes?: number;
 }
 
@@ -183,4 +184,10 @@ export function changeValues(
   const values = { ...(radixGet(store.groups, group) ?? emptyGroupValues(0)) };
   how(values);
   store.groups = radixSet(store.groups, group, values);
+}
+
+export function noteFreed(own: OpenValues, group: GroupId, bytes: number): void {
+  changeValues(own, group, (values) => {
+    values.freedBytes = Math.min((values.freedBytes ?? 0) + bytes, CHECKPOINT_NOW);
+  });
 }

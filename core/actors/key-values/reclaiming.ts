@@ -11,7 +11,7 @@ import { META_GROUP } from '../../messages/roster.js';
 import { findDead, hasReclaimable, type DeadSearch } from '../../partition/dead/search.js';
 import { leadingState } from '../leader-state.js';
 import { limitsRevisions, nextBorder } from '../../partition/mvcc/policies.js';
-import { policiesOf, policyFor, reclaimsSpace } from './policies.js';
+import { policiesOf, policyFor, reclaimsSpace } from '../policies.js';
 import { send, type Turn } from '../turn.js';
 import type { KeyValues, Reclaiming } from './state.js';
 

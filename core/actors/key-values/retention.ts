@@ -15,7 +15,7 @@ import { isTrimmed, type Retained } from '../../partition/mvcc/trim.js';
 import { leadingState } from '../leader-state.js';
 import { limitsHistory } from '../options.js';
 import { policyOf, type RetentionPolicy } from '../../partition/mvcc/policies.js';
-import { defaultPolicy, policiesOf } from './policies.js';
+import { defaultPolicy, policiesOf } from '../policies.js';
 import { send, type Turn } from '../turn.js';
 import type { KeyValues, KeyValuesState, Trimming } from './state.js';
 import { missingForSearch } from '../../partition/paging/footprint.js';

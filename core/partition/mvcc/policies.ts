@@ -54,7 +54,7 @@ export function policyOf(policies: readonly RetentionPolicy[], name: string): Re
 /** The first name after this one that may have another policy; undefined for none. */
 export function nextBorder(policies: readonly RetentionPolicy[], name: string): string | undefined {
   const borders = policies.flatMap(({ prefix }) => [prefix, firstAfter(prefix)]);
-  return borders.filter((border) => border > name).sort()[0];
+  return borders.filter((border) => border > name).sort((a, b) => (a < b ? -1 : 1))[0];
 }
 
 /** The first name after all that have the prefix; empty if there is none. */

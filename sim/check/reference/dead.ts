@@ -3,11 +3,14 @@
 import {
   compareTimestamps,
   NO_NODE,
+  refusalOf,
   type Command,
+  type DeleteOperation,
+  type Outcome,
   type PartitionState,
   type Timestamp,
 } from '../../../core/index.js';
-import type { KeyFact, Moment } from './keys.js';
+import { unlessRemoved, type KeyFact, type Moment } from './keys.js';
 import { liesIn, ownsAt } from './ownership.js';
 import type { Place, Reference } from './reference.js';
 import { NO_FLOORS, floorsAt, type Floors } from './floors.js';
@@ -44,6 +47,28 @@ export function reclaimDead(
     ...locks.map((name): Place => ({ space: 'lock', name })),
     { space: 'removed', name: '' },
   ];
+}
+
+/** The outcome of one step of an erasure; undefined where it is an ordinary delete. */
+export function eraseDead(
+  reference: Reference,
+  moment: Moment,
+  operation: DeleteOperation,
+): Outcome | undefined {
+  const { key } = operation;
+  const { floor } = moment;
+  const now = unlessRemoved(latest(reference.keys, key));
+  if (operation.erases !== true) return undefined;
+  reference.cluster.erased.add(key);
+  if (now === undefined) return undefined;
+  const death = deathOf(now);
+  if (floor !== undefined && (death === undefined || compareTimestamps(death, floor) > 0))
+    return refusalOf(operation, 'errored');
+  if (death === undefined) return undefined;
+  const hasRemains = now.kept.length > 0 || (now.value !== null && now.isStripped !== true);
+  if (hasRemains && isProtected(reference, moment, key, death)) return refusalOf(operation, 'mustRetry');
+  reclaimDead(reference, moment, { keys: [key], locks: [], stripBeforeMs: Infinity, removeBeforeMs: 0 });
+  return undefined;
 }
 
 function deathOf({ deleted, lastModified, lapsedAt }: KeyFact): Timestamp | undefined {

@@ -58,7 +58,7 @@ import {
   type PreparedFact,
   type TransactionFacts,
 } from './transactions.js';
-import { reclaimDead } from './dead.js';
+import { eraseDead, reclaimDead } from './dead.js';
 import { floorsAt, type Floors } from './floors.js';
 
 /** What the command at an index does. */
@@ -83,6 +83,8 @@ export interface Place {
 
 /** What the references of one cluster share. */
 export interface Cluster {
+  /** Keys whose values a watch may lack. */
+  readonly erased: Set<string>;
   /** The number of hashed partitions; 0 for a partition on its own, which has all keys. */
   readonly pool: number;
   /** By group. */
@@ -92,7 +94,7 @@ export interface Cluster {
 }
 
 export function createCluster(pool = 0, references: Cluster['references'] = []): Cluster {
-  return { pool, references, writes: new Map() };
+  return { erased: new Set(), pool, references, writes: new Map() };
 }
 
 /** A record of the partition map; without a value when it is removed. */
@@ -332,7 +334,8 @@ function write(
       return only(
         intentOf(reference, operation.key, moment.index) === undefined &&
           isAdmitted(reference, operation, basis)
-          ? writeKey(reference.keys, moment, operation)
+          ? ((operation.type === 'Delete' ? eraseDead(reference, moment, operation) : undefined) ??
+              writeKey(reference.keys, moment, operation))
           : refusalOf(operation, 'mustRetry'),
       );
     case 'AcquireLock':

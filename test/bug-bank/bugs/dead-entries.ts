@@ -4,6 +4,7 @@ import { bugsOf, edit, under, type Bug } from './bug.js';
 
 const bug = bugsOf('pasts');
 
+const ERASE = 'core/partition/dead/erase.ts';
 const RECLAIM = 'core/partition/dead/reclaim.ts';
 
 export const DEAD_ENTRIES: readonly Bug[] = [
@@ -88,6 +89,34 @@ export const DEAD_ENTRIES: readonly Bug[] = [
       'core/wire/records/leaf-pages.ts',
       'isTimed: (_, { expiresMs }) => expiresMs > 0',
       'isTimed: () => false',
+    ),
+  ),
+  bug(
+    'erase-ignores-holds',
+    'a key is deleted by an erasure that a hold should refuse',
+    edit(ERASE, 'const floor = floorOf(contents);', 'const floor = floorOf({});'),
+  ),
+  bug(
+    'erase-removes-entry',
+    'an erasure removes the entry too, so other keys begin at a higher revision',
+    edit(ERASE, 'removeBeforeMs: 0', 'removeBeforeMs: Number.MAX_SAFE_INTEGER'),
+  ),
+  bug(
+    'erase-keeps-values',
+    'the separated values of an erased key stay on the disk',
+    edit(
+      ERASE,
+      'removed, values, freedBytes: isDone',
+      'removed, values: values.slice(0, 0), freedBytes: isDone',
+    ),
+  ),
+  bug(
+    'erase-strips-nothing',
+    'an erasure says that it is done, and the history is still there',
+    edit(
+      ERASE,
+      'if (isDone) return { contents: after, outcome: refusal(KeyValueCode.doesNotExist), pages };',
+      'if (isDone) return { contents, outcome: refusal(KeyValueCode.doesNotExist) };',
     ),
   ),
 ].map((mistake) => under('dead-entries', mistake));

@@ -1,9 +1,9 @@
 /** The retention that a leader applies: the cluster's policies (`partition/mvcc/policies.ts`), and else the settings of its node. */
 
-import { EMPTY_LIST } from '../../collections/list.js';
-import { policyOf, type RetentionPolicy } from '../../partition/mvcc/policies.js';
-import { limitsHistory, type FullNodeOptions } from '../options.js';
-import type { Turn } from '../turn.js';
+import { EMPTY_LIST } from '../collections/list.js';
+import { policyOf, type RetentionPolicy } from '../partition/mvcc/policies.js';
+import { limitsHistory, type FullNodeOptions } from './options.js';
+import type { Turn } from './turn.js';
 
 export function policiesOf({ published }: Turn): readonly RetentionPolicy[] {
   return published.membership.state.retention?.policies ?? EMPTY_LIST;

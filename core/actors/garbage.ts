@@ -3,27 +3,18 @@
  * that nobody writes to would do neither. So a group has an alarm while one of them is due.
  */
 
-import { fifoPeek } from '../../collections/fifo.js';
-import { radixGet } from '../../collections/radix-array.js';
-import type { GroupId } from '../../machine/units.js';
-import { CHECKPOINT_NOW } from '../../partition/dead/erase.js';
-import type { PartitionState } from '../../partition/partition.js';
-import { countRetries } from '../../partition/retry-table.js';
-import type { FullNodeOptions } from '../options.js';
-import type { GroupView, Turn, WriterView } from '../turn.js';
-import { changeValues, type OpenValues } from './values.js';
+import { fifoPeek } from '../collections/fifo.js';
+import { radixGet } from '../collections/radix-array.js';
+import type { PartitionState } from '../partition/partition.js';
+import { countRetries } from '../partition/retry-table.js';
+import type { FullNodeOptions } from './options.js';
+import type { GroupView, Turn, WriterView } from './turn.js';
 
 /** About what a record of a snapshot takes. */
 export const RECORD_BYTES = 128;
 
 /** Freed bytes make a checkpoint due so many times sooner than written ones. */
 const FREED_WEIGHT = 8;
-
-export function noteFreed(own: OpenValues, group: GroupId, bytes: number): void {
-  changeValues(own, group, (values) => {
-    values.freedBytes = Math.min((values.freedBytes ?? 0) + bytes, CHECKPOINT_NOW);
-  });
-}
 
 /** The work of a checkpoint is spread over at least so many entries. */
 export function shareOfRecords(
