@@ -236,5 +236,21 @@ function setBlocks(own: Sequences, name: string, changed: SequenceBlocks): void 
   const known = present(own.blocks, () => `this node does not lead group ${own.group.raft.group}`);
   const { held, inFlight, queued } = changed;
   const isEmpty = held === undefined && inFlight === 0 && queued === 0;
-  own.blocks = isEmpty ? mapDelete(known, name) : mapSet(known, name, changed);
+  const blocks = isEmpty ? mapDelete(known, name) : mapSet(known, name, changed);
+  own.blocks = blocks.size > MAX_BLOCKS && blocks.size > known.size ? withoutOneBlock(blocks, name) : blocks;
+}
+
+/** A leader holds the blocks of so many sequences of a partition, beside those for which requests wait. */
+export const MAX_BLOCKS = 4_096;
+
+/** Drops the block of the next sequence for which nobody waits. Its values are skipped, as under a new leader. */
+function withoutOneBlock(blocks: OrderedMap<SequenceBlocks>, after: string): OrderedMap<SequenceBlocks> {
+  let idle: string | undefined;
+  const visit = (name: string, { inFlight, queued }: SequenceBlocks): boolean => {
+    if (name !== after && inFlight === 0 && queued === 0) idle = name;
+    return idle === undefined;
+  };
+  mapForEach(blocks, visit, after);
+  if (idle === undefined) mapForEach(blocks, visit);
+  return idle === undefined ? blocks : mapDelete(blocks, idle);
 }

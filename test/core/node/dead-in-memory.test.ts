@@ -16,6 +16,7 @@ import { sizeOfSpan } from '../../../core/partition/ranges/size.js';
 import { ask, execute, pass } from './kept-apart.js';
 import { call } from './operations.js';
 import { groupOf, restartNode, set, startReadyNode, type TestNode } from './support.js';
+import { MAX_BLOCKS } from '../../../core/actors/sequences/sequences.js';
 
 const NO_MEMORY = { maxKeyBytesInMemory: 0 };
 const OFTEN = { snapshotEveryEntries: 100, snapshotPercentOfRecords: 0, keepEntries: 0 };
@@ -57,6 +58,18 @@ describe('locks and sequences', () => {
 
     expect(answer(node, { type: 'DeleteSequence', name: nameOf(32) })?.code).toBe(SequenceCode.success);
     expect(groupOf(node.state, 1).partition.sequences.size).toBe(32);
+  });
+
+  it('a leader holds the blocks of a limited number of sequences, and repeats no value of one that it drops', () => {
+    const node = startReadyNode();
+    const reserve = (i: number) => ({ type: 'ReserveSequence', name: nameOf(i), count: 1 }) as const;
+    execute(node, MAX_BLOCKS + 1, (i) => ({ type: 'CreateSequence', name: nameOf(i), initialValue: 0, increment: 1 }));
+    execute(node, MAX_BLOCKS, reserve);
+
+    answer(node, reserve(MAX_BLOCKS));
+
+    expect(groupOf(node.state, 1).sequences?.size).toBe(MAX_BLOCKS);
+    expect(answer(node, reserve(0))).toMatchObject({ allocation: { start: 1_001 } });
   });
 
   it('a new leader ends the lease of a lock that is on the disk', () => {
