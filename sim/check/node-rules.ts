@@ -715,10 +715,11 @@ function catchUp(
         `group ${reference.group}: index ${index}: ${command.reason}`,
       );
     }
-    // A command that only reclaims or ticks carries a read of the floor, in whichever partition.
+    // A command that only reclaims, ticks or allows a checkpoint carries a read of the floor, in whichever partition.
     const isOwn =
-      (command?.value.reclaim ?? command?.value.tick) !== undefined &&
-      command?.value.operation.type === 'GetFloor';
+      command?.value.operation.type === 'GetFloor' &&
+      ((command.value.reclaim ?? command.value.tick) !== undefined ||
+        command.value.requestId.startsWith('n:checkpoint-'));
     if (command !== undefined && !isOwn && !mayCommit(reference, command.value.operation, ranges)) {
       throw new PropertyBroken(
         'keys have one place',
