@@ -63,7 +63,12 @@ describe('locks and sequences', () => {
   it('a leader holds the blocks of a limited number of sequences, and repeats no value of one that it drops', () => {
     const node = startReadyNode();
     const reserve = (i: number) => ({ type: 'ReserveSequence', name: nameOf(i), count: 1 }) as const;
-    execute(node, MAX_BLOCKS + 1, (i) => ({ type: 'CreateSequence', name: nameOf(i), initialValue: 0, increment: 1 }));
+    execute(node, MAX_BLOCKS + 1, (i) => ({
+      type: 'CreateSequence',
+      name: nameOf(i),
+      initialValue: 0,
+      increment: 1,
+    }));
     execute(node, MAX_BLOCKS, reserve);
 
     answer(node, reserve(MAX_BLOCKS));
