@@ -279,10 +279,10 @@ function stateOf(turn: NodeTurn, groups: NodeState['groups'], lastWrite: NodeSta
   return entities === undefined ? state : Object.assign(state, { entities });
 }
 
-/** Drops dead records also when the group writes nothing else, and looks again soon while garbage is left. */
+/** Drops dead records when the group's alarm has come, and sets it again while garbage is left. */
 function tidyGroup(turn: NodeTurn, opened: OpenGroup, hasWritten: boolean): void {
   const { writer, options, now } = turn;
-  if (!hasWritten && hasDeadRecords(writer, opened))
+  if (!hasWritten && opened.alarmAt === undefined && hasDeadRecords(writer, opened))
     dropSuperseded(turn, writer, opened, opened.raftTurn.outgoing);
   if (hasDeadRecords(writer, opened) || isWorthCheckpoint(turn, opened))
     setGroupAlarm(turn.consensus, opened, monotonicMs(now.monotonic + options.heartbeatIntervalMs));

@@ -74,7 +74,8 @@ function settleGroup(turn: Turn, own: Consensus, opened: OpenGroup): void {
   }
   announceLeader(turn, opened);
   if (opened.ledIn !== undefined) remindActors(turn, opened);
-  const hasChanged = opened.partition !== opened.before.partition || isWorthCheckpoint(turn, opened);
+  const isAlarmed = opened.alarmAt === undefined && isWorthCheckpoint(turn, opened);
+  const hasChanged = opened.partition !== opened.before.partition || isAlarmed;
   if (hasChanged || turn.published.writer.writing.length > 0) {
     send(turn, { to: 'background-writer', type: 'Checkpoint', group, hasChanged });
   }
