@@ -6,6 +6,8 @@ import { createSecureContext } from 'node:tls';
 
 import { decodeText } from '../cli/decode-text.js';
 import { StartRefused } from '../host/start-refused.js';
+import { chainOf } from '../security/certificates.js';
+import { isPem, readCertificates, readPrivateKey } from '../security/pem-files.js';
 
 /** Where the certificate and its key are. */
 export type TlsFiles =
@@ -38,32 +40,74 @@ export function readTlsIdentity(
   { read = readFileSync, flag = '--tls' }: TlsReading = {},
 ): TlsIdentity {
   if (files.type === 'Pem') {
-    const cert = inUtf8(readNamedFile(files.cert, `${flag}-cert`, read));
-    const key = inUtf8(readNamedFile(files.key, `${flag}-key`, read));
-    const certificate = certificateIn(cert, `${files.cert} (${flag}-cert)`);
-    refuseUnusable({ cert, key }, (reason, code) =>
-      code === 'ERR_OSSL_X509_KEY_VALUES_MISMATCH'
-        ? `the key in ${files.key} (${flag}-key) is not the one of the certificate in ${files.cert} (${flag}-cert)`
-        : `${files.key} (${flag}-key) holds no private key in PEM that can be used with ${files.cert}: ${reason}`,
-    );
-    refuseUntimely(certificate, files.cert, now);
+    const certificates = readParsed(files.cert, `${flag}-cert`, read, readCertificates);
+    const privateKey = readParsed(files.key, `${flag}-key`, read, readPrivateKey);
+    const own = certificates.find((one) => one.checkPrivateKey(privateKey));
+    if (own === undefined) {
+      throw new StartRefused(
+        `the key in ${files.key} (${flag}-key) is not the one of the certificate in ${files.cert} (${flag}-cert).`,
+      );
+    }
+    // TLS wants the own certificate first, and then each one's issuer.
+    const cert = Buffer.from([...new Set([...chainOf(own, certificates), ...certificates])].join(''));
+    const key = Buffer.from(privateKey.export({ type: 'pkcs8', format: 'pem' }));
+    const reason = whyUnusable({ cert, key });
+    if (reason !== undefined)
+      throw new StartRefused(`TLS cannot use ${files.cert} (${flag}-cert): ${reason}.`);
+    refuseUntimely(own, files.cert, now);
     return { cert, key };
   }
-  const pfx = readNamedFile(files.pfx, '--tls-pfx', read);
-  const passphrase =
-    files.passphraseFile === undefined
-      ? undefined
-      : readNamedFile(files.passphraseFile, '--tls-passphrase-file', read)
-          .toString('utf8')
-          .replace(/\r?\n$/, '');
-  const identity = passphrase === undefined ? { pfx } : { pfx, passphrase };
-  refuseUnusable(identity, (reason) =>
-    /mac verify failure/i.test(reason)
-      ? `the passphrase for ${files.pfx} (--tls-pfx) is wrong or missing: give it with --tls-passphrase-file`
-      : `${files.pfx} (--tls-pfx) is not a PKCS #12 file that can be used: ${reason}`,
-  );
+  const identity = readPfx(files, read);
   refuseUntimely(ownCertificate(identity), files.pfx, now);
   return identity;
+}
+
+function readPfx(
+  { pfx: path, passphraseFile }: TlsFiles & { type: 'Pfx' },
+  read: (path: string) => Buffer,
+): TlsIdentity {
+  const pfx = readNamedFile(path, '--tls-pfx', read);
+  const text = passphraseFile && readParsed(passphraseFile, '--tls-passphrase-file', read, passphraseIn);
+  // `echo secret > file` on Windows leaves a blank before the line end.
+  const tried =
+    text === undefined ? [{ pfx }] : [text, text.trim()].map((passphrase) => ({ pfx, passphrase }));
+  const reasons = tried.map(whyUnusable);
+  const usable = tried[reasons.indexOf(undefined)];
+  if (usable !== undefined) return usable;
+  const reason = reasons.find((one) => !/mac verify failure/i.test(one ?? ''));
+  if (reason === undefined)
+    throw new StartRefused(
+      `the passphrase for ${path} (--tls-pfx) is wrong or missing: give it with --tls-passphrase-file.`,
+    );
+  const why = isPem(pfx)
+    ? 'it is PEM, which goes into --tls-cert and --tls-key'
+    : /unsupported/i.test(reason)
+      ? 'its encryption is too old for OpenSSL 3. Unpack it with `openssl pkcs12 -legacy -nodes`, and give the result to --tls-cert and --tls-key'
+      : reason;
+  throw new StartRefused(`${path} (--tls-pfx) is not a PKCS #12 file that can be used: ${why}.`);
+}
+
+function passphraseIn(bytes: Uint8Array): string {
+  try {
+    return decodeText(bytes).replace(/\r?\n$/, '');
+  } catch (error) {
+    throw new Error(`cannot be read: ${(error as Error).message}`, { cause: error });
+  }
+}
+
+/** @param parse throws the rest of a sentence about the file. @throws StartRefused */
+export function readParsed<Parsed>(
+  path: string,
+  flag: string,
+  read: (path: string) => Buffer,
+  parse: (bytes: Buffer) => Parsed,
+): Parsed {
+  const bytes = readNamedFile(path, flag, read);
+  try {
+    return parse(bytes);
+  } catch (error) {
+    throw new StartRefused(`${path} (${flag}) ${(error as Error).message}`.replace(/(?<!\?)$/, '.'));
+  }
 }
 
 /** @throws StartRefused that names the file and its flag. */
@@ -77,44 +121,36 @@ export function readNamedFile(path: string, flag: string, read: (path: string) =
         ? 'there is no such file'
         : code === 'EACCES'
           ? 'this user may not read it'
-          : String(error);
+          : code === 'EISDIR'
+            ? 'it is a folder. Docker makes one when the file of a mount is missing'
+            : String(error);
     throw new StartRefused(`cannot read ${path} (${flag}): ${why}.`);
   }
 }
 
-/** What is no text stays as it is, and is refused as no PEM. */
-function inUtf8(pem: Buffer): Buffer {
-  try {
-    return Buffer.from(decodeText(pem));
-  } catch {
-    return pem;
-  }
-}
-
-function certificateIn(pem: Buffer, file: string): X509Certificate {
-  try {
-    return new X509Certificate(pem);
-  } catch {
-    throw new StartRefused(
-      `${file} holds no certificate in PEM: it begins with "-----BEGIN CERTIFICATE-----".`,
-    );
-  }
-}
-
-function refuseUnusable(identity: TlsIdentity, explain: (reason: string, code: unknown) => string): void {
+function whyUnusable(identity: TlsIdentity): string | undefined {
   try {
     createSecureContext(identity);
+    return undefined;
   } catch (error) {
-    const code = error instanceof Error && 'code' in error ? error.code : undefined;
-    throw new StartRefused(`${explain(error instanceof Error ? error.message : String(error), code)}.`);
+    return error instanceof Error ? error.message : String(error);
   }
 }
 
-/** The certificate that a context shows: Node keeps it where its types do not say. */
 export function ownCertificate(identity: TlsIdentity): X509Certificate | undefined {
-  const inner = createSecureContext(identity).context as { readonly getCertificate?: () => Buffer | null };
-  const der = inner.getCertificate?.() ?? undefined;
-  return der === undefined ? undefined : new X509Certificate(der);
+  return certificatesOf(identity)[0];
+}
+
+/** The own certificate first. Of PKCS #12, Node shows only that one and its issuer, and only where its types do not say. */
+export function certificatesOf(identity: TlsIdentity): readonly X509Certificate[] {
+  if ('cert' in identity && isPem(Buffer.from(identity.cert)))
+    return readCertificates(Buffer.from(identity.cert));
+  const inner = createSecureContext(identity).context as Partial<
+    Record<'getCertificate' | 'getIssuer', () => Buffer | null>
+  >;
+  return [inner.getCertificate?.(), inner.getIssuer?.()].flatMap((der) =>
+    der ? [new X509Certificate(der)] : [],
+  );
 }
 
 function refuseUntimely(certificate: X509Certificate | undefined, path: string, now: number): void {

@@ -1,10 +1,12 @@
 /** How the command line is told whom to trust behind `https:`, and with which credentials to ask. */
 
+import { readFileSync } from 'node:fs';
 import { createSecureContext } from 'node:tls';
 
 import { InvalidArgumentError, Option, type Command } from 'commander';
 
 import type { ConnectionOptions } from '../client/index.js';
+import { readCertificates, readPrivateKey } from '../security/pem-files.js';
 import { problemWithToken } from '../security/token-text.js';
 import { reasonOf, refuseArguments } from './refuse.js';
 import { readTextFile } from './text-file.js';
@@ -27,7 +29,7 @@ export function withTlsOptions(command: Command): Command {
     .addOption(
       new Option('--ca <file>', 'for https: certificates, as PEM, of the authorities to trust')
         .env('WAVETANK_CA')
-        .argParser(readCertificates),
+        .argParser(certificatesInPem),
     )
     .option('--insecure', 'for https: take any certificate')
     .addOption(
@@ -38,10 +40,12 @@ export function withTlsOptions(command: Command): Command {
     .addOption(
       new Option('--cert <file>', 'for https: authenticate with this client certificate, as PEM')
         .env('WAVETANK_CERT')
-        .argParser(readCertificates),
+        .argParser(certificatesInPem),
     )
     .addOption(
-      new Option('--cert-key <file>', 'the private key of --cert').env('WAVETANK_CERT_KEY').argParser(read),
+      new Option('--cert-key <file>', 'the private key of --cert')
+        .env('WAVETANK_CERT_KEY')
+        .argParser(keyInPem),
     )
     .hook('preAction', () => {
       const problem = problemWithCredentials(command.opts<TlsFlags>());
@@ -95,10 +99,18 @@ function readToken(file: string): string {
   throw new InvalidArgumentError(`It holds no token: ${problem}.`);
 }
 
-function readCertificates(file: string): string {
-  const text = read(file);
-  if (text.includes('-----BEGIN CERTIFICATE-----')) return text;
-  throw new InvalidArgumentError(
-    'It holds no certificate in PEM, which begins with "-----BEGIN CERTIFICATE-----".',
-  );
+/** A parser of a flag that gives its file as PEM. */
+function inPem(parse: (bytes: Uint8Array) => string): (file: string) => string {
+  return (file) => {
+    let bytes: Uint8Array | undefined;
+    try {
+      return parse((bytes = readFileSync(file)));
+    } catch (error) {
+      const reason = bytes === undefined ? `cannot be read: ${reasonOf(error)}` : reasonOf(error);
+      throw new InvalidArgumentError(`It ${reason}`.replace(/(?<!\?)$/, '.'));
+    }
+  };
 }
+
+const certificatesInPem = inPem((bytes) => readCertificates(bytes).join(''));
+const keyInPem = inPem((bytes) => readPrivateKey(bytes).export({ type: 'pkcs8', format: 'pem' }).toString());

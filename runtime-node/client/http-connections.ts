@@ -10,6 +10,7 @@ import {
   type ConnectionOptions as NodeTlsOptions,
 } from 'node:tls';
 
+import { readCertificates, trustedPem } from '../security/pem-files.js';
 import { problemWithToken } from '../security/token-text.js';
 import { createAnswerReader, type AnswerReader, type HttpAnswer } from './http-answer.js';
 
@@ -39,7 +40,10 @@ export function headersOf({ token }: ConnectionOptions): Readonly<Record<string,
 
 /** @throws TypeError for a certificate that cannot be used. */
 export function nodeTlsOf({ ca, insecure, cert, key }: TlsOptions): NodeTlsOptions {
-  const trust = { rejectUnauthorized: insecure !== true, ...(ca === undefined ? {} : { ca: [ca].flat() }) };
+  const trust = {
+    rejectUnauthorized: insecure !== true,
+    ...(ca === undefined ? {} : { ca: [ca].flat().flatMap(trusted) }),
+  };
   if (cert === undefined && key === undefined) return trust;
   if (cert === undefined || key === undefined) throw new TypeError('tls: cert and key belong together');
   try {
@@ -51,6 +55,15 @@ export function nodeTlsOf({ ca, insecure, cert, key }: TlsOptions): NodeTlsOptio
     );
   }
   return { ...trust, cert, key };
+}
+
+/** What cannot be read is left to Node, which passes over it. */
+function trusted(pem: string): readonly string[] {
+  try {
+    return readCertificates(Buffer.from(pem)).map(trustedPem);
+  } catch {
+    return [pem];
+  }
 }
 
 export type Outcome =

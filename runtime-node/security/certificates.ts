@@ -26,10 +26,26 @@ export function commonNameOf({ subject }: X509Certificate): string | undefined {
   return names.length === 1 ? names[0]?.slice('CN='.length) : undefined;
 }
 
-/** @throws Error for a damaged certificate. */
-export function certificatesIn(pem: string): readonly X509Certificate[] {
-  const blocks = pem.split(/(?=-----BEGIN )/).filter((block) => block.startsWith('-----BEGIN CERTIFICATE'));
-  return blocks.map((block) => new X509Certificate(block));
+/** The certificate, and its issuers as far as they are among the known ones. Of two that fit, the one that lasts longer counts. */
+export function chainOf(certificate: X509Certificate, known: readonly X509Certificate[]): Chain {
+  const chain: [X509Certificate, ...X509Certificate[]] = [certificate];
+  const longest = known.toSorted((a, b) => Date.parse(b.validTo) - Date.parse(a.validTo));
+  for (let last = certificate; chain.length < MAX_CHAIN && last.subject !== last.issuer;) {
+    const signed = last;
+    const issuer = longest.find((one) => !chain.includes(one) && hasSigned(one, signed));
+    if (issuer === undefined) break;
+    chain.push((last = issuer));
+  }
+  return chain;
+}
+
+/** A chain is valid for as long as this one is. */
+export function firstToExpire(chain: Chain): X509Certificate {
+  return chain.reduce((first, one) => (Date.parse(one.validTo) < Date.parse(first.validTo) ? one : first));
+}
+
+function hasSigned(issuer: X509Certificate, signed: X509Certificate): boolean {
+  return signed.checkIssued(issuer) && signed.verify(issuer.publicKey);
 }
 
 /** Checks signatures only. */
@@ -37,10 +53,8 @@ export function isSignedBy(chain: Chain, authorities: readonly X509Certificate[]
   let [certificate] = chain;
   for (let depth = 0; depth < MAX_CHAIN; depth += 1) {
     const signed = certificate;
-    const hasSigned = (issuer: X509Certificate): boolean =>
-      signed.checkIssued(issuer) && signed.verify(issuer.publicKey);
-    if (authorities.some(hasSigned)) return true;
-    const next = chain.find((issuer) => issuer !== signed && issuer.ca && hasSigned(issuer));
+    if (authorities.some((issuer) => hasSigned(issuer, signed))) return true;
+    const next = chain.find((issuer) => issuer !== signed && issuer.ca && hasSigned(issuer, signed));
     if (next === undefined) return false;
     certificate = next;
   }

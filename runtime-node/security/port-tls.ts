@@ -4,16 +4,17 @@ import { constants, type X509Certificate } from 'node:crypto';
 import type { SecureContextOptions, Server } from 'node:tls';
 
 import {
+  certificatesOf,
   ownCertificate,
   pathsOf,
-  readNamedFile,
+  readParsed,
   readTlsIdentity,
   type TlsFiles,
   type TlsIdentity,
 } from '../api/tls.js';
-import { decodeText } from '../cli/decode-text.js';
 import { StartRefused } from '../host/start-refused.js';
-import { certificatesIn, isSignedBy, nodesNamedBy, nodeUri } from './certificates.js';
+import { chainOf, firstToExpire, isSignedBy, nodesNamedBy, nodeUri } from './certificates.js';
+import { readCertificates, trustedPem } from './pem-files.js';
 import { reloading, type ReadFile, type Reloading } from './reloading.js';
 
 export interface PortCredentials {
@@ -48,7 +49,7 @@ export function peerPortTls(own: TlsFiles, flag: '--tls' | '--node', caFile: str
     const authorities = readAuthorities(caFile, '--node-ca', read);
     const certificate = ownCertificate(identity);
     // Node does not show the chain inside a PKCS #12 file.
-    const issuers = 'cert' in identity ? certificatesIn(identity.cert.toString()).slice(1) : undefined;
+    const issuers = 'cert' in identity ? certificatesOf(identity).slice(1) : undefined;
     const problem = certificate && problemWithOwn(certificate, issuers, authorities, node);
     if (problem !== undefined) throw new StartRefused(`the certificate in ${pathsOf(own)[0]} ${problem}.`);
     return { identity, certificate, authorities };
@@ -67,7 +68,7 @@ function problemWithOwn(
     return `${whose}, and this is node ${node}: it needs the alternative name URI:${nodeUri(node)}, as \`wavetank certs\` writes it`;
   }
   if (issuers !== undefined && !isSignedBy([certificate, ...issuers], authorities))
-    return 'is not signed by an authority in --node-ca: add its authority to that file';
+    return 'is not signed by an authority in --node-ca: add its authority to that file, or append its intermediate authority to the certificate';
   const usages = certificate.keyUsage as readonly string[] | undefined;
   return usages === undefined || SERVER_AND_CLIENT_AUTH.every((usage) => usages.includes(usage))
     ? undefined
@@ -75,17 +76,7 @@ function problemWithOwn(
 }
 
 function readAuthorities(path: string, flag: string, read: ReadFile): readonly X509Certificate[] {
-  const bytes = readNamedFile(path, flag, read);
-  let authorities: readonly X509Certificate[];
-  try {
-    authorities = certificatesIn(decodeText(bytes));
-  } catch {
-    throw new StartRefused(`${path} (${flag}) holds a certificate that is damaged, or is not in PEM.`);
-  }
-  if (authorities.length === 0)
-    throw new StartRefused(
-      `${path} (${flag}) holds no certificate in PEM: it begins with "-----BEGIN CERTIFICATE-----".`,
-    );
+  const authorities = readParsed(path, flag, read, readCertificates);
   if (authorities.every(({ validTo }) => Date.parse(validTo) < Date.now()))
     throw new StartRefused(
       `the authority in ${path} (${flag}) expired on ${authorities[0]?.validTo}: give one that is valid.`,
@@ -96,7 +87,7 @@ function readAuthorities(path: string, flag: string, read: ReadFile): readonly X
 export function contextOptionsOf({ identity, authorities }: PortCredentials): SecureContextOptions {
   if (authorities.length === 0) return identity;
   // A resumed session does not show its chain again.
-  return { ...identity, ca: authorities.map(String), secureOptions: constants.SSL_OP_NO_TICKET };
+  return { ...identity, ca: authorities.map(trustedPem), secureOptions: constants.SSL_OP_NO_TICKET };
 }
 
 /** New connections of the server get the newest certificate; open ones stay. */
@@ -105,4 +96,35 @@ export function renewOn(server: Server, tls: PortTls, more: SecureContextOptions
     'close',
     tls.follow((now) => server.setSecureContext({ ...contextOptionsOf(now), ...more })),
   );
+}
+
+const firstToExpireOf = new WeakMap<PortCredentials, Expiring>();
+
+interface Expiring {
+  /** Of the port's own chain. */
+  readonly own: X509Certificate | undefined;
+  /** Of the trusted chain that lasts longest, and the root of the own one. */
+  readonly trusted: X509Certificate | undefined;
+}
+
+/** The certificates whose end will break the port. */
+export function expiringOf(credentials: PortCredentials): Expiring {
+  const known = firstToExpireOf.get(credentials);
+  if (known !== undefined) return known;
+  const { identity, certificate, authorities } = credentials;
+  const chains = authorities.map((authority) => chainOf(authority, authorities));
+  const [longest] = chains
+    .filter(([lowest]) => !chains.some((chain) => chain.includes(lowest, 1)))
+    .map(firstToExpire)
+    .sort((a, b) => Date.parse(b.validTo) - Date.parse(a.validTo));
+  const shown = certificatesOf(identity);
+  const chain = certificate === undefined ? [] : chainOf(certificate, [...shown, ...authorities]);
+  // A root that the port does not show counts among the trusted ones.
+  const isRoot = (one: X509Certificate): boolean => authorities.includes(one) && one.subject === one.issuer;
+  const expiring = {
+    own: certificate && firstToExpire([certificate, ...chain.filter((one) => !isRoot(one))]),
+    trusted: longest && firstToExpire([longest, ...chain.filter(isRoot)]),
+  };
+  firstToExpireOf.set(credentials, expiring);
+  return expiring;
 }

@@ -3,12 +3,13 @@
 import type { X509Certificate } from 'node:crypto';
 
 import { renderMetrics, type MetricFamily, type Sample } from '../observe/exposition.js';
+import { commonNameOf } from './certificates.js';
 import { LACKS, lacksOf, warningAbout, type Port } from './exposure.js';
 import type { RefusalCode } from './refusal.js';
 
 export interface SecurityState {
   readonly ports: readonly Port[];
-  /** By use; of several authorities, the one that lasts longest. */
+  /** By use: of its chain, the certificate that expires first. */
   readonly certificates: readonly (readonly [use: string, certificate: X509Certificate])[];
   readonly files: readonly (readonly [name: string, problem: string | undefined])[];
   readonly refusals: Readonly<Record<RefusalCode, number>> | undefined;
@@ -25,11 +26,13 @@ export function warningsOf({ ports, certificates, files }: SecurityState, now: n
         ? []
         : `the changed ${name} file is refused, and the old one stays in force: ${problem}`,
     ),
-    ...certificates.flatMap(([use, { validFrom, validTo }]) => {
+    ...certificates.flatMap(([use, certificate]) => {
+      const { validFrom, validTo, ca } = certificate;
       const [from, to] = [Date.parse(validFrom), Date.parse(validTo)];
       // Certificates that live for a day are renewed by a program, and late.
       if (to - now > Math.min(WARN_BEFORE_MS, (to - from) / 4)) return [];
-      return `the ${use} certificate ${now > to ? 'expired' : 'expires'} on ${validTo}: replace its file`;
+      const whose = ca && use.endsWith('-port') ? `authority ${commonNameOf(certificate) ?? ''} of the ` : '';
+      return `the ${whose}${use} certificate ${now > to ? 'expired' : 'expires'} on ${validTo}: replace its file`;
     }),
   ];
 }
@@ -55,8 +58,16 @@ export function metricsOf({ ports, certificates, files, refusals, auditFailures 
       ),
       family(
         'wavetank_certificate_expiry_timestamp_seconds',
-        'When a certificate expires.',
+        'When the first certificate of a chain expires.',
         certificates.map(([use, { validTo }]) => ({ labels: { use }, value: Date.parse(validTo) / 1_000 })),
+      ),
+      family(
+        'wavetank_certificate_lifetime_seconds',
+        'For how long that certificate was issued.',
+        certificates.map(([use, { validFrom, validTo }]) => ({
+          labels: { use },
+          value: (Date.parse(validTo) - Date.parse(validFrom)) / 1_000,
+        })),
       ),
       family(
         'wavetank_security_file_invalid',

@@ -12,7 +12,7 @@ import { followAccessFile } from './access-source.js';
 import { openAudit, type Audit } from './audit.js';
 import type { Port } from './exposure.js';
 import { createGate, type Gate } from './gate.js';
-import { clientPortTls, fixedTls, peerPortTls, type PortTls } from './port-tls.js';
+import { clientPortTls, expiringOf, fixedTls, peerPortTls, type PortTls } from './port-tls.js';
 import { metricsOf, warningsOf, type SecurityState } from './report.js';
 import { systemUser } from './system-user.js';
 
@@ -218,8 +218,8 @@ function certificatesOf(
   ownUse: string,
   authorityUse: string,
 ): SecurityState['certificates'] {
-  const { certificate, authorities = [] } = tls?.current() ?? {};
-  const [authority] = authorities.toSorted((a, b) => Date.parse(b.validTo) - Date.parse(a.validTo));
+  if (tls === undefined) return [];
+  const { own: certificate, trusted: authority } = expiringOf(tls.current());
   return [
     ...(certificate === undefined ? [] : [[ownUse, certificate] as const]),
     ...(authority === undefined ? [] : [[authorityUse, authority] as const]),

@@ -132,7 +132,7 @@ groups:
           summary: 'Backups failed with {{ $labels.outcome }}.'
 
       - alert: WavetankCertificateExpiring
-        expr: wavetank_certificate_expiry_timestamp_seconds - time() < 14 * 86400
+        expr: wavetank_certificate_expiry_timestamp_seconds - time() < clamp_max(wavetank_certificate_lifetime_seconds / 4, 14 * 86400)
         for: 10m
         labels: { severity: warning }
         annotations:
