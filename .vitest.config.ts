@@ -42,7 +42,13 @@ export default defineConfig({
   test: {
     server: { deps: { external: [/\/dist\/(core|sim|runtime-node)\//] } },
     include: ['test/**/*.test.ts'],
-    exclude: ['test/bench/**', 'node_modules/**', 'dist/**'],
+    // Those in `test/outside` need other people's programs, and have a command of their own.
+    exclude: [
+      ...(process.env['npm_lifecycle_event'] === 'test:outside' ? [] : ['test/outside/**']),
+      'test/bench/**',
+      'node_modules/**',
+      'dist/**',
+    ],
     setupFiles: ['test/property-seed.ts'],
     pool: 'forks',
     maxWorkers: 2,

@@ -42,6 +42,7 @@ import type { LargeStrings } from './large-strings.js';
 import { addPartitioningRoutes, PARTITIONING_ROUTES } from './partitioning.js';
 import { BadRequest } from './problem.js';
 import { REST_LOOKS, REST_ROUTES, type RestRoute } from './rest.js';
+import { restOnHttp2 } from './rest-on-http2.js';
 import { routingMap } from './routing.js';
 import { createSend, sendJson, type Send } from './send.js';
 import type { TlsIdentity } from './tls.js';
@@ -111,11 +112,13 @@ export async function createApi(
     limits: settings,
     admission: { turns, maxRequestsUnderWay, maxResponseBytes },
   };
-  const grpc = createGrpc(backend, log, limits, guard, security);
+  const rest = restOnHttp2((request, response) => app.server.emit('request', request, response));
+  const grpc = createGrpc(backend, log, limits, rest, guard, security);
   const door = createDoor(
     security?.tls ?? (tls && fixedTls(tls)),
     (connection) => grpc.take(connection),
     limits,
+    true,
   );
   let isClosing = false;
   const app = fastify({

@@ -2,8 +2,8 @@
  * The one port where clients come in, whether they speak HTTP/1.1 (REST) or HTTP/2 (gRPC).
  *
  * Without TLS the first bytes tell: HTTP/2 with prior knowledge begins with "PRI", which is no method of HTTP/1.1. With TLS
- * both sides have agreed by ALPN; who can do both gets HTTP/1.1, since only gRPC is served by HTTP/2 and its clients
- * offer nothing else.
+ * both sides have agreed by ALPN. Who can do both gets HTTP/2, where that serves REST too: a proxy offers both, and sends
+ * gRPC over whatever was agreed.
  */
 
 import { createServer, type RequestListener, type Server, type ServerResponse } from 'node:http';
@@ -52,6 +52,7 @@ export function createDoor(
   tls: PortTls | undefined,
   takeHttp2: (connection: Duplex) => void,
   { connections, settings }: PortLimits,
+  prefersHttp2 = false,
 ): Door {
   const silent = new Set<Socket>();
 
@@ -89,7 +90,7 @@ export function createDoor(
   }
 
   function createEncrypted(own: PortTls, handler: RequestListener): Server {
-    const protocols = { ALPNProtocols: ['http/1.1', 'h2'] };
+    const protocols = { ALPNProtocols: prefersHttp2 ? ['h2', 'http/1.1'] : ['http/1.1', 'h2'] };
     // A bad client certificate is refused with its request: the answer says why, which an alert of TLS cannot.
     const clients = { requestCert: own.current().authorities.length > 0, rejectUnauthorized: false };
     const server = createTlsServer(

@@ -8,6 +8,7 @@ import type { ReloadAnswer, SelfAnswer } from '../security/access-routes.js';
 import { ExitCode } from './exit-codes.js';
 import { withConnectionOptions, type ServiceFlags } from './service.js';
 import { tlsOf } from './tls-options.js';
+import { urlAt } from '../client/base-url.js';
 
 export function whoamiCommand(): Command {
   return withConnectionOptions(
@@ -46,7 +47,7 @@ async function askEach<Answer>(
   const connections = openConnections(tlsOf(flags));
   const results = await Promise.all(
     endpoints.map(async (endpoint): Promise<readonly [string, number]> => {
-      const got = await exchange({ method, url: new URL(path, endpoint), timeoutMs, connections });
+      const got = await exchange({ method, url: urlAt(endpoint, path), timeoutMs, connections });
       if (got.type !== 'Answered') return [`${endpoint}  ${got.reason}`, ExitCode.unreachable];
       const answer = parseObject(got.body);
       if (!Array.isArray(answer?.[list]))

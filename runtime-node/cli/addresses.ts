@@ -3,6 +3,7 @@
 import { InvalidArgumentError, Option } from 'commander';
 
 import { parseAddress, type Address } from '../host/address.js';
+import { baseOf } from '../client/base-url.js';
 
 /** A parser of `HOST:PORT`. */
 export function hostAndPort(flag: string): (text: string) => Address {
@@ -76,5 +77,5 @@ function endpointOf(text: string): string | undefined {
       : `http://${text}`;
   if (!URL.canParse(full) || text === '') return undefined;
   const url = new URL(full);
-  return /^https?:$/.test(url.protocol) && url.hostname !== '' ? url.origin : undefined;
+  return /^https?:$/.test(url.protocol) && url.hostname !== '' ? baseOf(url) : undefined;
 }

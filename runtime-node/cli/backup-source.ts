@@ -14,6 +14,7 @@ import { tellTroubles } from '../client/troubles.js';
 import type { AdminKeyFlags } from './admin-key-flag.js';
 import { ExitCode } from './exit-codes.js';
 import { tlsOf, type TlsFlags } from './tls-options.js';
+import { urlAt } from '../client/base-url.js';
 
 export interface NodeFlags extends AdminKeyFlags, TlsFlags {
   readonly endpoints: readonly string[];
@@ -71,7 +72,7 @@ export async function askNode<Answer>(flags: NodeFlags, path: string, body?: obj
   let isUncertain = false;
   try {
     for (const endpoint of flags.endpoints) {
-      const got = await exchange({ ...sent, url: new URL(path, endpoint), timeoutMs, connections });
+      const got = await exchange({ ...sent, url: urlAt(endpoint, path), timeoutMs, connections });
       if (got.type !== 'Answered') {
         troubles.set(endpoint, got.reason);
         isUncertain ||= got.type === 'Lost' && body !== undefined;

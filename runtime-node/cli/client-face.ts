@@ -4,6 +4,7 @@ import { InvalidArgumentError, Option, type Command } from 'commander';
 
 import type { TlsFiles } from '../api/tls.js';
 import { refuseArguments } from './refuse.js';
+import { baseOf } from '../client/base-url.js';
 
 export interface TlsFlags {
   readonly tlsCert?: string;
@@ -70,8 +71,8 @@ export function tlsArguments(files: TlsFiles | undefined): readonly string[] {
 /** A parser of a base URL for clients. */
 export function clientUrl(text: string): string {
   const url = URL.canParse(text) ? new URL(text) : undefined;
-  const isBase = url?.pathname === '/' && url.search === '' && url.hash === '' && url.username === '';
-  if (url !== undefined && isBase && /^https?:$/.test(url.protocol)) return url.origin;
+  const isBase = url?.search === '' && url.hash === '' && url.username === '';
+  if (url !== undefined && isBase && /^https?:$/.test(url.protocol)) return baseOf(url);
   throw new InvalidArgumentError(
     '--advertise-client wants a base URL, for example --advertise-client https://10.0.0.7:2070.',
   );

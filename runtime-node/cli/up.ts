@@ -41,6 +41,7 @@ import { describeEnd, startChild, type ChildNode } from './up-child.js';
 import { lastPort, planCluster, shellLine, type PlannedNode } from './up-plan.js';
 import { threadCountOf, threadsOption, type ThreadFlags } from './thread-flags.js';
 import { rewriteLine } from './terminal.js';
+import { urlAt } from '../client/base-url.js';
 
 interface UpFlags
   extends BackupFlags, AdminKeyFlags, SecurityFlags, RecordFlags, PlacementFlags, ThreadFlags {
@@ -239,7 +240,7 @@ function startCluster(plan: readonly PlannedNode[], service: Service | undefined
     for (const { endpoint } of plan) {
       const probe = {
         method: 'GET',
-        url: new URL('/readyz', endpoint),
+        url: urlAt(endpoint, '/readyz'),
         timeoutMs: 1_000,
         connections,
       } as const;

@@ -5,6 +5,7 @@ import type { ChangeAnswer, MembersAnswer } from '../api/cluster.js';
 import { exchange, openConnections, type Connections, type TlsOptions } from './http.js';
 import { messageIn, parseObject } from './rest-fields.js';
 import { tellTroubles } from './troubles.js';
+import { urlAt } from './base-url.js';
 
 export interface ClusterAsk {
   /** Nodes to ask, in this order, until one gives a final answer. */
@@ -100,7 +101,7 @@ async function askAll<Answer extends ChangeAnswer>(
       if (leftMs <= 0) {
         return { type: isUncertain ? 'Unknown' : 'Unavailable', reason: tellTroubles(troubles) };
       }
-      const url = new URL(path, endpoint);
+      const url = urlAt(endpoint, path);
       const patienceMs = attemptMs ?? Math.min(leftMs, ATTEMPT_TIMEOUT_MS);
       const got = await exchange({ method, url, ...text, headers, timeoutMs: patienceMs, connections });
       const answer = got.type === 'Answered' ? readAnswer<Answer>(got.body) : undefined;

@@ -7,6 +7,7 @@ import { exchange, type Connections, type ExchangeOptions } from './http.js';
 import { signalOf, sleepUnlessAborted } from './patience.js';
 import { messageIn, parseObject, type Fields } from './rest-fields.js';
 import { tellTroubles } from './troubles.js';
+import { urlAt } from './base-url.js';
 
 export interface HttpAdminOptions {
   readonly endpoints: readonly string[];
@@ -40,7 +41,7 @@ export function createHttpAdminPort({
     { path, fields, kind }: AdminCall,
     endpoint: string,
   ): Omit<ExchangeOptions, 'timeoutMs'> {
-    const url = new URL(path, endpoint);
+    const url = urlAt(endpoint, path);
     if (kind === 'read') {
       for (const [name, value] of Object.entries(fields)) url.searchParams.set(name, `${value}`);
       return { method: 'GET', url, connections };
@@ -94,6 +95,9 @@ export function createHttpAdminPort({
             const reason = messageIn(got.body, got.status);
             const code = REFUSALS[String(answer?.['error'])];
             if (code !== undefined) throw failure(code, reason);
+            // A proxy has lost the node's answer.
+            isOutcomeUnknown ||= kind !== 'read' && answer === undefined && got.status >= 500;
+            if (kind === 'move' && isOutcomeUnknown) throw failure('unavailable', `${endpoint}: ${reason}`);
             troubles.set(endpoint, reason);
             continue;
           }

@@ -14,6 +14,7 @@ import { routeOf } from './rest.js';
 import { createRoutes } from './routes.js';
 import { createHttpAdminPort } from './http-admin-port.js';
 import { createHttpWatchPort } from './http-watch-port.js';
+import { urlAt } from './base-url.js';
 
 export interface HttpPortOptions {
   /** Base URLs. */
@@ -55,7 +56,7 @@ export function createHttpPort({ endpoints, tls, routed = true, adminApiKey }: H
   }
 
   async function fetchMap(): Promise<Fields | undefined> {
-    const url = new URL('/v1/cluster/routing', endpoints[preferred]);
+    const url = urlAt(endpoints[preferred] as string, '/v1/cluster/routing');
     const got = await exchange({ method: 'GET', url, timeoutMs: MAP_TIMEOUT_MS, connections });
     return got.type === 'Answered' && got.status === 200 ? parseObject(got.body) : undefined;
   }
@@ -77,7 +78,7 @@ export function createHttpPort({ endpoints, tls, routed = true, adminApiKey }: H
       const startedAt = performance.now();
       const got = await exchange({
         method: body === undefined ? 'GET' : 'POST',
-        url: new URL(path, endpoint),
+        url: urlAt(endpoint, path),
         ...(body === undefined ? {} : { body }),
         timeoutMs: mayRepeat
           ? Math.min(timeoutMs, Math.min(patienceMs, ATTEMPT_TIMEOUT_MS) + extraMs)

@@ -8,6 +8,7 @@ import { headersOf, nodeTlsOf, type ConnectionOptions } from './http-connections
 import { messageIn, parseObject, type Fields } from './rest-fields.js';
 import { frameIn, holdAnswerIn, holdFields, watchFields } from './rest-watch.js';
 import type { WatchPort } from './watch-port.js';
+import { urlAt } from './base-url.js';
 
 /** A node that has not begun its answer by then may be gone. */
 const ANSWER_MS = 3_000;
@@ -32,7 +33,7 @@ export function createHttpWatchPort(
     node: number,
     signal: AbortSignal,
   ): Promise<IncomingMessage> {
-    const url = new URL(path, endpoints[node % endpoints.length]);
+    const url = urlAt(endpoints[node % endpoints.length] as string, path);
     // Loaded late: other commands of the command line would start more slowly.
     const { request } = await (url.protocol === 'https:' ? import('node:https') : import('node:http'));
     return new Promise((resolve, reject) => {

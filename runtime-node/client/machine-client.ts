@@ -10,6 +10,7 @@ import { exchange, openConnections } from './http.js';
 import { signalOf, sleepUnlessAborted, type CallOptions } from './patience.js';
 import { messageIn } from './rest-fields.js';
 import { tellTroubles } from './troubles.js';
+import { urlAt } from './base-url.js';
 
 export interface MachineClient<Request, Answer> extends AsyncDisposable {
   /**
@@ -59,7 +60,7 @@ export function createMachineClient<Settings, State, Message, Request, Answer, S
       attempts += 1;
       const got = await exchange({
         method: 'POST',
-        url: new URL('/v1/ask', endpoint),
+        url: urlAt(endpoint, '/v1/ask'),
         body,
         timeoutMs: attemptMs,
         connections,

@@ -3,6 +3,7 @@
 import type { ServerStatus } from '../api/server-status.js';
 import { exchange, openConnections, type ConnectionOptions, type Connections } from './http.js';
 import { messageIn } from './rest-fields.js';
+import { urlAt } from './base-url.js';
 
 export type NodeReport =
   | { readonly endpoint: string; readonly type: 'Reached'; readonly status: ServerStatus }
@@ -27,7 +28,7 @@ export async function askStatus(
 }
 
 async function askOne(endpoint: string, timeoutMs: number, connections: Connections): Promise<NodeReport> {
-  const got = await exchange({ method: 'GET', url: new URL('/v1/status', endpoint), timeoutMs, connections });
+  const got = await exchange({ method: 'GET', url: urlAt(endpoint, '/v1/status'), timeoutMs, connections });
   if (got.type !== 'Answered') return { endpoint, type: 'Unreachable', reason: got.reason };
   if (got.status !== 200) return { endpoint, type: 'Unreachable', reason: messageIn(got.body, got.status) };
   try {

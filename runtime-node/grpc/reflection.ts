@@ -3,7 +3,8 @@
  * one, so that names which two files share do not meet.
  */
 
-import { basename } from 'node:path';
+import { readFileSync } from 'node:fs';
+import { basename, join } from 'node:path';
 
 import {
   status,
@@ -15,9 +16,10 @@ import protobuf from 'protobufjs';
 import descriptor from 'protobufjs/ext/descriptor.js';
 
 import type { Message } from './message-reader.js';
-import { definitionOf, HEALTH_FILE, loadSchema, SERVICE_FILES } from './schema.js';
+import { definitionOf, HEALTH_FILE, loadSchema, protoFolder, SERVICE_FILES } from './schema.js';
 
 const REFLECTION_FILE = 'reflection.proto';
+const ALPHA_FILE = 'reflection-v1alpha.proto';
 const PATHS = ['/grpc.reflection.v1.ServerReflection', '/grpc.reflection.v1alpha.ServerReflection'];
 
 interface DescribedFile {
@@ -41,7 +43,9 @@ export function reflectionServices(): readonly ReflectionService[] {
   if (service === undefined) throw new Error(`${REFLECTION_FILE} has no service`);
   // Described when it is first asked for: few processes ever are.
   const known = (): ReadonlyMap<string, DescribedFile> => {
-    if (files.size === 0) for (const file of [...SERVICE_FILES, HEALTH_FILE]) describeFile(file, files);
+    if (files.size > 0) return files;
+    for (const file of [...SERVICE_FILES, HEALTH_FILE, REFLECTION_FILE]) describeFile(file, files);
+    files.set(ALPHA_FILE, describeAlpha());
     return files;
   };
   return PATHS.map((path): ReflectionService => {
@@ -63,7 +67,7 @@ function answerTo(request: Message, files: ReadonlyMap<string, DescribedFile>): 
   const has = (name: string): boolean => Object.hasOwn(request, name);
   if (has('list_services')) {
     const names = [...files.values()].flatMap(({ services }) => services);
-    const service = [...names, ...PATHS.map((path) => path.slice(1))].map((name) => ({ name }));
+    const service = names.map((name) => ({ name }));
     return { ...common, list_services_response: { service } };
   }
   if (has('file_by_filename') || has('file_containing_symbol')) {
@@ -94,6 +98,14 @@ function describeFile(file: string, files: Map<string, DescribedFile>): void {
   for (const name of new Set(root.files.map((path) => basename(path)))) {
     if (!files.has(name)) files.set(name, describe(root, name, name === file ? importsOf(root, name) : []));
   }
+}
+
+/** The same file in its earlier package. */
+function describeAlpha(): DescribedFile {
+  const text = readFileSync(join(protoFolder(), REFLECTION_FILE), 'utf8');
+  const { root } = protobuf.parse(text.replace('reflection.v1;', 'reflection.v1alpha;'), { keepCase: true });
+  for (const one of declaredIn(root.resolveAll() as protobuf.Root)) one.filename = ALPHA_FILE;
+  return describe(root, ALPHA_FILE, []);
 }
 
 function importsOf(root: protobuf.Root, name: string): readonly string[] {

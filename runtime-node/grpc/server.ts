@@ -25,6 +25,7 @@ import { ADMIN_KEY_HEADER } from '../api/admin-keys.js';
 import type { ApiBackend } from '../api/backend.js';
 import { doRange } from '../api/calls/range.js';
 import { readGrpcRange, type RangeAsked } from '../api/requests/range.js';
+import type { TakeStream } from '../api/rest-on-http2.js';
 import { KeyValueCode } from '../../core/index.js';
 import type { PortLimits } from '../limits/client-port.js';
 import type { Connections } from '../limits/connections.js';
@@ -44,6 +45,7 @@ import { joiningWrites } from './joined-writes.js';
 import { guardMessages } from './message-guard.js';
 import { readMessage, type Message } from './message-reader.js';
 import { decodingWithin } from './message-size.js';
+import { divertOtherStreams } from './other-streams.js';
 import { reflectionServices } from './reflection.js';
 import { definitionOf, loadSchema, SERVICE_FILES } from './schema.js';
 import { serveWatchStream } from './watch-stream.js';
@@ -69,6 +71,7 @@ export function createGrpc(
   node: ApiBackend,
   log: Log,
   limits: PortLimits,
+  takeOther: TakeStream,
   guard?: AdminGuard,
   security?: Security,
 ): GrpcFace {
@@ -118,6 +121,7 @@ export function createGrpc(
   for (const { definition, handlers } of reflectionServices()) server.addService(definition, handlers);
   const health = healthService(backend);
   server.addService(health.definition, health.handlers);
+  divertOtherStreams(server, takeOther);
   // The connection is decrypted already, where it was encrypted.
   const injector = server.createConnectionInjector(ServerCredentials.createInsecure());
 

@@ -8,6 +8,7 @@ import { exchange, openConnections } from '../client/http.js';
 import { messageIn, parseObject } from '../client/rest-fields.js';
 import { tellTroubles } from '../client/troubles.js';
 import type { UpgradeReport } from './report.js';
+import { urlAt } from '../client/base-url.js';
 
 export type UpgradeAnswer = ChangeAnswer & UpgradeReport;
 
@@ -47,7 +48,7 @@ async function askCurrentNode<Answer extends ChangeAnswer>(
     for (let turn = 0; performance.now() < deadline; turn += 1) {
       const endpoint = endpoints[turn % endpoints.length] as string;
       const patienceMs = Math.min(deadline - performance.now(), ATTEMPT_TIMEOUT_MS);
-      const url = new URL(path, endpoint);
+      const url = urlAt(endpoint, path);
       const got = await exchange({
         method,
         url,

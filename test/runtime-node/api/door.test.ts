@@ -142,7 +142,7 @@ describe('one port with TLS', () => {
   it.each([
     [['h2'], 'h2'],
     [['http/1.1'], 'http/1.1'],
-    [['h2', 'http/1.1'], 'http/1.1'],
+    [['h2', 'http/1.1'], 'h2'],
     [undefined, false],
   ])('agrees with a client that offers %o on %s', async (offered, agreed) => {
     const { port } = await open(tls);

@@ -1,0 +1,19 @@
+/** The base URL of a node may have a path, behind a proxy: `https://gateway/staging/`. */
+
+/** @param path begins with a slash. */
+export function urlAt(base: string, path: string): URL {
+  const url = new URL(path, base);
+  // Most have no path, and then one parse is enough.
+  if (/^[^/]*\/\/[^/]*\/?$/.test(base)) return url;
+  url.pathname = pathOf(new URL(base)) + url.pathname;
+  return url;
+}
+
+/** Without a login, a query and a slash at its end. */
+export function baseOf(url: URL): string {
+  return url.origin + pathOf(url);
+}
+
+function pathOf({ pathname }: URL): string {
+  return pathname.replace(/\/+$/, '');
+}
