@@ -32,6 +32,7 @@ export const FLAVOURS: readonly ProfileName[] = profileNames.filter(
   (name) =>
     ![
       'calm',
+      'months',
       'rounds',
       'slow-network',
       'steps',

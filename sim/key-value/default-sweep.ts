@@ -52,5 +52,5 @@ export function profileOfSeed(seed: number): ProfileName {
 export function sweepScenario(seed: number): KeyValueScenario {
   const scenario = withOptions(profileScenario(profileOfSeed(seed), seed, pacesOfSeed(seed)));
   const addsThreads = sizesOf(seed)('with threads', [false, false, false, true]);
-  return addsThreads ? withThreads(scenario) : scenario;
+  return addsThreads && scenario.settings.months !== true ? withThreads(scenario) : scenario;
 }

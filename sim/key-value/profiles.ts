@@ -8,6 +8,7 @@ import { takeBackups, takeRangeBackups } from '../backups/scenarios.js';
 import { sizesOf, type FaultKind } from '../faults/storm.js';
 import { STORM_KINDS, type StormKind } from '../faults/storm-kinds.js';
 import { WEATHERS } from '../faults/weather.js';
+import { monthsScenario } from '../months/scenario.js';
 import { placeReplicas, splitAndMerge, splitUnderTransactions } from '../ranges/scenarios.js';
 import { withThreads } from '../threads/scenarios.js';
 import { withTrueDrift } from './leases.js';
@@ -205,6 +206,11 @@ const PROFILES = {
     about: 'Other profiles in turn, whose dead keys and locks are stripped, removed or erased at once.',
     change: ({ seed }): KeyValueScenario => withErasures(reclaimSoon(withOptions(oneOf(DEAD_GROUNDS, seed)))),
   },
+  months: {
+    about:
+      'Two months of churn with restarts. Every part of the state and the disk must level off, and shrink again.',
+    change: monthsScenario,
+  },
   big: {
     about: 'A storm with many clients on many keys.',
     change: (storm) => ({
@@ -231,14 +237,15 @@ export function profileScenario(name: ProfileName, seed: number, paces?: number)
   const storm = stormScenario(seed);
   const flavoured = kinds === undefined ? storm : ofKinds(storm, kinds);
   const whole = change === undefined ? flavoured : change(flavoured);
+  if (whole.settings.months === true) return whole;
   const cut = paces === undefined ? whole : cutTo(paces, whole, isPlanned);
   return withTrueDrift(kind === undefined ? cut : underStorm(kind, cut));
 }
 
 /** Adds options that fit any profile, each by a draw of its own: short commits, yielding transactions and little memory for keys. */
 export function withOptions(scenario: KeyValueScenario): KeyValueScenario {
-  // The profiles of ranges draw these themselves.
-  if (scenario.settings.ranges !== undefined) return scenario;
+  // The profiles of ranges and of months draw these themselves.
+  if (scenario.settings.ranges !== undefined || scenario.settings.months === true) return scenario;
   const pick = sizesOf(scenario.seed);
   return [
     pick('with short commits', [undefined, shortenCommits]),

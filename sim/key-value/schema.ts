@@ -94,6 +94,10 @@ const fields: Readonly<Record<keyof KeyValueSettings, Shape>> = {
     about: 'Clients erase keys in place of deleting them, and an operator compacts nodes.',
   },
   backups: { type: 'truth', about: 'An operator takes backups, which are restored and checked at the end.' },
+  months: {
+    type: 'truth',
+    about: 'Rounds of churn over months replace the clients, and all sizes must level off.',
+  },
   ranges: RANGES_SHAPE,
   threads: THREADS_SHAPE,
 };
@@ -103,7 +107,7 @@ export const keyValueRules: SystemRules = {
     type: 'record',
     about: 'What the nodes and clients of the key/value store are told.',
     fields,
-    optional: ['services', 'serviceKind', 'transactions', 'backups', 'erases', 'ranges', 'threads'],
+    optional: ['services', 'serviceKind', 'transactions', 'backups', 'erases', 'months', 'ranges', 'threads'],
   },
   groups: (settings) => (settings as KeyValueSettings).partitions,
   versions: 2,

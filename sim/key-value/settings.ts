@@ -26,6 +26,8 @@ export interface KeyValueSettings {
   readonly erases?: boolean;
   /** An operator changes ranges and replicas; absent for none. */
   readonly ranges?: RangeSettings;
+  /** Rounds of churn over months replace the clients and their checks (`months/trial.ts`); absent for an ordinary run. */
+  readonly months?: boolean;
   /** Absent for one thread on every node. */
   readonly threads?: ThreadSettings;
 }

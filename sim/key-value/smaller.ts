@@ -12,6 +12,8 @@ import {
 /** Scenarios with one setting plainer, the most promising first. */
 export function smallerKeyValue(scenario: KeyValueScenario): readonly KeyValueScenario[] {
   const { settings } = scenario;
+  // Other bounds would let sizes grow for a good reason.
+  if (settings.months === true) return [];
   const { partitions, keys, readPercent, specialReadPercent, services = 0, node } = settings;
   const { threads, ...oneThread } = settings;
   const change = (changed: Partial<KeyValueSettings>): KeyValueScenario => ({

@@ -28,6 +28,8 @@ import { createNodeRules, type NodeObserver } from '../check/node-rules.js';
 import { checkStamps, createStamps } from '../check/stamps.js';
 import { createSpaceRules } from '../check/space-rules.js';
 import { checkNothingLeft } from '../check/value-rules.js';
+import { ALARM } from '../months/churn.js';
+import { beginMonths } from '../months/trial.js';
 import { createRangeTrial } from '../ranges/trial.js';
 import { runSystem, type Report } from '../system/run.js';
 import type { System, Trial } from '../system/system.js';
@@ -119,6 +121,7 @@ export function nodeOptionsOf({ nodes, settings }: KeyValueScenario, node: NodeI
     voters,
     partitions: settings.partitions,
     ...settings.node,
+    ...(settings.months === true && { entities: { types: [ALARM] } }),
   };
 }
 
@@ -151,6 +154,7 @@ export function keyValueSystem(
     },
     begin(scenario, desk) {
       const { settings } = scenario;
+      if (settings.months === true) return beginMonths(scenario, desk);
       const stamps = createStamps();
       const pages = createKeyPages();
       const references: Reference[] = [];
