@@ -50,6 +50,9 @@ function sizeOf(value: unknown, within: Set<object>): number {
   return size;
 }
 
+/** These have a fixed bound that the churn does not reach: the newest 2,048 transactions that a leader has seen end. */
+const BOUNDED = ['state.groups.keyValues.ended.newer', 'state.groups.keyValues.ended.older'];
+
 /** Sizes vary by so much without a leak: by this factor, and by so many values on each node. */
 const FACTOR = 1.3;
 const SLACK = 40;
@@ -61,6 +64,7 @@ export function grownParts(
   nodes: number,
 ): readonly string[] {
   return [...(later[0]?.keys() ?? [])]
+    .filter((part) => !BOUNDED.includes(part))
     .map((part) => ({
       part,
       most: Math.max(...earlier.map((sizes) => sizes.get(part) ?? 0)),
