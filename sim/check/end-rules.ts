@@ -7,6 +7,7 @@
  */
 
 import {
+  compareTimestamps,
   decodeCommand,
   KeyValueCode,
   LockCode,
@@ -134,6 +135,13 @@ export function createEndRules(driftPercent: number, reach: (feature: string) =>
           check(key, leaseOf(key), nowMs, 'the time of its page is one at which later pages show');
         return;
       }
+      // A read at the time of a write shows no key that had expired when the write was proposed.
+      const wrote = reference.stages.length > 0 ? undefined : writeAt(reference, leadership.start, at);
+      const wroteMs = wrote === undefined ? undefined : leadership.proposed[wrote - leadership.start]?.atMs;
+      if (wrote !== undefined && wroteMs !== undefined && leadership.unsureUntilMs < wroteMs) {
+        for (const key of keysShown(operation, told))
+          check(key, stateAt(reference.keys, key, wrote), wroteMs, 'a read at the time of a later write shows');
+      }
       const stampedAt = stampOf(proposal);
       if (stampedAt === undefined || leadership.unsureUntilMs >= nowMs) return;
       const thenMs = nowMs - Math.max(0, stampedAt.wall - at.wall) - 2;
@@ -153,6 +161,15 @@ export function createEndRules(driftPercent: number, reach: (feature: string) =>
 
 function sweepsAll(keyValues: GroupState['keyValues']): boolean {
   return keyValues !== undefined && keyValues.unseen === undefined && keyValues.leases.postponed === 0;
+}
+
+/** The index of the plain write with this time, if it is at `from` or later. */
+function writeAt({ effects }: Reference, from: number, at: Timestamp): number | undefined {
+  const index = effects.findIndex(
+    ({ outcome }) =>
+      outcome !== undefined && outcome.family === undefined && outcome.code === KeyValueCode.set && compareTimestamps(outcome.lastModified, at) === 0,
+  );
+  return index >= from ? index : undefined;
 }
 
 function stampOf(proposal: Proposal | undefined): Timestamp | undefined {

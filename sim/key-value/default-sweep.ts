@@ -29,6 +29,7 @@ const SHARES: Readonly<Partial<Record<ProfileName, number>>> = {
   'commit-steps': 2,
   'hot-sequences': 2,
   snapshots: 2,
+  expiries: 2,
   yielding: 2,
   backups: 4,
   ranges: 4,

@@ -33,6 +33,7 @@ import {
   holdPasts,
   keepFewKeys,
   keepNoValues,
+  letExpire,
   ofKinds,
   reclaimSoon,
   withErasures,
@@ -113,6 +114,11 @@ const PROFILES = {
     about: 'Many clients write and read a few keys with short lives, and those who lead change often.',
     kinds: UNSEATING,
     change: (storm) => crowd(storm, 'timed keys'),
+  },
+  expiries: {
+    about: 'Leases that outlast their leaders, listings in small pages, and reads at recent times.',
+    kinds: UNSEATING,
+    change: letExpire,
   },
   'held-pasts': {
     about:

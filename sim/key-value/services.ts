@@ -14,6 +14,7 @@ import {
   type Timestamp,
 } from '../../core/index.js';
 import { drawBelow, drawOne, type Stream } from '../world/chance.js';
+import { drawLasting } from './lasting.js';
 import { drawPast, rememberPast, type Dice, type PastMemory } from './pasts.js';
 import type { ServiceKind, SERVICE_KINDS } from './settings.js';
 import { toBytes } from './text.js';
@@ -52,6 +53,7 @@ export function drawService(
     below: (sides, salt) => drawBelow(stream, sides, number, salt),
     one: (choices, salt) => drawOne(stream, choices, number, salt),
   };
+  if (only === 'lasting leases') return drawLasting(dice, `${client}-${number}`, held.past.wroteAt);
   const isMix = only === undefined || only === 'mix and held pasts';
   if (only === 'held pasts' || (only === 'mix and held pasts' && dice.below(4, 68) === 0))
     return drawPast(dice, client, `${client}-${number}`, held.past);

@@ -134,6 +134,17 @@ export function crowd(storm: KeyValueScenario, serviceKind: ServiceKind): KeyVal
   };
 }
 
+/** Leases outlast their leaders. Clients read at times a little ahead, so the clocks nearly agree. */
+export function letExpire(storm: KeyValueScenario): KeyValueScenario {
+  const { settings, workload } = storm;
+  return {
+    ...storm,
+    settings: { ...settings, services: 100, serviceKind: 'lasting leases', node: { ...settings.node, expirySweepMs: 1_000 } },
+    clocks: { maxDriftPpm: Math.min(storm.clocks.maxDriftPpm, 20_000), maxWallOffsetMs: 0 },
+    workload: { ...workload, clients: 4, operationsPerClient: 150, thinkMs: 250 },
+  };
+}
+
 /** Group 0 has the holds. Who reads the past means to do so for longer than it would be kept, and it lies on the disk. */
 export function holdPasts(storm: KeyValueScenario): KeyValueScenario {
   const crowded = crowd(storm, 'held pasts');

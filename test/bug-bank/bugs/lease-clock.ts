@@ -10,7 +10,7 @@ const bug = bugsOf('services');
 
 export const LEASE_CLOCK: readonly Bug[] = [
   under(
-    'hot-keys',
+    'expiries',
     bug(
       'lease-begins-again',
       'a new leader gives every lease its whole length again',
@@ -22,7 +22,7 @@ export const LEASE_CLOCK: readonly Bug[] = [
     ),
   ),
   under(
-    'hot-keys',
+    'expiries',
     bug(
       'lease-clock-runs-fast',
       'a leader counts the time twice on the lease clock',
@@ -30,7 +30,7 @@ export const LEASE_CLOCK: readonly Bug[] = [
     ),
   ),
   under(
-    'hot-keys',
+    'expiries',
     bug(
       'lease-of-an-older-mark',
       'a lease counts from the mark before its entry',
@@ -50,7 +50,7 @@ export const LEASE_CLOCK: readonly Bug[] = [
     ),
   ),
   under(
-    'hot-keys',
+    'expiries',
     bug(
       'expired-keys-on-later-pages',
       'the first page of a listing does not wait for the sweep',
@@ -58,7 +58,7 @@ export const LEASE_CLOCK: readonly Bug[] = [
     ),
   ),
   under(
-    'hot-keys',
+    'expiries',
     bug(
       'expiry-not-dated-back',
       'a key expires when the leader notices it, so a read of an earlier time shows it',
@@ -66,11 +66,31 @@ export const LEASE_CLOCK: readonly Bug[] = [
     ),
   ),
   under(
-    'hot-keys',
+    'expiries',
     bug(
       'expiry-dated-too-early',
       'the history of a key says that it expired before it did',
       edit('core/actors/expiry.ts', 'turn.now.monotonic - endsAt - 1', 'turn.now.monotonic - endsAt + 100'),
     ),
   ),
+  under('expiries', bug(
+    'write-passes-an-expiry',
+    'a write advances the time of the partition past the end of a key that is not swept yet',
+    edit('core/actors/consensus/execute.ts', '  if (opened.submitted === 1) expireKeysFirst(turn, opened);\n', ''),
+  )),
+  under('months', bug(
+    'no-ticks-for-old-leases',
+    'a leader ticks only for new leases, so a restart loses all the time since',
+    edit('core/actors/consensus/ticks.ts', '  const wantedMs =', '  if (lead.hasTicked) return undefined;\n  const wantedMs ='),
+  )),
+  under('months', bug(
+    'timer-begins-again',
+    'a new owner gives every timer its whole delay again',
+    edit('core/actors/entities/timers.ts', "source === 'loaded' ? leaseClockOf(turn, group) : 0", "source === 'loaded' ? 0 * leaseClockOf(turn, group) : 0"),
+  )),
+  under('months', bug(
+    'ended-leases-stay-armed',
+    'a leader never forgets a lease that has ended',
+    edit('core/leases/leases.ts', 'armed: mapDelete(leases.armed, space + name),', 'armed: leases.armed,'),
+  )),
 ];
