@@ -10,9 +10,11 @@ import { toBytes } from './text.js';
 const BUCKET = 'lasting';
 const KEYS = 8;
 const LEASES_MS = [300, 1_500, 4_000, 9_000];
+/** No node's clock is further behind. */
+const LEAST_AGO_MS = 20;
 
 /** @param wroteAt the time of the client's newest write. */
-export function drawLasting(dice: Dice, name: string, wroteAt: Timestamp | undefined): Operation {
+export function drawLasting(dice: Dice, name: string, wroteAt: Timestamp | undefined, nowMs: number): Operation {
   const what = dice.below(100, 70);
   const key = `${BUCKET}/${dice.below(KEYS, 71)}`;
   const expiresMs = dice.one(LEASES_MS, 72);
@@ -24,6 +26,6 @@ export function drawLasting(dice: Dice, name: string, wroteAt: Timestamp | undef
   if (what < 35) return { type: 'GetLock', resource: 'lock-0' };
   if (what < 45) return { type: 'Get', key };
   if (what < 75 || wroteAt === undefined) return { type: 'Scan', prefix: BUCKET, limit: dice.one([1, 1, KEYS], 73) };
-  const at = { ...wroteAt, wall: wallMs(wroteAt.wall + dice.one([0, 300, 1_000], 74)) };
+  const at = dice.one([wroteAt, { ...wroteAt, wall: wallMs(nowMs - LEAST_AGO_MS) }], 74);
   return { type: 'Scan', prefix: BUCKET, limit: KEYS, at };
 }

@@ -51,6 +51,7 @@ export function keyValueLoad(
   stamps: Stamps,
   perform?: KeyValueLoad['perform'],
   mayBeAhead: boolean = false,
+  wallNowMs: () => number = () => 0,
 ): KeyValueLoad {
   const keys = Array.from({ length: settings.keys }, (_, i) => (settings.ranges ? plainKey(i) : `key-${i}`));
   const memories = new Map<number, Memory>();
@@ -76,6 +77,7 @@ export function keyValueLoad(
         held,
         settings.serviceKind,
         settings.ranges && BUCKET_KEYS,
+        wallNowMs(),
       );
       const erases = settings.erases === true && operation.type === 'Delete' && operation.ephemeral !== true;
       return {

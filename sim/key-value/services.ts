@@ -48,12 +48,13 @@ export function drawService(
   held: Held,
   only?: ServiceKind,
   keys = 3,
+  nowMs = 0,
 ): Operation {
   const dice: Dice = {
     below: (sides, salt) => drawBelow(stream, sides, number, salt),
     one: (choices, salt) => drawOne(stream, choices, number, salt),
   };
-  if (only === 'lasting leases') return drawLasting(dice, `${client}-${number}`, held.past.wroteAt);
+  if (only === 'lasting leases') return drawLasting(dice, `${client}-${number}`, held.past.wroteAt, nowMs);
   const isMix = only === undefined || only === 'mix and held pasts';
   if (only === 'held pasts' || (only === 'mix and held pasts' && dice.below(4, 68) === 0))
     return drawPast(dice, client, `${client}-${number}`, held.past);

@@ -38,6 +38,7 @@ import { createThreadTrial } from '../threads/trial.js';
 import { createRecorder, type TraceLine } from '../trace/record.js';
 import { hashValue } from '../trace/state-hash.js';
 import { startClients, type Clients } from '../workload/clients.js';
+import { EPOCH_MS } from '../world/clock.js';
 import { writtenRecords } from '../world/disk.js';
 import { FLAVOURS, scenarioOf } from '../faults/profiles.js';
 import { failureBy, nodesInUse } from '../world/world.js';
@@ -259,7 +260,7 @@ export function keyValueSystem(
           clients = startClients(
             opened,
             scenario.workload,
-            keyValueLoad(settings, stamps, perform, mayBeAhead),
+            keyValueLoad(settings, stamps, perform, mayBeAhead, () => EPOCH_MS + Math.floor(desk.nowUs() / 1_000)),
           );
           threads?.start(opened, (healed) => trial.unfinished() === 0 && isLevel(healed));
           backups?.start(opened);

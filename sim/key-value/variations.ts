@@ -134,13 +134,13 @@ export function crowd(storm: KeyValueScenario, serviceKind: ServiceKind): KeyVal
   };
 }
 
-/** Leases outlast their leaders. Clients read at times a little ahead, so the clocks nearly agree. */
+/** Leases outlast their leaders. Clients read at the true time, so the clocks nearly agree. */
 export function letExpire(storm: KeyValueScenario): KeyValueScenario {
   const { settings, workload } = storm;
   return {
     ...storm,
     settings: { ...settings, services: 100, serviceKind: 'lasting leases', node: { ...settings.node, expirySweepMs: 1_000 } },
-    clocks: { maxDriftPpm: Math.min(storm.clocks.maxDriftPpm, 20_000), maxWallOffsetMs: 0 },
+    clocks: { maxDriftPpm: Math.min(storm.clocks.maxDriftPpm, 200), maxWallOffsetMs: 0 },
     workload: { ...workload, clients: 4, operationsPerClient: 150, thinkMs: 250 },
   };
 }

@@ -45,10 +45,10 @@ export function monthsScenario({
     electionTimeoutMs: 9 * HOUR_MS,
     placementIntervalMs: 0,
     // Tables with a fixed bound are full after the first rounds.
-    retryWindow: 16,
-    snapshotEveryEntries: 10,
+    retryWindow: 8,
+    snapshotEveryEntries: 3,
     snapshotPercentOfRecords: 0,
-    keepEntries: 2,
+    keepEntries: 1,
     separateValuesFrom: pick('values apart for months', [1, 512]),
     maxValueBytesInMemory: pick('memory for values for months', [0, 1 << 20]),
     maxKeyBytesInMemory: pick('memory for keys for months', [0, 1 << 20]),
