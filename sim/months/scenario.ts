@@ -46,7 +46,7 @@ export function monthsScenario({
     placementIntervalMs: 0,
     // Tables with a fixed bound are full after the first rounds.
     retryWindow: 8,
-    snapshotEveryEntries: 3,
+    snapshotEveryEntries: 1,
     snapshotPercentOfRecords: 0,
     keepEntries: 1,
     separateValuesFrom: pick('values apart for months', [1, 512]),

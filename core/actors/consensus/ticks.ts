@@ -20,7 +20,7 @@ const LONGEST_PAUSE = 500;
 const PART_OF_LEASE = 1 / 20;
 const PART_OF_LEADERSHIP = 1 / 4;
 /** More marks than this are worth an entry that removes them when the last lease has ended. */
-const FEW_MARKS = 16;
+const FEW_MARKS = 4;
 
 /** Must be called when entries were applied, with the clock as it was before. */
 export function noteApplied({ now }: Turn, opened: OpenGroup, before: LeaseClock | undefined): void {
