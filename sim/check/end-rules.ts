@@ -140,14 +140,23 @@ export function createEndRules(driftPercent: number, reach: (feature: string) =>
       const wroteMs = wrote === undefined ? undefined : leadership.proposed[wrote - leadership.start]?.atMs;
       if (wrote !== undefined && wroteMs !== undefined && leadership.unsureUntilMs < wroteMs) {
         for (const key of keysShown(operation, told))
-          check(key, stateAt(reference.keys, key, wrote), wroteMs, 'a read at the time of a later write shows');
+          check(
+            key,
+            stateAt(reference.keys, key, wrote),
+            wroteMs,
+            'a read at the time of a later write shows',
+          );
       }
       const stampedAt = stampOf(proposal);
       if (stampedAt === undefined || leadership.unsureUntilMs >= nowMs) return;
       const thenMs = nowMs - Math.max(0, stampedAt.wall - at.wall) - 2;
       for (const key of keysShown(operation, told)) {
-        // The read may have ended the key itself.
-        const fact = stateAt(reference.keys, key, index - 1);
+        // A key that has expired since has lost its lease.
+        const { revision, lapsedAt } = stateAt(reference.keys, key, index) ?? {};
+        if (lapsedAt === undefined || lapsedAt.node === 0) continue;
+        const fact = reference.keys
+          .get(key)
+          ?.findLast(({ state }) => state.revision === revision && state.expiresMs > 0)?.state;
         if (fact === undefined || fact.lastModified.wall >= at.wall || leadership.unsureUntilMs >= thenMs)
           continue;
         check(key, fact, thenMs, 'a read of a time shows');
@@ -167,7 +176,10 @@ function sweepsAll(keyValues: GroupState['keyValues']): boolean {
 function writeAt({ effects }: Reference, from: number, at: Timestamp): number | undefined {
   const index = effects.findIndex(
     ({ outcome }) =>
-      outcome !== undefined && outcome.family === undefined && outcome.code === KeyValueCode.set && compareTimestamps(outcome.lastModified, at) === 0,
+      outcome !== undefined &&
+      outcome.family === undefined &&
+      outcome.code === KeyValueCode.set &&
+      compareTimestamps(outcome.lastModified, at) === 0,
   );
   return index >= from ? index : undefined;
 }

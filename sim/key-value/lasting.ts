@@ -14,7 +14,12 @@ const LEASES_MS = [300, 1_500, 4_000, 9_000];
 const LEAST_AGO_MS = 20;
 
 /** @param wroteAt the time of the client's newest write. */
-export function drawLasting(dice: Dice, name: string, wroteAt: Timestamp | undefined, nowMs: number): Operation {
+export function drawLasting(
+  dice: Dice,
+  name: string,
+  wroteAt: Timestamp | undefined,
+  nowMs: number,
+): Operation {
   const what = dice.below(100, 70);
   const key = `${BUCKET}/${dice.below(KEYS, 71)}`;
   const expiresMs = dice.one(LEASES_MS, 72);
@@ -25,7 +30,8 @@ export function drawLasting(dice: Dice, name: string, wroteAt: Timestamp | undef
   if (what < 30) return { type: 'AcquireLock', resource: 'lock-0', owner: value, expiresMs };
   if (what < 35) return { type: 'GetLock', resource: 'lock-0' };
   if (what < 45) return { type: 'Get', key };
-  if (what < 75 || wroteAt === undefined) return { type: 'Scan', prefix: BUCKET, limit: dice.one([1, 1, KEYS], 73) };
+  if (what < 75 || wroteAt === undefined)
+    return { type: 'Scan', prefix: BUCKET, limit: dice.one([1, 1, KEYS], 73) };
   const at = dice.one([wroteAt, { ...wroteAt, wall: wallMs(nowMs - LEAST_AGO_MS) }], 74);
   return { type: 'Scan', prefix: BUCKET, limit: KEYS, at };
 }

@@ -64,7 +64,12 @@ export type SessionKind = Exclude<TransactionKind, 'scripts'>;
 /** Those that a mix is of. */
 export const SERVICE_KINDS = ['locks', 'sequences', 'timed keys'] as const;
 /** Of `held pasts` clients hold the past of a few keys, and read it; only where the cluster has a group 0. */
-export const ALL_SERVICE_KINDS = [...SERVICE_KINDS, 'held pasts', 'mix and held pasts', 'lasting leases'] as const;
+export const ALL_SERVICE_KINDS = [
+  ...SERVICE_KINDS,
+  'held pasts',
+  'mix and held pasts',
+  'lasting leases',
+] as const;
 export type ServiceKind = (typeof ALL_SERVICE_KINDS)[number];
 
 export type NodeSettings = Omit<

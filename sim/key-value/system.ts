@@ -260,7 +260,13 @@ export function keyValueSystem(
           clients = startClients(
             opened,
             scenario.workload,
-            keyValueLoad(settings, stamps, perform, mayBeAhead, () => EPOCH_MS + Math.floor(desk.nowUs() / 1_000)),
+            keyValueLoad(
+              settings,
+              stamps,
+              perform,
+              mayBeAhead,
+              () => EPOCH_MS + Math.floor(desk.nowUs() / 1_000),
+            ),
           );
           threads?.start(opened, (healed) => trial.unfinished() === 0 && isLevel(healed));
           backups?.start(opened);

@@ -139,7 +139,12 @@ export function letExpire(storm: KeyValueScenario): KeyValueScenario {
   const { settings, workload } = storm;
   return {
     ...storm,
-    settings: { ...settings, services: 100, serviceKind: 'lasting leases', node: { ...settings.node, expirySweepMs: 1_000 } },
+    settings: {
+      ...settings,
+      services: 100,
+      serviceKind: 'lasting leases',
+      node: { ...settings.node, expirySweepMs: 1_000 },
+    },
     clocks: { maxDriftPpm: Math.min(storm.clocks.maxDriftPpm, 200), maxWallOffsetMs: 0 },
     workload: { ...workload, clients: 4, operationsPerClient: 150, thinkMs: 250 },
   };

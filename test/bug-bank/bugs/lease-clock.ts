@@ -73,24 +73,48 @@ export const LEASE_CLOCK: readonly Bug[] = [
       edit('core/actors/expiry.ts', 'turn.now.monotonic - endsAt - 1', 'turn.now.monotonic - endsAt + 100'),
     ),
   ),
-  under('expiries', bug(
-    'write-passes-an-expiry',
-    'a write advances the time of the partition past the end of a key that is not swept yet',
-    edit('core/actors/consensus/execute.ts', '  if (opened.submitted === 1) expireKeysFirst(turn, opened);\n', ''),
-  )),
-  under('months', bug(
-    'no-ticks-for-old-leases',
-    'a leader ticks only for new leases, so a restart loses all the time since',
-    edit('core/actors/consensus/ticks.ts', '  const wantedMs =', '  if (lead.hasTicked) return undefined;\n  const wantedMs ='),
-  )),
-  under('months', bug(
-    'timer-begins-again',
-    'a new owner gives every timer its whole delay again',
-    edit('core/actors/entities/timers.ts', "source === 'loaded' ? leaseClockOf(turn, group) : 0", "source === 'loaded' ? 0 * leaseClockOf(turn, group) : 0"),
-  )),
-  under('months', bug(
-    'ended-leases-stay-armed',
-    'a leader never forgets a lease that has ended',
-    edit('core/leases/leases.ts', 'armed: mapDelete(leases.armed, space + name),', 'armed: leases.armed,'),
-  )),
+  under(
+    'expiries',
+    bug(
+      'write-passes-an-expiry',
+      'a write advances the time of the partition past the end of a key that is not swept yet',
+      edit(
+        'core/actors/consensus/execute.ts',
+        '  if (opened.submitted === 1) expireKeysFirst(turn, opened);\n',
+        '',
+      ),
+    ),
+  ),
+  under(
+    'months',
+    bug(
+      'no-ticks-for-old-leases',
+      'a leader ticks only for new leases, so a restart loses all the time since',
+      edit(
+        'core/actors/consensus/ticks.ts',
+        '  const wantedMs =',
+        '  if (lead.hasTicked) return undefined;\n  const wantedMs =',
+      ),
+    ),
+  ),
+  under(
+    'months',
+    bug(
+      'timer-begins-again',
+      'a new owner gives every timer its whole delay again',
+      edit(
+        'core/actors/entities/timers.ts',
+        "source === 'loaded' ? leaseClockOf(turn, group) : 0",
+        "source === 'loaded' ? 0 * leaseClockOf(turn, group) : 0",
+      ),
+    ),
+  ),
+  under(
+    'months',
+    bug(
+      'ended-leases-stay-armed',
+      'a leader never forgets a lease that has ended',
+      edit('core/leases/leases.ts', 'armed: mapDelete(leases.armed, space + name),', 'armed: leases.armed,'),
+    ),
+  ),
 ];

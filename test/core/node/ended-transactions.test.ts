@@ -1,5 +1,9 @@
 import { expect, it } from 'vitest';
-import { hasEnded, withEnded, type EndedTransactions } from '../../../core/actors/key-values/ended-transactions.js';
+import {
+  hasEnded,
+  withEnded,
+  type EndedTransactions,
+} from '../../../core/actors/key-values/ended-transactions.js';
 import type { TransactionId } from '../../../core/operations/transaction-command.js';
 
 it('a leader remembers between 1,024 and 2,048 ended transactions', () => {

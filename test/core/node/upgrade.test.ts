@@ -6,6 +6,7 @@ import { CLUSTER_VERSION_RECORD, hasFeature, type Feature } from '../../../core/
 import type { NodeMessage } from '../../../core/messages/node-message.js';
 import { KeyValueCode } from '../../../core/operations/command.js';
 import { SessionCode } from '../../../core/transactions/calls.js';
+import { setFor } from './operations.js';
 import { effectsOf, groupOf, set, startCluster, type InFlight, type TestCluster } from './support.js';
 
 const CURRENT = { meta: true, checksIdentity: true, partitions: 1 };
@@ -209,6 +210,28 @@ describe('a cluster that began at the second version', () => {
     cluster.pass(3_000);
     return cluster;
   }
+
+  it('has no ticks and no times to live beyond 32 bits until it is finalized', () => {
+    const cluster = secondCluster();
+    const setLong = (expiresMs: number) => {
+      const token = (tokens += 1);
+      cluster.ask(1, token, setFor(expiresMs, 'k'));
+      cluster.pass(2_500);
+      return [
+        cluster.node(1).answers.get(token)?.code,
+        groupOf(cluster.node(1).state, 1).partition.clock !== undefined,
+      ];
+    };
+
+    const before = [setLong(2 ** 31 - 1), setLong(2 ** 31)];
+    order(cluster, FINALIZE);
+
+    expect(before).toEqual([
+      [KeyValueCode.set, false],
+      [KeyValueCode.invalidInput, false],
+    ]);
+    expect(setLong(2 ** 31)).toEqual([KeyValueCode.set, true]);
+  });
 
   it('has the features of that version, and gets the new ones by finalizing, also after restarts', () => {
     const cluster = secondCluster();

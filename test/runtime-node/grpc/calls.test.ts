@@ -22,7 +22,7 @@ describe('calls', () => {
       CompareValue: Buffer.alloc(0),
       CompareRevision: -1,
       Flags: 48,
-      ExpiresMs: 7,
+      ExpiresMs: 2 ** 40,
       Durability: 1,
       OperationIdHigh: { low: -1, high: -1, unsigned: true },
       OperationIdLow: 9,
@@ -38,7 +38,7 @@ describe('calls', () => {
           compareValue: new Uint8Array(0),
           compareRevision: -1,
           flags: 48,
-          expiresMs: 7,
+          expiresMs: 2 ** 40,
         },
       },
     ]);
