@@ -31,6 +31,8 @@ import { addPart, addParts, grownParts, type Sizes } from './sizes.js';
 const US_PER_MS = 1_000;
 /** So many samples are compared, because logs and histories grow and shrink in cycles. */
 const WINDOW = 3;
+/** The sizes up to this round are the usual ones under churn. */
+const LAST_USUAL = LAST_RESTART + WINDOW;
 
 export function beginMonths(
   scenario: KeyValueScenario,
@@ -42,6 +44,9 @@ export function beginMonths(
   const lifetimes = watchLifetimes(scenario, () => desk.nowUs() / US_PER_MS);
   /** By round. */
   const samples: Sizes[] = [];
+  /** Without memory for keys, their leaves move between memory and the disk. So the sizes during the work count as usual ones too. */
+  const busy: { readonly round: number; readonly sizes: Sizes }[] = [];
+  const isCold = scenario.settings.node.maxKeyBytesInMemory === 0;
   let nodes: NodeWorld['nodes'] = [];
   let [asked, answered, attempts] = [0, 0, 0];
 
@@ -95,6 +100,7 @@ export function beginMonths(
       yield* workOfRound(round);
     })();
     const advance = (answer?: NodeAnswer): void => {
+      if (isCold && round <= LAST_USUAL && asked % 8 === 0) busy.push({ round, sizes: measure() });
       const next = work.next(answer);
       if (next.done !== true) return request(world, next.value, advance);
       closeWatches();
@@ -105,17 +111,17 @@ export function beginMonths(
 
   function checkSizes(): void {
     const lastOf = (round: number): readonly Sizes[] => samples.slice(round + 1 - WINDOW, round + 1);
-    const growing = grownParts(
-      samples.slice(0, LAST_RESTART + WINDOW + 1),
-      lastOf(CHURN.last),
-      scenario.nodes,
-    );
+    const upTo = (last: number): readonly Sizes[] => [
+      ...samples.slice(0, last + 1),
+      ...busy.filter(({ round }) => round <= last).map(({ sizes }) => sizes),
+    ];
+    const growing = grownParts(upTo(LAST_USUAL), lastOf(CHURN.last), scenario.nodes);
     if (growing.length > 0)
       throw new PropertyBroken(
         'sizes level off',
         `in weeks of steady churn these grew: ${growing.join('; ')}`,
       );
-    const left = grownParts(lastOf(CHURN.first - 1), lastOf(ROUNDS - 1), scenario.nodes);
+    const left = grownParts(upTo(CHURN.first - 1), lastOf(ROUNDS - 1), scenario.nodes);
     if (left.length > 0)
       throw new PropertyBroken(
         'space is given back',
