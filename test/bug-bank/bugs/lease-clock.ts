@@ -88,13 +88,9 @@ export const LEASE_CLOCK: readonly Bug[] = [
   under(
     'months',
     bug(
-      'no-ticks-for-old-leases',
-      'a leader ticks only for new leases, so a restart loses all the time since',
-      edit(
-        'core/actors/consensus/ticks.ts',
-        '  const wantedMs =',
-        '  if (lead.hasTicked) return undefined;\n  const wantedMs =',
-      ),
+      'no-ticks',
+      'leaders never tick, so every restart begins every lease again',
+      edit('core/actors/consensus/ticks.ts', 'if (expirySweepMs === 0 ||', 'if (expirySweepMs >= 0 ||'),
     ),
   ),
   under(

@@ -192,7 +192,7 @@ describe.each([
   function startExpired(count: number): { cluster: TestCluster; before: Timestamp; after: Timestamp } {
     const cluster = startReadyCluster(3, { expirySweepMs: 60_000 });
     const expiring = Array.from({ length: count }, (_, i) => setFor(950, `k/${3_000 + i}`));
-    askAll(cluster, [set('k/1', 'v'), set('k/2', 'v'), ...expiring].map(inSpace));
+    askAll(cluster, [set('k/1', 'v'), set('k/2', 'v'), set('k/9', 'v'), ...expiring].map(inSpace));
     const { at } = ask(cluster, scan({})) as PageOutcome;
     cluster.pass(1_450);
     const later = (ms: number): Timestamp => ({ ...at, wall: (at.wall + ms) as Timestamp['wall'] });
@@ -206,7 +206,7 @@ describe.each([
     const last = ask(cluster, scan({ at: first.at, from: { key: `k/${2_999 + count}`, inclusive: true } }));
 
     expect(first).toMatchObject({ items: [{ key: 'k/1' }, { key: 'k/2' }], hasMore: true });
-    expect(last).toMatchObject({ code: got, items: [] });
+    expect(last).toMatchObject({ code: got, items: [{ key: 'k/9' }] });
   });
 
   it.each([[[]], [[set('other', 'v')]], [[acquire('a')]]])(
