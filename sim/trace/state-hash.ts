@@ -17,6 +17,7 @@ const KINDS = {
   bytes: 6,
   list: 7,
   record: 8,
+  bigint: 9,
 } as const;
 
 const remembered = new WeakMap<object, number>();
@@ -34,6 +35,9 @@ export function hashValue(value: unknown): number {
       return finish(mixNumber(KINDS.number, value));
     case 'string':
       return finish(mixText(KINDS.text, value));
+    // The plans of scripts have them.
+    case 'bigint':
+      return finish(mixText(KINDS.bigint, value.toString()));
     case 'object':
       return value === null ? finish(KINDS.null) : hashObject(value);
     default:
