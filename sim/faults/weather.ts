@@ -65,7 +65,12 @@ export function smooth<Settings>(scenario: Scenario<Settings>): Scenario<Setting
       slowChance: 0,
       bytesPerSecond: 0,
     },
-    disk: { ...disk, slowChance: 0, failChance: 0 },
+    disk: {
+      ...disk,
+      slowChance: 0,
+      failChance: 0,
+      ...(disk.readFailChance !== undefined && { readFailChance: 0 }),
+    },
     bends: { ...bends, onChance: 0 },
     calm: { ...scenario.calm, heal: 'all' },
   };
