@@ -94,7 +94,10 @@ export function compactCommand(): Command {
       `
 It removes only what retention allows (\`wavetank retention\`), and works while a full disk refuses writes.
 --timeout is for reaching a node; the command then waits for as long as that node works.
-${EXIT_CODES}`,
+${EXIT_CODES}
+
+Example:
+  wavetank compact`,
     )
     .action(async (flags: AskFlags) => tell(await compactAll(askOf(flags), withHint), flags.json === true));
 }
@@ -109,7 +112,10 @@ export function eraseCommand(): Command {
       'after',
       `
 Backups that were taken before still have the key. Its name and its last revision stay, so that no revision repeats.
-${EXIT_CODES}`,
+${EXIT_CODES}
+
+Example:
+  wavetank erase users/17`,
     )
     .action(async (key: string, flags: AskFlags & { readonly compact: boolean }) => {
       const erased = await post(askOf(flags), 'erase', { key });
