@@ -35,7 +35,7 @@ import {
   type WatchRequest,
 } from './frames.js';
 import { handoverOf } from './handover.js';
-import { earliestHeld, heldIn, type HeldTimes } from './hold-records.js';
+import { heldIn, heldTimes, type HeldTimes } from './hold-records.js';
 import {
   appendChange,
   appendHandover,
@@ -50,6 +50,7 @@ import {
 import { clusterOf, layoutOf, mapOfState, type FeedNode, type Layout } from './layout.js';
 import { allMirrors, mirrorFor, noMirrors, type Mirrors } from './mirrors.js';
 import { planWatch, type Plan } from './opening.js';
+import { refill } from './refill.js';
 import type { HistoryAsk } from './relay-messages.js';
 import { dropReplica, newSource, replicaOf, replicasIn } from './replicas.js';
 import { intervalOfScope, normalScope, problemWithWatch, touches, wholeSpace } from './scope.js';
@@ -231,10 +232,7 @@ function planIn(feed: Feed, request: WatchRequest): Plan {
       find(partition, from) {
         const own = ownSource(feed, partition);
         if (own !== undefined && (from === undefined || reachesBackTo(own.history, from))) return own;
-        // Without a map all nodes have all partitions, and a client can ask the others itself.
-        return layout.version === 0 && own !== undefined
-          ? 'unavailable'
-          : mirrorFor(feed, partition, from, own !== undefined);
+        return mirrorFor(feed, partition, from, own !== undefined);
       },
       standingOf: (source) => ({ reached: reachedBy(state, source), owned: ownedBy(state, source) }),
     },
@@ -268,9 +266,13 @@ export function closeWatch(feed: Feed, watcher: Watcher): void {
   feed.byKeys = intervalRemoved(feed.byKeys, intervalOfScope(watcher.scope).from, watcher.number);
 }
 
-/** Lets all watchers report their progress, and frees what is no longer held. The host calls it now and then. */
+/** Lets all watchers report their progress, frees what is no longer held, and fetches what is. The host calls it now and then. */
 export function tickFeed(feed: Feed): void {
   trim(feed);
+  for (const [partition, times] of heldByPartition(feed)) {
+    const replica = ownSource(feed, partition);
+    if (replica !== undefined && replica.standing === undefined) refill(feed, replica, times);
+  }
   for (const watcher of feed.watchers) {
     watcher.isProgressDue = true;
     feed.ready.add(watcher);
@@ -410,14 +412,18 @@ function replace(feed: Feed, snapshot: StateReplaced, before: NodeState): void {
   if (feed.waiting.has(partition)) feed.grown.add(partition);
 }
 
+function heldByPartition(feed: Feed): ReadonlyMap<number, readonly Timestamp[]> {
+  feed.held = heldTimes(partitionIn(feed, HOLDS_GROUP), feed.held);
+  return heldIn(feed.held, feed.own.partitions, sourcesOf(feed), (source) => ownedBy(feed.state, source));
+}
+
 function trim(feed: Feed): void {
   feed.bytesSinceTrim = 0;
-  feed.held = earliestHeld(partitionIn(feed, HOLDS_GROUP), feed.held);
-  const sources = sourcesOf(feed);
-  const held = heldIn(feed.held, feed.own.partitions, sources, (source) => ownedBy(feed.state, source));
+  const earliest = new Map<number, Timestamp>();
+  for (const [partition, [first]] of heldByPartition(feed)) earliest.set(partition, first as Timestamp);
   trimHistories(
-    sources.map(({ history }) => history),
-    held,
+    sourcesOf(feed).map(({ history }) => history),
+    earliest,
     feed.limits,
   );
 }

@@ -17,7 +17,7 @@ export interface ChangeHistory {
   readonly changes: HistoryItem[];
   /** The handovers among them. */
   readonly handovers: RangeHandover[];
-  /** How many were dropped from the front. */
+  /** How many were dropped from the front, less those that were added there. */
   dropped: number;
   bytes: number;
   lost: WatchCursor;
@@ -84,6 +84,19 @@ export function appendHandover(history: ChangeHistory, handover: RangeHandover):
   history.changes.push(handover);
   history.handovers.push(handover);
   history.bytes += bytesOfItem(handover);
+}
+
+/** Adds what the history has lost from a longer one, which must have all up to the index of the loss. */
+export function prependFrom(history: ChangeHistory, longer: ChangeHistory): void {
+  const { index } = history.lost;
+  if (longer.lost.index > index) return;
+  const older = longer.changes.filter((item) => item.index <= index);
+  const newer = history.changes.splice(0);
+  for (const items of [older, newer]) for (const item of items) history.changes.push(item);
+  history.handovers.unshift(...longer.handovers.filter((item) => item.index <= index));
+  history.bytes += older.reduce((sum, item) => sum + bytesOfItem(item), 0);
+  history.dropped -= older.length;
+  history.lost = longer.lost;
 }
 
 export function bytesOfItem(item: HistoryItem): number {

@@ -21,7 +21,7 @@ import { problemWithPartitions } from './scope.js';
 
 export type HistoryHoldRequest =
   | Acquire
-  /** The holds move forward to the timestamp, never back. */
+  /** The holds move forward to the timestamp. Zero keeps them where they are. */
   | {
       readonly type: 'Renew';
       readonly ids: readonly string[];
@@ -32,7 +32,7 @@ export type HistoryHoldRequest =
   /** An empty holder stands for all. */
   | { readonly type: 'List'; readonly holder: string };
 
-/** The same holder, partition and timestamp have one hold, so the request may be repeated. */
+/** A holder has one hold for each partition. If it has one already, that is renewed and moves forward. */
 interface Acquire {
   readonly type: 'Acquire';
   readonly holder: string;
@@ -87,10 +87,10 @@ export function planHolds(
         );
   if (request.type === 'Release') {
     const released = writing(meta, named, undefined);
-    return unknown === undefined ? released : { ...unknown, writes: released.writes };
+    return named.length > 0 ? released : (unknown ?? released);
   }
   const moved = named.map((hold) => ({ ...hold, timestamp: laterOf(hold.timestamp, request.timestamp) }));
-  return unknown ?? writing(meta, moved, request.leaseMs);
+  return unknown ?? refusalToMoveBack(named, request.timestamp) ?? writing(meta, moved, request.leaseMs);
 }
 
 function acquire(
@@ -102,12 +102,15 @@ function acquire(
 ): HoldPlan {
   const { holder, timestamp } = request;
   const own = live.filter((hold) => hold.holder === holder);
-  const same = own.filter((hold) => compareTimestamps(hold.timestamp, timestamp) === 0);
+  const wanted = new Set(request.partitions);
+  const renewed = own.filter(({ partition }) => wanted.has(partition));
+  const backwards = refusalToMoveBack(renewed, timestamp);
+  if (backwards !== undefined) return backwards;
   const taken = new Set(live.map(({ id }) => slotOf(id)));
   let slot = 0;
-  const holds = [...new Set(request.partitions)].map((partition): HoldRecord => {
-    const known = same.find((hold) => hold.partition === partition);
-    if (known !== undefined) return known;
+  const holds = [...wanted].map((partition): HoldRecord => {
+    const known = renewed.find((hold) => hold.partition === partition);
+    if (known !== undefined) return { ...known, timestamp };
     while (taken.has(slot)) slot += 1;
     taken.add(slot);
     const home = homes.get(partition);
@@ -125,6 +128,17 @@ function acquire(
     );
   }
   return writing(meta, holds, request.leaseMs);
+}
+
+function refusalToMoveBack(holds: readonly HistoryHold[], timestamp: Timestamp): HoldPlan | undefined {
+  if (compareTimestamps(timestamp, ZERO_TIMESTAMP) === 0) return undefined;
+  const later = holds.find((hold) => compareTimestamps(timestamp, hold.timestamp) < 0);
+  if (later === undefined) return undefined;
+  return refused(
+    KeyValueCode.invalidInput,
+    `the hold "${later.id}" on partition ${later.partition} is at a later time, and a hold moves only forward: ` +
+      'give a later time, or release it first',
+  );
 }
 
 /** The hashed partition of the key space of each partition that a split has made. */

@@ -3,7 +3,7 @@
  * memory. The keys are numbered slots and are used again, because the entry of a key is never removed.
  */
 
-import type { Timestamp } from '../clock/hybrid-clock.js';
+import { compareTimestamps, type Timestamp } from '../clock/hybrid-clock.js';
 import { mapForEach, mapGet } from '../collections/ordered-map.js';
 import { dataCodec, decodeOrThrow } from '../data/codec.js';
 import { HISTORY_HOLD_KEY_PREFIX } from '../operations/hold-command.js';
@@ -13,7 +13,6 @@ import { NEVER_WRITTEN } from '../partition/key-entry.js';
 import { isLive } from '../partition/mvcc/key-history.js';
 import type { KeySpan } from '../placement/key-span.js';
 import { partitionOfKeySpace } from '../placement/partition-of-key.js';
-import { earlierOf } from './cursor.js';
 
 /** Keeps the changes of a partition that are later than the timestamp. */
 export interface HistoryHold extends HoldRecord {
@@ -86,37 +85,39 @@ function revisionOf({ keys }: Contents, slot: number): SetOperation['compareRevi
 }
 
 export interface HeldTimes {
-  /** A hold on a partition that a split has made counts for the hashed partition of its key space too. */
-  readonly byPartition: ReadonlyMap<number, Timestamp>;
+  /** Earliest first. A hold on a partition that a split has made counts for the hashed partition of its key space too. */
+  readonly byPartition: ReadonlyMap<number, readonly Timestamp[]>;
   /** The keys of group 0 from which they follow. */
   readonly keys: Contents['keys'];
 }
 
-export function earliestHeld(meta: Contents, known: HeldTimes | undefined): HeldTimes {
+export function heldTimes(meta: Contents, known: HeldTimes | undefined): HeldTimes {
   if (known?.keys === meta.keys) return known;
-  const byPartition = new Map<number, Timestamp>();
+  const byPartition = new Map<number, Timestamp[]>();
   for (const { partition, home = partition, timestamp } of historyHoldsIn(meta)) {
-    for (const one of [partition, home])
-      byPartition.set(one, earlierOf(timestamp, byPartition.get(one) ?? timestamp));
+    for (const one of new Set([partition, home]))
+      if (byPartition.get(one)?.push(timestamp) === undefined) byPartition.set(one, [timestamp]);
   }
+  for (const times of byPartition.values()) times.sort(compareTimestamps);
   return { byPartition, keys: meta.keys };
 }
 
 /**
- * The earliest held time of each of these partitions. Keys move among a hashed partition and those that were split off it, so a hold on
- * one of them covers all.
+ * The held times of each of these partitions, earliest first. Keys move among a hashed partition and those that were split off it, so a
+ * hold on one of them covers all.
  */
 export function heldIn<T extends { readonly partition: number }>(
   { byPartition }: HeldTimes,
   pool: number,
   partitions: readonly T[],
   spansOf: (of: T) => readonly KeySpan[],
-): ReadonlyMap<number, Timestamp> {
+): ReadonlyMap<number, readonly Timestamp[]> {
   const held = new Map(byPartition);
   for (const one of byPartition.size === 0 ? [] : partitions) {
     const [span] = one.partition > pool ? spansOf(one) : [];
-    const from = span && byPartition.get(partitionOfKeySpace(span.keySpace, pool));
-    if (from !== undefined) held.set(one.partition, earlierOf(from, held.get(one.partition) ?? from));
+    const times = span && byPartition.get(partitionOfKeySpace(span.keySpace, pool));
+    if (times !== undefined)
+      held.set(one.partition, [...times, ...(byPartition.get(one.partition) ?? [])].sort(compareTimestamps));
   }
   return held;
 }

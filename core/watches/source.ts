@@ -1,5 +1,6 @@
 /** Where a feed gets the changes of a partition: from the node's own replica, or from a mirror of another node's history. */
 
+import type { Timestamp } from '../clock/hybrid-clock.js';
 import { radixGet } from '../collections/radix-array.js';
 import type { NodeState } from '../node/state.js';
 import { EMPTY_PARTITION, type PartitionState } from '../partition/partition.js';
@@ -14,6 +15,9 @@ export interface Source {
   standing: Standing | undefined;
   /** How many watches read it. */
   readers: number;
+  /** How often a replica has asked other nodes for held changes, and the time of the last hold that none could serve. */
+  misses?: number;
+  missed?: Timestamp;
 }
 
 /** Where a partition is at the end of its history. */

@@ -82,7 +82,7 @@ const METHODS: Readonly<Record<string, string>> = {
   '/v1/status': 'GET',
   '/v1/cluster/health': 'GET',
   '/v1/cluster/routing': 'GET',
-  [WATCH_PATH]: 'POST',
+  [WATCH_PATH]: 'GET, POST',
   ...CLUSTER_METHODS,
   ...Object.fromEntries(Object.entries(PARTITIONING_ROUTES).map(([path, { method }]) => [path, method])),
   ...BACKUP_METHODS,

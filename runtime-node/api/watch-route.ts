@@ -1,18 +1,19 @@
-/** `POST /v1/kv/watch`: one watch as server-sent events. Frames are taken no faster than the client reads. */
+/** `/v1/kv/watch`: one watch as server-sent events. Frames are taken no faster than the client reads. */
 
 import type { ServerResponse } from 'node:http';
-import type { FastifyInstance, FastifyRequest } from 'fastify';
+import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 
 import { bytesOfChange } from '../../core/watches/change.js';
 import { isTerminal, type WatchFrame } from '../../core/watches/index.js';
 import { paced } from '../limits/pacer.js';
 import type { Transfer, Transfers } from '../limits/transfers.js';
-import type { OpenWatch } from '../watches/service.js';
 import { eventPieces, frameEvent, hasLargeValue } from './answers/watch.js';
 import type { ApiBackend } from './backend.js';
 import type { Bodies } from './body.js';
 import { callWatch } from './calls/watch.js';
+import { bodyOfQuery, numbered, positionsIn, type NumberedWatch, type Positions } from './event-source.js';
 import { readBody } from './fields.js';
+import type { RequestReader } from './request-reader.js';
 import { jsonOf } from './requests/members.js';
 
 export const WATCH_PATH = '/v1/kv/watch';
@@ -35,9 +36,25 @@ export function addWatchRoute(
   sending: Transfers,
 ): void {
   const open = new Set<ServerResponse>();
-  app.post(WATCH_PATH, (request, reply) => {
+  app.post(WATCH_PATH, (request, reply) =>
+    serve(request, reply, readBody(jsonOf(request), bodies.largeStringsOf(request.raw))),
+  );
+  app.get(WATCH_PATH, { exposeHeadRoute: false }, (request, reply) => {
+    const query = new URL(request.url, 'http://node').searchParams;
+    const positions = positionsIn(
+      request.headers['last-event-id']?.toString() ?? query.get('lastEventId') ?? undefined,
+    );
+    serve(request, reply, readBody(bodyOfQuery(query, positions)), positions);
+  });
+
+  /** @param positions if given, the events have ids. */
+  function serve(
+    request: FastifyRequest,
+    reply: FastifyReply,
+    body: RequestReader,
+    positions?: Positions,
+  ): void {
     const response = reply.raw;
-    const body = readBody(jsonOf(request), bodies.largeStringsOf(request.raw));
     const watch = callWatch(backendOf(request), body, { wake: () => send(), connection: response });
     reply.hijack();
     bodies.answered(request.raw);
@@ -46,10 +63,11 @@ export function addWatchRoute(
     response.writeHead(200, HEADERS);
     if (watch.type === 'Refused') return void response.end(frameEvent(watch));
     if (response.destroyed) return watch.close();
-    const send = streamTo(response, watch, sending);
+    const send = streamTo(response, positions ? numbered(watch, positions) : watch, sending);
     open.add(response);
     response.once('close', () => open.delete(response));
-  });
+  }
+
   // A client that does not read would hold up the stop of the node.
   app.addHook('preClose', (done) => {
     for (const response of open)
@@ -59,7 +77,7 @@ export function addWatchRoute(
 }
 
 /** @returns what sends the next batch of frames. */
-function streamTo(response: ServerResponse, watch: OpenWatch, sending: Transfers): () => void {
+function streamTo(response: ServerResponse, watch: NumberedWatch, sending: Transfers): () => void {
   /** While the socket is full, or a batch with large values is being sent. */
   let unread: Transfer | undefined;
   let large: LargeBatch | undefined;
@@ -77,7 +95,7 @@ function streamTo(response: ServerResponse, watch: OpenWatch, sending: Transfers
     isSilent = false;
     if (frames.some(hasLargeValue)) return beginLarge(frames);
     let text = '';
-    for (const frame of frames) text += frameEvent(frame);
+    for (const frame of frames) text += (watch.idLineOf?.(frame) ?? '') + frameEvent(frame);
     if (isTerminal(frames.at(-1))) response.end(text);
     else if (!response.write(text)) beginUnread().hold(text.length);
   }
@@ -89,7 +107,7 @@ function streamTo(response: ServerResponse, watch: OpenWatch, sending: Transfers
       0,
     );
     const slow = setTimeout(() => transfer.hold(bytes), SHARED_MS);
-    large = { pieces: eventPieces(frames), isLast: isTerminal(frames.at(-1)), slow };
+    large = { pieces: eventPieces(frames, watch.idLineOf), isLast: isTerminal(frames.at(-1)), slow };
     paced(sendPiece);
   }
 

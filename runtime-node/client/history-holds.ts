@@ -16,7 +16,10 @@ import { timestampOf, type Moment } from './values.js';
 
 /** All throw `WavetankError`. */
 export interface HistoryHolds {
-  /** One hold for each partition, on the changes after the moment. What was dropped before does not come back. */
+  /**
+   * One hold for each partition, on the changes after the moment. What was dropped before does not come back. A hold that the holder has
+   * already is renewed and moves forward. A moment before that of the hold is refused, here and in `renew`.
+   */
   acquire(
     holder: string,
     partitions: readonly number[],

@@ -24,7 +24,7 @@ const GET_RULES: Rules = [
   [/^\/v1\/retention$/, 'retention:read'],
   [/^\/v1\/access$/, 'permissions:read'],
   [/^\/v1\/backups(\/|$)/, 'backups:read'],
-  [/^\/v1\/(kv\/snapshot-floor|entities\/:name\/\*)$/, 'data'],
+  [/^\/v1\/(kv\/snapshot-floor|kv\/watch|entities\/:name\/\*)$/, 'data'],
 ];
 
 const CHANGE_RULES: Rules = [

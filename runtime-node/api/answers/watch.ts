@@ -24,9 +24,13 @@ export function hasLargeValue(frame: WatchFrame): boolean {
 }
 
 /** The events of the frames, without a copy of any large value as a whole. */
-export function* eventPieces(frames: readonly WatchFrame[]): Generator<string, undefined> {
+export function* eventPieces(
+  frames: readonly WatchFrame[],
+  idLineOf?: (frame: WatchFrame) => string,
+): Generator<string, undefined> {
   let text = '';
   for (const frame of frames) {
+    text += idLineOf?.(frame) ?? '';
     if (frame.type !== 'Change' || frame.value === null || !hasLargeValue(frame)) {
       text += frameEvent(frame);
       continue;

@@ -280,13 +280,19 @@ describe.each(FACES)('a history hold over %s', (face) => {
       holds: [1, 2].map((partition) => ({ holder: 'feed', partition, timestamp: time(50) })),
     });
     expect((await holds(ACQUIRE)).holds.map(({ id }) => id)).toEqual(ids);
-    expect([await movedTo(70), await movedTo(60), await movedTo(0)]).toEqual([70, 70, 70]);
+    expect([await movedTo(70), await movedTo(60), await movedTo(0)]).toEqual([70, undefined, 70]);
+    expect((await holds({ ...renew, timestamp: time(60) })).code).toBe(100);
+    expect((await holds(ACQUIRE)).code).toBe(100);
+    expect((await holds({ ...ACQUIRE, timestamp: time(80) })).holds).toMatchObject(
+      ids.map((id) => ({ id, timestamp: time(80) })),
+    );
     expect(await holds({ type: 'List', holder: 'feed' })).toMatchObject({
       code: 3,
       holds: ids.map((id) => ({ id })),
     });
     expect(await holds({ type: 'List', holder: 'other' })).toEqual({ code: 3, holds: [] });
-    expect((await holds({ type: 'Release', ids })).code).toBe(4);
+    expect((await holds({ type: 'Release', ids: ids.slice(1) })).code).toBe(4);
+    expect(await holds({ type: 'Release', ids })).toMatchObject({ code: 4, holds: [{ id: ids[0] }] });
 
     const next = (await holds(ACQUIRE)).holds.map(({ id }) => id);
     expect((await holds({ type: 'Release', ids })).code).toBe(103);
