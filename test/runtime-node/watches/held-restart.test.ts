@@ -18,7 +18,7 @@ it('every node resumes held history after a rolling restart', { timeout: 120_000
       peerAddress: peers.get(node)!,
       partitions: 1,
       dataFolder: join(folder, `${node}`),
-      tuning: { snapshotEveryValueBytes: 100_000, watchProgressMs: 50 },
+      tuning: { snapshotEveryValueBytes: 100_000 },
     });
   const nodes = await Promise.all([1, 2, 3].map(start));
   onTestFinished(async () => {
