@@ -52,5 +52,6 @@ export const FLAVOURS: readonly ProfileName[] = profileNames.filter(
       'placement',
       'range-backups',
       'threads',
+      'dead-entries',
     ].includes(name),
 );
