@@ -18,6 +18,9 @@ import { META_GROUP } from '../../messages/roster.js';
 
 const ROUND_MS = 500;
 
+/** While entries keep dying, a leaf must be unused for so long. Otherwise a set of busy locks would be written and loaded all the time. */
+const BUSY_UNUSED_MS = 10_000;
+
 /** Dead entries that take less memory than this, or than a sixteenth of the limit, are not worth a page. */
 const FEW_BYTES = 128 << 10;
 const DEAD_ENTRY_BYTES = 400;
@@ -57,12 +60,12 @@ function round(turn: Turn, own: Consensus, opened: OpenGroup, known: DeadLeaves)
     changePaging(opened, { deaths: 0 });
     return undefined;
   }
-  const usedBy = Math.min(known.usedBy, pinnedFrom(opened) - 1);
+  const isBusy = (opened.paging?.deaths ?? 0) * ENTRIES_PER_DEATH > opened.partition.applied - known.applied;
+  const usedBy = Math.min(known.usedBy, pinnedFrom(opened) - 1, isBusy ? now - BUSY_UNUSED_MS : now);
   const selection = { usedBy, bytes: BYTES_PER_TURN, stays: false, isWanted: hasDeadLeaves };
   const freed = pageOut(turn, own, measureGroup(turn, own, opened), selection);
   changePaging(opened, { freedBytes: (opened.paging?.freedBytes ?? 0) + freed });
   if (freed >= BYTES_PER_TURN) return { ...known, at: monotonicMs(now + 1) };
-  const isBusy = (opened.paging?.deaths ?? 0) * ENTRIES_PER_DEATH > opened.partition.applied - known.applied;
   changePaging(opened, { deaths: 0 });
   return isBusy || askForCheckpoint(turn, opened) === 'later' ? nextRound(turn, opened, now) : undefined;
 }
