@@ -24,11 +24,13 @@ import { STORED_LOCKS, STORED_SEQUENCES } from '../wire/records/leaf-pages.js';
 
 export interface BackupPlan extends Pick<
   ManifestBody,
-  'id' | 'requested' | 'substitution' | 'cluster' | 'node' | 'createdMs'
+  'id' | 'requested' | 'substitution' | 'cluster' | 'node' | 'createdMs' | 'isPacked'
 > {
   /** Undefined for a full backup. */
   readonly parent: Manifest | undefined;
   readonly partBytes?: number;
+  /** Is told each key that has lost a version since the parent, so that a restore to a time in between may not know it. */
+  readonly onGap?: (key: string) => void;
 }
 
 /** The capture of one partition. */
@@ -40,6 +42,7 @@ interface Capture {
   readonly since: Timestamp;
   readonly writer: PartWriter;
   readonly counts: { keys: number };
+  readonly onGap: BackupPlan['onGap'];
 }
 
 const LOCKS_BETWEEN_PAUSES = 1_024;
@@ -48,14 +51,14 @@ const LOCKS_BETWEEN_PAUSES = 1_024;
 export function* captureBackup(images: Images, plan: BackupPlan): Task<Manifest> {
   const { parent, partBytes = PART_BYTES } = plan;
   const since = parent === undefined ? ZERO_TIMESTAMP : endOfMillisecond(parent.timeMs);
-  const writer = startParts(plan.id, partBytes);
+  const writer = startParts(plan.id, partBytes, plan.isPacked);
   const { layout, removed } = images;
   const spaces = spacesByHome(layout);
   const counts = { keys: 0 };
   const open = (group: GroupId): Image => openImage('after', images.after, group);
   const captureOf = (after: Image): Capture => {
     const before = openImage('before', images.before, after.group);
-    return { images, before, after, since, writer, counts };
+    return { images, before, after, since, writer, counts, onGap: parent && plan.onGap };
   };
   for (let number = 1; number <= layout.partitions; number += 1) {
     const home = groupId(number);
@@ -90,6 +93,8 @@ function* captureKey(capture: Capture, name: string, entry: KeyEntry): Task<void
   if (!namesAll && !isLater(entry.lastModified, since) && !isLater(entry.expires, ZERO_TIMESTAMP)) return;
   let previous: KeyVersion | undefined;
   let isBegun = false;
+  let newest: number = NEVER_WRITTEN;
+  let hasGap = false;
   function* begin(): Task<void> {
     isBegun = true;
     capture.counts.keys += 1;
@@ -102,12 +107,16 @@ function* captureKey(capture: Capture, name: string, entry: KeyEntry): Task<void
   }
   yield* forEachVersion(capture, name, entry, function* (found, image) {
     const version = withoutLaterExpiry(found, capture.images.at);
+    const follows = revisionBefore(version) === newest;
+    newest = version.revision;
     if (!isLater(version.lastModified, since)) return void (previous = version);
+    hasGap ||= !follows || version.isStripped === true;
     if (!isBegun) yield* begin();
     const value = isReference(version.value) ? yield* bytesOf(image, version.value) : version.value;
     yield* writeRecord(writer, { type: 'Version', version: { ...version, value } });
   });
   if (!isBegun && previous !== undefined && (namesAll || mayHaveChanged(previous, since))) yield* begin();
+  if (hasGap) capture.onGap?.(name);
 }
 
 /** An extension has no timestamp. So every version that had a time to live at the parent's time, or has got one, counts as changed. */

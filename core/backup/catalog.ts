@@ -28,7 +28,7 @@ export type Chain = readonly [Manifest, ...Manifest[]];
 /** A restore has one part of each link in memory. */
 export const MAX_CHAIN_LENGTH = 100;
 
-const OWN_FILE = /^([^/]+)\/(manifest\.json|part-\d+)(\.tmp)?$/;
+const OWN_FILE = /^([^/]+)\/(manifest\.json|part-\d{6})(\.tmp)?$/;
 
 /** The files by the ids of their backups. Files that no backup writes are left out. */
 export function filesByBackup(files: readonly StoredFile[]): ReadonlyMap<string, readonly StoredFile[]> {
@@ -141,6 +141,21 @@ export function checkOwn(manifest: Manifest, own: ClusterIdentity): void {
 export function manifestsIn(catalog: Catalog): readonly Manifest[] {
   const manifests = [...catalog.values()].flatMap(({ manifest }) => manifest ?? []);
   return manifests.sort((a, b) => a.timeMs - b.timeMs || a.createdMs - b.createdMs || (a.id < b.id ? -1 : 1));
+}
+
+/** The backups whose manifests cannot be read, with the times of those. A manifest without parts is another program's. */
+export function unreadableIn(
+  catalog: Catalog,
+): readonly { readonly problem: BackupError; readonly writtenMs: number }[] {
+  return [...catalog.values()].flatMap((entry) => {
+    const { problem, files } = entry;
+    return problem === undefined || files.length < 2 ? [] : { problem, writtenMs: writtenMsOf(entry) };
+  });
+}
+
+/** When the store got the manifest. */
+export function writtenMsOf(entry: CatalogEntry | undefined): number {
+  return entry?.files.find(({ name }) => name === manifestName(entry.id))?.modifiedMs ?? 0;
 }
 
 /** The chain, or why there is none. */

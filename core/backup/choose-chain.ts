@@ -1,6 +1,14 @@
 /** Which chain a restore uses. Where that is in doubt it refuses: an older backup than the operator thinks would lose data unnoticed. */
 
-import { chainOf, clusterOf, manifestsIn, type Catalog, type Chain } from './catalog.js';
+import {
+  chainOf,
+  clusterOf,
+  manifestsIn,
+  unreadableIn,
+  writtenMsOf,
+  type Catalog,
+  type Chain,
+} from './catalog.js';
 import type { Manifest } from './manifest.js';
 import { BackupError } from './outcome.js';
 
@@ -17,10 +25,18 @@ export function chooseChain(
   describe: (ms: number) => string,
 ): Chain {
   if (id !== undefined) return chainOf(catalog, id);
-  for (const { problem } of catalog.values())
-    if (problem !== undefined) throw new BackupError(problem.outcome, `${problem.message}. ${REMEDY}`);
   const manifests = manifestsIn(catalog);
   const newest = manifests.at(-1);
+  const timeOf = (other: string): number => catalog.get(other)?.manifest?.timeMs ?? -Infinity;
+  const covering = manifests.find(
+    ({ timeMs: end, parent }) =>
+      timeMs !== undefined &&
+      (end === timeMs || (end > timeMs && parent !== null && timeOf(parent.id) <= timeMs)),
+  );
+  // A backup that cannot be read matters only if it may be the one that is wanted.
+  const newestMs = timeMs === undefined && newest !== undefined ? writtenMsOf(catalog.get(newest.id)) : 0;
+  for (const { problem, writtenMs } of covering === undefined ? unreadableIn(catalog) : [])
+    if (writtenMs >= newestMs) throw new BackupError(problem.outcome, `${problem.message}. ${REMEDY}`);
   if (newest === undefined)
     throw new BackupError('ParentMissing', 'the store has no backups: check --backup-store');
   const clusters = [...new Set(manifests.map(clusterOf))];
@@ -30,10 +46,6 @@ export function chooseChain(
       `the store has backups of the clusters ${clusters.join(' and ')}. ${REMEDY}`,
     );
   if (timeMs === undefined) return chainOf(catalog, newest.id);
-  const timeOf = (other: string): number => catalog.get(other)?.manifest?.timeMs ?? -Infinity;
-  const covers = ({ timeMs: end, parent }: Manifest): boolean =>
-    end === timeMs || (end > timeMs && parent !== null && timeOf(parent.id) <= timeMs);
-  const covering = manifests.find(covers);
   if (covering !== undefined) return chainOf(catalog, covering.id);
   const before = manifests.findLast((manifest) => manifest.timeMs < timeMs);
   const remedy =

@@ -11,3 +11,5 @@ export * from './outcome.js';
 export * from './restore.js';
 export * from './retention.js';
 export type { ImageName, Need, Task } from './task.js';
+export * from './newest-sequences.js';
+export { isFirstPart, PACKED_MARK } from './parts.js';

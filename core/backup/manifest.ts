@@ -17,6 +17,7 @@ import { BackupError } from './outcome.js';
 export const BACKUP_FORMAT: number = CLUSTER_VERSIONS[CLUSTER_VERSION].backupFormat;
 /** It only adds `keySpaces`, so a backup without any has format 1. */
 const FORMAT_WITH_KEY_SPACES = 2;
+const FORMAT_WITH_PACKING = 3;
 
 export type BackupKind = 'Full' | 'Coordinated' | 'Incremental';
 
@@ -42,7 +43,10 @@ export interface ManifestBody {
   /** The backup has every commit up to the end of this millisecond. */
   readonly timeMs: number;
   readonly keys: number;
+  /** As they are stored. */
   readonly parts: readonly Part[];
+  /** The parts are compressed, encrypted or both. Each says which. */
+  readonly isPacked?: true;
 }
 
 export interface Manifest extends ManifestBody {
@@ -76,7 +80,8 @@ export function bytesOfBackup({ parts }: ManifestBody): number {
   return parts.reduce((sum, { bytes }) => sum + bytes, 0);
 }
 
-export function formatOf({ format = 1, keySpaces }: ManifestBody): number {
+export function formatOf({ format = 1, keySpaces, isPacked }: ManifestBody): number {
+  if (isPacked) return Math.max(format, FORMAT_WITH_PACKING);
   if (format > FORMAT_WITH_KEY_SPACES) return format;
   return keySpaces.length === 0 ? 1 : FORMAT_WITH_KEY_SPACES;
 }
@@ -105,6 +110,7 @@ function canonical(body: ManifestBody): Omit<ManifestBody, 'keySpaces'> & { read
     timeMs: body.timeMs,
     keys: body.keys,
     parts: body.parts.map((part) => ({ bytes: part.bytes, sha256: part.sha256 })),
+    ...(body.isPacked && { isPacked: body.isPacked }),
   };
 }
 
@@ -193,6 +199,7 @@ const FIELDS: Readonly<Record<Exclude<keyof ManifestBody, 'format'>, (value: unk
   createdMs: isTime,
   timeMs: isTime,
   keys: isWhole,
+  isPacked: (value) => value === undefined || value === true,
   parts: (value) =>
     Array.isArray(value) &&
     value.every((part) => isObject(part) && isWhole(part['bytes']) && isDigest(part['sha256'])),

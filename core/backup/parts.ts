@@ -17,6 +17,7 @@ const RECORDS_BETWEEN_PAUSES = 1_024;
 export interface PartWriter {
   readonly id: string;
   readonly partBytes: number;
+  readonly isPacked: boolean;
   readonly parts: Part[];
   /** The records of the present part: encoded ones, and the newest. */
   encoded: Uint8Array[];
@@ -24,8 +25,8 @@ export interface PartWriter {
   bytes: number;
 }
 
-export function startParts(id: string, partBytes: number): PartWriter {
-  return { id, partBytes, parts: [], encoded: [], records: [], bytes: 0 };
+export function startParts(id: string, partBytes: number, isPacked = false): PartWriter {
+  return { id, partBytes, isPacked, parts: [], encoded: [], records: [], bytes: 0 };
 }
 
 export function* writeRecord(writer: PartWriter, record: BackupRecord): Task<void> {
@@ -42,9 +43,10 @@ export function* writeRecord(writer: PartWriter, record: BackupRecord): Task<voi
 
 export function* endPart(writer: PartWriter): Task<void> {
   if (writer.bytes === 0) return;
-  const bytes = joined([...writer.encoded.splice(0), encodeRecords(writer.records.splice(0))]);
+  const plain = joined([...writer.encoded.splice(0), encodeRecords(writer.records.splice(0))]);
   writer.bytes = 0;
   const name = partName(writer.id, writer.parts.length);
+  const bytes = writer.isPacked ? ((yield { type: 'Pack', name, bytes: plain }) as Uint8Array) : plain;
   writer.parts.push({ bytes: bytes.length, sha256: sha256(bytes) });
   yield { type: 'Put', name, bytes };
 }
@@ -86,12 +88,13 @@ export function* readRecord(reader: PartReader): Task<void> {
       reader.record = undefined;
       return;
     }
-    const bytes = yield { type: 'Get', name: partName(manifest.id, reader.nextPart) };
+    const name = partName(manifest.id, reader.nextPart);
+    const bytes = yield { type: 'Get', name };
     reader.nextPart += 1;
     const problem = problemWithSize(part, bytes?.length);
     if (bytes === undefined || problem !== undefined) throw damaged(reader, problem ?? '');
     if (sha256(bytes) !== part.sha256) throw damaged(reader, 'was changed: its SHA-256 does not match');
-    reader.bytes = bytes;
+    reader.bytes = manifest.isPacked ? ((yield { type: 'Unpack', name, bytes }) as Uint8Array) : bytes;
     reader.offset = 0;
   }
   const read = decodeRecord(reader.bytes, reader.offset);
@@ -102,6 +105,17 @@ export function* readRecord(reader: PartReader): Task<void> {
   reader.offset = read.value.end;
   reader.count += 1;
   if (reader.count % RECORDS_BETWEEN_PAUSES === 0) yield PAUSE;
+}
+
+/** How a compressed or encrypted part begins: "WTBP". */
+export const PACKED_MARK: Uint8Array = Uint8Array.of(0x57, 0x54, 0x42, 0x50);
+
+/** Whether these bytes are the first part of a backup. That proves who wrote a folder without a manifest. */
+export function isFirstPart(bytes: Uint8Array): boolean {
+  if (PACKED_MARK.every((byte, at) => bytes[at] === byte)) return true;
+  const first = decodeRecord(bytes, 0);
+  if (!first.ok || first.value.record.type !== 'Partition' || first.value.record.number !== 1) return false;
+  return first.value.end === bytes.length || decodeRecord(bytes, first.value.end).ok;
 }
 
 /** @param bytes of the file; undefined if there is none. */

@@ -7,6 +7,7 @@
 
 import { compareTimestamps, type Timestamp } from '../clock/hybrid-clock.js';
 import { groupId, type NodeId, type Revision } from '../machine/units.js';
+import { withExpiryAt } from '../partition/earlier-expiries.js';
 import { NEVER_WRITTEN, type KeyVersion } from '../partition/key-entry.js';
 import { isLive, revisionBefore } from '../partition/mvcc/key-history.js';
 import type { SequenceEntry } from '../partition/sequence-entry.js';
@@ -15,6 +16,7 @@ import { leafOf, type Chain } from './catalog.js';
 import { endOfMillisecond } from './cut.js';
 import { newLayout } from './layout.js';
 import { builderOf, endHashed, startHashed, startLayout, writeMap } from './layout-builder.js';
+import { furthest, type LaterSequences } from './newest-sequences.js';
 import { BackupError } from './outcome.js';
 import { addLock, addSequence, addVersion, endKey, type PartitionBuilder } from './partition-builder.js';
 import { placeOf, readRecord, startReading, type PartReader } from './parts.js';
@@ -30,7 +32,14 @@ export interface RestorePlan {
   readonly voters: readonly NodeId[];
   /** Added to the fencing token of every lock: the old cluster may have given more tokens after the backup. */
   readonly fencingGap: number;
+  /** What a key gets whose version at the time is unknown: the last known one before, or the first after. Absent to refuse. */
+  readonly unknownKeys?: UnknownKeys | undefined;
+  readonly laterSequences?: LaterSequences | undefined;
 }
+
+export type UnknownKeys = 'older' | 'newer';
+
+export const MAX_LISTED_KEYS = 100_000;
 
 export const DEFAULT_FENCING_GAP = 1_000_000_000;
 
@@ -43,6 +52,11 @@ export interface RestoreCounts {
   /** Of all registered key spaces; and the partitions that the ranges add to the hash pool. */
   ranges: number;
   splits: number;
+  /** The keys whose version at the time is unknown, and the first `MAX_LISTED_KEYS` of them. */
+  unknownKeyCount: number;
+  unknownKeys: string[];
+  /** Keys that were created after one backup and removed before the next may be missing, and cannot be listed. */
+  mayLackKeys: boolean;
 }
 
 interface Merge {
@@ -77,7 +91,17 @@ export function* restoreChain(plan: RestorePlan): Task<RestoreCounts> {
     at: endOfMillisecond(timeMs),
     readers: chain.map(startReading),
     covering: chain.findIndex((link) => link.timeMs >= timeMs),
-    counts: { keys: 0, versions: 0, locks: 0, sequences: 0, ranges: 0, splits: 0 },
+    counts: {
+      keys: 0,
+      versions: 0,
+      locks: 0,
+      sequences: 0,
+      ranges: 0,
+      splits: 0,
+      unknownKeyCount: 0,
+      unknownKeys: [],
+      mayLackKeys: false,
+    },
     removed: [],
   };
   for (const reader of merge.readers) {
@@ -109,27 +133,27 @@ export function* restoreChain(plan: RestorePlan): Task<RestoreCounts> {
  *
  * @throws BackupError if a key that lived at the time may be in no backup.
  */
-function floorsOf({ plan, at, covering, removed: all }: Merge): Removed | undefined {
-  const highest = all.reduce(mergeRemoved);
-  if (highest === undefined) return undefined;
+function floorsOf(merge: Merge): Removed {
+  const { plan, at, covering, removed: all, counts } = merge;
+  const highest = all.reduce(mergeRemoved) ?? NOTHING_REMOVED;
   const { until } = all.slice(0, covering + 1).reduce(mergeRemoved) ?? NOTHING_REMOVED;
-  if (compareTimestamps(until, at) > 0) {
-    const { chain } = plan;
-    throw new BackupError(
-      'ExactCheckpointUnavailable',
-      `which keys there were at that time is not known: keys that died until ${until.wall} ms were removed (removeDeadEntriesAfterMs). ` +
-        `Restore a later time, the backup before that time, ${chain[covering - 1]?.id}, or the one after it, ${chain[covering]?.id}`,
+  counts.mayLackKeys = compareTimestamps(until, at) > 0;
+  if (counts.mayLackKeys && plan.unknownKeys === undefined)
+    throw notKnown(
+      merge,
+      `which keys there were at that time is not known: keys that died until ${until.wall} ms were removed (removeDeadEntriesAfterMs)`,
     );
-  }
-  return { ...highest, firstToken: highest.firstToken + plan.fencingGap, until };
+  const firstToken = highest.firstToken + plan.fencingGap;
+  return { ...highest, firstToken, until: counts.mayLackKeys ? at : until, needsLeastToken: true };
 }
 
 /** The first backup whose record of a key counts. Earlier ones have a key of the same name that was removed since. */
 function firstLinkOf(
-  { plan, readers, covering, removed }: Merge,
+  { plan, readers, removed }: Merge,
   records: ReadonlyMap<number, KeyRecord>,
+  lastLink: number,
 ): number {
-  for (let link = covering; link > 0; link -= 1) {
+  for (let link = lastLink; link > 0; link -= 1) {
     const until = removed[link]?.until;
     if (until === undefined) continue;
     const record = records.get(link);
@@ -172,10 +196,19 @@ function* mergeKey(
     records.set(link, reader.record as KeyRecord);
     yield* readRecord(reader);
   }
-  const firstLink = firstLinkOf(merge, records);
+  const { covering, plan } = merge;
+  // Removed by the covering backup, but maybe after the time.
+  const mayHaveLived =
+    counts.mayLackKeys &&
+    firstLinkOf(merge, records, covering) === covering &&
+    (links[0] as number) < covering &&
+    !hasVersionBy(merge.readers[covering], records.has(covering), at);
+  const lastLink = mayHaveLived && plan.unknownKeys === 'older' ? covering - 1 : covering;
+  const firstLink = firstLinkOf(merge, records, lastLink);
+  let isUnknown = mayHaveLived;
   for (const [link, record] of records) {
     const reader = merge.readers[link] as PartReader;
-    let isOver = link > merge.covering || link < firstLink;
+    let isOver = link > lastLink || link < firstLink;
     let isKept = head !== undefined && record.previous?.revision === head.revision;
     if (!isOver) forgotten = record.forgotten;
     if (!isOver && isKept && head && record.previous) head = withValueOf(head, record.previous);
@@ -184,7 +217,11 @@ function* mergeKey(
       if (isOver) continue;
       isOver = compareTimestamps(version.lastModified, at) > 0;
       if (isOver) {
-        if (revisionBefore(version) !== (head?.revision ?? NEVER_WRITTEN)) throw notKnown(merge, key);
+        if (revisionBefore(version) === (head?.revision ?? NEVER_WRITTEN)) continue;
+        isUnknown = true;
+        if (plan.unknownKeys !== 'newer') continue;
+        if (head !== undefined && isKept && compareTimestamps(head.lastModified, at) < 0) yield* add(head);
+        head = { ...version, lastModified: at };
         continue;
       }
       if (head !== undefined && !follows(version, head)) throw forked(reader, key);
@@ -192,17 +229,28 @@ function* mergeKey(
       [head, isKept] = [version, true];
     }
   }
+  head &&= withoutLaterExpiry(head, at);
+  // A backup has the expiries of its own time.
+  if (head !== undefined && plan.chain[covering]?.timeMs !== plan.timeMs)
+    head = withExpiryAt(head, plan.timeMs);
+  const hasLostValue = head?.isStripped === true && isLive(head);
+  if (isUnknown || hasLostValue) noteUnknown(merge, key);
   if (head === undefined) return;
-  head = withoutLaterExpiry(head, at);
-  if (head.isStripped && isLive(head)) throw notKnown(merge, key);
+  if (hasLostValue) head = { ...head, lapsedAt: at };
   yield* add(head);
   if (!head.deleted && head.lapsedAt.node === 0) counts.keys += 1;
   yield* endKey(builder, key, forgotten);
 
-  function add(version: KeyVersion): Task<void> {
+  function add({ earlierExpiries: _, ...version }: KeyVersion): Task<void> {
     counts.versions += 1;
     return addVersion(builder, key, version);
   }
+}
+
+/** Whether the reader is at a version of the present key that is not after the time. */
+function hasVersionBy(reader: PartReader | undefined, hasKey: boolean, at: Timestamp): boolean {
+  const record = hasKey ? reader?.record : undefined;
+  return record?.type === 'Version' && compareTimestamps(record.version.lastModified, at) <= 0;
 }
 
 /** The same version as a later backup has it, which omits the value. */
@@ -222,12 +270,24 @@ function forked({ manifest: { id } }: PartReader, key: string): BackupError {
   return new BackupError('CorruptChain', message);
 }
 
-function notKnown({ plan: { chain }, covering }: Merge, key: string): BackupError {
+function notKnown({ plan: { chain }, covering }: Merge, what: string): BackupError {
   return new BackupError(
     'ExactCheckpointUnavailable',
-    `what the key ${JSON.stringify(key)} was at that time is not known: it was written without revisions, or retention had ` +
-      `removed its history. Restore the backup before that time, ${chain[covering - 1]?.id}, or the one after it, ${chain[covering]?.id}`,
+    `${what}. Restore the backup before that time, ${chain[covering - 1]?.id}, or the one after it, ${chain[covering]?.id}; ` +
+      'or accept such keys with `wavetank restore --unknown-keys older` or `newer`, which lists them',
   );
+}
+
+/** @throws BackupError unless the operator accepts such keys. */
+function noteUnknown(merge: Merge, key: string): void {
+  const { plan, counts } = merge;
+  if (plan.unknownKeys === undefined)
+    throw notKnown(
+      merge,
+      `what the key ${JSON.stringify(key)} was at that time is not known: it was written without revisions, or retention had removed its history`,
+    );
+  counts.unknownKeyCount += 1;
+  if (counts.unknownKeys.length < MAX_LISTED_KEYS) counts.unknownKeys.push(key);
 }
 
 /** A lock or a sequence. */
@@ -251,6 +311,6 @@ function* mergeOther(merge: Merge, builder: PartitionBuilder, links: readonly nu
     ? sequenceAt(at, sequences.get(covering - 1), sequences.get(covering))
     : sequences.get(covering);
   if (entry === undefined) return;
-  yield* addSequence(builder, entry);
+  yield* addSequence(builder, furthest(entry, plan.laterSequences));
   counts.sequences += 1;
 }

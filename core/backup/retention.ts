@@ -7,6 +7,8 @@ import {
   isOfCluster,
   manifestsIn,
   tryChain,
+  unreadableIn,
+  writtenMsOf,
   type Catalog,
   type CatalogEntry,
   type ClusterIdentity,
@@ -25,6 +27,7 @@ export interface RetentionPolicy {
 export interface Garbage {
   /** In the order in which to delete them: each before its parent. */
   readonly backups: readonly { readonly manifest: Manifest; readonly reason: string }[];
+  /** Only those whose first part proves that a backup wrote them may be deleted (`isFirstPart`). */
   readonly orphans: readonly CatalogEntry[];
 }
 
@@ -39,10 +42,17 @@ export function findGarbage(
 ): Garbage {
   const backups: Garbage['backups'][number][] = [];
   let [chains, bytes] = [0, 0];
+  const unreadable = unreadableIn(catalog).filter(({ problem }) => problem.outcome === 'IoError');
+  let nextRootMs = Infinity;
   for (const family of familiesOf(catalog, own)) {
+    const rootMs = writtenMsOf(catalog.get((family[0] as Manifest).id));
+    // A backup that the store does not deliver now may build on this chain.
+    const mayGoOn = unreadable.some(({ writtenMs }) => writtenMs >= rootMs && writtenMs <= nextRootMs);
+    nextRootMs = rootMs;
     const newest = family.at(-1) as Manifest;
     bytes += family.reduce((sum, manifest) => sum + bytesOfBackup(manifest), 0);
-    const reason = chains === 0 ? undefined : excess(policy, chains + 1, nowMs - newest.createdMs, bytes);
+    const reason =
+      chains === 0 || mayGoOn ? undefined : excess(policy, chains + 1, nowMs - newest.createdMs, bytes);
     if (reason !== undefined) backups.push(...family.toReversed().map((manifest) => ({ manifest, reason })));
     // A damaged chain does not replace an older one.
     if (!(tryChain(catalog, newest.id) instanceof BackupError)) chains += 1;

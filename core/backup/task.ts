@@ -13,6 +13,8 @@ export type Need =
   | { readonly type: 'Get'; readonly name: string }
   /** The file must be durable, and whole or absent, before the task continues. */
   | { readonly type: 'Put'; readonly name: string; readonly bytes: Uint8Array }
+  /** Answered with the part as it is stored: compressed, encrypted or both; and the other way round. */
+  | { readonly type: 'Pack' | 'Unpack'; readonly name: string; readonly bytes: Uint8Array }
   /** Answered with the bytes of a cold record, as the node's disk had it when that image was pinned. */
   | { readonly type: 'Load'; readonly image: ImageName; readonly key: string }
   /** For the storage of every node of a new cluster. */

@@ -38,6 +38,8 @@ export const CLUSTER_VERSIONS = {
       'leaseClock',
       // Times to live and leases of more than 2^31 - 1 ms.
       'longLeases',
+      // Keys remember the expiries that extensions have replaced.
+      'expiryHistory',
     ],
   },
 } as const;

@@ -88,6 +88,8 @@ export interface Command {
   readonly tick?: Tick;
   /** In a cluster that the previous release created: proposed after the upgrade, so the current rules apply to it. */
   readonly isUpgraded?: true;
+  /** A key that this command extends remembers its expiry (`partition/earlier-expiries.ts`). */
+  readonly keepsExpiry?: true;
 }
 
 /** A leader's reading of the lease clock (`partition/lease-clock.ts`), when it proposed the command. */

@@ -37,6 +37,13 @@ export interface KeyVersion {
   readonly revisions?: number;
   /** It has expired, and retention has removed its value. */
   readonly isStripped?: true;
+  /** What extensions have replaced, oldest first (`earlier-expiries.ts`); absent for nothing. */
+  readonly earlierExpiries?: readonly EarlierExpiry[];
+}
+
+export interface EarlierExpiry extends Pick<KeyEntry, 'expires' | 'expiresMs'> {
+  /** The wall time of the extension. */
+  readonly untilMs: number;
 }
 
 /** The number of superseded versions that an entry keeps. */

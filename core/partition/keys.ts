@@ -32,6 +32,7 @@ import {
   type Contents,
   type KeptApart,
 } from './contents.js';
+import { beforeExtension } from './earlier-expiries.js';
 import { NEVER_WRITTEN, type KeyEntry, type KeyVersion } from './key-entry.js';
 import {
   historyAfter,
@@ -126,7 +127,8 @@ function extendKey(
   if (current === undefined || !isLive(current)) {
     return { contents, outcome: refusal(KeyValueCode.doesNotExist) };
   }
-  const extended = { ...current, ...lifetime(index, command, expiresMs) };
+  const before = command.keepsExpiry ? beforeExtension(current, command.stampedAt.wall) : current;
+  const extended = { ...before, ...lifetime(index, command, expiresMs) };
   return {
     contents: { ...contents, keys: mapSet(contents.keys, key, extended) },
     outcome: outcomeOf(KeyValueCode.extended, extended),

@@ -20,6 +20,7 @@ import {
   type LockWrite,
   type ReleaseLockOperation,
 } from '../operations/lock-command.js';
+import { withLeastToken } from './dead/removed.js';
 import type { LockEntry } from './lock-entry.js';
 import { withRetention } from './contents.js';
 
@@ -51,15 +52,18 @@ function acquire(
     const again = valuesEqual(current.owner, owner);
     return { contents, outcome: again ? grant(LockCode.locked, current) : nothing(LockCode.busy) };
   }
-  const floor = (contents.removed?.firstToken ?? 0) - 1;
+  const lastModified = nextStamp(contents, command.stampedAt);
+  const floored = withLeastToken(contents, lastModified);
+  const { firstToken = 0, leastToken = 0 } = floored.removed ?? {};
+  const floor = firstToken - 1;
   const entry = {
     owner,
-    fencingToken: (current?.fencingToken ?? floor) + 1,
+    fencingToken: Math.max((current?.fencingToken ?? floor) + 1, leastToken),
     ...lease(index, command, expiresMs),
     lapsed: false,
-    lastModified: nextStamp(contents, command.stampedAt),
+    lastModified,
   };
-  return { contents: withLock(contents, resource, entry), outcome: grant(LockCode.locked, entry) };
+  return { contents: withLock(floored, resource, entry), outcome: grant(LockCode.locked, entry) };
 }
 
 /** The new lease counts from now. An expired lease cannot be extended, not even by its owner. */

@@ -4,9 +4,10 @@
  */
 
 import { mapForEach, mapSet } from '../collections/ordered-map.js';
+import { logIndex } from '../machine/units.js';
 import type { PartitionState } from '../partition/partition.js';
 import { roomIn, valueAfter } from '../partition/sequence-block.js';
-import { withRemoved } from '../partition/dead/removed.js';
+import { NOTHING_REMOVED, withRemoved } from '../partition/dead/removed.js';
 import { LOCKS, SEQUENCES } from '../partition/paging/paged-maps.js';
 import { withPages, type Reading, type Replayed } from './replay.js';
 
@@ -64,4 +65,10 @@ export function skipCounters(state: PartitionState, margin: number): Skipped {
     locks: skippedLocks,
     sequences: skippedSequences,
   };
+}
+
+/** Also for a partition that is complete: the same folders may have been recovered before. One that never applied an entry is written too. */
+export function withNewTokens(state: PartitionState): PartitionState {
+  const applied = logIndex(Math.max(1, state.applied));
+  return withRemoved({ ...state, applied }, { ...NOTHING_REMOVED, needsLeastToken: true });
 }

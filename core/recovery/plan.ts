@@ -19,6 +19,7 @@ import { bestLog } from './best-log.js';
 import {
   loadCounters,
   skipCounters,
+  withNewTokens,
   type Skipped,
   type SkippedLock,
   type SkippedSequence,
@@ -135,7 +136,7 @@ export function statesOf(
   return partitions.map((partition) =>
     partition.group === META_GROUP
       ? { ...partition, state: withFoundingMap(partition.state, { layout, voters, factors }) }
-      : partition,
+      : { ...partition, state: withNewTokens(partition.state) },
   );
 }
 

@@ -50,8 +50,8 @@ async function listFolder(root: string): Promise<readonly StoredFile[]> {
   const files: StoredFile[] = [];
   for (const id of (await unlessGone(readdir(root))) ?? []) {
     if (backupIdOf(id) !== id) continue;
-    for (const name of (await unlessGone(readdir(join(root, id)))) ?? []) {
-      const found = await unlessGone(stat(join(root, id, name)));
+    for (const name of (await unlessClosed(readdir(join(root, id)))) ?? []) {
+      const found = await unlessClosed(stat(join(root, id, name)));
       if (found?.isFile() === true)
         files.push({ name: `${id}/${name}`, bytes: found.size, modifiedMs: found.mtimeMs });
     }
@@ -63,6 +63,14 @@ async function listFolder(root: string): Promise<readonly StoredFile[]> {
 function unlessGone<T>(found: Promise<T>): Promise<T | undefined> {
   return found.catch((error: unknown) => {
     if (codeOf(error) !== 'ENOENT') throw error;
+    return undefined;
+  });
+}
+
+/** What another program has put into the store may be a file, a broken link, or closed to this user. */
+function unlessClosed<T>(found: Promise<T>): Promise<T | undefined> {
+  return unlessGone(found).catch((error: unknown) => {
+    if (!['ENOTDIR', 'EACCES', 'EPERM', 'ELOOP'].includes(codeOf(error) ?? '')) throw error;
     return undefined;
   });
 }

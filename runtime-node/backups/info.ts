@@ -41,6 +41,8 @@ export interface BackupInfo {
   readonly isForeign: boolean;
   readonly keyCount: number;
   readonly sizeBytes: number;
+  /** Only in the answer that takes a backup, if keys have lost versions since its parent. */
+  readonly warning?: string;
 }
 
 export function typeOf({ parent }: Manifest): 'Full' | 'Incremental' {

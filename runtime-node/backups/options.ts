@@ -5,23 +5,34 @@ import type { RetentionPolicy } from '../../core/backup/retention.js';
 export interface StoreOptions {
   /** A folder, or `s3://BUCKET/PREFIX`. */
   readonly store: string;
-  /** Needed for S3. */
-  readonly s3?: S3Options | undefined;
+  readonly s3?: S3Options | S3Settings | undefined;
   /** Signs manifests. With it, only backups that were signed with it are accepted. */
   readonly key?: Uint8Array | undefined;
-  /** For one request to the store, its repetitions included. */
+  /** The first encrypts new backups, and all decrypt. */
+  readonly encryptionKeys?: readonly Uint8Array[] | undefined;
+  /** Of new backups. */
+  readonly compression?: 'gzip' | undefined;
+  /** For one attempt of a request to the store. */
   readonly timeoutMs?: number | undefined;
   /** How fast parts are written and read; absent for no limit. */
   readonly bytesPerSecond?: number | undefined;
 }
 
-export interface S3Options {
+/** Without keys, the credentials come from a profile, a web identity or the container. */
+export interface S3Settings {
   /** That of AWS for the region when absent. */
   readonly endpoint?: string | undefined;
   readonly region?: string | undefined;
+  /** Whether the bucket is in the path or in the host name. By default in the path if there is an endpoint. */
+  readonly addressStyle?: 'path' | 'virtual' | undefined;
+  readonly accessKeyId?: string | undefined;
+  readonly secretAccessKey?: string | undefined;
+  readonly sessionToken?: string | undefined;
+}
+
+export interface S3Options extends S3Settings {
   readonly accessKeyId: string;
   readonly secretAccessKey: string;
-  readonly sessionToken?: string | undefined;
 }
 
 export interface BackupOptions extends StoreOptions {

@@ -4,6 +4,7 @@ import { setImmediate as pause } from 'node:timers/promises';
 
 import type { ImageName, Need, Task } from '../../core/backup/index.js';
 import { present, type StorageChange, type Stored } from '../../core/index.js';
+import { pack, unpack } from './packing.js';
 import { cancelled, type BackupStore } from './store.js';
 
 export interface Surroundings {
@@ -27,6 +28,10 @@ function answer(need: Need, { store, signal, load, write }: Surroundings): Promi
       return store.get(need.name, signal);
     case 'Put':
       return store.put(need.name, need.bytes, signal);
+    case 'Pack':
+      return pack(need.name, need.bytes, store.packing);
+    case 'Unpack':
+      return unpack(need.name, need.bytes, store.packing);
     case 'Load':
       return present(load, () => 'this task may load no records')(need.image, need.key);
     case 'Write':

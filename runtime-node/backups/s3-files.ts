@@ -6,151 +6,156 @@
 import { createHash } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 
-import { AwsV4Signer } from 'aws4fetch';
+import {
+  DeleteObjectCommand,
+  GetObjectCommand,
+  ListObjectsV2Command,
+  NoSuchKey,
+  PutObjectCommand,
+  S3Client,
+  type ListObjectsV2CommandOutput,
+} from '@aws-sdk/client-s3';
 
 import { BackupError, type StoredFile } from '../../core/backup/index.js';
-import { codeOf, reasonOf } from '../storage/trouble.js';
 import type { BackupFiles } from './files.js';
-import type { S3Location, S3Options } from './options.js';
+import type { S3Location, S3Settings } from './options.js';
+import { credentialsOf } from './s3-credentials.js';
+import { troubleOf, type S3Trouble } from './s3-trouble.js';
 
-/** After a lost connection, or a status that asks for another try. */
+/** After a lost connection, a timeout, or a status that asks for another try. */
 const RETRY_AFTER_MS = [100, 400, 1_600];
-const NO_BYTES = new Uint8Array(0);
 
-interface S3Request {
-  readonly method: 'GET' | 'PUT' | 'DELETE';
-  readonly url: string;
-  readonly body?: Uint8Array;
-  /** For messages. */
-  readonly what: string;
-}
+type Attempt<T> = (options: { readonly abortSignal: AbortSignal }) => Promise<T>;
 
-export function s3Files({ bucket, prefix }: S3Location, options: S3Options): BackupFiles {
-  const { endpoint, region = 'us-east-1', accessKeyId, secretAccessKey, sessionToken } = options;
-  const base = baseUrl(bucket, region, endpoint);
-  const credentials = {
-    accessKeyId,
-    secretAccessKey,
-    ...(sessionToken === undefined ? {} : { sessionToken }),
-  };
+/** @param timeoutMs for each attempt. @throws Error without a source of credentials. */
+export function s3Files(
+  { bucket, prefix }: S3Location,
+  settings: S3Settings,
+  timeoutMs: number,
+): BackupFiles {
+  const {
+    endpoint,
+    region = 'us-east-1',
+    addressStyle = endpoint === undefined ? 'virtual' : 'path',
+  } = settings;
+  // The notice is about later versions of the library. It would be a line in the log that is no JSON.
+  process.env['AWS_SDK_JS_NODE_VERSION_SUPPORT_WARNING_DISABLED'] ??= 'true';
+  const client = new S3Client({
+    region,
+    ...(endpoint !== undefined && { endpoint }),
+    forcePathStyle: addressStyle === 'path',
+    credentials: credentialsOf(settings),
+    // The mode `auto` would ask the metadata service.
+    defaultsMode: 'legacy',
+    // The library's attempts do not include reading the body.
+    maxAttempts: 1,
+    // Content-MD5 is the checksum that all stores know.
+    requestChecksumCalculation: 'WHEN_REQUIRED',
+    responseChecksumValidation: 'WHEN_REQUIRED',
+    expectContinueHeader: false,
+  });
 
-  /** Undefined for an object that is not there. */
-  async function send(request: S3Request, signal: AbortSignal): Promise<Buffer | undefined> {
-    const { method, url, body, what } = request;
-    const digest = createHash('sha256').update(body ?? NO_BYTES);
-    const given = { 'x-amz-content-sha256': digest.digest('hex') };
-    for (let attempt = 0; ; attempt += 1) {
-      let trouble: string;
-      let mayPass = true;
+  async function send<T>(what: string, signal: AbortSignal, attempt: Attempt<T>): Promise<T> {
+    for (let attempts = 1; ; attempts += 1) {
+      let trouble: S3Trouble;
       try {
-        const signer = new AwsV4Signer({
-          method,
-          url,
-          headers: given,
-          service: 's3',
-          region,
-          ...credentials,
-        });
-        const { headers } = await signer.sign();
-        const response = await fetch(url, {
-          method,
-          headers,
-          body: body ?? null,
-          redirect: 'manual',
-          signal,
-        });
-        const bytes = Buffer.from(await response.arrayBuffer());
-        if (response.ok) return bytes;
-        const { status } = response;
-        const code = textIn(bytes.toString('utf8', 0, 4_096), 'Code')?.replaceAll(/[^\w.]/g, '') ?? '';
-        if (status === 404 && code === 'NoSuchKey' && method !== 'PUT') return undefined;
-        mayPass = status >= 500 || status === 429 || status === 408 || code === 'RequestTimeout';
-        trouble = `it answered ${`${status} ${code}`.trim()}. ${remedyFor(status, code)}`;
+        return await within(timeoutMs, signal, attempt);
       } catch (error) {
         signal.throwIfAborted();
-        trouble = `the connection failed (${codeOf(error) ?? reasonOf(error)}). Check the endpoint and the network`;
+        if (error instanceof BackupError) throw error;
+        const late = `it did not answer within ${timeoutMs / 1_000} s. Check the store, or raise --backup-timeout`;
+        trouble = error === TIMED_OUT ? { text: late, mayPass: true } : troubleOf(error, region);
       }
-      const pauseMs = mayPass ? RETRY_AFTER_MS[attempt] : undefined;
+      const pauseMs = trouble.mayPass ? RETRY_AFTER_MS[attempts - 1] : undefined;
       if (pauseMs === undefined) {
-        const times = attempt === 0 ? '' : ` in ${attempt + 1} attempts`;
-        throw new BackupError('IoError', `the S3 store failed to ${what}${times}: ${trouble}`);
+        const times = attempts === 1 ? '' : ` in ${attempts} attempts`;
+        throw new BackupError('IoError', `the S3 store failed to ${what}${times}: ${trouble.text}`);
       }
       await sleep(pauseMs, undefined, { signal });
     }
   }
 
-  const urlOf = (name: string): string => `${base}/${prefix.replaceAll('=', '%3D')}${name}`;
+  const objectOf = (name: string): { Bucket: string; Key: string } => ({
+    Bucket: bucket,
+    Key: prefix + name,
+  });
   return {
-    get: (name, signal) => send({ method: 'GET', url: urlOf(name), what: `read ${name}` }, signal),
-    async put(name, body, signal) {
-      await send({ method: 'PUT', url: urlOf(name), body, what: `write ${name}` }, signal);
+    get: (name, signal) =>
+      send(`read ${name}`, signal, async (options) => {
+        const answer = await client.send(new GetObjectCommand(objectOf(name)), options).catch(unlessMissing);
+        const bytes = await answer?.Body?.transformToByteArray();
+        return bytes && Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
+      }),
+    async put(name, bytes, signal) {
+      const input = {
+        ...objectOf(name),
+        Body: bytes,
+        ContentMD5: createHash('md5').update(bytes).digest('base64'),
+      };
+      await send(`write ${name}`, signal, (options) => client.send(new PutObjectCommand(input), options));
     },
     async remove(name, signal) {
-      await send({ method: 'DELETE', url: urlOf(name), what: `delete ${name}` }, signal);
+      await send(`delete ${name}`, signal, (options) =>
+        client.send(new DeleteObjectCommand(objectOf(name)), options).catch(unlessMissing),
+      );
     },
     async list(signal) {
       const files: StoredFile[] = [];
-      const query = new URLSearchParams({ 'list-type': '2', prefix });
-      for (;;) {
-        const url = `${base}?${query.toString().replaceAll('+', '%20')}`;
-        const answer = await send({ method: 'GET', url, what: 'list its files' }, signal);
-        const page = parseListing(answer?.toString() ?? '', prefix);
-        files.push(...page.files);
-        if (page.next === undefined) return files;
-        query.set('continuation-token', page.next);
+      for (let token: string | undefined; ;) {
+        const input = { Bucket: bucket, Prefix: prefix, ContinuationToken: token };
+        const page = await send('list its files', signal, (options) =>
+          client.send(new ListObjectsV2Command(input), options),
+        );
+        files.push(...filesIn(page, prefix));
+        if (page.IsTruncated !== true) return files;
+        if ((page.NextContinuationToken || token) === token) throw noListing();
+        token = page.NextContinuationToken;
       }
     },
   };
 }
 
-/** Other servers get the bucket in the path. So does AWS if its certificate does not cover the name. */
-export function baseUrl(bucket: string, region: string, endpoint: string | undefined): string {
-  if (endpoint !== undefined) return `${endpoint.replace(/\/+$/, '')}/${bucket}`;
-  const host = `s3.${region}.amazonaws.com`;
-  return /^[a-z\d-]+$/.test(bucket) ? `https://${bucket}.${host}` : `https://${host}/${bucket}`;
+const TIMED_OUT = new Error('the attempt has timed out');
+
+/** It ends in time also where the library does not look at the signal, as when it fetches credentials. */
+async function within<T>(timeoutMs: number, outer: AbortSignal, attempt: Attempt<T>): Promise<T> {
+  const inner = new AbortController();
+  const cancel = (): void => inner.abort(outer.reason);
+  const timer = setTimeout(() => inner.abort(TIMED_OUT), timeoutMs);
+  outer.addEventListener('abort', cancel);
+  try {
+    return await new Promise<T>((answer, reject) => {
+      inner.signal.addEventListener('abort', () => reject(inner.signal.reason as Error));
+      attempt({ abortSignal: inner.signal }).then(answer, reject);
+    });
+  } finally {
+    clearTimeout(timer);
+    outer.removeEventListener('abort', cancel);
+  }
 }
 
-function remedyFor(status: number, code: string): string {
-  if (code === 'NoSuchBucket') return 'Create the bucket, or correct its name';
-  if (code === 'RequestTimeTooSkewed') return "Correct this machine's clock";
-  if (code === 'AccessDenied')
-    return 'Check the credentials, and allow them to list, read, write and delete objects';
-  if (status === 401 || status === 403 || code.includes('Token'))
-    return 'Check AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and AWS_SESSION_TOKEN';
-  return status >= 500 || status === 429 ? 'Try again when it is well' : 'Check the endpoint and the region';
+function unlessMissing(error: unknown): undefined {
+  if (error instanceof NoSuchKey) return undefined;
+  throw error;
 }
 
 /** @throws BackupError for anything but a whole answer to ListObjectsV2: a short list would hide backups. */
-export function parseListing(
-  xml: string,
+function filesIn(
+  { IsTruncated, Contents = [] }: ListObjectsV2CommandOutput,
   prefix: string,
-): { readonly files: readonly StoredFile[]; readonly next: string | undefined } {
-  const unreadable = (): BackupError =>
-    new BackupError('IoError', 'the S3 store answered with no valid list of objects. Check the endpoint');
-  if (!xml.trimEnd().endsWith('</ListBucketResult>')) throw unreadable();
-  const files: StoredFile[] = [];
-  for (const contents of xml.split('<Contents>').slice(1)) {
-    const key = textIn(contents, 'Key');
-    const bytes = Number(textIn(contents, 'Size'));
-    const modifiedMs = Date.parse(textIn(contents, 'LastModified') ?? '');
-    if (key === undefined || !Number.isSafeInteger(bytes) || Number.isNaN(modifiedMs)) throw unreadable();
-    if (key.startsWith(prefix)) files.push({ name: key.slice(prefix.length), bytes, modifiedMs });
-  }
-  if (textIn(xml, 'IsTruncated') !== 'true') return { files, next: undefined };
-  const next = textIn(xml, 'NextContinuationToken');
-  if (next === undefined || next === '') throw unreadable();
-  return { files, next };
+): readonly StoredFile[] {
+  if (IsTruncated === undefined) throw noListing();
+  return Contents.flatMap(({ Key: key, Size: bytes, LastModified: modified }) => {
+    if (key === undefined || bytes === undefined || modified === undefined) throw noListing();
+    return key.startsWith(prefix)
+      ? { name: key.slice(prefix.length), bytes, modifiedMs: modified.getTime() }
+      : [];
+  });
 }
 
-const ENTITIES: Readonly<Record<string, string>> = { amp: '&', lt: '<', gt: '>', quot: '"', apos: "'" };
-
-/** The text of the first element of this name. */
-function textIn(xml: string, name: string): string | undefined {
-  return new RegExp(`<${name}>([^<]*)</${name}>`)
-    .exec(xml)?.[1]
-    ?.replaceAll(
-      /&(?:(amp|lt|gt|quot|apos)|#(x[\da-f]{1,4}|\d{1,5}));/gi,
-      (all, named?: string, code?: string) =>
-        named === undefined ? String.fromCharCode(Number(`0${code}`)) : (ENTITIES[named] ?? all),
-    );
+function noListing(): BackupError {
+  return new BackupError(
+    'IoError',
+    'the S3 store answered with no valid list of objects. Check the endpoint',
+  );
 }

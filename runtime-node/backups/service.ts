@@ -21,7 +21,7 @@ import { StartRefused } from '../host/start-refused.js';
 import type { Log } from '../observe/log.js';
 import { reasonOf } from '../storage/trouble.js';
 import { createCutter, type CutNode } from './cutter.js';
-import { deleteGarbage, reportOf, type GarbageReport } from './garbage.js';
+import { deleteGarbage, provenGarbage, reportOf, type GarbageReport } from './garbage.js';
 import { infosOfCatalog, infosOfChain, type BackupInfo } from './info.js';
 import { backupMetrics, newCounts } from './metrics.js';
 import { DEFAULT_CUT_TIMEOUT_MS, type BackupOptions } from './options.js';
@@ -106,23 +106,21 @@ export async function createBackupService(options: BackupOptions, node: BackupNo
     return catalog;
   }
 
-  async function ownChain(id: string): Promise<Chain> {
-    const chain = chainOf(await readCatalog(), id);
+  function ownChain(catalog: Catalog, id: string): Chain {
+    const chain = chainOf(catalog, id);
     checkOwn(leafOf(chain), own());
     return chain;
   }
 
   async function collectGarbage(isDryRun: boolean): Promise<GarbageReport> {
-    const catalog = await readCatalog();
-    const garbage = findGarbage(catalog, own(), options.retention ?? {}, cutter.nowMs());
-    if (isDryRun) return reportOf(garbage, false);
-    await deleteGarbage(store, catalog, garbage, signal);
-    for (const { manifest, reason } of garbage.backups)
-      log.info(
-        { event: 'backup-deleted', backup: manifest.id },
-        `deleted the backup ${manifest.id}: ${reason}`,
-      );
-    return reportOf(garbage, true);
+    const found = findGarbage(await readCatalog(), own(), options.retention ?? {}, cutter.nowMs());
+    const garbage = await provenGarbage(store, found, signal);
+    if (!isDryRun) await deleteGarbage(store, garbage, deleting, signal);
+    return reportOf(garbage, !isDryRun);
+  }
+
+  function deleting(backup: string, files: number, reason: string): void {
+    log.info({ event: 'backup-deleted', backup, files }, `deleting the backup ${backup}: ${reason}`);
   }
 
   function warn(what: string): (error: unknown) => void {
@@ -135,13 +133,14 @@ export async function createBackupService(options: BackupOptions, node: BackupNo
     const startedAt = performance.now();
     counts.isRunning = true;
     try {
-      const info = await takeBackup({ store, cutter, node: node.node, own, signal }, request);
+      const info = await takeBackup({ store, cutter, node: node.node, own, deleting, signal }, request);
       const { backupId, parentBackupId, sizeBytes } = info;
       counts.made[parentBackupId === null ? 'Full' : 'Incremental'] += 1;
       counts.lastSuccessMs = Date.parse(info.createdAtUtc);
       counts.lastDurationMs = Math.round(performance.now() - startedAt);
       counts.lastBytes = sizeBytes;
       log.info({ event: 'backup-taken', backup: backupId, bytes: sizeBytes }, `took the backup ${backupId}`);
+      if (info.warning !== undefined) log.warn({ event: 'backup-has-gaps', backup: backupId }, info.warning);
       await collectGarbage(false).catch(warn('old backups were not deleted'));
       return info;
     } catch (error) {
@@ -162,10 +161,16 @@ export async function createBackupService(options: BackupOptions, node: BackupNo
     }
     const inUse = store.folder === undefined ? [dataFolder] : [dataFolder, store.folder];
     const target = await targetBelow(options.restoreRoot, targetDir, inUse);
-    const chain = await ownChain(id);
+    const catalog = await readCatalog();
+    const chain = ownChain(catalog, id);
     const timeMs = asked === 0 ? undefined : asked;
     const only = { node: 1, token: randomUUID() };
-    const restored = await restore(store, { chain, timeMs, target, voters: [1], only, cluster }, signal);
+    const restored = await restore(
+      store,
+      { catalog, chain, timeMs, target, voters: [1], only, cluster },
+      signal,
+    );
+    for (const warning of restored.warnings) log.warn({ event: 'backup-store-failed' }, warning);
     log.info({ event: 'backup-restored', backup: id, target }, `restored the backup ${id} into ${target}`);
     return {
       targetDir: target,
@@ -197,7 +202,7 @@ export async function createBackupService(options: BackupOptions, node: BackupNo
     chain: async (id) => infosOfChain(chainOf(await readCatalog(), id), own()),
     verify: (id) =>
       inTurn(async () => {
-        const chain = await ownChain(id);
+        const chain = ownChain(await readCatalog(), id);
         await runTask(verifyChain(chain), { store, signal });
         return infosOfChain(chain);
       }),

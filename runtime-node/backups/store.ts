@@ -16,12 +16,14 @@ import { decodeText } from '../cli/decode-text.js';
 import type { BackupFiles } from './files.js';
 import { folderFiles } from './folder-files.js';
 import { DEFAULT_STORE_TIMEOUT_MS, s3LocationOf, type StoreOptions } from './options.js';
+import type { Packing } from './packing.js';
 
 /** Each method rejects with `BackupError`, also when the signal is aborted. */
 export interface BackupStore extends BackupFiles {
   /** Undefined for S3. */
   readonly folder: string | undefined;
   readonly key: Uint8Array | undefined;
+  readonly packing: Packing;
   catalog(signal: AbortSignal): Promise<Catalog>;
 }
 
@@ -35,11 +37,13 @@ export async function openStore(options: StoreOptions): Promise<BackupStore> {
     const folder = resolve(options.store);
     return { ...storeOver(folderFiles(folder), options), folder };
   }
-  if (options.s3 === undefined)
-    throw new Error('an S3 store needs credentials: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY');
   const { s3Files } = await import('./s3-files.js');
-  return storeOver(s3Files(location, options.s3), options);
+  const files = s3Files(location, options.s3 ?? {}, options.timeoutMs ?? DEFAULT_STORE_TIMEOUT_MS);
+  // Each attempt has its own time limit.
+  return storeOver(files, { ...options, timeoutMs: NO_TIMEOUT_MS });
 }
+
+const NO_TIMEOUT_MS = 0x7fff_ffff;
 
 export function storeOver(files: BackupFiles, options: Omit<StoreOptions, 'store'>): BackupStore {
   const { key, timeoutMs = DEFAULT_STORE_TIMEOUT_MS, bytesPerSecond } = options;
@@ -88,6 +92,7 @@ export function storeOver(files: BackupFiles, options: Omit<StoreOptions, 'store
   const store: BackupStore = {
     folder: undefined,
     key,
+    packing: options,
     async get(name, signal) {
       const startedAt = performance.now();
       const bytes = await limited(`deliver ${name}`, signal, (inner) => files.get(name, inner));
@@ -130,12 +135,13 @@ async function readEntry(
       ...entry,
       problem: new BackupError('CorruptArtifact', `${listed.name} is too large for a manifest`),
     };
-  const bytes = await store.get(listed.name, signal);
   try {
+    const bytes = await store.get(listed.name, signal);
     return bytes === undefined
       ? entry
       : { ...entry, manifest: parseManifest(id, decodeText(bytes), store.key) };
   } catch (error) {
+    if (signal.aborted) throw error;
     const problem =
       error instanceof BackupError ? error : new BackupError('CorruptArtifact', `${listed.name} is no text`);
     return { ...entry, problem };

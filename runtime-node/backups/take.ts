@@ -17,6 +17,7 @@ import {
 } from '../../core/backup/index.js';
 import type { Cutter } from './cutter.js';
 import { infoOf, type BackupInfo } from './info.js';
+import { packs } from './packing.js';
 import { runTask } from './run-task.js';
 import type { BackupStore } from './store.js';
 
@@ -31,6 +32,7 @@ export interface Taker {
   readonly cutter: Cutter;
   readonly node: number;
   readonly own: () => ClusterIdentity;
+  readonly deleting: (id: string, files: number, reason: string) => void;
   readonly signal: AbortSignal;
 }
 
@@ -48,6 +50,7 @@ export async function takeBackup(taker: Taker, request: BackupRequest): Promise<
       written.push(name);
     },
   };
+  const gaps = { count: 0, first: [] as string[] };
   let manifest: Manifest;
   try {
     manifest = await cutter.withCut(signal, (images, load) => {
@@ -62,6 +65,10 @@ export async function takeBackup(taker: Taker, request: BackupRequest): Promise<
         cluster: own.cluster,
         node,
         createdMs,
+        ...(packs(store.packing) && { isPacked: true as const }),
+        onGap(key: string): void {
+          if ((gaps.count += 1) <= MAX_NAMED_GAPS) gaps.first.push(JSON.stringify(key));
+        },
       };
       if (parent !== undefined && isBehind(images, parent.timeMs)) throw parentIsAhead(parent);
       return runTask(captureBackup(images, plan), { store: noting, signal, load });
@@ -69,14 +76,22 @@ export async function takeBackup(taker: Taker, request: BackupRequest): Promise<
     await checkStillThere(store, manifest, signal);
   } catch (error) {
     // What cannot be deleted now is collected later.
-    for (const name of written) await store.remove(name, signal).catch(() => written.splice(0));
+    if (written.length > 0) taker.deleting(id, written.length, 'it has failed');
+    for (const name of written.reverse()) await store.remove(name, signal).catch(() => written.splice(0));
     throw error;
   }
   // If this fails, the manifest may still arrive. So the parts stay.
   await store.put(manifestName(id), encodeManifest(manifest, store.key), signal);
   const first = catalog && manifest.parent && chainOf(catalog, manifest.parent.id)[0];
-  return infoOf(manifest, (first ?? manifest).timeMs);
+  const info = infoOf(manifest, (first ?? manifest).timeMs);
+  if (gaps.count === 0) return info;
+  const warning =
+    `${gaps.count} ${gaps.count === 1 ? 'key was' : 'keys were'} written without revisions, or lost history to retention, since the parent ` +
+    `(${gaps.first.join(', ')}${gaps.count > MAX_NAMED_GAPS ? ' …' : ''}). A restore to a time between the two backups may need --unknown-keys`;
+  return { ...info, warning };
 }
+
+const MAX_NAMED_GAPS = 5;
 
 function parentIsAhead({ id }: Manifest): BackupError {
   return new BackupError(

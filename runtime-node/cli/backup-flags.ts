@@ -2,7 +2,7 @@
 
 import { InvalidArgumentError, Option, type Command } from 'commander';
 
-import { s3LocationOf, type BackupOptions, type S3Options, type StoreOptions } from '../backups/options.js';
+import { s3LocationOf, type BackupOptions, type S3Settings, type StoreOptions } from '../backups/options.js';
 import { wholeNumber } from './arguments.js';
 import { reasonOf, refuseArguments } from './refuse.js';
 import { readTextFile } from './text-file.js';
@@ -11,12 +11,15 @@ export interface StoreFlags {
   readonly backupStore?: string;
   readonly backupS3Endpoint?: string;
   readonly backupS3Region?: string;
+  readonly backupS3AddressStyle?: 'path' | 'virtual';
   readonly backupKeyFile?: string;
+  readonly backupEncryptionKeyFile?: string;
   readonly backupTimeout?: number;
   readonly backupRate?: number;
 }
 
 export interface BackupFlags extends StoreFlags {
+  readonly backupCompression?: 'gzip' | 'none';
   readonly backupKeepChains?: number;
   readonly backupKeepDays?: number;
   readonly backupKeepMegabytes?: number;
@@ -32,8 +35,18 @@ function storeOptions(): readonly Option[] {
     option('--backup-store <store>', 'where backups are kept: a folder, or s3://BUCKET/PREFIX'),
     option('--backup-s3-endpoint <url>', 'an S3-compatible server (default: AWS_ENDPOINT_URL, or AWS)'),
     option('--backup-s3-region <name>', 'the region of the bucket (default: AWS_REGION, or us-east-1)'),
+    option(
+      '--backup-s3-address-style <style>',
+      'where the bucket goes (default: path with an endpoint, else virtual)',
+    ).choices(['path', 'virtual']),
+    option(
+      '--backup-encryption-key-file <file>',
+      'encrypt backups with the secret in its first line; all lines decrypt',
+    ),
     option('--backup-key-file <file>', 'sign backups with the secret in this file, and accept no others'),
-    option('--backup-timeout <seconds>', 'for one request to the store (default: 60)').argParser(timeout),
+    option('--backup-timeout <seconds>', 'for one attempt of a request to the store (default: 60)').argParser(
+      timeout,
+    ),
     counted('--backup-rate <megabytes>', 'write and read at most so much a second'),
   ];
 }
@@ -41,6 +54,7 @@ function storeOptions(): readonly Option[] {
 function nodeOptions(): readonly Option[] {
   return [
     ...storeOptions(),
+    option('--backup-compression <kind>', 'compress new backups (default: none)').choices(['gzip', 'none']),
     counted('--backup-keep-chains <number>', 'keep so many full backups, each with its incremental ones'),
     counted('--backup-keep-days <days>', 'delete chains that ended longer ago'),
     counted('--backup-keep-megabytes <size>', 'delete the oldest chains beyond this size'),
@@ -104,18 +118,24 @@ export function backupOptionsOf(flags: BackupFlags, command: Command): BackupOpt
     maxAgeMs: days && days * DAY_SECONDS * 1_000,
     maxBytes: megabytes && megabytes * MEGABYTE,
   };
-  return { ...store, retention, restoreRoot };
+  return {
+    ...store,
+    retention,
+    restoreRoot,
+    compression: flags.backupCompression === 'gzip' ? 'gzip' : undefined,
+  };
 }
 
 /** Undefined without `--backup-store`. Flags that make no sense end the command. */
 export function storeOptionsOf(flags: StoreFlags, command: Command): StoreOptions | undefined {
-  const { backupStore: store, backupKeyFile, backupTimeout, backupRate } = flags;
+  const { backupStore: store, backupKeyFile, backupEncryptionKeyFile, backupTimeout, backupRate } = flags;
   if (store === undefined) return undefined;
   try {
     return {
       store,
       s3: s3LocationOf(store) && s3OptionsOf(flags, process.env),
       key: backupKeyFile === undefined ? undefined : readKey(backupKeyFile),
+      encryptionKeys: backupEncryptionKeyFile === undefined ? undefined : readKeys(backupEncryptionKeyFile),
       timeoutMs: backupTimeout && backupTimeout * 1_000,
       bytesPerSecond: backupRate && backupRate * MEGABYTE,
     };
@@ -124,16 +144,16 @@ export function storeOptionsOf(flags: StoreFlags, command: Command): StoreOption
   }
 }
 
-/** Credentials come from these variables and from nowhere else. */
-export function s3OptionsOf(flags: StoreFlags, environment: NodeJS.ProcessEnv): S3Options {
+/** Without keys in the variables, the store looks for other credentials. */
+export function s3OptionsOf(flags: StoreFlags, environment: NodeJS.ProcessEnv): S3Settings {
   // A secret that was saved with a line break must still work.
   const first = (...names: readonly string[]): string | undefined =>
     names.map((name) => environment[name]?.trim()).find((value) => value !== undefined && value !== '');
   const [accessKeyId, secretAccessKey] = [first('AWS_ACCESS_KEY_ID'), first('AWS_SECRET_ACCESS_KEY')];
-  if (accessKeyId === undefined || secretAccessKey === undefined)
-    throw new Error('an S3 store needs credentials: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY');
+  if ((accessKeyId === undefined) !== (secretAccessKey === undefined))
+    throw new Error('an S3 store needs both parts of a key: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY');
   const sessionToken = first('AWS_SESSION_TOKEN');
-  if (!/^[!-~]+$/.test(accessKeyId + (sessionToken ?? '')))
+  if (!/^[!-~]*$/.test((accessKeyId ?? '') + (sessionToken ?? '')))
     throw new Error(
       'AWS_ACCESS_KEY_ID or AWS_SESSION_TOKEN has a blank or a character that is not ASCII: set it again',
     );
@@ -145,16 +165,36 @@ export function s3OptionsOf(flags: StoreFlags, environment: NodeJS.ProcessEnv): 
   const region = (flags.backupS3Region ?? first('AWS_REGION', 'AWS_DEFAULT_REGION'))?.toLowerCase();
   if (region !== undefined && !/^[\w-]+$/.test(region))
     throw new Error(`${JSON.stringify(region)} is no name of an S3 region, such as eu-west-1`);
-  return { endpoint, region, accessKeyId, secretAccessKey, sessionToken };
+  return {
+    endpoint,
+    region,
+    addressStyle: flags.backupS3AddressStyle,
+    accessKeyId,
+    secretAccessKey,
+    sessionToken,
+  };
 }
 
 function readKey(file: string): Uint8Array {
-  let text: string;
+  return checkedKey(textOfKeyFile(file), file);
+}
+
+/** One in each line. */
+function readKeys(file: string): readonly Uint8Array[] {
+  return textOfKeyFile(file)
+    .split(/\s*[\r\n]\s*/)
+    .map((line) => checkedKey(line, file));
+}
+
+function textOfKeyFile(file: string): string {
   try {
-    text = readTextFile(file).trim();
+    return readTextFile(file).trim();
   } catch (error) {
     throw new Error(`the backup key file cannot be read: ${reasonOf(error)}`, { cause: error });
   }
+}
+
+function checkedKey(text: string, file: string): Uint8Array {
   if (text.length >= LEAST_KEY_LENGTH) return new TextEncoder().encode(text);
   throw new Error(
     `a backup key needs ${LEAST_KEY_LENGTH} characters, but ${file} has ${text.length}: make one with \`openssl rand -hex 32\``,

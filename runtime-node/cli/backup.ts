@@ -103,6 +103,7 @@ async function create(flags: Flags): Promise<void> {
   print(flags, info, [
     `${type.toLowerCase()} backup ${id} at ${timeOf(info)}: ${keys}, ${sizeText(sizeBytes)}`,
     ...(substitutionReason === null ? [] : [`It is a full one: ${substitutionReason}`]),
+    ...(info.warning === undefined ? [] : [`warning: ${info.warning}`]),
   ]);
 }
 
@@ -142,7 +143,7 @@ async function verify(source: BackupSource, id: string | undefined, flags: Flags
     } catch (error) {
       const isVerdict =
         (error instanceof BackupError || error instanceof BackupRefused) &&
-        /^(Corrupt|Unsupported)/.test(error.outcome);
+        /^(Corrupt|Unsupported|IoError)/.test(error.outcome);
       if (!isVerdict) throw error;
       verdicts.push({ backupId: leaf, outcome: error.outcome, message: error.message });
       process.exitCode = ExitCode.no;

@@ -1,8 +1,8 @@
 /** `wavetank restore`: the data folders of a new cluster from a backup. */
 
-import { Command } from 'commander';
+import { Command, Option } from 'commander';
 
-import { chooseChain, DEFAULT_FENCING_GAP } from '../../core/backup/index.js';
+import { chooseChain, DEFAULT_FENCING_GAP, type UnknownKeys } from '../../core/backup/index.js';
 import { MAX_MEMBERS } from '../../core/messages/roster.js';
 import type { Restored, RestoreRequest } from '../backups/restore.js';
 import { wholeNumber } from './arguments.js';
@@ -21,6 +21,7 @@ interface Flags extends StoreFlags {
   readonly id?: number;
   readonly restoreToken?: string;
   readonly fencingGap: number;
+  readonly unknownKeys?: UnknownKeys;
   readonly json?: boolean;
 }
 
@@ -47,6 +48,12 @@ export function restoreCommand(): Command {
       'added to the fencing token of every lock',
       wholeNumber('--fencing-gap', 0),
       DEFAULT_FENCING_GAP,
+    )
+    .addOption(
+      new Option(
+        '--unknown-keys <choice>',
+        'accept keys whose version at --at is unknown: they get the one before or after',
+      ).choices(['older', 'newer']),
     )
     .option('--json', 'print one JSON object')
     .addHelpText(
@@ -83,8 +90,9 @@ async function run(id: string | undefined, flags: Flags, command: Command): Prom
   process.once('SIGINT', stop).once('SIGTERM', stop);
   try {
     const store = await openStore(options);
-    const chain = chooseChain(await store.catalog(stopping.signal), id, request.timeMs, isoTime);
-    const restored = await restore(store, { ...request, chain }, stopping.signal);
+    const catalog = await store.catalog(stopping.signal);
+    const chain = chooseChain(catalog, id, request.timeMs, isoTime);
+    const restored = await restore(store, { ...request, catalog, chain }, stopping.signal);
     const ids = chain.map((link) => link.id);
     const json = JSON.stringify({ outcome: 'Ok', ...restored, chain: ids });
     process.stdout.write(flags.json === true ? `${json}\n` : describe(restored, ids.at(-1) ?? '', flags));
@@ -93,7 +101,7 @@ async function run(id: string | undefined, flags: Flags, command: Command): Prom
   }
 }
 
-function requestOf(flags: Flags, command: Command): Omit<RestoreRequest, 'chain'> {
+function requestOf(flags: Flags, command: Command): Omit<RestoreRequest, 'catalog' | 'chain'> {
   const { to: target, nodes, at, cluster, id: node, restoreToken: token, fencingGap } = flags;
   const refuse = (message: string): never => refuseArguments(command, message);
   if (target.trim() === '') refuse('--to is blank: give a new or an empty folder.');
@@ -106,10 +114,10 @@ function requestOf(flags: Flags, command: Command): Omit<RestoreRequest, 'chain'
     refuse('--id and --restore-token go together: the token makes the folders of all machines one cluster.');
   const voters = Array.from({ length: nodes }, (_, i) => i + 1);
   const only = node === undefined || token === undefined ? undefined : { node, token };
-  return { target, voters, timeMs: at?.getTime(), cluster, only, fencingGap };
+  return { target, voters, timeMs: at?.getTime(), cluster, only, fencingGap, unknownKeys: flags.unknownKeys };
 }
 
-function describe(restored: Restored, id: string, { to, nodes, id: node }: Flags): string {
+function describe(restored: Restored, id: string, { to, nodes, id: node, unknownKeys }: Flags): string {
   const { cluster, partitions, timeMs, keys, sequences, ranges, splits } = restored;
   const same = [
     '--cluster',
@@ -125,6 +133,7 @@ function describe(restored: Restored, id: string, { to, nodes, id: node }: Flags
     ...(ranges === 0
       ? []
       : [`It has ${count(ranges, 'range')} in ${count(ranges - splits, 'registered key space')}.`]),
+    ...doubtsOf(restored, unknownKeys),
     ...(node === undefined && nodes % 2 === 1 ? ['Start the cluster on this machine:', `  ${up}`] : []),
     node === undefined
       ? 'To run it elsewhere, move each folder to its machine, and start its node like this:'
@@ -132,6 +141,23 @@ function describe(restored: Restored, id: string, { to, nodes, id: node }: Flags
     `  ${serve}`,
   ];
   return `${lines.join('\n')}\n`;
+}
+
+function doubtsOf(
+  { unknownKeyCount: all, unknownKeys, mayLackKeys, warnings }: Restored,
+  choice: UnknownKeys | undefined,
+): readonly string[] {
+  return [
+    ...(all === 0
+      ? []
+      : [`The version at that time is unknown for ${count(all, 'key')}, so the ${choice} one was taken:`]),
+    ...unknownKeys.map((key) => `  ${JSON.stringify(key)}`),
+    ...(all > unknownKeys.length ? [`  and ${all - unknownKeys.length} more`] : []),
+    ...(mayLackKeys
+      ? ['warning: keys that were created and removed between the two backups are missing']
+      : []),
+    ...warnings.map((warning) => `warning: ${warning}`),
+  ];
 }
 
 function count(number: number, thing: string): string {

@@ -29,6 +29,9 @@ export function answerNeed({ files, pins, disk }: MemoryHost, need: Need): Uint8
     }
     case 'Write':
       return void applyWrite(disk, need.changes);
+    case 'Pack':
+    case 'Unpack':
+      return need.bytes;
     case 'Pause':
       return undefined;
   }

@@ -10,9 +10,11 @@ import {
   mapGet,
   nodeId,
   partitionOfKey,
+  wallMs,
   ZERO_TIMESTAMP,
   type Timestamp,
 } from '../../core/index.js';
+import { MAX_EARLIER_EXPIRIES } from '../../core/partition/earlier-expiries.js';
 import { ownsKey } from '../../core/partition/ranges/ownership.js';
 import { describeSpan, type KeySpan } from '../../core/placement/key-span.js';
 import { rangesOf, type PartitionMap } from '../../core/placement/partition-map.js';
@@ -52,6 +54,8 @@ export interface BackupRun {
 interface Case {
   readonly backup: TakenBackup;
   readonly at: Timestamp;
+  /** The time is that of no backup. */
+  readonly isBetween: boolean;
   readonly fail: (property: string, what: string) => never;
 }
 
@@ -86,7 +90,7 @@ export function checkBackups(run: BackupRun): void {
         const which = `the backup ${id} of node ${backup.manifest.node}, restored at ${timeMs} ms`;
         throw new PropertyBroken(property, `${which}: ${what}`);
       };
-      const given = { backup, at, fail };
+      const given = { backup, at, fail, isBetween: timeMs > start && timeMs < end };
       checkRanges(given, restored);
       checkKeys(given, histories, restored);
       for (const reference of references) {
@@ -192,6 +196,8 @@ function checkKeys(
 function checkCounters(given: Case, reference: Reference, restored: RestoredPartition): void {
   const { backup, fail } = given;
   const { group } = reference;
+  if (restored.state.removed?.needsLeastToken !== true)
+    fail('tokens grow through restores', `group ${group} may give the tokens of an earlier restore again`);
   for (const name of reference.locks.keys()) {
     const token = stateAt(reference.locks, name, backup.before[group] ?? 0)?.token;
     const lock = mapGet(restored.state.locks, name);
@@ -259,18 +265,36 @@ function isRemovedBy(history: History, { revision, lapsedAt }: KeyFact, at: Time
   );
 }
 
-/** The expiries that a version may have. Only a restore at the backup's own time takes extensions back. */
-function expiriesOf({ backup, at }: Case, history: History, { revision }: KeyFact): readonly Timestamp[] {
+/** The expiries that a version may have. */
+function expiriesOf(
+  { backup, at, isBetween }: Case,
+  history: History,
+  { revision }: KeyFact,
+): readonly Timestamp[] {
   const all = history.filter(({ state }) => state.revision === revision);
   const armed = all.filter(({ index, state }, i) => i === 0 || state.armedAt === index);
-  if (at.wall !== backup.manifest.timeMs) return armed.map(({ state }) => state.expires);
+  const mayBeEarly = ({ index, state, reference }: KeyMoment): boolean =>
+    state.expires.wall - state.expiresMs <= at.wall || reference.effects[index]?.settled !== undefined;
   const seen = lastWithin(history, backup.before);
+  if (at.wall !== backup.manifest.timeMs) {
+    // An extension that the backup has seen is taken back if it is later than the time.
+    const isTakenBack = (moment: KeyMoment, i: number): boolean =>
+      i > 0 &&
+      isBetween &&
+      history.indexOf(moment) <= seen &&
+      !mayBeLost(history, revision) &&
+      !mayBeEarly(moment);
+    const known = armed.filter((moment, i) => !isTakenBack(moment, i)).map(({ state }) => state.expires);
+    const estimated = armed.map(({ state }) => ({
+      ...state.expires,
+      wall: wallMs(at.wall + state.expiresMs),
+    }));
+    return armed.length > MAX_EARLIER_EXPIRIES ? [...known, ...estimated] : known;
+  }
   const certain = Math.max(
     0,
     armed.findLastIndex((moment) => history.indexOf(moment) <= seen),
   );
-  const mayBeEarly = ({ index, state, reference }: KeyMoment): boolean =>
-    state.expires.wall - state.expiresMs <= at.wall || reference.effects[index]?.settled !== undefined;
   return armed
     .filter((moment, i) => i === certain || (i > certain && mayBeEarly(moment)))
     .map(({ state }) => state.expires);

@@ -79,7 +79,11 @@ export function createNemesisBackups(sizes: readonly number[]): NemesisBackups {
   async function compare(opened: BackupStore, chain: Chain, timeMs: number, nodes: number): Promise<number> {
     const voters = Array.from({ length: nodes }, (_, i) => i + 1);
     const target = mkdtempSync(join(folder, 'restored-'));
-    const { cluster: name, folders } = await restore(opened, { chain, timeMs, target, voters }, signal);
+    const { cluster: name, folders } = await restore(
+      opened,
+      { catalog: new Map(), chain, timeMs, target, voters },
+      signal,
+    );
     const cluster = await createRealCluster(nodes, nodes, ['--cluster', name]);
     try {
       for (const node of voters) renameSync(folders[node - 1] as string, cluster.folderOf(node));

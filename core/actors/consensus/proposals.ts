@@ -24,7 +24,12 @@ import { propose } from '../../raft/replication.js';
 import { encodeCommand } from '../../wire/index.js';
 import { answer, executed, overloaded, tryAgain } from '../answer.js';
 import { newTimestamp } from '../outbox.js';
-import { beganAtFirstVersion, FIRST_CLUSTER_VERSION, versionInUse } from '../../messages/cluster-version.js';
+import {
+  beganAtFirstVersion,
+  FIRST_CLUSTER_VERSION,
+  hasFeature,
+  versionInUse,
+} from '../../messages/cluster-version.js';
 import { send, type Turn } from '../turn.js';
 import { refusedHold } from './hold-limits.js';
 import type { OpenGroup, Waiter } from './state.js';
@@ -149,7 +154,14 @@ export function proposeTick(turn: Turn, opened: OpenGroup): void {
 function payloadOf({ published }: Turn, command: Command): Uint8Array {
   const { state } = published.membership;
   const isUpgraded = beganAtFirstVersion(state) && versionInUse(state) > FIRST_CLUSTER_VERSION;
-  return encodeCommand(isUpgraded ? { ...command, isUpgraded } : command);
+  const keepsExpiry = mayExtend(command.operation) && hasFeature(state, 'expiryHistory');
+  const marked = keepsExpiry ? { ...command, keepsExpiry } : command;
+  return encodeCommand(isUpgraded ? { ...marked, isUpgraded } : marked);
+}
+
+function mayExtend(operation: Operation): boolean {
+  if (operation.type === 'CommitAtOnce') return operation.writes.some(({ type }) => type === 'Extend');
+  return operation.type === 'Extend' || operation.type === 'Settle';
 }
 
 function joinWaiters(

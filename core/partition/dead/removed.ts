@@ -14,6 +14,10 @@ export interface Removed {
   readonly firstToken: number;
   /** When the last of the removed keys died; zero for none. */
   readonly until: Timestamp;
+  /** After a restore or a recovery: no grant has a lower token. */
+  readonly leastToken?: number;
+  /** The next grant sets `leastToken` from its clock (`withLeastToken`). */
+  readonly needsLeastToken?: true;
 }
 
 interface HasRemoved {
@@ -35,11 +39,29 @@ export function hasRemovedAfter({ removed }: HasRemoved, at: Timestamp): boolean
 /** The higher one of each floor. */
 export function mergeRemoved(a: Removed | undefined, b: Removed | undefined): Removed | undefined {
   if (a === undefined || b === undefined) return a ?? b;
+  const leastToken = Math.max(a.leastToken ?? 0, b.leastToken ?? 0);
   return {
+    ...(leastToken > 0 && { leastToken }),
+    ...((a.needsLeastToken === true || b.needsLeastToken === true) && { needsLeastToken: true as const }),
     firstRevision: Math.max(a.firstRevision, b.firstRevision),
     firstToken: Math.max(a.firstToken, b.firstToken),
     until: compareTimestamps(a.until, b.until) >= 0 ? a.until : b.until,
   };
+}
+
+/** No partition grants so many locks in a millisecond. Tokens stay below 2^53 until the year 2255. */
+const TOKENS_PER_MS = 1_000;
+const MAX_LEAST_TOKEN = 9e15;
+
+/**
+ * The contents for a grant at this time. A restored or recovered cluster cannot know which tokens other clusters have given: the old one,
+ * or one that was made from the same data before. But all of them gave tokens below the clock's.
+ */
+export function withLeastToken<C extends HasRemoved>(contents: C, at: Timestamp): C {
+  if (contents.removed?.needsLeastToken !== true) return contents;
+  const { needsLeastToken: _, leastToken = 0, ...floors } = contents.removed;
+  const ofClock = Math.min(at.wall * TOKENS_PER_MS, MAX_LEAST_TOKEN);
+  return { ...contents, removed: { ...floors, leastToken: Math.max(leastToken, ofClock) } };
 }
 
 /** The contents with floors that are at least these. Their time is not before `until`, so that the present can be read. */

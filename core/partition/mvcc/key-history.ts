@@ -94,7 +94,18 @@ const UNCOUNTED_BYTES = 4_096;
 
 /** The newest versions of an entry, its current one first. */
 function firstOf(
-  { value, revision, deleted, lastModified, expires, lapsedAt, revisions, isStripped, history }: KeyEntry,
+  {
+    value,
+    revision,
+    deleted,
+    lastModified,
+    expires,
+    lapsedAt,
+    revisions,
+    isStripped,
+    earlierExpiries,
+    history,
+  }: KeyEntry,
   count: number,
 ): readonly KeyVersion[] {
   const versions = new Array<KeyVersion>(count);
@@ -103,6 +114,7 @@ function firstOf(
       ? { value, revision, deleted, lastModified, expires, lapsedAt }
       : { value, revision, deleted, lastModified, expires, lapsedAt, revisions };
   if (isStripped) versions[0] = { ...versions[0], isStripped };
+  if (earlierExpiries) versions[0] = { ...versions[0], earlierExpiries };
   for (let i = 1; i < count; i += 1) versions[i] = history[i - 1] as KeyVersion;
   return versions;
 }

@@ -42,6 +42,7 @@ const KEY_BYTES = 80;
 const PAST_PAGE_BYTES = 480;
 const REFERENCE_BYTES = 140;
 const LOCK_BYTES = 400;
+const EARLIER_EXPIRY_BYTES = 120;
 const SEQUENCE_BYTES = 400;
 const ALLOCATION_BYTES = 240;
 /** The reference to a page, with its digest, its first name and its census. */
@@ -60,8 +61,13 @@ export const KEYS: PagedMap<KeyEntry> = {
   forEachReference,
 };
 
-function addVersion(bytes: number, { value }: KeyVersion): number {
-  return bytes + VERSION_BYTES + (value instanceof Uint8Array ? value.length : 0);
+function addVersion(bytes: number, { value, earlierExpiries }: KeyVersion): number {
+  return (
+    bytes +
+    VERSION_BYTES +
+    (earlierExpiries?.length ?? 0) * EARLIER_EXPIRY_BYTES +
+    (value instanceof Uint8Array ? value.length : 0)
+  );
 }
 
 export const PAST: PagedMap<PastPage> = {

@@ -6,6 +6,7 @@ import { assert, present } from '../../machine/assert.js';
 import type { LogIndex, Revision } from '../../machine/units.js';
 import type { Command } from '../../operations/command.js';
 import type { Contents, KeptApart } from '../contents.js';
+import { beforeExtension } from '../earlier-expiries.js';
 import type { KeyEntry } from '../key-entry.js';
 import { isLive } from '../mvcc/key-history.js';
 import { firstVersion, FOR_EVER, lifetime, pageOf, superseding, type NewVersion } from '../keys.js';
@@ -91,7 +92,8 @@ function newVersion(
         () => `a transaction extends the key "${write.key}", which was never written`,
       );
       assert(isLive(entry), () => `a transaction extends the key "${write.key}", which does not exist`);
-      return { entry: { ...entry, ...lifetime(index, command, write.expiresMs) }, paged: undefined };
+      const before = command.keepsExpiry ? beforeExtension(entry, at.wall) : entry;
+      return { entry: { ...before, ...lifetime(index, command, write.expiresMs) }, paged: undefined };
     }
   }
 }

@@ -66,6 +66,7 @@ function writeCommand(writer: Writer, command: Command): void {
   if (command.take !== undefined) TAKE.write(writer, command.take);
   if (command.trim !== undefined) writeNested(writer, 442, command.trim, TRIM.write);
   writeBool(writer, 456, command.isUpgraded === true);
+  writeBool(writer, 736, command.keepsExpiry === true);
   if (command.reclaim !== undefined) writeNested(writer, 722, command.reclaim, RECLAIM.write);
   if (command.tick !== undefined) writeNested(writer, 762, command.tick, TICK.write);
   if (command.operation.type === 'Scan') writeBool(writer, 728, command.operation.countsDead !== true);
@@ -82,6 +83,7 @@ function readCommand(reader: Reader): Command {
   let reclaim: Reclaim | undefined;
   let tick: Tick | undefined;
   let isUpgraded = false;
+  let keepsExpiry = false;
   let skipsDead = false;
   while (reader.pos < reader.len) {
     const tag = reader.tag();
@@ -114,6 +116,9 @@ function readCommand(reader: Reader): Command {
       case 456:
         isUpgraded = readBool(reader, 'Command.is_upgraded');
         break;
+      case 736:
+        keepsExpiry = readBool(reader, 'Command.keeps_expiry');
+        break;
       case 762:
         tick = readNested(reader, TICK.read);
         break;
@@ -143,7 +148,8 @@ function readCommand(reader: Reader): Command {
     stampedAt,
     operation,
   };
-  if (lapsed.length === 0 && (take ?? trim ?? reclaim ?? tick) === undefined && !isUpgraded) return plain;
+  if (lapsed.length === 0 && (take ?? trim ?? reclaim ?? tick) === undefined && !isUpgraded && !keepsExpiry)
+    return plain;
   return {
     ...plain,
     ...(lapsed.length === 0 ? {} : { lapsed }),
@@ -152,6 +158,7 @@ function readCommand(reader: Reader): Command {
     ...(reclaim === undefined ? {} : { reclaim }),
     ...(tick === undefined ? {} : { tick }),
     ...(isUpgraded ? { isUpgraded } : {}),
+    ...(keepsExpiry ? { keepsExpiry } : {}),
   };
 }
 

@@ -7,7 +7,8 @@
 import { ZERO_TIMESTAMP } from '../../clock/hybrid-clock.js';
 import type { LogIndex, Revision } from '../../machine/units.js';
 import type { Outcome, PageOutcome } from '../../operations/command.js';
-import type { KeyEntry, KeyVersion } from '../../partition/key-entry.js';
+import { MAX_EARLIER_EXPIRIES } from '../../partition/earlier-expiries.js';
+import type { EarlierExpiry, KeyEntry, KeyVersion } from '../../partition/key-entry.js';
 import type { RetryRecord } from '../../partition/retry-table.js';
 import { isReference, type KeptValue } from '../../partition/value-reference.js';
 import {
@@ -30,13 +31,21 @@ import { HOLD_OUTCOME } from '../operations/hold-operations.js';
 import { LOCK_OUTCOME } from '../operations/lock-operations.js';
 import { KEPT_OUTCOME } from '../operations/outcomes.js';
 import type { Codec } from '../schema/field.js';
+import { unsigned } from '../schema/kinds.js';
+import { message } from '../schema/message.js';
 import { oneOf } from '../schema/one-of.js';
-import { readKeptValue } from '../schema/values.js';
+import { readKeptValue, timestamp } from '../schema/values.js';
 import { SEQUENCE_OUTCOME } from './sequence-records.js';
 import { TRANSACTION_OUTCOME } from '../operations/transaction-outcomes.js';
 import { VALUE_REFERENCE } from './value-reference.js';
 import { checkArmed, checkedKey, checkedRequestId, readTimestamp, writeTimestamp } from '../values.js';
 import type { RangeOutcome } from '../../operations/range-command.js';
+
+const EARLIER_EXPIRY = message<EarlierExpiry>('EarlierExpiry', {
+  untilMs: unsigned(1),
+  expires: timestamp(2),
+  expiresMs: unsigned(3),
+});
 
 export function writeKeyEntry(writer: Writer, key: string, entry: KeyEntry): void {
   writeText(writer, 10, key);
@@ -53,6 +62,12 @@ export function writeKeyEntry(writer: Writer, key: string, entry: KeyEntry): voi
   if (isReference(entry.value)) writeNested(writer, 98, entry.value, VALUE_REFERENCE.write);
   writeUnsigned(writer, 104, entry.revisions ?? 0);
   writeBool(writer, 160, entry.isStripped === true);
+  writeEarlier(writer, entry);
+}
+
+function writeEarlier(writer: Writer, { earlierExpiries }: KeyVersion): void {
+  if (earlierExpiries !== undefined)
+    for (const earlier of earlierExpiries) writeNested(writer, 170, earlier, EARLIER_EXPIRY.write);
 }
 
 const NO_HISTORY: readonly KeyVersion[] = [];
@@ -75,6 +90,7 @@ export function readKeyEntry(
   let history: KeyVersion[] | undefined;
   let forgotten: number | undefined;
   let isStripped = false;
+  let earlier: EarlierExpiry[] | undefined;
   let revisions = 0;
   while (reader.pos < reader.len) {
     const tag = reader.tag();
@@ -121,6 +137,9 @@ export function readKeyEntry(
       case 160:
         isStripped = readUnsigned(reader, 'KeyEntry.is_stripped') !== 0;
         break;
+      case 170:
+        (earlier ??= []).push(readNested(reader, EARLIER_EXPIRY.read));
+        break;
       default:
         skipField(reader, tag);
     }
@@ -156,7 +175,7 @@ export function readKeyEntry(
           history: older,
           forgotten: forgotten as Revision,
         };
-  const entry = withRareFields(told, revisions, isStripped);
+  const entry = withRareFields(told, revisions, isStripped, earlier);
   checkVersion(reader, entry, 'KeyEntry');
   checkArmed(reader, expiresMs, armedAt, 'KeyEntry');
   if (expiresMs > 0 && (deleted || lapsedAt.node !== 0)) {
@@ -171,16 +190,24 @@ export function readKeyEntry(
   return { key, entry };
 }
 
-function withRareFields<T extends KeyVersion>(version: T, revisions: number, isStripped: boolean): T {
+function withRareFields<T extends KeyVersion>(
+  version: T,
+  revisions: number,
+  isStripped: boolean,
+  earlierExpiries: readonly EarlierExpiry[] | undefined,
+): T {
   const counted = revisions === 0 ? version : { ...version, revisions };
-  return isStripped ? { ...counted, isStripped } : counted;
+  const marked = isStripped ? { ...counted, isStripped } : counted;
+  return earlierExpiries === undefined ? marked : { ...marked, earlierExpiries };
 }
 
 function checkVersion(
   reader: Reader,
-  { deleted, value, lastModified, revision, revisions, isStripped }: KeyVersion,
+  { deleted, value, lastModified, revision, revisions, isStripped, earlierExpiries }: KeyVersion,
   what: string,
 ): void {
+  if ((earlierExpiries?.length ?? 0) > MAX_EARLIER_EXPIRIES)
+    malformed(reader, `${what}.earlier_expiries has too many`);
   if (isStripped && value !== null) malformed(reader, `a ${what} is stripped, but has a value`);
   if (revisions !== undefined && (revisions < 2 || revisions > revision + 1)) {
     malformed(reader, `${what}.revisions is ${revisions}, but its revision is ${revision}`);
@@ -201,6 +228,7 @@ function writeVersion(writer: Writer, version: KeyVersion): void {
   if (isReference(version.value)) writeNested(writer, 58, version.value, VALUE_REFERENCE.write);
   writeUnsigned(writer, 64, version.revisions ?? 0);
   writeBool(writer, 160, version.isStripped === true);
+  writeEarlier(writer, version);
 }
 
 function readVersion(reader: Reader, readBytes: ReadBytes = readKeptValue): KeyVersion {
@@ -212,6 +240,7 @@ function readVersion(reader: Reader, readBytes: ReadBytes = readKeptValue): KeyV
   let lapsedAt = ZERO_TIMESTAMP;
   let revisions = 0;
   let isStripped = false;
+  let earlier: EarlierExpiry[] | undefined;
   while (reader.pos < reader.len) {
     const tag = reader.tag();
     switch (tag) {
@@ -242,12 +271,15 @@ function readVersion(reader: Reader, readBytes: ReadBytes = readKeptValue): KeyV
       case 160:
         isStripped = readUnsigned(reader, 'KeyVersion.is_stripped') !== 0;
         break;
+      case 170:
+        (earlier ??= []).push(readNested(reader, EARLIER_EXPIRY.read));
+        break;
       default:
         skipField(reader, tag);
     }
   }
   const plain = { value, revision: revision as Revision, deleted, lastModified, expires, lapsedAt };
-  const version = withRareFields(plain, revisions, isStripped);
+  const version = withRareFields(plain, revisions, isStripped, earlier);
   checkVersion(reader, version, 'KeyVersion');
   return version;
 }

@@ -48,12 +48,27 @@ const OF_HASHED_KEYS: readonly Bug[] = [
   bug(
     'restore-guesses-version',
     'a restore to a time passes over a gap in the history',
-    edit(RESTORE, 'revisionBefore(version) !== (head?.revision ?? NEVER_WRITTEN)', 'false'),
+    edit(RESTORE, 'revisionBefore(version) === (head?.revision ?? NEVER_WRITTEN)', 'true'),
   ),
   bug(
     'restore-keeps-later-expiry',
     'a key that expired after the time is restored as expired',
     edit(RESTORE, 'withoutLaterExpiry(head, at)', 'head'),
+  ),
+  bug(
+    'restore-keeps-later-extension',
+    'a key that was extended after the time is restored with that time to live',
+    edit(RESTORE, 'withExpiryAt(head, plan.timeMs)', 'head'),
+  ),
+  bug(
+    'extension-forgets-expiry',
+    'an extension does not remember the expiry that it replaces',
+    edit('core/partition/keys.ts', 'command.keepsExpiry ?', 'false ?'),
+  ),
+  bug(
+    'restore-repeats-tokens',
+    'two restores of one backup give the same fencing tokens',
+    edit(RESTORE, 'needsLeastToken: true', '...{}'),
   ),
   bug(
     'restore-takes-oldest-token',

@@ -120,13 +120,19 @@ describe('a restore without an id', () => {
     const mixed = new Map(files);
     addBackup(mixed, 5, null, undefined, { clusterId: 'c2' });
     const problem = new BackupError('CorruptArtifact', 'it is cut short');
-    const unreadable = new Map(catalogOf(files)).set(idOf(70), {
-      id: idOf(70),
-      files: [],
-      manifest: undefined,
-      problem,
-    });
+    const withUnreadable = (modifiedMs: number, names: readonly string[]) =>
+      new Map(catalogOf(files)).set(idOf(70), {
+        id: idOf(70),
+        files: names.map((name) => ({ name, bytes: 1, modifiedMs })),
+        manifest: undefined,
+        problem,
+      });
+    const names = [manifestName(idOf(70)), partName(idOf(70), 0)];
+    const unreadable = withUnreadable(1, names);
 
+    // An older one, and a manifest of another program.
+    for (const catalog of [withUnreadable(-1, names), withUnreadable(1, names.slice(0, 1))])
+      expect(leafOf(chooseChain(catalog, undefined, undefined, String)).timeMs).toBe(60);
     for (const catalog of [catalogOf(mixed), unreadable])
       expect(refusalOf(() => chooseChain(catalog, undefined, undefined, String))).toContain(
         'Give the id of a backup',

@@ -1,7 +1,15 @@
 import { describe, expect, it } from 'vitest';
 
 import type { BackupRecord } from '../../../core/backup/records.js';
-import { groupId, mapGet, nodeId, type SequenceRecord } from '../../../core/index.js';
+import { beforeExtension, MAX_EARLIER_EXPIRIES } from '../../../core/partition/earlier-expiries.js';
+import {
+  groupId,
+  logIndex,
+  mapGet,
+  nodeId,
+  type KeyEntry,
+  type SequenceRecord,
+} from '../../../core/index.js';
 import { restoreAndStart, type RestoredPartition } from '../../../sim/backups/restored.js';
 import { addBackup, idOf, keyRecords, refusalOf, stamp, version } from './made-up.js';
 import type { Removed } from '../../../core/partition/dead/removed.js';
@@ -11,14 +19,19 @@ function restorer(
   full: readonly BackupRecord[],
   incremental: readonly BackupRecord[],
   removed?: Removed,
+  unknownKeys?: 'older' | 'newer',
 ): (timeMs: number) => RestoredPartition {
   const files = new Map<string, Uint8Array>();
   const first = addBackup(files, 100, null, full);
   const chain = [first, addBackup(files, 200, first, incremental, {}, removed)] as const;
   return (timeMs) =>
-    restoreAndStart(files, { chain, timeMs, voters: [nodeId(1)], fencingGap: 1_000 }).partitions.get(
-      groupId(1),
-    ) as RestoredPartition;
+    restoreAndStart(files, {
+      chain,
+      timeMs,
+      voters: [nodeId(1)],
+      fencingGap: 1_000,
+      unknownKeys,
+    }).partitions.get(groupId(1)) as RestoredPartition;
 }
 
 const revisions = ({ keys }: RestoredPartition): unknown =>
@@ -43,6 +56,32 @@ describe('a restore', () => {
       new RegExp(`^ExactCheckpointUnavailable: .*"a".*${idOf(100)}.*${idOf(200)}`),
     );
     expect([100, 150].map(at).map(revisions)).toEqual([[0], [2]]);
+  });
+
+  it('gives such a key its older or its newer version if the operator accepts that', () => {
+    const [older, newer] = (['older', 'newer'] as const).map((choice) =>
+      restorer(
+        keyRecords('a', [old]),
+        keyRecords('a', [version(2, 150), version(3, 160)]),
+        undefined,
+        choice,
+      )(120),
+    );
+
+    expect([older, newer].map((each) => revisions(each!))).toEqual([[0], [2]]);
+    expect(newer?.keys.get('a')?.entry.lastModified.wall).toBe(120);
+  });
+
+  it('takes later extensions back, and estimates an expiry that was dropped', () => {
+    let entry = { ...old, expiresMs: 0, armedAt: logIndex(0), history: [] } as KeyEntry;
+    for (const ms of [110, 120, 130, 140, 150, 160])
+      entry = { ...beforeExtension(entry, ms), expires: stamp(ms + 500), expiresMs: 500 };
+    const at = restorer(keyRecords('a', [old]), keyRecords('a', [], entry));
+
+    expect(entry.earlierExpiries).toHaveLength(MAX_EARLIER_EXPIRIES);
+    expect([109, 115, 135, 149, 155, 170].map((ms) => at(ms).keys.get('a')?.entry.expiresMs)).toEqual([
+      0, 500, 495, 491, 495, 490,
+    ]);
   });
 
   it('refuses a chain in which the revisions of a key begin again', () => {
@@ -131,13 +170,21 @@ describe('a restore of a cluster that reclaims dead entries', () => {
     );
 
     expect([100, 150, 200].map((ms) => [...at(ms).keys.keys()])).toEqual([['a', 'b'], ['b'], ['b']]);
-    expect(at(200).state.removed).toEqual({ ...removed, firstToken: 1_005 });
+    expect(at(200).state.removed).toEqual({ ...removed, firstToken: 1_005, needsLeastToken: true });
   });
 
   it('refuses a time at which a removed key may have lived', () => {
     const at = restorer(keyRecords('a', [old]), [], removed);
 
     expect(refusalOf(() => at(149))).toMatch(/^ExactCheckpointUnavailable: .*removeDeadEntriesAfterMs/);
+  });
+
+  it('keeps or drops a key that was removed after the time, as the operator chooses', () => {
+    const keysWith = (choice: 'older' | 'newer') => [
+      ...restorer(keyRecords('a', [old]), [], removed, choice)(149).keys.keys(),
+    ];
+
+    expect([keysWith('older'), keysWith('newer')]).toEqual([['a'], []]);
   });
 
   it('has only the new life of a key that was removed and written again', () => {

@@ -418,6 +418,13 @@ const keyVersion: fc.Arbitrary<KeyVersion> = fc
     if (each.deleted) return { ...each, value: null };
     return each.value === null && each.lapsedAt.node !== 0 ? { ...each, isStripped: true } : each;
   })
+  .chain((each) =>
+    fc
+      .array(fc.record({ untilMs: numbers(0), expires: timestamp, expiresMs: numbers(0) }), { maxLength: 2 })
+      .map((earlierExpiries): KeyVersion =>
+        earlierExpiries.length === 0 ? each : { ...each, earlierExpiries },
+      ),
+  )
   .chain((each) => {
     if (each.revision < 1) return fc.constant(each);
     const many = fc.integer({ min: 2, max: each.revision + 1 > MAX ? MAX : each.revision + 1 });
@@ -452,7 +459,16 @@ const keyEntry: fc.Arbitrary<KeyEntry> = withOptional(
 
 const span = { keySpace: key, start: text, end: text };
 const cursor = fc.record({ name: text, number: numbers(0) });
-const removed = fc.record({ firstRevision: numbers(0), firstToken: numbers(0), until: timestamp });
+const removed = fc.record(
+  {
+    firstRevision: numbers(0),
+    firstToken: numbers(0),
+    until: timestamp,
+    leastToken: numbers(1),
+    needsLeastToken: fc.constant(true as const),
+  },
+  { requiredKeys: ['firstRevision', 'firstToken', 'until'] },
+);
 const floor = fc.record({
   type: fc.constant('Floor' as const),
   timestamp: heldTimeOrNone,
@@ -693,6 +709,7 @@ export const command: fc.Arbitrary<Command> = fc
       {
         lapsed: fc.array(lapse, { minLength: 1, maxLength: 4 }),
         isUpgraded: fc.constant(true as const),
+        keepsExpiry: fc.constant(true as const),
         tick: fc.record({ nowMs: numbers(0), committed: index, forgets: fc.boolean() }),
       },
     ),

@@ -341,6 +341,7 @@ export function commandObject(command: Command): SchemaObject {
     ...(command.reclaim && { reclaim: { ...command.reclaim } }),
     ...(command.tick && { tick: { ...command.tick } }),
     isUpgraded: command.isUpgraded === true,
+    keepsExpiry: command.keepsExpiry === true,
   };
 }
 
@@ -559,6 +560,10 @@ function versionObject(version: KeyVersion): SchemaObject {
     ...timestampField('lapsedAt', lapsedAt),
     revisions,
     isStripped: version.isStripped === true,
+    earlierExpiries: (version.earlierExpiries ?? []).map(({ expires, ...times }) => ({
+      ...times,
+      ...timestampField('expires', expires),
+    })),
   };
 }
 

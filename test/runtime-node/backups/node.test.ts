@@ -57,8 +57,8 @@ describe('a restored node', () => {
     expect(await client.entity(counter, 'a').ask(1)).toBe(6);
     expect(await client.sequences.next('ids')).toBeGreaterThan(given);
     expect(await client.locks.info('lock')).toBeUndefined();
-    expect((await client.locks.acquire('lock', { expiresMs: 1_000 })).fencingToken).toBe(
-      fencingToken + 1_000_000_001,
+    expect((await client.locks.acquire('lock', { expiresMs: 1_000 })).fencingToken).toBeGreaterThan(
+      fencingToken + 1_000_000_000,
     );
   });
 

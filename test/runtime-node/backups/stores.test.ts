@@ -1,13 +1,12 @@
+import dns from 'node:dns';
 import { readdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import fc from 'fast-check';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 
 import { BackupError } from '../../../core/backup/index.js';
 import { folderFiles } from '../../../runtime-node/backups/folder-files.js';
 import { checkTarget, writeNewCluster } from '../../../runtime-node/backups/new-cluster.js';
 import { s3LocationOf } from '../../../runtime-node/backups/options.js';
-import { baseUrl, parseListing } from '../../../runtime-node/backups/s3-files.js';
 import { openStore, storeOver } from '../../../runtime-node/backups/store.js';
 import { s3OptionsOf } from '../../../runtime-node/cli/backup-flags.js';
 import { addBackup } from '../../core/backup/made-up.js';
@@ -67,7 +66,7 @@ describe('an S3 store', () => {
     }: {
       method?: string | undefined;
       url?: string | undefined;
-    }): boolean => method === 'PUT' && url?.endsWith('part-000002') === true;
+    }): boolean => method === 'PUT' && url?.includes('part-000002') === true;
 
     s3.intercept = (request, response) => isSecondPart(request) && refuse(response, 403, 'AccessDenied');
     const refused = await node.rest('backups/full', {});
@@ -95,10 +94,12 @@ describe('an S3 store', () => {
     const store = await openStore({ store: 's3://bucket', s3: s3.options, timeoutMs: 50 });
 
     expect(told(await taking)).toBe('499 Cancelled: this node is stopping: ask another node');
-    await expect(store.put('x', Buffer.of(1), signal)).rejects.toThrow('did not take x within 0.05 s');
+    await expect(store.put('x', Buffer.of(1), signal)).rejects.toThrow(
+      'write x in 4 attempts: it did not answer within 0.05 s',
+    );
   });
 
-  it('has its address and credentials from flags and variables alone', () => {
+  it('has its address and credentials from flags and variables', () => {
     const keys = { AWS_ACCESS_KEY_ID: 'id\r\n', AWS_SECRET_ACCESS_KEY: 'secret\n' };
 
     expect(s3OptionsOf({ backupS3Region: 'EU-west-1' }, { ...keys, AWS_REGION: 'other' })).toEqual({
@@ -106,32 +107,84 @@ describe('an S3 store', () => {
       secretAccessKey: 'secret',
       region: 'eu-west-1',
     });
-    expect(() => s3OptionsOf({}, {})).toThrow('set AWS_ACCESS_KEY_ID');
+    expect(() => s3OptionsOf({}, { AWS_SECRET_ACCESS_KEY: 'half' })).toThrow('set AWS_ACCESS_KEY_ID');
     expect(() => s3OptionsOf({ backupS3Endpoint: 'localhost:9000' }, keys)).toThrow('must be a URL');
-    expect(['b', 'b.c'].map((bucket) => baseUrl(bucket, 'r', undefined))).toEqual([
-      'https://b.s3.r.amazonaws.com',
-      'https://s3.r.amazonaws.com/b.c',
-    ]);
     for (const store of ['gs://b', 's3://', 's3://b/../c', 's3://host:9000/b'])
       expect(() => s3LocationOf(store)).toThrow('s3://BUCKET/PREFIX');
   });
 
-  it('takes no listing that is cut short, and survives any other', () => {
+  it('takes no listing that is cut short, or is a page of a proxy', async () => {
+    const s3 = await mockS3();
+    const store = await openStore({ store: 's3://bucket', s3: s3.options });
     const row =
       '<Contents><Key>a&amp;&#x62;</Key><LastModified>1970-01-01T00:00:01Z</LastModified><Size>3</Size></Contents>';
-    const xml = `<ListBucketResult>${row}</ListBucketResult>`;
+    const xml = `<ListBucketResult><IsTruncated>false</IsTruncated>${row}</ListBucketResult>`;
+    const listed = (text: string) => {
+      s3.intercept = (_, response) => response.end(text).writableEnded;
+      return store.list(signal);
+    };
 
-    expect(parseListing(xml, '').files).toEqual([{ name: 'a&b', bytes: 3, modifiedMs: 1_000 }]);
-    fc.assert(
-      fc.property(fc.nat(xml.length - 1), fc.string(), (at, text) => {
-        expect(() => parseListing(xml.slice(0, at), '')).toThrow(BackupError);
-        try {
-          parseListing(xml.slice(0, at) + text + xml.slice(at + 1), '');
-        } catch (error) {
-          expect(error).toBeInstanceOf(BackupError);
-        }
-      }),
+    expect(await listed(xml)).toEqual([{ name: 'a&b', bytes: 3, modifiedMs: 1_000 }]);
+    for (const text of [
+      '',
+      '<html><body>Sign in</body></html>',
+      xml.replace('false', 'true'),
+      xml.slice(0, xml.indexOf('<Contents>')),
+    ])
+      await expect(listed(text)).rejects.toThrow(BackupError);
+  });
+
+  it('tries again after an attempt that hangs, and after an error inside a 200', async () => {
+    const s3 = await mockS3();
+    const store = await openStore({ store: 's3://bucket', s3: s3.options, timeoutMs: 2_000 });
+    const checksums: unknown[] = [];
+    s3.intercept = ({ headers }, response) => {
+      checksums.push(headers['content-md5']);
+      return checksums.length === 1 || (checksums.length === 2 && refuse(response, 200, 'InternalError'));
+    };
+
+    await store.put('x', Buffer.from('abc'), signal);
+
+    expect(s3.objects.get('x')?.toString()).toBe('abc');
+    expect(checksums).toEqual(Array(3).fill('kAFQmDzST7DWlj99KOF/cg=='));
+  });
+
+  it("passes on the store's message and the bucket's region", async () => {
+    const s3 = await mockS3();
+    const store = await openStore({ store: 's3://bucket', s3: s3.options });
+    s3.intercept = (_, response) =>
+      response
+        .writeHead(400, { 'x-amz-bucket-region': 'eu-west-1' })
+        .end('<Error><Code>AuthorizationHeaderMalformed</Code><Message>wrong place</Message></Error>')
+        .writableEnded;
+
+    await expect(store.get('x', signal)).rejects.toThrow(
+      '400 AuthorizationHeaderMalformed ("wrong place"). The bucket is in the region "eu-west-1", not us-east-1',
     );
+  });
+
+  it('puts the bucket into the host name on request', async () => {
+    const s3 = await mockS3();
+    const { lookup } = dns;
+    const spy = vi
+      .spyOn(dns, 'lookup')
+      .mockImplementation(((_: string, options: object, done: () => void) =>
+        lookup('127.0.0.1', options, done)) as typeof lookup);
+    onTestFinished(() => spy.mockRestore());
+    const endpoint = s3.options.endpoint.replace('127.0.0.1', 'localhost');
+    const store = await openStore({
+      store: 's3://bucket',
+      s3: { ...s3.options, endpoint, addressStyle: 'virtual' },
+    });
+    let asked = '';
+    s3.intercept = ({ headers, url }, response) => {
+      asked = `${headers.host}${url}`;
+      return response.end().writableEnded;
+    };
+
+    await store.put('x', Buffer.of(1), signal);
+
+    expect(asked).toMatch(/^bucket\.localhost:\d+\/x/);
   });
 });
 

@@ -190,7 +190,9 @@ describe('the new cluster', () => {
     await using client = createClient({ endpoints: [endpointOf(3)], ...PATIENT });
 
     await expectOldData(client);
-    expect((await client.locks.acquire('lock', { expiresMs: 600_000 })).fencingToken).toBe(1);
+    expect((await client.locks.acquire('lock', { expiresMs: 600_000 })).fencingToken).toBeGreaterThan(
+      Date.now(),
+    );
     expect([2, 3].map((id) => contentsOf(old.folderOf(id)))).toEqual(before);
     expect(fs.readdirSync(parent)).toEqual(['new']);
     node.child.kill('SIGKILL');
@@ -213,7 +215,9 @@ describe('the new cluster', () => {
 
     expect(await client.keys.getText('side')).toBe('new');
     await expectOldData(client);
-    expect((await client.locks.acquire('lock', { expiresMs: 600_000 })).fencingToken).toBe(1_000_001);
+    expect((await client.locks.acquire('lock', { expiresMs: 600_000 })).fencingToken).toBeGreaterThan(
+      Date.now(),
+    );
     expect(await client.sequences.next('ids')).toBeGreaterThan(lastValue + 1_000_000);
   });
 

@@ -1,0 +1,53 @@
+/** A restore goes back in time, but a sequence must not. Later backups say how far each has come since. */
+
+import type { SequenceEntry } from '../partition/sequence-entry.js';
+import { clusterOf, manifestsIn, type Catalog } from './catalog.js';
+import type { Manifest } from './manifest.js';
+import { readRecord, startReading } from './parts.js';
+import type { Task } from './task.js';
+
+const MAX_CLUSTERS = 8;
+
+/**
+ * The backups after a time, by cluster, newest first. Each has all sequences of its cluster. Other clusters count too, because they may
+ * have been restored from the same backup.
+ */
+export function laterBackups(
+  catalog: Catalog,
+  of: Manifest,
+  timeMs: number,
+): readonly (readonly Manifest[])[] {
+  const byCluster = new Map<string, Manifest[]>([[clusterOf(of), []]]);
+  for (const manifest of manifestsIn(catalog).toReversed()) {
+    if (manifest.timeMs <= timeMs || manifest.partitions !== of.partitions) continue;
+    const cluster = clusterOf(manifest);
+    if (byCluster.get(cluster)?.push(manifest) === undefined) byCluster.set(cluster, [manifest]);
+  }
+  return [...byCluster.values()].slice(0, MAX_CLUSTERS);
+}
+
+export type LaterSequences = Map<string, SequenceEntry>;
+
+/** Adds the sequences of a backup that existed at the time. @throws BackupError */
+export function* readSequences(manifest: Manifest, timeMs: number, into: LaterSequences): Task<void> {
+  const reader = startReading(manifest);
+  for (yield* readRecord(reader); reader.record !== undefined; yield* readRecord(reader)) {
+    if (reader.record.type !== 'Sequence') continue;
+    const { entry } = reader.record;
+    if (entry.record.createdAt.wall > timeMs) continue;
+    const known = into.get(identityOf(entry));
+    if (known === undefined || known.record.currentValue < entry.record.currentValue)
+      into.set(identityOf(entry), entry);
+  }
+}
+
+/** The sequence as far as it has ever come. */
+export function furthest(entry: SequenceEntry, later: LaterSequences | undefined): SequenceEntry {
+  const other = later?.get(identityOf(entry));
+  return other !== undefined && other.record.currentValue > entry.record.currentValue ? other : entry;
+}
+
+/** A sequence that was deleted and created again, or is of an unrelated cluster, is another one. */
+function identityOf({ record: { name, createdAt } }: SequenceEntry): string {
+  return `${createdAt.wall}.${createdAt.counter}.${createdAt.node}/${name}`;
+}
