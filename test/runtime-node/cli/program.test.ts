@@ -46,7 +46,7 @@ describe('bad arguments end with exit code 2, and say what was wrong, what was e
     [['up', '--tls-pfx', 'a.pfx', '--tls-key', 'a.key'], 'leave out --tls-cert and --tls-key', '--help'],
     [['up', '--tls-passphrase-file', 'a'], '--tls-passphrase-file is for --tls-pfx', '--help'],
     [
-      ['serve', '--id', '1', '--peers', PEERS, '--advertise-client', 'https://a:1/x'],
+      ['serve', '--id', '1', '--peers', PEERS, '--advertise-client', 'https://a:1/x?y'],
       '--advertise-client wants a base URL',
       'https://10.0.0.7:2070',
     ],

@@ -288,7 +288,7 @@ describe('bad arguments', () => {
     ['sequence reserve s 0', '<count> wants a whole number of 1 or more'],
     ['sequence create s --initial-value x', '--initial-value wants a whole number'],
     [`run ${SCRIPT} --param x`, '--param wants a name and a value'],
-    ['run none.script', "the script cannot be read: ENOENT: no such file or directory, open 'none.script'"],
+    ['run none.script', "the script cannot be read: ENOENT: no such file or directory, stat 'none.script'"],
     ['run core', 'the script cannot be read: EISDIR'],
     ['range a --limit 0', '--limit wants a whole number of 1 or more'],
   ])('%s', async (line, words) => {
