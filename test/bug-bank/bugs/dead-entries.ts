@@ -32,7 +32,7 @@ export const DEAD_ENTRIES: readonly Bug[] = [
   bug(
     'token-floor-ignored',
     'a lock whose entry was removed begins at token 0 again',
-    edit('core/partition/locks.ts', 'contents.removed?.firstToken ?? 0', '0'),
+    edit('core/partition/locks.ts', 'firstToken - 1', '-1'),
   ),
   bug(
     'floors-not-in-snapshot',

@@ -21,8 +21,8 @@ export const SERVICES: readonly Bug[] = [
     'a lock that was released is granted anew under the old token',
     edit(
       LOCKS,
-      'fencingToken: (current?.fencingToken ?? floor) + 1,',
-      'fencingToken: (current?.fencingToken ?? floor) + (current?.owner === null ? 0 : 1),',
+      '(current?.fencingToken ?? floor) + 1,',
+      '(current?.fencingToken ?? floor) + (current?.owner === null ? 0 : 1),',
     ),
   ),
   bug(
@@ -30,8 +30,8 @@ export const SERVICES: readonly Bug[] = [
     'the owner of a lease that is over gets the lock back under the old token',
     edit(
       LOCKS,
-      'fencingToken: (current?.fencingToken ?? floor) + 1,',
-      'fencingToken: current?.owner != null && valuesEqual(current.owner, owner) ? current.fencingToken : (current?.fencingToken ?? floor) + 1,',
+      '(current?.fencingToken ?? floor) + 1,',
+      'current?.owner != null && valuesEqual(current.owner, owner) ? current.fencingToken : (current?.fencingToken ?? floor) + 1,',
     ),
   ),
   bug(
@@ -209,8 +209,8 @@ export const SERVICES: readonly Bug[] = [
     'to extend a key makes a new revision',
     edit(
       KEYS,
-      'const extended = { ...current, ...lifetime(index, command, expiresMs) };',
-      'const extended = { ...current, revision: revision(current.revision + 1), ...lifetime(index, command, expiresMs) };',
+      'const extended = { ...before, ...lifetime(index, command, expiresMs) };',
+      'const extended = { ...before, revision: revision(current.revision + 1), ...lifetime(index, command, expiresMs) };',
     ),
   ),
   bug(
