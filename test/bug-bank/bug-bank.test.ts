@@ -36,9 +36,12 @@ describe('the simulator', () => {
 
 describe('the bank', () => {
   // An exception counts as a find, so a broken hunt would find every mistake.
-  it.each(['idle', 'entities'])('finds nothing in the unchanged source, under %s', async (profile) => {
-    expect(await hunt({ name: 'nothing', edits: [], profile }, { seeds: [1] })).toBeUndefined();
-  });
+  it.each(['idle', 'entities', 'upgrades'])(
+    'finds nothing in the unchanged source, under %s',
+    async (profile) => {
+      expect(await hunt({ name: 'nothing', edits: [], profile }, { seeds: [1] })).toBeUndefined();
+    },
+  );
 
   // Also those without a recorded seed, which nothing else here would miss.
   it.each([...BUGS, ...LEGAL].map((bug) => [bug.id, bug] as const))('can plant %s', (_id, { edits }) => {

@@ -31,6 +31,7 @@ import { SNAPSHOTS } from './bugs/snapshots.js';
 import { STATE_MACHINE } from './bugs/state-machine.js';
 import { THREADS } from './bugs/threads.js';
 import { TRANSACTION_BUGS } from './bugs/transactions.js';
+import { UPGRADES } from './bugs/upgrades.js';
 import { VALUES } from './bugs/values.js';
 import { WAL } from './bugs/wal.js';
 import { WATCHES } from './bugs/watches.js';
@@ -72,4 +73,5 @@ export const BUGS: readonly Bug[] = [
   ...RANGES,
   ...PLACEMENT,
   ...THREADS,
+  ...UPGRADES,
 ];

@@ -4,7 +4,7 @@ import { parseArgs } from 'node:util';
 import { BUGS, LEGAL, type Bug } from './bugs.js';
 import { compare, comparisonTable, type Comparison } from './compare.js';
 import { DEFAULT_SWEEP, type SweepRecord } from './default-sweep.js';
-import { hunt } from './mutant.js';
+import { hasOwnSystem, hunt } from './mutant.js';
 import { jsonOf, lineOf, tableOf, type Result } from './results.js';
 import { sweep } from './sweep.js';
 import { secondsUntil, timeSweep } from './sweep-cost.js';
@@ -110,7 +110,7 @@ async function sweepChosen(): Promise<void> {
     seeds,
     onFound: (bug, result) => {
       const { seed, property } = result;
-      const seconds = bug.category === 'entities' ? (result.seconds ?? 0) : secondsUntil(costs, result);
+      const seconds = hasOwnSystem(bug) ? (result.seconds ?? 0) : secondsUntil(costs, result);
       tell(bug, { ...result, seconds });
       keep([bug, { seed, property, seconds: Math.round(100 * seconds) / 100 }]);
     },
@@ -139,7 +139,7 @@ async function huntOthers(): Promise<void> {
     Array.from({ length: Number(values.jobs) }, async () => {
       for (let bug = queue.shift(); bug !== undefined; bug = queue.shift()) {
         const { profile } = values;
-        const mutant = profile === undefined || bug.category === 'entities' ? bug : { ...bug, profile };
+        const mutant = profile === undefined || hasOwnSystem(bug) ? bug : { ...bug, profile };
         tell(bug, await hunt(mutant, { seeds, guided: values.guided }));
       }
     }),

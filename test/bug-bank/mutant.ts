@@ -17,7 +17,7 @@ import {
 } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
-import { fileURLToPath } from 'node:url';
+import { fileURLToPath, pathToFileURL } from 'node:url';
 import { transformSync } from 'rolldown/utils';
 import { SHORT_SWEEP_FLAGS } from '../../runtime-node/cli/sim-engine.js';
 import { ALL_PROFILES, type RaftBound } from '../../sim/index.js';
@@ -26,6 +26,7 @@ export const ROOT = fileURLToPath(
   new URL(import.meta.url.includes('/dist/') ? '../../../' : '../../', import.meta.url),
 );
 const ENTITY_SYSTEM = 'test/bug-bank/entity-system';
+const RELEASES = JSON.stringify(pathToFileURL(join(ROOT, 'dist/test/upgrades/release.js')).href);
 export const PATIENCE_MS = 120_000;
 const ROOMS = ['core', 'sim'] as const;
 
@@ -40,8 +41,13 @@ export interface Mutant {
   /** What is changed, as the end of a sentence. */
   readonly name: string;
   readonly edits: readonly Edit[];
-  /** The profile in which it is hunted, or `entities` for their system; the default sweep of the store when absent. */
+  /** The profile in which it is hunted, or `entities` or `upgrades` for their systems; the default sweep of the store when absent. */
   readonly profile?: string;
+}
+
+/** Whether it is hunted in the default sweep of another system than the store. */
+export function hasOwnSystem({ profile }: Mutant): boolean {
+  return profile === 'entities' || profile === 'upgrades';
 }
 
 export interface Found {
@@ -240,6 +246,8 @@ const say = (line) => process.stdout.write(JSON.stringify(line) + '\\n');
 const [way, profile, ...seeds] = process.argv.slice(2);
 const tried = profile === 'entities'
   ? (await import('./${ENTITY_SYSTEM}.js')).system
+  : profile === 'upgrades'
+  ? (await import('./sim/upgrades/system.js')).upgradeSystem(await (await import(${RELEASES})).loadRelease(2))
   : { ...keyValueSystem(), storm: (seed) => scenarioOf(profile, seed) };
 const guide = way === 'guided' ? createGuide(tried, Number(seeds[0])) : undefined;
 const used = () => (process.cpuUsage().user + process.cpuUsage().system) / 1e6;

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { build } from 'rolldown';
 import { SHORT_SWEEP_FLAGS } from '../../runtime-node/cli/sim-engine.js';
 import { ALL_PROFILES } from '../../sim/index.js';
-import { hunt, PATIENCE_MS, type Mutant } from './mutant.js';
+import { hasOwnSystem, hunt, PATIENCE_MS, type Mutant } from './mutant.js';
 import type { SweepNews, SweepOrder } from './sweeper.js';
 import { writeTogether } from './together.js';
 
@@ -33,9 +33,7 @@ export interface Sweep<Kind extends Mutant> {
 }
 
 const SWEEPER = 'sweeper.bundle.js';
-const ENTITIES = 'entities';
-
-/** A mistake of entities is hunted in the default sweep of their system, and all others in that of the store. Sweeps until every mistake is found or the seeds are used up. Gives what was found. */
+/** A mistake of entities or upgrades is hunted in the default sweep of their system, and all others in that of the store. Sweeps until every mistake is found or the seeds are used up. Gives what was found. */
 export async function sweep<Kind extends Mutant>(order: Sweep<Kind>): Promise<ReadonlyMap<Kind, SweepFound>> {
   const { mutants, seeds, seedOf, onFound, patienceMs = PATIENCE_MS } = order;
   const found = new Map<Kind, SweepFound>();
@@ -43,15 +41,17 @@ export async function sweep<Kind extends Mutant>(order: Sweep<Kind>): Promise<Re
     found.set(mutant, what);
     onFound?.(mutant, what);
   };
-  const ofStore = mutants.filter(({ profile }) => profile !== ENTITIES);
+  const ofStore = mutants.filter((mutant) => !hasOwnSystem(mutant));
   const { folder, apart } = writeTogether(ofStore);
   try {
     await bundleSweeper(folder);
     const alone = await sweepTogether({ ...order, mutants: ofStore, onFound: note }, folder, new Set(apart));
-    for (const mutant of [...alone, ...mutants.filter(({ profile }) => profile === ENTITIES)]) {
+    for (const mutant of [...alone, ...mutants.filter(hasOwnSystem)]) {
       const own = seedOf === undefined ? seeds : [seedOf(mutant)];
-      const profile = mutant.profile === ENTITIES ? ENTITIES : ALL_PROFILES;
-      const first = await hunt({ ...mutant, profile }, { seeds: own, patienceMs });
+      const first = await hunt(hasOwnSystem(mutant) ? mutant : { ...mutant, profile: ALL_PROFILES }, {
+        seeds: own,
+        patienceMs,
+      });
       if (first !== undefined) note(mutant, first);
     }
   } finally {

@@ -32,6 +32,7 @@ export type Category =
   | 'ranges'
   | 'placement'
   | 'threads'
+  | 'upgrades'
   | 'legal';
 
 /** One replacement in a file: `find` stands there exactly once. */
@@ -40,7 +41,7 @@ export function edit(file: string, find: string, replace: string): Edit {
 }
 
 /** The same mistake, hunted in storms of one flavour, where the default ones seldom come by it. */
-export function under(profile: ProfileName | 'entities', mistake: Bug): Bug {
+export function under(profile: ProfileName | 'entities' | 'upgrades', mistake: Bug): Bug {
   return { ...mistake, profile };
 }
 

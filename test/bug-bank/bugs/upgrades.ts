@@ -1,0 +1,30 @@
+/** Mistakes in upgrades. They are hunted in clusters that mix the newest release with the current code. */
+
+import { bugsOf, edit, under, type Bug } from './bug.js';
+
+const bug = bugsOf('upgrades');
+
+const UPGRADE = 'core/actors/membership/upgrade.ts';
+
+export const UPGRADES: readonly Bug[] = [
+  bug(
+    'features-before-finalizing',
+    'a node uses the features of the new cluster version while the upgrade is pending',
+    edit('core/messages/cluster-version.ts', 'ENABLED_FROM[feature] <= versionInUse(membership)', 'true'),
+  ),
+  bug(
+    'expiries-kept-before-finalizing',
+    'extensions remember expiries while the upgrade is pending',
+    edit('core/actors/consensus/proposals.ts', "hasFeature(state, 'expiryHistory')", 'true'),
+  ),
+  bug(
+    'finalizing-not-stored',
+    'a node does not store that the upgrade is finalized',
+    edit(UPGRADE, "store(turn, { type: 'Put', key: CLUSTER_VERSION_RECORD, value });", 'void value;'),
+  ),
+  bug(
+    'finalized-with-old-member',
+    'an upgrade is finalized although a member runs the release',
+    edit(UPGRADE, 'const unready = whoIsUnready(turn, surveys);', 'const unready = undefined;'),
+  ),
+].map((each) => under('upgrades', each));
