@@ -182,6 +182,12 @@ const LISTED: readonly Case[] = [
   }),
   grpcCase('keys:read', 'KeyValuer.GetByRangeStream', (bucket) => ({ ...range(bucket), durability: 1 })),
   restCase('keys:watch', 'POST', '/v1/kv/watch', watch),
+  [
+    'GET /v1/kv/watch',
+    'keys:watch',
+    (who, bucket) => byRest(who, 'GET', `/v1/kv/watch?scopeKind=1&scopeValue=${bucket}/`),
+    true,
+  ],
   grpcCase('keys:watch', 'KeyValuer.Watch', watch),
   ...[0, 1, 2, 3].flatMap((operation) => {
     const needed = operation === 3 ? 'holds:read' : 'holds:write';

@@ -68,7 +68,7 @@ describe('an access file', () => {
   );
 
   it.each([
-    ['wt_secret', /^it is not valid JSON$/],
+    ['wt_secret', /^it is not valid JSON \(line 1\)$/],
     ['{\n"version": 1,\n}', 'not valid JSON (line 3)'],
     ['{"version":2}', '"version" must be 1'],
     [GOOD.replace('"expires"', '"revoke"'), 'users.bob.tokens[0] has the unknown field "revoke"'],
