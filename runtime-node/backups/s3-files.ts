@@ -54,6 +54,14 @@ export function s3Files(
     responseChecksumValidation: 'WHEN_REQUIRED',
     expectContinueHeader: false,
   });
+  // The library names the operation in the query. That is no part of the S3 interface, and other stores need not know it.
+  client.middlewareStack.add(
+    (next) => (call) => {
+      delete (call.request as { query: Record<string, unknown> }).query['x-id'];
+      return next(call);
+    },
+    { step: 'build' },
+  );
 
   async function send<T>(what: string, signal: AbortSignal, attempt: Attempt<T>): Promise<T> {
     for (let attempts = 1; ; attempts += 1) {

@@ -66,7 +66,7 @@ describe('an S3 store', () => {
     }: {
       method?: string | undefined;
       url?: string | undefined;
-    }): boolean => method === 'PUT' && url?.includes('part-000002') === true;
+    }): boolean => method === 'PUT' && url?.endsWith('part-000002') === true;
 
     s3.intercept = (request, response) => isSecondPart(request) && refuse(response, 403, 'AccessDenied');
     const refused = await node.rest('backups/full', {});
