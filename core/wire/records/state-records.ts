@@ -38,13 +38,20 @@ import { readKeptValue, timestamp } from '../schema/values.js';
 import { SEQUENCE_OUTCOME } from './sequence-records.js';
 import { TRANSACTION_OUTCOME } from '../operations/transaction-outcomes.js';
 import { VALUE_REFERENCE } from './value-reference.js';
-import { checkArmed, checkedKey, checkedRequestId, readTimestamp, writeTimestamp } from '../values.js';
+import {
+  checkArmed,
+  checkedExpiry,
+  checkedKey,
+  checkedRequestId,
+  readTimestamp,
+  writeTimestamp,
+} from '../values.js';
 import type { RangeOutcome } from '../../operations/range-command.js';
 
 const EARLIER_EXPIRY = message<EarlierExpiry>('EarlierExpiry', {
   untilMs: unsigned(1),
   expires: timestamp(2),
-  expiresMs: unsigned(3),
+  expiresMs: unsigned(3, (reader, ms, what) => (ms === 0 ? 0 : checkedExpiry(reader, ms, what))),
 });
 
 export function writeKeyEntry(writer: Writer, key: string, entry: KeyEntry): void {

@@ -68,7 +68,7 @@ describe('a restore', () => {
       )(120),
     );
 
-    expect([older, newer].map((each) => revisions(each!))).toEqual([[0], [2]]);
+    expect([older, newer].map((each) => each && revisions(each))).toEqual([[0], [2]]);
     expect(newer?.keys.get('a')?.entry.lastModified.wall).toBe(120);
   });
 

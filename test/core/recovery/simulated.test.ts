@@ -25,6 +25,7 @@ import { momentsOf, perform, type Disk, type Moment } from './simulated-disks.js
 const SEEDS = Number(process.env['RECOVERY_SEEDS'] ?? 0);
 const RUNS: readonly (readonly [profile: string, seed: number, every: number])[] = [
   ['transactions', 1, 52],
+  ['transactions', 4, 52],
   ['short-commits', 1, 39],
   ['cold-transactions', 5, 26],
   ['cold-keys', 8, 13],

@@ -420,7 +420,14 @@ const keyVersion: fc.Arbitrary<KeyVersion> = fc
   })
   .chain((each) =>
     fc
-      .array(fc.record({ untilMs: numbers(0), expires: timestamp, expiresMs: numbers(0) }), { maxLength: 2 })
+      .array(
+        fc.record({
+          untilMs: numbers(0),
+          expires: timestamp,
+          expiresMs: fc.oneof(fc.constant(0), expiresMs),
+        }),
+        { maxLength: 2 },
+      )
       .map((earlierExpiries): KeyVersion =>
         earlierExpiries.length === 0 ? each : { ...each, earlierExpiries },
       ),

@@ -42,7 +42,7 @@ it('a part that is changed or cut anywhere is refused', async () => {
   const packed = await pack('p', Buffer.from('data'), BOTH);
 
   for (let at = 0; at < packed.length; at += 1) {
-    for (const damaged of [packed.subarray(0, at), packed.with(at, packed[at]! ^ 1)])
+    for (const damaged of [packed.subarray(0, at), packed.with(at, Number(packed[at]) ^ 1)])
       await expect(unpack('p', damaged, BOTH)).rejects.toThrow(BackupError);
   }
 });

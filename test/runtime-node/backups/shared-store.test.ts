@@ -52,7 +52,7 @@ it('an archived backup and a foreign manifest block neither the list, nor new ba
   await node.rest('backups/full', {});
   s3.objects.set(`${randomUUID()}/manifest.json`, Buffer.from('{"name":"a web app"}'));
   s3.intercept = ({ url }, response) =>
-    url!.includes(`/${archived}/`) && refuse(response, 403, 'InvalidObjectState');
+    String(url).includes(`/${archived}/`) && refuse(response, 403, 'InvalidObjectState');
 
   const { type, backupId, clusterSnapshotPhysical } = (await node.rest('backups/incremental', {})).body;
   const listed = await node.rest<{ invalidReason: string | null }[]>('backups');
@@ -62,7 +62,7 @@ it('an archived backup and a foreign manifest block neither the list, nor new ba
   expect(listed.body.map(({ invalidReason }) => invalidReason)).toContainEqual(
     expect.stringContaining('is archived'),
   );
-  expect(leafOf(chooseChain(catalog, undefined, clusterSnapshotPhysical!, String)).id).toBe(backupId);
+  expect(leafOf(chooseChain(catalog, undefined, Number(clusterSnapshotPhysical), String)).id).toBe(backupId);
   expect(await (await restored(node, backupId)).keys.exists('a')).toBe(false);
 });
 
@@ -75,14 +75,14 @@ it('no restore gives a token or a value again, also for a lock that the backup d
   const tokens = [(await node.client.locks.acquire('new', { expiresMs: 1_000 })).fencingToken];
 
   // Both mean the backup's own time.
-  for (const time of [0, end!]) {
+  for (const time of [0, Number(end)]) {
     const client = await restored(node, backupId, time);
     tokens.push((await client.locks.acquire('new', { expiresMs: 1_000 })).fencingToken);
     expect(await client.sequences.next('invoice')).toBeGreaterThan(given);
   }
 
-  expect(tokens[1]).toBeGreaterThan(tokens[0]!);
-  expect(tokens[2]).toBeGreaterThan(tokens[1]!);
+  expect(tokens[1]).toBeGreaterThan(Number(tokens[0]));
+  expect(tokens[2]).toBeGreaterThan(Number(tokens[1]));
 });
 
 it('a restore takes back the extensions after its time, also of keys that are newer than the parent', async () => {

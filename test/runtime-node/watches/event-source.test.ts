@@ -10,11 +10,11 @@ import { realNode } from '../support/real-node.js';
 async function* events(url: string, lastId?: string) {
   const response = await fetch(url, { headers: lastId === undefined ? {} : { 'last-event-id': lastId } });
   let text = '';
-  for await (const piece of response.body!.pipeThrough(new TextDecoderStream())) {
+  for await (const piece of (response.body as ReadableStream).pipeThrough(new TextDecoderStream())) {
     const whole = (text + piece).split('\n\n');
-    text = whole.pop()!;
+    text = whole.pop() ?? '';
     for (const event of whole.filter((one) => one !== ':'))
-      yield { id: /^id: (.*)$/m.exec(event)?.[1], ...JSON.parse(/^data: (.*)$/m.exec(event)![1]!) };
+      yield { id: /^id: (.*)$/m.exec(event)?.[1], ...JSON.parse(/^data: (.*)$/m.exec(event)?.[1] ?? '') };
   }
 }
 

@@ -15,7 +15,7 @@ it('every node resumes held history after a rolling restart', { timeout: 120_000
     startService({
       node,
       peers,
-      peerAddress: peers.get(node)!,
+      peerAddress: peers.get(node) ?? expect.unreachable(),
       partitions: 1,
       dataFolder: join(folder, `${node}`),
       tuning: { snapshotEveryValueBytes: 100_000 },
@@ -25,10 +25,10 @@ it('every node resumes held history after a rolling restart', { timeout: 120_000
     await Promise.all(nodes.map((node) => node.stop()));
     rmSync(folder, { recursive: true });
   });
-  const clientOf = (at: number) => createClient({ endpoints: [nodes[at]!.url], timeoutMs: 60_000 });
+  const clientOf = (at: number) => createClient({ endpoints: [String(nodes[at]?.url)], timeoutMs: 60_000 });
   const metric = async (at: number, name: string) =>
     Number(
-      new RegExp(`^${name} (.*)$`, 'm').exec(await (await fetch(`${nodes[at]!.url}/metrics`)).text())?.[1],
+      new RegExp(`^${name} (.*)$`, 'm').exec(await (await fetch(`${nodes[at]?.url}/metrics`)).text())?.[1],
     );
   await using client = clientOf(0);
   await client.keys.set('a/seen', 'v');
@@ -36,12 +36,12 @@ it('every node resumes held history after a rolling restart', { timeout: 120_000
   await first.opened;
   const from = first.cursors;
   await first.close();
-  await client.historyHolds.acquire('feed', [1], from[0]!.timestamp, { leaseMs: 600_000 });
+  await client.historyHolds.acquire('feed', [1], from[0]?.timestamp ?? 0, { leaseMs: 600_000 });
   await client.keys.set('a/missed', 'v');
   for (let n = 0; n < 10; n += 1) await client.keys.set('b/filler', new Uint8Array(100_000).fill(n));
 
   for (const at of [0, 1, 2]) {
-    await nodes[at]!.stop();
+    await nodes[at]?.stop();
     nodes[at] = await start(at + 1);
     await until(
       () => metric(at, 'wavetank_watch_history_bytes'),
