@@ -6,9 +6,12 @@ import { applyEdits, hunt, transpile } from './mutant.js';
 import { sweep } from './sweep.js';
 import { foundBy } from './sweep-record.js';
 
-/** Every twelfth mistake that the first ten seeds of the default sweep find. `npm run bank -- --recorded` tries all of them. */
-const SAMPLE = BUGS.filter(({ id }) => (foundBy(DEFAULT_SWEEP, id) ?? Infinity) <= 10).filter(
-  (_, place) => place % 12 === 0,
+/**
+ * Every twelfth mistake, if the first ten seeds of the default sweep find it. So a new record of one mistake does not change the others.
+ * `npm run bank -- --recorded` tries all of them.
+ */
+const SAMPLE = BUGS.filter(
+  ({ id }, place) => place % 12 === 0 && (foundBy(DEFAULT_SWEEP, id) ?? Infinity) <= 10,
 );
 
 const MOST_SEEDS = 60;
