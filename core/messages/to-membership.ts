@@ -43,6 +43,8 @@ export type ToMembership =
       readonly to: 'membership';
       readonly type: 'Reconciled';
       readonly group: GroupId;
+      /** That of the question. A worker thread may answer after the roster has changed. */
+      readonly roster: Roster;
       readonly isSettled: boolean;
     }
   /** The answer to `MoveLeader`. */

@@ -191,6 +191,14 @@ function isRemembered(
 ): boolean {
   // Any key that was removed before the hold stood makes the past of keys without an entry unknown.
   if (operation.type === 'Scan' || reclaims === 'entries') return false;
+  const mayHaveExpired = events.some(
+    ({ operation: other, invokedAt }) =>
+      (other.type === 'Set' || other.type === 'Extend') &&
+      other.key === operation.key &&
+      other.expiresMs !== undefined &&
+      invokedAt <= span.from,
+  );
+  if (mayHaveExpired && reclaims === 'histories') return false;
   let written = 0;
   let deletes = 0;
   for (const event of events) {

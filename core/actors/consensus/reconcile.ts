@@ -28,7 +28,7 @@ import { mapOf } from '../views.js';
 
 export function reconcile(turn: Turn, { raftTurn, raft }: OpenGroup, roster: Roster): void {
   const isSettled = reconcileGroup(raftTurn, roster, mayPurge(turn)) === 'settled';
-  send(turn, { to: 'membership', type: 'Reconciled', group: raft.group, isSettled });
+  send(turn, { to: 'membership', type: 'Reconciled', group: raft.group, roster, isSettled });
 }
 
 /** Hands over the leadership of a group to any node that is fit for it. */

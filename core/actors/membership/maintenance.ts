@@ -185,13 +185,20 @@ function leavingNow({ now }: Turn, { state }: MembershipActor): readonly NodeId[
 }
 
 /** If the members of a group are as the roster says, its leadership may have to move to a better node. */
-export function reconciled(turn: Turn, own: MembershipActor, group: GroupId, isSettled: boolean): void {
+export function reconciled(
+  turn: Turn,
+  own: MembershipActor,
+  group: GroupId,
+  asked: Roster,
+  isSettled: boolean,
+): void {
   const { options, now } = turn;
   const known = radixGet(own.state.work, group);
   if (known === undefined) return;
   const inMs = (ms: number): void => maintainAt(own, monotonicMs(now.monotonic + ms));
   if (!isSettled) return inMs(options.heartbeatIntervalMs);
   const roster = rosterOfGroup(turn, group);
+  if (!hasSameMembers(asked, roster)) return inMs(options.heartbeatIntervalMs);
   const self = options.node;
   if (options.placementIntervalMs === 0 || !isMisplaced(roster, group, self)) return forget(own, group);
   const settledAt = monotonicMs(known.since + options.placementSettleMs);
@@ -206,6 +213,10 @@ export function reconciled(turn: Turn, own: MembershipActor, group: GroupId, isS
   if (movesLeft === 0) return;
   own.state = withFields(own.state, { movesLeft: movesLeft - 1 });
   send(turn, { to: 'consensus', type: 'MoveLeader', group, roster, leaving: leavingNow(turn, own) });
+}
+
+function hasSameMembers({ members: a }: Roster, { members: b }: Roster): boolean {
+  return a.length === b.length && a.every(({ node, role }, i) => b[i]?.node === node && b[i].role === role);
 }
 
 export function leaderMoved({ now }: Turn, own: MembershipActor, group: GroupId, isStarted: boolean): void {

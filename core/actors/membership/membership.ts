@@ -47,7 +47,7 @@ export function receive(turn: Turn, own: MembershipActor, message: ToMembership)
     case 'MetaLeaderLost':
       return maintainAt(own, monotonicMs(turn.now.monotonic + turn.options.electionTimeoutMs));
     case 'Reconciled':
-      return reconciled(turn, own, message.group, message.isSettled);
+      return reconciled(turn, own, message.group, message.roster, message.isSettled);
     case 'LeaderMoved':
       return leaderMoved(turn, own, message.group, message.isStarted);
     case 'TransferStarted':
