@@ -481,7 +481,7 @@ export function createNodeRules(
           else known.push({ from: event.from, message });
         }
       }
-      checkPreVoteChangesNothing(node, turn, step.effects, thread);
+      checkPreVoteChangesNothing(node, before, turn, step.effects, thread);
       // A node that halts leaves everything as it stands.
       if (snapshots !== undefined && !step.state.halted)
         checkSnapshotWork(node, step.state, snapshots, thread);
@@ -795,6 +795,7 @@ function checkWindows(
 /** Being asked for a pre-vote leaves no trace on the disk. */
 function checkPreVoteChangesNothing(
   node: NodeId,
+  before: NodeState,
   turn: Turn<NodeEvent>,
   effects: readonly NodeEffect[],
   thread: ThreadTurn | undefined,
@@ -805,7 +806,9 @@ function checkPreVoteChangesNothing(
       (event) =>
         event.type === 'MessageReceived' &&
         event.message.type === 'Group' &&
-        event.message.message.type === 'PreVoteRequest',
+        event.message.message.type === 'PreVoteRequest' &&
+        // A leader proposes a tick that is due in whatever turn opens its group.
+        turn.now.monotonic < (radixGet(before.groups, event.message.group)?.timing?.lead?.tickAt ?? Infinity),
     );
   if (!asksOnly) return;
   // A thread whose part of the memory has shrunk writes values and pages in whatever turn comes next.
