@@ -109,7 +109,13 @@ export function tangle(storm: KeyValueScenario, keys: number): KeyValueScenario 
     settings: {
       ...settings,
       transactions: { percent: 100, kind: 'knots', keys, insists: true, orderly: true },
-      node: { ...settings.node, meta: false, checksIdentity: false, maxConcurrentSessions: 0 },
+      node: {
+        ...settings.node,
+        meta: false,
+        checksIdentity: false,
+        maxConcurrentSessions: 0,
+        diskStallMs: 10_000,
+      },
     },
     workload: { ...workload, clients: 8, operationsPerClient: 4, thinkMs: 20 },
   };
