@@ -5,7 +5,7 @@ import { homedir } from 'node:os';
 import { join } from 'node:path';
 import { clearLine, createInterface, cursorTo, moveCursor, type Interface } from 'node:readline';
 
-import { Command } from 'commander';
+import { Command, Option } from 'commander';
 
 import { pc } from './colours.js';
 import { paint } from './shell-scripts.js';
@@ -28,7 +28,12 @@ export function shellCommand(): Command {
   return withConnectionOptions(
     new Command('shell').description('take commands on locks, keys, sequences and holds, and scripts'),
   )
-    .option('--history <file>', 'where lines are remembered', join(homedir(), '.wavetank_history'))
+    .addOption(
+      new Option('--history <file>', 'the file that keeps the entered lines').default(
+        join(homedir(), '.wavetank_history'),
+        '~/.wavetank_history',
+      ),
+    )
     .option('--no-history', 'remember nothing')
     .addHelpText(
       'after',

@@ -1,0 +1,9 @@
+/** The generated pages of the reference. `npm run reference` writes them, and a test fails when one is out of date. */
+
+/** Relative to the root of the repository. */
+export const REFERENCE_FOLDER = 'runtime-node/docs/reference';
+
+/** The generator of each page, by file name. */
+export const PAGES: Readonly<Record<string, () => Promise<string>>> = {
+  'commands.md': async () => (await import('./commands.js')).commandsPage(),
+};
