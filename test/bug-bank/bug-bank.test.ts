@@ -1,10 +1,9 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { BUGS, LEGAL } from './bugs.js';
-import { DEFAULT_SWEEP } from './default-sweep.js';
 import { applyEdits, hunt, transpile } from './mutant.js';
 import { sweep } from './sweep.js';
-import { foundBy } from './sweep-record.js';
+import { DEFAULT_SWEEP, foundBy } from './sweep-record.js';
 
 /**
  * Every twelfth mistake, if the first ten seeds of the default sweep find it. So a new record of one mistake does not change the others.

@@ -3,12 +3,20 @@
 import { parseArgs } from 'node:util';
 import { BUGS, LEGAL, type Bug } from './bugs.js';
 import { compare, comparisonTable, type Comparison } from './compare.js';
-import { DEFAULT_SWEEP, type SweepRecord } from './default-sweep.js';
 import { hasOwnSystem, hunt } from './mutant.js';
 import { jsonOf, lineOf, tableOf, type Result } from './results.js';
 import { sweep } from './sweep.js';
 import { secondsUntil, timeSweep } from './sweep-cost.js';
-import { foundBy, SWEEP_SEEDS, writeRecords, type SweepRecords } from './sweep-record.js';
+import {
+  DEFAULT_SWEEP,
+  describeRecords,
+  formatRecords,
+  foundBy,
+  SWEEP_SEEDS,
+  writeRecords,
+  type SweepRecord,
+  type SweepRecords,
+} from './sweep-record.js';
 
 const { values } = parseArgs({
   options: {
@@ -24,6 +32,7 @@ const { values } = parseArgs({
     guided: { type: 'boolean', default: false },
     recorded: { type: 'boolean', default: false },
     sweep: { type: 'boolean', default: false },
+    table: { type: 'boolean', default: false },
     write: { type: 'boolean', default: false },
     compare: { type: 'string' },
     help: { type: 'boolean', default: false },
@@ -35,11 +44,12 @@ if (values.help) {
 
 Which seed of the simulator is the first to find each planted mistake, and after how much CPU time.
 
+  --table           print the recorded results of the default sweep, and run nothing
   --bug ID          only this mistake; may be given more than once
   --category NAME   only the mistakes of a category
   --every N         only every Nth mistake
   --sweep           all in one process, in the default sweep: the first seed of \`wavetank sim --seeds N\` that fails
-  --write           with --sweep: write the results to default-sweep.ts and to the README
+  --write           with --sweep: write the results to default-sweep.json
   --profile NAME    without --sweep: hunt the mistakes of the store in this profile; \`all\` is the default sweep
   --recorded        only the recorded seed of each; those that it no longer finds are hunted from the first seed on
   --first-seed N    where each hunt begins (1)
@@ -66,8 +76,21 @@ const chosen = (values.legal ? LEGAL : BUGS).filter(
     (values.category === undefined || values.category === category),
 );
 if (chosen.length === 0) {
-  console.error('no such mistake in the bank; `npm run bank -- --json --max-seeds 0` lists all');
+  console.error('no such mistake in the bank; `npm run bank -- --table` lists all');
   process.exit(2);
+}
+
+if (values.table) {
+  if (values.legal) {
+    console.error('legal changes have no recorded results; use --legal --sweep to run them');
+    process.exit(2);
+  }
+  const table = values.json
+    ? formatRecords(chosen, DEFAULT_SWEEP).trimEnd()
+    : describeRecords(chosen, DEFAULT_SWEEP);
+  // The table is larger than the buffer of a pipe, so the process must not exit before it is written.
+  await new Promise((resolve) => process.stdout.write(`${table}\n`, resolve));
+  process.exit(0);
 }
 
 if (values.write && (!values.sweep || firstSeed !== 1 || values.legal)) {

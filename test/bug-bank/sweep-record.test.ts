@@ -1,8 +1,9 @@
-import { readFileSync } from 'node:fs';
+import { execFileSync } from 'node:child_process';
+import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { BUGS, type Bug } from './bugs.js';
-import { DEFAULT_SWEEP } from './default-sweep.js';
-import { SWEEP_SEEDS, withRecords, withTable } from './sweep-record.js';
+import { ROOT } from './mutant.js';
+import { DEFAULT_SWEEP, describeRecords, formatRecords, SWEEP_SEEDS } from './sweep-record.js';
 
 const bug = (id: string, name: string): Bug => ({ id, name, category: 'node', edits: [] });
 const bank = [bug('b', 'a longer mistake'), bug('a', 'short')];
@@ -10,20 +11,15 @@ const found = { seed: 17, seconds: 4.2, property: 'one vote a term' };
 
 describe('the record of the default sweep', () => {
   it('has what was found in the order of the bank', () => {
-    const source = withRecords("export const A = {\n  'c': { seed: 1 },\n};\n", bank, {
-      a: found,
-      b: { seed: 150 },
-    });
+    const json = formatRecords(bank, { a: found, b: { seed: 150 }, c: { seed: 1 } });
 
-    expect(source).toBe(
-      "export const A = {\n  'b': { seed: 150 },\n  'a': { seed: 17, seconds: 4.2, property: 'one vote a term' },\n};\n",
+    expect(json).toBe(
+      '{\n  "b": {"seed":150},\n  "a": {"seed":17,"seconds":4.2,"property":"one vote a term"}\n}\n',
     );
   });
 
-  it('is a table in the README, between two marks', () => {
-    const marks = withTable(readFileSync(new URL('README.md', import.meta.url), 'utf8'), [], {});
-
-    const text = withTable(marks, bank, { a: found, b: { seed: 150 } });
+  it('is printed as a table', () => {
+    const text = describeRecords(bank, { a: found, b: { seed: 150 } });
 
     expect(text).toContain(
       `finds 1 of 2 mistakes within ${SWEEP_SEEDS} seeds (50 %): 0 within 3 CPU seconds, 1 within 10`,
@@ -38,8 +34,10 @@ describe('the record of the default sweep', () => {
     );
   });
 
-  it('is what the README says', () => {
-    const text = readFileSync(new URL('README.md', import.meta.url), 'utf8');
+  it('is what the command prints', () => {
+    const text = execFileSync(process.execPath, [join(ROOT, 'dist/test/bug-bank/main.js'), '--table'], {
+      encoding: 'utf8',
+    });
     const rows = [...text.matchAll(/^\| [^|]+ \| `([^`]+)` .* \| +((?:> )?\d+) \|[^|]+\|[^|]+\|$/gm)];
 
     const seeds = Object.entries(DEFAULT_SWEEP).map(([id, { seed, property }]) => [

@@ -1,15 +1,29 @@
-/** Writes what the default sweep finds where people and tests look it up: `default-sweep.ts` and the README. */
+/** The recorded results of the default sweep, in `default-sweep.json`, and their table. */
 
 import { readFileSync, writeFileSync } from 'node:fs';
-import { fileURLToPath } from 'node:url';
+import { join } from 'node:path';
 import type { Bug } from './bugs.js';
-import type { SweepRecord } from './default-sweep.js';
+import { ROOT } from './mutant.js';
 import { medianOf } from './sweep-cost.js';
 
-/** So long is the sweep that is to find a planted mistake. */
+/** The number of seeds within which the default sweep should find a planted mistake. */
 export const SWEEP_SEEDS = 63;
 
+export interface SweepRecord {
+  /** The first seed that finds the mistake, or the last one that was tried in vain. */
+  readonly seed: number;
+  /** The CPU time of a fresh process until the failure; absent when no seed finds it. */
+  readonly seconds?: number;
+  /** The property that the mistake breaks; absent when no seed finds it. */
+  readonly property?: string;
+}
+
+/** By the id of the mistake. */
 export type SweepRecords = Readonly<Record<string, SweepRecord>>;
+
+const FILE = join(ROOT, 'test/bug-bank/default-sweep.json');
+
+export const DEFAULT_SWEEP = JSON.parse(readFileSync(FILE, 'utf8')) as SweepRecords;
 
 /** The first seed that finds a mistake; undefined when none does. */
 export function foundBy(records: SweepRecords, id: string): number | undefined {
@@ -17,41 +31,23 @@ export function foundBy(records: SweepRecords, id: string): number | undefined {
   return record?.property === undefined ? undefined : record.seed;
 }
 
-const HERE = fileURLToPath(
-  new URL(import.meta.url.includes('/dist/') ? '../../../test/bug-bank/' : './', import.meta.url),
-);
-
 export function writeRecords(bugs: readonly Bug[], records: SweepRecords): void {
-  rewrite('default-sweep.ts', (source) => withRecords(source, bugs, records));
-  rewrite('README.md', (text) => withTable(text, bugs, records));
+  writeFileSync(FILE, formatRecords(bugs, records));
 }
 
-function rewrite(name: string, change: (text: string) => string): void {
-  writeFileSync(`${HERE}${name}`, change(readFileSync(`${HERE}${name}`, 'utf8')));
-}
-
-/** The source with these records, in the order of the bank. */
-export function withRecords(source: string, bugs: readonly Bug[], records: SweepRecords): string {
+/** JSON in the order of the bank. Each mistake has one line, so a diff shows which results changed. */
+export function formatRecords(bugs: readonly Bug[], records: SweepRecords): string {
   const lines = bugs.flatMap(({ id }) => {
     const record = records[id];
     if (record === undefined) return [];
-    const { seed, property, seconds } = record;
-    const broken = property === undefined ? '' : `, seconds: ${seconds}, property: '${property}'`;
-    return [`  '${id}': { seed: ${seed}${broken} },\n`];
+    return [`  ${JSON.stringify(id)}: ${JSON.stringify(record, ['seed', 'seconds', 'property'])}`];
   });
-  const [head = ''] = source.split(/(?<== \{)/);
-  return `${head}\n${lines.join('')}};\n`;
+  return `{\n${lines.join(',\n')}\n}\n`;
 }
 
-const BEGIN = '<!-- Written by `npm run bank -- --sweep --write`. -->';
-const END = '<!-- End of what is written. -->';
-
-/** The text with the figures and the table of all that was measured between its two marks. */
-export function withTable(text: string, bugs: readonly Bug[], records: SweepRecords): string {
-  const [before, after] = [text.split(BEGIN)[0], text.split(END)[1]];
-  if (before === undefined || after === undefined)
-    throw new Error(`the README has no place for the table: ${BEGIN}`);
-  return `${before}${BEGIN}\n\n${figuresOf(bugs, records)}\n\n${tableOf(bugs, records)}\n\n${END}${after}`;
+/** A Markdown table of the records, followed by their summary. */
+export function describeRecords(bugs: readonly Bug[], records: SweepRecords): string {
+  return `${tableOf(bugs, records)}\n\n${figuresOf(bugs, records)}`;
 }
 
 function figuresOf(bugs: readonly Bug[], records: SweepRecords): string {
