@@ -1,7 +1,8 @@
 /** Which messages between nodes may be large, and which of them have to keep their order. */
 
-import { valueBytesIn, type NodeMessage } from '../core/index.js';
-import type { MessageOrder } from './transport/index.js';
+import type { NodeMessage } from '../core/messages/node-message.js';
+import { valueBytesIn } from '../core/operations/operation.js';
+import type { MessageOrder } from './transport/transport.js';
 
 /** Beyond this size a message would hold up heartbeats. */
 const LARGE_BYTES = 64 << 10;

@@ -3,39 +3,22 @@
  * promised, and is given the machine's host once there is one.
  */
 
-import {
-  clockStatusOf,
-  describeIdentity,
-  describeNode,
-  leaderHintOf,
-  mapVersion,
-  memberOfNode,
-  NO_NODE,
-  rosterOfNodes,
-  rosterVoters,
-  whyNotServing,
-  type AdminAnswer,
-  type AdminCommand,
-  type GroupId,
-  type GroupStatus,
-  type ClientAnswer,
-  type NodeAnswer,
-  type NodeId,
-  type NodeOptions,
-  type NodeRequest,
-  type NodeState,
-  type TransactionAnswer,
-} from '../core/index.js';
+import { describeIdentity } from '../core/actors/identity/status.js';
+import type { NodeOptions } from '../core/actors/options.js';
+import { whyNotServing } from '../core/actors/reach.js';
+import { clockStatusOf } from '../core/clock/cluster-time.js';
+import { NO_NODE, type GroupId, type NodeId } from '../core/machine/units.js';
+import type { AdminAnswer, AdminCommand, NodeAnswer, NodeRequest } from '../core/messages/admin.js';
+import { memberOfNode, rosterOfNodes, rosterVoters } from '../core/messages/roster.js';
 import { diskSilenceMs } from '../core/node/disk-stall.js';
-import {
-  RouteProvenance,
-  type ApiBackend,
-  type HealthStatus,
-  type LocalRole,
-  type RouteHint,
-  type ServerStatus,
-} from './api/index.js';
-import { HostStopped, type Host } from './host/index.js';
+import type { NodeState } from '../core/node/state.js';
+import { describeNode, leaderHintOf, type GroupStatus } from '../core/node/status.js';
+import type { ClientAnswer } from '../core/operations/command.js';
+import { mapVersion } from '../core/placement/partition-map.js';
+import type { TransactionAnswer } from '../core/transactions/calls.js';
+import { RouteProvenance, type ApiBackend, type RouteHint } from './api/backend.js';
+import type { HealthStatus, LocalRole, ServerStatus } from './api/server-status.js';
+import { HostStopped, type Host } from './host/host.js';
 import type { DiskWatch } from './observe/disk-watch.js';
 import { SILENT_LOG, type Log } from './observe/log.js';
 import { isOut } from './observe/member-watch.js';

@@ -8,65 +8,57 @@
 
 import { resolve } from 'node:path';
 
+import { isStateKey } from '../core/actors/background-writer/journal.js';
 import {
   checkNodeOptions,
-  createNode,
-  decodeFrame,
   DEFAULT_NODE_OPTIONS,
-  encodeFrame,
-  encodeFramePieces,
-  isStateKey,
-  nodeId,
-  nodeOfMember,
-  type AdminAnswer,
-  type AdminCommand,
-  type AnyEntity,
-  type ClientAnswer,
-  type ClientCall,
-  type NodeId,
   type NodeOptions,
-  type NodeState,
-  type Roster,
-  type Stored,
   type ThreadedNodeOptions,
-} from '../core/index.js';
+} from '../core/actors/options.js';
+import type { AnyEntity } from '../core/entities/define.js';
+import { nodeId, type NodeId } from '../core/machine/units.js';
+import type { AdminAnswer, AdminCommand } from '../core/messages/admin.js';
+import type { Stored } from '../core/messages/disk.js';
+import { nodeOfMember } from '../core/messages/member-id.js';
+import type { Roster } from '../core/messages/roster.js';
+import { createNode } from '../core/node/node.js';
+import type { NodeState } from '../core/node/state.js';
+import type { ClientAnswer, ClientCall } from '../core/operations/command.js';
+import { decodeFrame, encodeFrame, encodeFramePieces } from '../core/wire/messages/node-message.js';
 import type { LiveReport } from '../sim/session/live-report.js';
 import { warnOfOpenAdmin } from './api/admin-guard.js';
-import { createApi, type Api, type ServerStatus, type TlsIdentity } from './api/index.js';
+import { createApi, type Api } from './api/api.js';
+import type { ServerStatus } from './api/server-status.js';
+import type { TlsIdentity } from './api/tls.js';
 import type { BackupOptions } from './backups/options.js';
 import { createBackupService } from './backups/service.js';
-import {
-  formatAddress,
-  isEverywhere,
-  parseAddress,
-  startHost,
-  StartRefused,
-  type Address,
-} from './host/index.js';
+import { formatAddress, isEverywhere, parseAddress, type Address } from './host/address.js';
+import { hosting } from './host/entities.js';
+import { startHost } from './host/host.js';
+import { StartRefused } from './host/start-refused.js';
 import { isLittleMemory, memoryLimit, tuningWithin } from './limits/memory.js';
 import type { ClientLimits } from './limits/settings.js';
-import { watchLeadership } from './observe/leader-watch.js';
+import { MESSAGE_ORDER } from './message-order.js';
 import { watchClock } from './observe/clock-watch.js';
-import { watchIdentity } from './observe/identity-watch.js';
 import { watchDisk } from './observe/disk-watch.js';
+import { watchIdentity } from './observe/identity-watch.js';
+import { watchLeadership } from './observe/leader-watch.js';
+import type { Log } from './observe/log.js';
 import { watchMembership } from './observe/member-watch.js';
 import { watchStall } from './observe/stall-watch.js';
-import { packageVersion, type Log } from './observe/index.js';
 import type { TracingOptions } from './observe/tracing.js';
-import './host/digests.js';
-import { hosting } from './host/entities.js';
-import { MESSAGE_ORDER } from './message-order.js';
+import { packageVersion } from './observe/version.js';
 import { serveLivePage, type PageOptions } from './page/live-server.js';
 import { createMonitor } from './page/monitor.js';
 import { followPlacement } from './page/placement-tables.js';
 import { nodeCapture } from './recorder/capture.js';
 import type { RecordOptions } from './recorder/options.js';
 import { openRecorder, recordingFolderOf } from './recorder/recorder.js';
+import type { RetentionNode } from './retention/node.js';
 import { openSecurity, type SecurityFiles } from './security/security.js';
 import { createFace, type NodeHost, type Surroundings } from './server-face.js';
 import { untilSessionsEnd } from './session-drain.js';
-import type { RetentionNode } from './retention/node.js';
-import { openData } from './storage/index.js';
+import { openData } from './storage/open-data.js';
 import { STORED_CODEC } from './threads/encoded-records.js';
 import type { ThreadOptions } from './threads/options.js';
 import { createThreads, type NodeThreads } from './threads/threads.js';
@@ -76,6 +68,7 @@ import { nodeUpgrade } from './upgrades/node-upgrade.js';
 import { openSharedTransport } from './watches/relay-channel.js';
 import { createWatchService } from './watches/service.js';
 import { watchSettingsOf } from './watches/settings.js';
+import './host/digests.js';
 
 export interface ServerOptions {
   readonly cluster: string;

@@ -2,7 +2,8 @@
 
 import { setTimeout as sleep } from 'node:timers/promises';
 
-import { SessionCode, type NodeState, type TransactionAnswer } from '../core/index.js';
+import type { NodeState } from '../core/node/state.js';
+import { SessionCode, type TransactionAnswer } from '../core/transactions/calls.js';
 
 /** What such a node answers to the start of a session. */
 export const STOPPING: TransactionAnswer = {

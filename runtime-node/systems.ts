@@ -1,12 +1,14 @@
 /** Systems for the simulator, with the defaults that `wavetank serve` has too. */
 
-import { dataCodec, type AnyEntity } from '../core/index.js';
+import { dataCodec } from '../core/data/codec.js';
+import type { AnyEntity } from '../core/entities/define.js';
 import {
   entitySystem as pureEntitySystem,
   type EntitySystem,
   type EntitySystemOptions,
-} from '../sim/arbitraries/index.js';
-import { defineSystem as defineForAnyHost, type Definition, type System } from '../sim/index.js';
+} from '../sim/entities/system.js';
+import { defineSystem as defineForAnyHost, type Definition } from '../sim/system/define.js';
+import type { System } from '../sim/system/system.js';
 import { timeLimitOf } from './host/time-limit.js';
 
 /** Far above what a correct handler takes, so that a busy machine changes no verdict. */

@@ -30,7 +30,7 @@ import {
 import { isValueOf, type ValueReference } from '../partition/value-reference.js';
 import type { KeySpan } from '../placement/key-span.js';
 import { entryAt } from '../raft/log.js';
-import { decodeCommand } from '../wire/index.js';
+import { decodeCommand } from '../wire/operations/command.js';
 import { encodeVersions } from '../wire/records/archived-revisions.js';
 import { withPageLoaded } from '../wire/records/leaf-pages.js';
 import { RETRY_CODEC } from '../wire/records/retry-blocks.js';

@@ -1,6 +1,6 @@
 /** Asking a node about its cluster. */
 
-import type { AdminAnswer, AdminCommand } from '../../core/index.js';
+import type { AdminAnswer, AdminCommand } from '../../core/messages/admin.js';
 import { HostStopped } from '../host/host.js';
 import type { ClusterBackend } from './cluster.js';
 

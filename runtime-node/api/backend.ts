@@ -1,30 +1,25 @@
 /** What the API speaks for, and how it asks. */
 
-import {
-  keySpaceOf,
-  rangeAt,
-  refusalOf,
-  routeOperation,
-  type ClientAnswer,
-  type ClientCall,
-  type GroupId,
-  type Operation,
-  type TransactionAnswer,
-  type TransactionCall,
-} from '../../core/index.js';
+import type { GroupId } from '../../core/machine/units.js';
+import type { ClientAnswer, ClientCall, Operation } from '../../core/operations/command.js';
+import { refusalOf } from '../../core/operations/operation.js';
+import { rangeAt } from '../../core/placement/partition-map.js';
+import { keySpaceOf } from '../../core/placement/partition-of-key.js';
+import { routeOperation } from '../../core/placement/routing.js';
+import type { TransactionAnswer, TransactionCall } from '../../core/transactions/calls.js';
 import type { BackupService } from '../backups/service.js';
 import type { DirectPath } from '../grpc/direct-path.js';
 import { HostStopped } from '../host/host.js';
 import { excessOfOperation } from '../limits/requests.js';
 import { CLIENT_LIMITS, DEFAULT_CLIENT_LIMITS, type ClientLimits } from '../limits/settings.js';
 import type { Turns } from '../limits/turns.js';
-import type { ClusterBackend } from './cluster.js';
-import { operate, type SessionedAnswer } from './calls/session.js';
-import { operationIn, refused, type Asked } from './requests/asked.js';
 import type { Tracing } from '../observe/tracing.js';
 import { mapOf } from '../ranges/service.js';
 import type { RetentionNode } from '../retention/node.js';
 import type { WatchService } from '../watches/service.js';
+import { operate, type SessionedAnswer } from './calls/session.js';
+import type { ClusterBackend } from './cluster.js';
+import { operationIn, refused, type Asked } from './requests/asked.js';
 
 export interface ApiBackend extends ClusterBackend {
   /** Rejects with `HostStopped` when there will be no answer. */

@@ -2,7 +2,8 @@
 
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 
-import { backupIdOf, BackupError, type BackupOutcome } from '../../core/backup/index.js';
+import { backupIdOf } from '../../core/backup/manifest.js';
+import { BackupError, type BackupOutcome } from '../../core/backup/outcome.js';
 import type { BackupService } from '../backups/service.js';
 import { backupsOf, leafIn, restoreBackup, takeBackup, type WithBackups } from './calls/backup.js';
 import { readBody } from './fields.js';

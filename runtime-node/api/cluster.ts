@@ -8,13 +8,8 @@
 
 import type { FastifyInstance, FastifyReply } from 'fastify';
 
-import {
-  type AdminAnswer,
-  type AdminCommand,
-  type GroupId,
-  type MembersReport,
-  type NodeId,
-} from '../../core/index.js';
+import type { GroupId, NodeId } from '../../core/machine/units.js';
+import type { AdminAnswer, AdminCommand, MembersReport } from '../../core/messages/admin.js';
 import type { RangeService } from '../ranges/service.js';
 import { upgradeReport } from '../upgrades/report.js';
 import { askAdmin } from './ask-admin.js';

@@ -4,7 +4,7 @@ import { readdir } from 'node:fs/promises';
 
 import type { FastifyInstance } from 'fastify';
 
-import { partitionsOf } from '../../core/index.js';
+import { partitionsOf } from '../../core/placement/partition-map.js';
 import { mapOf } from '../ranges/service.js';
 import type { ApiBackend } from './backend.js';
 import { describeMembership } from './cluster.js';

@@ -1,7 +1,7 @@
 /** The body of a request to a user-defined service: any value, as tagged JSON. */
 
 import type { FastifyRequest } from 'fastify';
-import { readValue } from '../../core/index.js';
+import { readValue } from '../../core/data/tagged-json.js';
 import { WANTS_JSON } from './errors.js';
 import { BadRequest } from './problem.js';
 

@@ -2,19 +2,13 @@
 
 import { createHash } from 'node:crypto';
 import type { FastifyInstance, FastifyRequest } from 'fastify';
-import {
-  decodeOrThrow,
-  entityKey,
-  entityNamed,
-  KeyValueCode,
-  revision,
-  writeValue,
-  type AnyEntity,
-  type Entity,
-  type KeyValueOutcome,
-  type Operation,
-  type RequestId,
-} from '../../core/index.js';
+import { decodeOrThrow } from '../../core/data/codec.js';
+import { writeValue } from '../../core/data/tagged-json.js';
+import { entityNamed, type AnyEntity, type Entity } from '../../core/entities/define.js';
+import { revision } from '../../core/machine/units.js';
+import type { Operation, RequestId } from '../../core/operations/command.js';
+import { entityKey } from '../../core/operations/entity-command.js';
+import { KeyValueCode, type KeyValueOutcome } from '../../core/operations/key-value-command.js';
 import { revisionOf } from '../client/entity-revision.js';
 import { ask, type ApiBackend } from './backend.js';
 import { DATA_ROUTE } from './body.js';

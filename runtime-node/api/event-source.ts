@@ -1,7 +1,8 @@
 /** Watches for a browser's `EventSource`: the request is in the query, and the id of each event says where to resume. */
 
-import { wallMs, type NodeId } from '../../core/index.js';
-import type { WatchCursor, WatchFrame } from '../../core/watches/index.js';
+import { wallMs, type NodeId } from '../../core/machine/units.js';
+import type { WatchCursor } from '../../core/watches/cursor.js';
+import type { WatchFrame } from '../../core/watches/frames.js';
 import { timestampJson } from '../client/rest-fields.js';
 import type { OpenWatch } from '../watches/service.js';
 import { BadRequest } from './problem.js';

@@ -4,7 +4,7 @@
  * written as strings. What has the wrong type is refused with the property's name and what was expected.
  */
 
-import type { Timestamp } from '../../core/index.js';
+import type { Timestamp } from '../../core/clock/hybrid-clock.js';
 import { NO_LARGE_STRINGS, type LargeStrings } from './large-strings.js';
 import { ownValue } from './large-values.js';
 import { BadRequest } from './problem.js';

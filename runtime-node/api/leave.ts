@@ -2,7 +2,8 @@
 
 import { setTimeout as sleep } from 'node:timers/promises';
 
-import type { AdminAnswer, NodeId } from '../../core/index.js';
+import type { NodeId } from '../../core/machine/units.js';
+import type { AdminAnswer } from '../../core/messages/admin.js';
 import { askAdmin } from './ask-admin.js';
 import type { ClusterBackend } from './cluster.js';
 

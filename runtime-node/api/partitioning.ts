@@ -2,7 +2,8 @@
 
 import type { FastifyInstance, FastifyReply } from 'fastify';
 
-import type { AdminAnswer, GroupId, NodeId } from '../../core/index.js';
+import type { GroupId, NodeId } from '../../core/machine/units.js';
+import type { AdminAnswer } from '../../core/messages/admin.js';
 import { askAdmin } from './ask-admin.js';
 import { describeAnswer, statusOf } from './cluster.js';
 import { readBody } from './fields.js';

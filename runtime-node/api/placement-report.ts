@@ -1,11 +1,12 @@
 /** The placement report: what the leader of partition 0 has collected, with the ranges and the past moves that this node knows. */
 
-import { headOf, type AdminAnswer } from '../../core/index.js';
+import type { AdminAnswer } from '../../core/messages/admin.js';
 import type {
   NodePlacement,
   PartitionPlacement,
   PlacementReport as Collected,
 } from '../../core/messages/placement-admin.js';
+import { headOf } from '../../core/placement/partition-map.js';
 import { plannedMoveOf, rangeMoveOf, replicaMoveOf } from '../ranges/moves.js';
 import type { Move, PlacementReport, ReportedNode, ReportedPartition } from '../ranges/report.js';
 import { mapOf } from '../ranges/service.js';

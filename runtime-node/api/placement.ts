@@ -2,19 +2,14 @@
 
 import { setTimeout as sleep } from 'node:timers/promises';
 
-import {
-  nodeOfMember,
-  partitionRecord,
-  partitionsOf,
-  headOf,
-  mapVersion,
-  type AdminAnswer,
-  type GroupId,
-} from '../../core/index.js';
+import type { GroupId } from '../../core/machine/units.js';
+import type { AdminAnswer } from '../../core/messages/admin.js';
+import { nodeOfMember } from '../../core/messages/member-id.js';
 import type {
   PartitionPlacement as Reported,
   ReplicaPlacement,
 } from '../../core/messages/placement-admin.js';
+import { headOf, mapVersion, partitionRecord, partitionsOf } from '../../core/placement/partition-map.js';
 import type { PartitionPlacement, PartitionState, Placement, ReplicaRole } from '../ranges/answers.js';
 import { mapOf } from '../ranges/service.js';
 import { askAdmin } from './ask-admin.js';

@@ -3,12 +3,11 @@
 import {
   isDeterminate,
   isRangeSuccess,
-  rangesOf,
-  type PartitionMap,
   type RangeAnswer,
   type RangeCommand,
-  type RangeDescriptor as MapRange,
-} from '../../core/index.js';
+} from '../../core/messages/range-admin.js';
+import type { RangeDescriptor as MapRange } from '../../core/placement/map-records.js';
+import { rangesOf, type PartitionMap } from '../../core/placement/partition-map.js';
 import type {
   KeySpaceRanges,
   MergeAnswer,

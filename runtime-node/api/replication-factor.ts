@@ -1,6 +1,7 @@
 /** The replication factor of one partition (REST specification, section 10). */
 
-import { mapVersion, partitionsOf, type GroupId } from '../../core/index.js';
+import type { GroupId } from '../../core/machine/units.js';
+import { mapVersion, partitionsOf } from '../../core/placement/partition-map.js';
 import type { ReplicationFactorAnswer } from '../ranges/answers.js';
 import { mapOf } from '../ranges/service.js';
 import { askAdmin } from './ask-admin.js';

@@ -5,8 +5,9 @@
  * Readers throw `BadRequest` for what has the wrong type; what a value means is for others to say.
  */
 
-import { MAX_EXPIRES_MS } from '../../core/index.js';
-import type { NodeId, Timestamp, WallMs } from '../../core/index.js';
+import type { Timestamp } from '../../core/clock/hybrid-clock.js';
+import type { NodeId, WallMs } from '../../core/machine/units.js';
+import { MAX_EXPIRES_MS } from '../../core/operations/key-value-command.js';
 
 export interface RequestReader {
   /** A string; one that is missing or null is empty. */

@@ -2,9 +2,10 @@
 
 import { randomUUID } from 'node:crypto';
 
-import type { Operation, SessionAnswer } from '../../core/index.js';
-import { existsJson, getJson, writeJson } from './answers/key-value.js';
+import type { Operation } from '../../core/operations/command.js';
+import type { SessionAnswer } from '../../core/transactions/calls.js';
 import { acquiredHoldJson, floorJson, releasedHoldJson, renewedHoldJson } from './answers/hold.js';
+import { existsJson, getJson, writeJson } from './answers/key-value.js';
 import { lockInfoJson, lockJson } from './answers/lock.js';
 import type { Json } from './answers/parts.js';
 import { batchJson, pageJson, rowsJson, type BatchKind } from './answers/rows.js';
@@ -18,12 +19,12 @@ import { callScript, callSession } from './calls/session.js';
 import { callHistoryHolds } from './calls/watch.js';
 import type { RequestReader } from './request-reader.js';
 import { operationIn, type Asked } from './requests/asked.js';
-import * as batches from './requests/batch.js';
 import { readAskEntity } from './requests/entity.js';
+import { readBucket, readRange, type RangeAsked } from './requests/range.js';
+import * as batches from './requests/batch.js';
 import * as holds from './requests/hold.js';
 import * as keyValues from './requests/key-value.js';
 import * as locks from './requests/lock.js';
-import { readBucket, readRange, type RangeAsked } from './requests/range.js';
 import * as sequences from './requests/sequence.js';
 import * as sessions from './requests/session.js';
 

@@ -1,13 +1,10 @@
 /** The map by which clients find the partition of a name and the node that leads it (gRPC specification, section 7). */
 
-import {
-  FIRST_PARTITION,
-  mapVersion,
-  partitionsOf,
-  RESERVED_KEY_PREFIX,
-  SEQUENCE_KEY_PREFIX,
-  xxHash32,
-} from '../../core/index.js';
+import { RESERVED_KEY_PREFIX } from '../../core/operations/key-value-command.js';
+import { SEQUENCE_KEY_PREFIX } from '../../core/operations/sequence-command.js';
+import { mapVersion, partitionsOf } from '../../core/placement/partition-map.js';
+import { FIRST_PARTITION } from '../../core/placement/partition-of-key.js';
+import { xxHash32 } from '../../core/placement/xxhash32.js';
 import type { RangeDescriptor, RoutingMode } from '../ranges/answers.js';
 import { mapOf } from '../ranges/service.js';
 import type { ApiBackend } from './backend.js';

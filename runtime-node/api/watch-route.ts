@@ -4,7 +4,7 @@ import type { ServerResponse } from 'node:http';
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 
 import { bytesOfChange } from '../../core/watches/change.js';
-import { isTerminal, type WatchFrame } from '../../core/watches/index.js';
+import { isTerminal, type WatchFrame } from '../../core/watches/frames.js';
 import { paced } from '../limits/pacer.js';
 import type { Transfer, Transfers } from '../limits/transfers.js';
 import { eventPieces, frameEvent, hasLargeValue } from './answers/watch.js';

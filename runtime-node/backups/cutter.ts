@@ -4,7 +4,6 @@ import { setTimeout as sleep } from 'node:timers/promises';
 
 import {
   answerCut,
-  BackupError,
   checkRoom,
   cutTimedOut,
   followCut,
@@ -12,12 +11,17 @@ import {
   requestsOfCut,
   startCut,
   type Cut,
-  type ImageName,
   type Images,
-} from '../../core/backup/index.js';
-import type { ClientAnswer, ClientCall, Clocks, NodeMachine, NodeState, Stored } from '../../core/index.js';
+} from '../../core/backup/cut.js';
+import { BackupError } from '../../core/backup/outcome.js';
+import type { ImageName } from '../../core/backup/task.js';
+import type { Clocks } from '../../core/machine/machine.js';
 import { nodeId } from '../../core/machine/units.js';
+import type { Stored } from '../../core/messages/disk.js';
+import type { NodeMachine } from '../../core/node/host.js';
+import type { NodeState } from '../../core/node/state.js';
 import { timeOfTurn } from '../../core/node/turn.js';
+import type { ClientAnswer, ClientCall } from '../../core/operations/command.js';
 import { machineSenses } from '../host/senses.js';
 import type { PinnedStorage, Storage } from '../storage/open.js';
 import { reasonOf } from '../storage/trouble.js';

@@ -1,6 +1,6 @@
 /** What a folder and an S3 bucket have in common. Names are `<backup id>/<file>`. */
 
-import type { StoredFile } from '../../core/backup/index.js';
+import type { StoredFile } from '../../core/backup/catalog.js';
 
 /** Each method rejects with `BackupError`. */
 export interface BackupFiles {

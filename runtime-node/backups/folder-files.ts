@@ -3,7 +3,9 @@
 import { lstat, mkdir, readdir, rm, rmdir, stat } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 
-import { BackupError, backupIdOf, type StoredFile } from '../../core/backup/index.js';
+import type { StoredFile } from '../../core/backup/catalog.js';
+import { backupIdOf } from '../../core/backup/manifest.js';
+import { BackupError } from '../../core/backup/outcome.js';
 import { createFile, readIfThere, syncFolder, writeWhole } from '../storage/files.js';
 import { codeOf } from '../storage/trouble.js';
 import type { BackupFiles } from './files.js';

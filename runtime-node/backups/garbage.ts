@@ -1,14 +1,10 @@
 /** Deletes what retention does not keep, and the left-overs of interrupted backups. */
 
-import {
-  BackupError,
-  bytesOfBackup,
-  isFirstPart,
-  manifestName,
-  partName,
-  type CatalogEntry,
-  type Garbage,
-} from '../../core/backup/index.js';
+import type { CatalogEntry } from '../../core/backup/catalog.js';
+import { bytesOfBackup, manifestName, partName } from '../../core/backup/manifest.js';
+import { BackupError } from '../../core/backup/outcome.js';
+import { isFirstPart } from '../../core/backup/parts.js';
+import type { Garbage } from '../../core/backup/retention.js';
 import { typeOf } from './info.js';
 import type { BackupStore } from './store.js';
 

@@ -1,20 +1,17 @@
 /** Backups as Kahuna's clients know them (REST specification, section 12), with four more fields at the end. */
 
 import {
-  BackupError,
-  bytesOfBackup,
-  endOfMillisecond,
-  formatOf,
   isOfCluster,
   manifestsIn,
-  partitionCountOf,
   tryChain,
   type Catalog,
   type CatalogEntry,
   type Chain,
   type ClusterIdentity,
-  type Manifest,
-} from '../../core/backup/index.js';
+} from '../../core/backup/catalog.js';
+import { endOfMillisecond } from '../../core/backup/cut.js';
+import { bytesOfBackup, formatOf, partitionCountOf, type Manifest } from '../../core/backup/manifest.js';
+import { BackupError } from '../../core/backup/outcome.js';
 
 export interface BackupInfo {
   readonly backupId: string;

@@ -1,13 +1,9 @@
 /** Reads how far the sequences have come after the time of a restore. */
 
-import {
-  BackupError,
-  laterBackups,
-  readSequences,
-  type Catalog,
-  type LaterSequences,
-  type Manifest,
-} from '../../core/backup/index.js';
+import type { Catalog } from '../../core/backup/catalog.js';
+import type { Manifest } from '../../core/backup/manifest.js';
+import { laterBackups, readSequences, type LaterSequences } from '../../core/backup/newest-sequences.js';
+import { BackupError } from '../../core/backup/outcome.js';
 import { runTask, type Surroundings } from './run-task.js';
 
 export interface Later {

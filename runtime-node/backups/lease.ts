@@ -1,6 +1,8 @@
 /** Keeps the lease of `core/placement/backup-learners.ts` while a cut needs it. A write that fails is repeated by the next renewal. */
 
-import { KeyValueCode, type ClientAnswer, type ClientCall, type NodeId } from '../../core/index.js';
+import type { NodeId } from '../../core/machine/units.js';
+import type { ClientAnswer, ClientCall } from '../../core/operations/command.js';
+import { KeyValueCode } from '../../core/operations/key-value-command.js';
 import { backupLearnerWrite } from '../../core/placement/backup-learners.js';
 
 export interface Lease {

@@ -1,6 +1,6 @@
 /** The backups of a node, for Prometheus. */
 
-import type { BackupOutcome } from '../../core/backup/index.js';
+import type { BackupOutcome } from '../../core/backup/outcome.js';
 import { renderMetrics, type Sample } from '../observe/exposition.js';
 
 export interface BackupCounts {

@@ -7,31 +7,24 @@ import { randomBytes } from 'node:crypto';
 import { lstat, mkdir, mkdtemp, readdir, rename, rm, stat } from 'node:fs/promises';
 import { basename, dirname, join, resolve } from 'node:path';
 
+import { isStateKey } from '../../core/actors/background-writer/journal.js';
 import { putValue } from '../../core/actors/background-writer/value-records.js';
-import { BackupError, foundedClusterId, foundingIdentity, snapshotChanges } from '../../core/backup/index.js';
-import {
-  decodeStored,
-  encodeStored,
-  encodeStoredPieces,
-  isStateKey,
-  isValueOf,
-  nodeId,
-  writeNumber,
-  type GroupId,
-  type NodeId,
-  type PartitionState,
-  type StorageChange,
-  type Stored,
-  type ValueReference,
-} from '../../core/index.js';
+import { foundedClusterId, foundingIdentity, snapshotChanges } from '../../core/backup/founding.js';
+import { BackupError } from '../../core/backup/outcome.js';
+import type { StorageChange } from '../../core/machine/machine.js';
+import { nodeId, writeNumber, type GroupId, type NodeId } from '../../core/machine/units.js';
+import type { Stored } from '../../core/messages/disk.js';
 import { isLeafPage } from '../../core/partition/paging/paged-maps.js';
+import type { PartitionState } from '../../core/partition/partition.js';
+import { isValueOf, type ValueReference } from '../../core/partition/value-reference.js';
 import { referencesIn } from '../../core/wire/records/leaf-pages.js';
-import '../host/digests.js';
+import { decodeStored, encodeStored, encodeStoredPieces } from '../../core/wire/records/stored.js';
 import { StartRefused } from '../host/start-refused.js';
 import { syncFolder } from '../storage/files.js';
 import { openStorage } from '../storage/open.js';
 import { codeOf } from '../storage/trouble.js';
 import { fileTrouble } from './folder-files.js';
+import '../host/digests.js';
 
 export interface NewCluster {
   /** Must not exist, or be an empty folder. */

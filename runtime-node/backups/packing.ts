@@ -9,7 +9,8 @@ import { createCipheriv, createDecipheriv, createHmac, hkdfSync, randomBytes } f
 import { promisify } from 'node:util';
 import { gunzip, gzip } from 'node:zlib';
 
-import { BackupError, PACKED_MARK } from '../../core/backup/index.js';
+import { BackupError } from '../../core/backup/outcome.js';
+import { PACKED_MARK } from '../../core/backup/parts.js';
 import type { StoreOptions } from './options.js';
 
 export type Packing = Pick<StoreOptions, 'compression' | 'encryptionKeys'>;

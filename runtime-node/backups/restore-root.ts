@@ -3,7 +3,7 @@
 import { lstat, realpath } from 'node:fs/promises';
 import { basename, dirname, isAbsolute, join, relative, resolve, sep } from 'node:path';
 
-import { BackupError } from '../../core/backup/index.js';
+import { BackupError } from '../../core/backup/outcome.js';
 
 /**
  * The path of a target, which is absolute or relative to the root.

@@ -2,19 +2,16 @@
 
 import { randomBytes } from 'node:crypto';
 
+import { leafOf, verifyChain, type Catalog, type Chain } from '../../core/backup/catalog.js';
+import { foundedClusterId } from '../../core/backup/founding.js';
 import {
   checkCoverage,
   DEFAULT_FENCING_GAP,
-  foundedClusterId,
-  leafOf,
   restoreChain,
-  verifyChain,
-  type Catalog,
-  type Chain,
   type RestoreCounts,
   type UnknownKeys,
-} from '../../core/backup/index.js';
-import { nodeId } from '../../core/index.js';
+} from '../../core/backup/restore.js';
+import { nodeId } from '../../core/machine/units.js';
 import { readLater } from './later-sequences.js';
 import { checkTarget, writeNewCluster, type WrittenCluster } from './new-cluster.js';
 import { runTask } from './run-task.js';

@@ -2,8 +2,10 @@
 
 import { setImmediate as pause } from 'node:timers/promises';
 
-import type { ImageName, Need, Task } from '../../core/backup/index.js';
-import { present, type StorageChange, type Stored } from '../../core/index.js';
+import type { ImageName, Need, Task } from '../../core/backup/task.js';
+import { present } from '../../core/machine/assert.js';
+import type { StorageChange } from '../../core/machine/machine.js';
+import type { Stored } from '../../core/messages/disk.js';
 import { pack, unpack } from './packing.js';
 import { cancelled, type BackupStore } from './store.js';
 

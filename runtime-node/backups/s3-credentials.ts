@@ -9,7 +9,7 @@ import { fromHttp } from '@aws-sdk/credential-provider-http';
 import { fromIni } from '@aws-sdk/credential-provider-ini';
 import { fromTokenFile } from '@aws-sdk/credential-provider-web-identity';
 
-import { BackupError } from '../../core/backup/index.js';
+import { BackupError } from '../../core/backup/outcome.js';
 import { reasonOf } from '../storage/trouble.js';
 import type { S3Settings } from './options.js';
 

@@ -16,7 +16,8 @@ import {
   type ListObjectsV2CommandOutput,
 } from '@aws-sdk/client-s3';
 
-import { BackupError, type StoredFile } from '../../core/backup/index.js';
+import type { StoredFile } from '../../core/backup/catalog.js';
+import { BackupError } from '../../core/backup/outcome.js';
 import type { BackupFiles } from './files.js';
 import type { S3Location, S3Settings } from './options.js';
 import { credentialsOf } from './s3-credentials.js';

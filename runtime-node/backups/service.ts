@@ -4,10 +4,8 @@ import { randomUUID } from 'node:crypto';
 import { setMaxListeners } from 'node:events';
 
 import {
-  BackupError,
   chainOf,
   checkOwn,
-  findGarbage,
   isOfCluster,
   leafOf,
   manifestsIn,
@@ -15,8 +13,10 @@ import {
   type Catalog,
   type Chain,
   type ClusterIdentity,
-} from '../../core/backup/index.js';
-import type { NodeMachine } from '../../core/index.js';
+} from '../../core/backup/catalog.js';
+import { BackupError } from '../../core/backup/outcome.js';
+import { findGarbage } from '../../core/backup/retention.js';
+import type { NodeMachine } from '../../core/node/host.js';
 import { StartRefused } from '../host/start-refused.js';
 import type { Log } from '../observe/log.js';
 import { reasonOf } from '../storage/trouble.js';

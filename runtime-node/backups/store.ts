@@ -4,14 +4,13 @@ import { resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 
 import {
-  BackupError,
   filesByBackup,
-  manifestName,
-  parseManifest,
   type Catalog,
   type CatalogEntry,
   type StoredFile,
-} from '../../core/backup/index.js';
+} from '../../core/backup/catalog.js';
+import { manifestName, parseManifest } from '../../core/backup/manifest.js';
+import { BackupError } from '../../core/backup/outcome.js';
 import { decodeText } from '../cli/decode-text.js';
 import type { BackupFiles } from './files.js';
 import { folderFiles } from './folder-files.js';

@@ -2,19 +2,11 @@
 
 import { randomUUID } from 'node:crypto';
 
-import {
-  BackupError,
-  captureBackup,
-  chainOf,
-  chooseParent,
-  encodeManifest,
-  isBehind,
-  manifestName,
-  problemWithFiles,
-  type BackupKind,
-  type ClusterIdentity,
-  type Manifest,
-} from '../../core/backup/index.js';
+import { captureBackup } from '../../core/backup/capture.js';
+import { chainOf, chooseParent, problemWithFiles, type ClusterIdentity } from '../../core/backup/catalog.js';
+import { isBehind } from '../../core/backup/cut.js';
+import { encodeManifest, manifestName, type BackupKind, type Manifest } from '../../core/backup/manifest.js';
+import { BackupError } from '../../core/backup/outcome.js';
 import type { Cutter } from './cutter.js';
 import { infoOf, type BackupInfo } from './info.js';
 import { packs } from './packing.js';

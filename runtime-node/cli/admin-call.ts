@@ -2,7 +2,8 @@
 
 import type { Command } from 'commander';
 
-import { createClient, type CallOptions, type WavetankClient } from '../client/index.js';
+import { createClient, type WavetankClient } from '../client/client.js';
+import type { CallOptions } from '../client/patience.js';
 import { plainText } from '../ranges/words.js';
 import { adminKeyOption, type AdminKeyFlags } from './admin-key-flag.js';
 import { ExitCode } from './exit-codes.js';

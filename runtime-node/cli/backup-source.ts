@@ -2,19 +2,21 @@
 
 import { InvalidArgumentError } from 'commander';
 
-import { backupIdOf, BackupError, chainOf, verifyChain, type Catalog } from '../../core/backup/index.js';
+import { chainOf, verifyChain, type Catalog } from '../../core/backup/catalog.js';
+import { backupIdOf } from '../../core/backup/manifest.js';
+import { BackupError } from '../../core/backup/outcome.js';
 import { ADMIN_KEY_HEADER } from '../api/admin-keys.js';
 import { infosOfCatalog, type BackupInfo } from '../backups/info.js';
 import type { StoreOptions } from '../backups/options.js';
 import { runTask } from '../backups/run-task.js';
 import { openStore } from '../backups/store.js';
+import { urlAt } from '../client/base-url.js';
 import { exchange, openConnections } from '../client/http.js';
 import { messageIn, parseObject } from '../client/rest-fields.js';
 import { tellTroubles } from '../client/troubles.js';
 import type { AdminKeyFlags } from './admin-key-flag.js';
 import { ExitCode } from './exit-codes.js';
 import { tlsOf, type TlsFlags } from './tls-options.js';
-import { urlAt } from '../client/base-url.js';
 
 export interface NodeFlags extends AdminKeyFlags, TlsFlags {
   readonly endpoints: readonly string[];

@@ -2,10 +2,9 @@
 
 import { Command } from 'commander';
 
-import { BackupError } from '../../core/backup/index.js';
+import { BackupError } from '../../core/backup/outcome.js';
 import type { GarbageReport } from '../backups/garbage.js';
 import type { BackupInfo } from '../backups/info.js';
-import '../host/digests.js';
 import { endpointsOption } from './addresses.js';
 import { adminKeyOption } from './admin-key-flag.js';
 import { wholeNumber } from './arguments.js';
@@ -23,6 +22,7 @@ import {
 import { ExitCode } from './exit-codes.js';
 import { table } from './table.js';
 import { withTlsOptions } from './tls-options.js';
+import '../host/digests.js';
 
 interface Flags extends NodeFlags, StoreFlags {
   readonly json?: boolean;

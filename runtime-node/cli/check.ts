@@ -5,15 +5,11 @@
 
 import { writeFileSync } from 'node:fs';
 import { Command, Option } from 'commander';
-import {
-  judgeHistory,
-  UnreadableHistory,
-  type FailedCas,
-  type HistoryFormat,
-  type JudgedModel,
-  type IsolationLevel,
-  type Judgement,
-} from '../../sim/index.js';
+import { judgeHistory, type JudgedModel, type Judgement } from '../../sim/check/history-files/judge.js';
+import type { HistoryFormat } from '../../sim/check/history-files/read.js';
+import type { FailedCas } from '../../sim/check/history-files/to-operations.js';
+import { UnreadableHistory } from '../../sim/check/history-files/unreadable.js';
+import type { IsolationLevel } from '../../sim/check/isolation/anomaly.js';
 import { wholeNumber } from './arguments.js';
 import { pc } from './colours.js';
 import { reasonOf, refuseArguments } from './refuse.js';

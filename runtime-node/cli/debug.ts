@@ -1,7 +1,8 @@
 /** The terminal of the debugger for traces: reads commands, from people or from a pipe, and prints what they give. */
 
 import { createInterface } from 'node:readline';
-import { debugCommand, debugCompletion, tellPlace, type Session } from '../../sim/index.js';
+import { command as debugCommand, complete as debugCompletion } from '../../sim/trace/debugger.js';
+import { tellPlace, type Session } from '../../sim/trace/debugger/session.js';
 import { printable, unguardOutput } from './terminal.js';
 
 export interface DebugStreams {

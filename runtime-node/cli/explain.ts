@@ -1,6 +1,8 @@
 /** What a sweep does with its failure: it shrinks it for a limited time, and says what is left and what to run next. */
 
-import { describeShrunk, SAME_TWICE, shrinkRun } from '../../sim/index.js';
+import { shrinkRun } from '../../sim/shrink/run.js';
+import { describeShrunk } from '../../sim/shrink/story.js';
+import { SAME_TWICE } from '../../sim/sweep/report.js';
 import { writeScenario, writeTrace, type Finding } from './failure-files.js';
 import { quoted } from './quoted.js';
 import { againByFile, shrinkOf, type Tried } from './reproduce.js';

@@ -4,36 +4,27 @@
 
 import { writeFileSync } from 'node:fs';
 import { Command, Option } from 'commander';
-import {
-  DEFAULT_NODE_BOUND,
-  DEFAULT_RAFT_BOUND,
-  DEFAULT_SYSTEM_BOUND,
-  explore,
-  follow,
-  parseSchedule,
-  recordWay,
-  SCHEDULE_FORMAT,
-  systemModel,
-  traceOf,
-  type Breach,
-  type ExploreResult,
-  type ExploreVerdict,
-  type NodeBound,
-  type RaftBound,
-  type Schedule,
-  type StateModel,
-  type SystemBound,
-  DEFAULT_TRANSACTION_BOUND,
-} from '../../sim/index.js';
+import { explore, type ExploreResult, type ExploreVerdict } from '../../sim/explore/explore.js';
+import type { Breach, StateModel } from '../../sim/explore/model.js';
 import { modelNamed } from '../../sim/explore/named-models.js';
+import { DEFAULT_NODE_BOUND, traceOf, type NodeBound } from '../../sim/explore/node-model.js';
+import { DEFAULT_RAFT_BOUND, type RaftBound } from '../../sim/explore/raft/raft-model.js';
+import { follow, parseSchedule, SCHEDULE_FORMAT, type Schedule } from '../../sim/explore/schedule.js';
+import {
+  DEFAULT_SYSTEM_BOUND,
+  recordWay,
+  systemModel,
+  type SystemBound,
+} from '../../sim/explore/system-model.js';
+import { DEFAULT_TRANSACTION_BOUND } from '../../sim/explore/transactions/model.js';
 import { wholeNumber } from './arguments.js';
 import { pc } from './colours.js';
 import { traceText } from './failure-files.js';
 import { createMeter } from './progress.js';
 import { reasonOf, refuseArguments } from './refuse.js';
 import { loadSystem, trySystem, variantOption, type AnySystem } from './system-file.js';
-import { sourceFor } from './trace-source.js';
 import { readTextFile } from './text-file.js';
+import { sourceFor } from './trace-source.js';
 
 /** 0: all holds within the bound. 1: a property failed. 2: bad arguments. 3: a limit came first, or nothing was checked. */
 const EXIT_CODES: Readonly<Record<ExploreVerdict, number>> = { holds: 0, broken: 1, unknown: 3 };

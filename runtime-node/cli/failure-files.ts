@@ -1,23 +1,18 @@
 /** Files that outlive a failing run: its scenario, and a trace of it. */
 
 import { writeFileSync } from 'node:fs';
-import {
-  buildTimeline,
-  formatTrace,
-  parseTrace,
-  recordSystem,
-  SAME_TWICE,
-  subjectOf,
-  tellFailure,
-  type Report,
-  type Scenario,
-  type SweepFailure,
-  type TraceAbout,
-  type TraceLine,
-} from '../../sim/index.js';
+import type { Scenario } from '../../sim/faults/scenario.js';
+import { SAME_TWICE, type SweepFailure } from '../../sim/sweep/report.js';
+import { recordSystem } from '../../sim/system/record.js';
+import type { Report } from '../../sim/system/run.js';
+import { tellFailure } from '../../sim/trace/failure.js';
+import { subjectOf } from '../../sim/trace/plain-subject.js';
+import { formatTrace, type TraceAbout, type TraceLine } from '../../sim/trace/record.js';
+import { parseTrace } from '../../sim/trace/replay.js';
+import { buildTimeline } from '../../sim/trace/timeline.js';
 import { packageVersion } from '../observe/version.js';
-import { reasonOf } from './refuse.js';
 import { quoted } from './quoted.js';
+import { reasonOf } from './refuse.js';
 import { againByFile, shrinkOf, type Tried } from './reproduce.js';
 import type { AnySystem } from './system-file.js';
 import { sourceFor } from './trace-source.js';

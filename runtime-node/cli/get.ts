@@ -2,7 +2,7 @@
 
 import { Command } from 'commander';
 
-import type { KeyValue } from '../client/index.js';
+import type { KeyValue } from '../client/keys.js';
 import { ExitCode } from './exit-codes.js';
 import { infoJson, noKey, readOptions, valueJson, withReadOptions, type ReadFlags } from './key-value.js';
 import { done, no, PROCESS_SEAT, runService, type Seat, type Telling } from './service.js';

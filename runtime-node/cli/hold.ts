@@ -2,7 +2,7 @@
 
 import { Command } from 'commander';
 
-import type { SnapshotFloor } from '../client/index.js';
+import type { SnapshotFloor } from '../client/holds.js';
 import { wholeNumber } from './arguments.js';
 import { moment } from './key-value.js';
 import {

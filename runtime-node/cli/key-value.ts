@@ -2,7 +2,8 @@
 
 import { InvalidArgumentError, Option, type Command } from 'commander';
 
-import { READ_MODES, type KeyInfo, type ReadMode, type ReadOptions, type Value } from '../client/index.js';
+import { READ_MODES, type ReadMode, type Value } from '../../core/operations/key-value-command.js';
+import type { KeyInfo, ReadOptions } from '../client/key-options.js';
 import { wholeNumber, written } from './arguments.js';
 import { timeJson, withEphemeralOption, withServiceOptions, type ServiceFlags } from './service.js';
 import { nameText } from './terminal.js';

@@ -2,7 +2,7 @@
 
 import { Command } from 'commander';
 
-import { isWavetankError } from '../client/index.js';
+import { isWavetankError } from '../client/error.js';
 import { wholeNumber } from './arguments.js';
 import { valueText } from './key-value.js';
 import { refuseArguments } from './refuse.js';

@@ -10,7 +10,7 @@ import {
   type ClusterAsk,
   type ClusterResult,
   type MembersChange,
-} from '../client/index.js';
+} from '../client/cluster-client.js';
 import { formatAddress, type Address } from '../host/address.js';
 import { endpointsOption, hostAndPort } from './addresses.js';
 import { adminKeyOption, type AdminKeyFlags } from './admin-key-flag.js';
@@ -19,8 +19,8 @@ import { pc } from './colours.js';
 import { ExitCode } from './exit-codes.js';
 import { refuseArguments } from './refuse.js';
 import { table } from './table.js';
-import { tlsOf, withTlsOptions, type TlsFlags } from './tls-options.js';
 import { rewriteLine } from './terminal.js';
+import { tlsOf, withTlsOptions, type TlsFlags } from './tls-options.js';
 
 export interface AskFlags extends AdminKeyFlags, TlsFlags {
   readonly endpoints: readonly string[];

@@ -2,7 +2,7 @@
 
 import { writeFileSync } from 'node:fs';
 import { Command } from 'commander';
-import { mergeSweeps, remainingSeeds, verdictOf, type SweepFailure } from '../../sim/index.js';
+import { mergeSweeps, remainingSeeds, verdictOf, type SweepFailure } from '../../sim/sweep/report.js';
 import { reasonOf, refuseArguments } from './refuse.js';
 import { againBySeed } from './reproduce.js';
 import { SIM_EXIT_CODES } from './sim.js';

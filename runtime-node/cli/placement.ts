@@ -4,7 +4,9 @@ import { setTimeout as sleep } from 'node:timers/promises';
 
 import { Command } from 'commander';
 
-import type { PlacementReport, ReplicaMove, WavetankClient } from '../client/index.js';
+import type { WavetankClient } from '../client/client.js';
+import type { ReplicaMove } from '../client/partitioning.js';
+import type { PlacementReport } from '../ranges/report.js';
 import { moveTable, nodeTable, partitionTable, plannedRangeMoves, planTable } from '../ranges/tables.js';
 import { addSubcommands, EXIT_CODES, runAdmin, tellingOf, withAdminOptions } from './admin-call.js';
 import { wholeNumber } from './arguments.js';

@@ -2,12 +2,10 @@
 
 import { Command } from 'commander';
 
-import {
-  isWavetankError,
-  type CallOptions,
-  type PlacementReport,
-  type WavetankClient,
-} from '../client/index.js';
+import type { WavetankClient } from '../client/client.js';
+import { isWavetankError } from '../client/error.js';
+import type { CallOptions } from '../client/patience.js';
+import type { PlacementReport } from '../ranges/report.js';
 import { measuredTable, plannedRangeMoves, planTable, rangeTable } from '../ranges/tables.js';
 import { keyText } from '../ranges/words.js';
 import { addSubcommands, EXIT_CODES, runAdmin, tellingOf, withAdminOptions } from './admin-call.js';

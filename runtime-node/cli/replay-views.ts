@@ -3,27 +3,18 @@
  * holds, where two traces part, and a trace in other programs' formats. Each is text and an exit code.
  */
 
-import {
-  chainTo,
-  compareTraces,
-  ConditionError,
-  findCauses,
-  lastLine,
-  momentAt,
-  parseCondition,
-  stateAt,
-  strikes,
-  tellComparison,
-  tellConditionError,
-  tellMoment,
-  tellWhy,
-  toPerfetto,
-  toShiViz,
-  toSpaceTime,
-  type Condition,
-  type Range,
-  type Timeline,
-} from '../../sim/index.js';
+import { findCauses } from '../../sim/trace/causes.js';
+import { compareTraces, tellComparison } from '../../sim/trace/compare.js';
+import { parseCondition, strikes, type Condition } from '../../sim/trace/condition/condition.js';
+import { ConditionError } from '../../sim/trace/condition/lexer.js';
+import { tellConditionError } from '../../sim/trace/debugger/moves.js';
+import { toPerfetto } from '../../sim/trace/export/perfetto.js';
+import type { Range } from '../../sim/trace/export/range.js';
+import { toShiViz } from '../../sim/trace/export/shiviz.js';
+import { toSpaceTime } from '../../sim/trace/export/space-time.js';
+import { tellMoment } from '../../sim/trace/tell.js';
+import { lastLine, momentAt, stateAt, type Timeline } from '../../sim/trace/timeline.js';
+import { chainTo, tellWhy } from '../../sim/trace/why.js';
 
 export interface View {
   readonly text: string;

@@ -5,32 +5,21 @@
 
 import { writeFileSync } from 'node:fs';
 import { Command, Option } from 'commander';
-import {
-  buildTimeline,
-  lastLine,
-  openRecording,
-  openSession,
-  parseTrace,
-  subjectOf,
-  walkTrace,
-  type OpenedRecording,
-  type SystemSubject,
-  type Timeline,
-  type Trace,
-  type TraceLine,
-  type Walk,
-} from '../../sim/index.js';
-import { FORMAT_WITHOUT_HASHES } from '../../sim/trace/record.js';
+import { openRecording, type OpenedRecording } from '../../sim/recording/open.js';
 import { DEFAULT_MAX_EVENTS } from '../../sim/recording/window.js';
+import { openSession } from '../../sim/trace/debugger/session.js';
+import { subjectOf } from '../../sim/trace/plain-subject.js';
+import { FORMAT_WITHOUT_HASHES, type TraceLine } from '../../sim/trace/record.js';
+import { parseTrace, walkTrace, type Trace, type Walk } from '../../sim/trace/replay.js';
+import type { SystemSubject } from '../../sim/trace/subject.js';
 import { tellInput } from '../../sim/trace/tell.js';
+import { buildTimeline, lastLine, type Timeline } from '../../sim/trace/timeline.js';
 import { readRecording } from '../recorder/files.js';
 import { seconds, wholeNumber } from './arguments.js';
 import { pc } from './colours.js';
 import { debug } from './debug.js';
 import { isRecordingPath, recordedSystem } from './recording-source.js';
 import { reasonOf, refuseArguments } from './refuse.js';
-import { loadSystem, trySystem } from './system-file.js';
-import { hasChanged, systemFileOf } from './trace-source.js';
 import {
   breakView,
   diffView,
@@ -42,7 +31,9 @@ import {
   type ExportFormat,
   type View,
 } from './replay-views.js';
+import { loadSystem, trySystem } from './system-file.js';
 import { readTextFile } from './text-file.js';
+import { hasChanged, systemFileOf } from './trace-source.js';
 
 interface ReplayFlags {
   readonly system?: string;

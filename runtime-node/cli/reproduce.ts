@@ -1,6 +1,6 @@
 /** How a run is done again: the command line, with everything that the outcome depends on. */
 
-import { SAME_TWICE, type SweepFailure } from '../../sim/index.js';
+import { SAME_TWICE, type SweepFailure } from '../../sim/sweep/report.js';
 import { quoted } from './quoted.js';
 import { DEFAULT_PROFILE } from './system-file.js';
 

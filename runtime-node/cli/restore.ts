@@ -2,7 +2,8 @@
 
 import { Command, Option } from 'commander';
 
-import { chooseChain, DEFAULT_FENCING_GAP, type UnknownKeys } from '../../core/backup/index.js';
+import { chooseChain } from '../../core/backup/choose-chain.js';
+import { DEFAULT_FENCING_GAP, type UnknownKeys } from '../../core/backup/restore.js';
 import { MAX_MEMBERS } from '../../core/messages/roster.js';
 import type { Restored, RestoreRequest } from '../backups/restore.js';
 import { wholeNumber } from './arguments.js';

@@ -2,7 +2,7 @@
 
 import { Command } from 'commander';
 
-import type { RangeOptions, Row, RowsOptions } from '../client/index.js';
+import type { RangeOptions, Row, RowsOptions } from '../client/ranges.js';
 import { wholeNumber } from './arguments.js';
 import {
   atOption,

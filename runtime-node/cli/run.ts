@@ -4,14 +4,11 @@ import { buffer } from 'node:stream/consumers';
 
 import { Command, InvalidArgumentError, Option } from 'commander';
 
-import {
-  isWavetankError,
-  type ScriptEntry,
-  type ScriptParameters,
-  type ScriptResult,
-  type TransactionPriority,
-  type WavetankClient,
-} from '../client/index.js';
+import type { TransactionPriority } from '../../core/transactions/calls.js';
+import type { WavetankClient } from '../client/client.js';
+import { isWavetankError } from '../client/error.js';
+import type { ScriptEntry, ScriptParameters, ScriptResult } from '../client/scripts.js';
+import { decodeText } from './decode-text.js';
 import { ExitCode } from './exit-codes.js';
 import { valueJson, valueText } from './key-value.js';
 import { reasonOf } from './refuse.js';
@@ -27,7 +24,6 @@ import {
   type Telling,
 } from './service.js';
 import { table } from './table.js';
-import { decodeText } from './decode-text.js';
 import { nameText } from './terminal.js';
 import { readTextFile } from './text-file.js';
 

@@ -2,7 +2,10 @@
 
 import type { Command } from 'commander';
 import { parseJsonFile } from '../../core/data/json-file.js';
-import { describeProblem, parseScenario, systemsOf, type Scenario } from '../../sim/index.js';
+import type { Scenario } from '../../sim/faults/scenario.js';
+import { parseScenario } from '../../sim/faults/schema.js';
+import { describeProblem } from '../../sim/faults/shape.js';
+import { systemsOf } from '../../sim/system/rules.js';
 import { reasonOf, refuseArguments } from './refuse.js';
 import type { AnySystem } from './system-file.js';
 import { readTextFile } from './text-file.js';

@@ -2,7 +2,8 @@
 
 import { Command, InvalidArgumentError } from 'commander';
 
-import type { SequenceRecord, UpdateSequenceOptions } from '../client/index.js';
+import type { SequenceRecord } from '../../core/operations/sequence-command.js';
+import type { UpdateSequenceOptions } from '../client/sequences.js';
 import { wholeNumber } from './arguments.js';
 import { refuseArguments } from './refuse.js';
 import {

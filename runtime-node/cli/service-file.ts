@@ -1,7 +1,7 @@
 /** What a user's file defines: entities, or a system. */
 
 import { isEntity, problemWithEntities, type AnyEntity } from '../../core/entities/define.js';
-import type { AnySystem } from '../../sim/index.js';
+import type { AnySystem } from '../../sim/system/system.js';
 import { importFile } from './load-module.js';
 
 export interface Service {

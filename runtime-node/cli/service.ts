@@ -5,21 +5,17 @@
 
 import type { Command } from 'commander';
 
-import {
-  askStatus,
-  createClient,
-  isWavetankError,
-  type Timestamp,
-  type WavetankClient,
-  type WavetankError,
-} from '../client/index.js';
+import type { Timestamp } from '../../core/clock/hybrid-clock.js';
+import { createClient, type WavetankClient } from '../client/client.js';
+import { isWavetankError, type WavetankError } from '../client/error.js';
+import { askStatus } from '../client/status-client.js';
 import { endpointsOption } from './addresses.js';
 import { wholeNumber } from './arguments.js';
 import { pc } from './colours.js';
 import { ExitCode } from './exit-codes.js';
 import type { HeldLocks } from './held-locks.js';
-import { tlsOf, withTlsOptions, type TlsFlags } from './tls-options.js';
 import { nameText } from './terminal.js';
+import { tlsOf, withTlsOptions, type TlsFlags } from './tls-options.js';
 
 export interface ServiceFlags extends TlsFlags {
   readonly endpoints: readonly string[];

@@ -2,7 +2,9 @@
 
 import { Command, Option } from 'commander';
 
-import type { SetOptions, SetResult, ValueInput } from '../client/index.js';
+import type { SetOptions } from '../client/key-options.js';
+import type { SetResult } from '../client/keys.js';
+import type { ValueInput } from '../client/values.js';
 import { wholeNumber } from './arguments.js';
 import { infoJson, withKeyValueOptions } from './key-value.js';
 import { refuseArguments } from './refuse.js';

@@ -1,7 +1,8 @@
 /** Scripts in the shell: on one line, or on several that end with an empty one; with their parameters, colours and completion. */
 
-import { complete, highlight, type ScriptHighlightKind } from '../../core/script/index.js';
-import type { ScriptParameters } from '../client/index.js';
+import { complete } from '../../core/script/complete.js';
+import { highlight, type HighlightKind as ScriptHighlightKind } from '../../core/script/highlight.js';
+import type { ScriptParameters } from '../client/scripts.js';
 import { pc } from './colours.js';
 
 export interface ShellScripts {

@@ -5,7 +5,8 @@
 
 import { Command, CommanderError } from 'commander';
 
-import { isWavetankError, type WavetankClient } from '../client/index.js';
+import type { WavetankClient } from '../client/client.js';
+import { isWavetankError } from '../client/error.js';
 import { ExitCode } from './exit-codes.js';
 import { createHeldLocks } from './held-locks.js';
 import { exitCodeOf } from './refuse.js';
@@ -14,8 +15,8 @@ import { PROCESS_SEAT, runService, type Seat, type ServiceFlags } from './servic
 import { SERVICE_COMMANDS } from './services.js';
 import { createShellScripts, parametersOf } from './shell-scripts.js';
 import { createShellTransactions } from './shell-transactions.js';
-import { wordsIn } from './words.js';
 import { nameText } from './terminal.js';
+import { wordsIn } from './words.js';
 
 export interface ShellOptions {
   readonly client: WavetankClient;

@@ -5,7 +5,8 @@
 
 import { Command } from 'commander';
 
-import type { Session, WavetankClient } from '../client/index.js';
+import type { WavetankClient } from '../client/client.js';
+import type { Session } from '../client/session.js';
 import { wholeNumber } from './arguments.js';
 import { done, no, runService, type Seat, type ServiceFlags, type Telling } from './service.js';
 

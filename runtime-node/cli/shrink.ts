@@ -3,17 +3,14 @@
  */
 
 import { Command } from 'commander';
-import {
-  describeShrunk,
-  describeSize,
-  shrinkRun,
-  type ShrinkProgress,
-  type Shrunk,
-} from '../../sim/index.js';
+import { shrinkRun } from '../../sim/shrink/run.js';
+import type { ShrinkProgress, Shrunk } from '../../sim/shrink/shrink.js';
+import { describeSize } from '../../sim/shrink/size.js';
+import { describeShrunk } from '../../sim/shrink/story.js';
 import { wholeNumber } from './arguments.js';
 import { pc } from './colours.js';
-import { tellRun, writeScenario, writeTrace, type WrittenTrace } from './failure-files.js';
 import { inputOf, NOTHING_FAILS, withInputOptions, type InputFlags } from './failing-input.js';
+import { tellRun, writeScenario, writeTrace, type WrittenTrace } from './failure-files.js';
 import { systemFileFor } from './scenario-file.js';
 import { trySystem, type AnySystem } from './system-file.js';
 import { rewriteLine } from './terminal.js';

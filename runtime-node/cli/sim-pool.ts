@@ -2,7 +2,7 @@
 
 import { setImmediate } from 'node:timers/promises';
 import { Worker } from 'node:worker_threads';
-import type { AnySystem } from '../../sim/index.js';
+import type { AnySystem } from '../../sim/system/system.js';
 import { runTask, type OnResult, type Task } from './sim-task.js';
 import type { WorkerSettings, WorkerWord } from './sim-worker.js';
 

@@ -1,12 +1,9 @@
 /** `wavetank sim-scale`: the placement of replicas in a modelled cluster that is too large for one machine. */
 
 import { Command } from 'commander';
-import {
-  DEFAULT_SCALE_SETTINGS,
-  describeScale,
-  runScale,
-  scaleSettingsProblem,
-} from '../../sim/scale/index.js';
+import { describeScale } from '../../sim/scale/report.js';
+import { runScale } from '../../sim/scale/scale.js';
+import { DEFAULT_SCALE_SETTINGS, scaleSettingsProblem } from '../../sim/scale/settings.js';
 import { wholeNumber } from './arguments.js';
 import { ExitCode } from './exit-codes.js';
 import { createMeter } from './progress.js';

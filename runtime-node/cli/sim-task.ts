@@ -1,6 +1,9 @@
 /** A piece of a sweep, which a worker thread or the main thread runs. */
 
-import { runOnceOrTwice, type AnySystem, type Scenario, type SeedResult } from '../../sim/index.js';
+import type { Scenario } from '../../sim/faults/scenario.js';
+import { runOnceOrTwice } from '../../sim/sweep/determinism.js';
+import type { SeedResult } from '../../sim/sweep/report.js';
+import type { AnySystem } from '../../sim/system/system.js';
 
 /** What a worker is given: seeds to draw scenarios from, or one scenario that has a place among others. */
 export type Task =

@@ -1,7 +1,7 @@
 /** A worker thread of `wavetank sim`: runs the scenarios that it is given, and reports each. */
 
 import { parentPort, workerData } from 'node:worker_threads';
-import type { SeedResult } from '../../sim/index.js';
+import type { SeedResult } from '../../sim/sweep/report.js';
 import { runTask, type Task } from './sim-task.js';
 import { loadSystem } from './system-file.js';
 

@@ -4,25 +4,19 @@
 
 import { availableParallelism } from 'node:os';
 import { Command, InvalidArgumentError } from 'commander';
-import {
-  ALL_PROFILES,
-  describeProfile,
-  failureOfSeed,
-  profileNames,
-  profileOfSeed,
-  runOnceOrTwice,
-  scenarioJsonSchema,
-  systemsOf,
-  WEATHERS,
-  type Report,
-  type Scenario,
-  type SeedResult,
-  type Shard,
-  type SweepFailure,
-  type Verdict,
-} from '../../sim/index.js';
+import { ALL_PROFILES } from '../../sim/faults/profiles.js';
+import type { Scenario } from '../../sim/faults/scenario.js';
+import { scenarioJsonSchema } from '../../sim/faults/schema.js';
 import { STORM_KINDS } from '../../sim/faults/storm-kinds.js';
+import { WEATHERS } from '../../sim/faults/weather.js';
+import { profileOfSeed } from '../../sim/key-value/default-sweep.js';
+import { describeProfile, profileNames } from '../../sim/key-value/profiles.js';
+import { runOnceOrTwice } from '../../sim/sweep/determinism.js';
+import { failureOfSeed, type SeedResult, type Shard, type SweepFailure } from '../../sim/sweep/report.js';
 import { pinFaults } from '../../sim/system/pin.js';
+import { systemsOf } from '../../sim/system/rules.js';
+import type { Report } from '../../sim/system/run.js';
+import type { Verdict } from '../../sim/system/system.js';
 import { wholeNumber } from './arguments.js';
 import { pc } from './colours.js';
 import { writeFailure, writeScenario, writeTrace, type WrittenTrace } from './failure-files.js';

@@ -3,8 +3,10 @@
 import { Command } from 'commander';
 
 import { CLUSTER_VERSION } from '../../core/messages/cluster-version.js';
+import { createClient } from '../client/client.js';
+import { askStatus, type NodeReport } from '../client/status-client.js';
 import { CLOCK_REMEDY, distanceInWords } from '../observe/clock-words.js';
-import { askStatus, createClient, type NodeReport, type PlacementReport } from '../client/index.js';
+import type { PlacementReport } from '../ranges/report.js';
 import { moveTable, partitionTable, rangeTable } from '../ranges/tables.js';
 import { codeOfRefusal } from '../security/refusal.js';
 import { endpointsOption } from './addresses.js';

@@ -2,30 +2,30 @@
 
 import { existsSync, renameSync, writeFileSync } from 'node:fs';
 import type { Command } from 'commander';
+import { parseJsonFile } from '../../core/data/json-file.js';
+import type { Scenario } from '../../sim/faults/scenario.js';
+import { createGuide } from '../../sim/sweep/guide.js';
 import {
   beginSweep,
-  createGuide,
   createTally,
   remainingSeeds,
   SWEEP_FORMAT,
   verdictOf,
-  type Scenario,
   type SeedResult,
   type SweepFailure,
   type SweepReport,
-} from '../../sim/index.js';
+} from '../../sim/sweep/report.js';
 import { packageVersion } from '../observe/version.js';
 import { createFindings, type Findings } from './findings.js';
 import { createProgress } from './progress.js';
 import { reasonOf, refuseArguments } from './refuse.js';
-import { describeReport, profileUsed, SIM_EXIT_CODES, systemOf, type SimFlags } from './sim.js';
 import { tuneEngine } from './sim-engine.js';
 import { createPool, type Pool } from './sim-pool.js';
 import type { Task } from './sim-task.js';
+import { describeReport, profileUsed, SIM_EXIT_CODES, systemOf, type SimFlags } from './sim.js';
 import { describeCoverage, describeSweep, sweepJson } from './sweep-text.js';
 import type { AnySystem } from './system-file.js';
 import { readTextFile } from './text-file.js';
-import { parseJsonFile } from '../../core/data/json-file.js';
 
 /**
  * Seeds in one message to a worker. A worker ends what it was given, so a sweep that stops at its first failure hands out single seeds;

@@ -1,20 +1,17 @@
 /** The system that a command tries: ours, or one that a file exports. */
 
 import { CommanderError, Option, type Command } from 'commander';
-import {
-  ALL_PROFILES,
-  chooseProfile,
-  chooseVariant,
-  keyValueRules,
-  keyValueSubject,
-  keyValueSystem,
-  MOST_THREADS,
-  scenarioOf,
-  thrownInWords,
-  withThreads,
-  type AnySystem,
-  type KeyValueScenario,
-} from '../../sim/index.js';
+import { ALL_PROFILES, scenarioOf } from '../../sim/faults/profiles.js';
+import { keyValueRules } from '../../sim/key-value/schema.js';
+import type { KeyValueScenario } from '../../sim/key-value/settings.js';
+import { keyValueSystem } from '../../sim/key-value/system.js';
+import { thrownInWords } from '../../sim/system/authored.js';
+import { chooseProfile } from '../../sim/system/choose-profile.js';
+import { chooseVariant } from '../../sim/system/choose-variant.js';
+import type { AnySystem } from '../../sim/system/system.js';
+import { withThreads } from '../../sim/threads/scenarios.js';
+import { MOST_THREADS } from '../../sim/threads/settings.js';
+import { keyValueSubject } from '../../sim/trace/key-value-subject.js';
 import { refuseArguments } from './refuse.js';
 import { loadService } from './service-file.js';
 

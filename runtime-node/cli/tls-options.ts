@@ -5,7 +5,7 @@ import { createSecureContext } from 'node:tls';
 
 import { InvalidArgumentError, Option, type Command } from 'commander';
 
-import type { ConnectionOptions } from '../client/index.js';
+import type { ConnectionOptions } from '../client/http-connections.js';
 import { readCertificates, readPrivateKey } from '../security/pem-files.js';
 import { problemWithToken } from '../security/token-text.js';
 import { reasonOf, refuseArguments } from './refuse.js';

@@ -3,7 +3,8 @@
 import { createHash } from 'node:crypto';
 import { existsSync, readFileSync } from 'node:fs';
 import { dirname, relative, resolve, sep } from 'node:path';
-import type { Scenario, SystemSource } from '../../sim/index.js';
+import type { Scenario } from '../../sim/faults/scenario.js';
+import type { SystemSource } from '../../sim/trace/record.js';
 import { localFilesOf } from './local-imports.js';
 
 /** What the header of a trace says of its system. */

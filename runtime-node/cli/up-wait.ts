@@ -1,6 +1,6 @@
 /** What `wavetank up` waits for when its cluster does not come up: which nodes are missing, and how to start them. */
 
-import type { NodeReport } from '../client/index.js';
+import type { NodeReport } from '../client/status-client.js';
 import { formatAddress } from '../host/address.js';
 import type { PlannedNode } from './up-plan.js';
 

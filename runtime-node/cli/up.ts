@@ -5,8 +5,9 @@ import { fileURLToPath } from 'node:url';
 
 import { Command } from 'commander';
 
+import { urlAt } from '../client/base-url.js';
 import { exchange, openConnections } from '../client/http.js';
-import { askStatus, type NodeReport } from '../client/index.js';
+import { askStatus, type NodeReport } from '../client/status-client.js';
 import { formatAddress } from '../host/address.js';
 import { listen } from '../host/listen.js';
 import { StartRefused } from '../host/start-refused.js';
@@ -16,7 +17,6 @@ import { addBackupOptions, backupOptionsOf, type BackupFlags } from './backup-fl
 import { addTlsOptions, tlsFilesOf } from './client-face.js';
 import { viewPartitions } from './cluster-view.js';
 import { pc } from './colours.js';
-import { describeWait } from './up-wait.js';
 import { ExitCode } from './exit-codes.js';
 import { refusePageOfMachine } from './page-flag.js';
 import {
@@ -37,11 +37,11 @@ import { DEFAULT_PARTITIONS, serviceOf, systemOption } from './serve.js';
 import { dataFolderFor, machineIn, type Service } from './service-file.js';
 import { setOption, type Settings } from './settings.js';
 import { stopOnSignals } from './signals.js';
+import { rewriteLine } from './terminal.js';
+import { threadCountOf, threadsOption, type ThreadFlags } from './thread-flags.js';
 import { describeEnd, startChild, type ChildNode } from './up-child.js';
 import { lastPort, planCluster, shellLine, type PlannedNode } from './up-plan.js';
-import { threadCountOf, threadsOption, type ThreadFlags } from './thread-flags.js';
-import { rewriteLine } from './terminal.js';
-import { urlAt } from '../client/base-url.js';
+import { describeWait } from './up-wait.js';
 
 interface UpFlags
   extends BackupFlags, AdminKeyFlags, SecurityFlags, RecordFlags, PlacementFlags, ThreadFlags {

@@ -1,7 +1,7 @@
 /** `wavetank view`: serves the page, with a file or a system of the user. */
 
 import { Command } from 'commander';
-import { isRecording } from '../../sim/recording/index.js';
+import { isRecording } from '../../sim/recording/format.js';
 import type { GivenFile } from '../../sim/session/protocol.js';
 import { listen } from '../host/listen.js';
 import { createViewServer } from '../page/view-server.js';

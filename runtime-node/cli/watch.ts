@@ -3,7 +3,9 @@
 import { once } from 'node:events';
 import { Command, Option } from 'commander';
 
-import type { KeyChange, WatchScope, WavetankClient } from '../client/index.js';
+import type { KeyChange } from '../../core/watches/change.js';
+import type { WatchScope } from '../../core/watches/frames.js';
+import type { WavetankClient } from '../client/client.js';
 import { wholeNumber } from './arguments.js';
 import { moment, valueJson } from './key-value.js';
 import {

@@ -1,13 +1,10 @@
 /** `wavetank why`: finds the moment at which a failure became likely. */
 
 import { Command } from 'commander';
-import {
-  describeProbability,
-  describeSuspects,
-  failureProbability,
-  findSuspects,
-  recordSystem,
-} from '../../sim/index.js';
+import { recordSystem } from '../../sim/system/record.js';
+import { describeProbability, describeSuspects } from '../../sim/why/describe.js';
+import { failureProbability } from '../../sim/why/probability.js';
+import { findSuspects } from '../../sim/why/suspects.js';
 import { wholeNumber } from './arguments.js';
 import { inputOf, NOTHING_FAILS, withInputOptions, type InputFlags } from './failing-input.js';
 import { systemFileFor } from './scenario-file.js';

@@ -1,16 +1,16 @@
 /** The typed client of a user's machine that `wavetank serve --system` hosts. */
 
 import { readValue, writeValue } from '../../core/data/tagged-json.js';
-import type { System } from '../../sim/index.js';
+import type { System } from '../../sim/system/system.js';
+import { codeOfRefusal } from '../security/refusal.js';
+import { urlAt } from './base-url.js';
 import type { ClientOptions } from './client.js';
 import { WavetankError, type WavetankErrorCode } from './error.js';
 import { checkEndpoints } from './http-port.js';
-import { codeOfRefusal } from '../security/refusal.js';
 import { exchange, openConnections } from './http.js';
 import { signalOf, sleepUnlessAborted, type CallOptions } from './patience.js';
 import { messageIn } from './rest-fields.js';
 import { tellTroubles } from './troubles.js';
-import { urlAt } from './base-url.js';
 
 export interface MachineClient<Request, Answer> extends AsyncDisposable {
   /**

@@ -1,6 +1,6 @@
 /** What the API makes of a request when it reads it: here there is nothing to read, and the same is meant. */
 
-import type { Operation } from '../../core/index.js';
+import type { Operation } from '../../core/operations/command.js';
 import { ofAnyNode } from '../api/requests/asked.js';
 
 /**

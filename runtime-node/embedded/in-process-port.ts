@@ -2,15 +2,12 @@
 
 import { randomBytes } from 'node:crypto';
 
-import {
-  KeyValueCode,
-  refusal,
-  type ClientAnswer,
-  type ClientCall,
-  type KeyValueOutcome,
-  type Operation,
-  type RequestId,
-} from '../../core/index.js';
+import type { ClientAnswer, ClientCall, Operation, RequestId } from '../../core/operations/command.js';
+import { KeyValueCode, type KeyValueOutcome } from '../../core/operations/key-value-command.js';
+import { refusal } from '../../core/operations/operation.js';
+import { problemWithWrites } from '../api/requests/batch.js';
+import { changesSomething, describeAsk, isDoneOnce } from '../client/ask.js';
+import { WavetankError } from '../client/error.js';
 import type {
   AnswerTo,
   Ask,
@@ -20,15 +17,12 @@ import type {
   ClientPort,
   Prepared,
 } from '../client/port.js';
-import { changesSomething, describeAsk, isDoneOnce } from '../client/ask.js';
-import { WavetankError } from '../client/error.js';
-import { HostStopped } from '../host/index.js';
+import { HostStopped } from '../host/host.js';
 import { CLIENT_LIMITS } from '../limits/settings.js';
 import { createTurns, type Turns } from '../limits/turns.js';
 import { mapOf, type RangeService } from '../ranges/service.js';
-import { problemWithWrites } from '../api/requests/batch.js';
-import { withOwnBytes } from './copies.js';
 import { asRead } from './as-read.js';
+import { withOwnBytes } from './copies.js';
 import { bucketRows, rangePage, scanRows } from './pages.js';
 import { answerSession, type TransactingNode } from './sessions.js';
 

@@ -3,8 +3,8 @@
  * what it may still read.
  */
 
-import { COLD_PREFIX, type Persist, type StorageChange } from '../../core/machine/index.js';
-import type { StoragePort, WriteListener } from '../host/index.js';
+import { COLD_PREFIX, type Persist, type StorageChange } from '../../core/machine/machine.js';
+import type { StoragePort, WriteListener } from '../host/host.js';
 
 /** Every write is as durable as it ever will be, at once. */
 export function createMemoryStorage<Stored>(): StoragePort<Stored> {

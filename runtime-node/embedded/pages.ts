@@ -1,6 +1,7 @@
 /** Reads of many keys, as the API makes them, in the words of the client's port. */
 
-import { KeyValueCode, type PartitionMap } from '../../core/index.js';
+import { KeyValueCode } from '../../core/operations/key-value-command.js';
+import type { PartitionMap } from '../../core/placement/partition-map.js';
 import { orNoBucket, readAllRows, readRows, type AskPage, type RowsDone } from '../api/calls/range.js';
 import { EPHEMERAL, PERSISTENT } from '../api/requests/asked.js';
 import { resume } from '../api/requests/cursor.js';

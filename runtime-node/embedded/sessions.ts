@@ -1,14 +1,14 @@
 /** What a client asks of sessions and scripts, as calls of a node of this process. */
 
+import type { KeyValueOutcome } from '../../core/operations/key-value-command.js';
 import {
   SessionCode,
-  type KeyValueOutcome,
   type RunAnswer,
   type SessionAnswer,
   type SessionOperation,
   type TransactionAnswer,
   type TransactionCall,
-} from '../../core/index.js';
+} from '../../core/transactions/calls.js';
 import { operate, pagesOf } from '../api/calls/session.js';
 import { ofAnyNode } from '../api/requests/asked.js';
 import { stepOf, type InSession } from '../api/requests/session.js';

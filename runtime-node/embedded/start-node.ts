@@ -1,40 +1,33 @@
 /** Starting the machine in this process, with a storage and without a socket, and the port by which it is asked. */
 
 import '../host/digests.js';
-import {
-  checkNodeOptions,
-  createNode,
-  decodeStored,
-  DEFAULT_NODE_OPTIONS,
-  describeNode,
-  encodeStored,
-  encodeStoredPieces,
-  isStateKey,
-  NO_NODE,
-  nodeId,
-  type AdminAnswer,
-  type AnyEntity,
-  type ClientAnswer,
-  type NodeOptions,
-  type NodeState,
-  type NodeStatus,
-  type NodeTuning,
-  type Stored,
-  type StoredRecord,
-  type TransactionAnswer,
-} from '../../core/index.js';
+import { isStateKey } from '../../core/actors/background-writer/journal.js';
+import { checkNodeOptions, DEFAULT_NODE_OPTIONS, type NodeOptions } from '../../core/actors/options.js';
+import type { NodeTuning } from '../../core/actors/tuning.js';
+import type { AnyEntity } from '../../core/entities/define.js';
+import type { StoredRecord } from '../../core/machine/machine.js';
+import { NO_NODE, nodeId } from '../../core/machine/units.js';
+import type { AdminAnswer } from '../../core/messages/admin.js';
+import type { Stored } from '../../core/messages/disk.js';
+import { createNode } from '../../core/node/node.js';
+import type { NodeState } from '../../core/node/state.js';
+import { describeNode, type NodeStatus } from '../../core/node/status.js';
+import type { ClientAnswer } from '../../core/operations/command.js';
+import type { TransactionAnswer } from '../../core/transactions/calls.js';
+import { decodeStored, encodeStored, encodeStoredPieces } from '../../core/wire/records/stored.js';
 import type { CommonOptions } from '../client/client.js';
 import type { ClientPort } from '../client/port.js';
 import { hosting } from '../host/entities.js';
-import { startHost, StartRefused, type StoragePort } from '../host/index.js';
-import { SILENT_LOG, type Log } from '../observe/log.js';
+import { startHost, type StoragePort } from '../host/host.js';
+import { StartRefused } from '../host/start-refused.js';
+import { memoryLimit } from '../limits/memory.js';
 import { watchDisk } from '../observe/disk-watch.js';
+import { SILENT_LOG, type Log } from '../observe/log.js';
 import { metricsPage } from '../observe/metrics.js';
 import { createRequestMetrics } from '../observe/request-metrics.js';
 import { createRangeService } from '../ranges/service.js';
 import type { NodeHost } from '../server-face.js';
-import { openData } from '../storage/index.js';
-import { memoryLimit } from '../limits/memory.js';
+import { openData } from '../storage/open-data.js';
 import { createWatchService } from '../watches/service.js';
 import { watchSettingsOf, type WatchSettings } from '../watches/settings.js';
 import { createInProcessAdminPort } from './admin-port.js';

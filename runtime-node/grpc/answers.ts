@@ -1,13 +1,14 @@
 /** From outcomes to the messages of gRPC. Default values are left out, as proto3 does. The frequent answers are literals of one shape, which is many times faster. */
 
-import type { PageItem, SequenceAllocation, SequenceRecord, Timestamp } from '../../core/index.js';
-import { KeyValueCode } from '../../core/index.js';
+import type { Timestamp } from '../../core/clock/hybrid-clock.js';
+import { KeyValueCode, type PageItem } from '../../core/operations/key-value-command.js';
+import type { SequenceAllocation, SequenceRecord } from '../../core/operations/sequence-command.js';
 import { holdIn } from '../api/answers/hold.js';
 import { revisionIn } from '../api/answers/sequence.js';
 import type { Answered, RouteHint } from '../api/backend.js';
 import type { BatchDone, RowDone } from '../api/calls/batch.js';
-import type { SessionedAnswer } from '../api/calls/session.js';
 import type { RowsDone } from '../api/calls/range.js';
+import type { SessionedAnswer } from '../api/calls/session.js';
 import { PERSISTENT } from '../api/requests/asked.js';
 import type { Message } from './message-reader.js';
 

@@ -2,7 +2,7 @@
 
 import { Metadata, status, type handleUnaryCall } from '@grpc/grpc-js';
 
-import { BackupError, type BackupOutcome } from '../../core/backup/index.js';
+import { BackupError, type BackupOutcome } from '../../core/backup/outcome.js';
 import { backupsOf, leafIn, restoreBackup, takeBackup, type WithBackups } from '../api/calls/backup.js';
 import type { RequestReader } from '../api/request-reader.js';
 import {

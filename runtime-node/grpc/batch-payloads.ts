@@ -1,6 +1,7 @@
 /** The types of requests on the batch streams (gRPC specification, section 8), and their answers when they are not executed. */
 
-import { KeyValueCode, LockCode } from '../../core/index.js';
+import { KeyValueCode } from '../../core/operations/key-value-command.js';
+import { LockCode } from '../../core/operations/lock-command.js';
 import type { Message } from './message-reader.js';
 
 /** What a request of one type carries, and which call answers it. */

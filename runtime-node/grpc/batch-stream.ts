@@ -7,7 +7,7 @@
 
 import { Metadata, type MethodDefinition, type ServerDuplexStream } from '@grpc/grpc-js';
 
-import { KeyValueCode } from '../../core/index.js';
+import { KeyValueCode } from '../../core/operations/key-value-command.js';
 import { limitsOf, overload, type ApiBackend } from '../api/backend.js';
 import type { Room } from '../limits/parsing.js';
 import type { Log } from '../observe/log.js';

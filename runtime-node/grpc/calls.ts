@@ -2,26 +2,26 @@
 
 import { randomUUID } from 'node:crypto';
 
-import type { SessionAnswer } from '../../core/index.js';
+import type { SessionAnswer } from '../../core/transactions/calls.js';
 import { ask, type ApiBackend } from '../api/backend.js';
-import { callScript, callSession } from '../api/calls/session.js';
 import { doBatch, type BatchDone } from '../api/calls/batch.js';
 import { doBucket, doRange, doScanAll, type RowsDone } from '../api/calls/range.js';
+import { callScript, callSession } from '../api/calls/session.js';
 import { callHistoryHolds } from '../api/calls/watch.js';
 import type { RequestReader } from '../api/request-reader.js';
 import { operationIn, type Asked } from '../api/requests/asked.js';
-import * as batches from '../api/requests/batch.js';
-import * as holds from '../api/requests/hold.js';
 import { readBucket, readGrpcRange, type RangeAsked } from '../api/requests/range.js';
-import * as sequences from '../api/requests/sequence.js';
-import * as sessions from '../api/requests/session.js';
 import { sequenceNameIn } from '../api/rest.js';
-import * as answers from './answers.js';
 import { CLUSTER_CALLS, type UnaryCall } from './cluster-calls.js';
 import { KEY_CALLS } from './key-calls.js';
 import { readMessage, type Message } from './message-reader.js';
-import * as sessionAnswers from './session-answers.js';
 import { historyHoldsMessage } from './watch-answers.js';
+import * as batches from '../api/requests/batch.js';
+import * as holds from '../api/requests/hold.js';
+import * as sequences from '../api/requests/sequence.js';
+import * as sessions from '../api/requests/session.js';
+import * as answers from './answers.js';
+import * as sessionAnswers from './session-answers.js';
 
 /** By service and method; what is not here is not implemented. */
 export const UNARY_CALLS: Readonly<Record<string, UnaryCall>> = {

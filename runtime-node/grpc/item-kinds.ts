@@ -2,7 +2,7 @@
 
 import type protobuf from 'protobufjs';
 
-import { present } from '../../core/index.js';
+import { present } from '../../core/machine/assert.js';
 import { BATCH_STREAMS, type Payload } from './batch-payloads.js';
 import { KEY_CALLS, type KeyCall } from './key-calls.js';
 import { loadSchema } from './schema.js';

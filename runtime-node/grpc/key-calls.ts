@@ -1,6 +1,6 @@
 /** The calls about one key or one lock. Worker threads read and answer them too, so this file loads no server. */
 
-import type { Operation } from '../../core/index.js';
+import type { Operation } from '../../core/operations/command.js';
 import type { RequestReader } from '../api/request-reader.js';
 import type { Asked } from '../api/requests/asked.js';
 import * as keyValues from '../api/requests/key-value.js';

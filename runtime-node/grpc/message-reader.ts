@@ -3,7 +3,7 @@
  * fields. A number that is left out is 0, because proto3 cannot tell.
  */
 
-import type { Timestamp } from '../../core/index.js';
+import type { Timestamp } from '../../core/clock/hybrid-clock.js';
 import { ownValue } from '../api/large-values.js';
 import { timestampOf, type RequestReader } from '../api/request-reader.js';
 

@@ -7,7 +7,8 @@
 
 import protobuf from 'protobufjs';
 
-import type { GroupId, Operation } from '../../core/index.js';
+import type { GroupId } from '../../core/machine/units.js';
+import type { Operation } from '../../core/operations/command.js';
 import { LARGE_VALUE_BYTES } from '../api/large-values.js';
 import { EPHEMERAL, PERSISTENT } from '../api/requests/asked.js';
 import { FRAME, FRAME_TAG, ITEM_TAG, REQUEST_ID_TAG, TYPE_TAG } from './frames.js';

@@ -20,13 +20,13 @@ import {
   type UntypedServiceImplementation,
 } from '@grpc/grpc-js';
 
+import { KeyValueCode } from '../../core/operations/key-value-command.js';
 import { isAdminMethod, NEEDS_ADMIN_KEY, type AdminGuard } from '../api/admin-guard.js';
 import { ADMIN_KEY_HEADER } from '../api/admin-keys.js';
 import type { ApiBackend } from '../api/backend.js';
 import { doRange } from '../api/calls/range.js';
 import { readGrpcRange, type RangeAsked } from '../api/requests/range.js';
 import type { TakeStream } from '../api/rest-on-http2.js';
-import { KeyValueCode } from '../../core/index.js';
 import type { PortLimits } from '../limits/client-port.js';
 import type { Connections } from '../limits/connections.js';
 import type { Log } from '../observe/log.js';

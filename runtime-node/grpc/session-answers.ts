@@ -1,6 +1,8 @@
 /** From the answers about sessions, their locks and scripts to the messages of gRPC. */
 
-import { COMMIT_REFUSALS, type RunAnswer, type ScriptEntry, type SessionAnswer } from '../../core/index.js';
+import { COMMIT_REFUSALS } from '../../core/operations/commit-refusal.js';
+import type { Entry as ScriptEntry } from '../../core/script/effects.js';
+import type { RunAnswer, SessionAnswer } from '../../core/transactions/calls.js';
 import { timeFields } from './answers.js';
 import type { Message } from './message-reader.js';
 

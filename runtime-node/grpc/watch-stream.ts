@@ -2,7 +2,7 @@
 
 import type { ServerDuplexStream } from '@grpc/grpc-js';
 
-import { isTerminal, watchRefused, type WatchFrame, type WatchRefused } from '../../core/watches/index.js';
+import { isTerminal, watchRefused, type WatchFrame, type WatchRefused } from '../../core/watches/frames.js';
 import type { ApiBackend } from '../api/backend.js';
 import { callWatch } from '../api/calls/watch.js';
 import { INT32, type RequestReader } from '../api/request-reader.js';

@@ -2,6 +2,6 @@
 
 import { createHash } from 'node:crypto';
 
-import { useSha256OfPlatform } from '../../core/index.js';
+import { useSha256OfPlatform } from '../../core/collections/sha256.js';
 
 useSha256OfPlatform((bytes) => createHash('sha256').update(bytes).digest('hex'));

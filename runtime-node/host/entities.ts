@@ -1,6 +1,8 @@
 /** The options of a node that hosts entities in a Node process. */
 
-import { DEFAULT_TUNING, type AnyEntity, type NodeOptions, type NodeTuning } from '../../core/index.js';
+import type { NodeOptions } from '../../core/actors/options.js';
+import { DEFAULT_TUNING, type NodeTuning } from '../../core/actors/tuning.js';
+import type { AnyEntity } from '../../core/entities/define.js';
 import { timeLimitOf } from './time-limit.js';
 
 export function hosting(

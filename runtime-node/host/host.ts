@@ -9,18 +9,16 @@
  * told, and `onFatal` ends the process. The next start reads back what is durable.
  */
 
+import { unreachable } from '../../core/machine/assert.js';
 import type {
   Clocks,
   HostEffect,
   HostEvent,
   Machine,
-  MonotonicMs,
-  NodeId,
   Persist,
   StoredRecord,
-  WriteNumber,
-} from '../../core/machine/index.js';
-import { unreachable } from '../../core/machine/index.js';
+} from '../../core/machine/machine.js';
+import type { MonotonicMs, NodeId, WriteNumber } from '../../core/machine/units.js';
 import type { Log } from '../observe/log.js';
 import { machineSenses, type Senses } from './senses.js';
 import { TokenTable } from './token-table.js';

@@ -2,7 +2,8 @@
 
 import { getRandomValues, randomBytes } from 'node:crypto';
 
-import { monotonicMs, wallMs, type Clocks } from '../../core/machine/index.js';
+import type { Clocks } from '../../core/machine/machine.js';
+import { monotonicMs, wallMs } from '../../core/machine/units.js';
 
 export interface Senses {
   clocks(): Clocks;

@@ -3,7 +3,8 @@
  * that has begun before it. With turns that is one value, and not all that came together.
  */
 
-import { valueBytesIn, type ClientAnswer, type ClientCall } from '../../core/index.js';
+import type { ClientAnswer, ClientCall } from '../../core/operations/command.js';
+import { valueBytesIn } from '../../core/operations/operation.js';
 
 type Request = (call: ClientCall) => Promise<ClientAnswer>;
 

@@ -4,7 +4,9 @@
  * Reads, deletes and extensions are not checked, so that a key from before a limit can still be read and removed.
  */
 
-import type { LockNeed, Operation, TransactionCall } from '../../core/index.js';
+import type { Operation } from '../../core/operations/command.js';
+import type { LockNeed } from '../../core/operations/transaction-command.js';
+import type { TransactionCall } from '../../core/transactions/calls.js';
 import type { ClientLimitName, ClientLimits } from './settings.js';
 
 /** Why the operation is refused; undefined if it is within the limits. */

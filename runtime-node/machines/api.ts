@@ -1,7 +1,7 @@
 /** The HTTP routes of a user's machine: requests, probes and metrics. */
 
 import { fastify } from 'fastify';
-import { writeValue } from '../../core/index.js';
+import { writeValue } from '../../core/data/tagged-json.js';
 import { RequestFailed } from '../../core/machine/bad-requests.js';
 import { listenForClients, type Api, type ApiOptions } from '../api/api.js';
 import { acceptJsonBodies, DATA_ROUTE } from '../api/body.js';
@@ -10,7 +10,7 @@ import { createDoor } from '../api/door.js';
 import { answerError, answerNotFound } from '../api/errors.js';
 import { BadRequest } from '../api/problem.js';
 import { createSend } from '../api/send.js';
-import { HostStopped, type Host } from '../host/index.js';
+import { HostStopped, type Host } from '../host/host.js';
 import { openLimits } from '../limits/client-port.js';
 import { gauge, METRICS_TYPE, renderMetrics } from '../observe/exposition.js';
 import { createHistogram } from '../observe/histogram.js';

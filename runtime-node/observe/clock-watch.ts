@@ -1,6 +1,7 @@
 /** Says in the log when this node's wall clock is wrong, by how much and against whom, and when it is right again. */
 
-import { clockStatusOf, type ClusterTime, type NodeState } from '../../core/index.js';
+import { clockStatusOf, type ClusterTime } from '../../core/clock/cluster-time.js';
+import type { NodeState } from '../../core/node/state.js';
 import { CLOCK_REMEDY, distanceInWords } from './clock-words.js';
 import type { Log } from './log.js';
 

@@ -1,7 +1,8 @@
 /** How much room the disk of the data folder has: for the machine, which refuses writes when it is little, for metrics and the log. */
 
-import type { NodeAnswer, NodeRequest, NodeState } from '../../core/index.js';
-import type { Host } from '../host/index.js';
+import type { NodeAnswer, NodeRequest } from '../../core/messages/admin.js';
+import type { NodeState } from '../../core/node/state.js';
+import type { Host } from '../host/host.js';
 import { diskSpaceOf, type DiskSpace } from '../storage/disk-space.js';
 import { createDiskForecast } from './disk-forecast.js';
 import type { Log } from './log.js';

@@ -1,6 +1,8 @@
 /** What the entities of a node do. */
 
-import { mapForEach, radixForEach, type NodeState } from '../../core/index.js';
+import { mapForEach } from '../../core/collections/ordered-map.js';
+import { radixForEach } from '../../core/collections/radix-array.js';
+import type { NodeState } from '../../core/node/state.js';
 import { gauge, type MetricFamily, type Sample } from './exposition.js';
 
 const COUNTERS = [

@@ -1,6 +1,9 @@
 /** Says in the log what a node waits for before it takes part, and whose data does not belong to its cluster. */
 
-import { describeIdentity, type NodeOptions, type NodeState, type Stranger } from '../../core/index.js';
+import type { Stranger } from '../../core/actors/identity/state.js';
+import { describeIdentity } from '../../core/actors/identity/status.js';
+import type { NodeOptions } from '../../core/actors/options.js';
+import type { NodeState } from '../../core/node/state.js';
 import type { Log } from './log.js';
 
 const LOOK_EVERY_MS = 200;

@@ -3,13 +3,8 @@
  * a healthy cluster. Each node speaks for itself only, so a change is said once and not by every node.
  */
 
-import {
-  emptyRadixArray,
-  radixFirstDifference,
-  radixGet,
-  type GroupState,
-  type NodeState,
-} from '../../core/index.js';
+import { emptyRadixArray, radixFirstDifference, radixGet } from '../../core/collections/radix-array.js';
+import type { GroupState, NodeState } from '../../core/node/state.js';
 import type { Log } from './log.js';
 
 const LOOK_EVERY_MS = 200;

@@ -1,18 +1,17 @@
 /** Says in the log who the cluster's members are, whenever that changes, and what it means for this node. */
 
+import type { NodeOptions } from '../../core/actors/options.js';
+import { radixForEach } from '../../core/collections/radix-array.js';
+import { FIRST_REJOINED_ID, nodeOfMember } from '../../core/messages/member-id.js';
 import {
-  FIRST_REJOINED_ID,
-  isMember,
-  rosterLearners,
   memberOfNode,
-  nodeOfMember,
-  radixForEach,
+  rosterLearners,
   rosterOfNodes,
   rosterVoters,
-  type NodeOptions,
-  type NodeState,
   type Roster,
-} from '../../core/index.js';
+} from '../../core/messages/roster.js';
+import type { NodeState } from '../../core/node/state.js';
+import { isMember } from '../../core/raft/configuration.js';
 import type { Log } from './log.js';
 
 const LOOK_EVERY_MS = 200;

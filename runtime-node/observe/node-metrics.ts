@@ -1,15 +1,12 @@
 /** What a node's state says in numbers: each group's Raft, and what waits where. Read when somebody asks, kept nowhere. */
 
-import {
-  clockStatusOf,
-  isHostedBy,
-  NO_NODE,
-  radixForEach,
-  usageOfNode,
-  type GroupState,
-  type NodeState,
-  nodeOfMember,
-} from '../../core/index.js';
+import { clockStatusOf } from '../../core/clock/cluster-time.js';
+import { radixForEach } from '../../core/collections/radix-array.js';
+import { NO_NODE } from '../../core/machine/units.js';
+import { nodeOfMember } from '../../core/messages/member-id.js';
+import type { GroupState, NodeState } from '../../core/node/state.js';
+import { isHostedBy } from '../../core/node/status.js';
+import { usageOfNode } from '../../core/node/threads/shares.js';
 import { gauge, type MetricFamily, type Sample } from './exposition.js';
 
 interface GroupGauge {

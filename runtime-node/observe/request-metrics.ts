@@ -1,16 +1,11 @@
 /** How many requests of which kind ended how, and how long they took. */
 
-import {
-  KeyValueCode,
-  LockCode,
-  ScriptCode,
-  SequenceCode,
-  SessionCode,
-  type ClientAnswer,
-  type ClientCall,
-  type TransactionAnswer,
-  type TransactionCall,
-} from '../../core/index.js';
+import type { ClientAnswer, ClientCall } from '../../core/operations/command.js';
+import { KeyValueCode } from '../../core/operations/key-value-command.js';
+import { LockCode } from '../../core/operations/lock-command.js';
+import { SequenceCode } from '../../core/operations/sequence-command.js';
+import { ScriptCode } from '../../core/script/effects.js';
+import { SessionCode, type TransactionAnswer, type TransactionCall } from '../../core/transactions/calls.js';
 import type { MetricFamily } from './exposition.js';
 import { createHistogram, type Histogram } from './histogram.js';
 import { createTransactionMetrics } from './transaction-metrics.js';

@@ -1,7 +1,9 @@
 /** Tells the log when the disk stalls, and when it answers again. */
 
-import type { MonotonicMs, NodeOptions, NodeState } from '../../core/index.js';
+import type { NodeOptions } from '../../core/actors/options.js';
+import type { MonotonicMs } from '../../core/machine/units.js';
 import { diskSilenceMs, isDiskStalled } from '../../core/node/disk-stall.js';
+import type { NodeState } from '../../core/node/state.js';
 import type { Log } from './log.js';
 
 interface Watched {

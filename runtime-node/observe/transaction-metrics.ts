@@ -1,11 +1,7 @@
 /** How the transactions ended that clients of this node began, and how long they took from their begin to their end. */
 
-import {
-  SessionCode,
-  type Timestamp,
-  type TransactionAnswer,
-  type TransactionCall,
-} from '../../core/index.js';
+import type { Timestamp } from '../../core/clock/hybrid-clock.js';
+import { SessionCode, type TransactionAnswer, type TransactionCall } from '../../core/transactions/calls.js';
 import type { MetricFamily } from './exposition.js';
 import { createHistogram } from './histogram.js';
 

@@ -1,18 +1,13 @@
 /** Members and partitions, as the state of one node has them. */
 
-import {
-  foundingRoster,
-  leaderHintOf,
-  mapOfNode,
-  META_GROUP,
-  NO_NODE,
-  nodeOfMember,
-  partitionsOf,
-  radixForEach,
-  type GroupState,
-  type NodeOptions,
-  type NodeState,
-} from '../../core/index.js';
+import type { NodeOptions } from '../../core/actors/options.js';
+import { radixForEach } from '../../core/collections/radix-array.js';
+import { NO_NODE } from '../../core/machine/units.js';
+import { nodeOfMember } from '../../core/messages/member-id.js';
+import { foundingRoster, META_GROUP } from '../../core/messages/roster.js';
+import type { GroupState, NodeState } from '../../core/node/state.js';
+import { leaderHintOf, mapOfNode } from '../../core/node/status.js';
+import { partitionsOf } from '../../core/placement/partition-map.js';
 import type { LiveMember, LivePartition, LiveReport } from '../../sim/session/live-report.js';
 
 /** @param nowMs by the node's monotonic clock. */

@@ -1,6 +1,8 @@
 /** Collects what the live page shows. It wraps the node's log and API, so a node without a page pays nothing. */
 
-import { nameIn, type NodeOptions, type TransactionCall } from '../../core/index.js';
+import type { NodeOptions } from '../../core/actors/options.js';
+import { nameIn } from '../../core/operations/operation.js';
+import type { TransactionCall } from '../../core/transactions/calls.js';
 import type { LiveEvent, LiveReport } from '../../sim/session/live-report.js';
 import type { ApiBackend } from '../api/backend.js';
 import type { Log, LogFields } from '../observe/log.js';

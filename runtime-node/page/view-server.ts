@@ -6,9 +6,9 @@
 import { createServer, type IncomingMessage, type Server } from 'node:http';
 import { basename } from 'node:path';
 import { text } from 'node:stream/consumers';
-import { readValue } from '../../core/index.js';
-import type { AnySystem } from '../../sim/index.js';
+import { readValue } from '../../core/data/tagged-json.js';
 import type { GivenFile } from '../../sim/session/protocol.js';
+import type { AnySystem } from '../../sim/system/system.js';
 import { createDriver, type Question } from './driver.js';
 import { MAX_FILE_BYTES } from './limits.js';
 import { readPage } from './page-file.js';

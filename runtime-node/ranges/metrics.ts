@@ -1,14 +1,10 @@
 /** Ranges and placement for Prometheus, as far as this node knows them. */
 
+import { sizeOfGroup } from '../../core/actors/group-contents.js';
 import type { RangeEvent } from '../../core/actors/ranges/state.js';
-import {
-  headOf,
-  partitionsOf,
-  radixForEach,
-  rangesOf,
-  sizeOfGroup,
-  type NodeState,
-} from '../../core/index.js';
+import { radixForEach } from '../../core/collections/radix-array.js';
+import type { NodeState } from '../../core/node/state.js';
+import { headOf, partitionsOf, rangesOf } from '../../core/placement/partition-map.js';
 import { counter, gauge, type MetricFamily, type Sample } from '../observe/exposition.js';
 import type { RangeService } from './service.js';
 

@@ -1,24 +1,21 @@
 /** Follows the partition map of a node: it logs splits, merges and moves, and keeps the last ones for the report. */
 
+import type { NodeOptions } from '../../core/actors/options.js';
+import { mapGet } from '../../core/collections/ordered-map.js';
+import { NO_NODE, type NodeId } from '../../core/machine/units.js';
+import { nodeOfMember } from '../../core/messages/member-id.js';
+import { foundingRoster, rosterVoters } from '../../core/messages/roster.js';
+import type { NodeState } from '../../core/node/state.js';
+import { mapOfNode } from '../../core/node/status.js';
+import { MAP_HEAD_KEY } from '../../core/operations/range-command.js';
+import type { PartitionRecord, RangeMove } from '../../core/placement/map-records.js';
 import {
-  foundingRoster,
   headOf,
-  MAP_HEAD_KEY,
-  mapOfNode,
   mapVersion,
-  NO_NODE,
-  nodeOfMember,
   partitionRecord,
   partitionRecords,
-  rosterVoters,
-  type NodeId,
-  type NodeOptions,
-  type NodeState,
   type PartitionMap,
-  type PartitionRecord,
-  type RangeMove,
-} from '../../core/index.js';
-import { mapGet } from '../../core/collections/ordered-map.js';
+} from '../../core/placement/partition-map.js';
 import type { Log } from '../observe/log.js';
 import { leaderMoveOf, rangeMoveOf, replicaMoveOf } from './moves.js';
 import type { Move, PastMove } from './report.js';

@@ -1,7 +1,8 @@
 /** Moves of ranges, replicas and leaders, as the report and the log tell them. */
 
-import { nameNodes, type RangeMove } from '../../core/index.js';
 import type { PlannedMove } from '../../core/messages/placement-admin.js';
+import { nameNodes } from '../../core/messages/roster.js';
+import type { RangeMove } from '../../core/placement/map-records.js';
 import type { Move } from './report.js';
 import { boundsText, keyText } from './words.js';
 

@@ -1,22 +1,14 @@
 /** What the API needs of a node for key ranges and placement. */
 
-import {
-  DEFAULT_NODE_OPTIONS,
-  foundingRoster,
-  mapIn,
-  mapOfNode,
-  memberOfNode,
-  META_GROUP,
-  NO_NODE,
-  nodeOfMember,
-  radixGet,
-  type NodeId,
-  type NodeOptions,
-  type NodeState,
-  type PartitionMap,
-  type RangeAnswer,
-  type RangeCommand,
-} from '../../core/index.js';
+import { DEFAULT_NODE_OPTIONS, type NodeOptions } from '../../core/actors/options.js';
+import { radixGet } from '../../core/collections/radix-array.js';
+import { NO_NODE, type NodeId } from '../../core/machine/units.js';
+import { nodeOfMember } from '../../core/messages/member-id.js';
+import type { RangeAnswer, RangeCommand } from '../../core/messages/range-admin.js';
+import { foundingRoster, memberOfNode, META_GROUP } from '../../core/messages/roster.js';
+import type { NodeState } from '../../core/node/state.js';
+import { mapOfNode } from '../../core/node/status.js';
+import { mapIn, type PartitionMap } from '../../core/placement/partition-map.js';
 import { HostStopped } from '../host/host.js';
 import type { Log } from '../observe/log.js';
 import type { NodeHost } from '../server-face.js';

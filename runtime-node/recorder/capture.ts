@@ -1,6 +1,10 @@
 /** What is recorded of each kind of machine. `sim/recording/player.ts` has the counterparts. */
 
-import type { NodeEvent, NodeEffect, NodeOptions, NodeState, Step, TimeLimit } from '../../core/index.js';
+import type { NodeOptions } from '../../core/actors/options.js';
+import type { TimeLimit } from '../../core/entities/define.js';
+import type { Step } from '../../core/machine/machine.js';
+import type { NodeEffect, NodeEvent } from '../../core/node/host.js';
+import type { NodeState } from '../../core/node/state.js';
 import type { RecordedMachine, RecordedTurn } from '../../sim/recording/format.js';
 import { REDACTED, redactEvent, redactStep } from '../../sim/recording/redaction.js';
 import { hashAnyStep, hashNodeStep } from '../../sim/recording/step-hash.js';

@@ -3,7 +3,7 @@
 import { readdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 
-import type { RecordingFile } from '../../sim/recording/index.js';
+import type { RecordingFile } from '../../sim/recording/segment.js';
 
 export interface FileName {
   readonly node: number;

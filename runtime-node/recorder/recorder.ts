@@ -7,7 +7,8 @@
 
 import { join, resolve, sep } from 'node:path';
 
-import { DEFAULT_TUNING, type Machine, type Step, type Turn } from '../../core/index.js';
+import { DEFAULT_TUNING } from '../../core/actors/tuning.js';
+import type { Machine, Step, Turn } from '../../core/machine/machine.js';
 import type { AnyEffect, AnyEvent } from '../../sim/trace/subject.js';
 import { sourceFor } from '../cli/trace-source.js';
 import { StartRefused } from '../host/start-refused.js';

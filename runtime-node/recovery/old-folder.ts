@@ -8,8 +8,10 @@ import { join, resolve } from 'node:path';
 
 import { Level } from 'level';
 
-import { decodeStored, encodeStored, isStateKey, type Stored } from '../../core/index.js';
+import { isStateKey } from '../../core/actors/background-writer/journal.js';
+import type { Stored } from '../../core/messages/disk.js';
 import { damaged, holdsNoData, RecoveryRefused, type Folder } from '../../core/recovery/survivors.js';
+import { decodeStored, encodeStored } from '../../core/wire/records/stored.js';
 import { StartRefused } from '../host/start-refused.js';
 import { FolderDamaged } from '../storage/damage.js';
 import { readIdentity, type FolderIdentity } from '../storage/identity.js';

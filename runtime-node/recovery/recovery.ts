@@ -2,7 +2,7 @@
 
 import { join } from 'node:path';
 
-import { nodeId } from '../../core/index.js';
+import { nodeId } from '../../core/machine/units.js';
 import {
   planRecovery,
   statesOf,

@@ -1,6 +1,6 @@
 /** The report of a recovery, for people. */
 
-import { listed } from '../../core/index.js';
+import { listed } from '../../core/messages/roster.js';
 import type { SkippedLock } from '../../core/recovery/counters.js';
 import type { PartitionReport, RecoveryReport } from '../../core/recovery/plan.js';
 import type { DamagedRange } from '../../core/recovery/ranges.js';

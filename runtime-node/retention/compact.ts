@@ -4,20 +4,16 @@ import { readdir, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 
-import {
-  groupId,
-  META_GROUP,
-  radixForEach,
-  radixGet,
-  type ClientAnswer,
-  type GroupId,
-  type NodeState,
-  type TransactionId,
-} from '../../core/index.js';
-import { fifoPeek } from '../../core/collections/fifo.js';
 import { isMuted } from '../../core/actors/identity/state.js';
+import { fifoPeek } from '../../core/collections/fifo.js';
+import { radixForEach, radixGet } from '../../core/collections/radix-array.js';
+import { groupId, type GroupId } from '../../core/machine/units.js';
 import type { Compact } from '../../core/messages/admin.js';
+import { META_GROUP } from '../../core/messages/roster.js';
 import { stillApplyingRetention, stillCheckpointing } from '../../core/node/compaction.js';
+import type { NodeState } from '../../core/node/state.js';
+import type { ClientAnswer } from '../../core/operations/command.js';
+import type { TransactionId } from '../../core/operations/transaction-command.js';
 import { HostStopped } from '../host/host.js';
 import { answerOf, type CompactAnswer } from './answers.js';
 import type { RetentionNode } from './node.js';

@@ -2,7 +2,7 @@
 
 import { setTimeout as sleep } from 'node:timers/promises';
 
-import { KeyValueCode } from '../../core/index.js';
+import { KeyValueCode } from '../../core/operations/key-value-command.js';
 import type { ChangeAnswer } from '../api/cluster.js';
 import { answerOf, refusedAnswer } from './answers.js';
 import { ask, type RetentionNode } from './node.js';

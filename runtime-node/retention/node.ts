@@ -1,15 +1,11 @@
 /** What the retention routes need of their node. */
 
-import type {
-  ClientAnswer,
-  ClientCall,
-  NodeAnswer,
-  NodeId,
-  NodeOptions,
-  NodeRequest,
-  NodeState,
-} from '../../core/index.js';
-import type { Host } from '../host/index.js';
+import type { NodeOptions } from '../../core/actors/options.js';
+import type { NodeId } from '../../core/machine/units.js';
+import type { NodeAnswer, NodeRequest } from '../../core/messages/admin.js';
+import type { NodeState } from '../../core/node/state.js';
+import type { ClientAnswer, ClientCall } from '../../core/operations/command.js';
+import type { Host } from '../host/host.js';
 import type { Log } from '../observe/log.js';
 import type { Storage } from '../storage/open.js';
 

@@ -1,17 +1,13 @@
 /** Reads and changes the retention policies: one key of group 0, written by compare-and-set. */
 
-import { defaultPolicy } from '../../core/actors/policies.js';
 import { withDefaultTuning } from '../../core/actors/options.js';
-import {
-  KeyValueCode,
-  nodeOfMember,
-  revision,
-  SetFlag,
-  type ClientAnswer,
-  type KeyValueOutcome,
-} from '../../core/index.js';
+import { defaultPolicy } from '../../core/actors/policies.js';
+import { revision } from '../../core/machine/units.js';
 import { hasFeature } from '../../core/messages/cluster-version.js';
+import { nodeOfMember } from '../../core/messages/member-id.js';
+import type { ClientAnswer } from '../../core/operations/command.js';
 import { RETENTION_POLICIES_KEY as key } from '../../core/operations/hold-command.js';
+import { KeyValueCode, SetFlag, type KeyValueOutcome } from '../../core/operations/key-value-command.js';
 import {
   decodePolicies,
   encodePolicies,

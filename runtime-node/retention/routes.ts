@@ -2,7 +2,8 @@
 
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 
-import { RESERVED_KEY_PREFIX, type AdminAnswer } from '../../core/index.js';
+import type { AdminAnswer } from '../../core/messages/admin.js';
+import { RESERVED_KEY_PREFIX } from '../../core/operations/key-value-command.js';
 import { statusOf, type ChangeAnswer } from '../api/cluster.js';
 import { BadRequest } from '../api/problem.js';
 import { bodyOf, readId } from '../api/requests/members.js';

@@ -3,9 +3,9 @@
  * rules of their own.
  */
 
-import type { ClientCall, RequestId } from '../../core/index.js';
+import type { ClientCall, RequestId } from '../../core/operations/command.js';
 import { OF_ANOTHER_USER } from '../../core/transactions/owner.js';
-import { watchRefused } from '../../core/watches/index.js';
+import { watchRefused } from '../../core/watches/frames.js';
 import type { ApiBackend } from '../api/backend.js';
 import { operationIn } from '../api/requests/asked.js';
 import type { RowAsked } from '../api/requests/batch.js';

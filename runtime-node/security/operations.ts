@@ -1,11 +1,13 @@
 /** Checks the operations of a caller by their names. Each function throws `AccessRefused`, or returns what is to be executed. */
 
-import { SetFlag, type Operation, type SessionOperation, type TransactionCall } from '../../core/index.js';
+import type { Operation } from '../../core/operations/command.js';
 import { isEntityKey, parseEntityKey } from '../../core/operations/entity-command.js';
+import { SetFlag } from '../../core/operations/key-value-command.js';
 import type { LockNeed } from '../../core/operations/transaction-command.js';
 import { bucketNamed } from '../../core/placement/partition-of-key.js';
+import type { SessionOperation, TransactionCall } from '../../core/transactions/calls.js';
 import { coordinatorKeyOfUser } from '../../core/transactions/owner.js';
-import type { WatchScope } from '../../core/watches/index.js';
+import type { WatchScope } from '../../core/watches/frames.js';
 import type { Caller } from './gate.js';
 import { allows, type Action } from './permissions.js';
 import { needsOfScript } from './script-needs.js';

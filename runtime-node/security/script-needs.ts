@@ -3,16 +3,13 @@
  * runs. Those of branches that will not run count too.
  */
 
-import {
-  DEFAULT_SCRIPT_LIMITS,
-  emptyPlanCache,
-  findPlan,
-  monotonicMs,
-  type RunScript,
-} from '../../core/index.js';
+import { monotonicMs } from '../../core/machine/units.js';
 import { bucketNamed } from '../../core/placement/partition-of-key.js';
+import { DEFAULT_SCRIPT_LIMITS } from '../../core/script/limits.js';
+import { emptyPlanCache, findPlan } from '../../core/script/plan-cache.js';
 import type { StoreStatement } from '../../core/script/syntax.js';
 import { textOfBytes } from '../../core/script/text.js';
+import type { RunScript } from '../../core/transactions/calls.js';
 import type { Action } from './permissions.js';
 
 export type Need = readonly [action: Action, name: string];

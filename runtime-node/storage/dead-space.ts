@@ -5,7 +5,7 @@
  * that are rewritten stay in proportion to those that are freed.
  */
 
-import type { Removal } from '../../core/wal/index.js';
+import type { Removal } from '../../core/wal/write-order.js';
 import type { Database } from './peek.js';
 import { storageKey } from './record.js';
 

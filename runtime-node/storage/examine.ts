@@ -6,9 +6,10 @@
 import { mkdir, readdir, stat } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 
-import type { RecoveredLog } from '../../core/wal/index.js';
+import type { RecoveredLog } from '../../core/wal/recovery.js';
 import { StartRefused } from '../host/start-refused.js';
 import { damagedFolder, FolderDamaged } from './damage.js';
+import { syncFolder } from './files.js';
 import { checkIdentity, hasLogFiles, type DataIdentity, type FolderIdentity } from './identity.js';
 import { checkDatabase } from './leveldb-check.js';
 import { LOG_NAMES, readLogIdentity, recoverLog } from './log-folder.js';
@@ -16,7 +17,6 @@ import { isInUse, peek, PEEK_FOLDER, type Database } from './peek.js';
 import { IDENTITY_KEY, unsealRecord } from './record.js';
 import { isSetAside } from './set-aside.js';
 import { codeOf, reasonOf, refusalFor } from './trouble.js';
-import { syncFolder } from './files.js';
 
 export type Found =
   /** Nothing, or what a first start left behind that ended too early. */

@@ -10,7 +10,7 @@ import {
   KNOWN_VERSIONS,
   type ClusterVersion,
 } from '../../core/messages/cluster-version.js';
-import type { FolderId } from '../../core/wal/index.js';
+import type { FolderId } from '../../core/wal/segment.js';
 import { StartRefused } from '../host/start-refused.js';
 import { damagedFolder } from './damage.js';
 

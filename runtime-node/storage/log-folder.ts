@@ -12,15 +12,14 @@ import { mkdir, readdir, readFile, rename, rm, type FileHandle } from 'node:fs/p
 import { join } from 'node:path';
 import { crc32 } from 'node:zlib';
 
+import { readLog, type Recovery } from '../../core/wal/recovery.js';
 import {
   encodeMark,
   encodeSegmentHeader,
   MARK_FILE_BYTES,
-  readLog,
   SEGMENT_HEADER_BYTES,
   type FolderId,
-  type Recovery,
-} from '../../core/wal/index.js';
+} from '../../core/wal/segment.js';
 import { createFile, readIfThere, syncFolder, writeFileDurably, writeWhole } from './files.js';
 
 const LOG_FOLDER = 'wal';

@@ -9,22 +9,19 @@ import { constants, fdatasync, write, writeSync, writev } from 'node:fs';
 import { open, rm, type FileHandle } from 'node:fs/promises';
 import { crc32 } from 'node:zlib';
 
+import type { LiveRecord } from '../../core/wal/live-records.js';
 import {
   changesOf,
-  encodeMark,
   headerAt,
   layOutRecord,
   payloadOf,
   RECORD_HEADER_BYTES,
   recordBytes,
   sealRecord,
-  SEGMENT_HEADER_BYTES,
-  segmentSeed,
-  type FolderId,
-  type LiveRecord,
   type LogChange,
-  type RecoveredLog,
-} from '../../core/wal/index.js';
+} from '../../core/wal/record.js';
+import type { RecoveredLog } from '../../core/wal/recovery.js';
+import { encodeMark, SEGMENT_HEADER_BYTES, segmentSeed, type FolderId } from '../../core/wal/segment.js';
 import { syncFolder } from './files.js';
 import { createSegment, logFolder, markFile, SEGMENT_BYTES, segmentFile } from './log-folder.js';
 

@@ -3,7 +3,7 @@
  * they know what it has forgotten, and give it back.
  */
 
-import type { StoredRecord } from '../../core/machine/index.js';
+import type { StoredRecord } from '../../core/machine/machine.js';
 import type { Log } from '../observe/log.js';
 import { FolderDamaged } from './damage.js';
 import { openStorage, type Storage, type StorageOptions } from './open.js';

@@ -9,13 +9,13 @@ import { resolve } from 'node:path';
 
 import { Level } from 'level';
 
+import { assert } from '../../core/machine/assert.js';
 import {
   COLD_PREFIX,
-  assert,
   type Persist,
   type StorageChange,
   type StoredRecord,
-} from '../../core/machine/index.js';
+} from '../../core/machine/machine.js';
 import {
   CLUSTER_VERSION,
   CLUSTER_VERSION_RECORD,
@@ -23,7 +23,8 @@ import {
   FIRST_CLUSTER_VERSION,
   type ClusterVersion,
 } from '../../core/messages/cluster-version.js';
-import type { FolderId, RecoveredLog } from '../../core/wal/index.js';
+import type { RecoveredLog } from '../../core/wal/recovery.js';
+import type { FolderId } from '../../core/wal/segment.js';
 import { decodeSafely, type Codec, type Decoded } from '../host/codec.js';
 import type { StoragePort, WriteListener } from '../host/host.js';
 import { StartRefused } from '../host/start-refused.js';

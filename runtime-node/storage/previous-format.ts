@@ -8,7 +8,7 @@
 
 import { readdir } from 'node:fs/promises';
 
-import { ImpossibleState } from '../../core/machine/index.js';
+import { ImpossibleState } from '../../core/machine/assert.js';
 import {
   CLUSTER_VERSION,
   CLUSTER_VERSION_RECORD,

@@ -5,7 +5,8 @@
 
 import { crc32 } from 'node:zlib';
 
-import { assert, COLD_PREFIX } from '../../core/machine/index.js';
+import { assert } from '../../core/machine/assert.js';
+import { COLD_PREFIX } from '../../core/machine/machine.js';
 import { gather } from './paced.js';
 
 export const IDENTITY_KEY = 'identity';

@@ -2,7 +2,7 @@
 
 import { setTimeout as sleep } from 'node:timers/promises';
 
-import type { Removal } from '../../core/wal/index.js';
+import type { Removal } from '../../core/wal/write-order.js';
 import { createDeadSpace } from './dead-space.js';
 import type { LogWriter } from './log-writer.js';
 import type { Database } from './peek.js';

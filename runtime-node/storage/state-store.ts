@@ -6,8 +6,8 @@
  * batch that writes into a range still being cleared waits.
  */
 
-import type { StorageChange } from '../../core/machine/index.js';
-import type { Removal } from '../../core/wal/index.js';
+import type { StorageChange } from '../../core/machine/machine.js';
+import type { Removal } from '../../core/wal/write-order.js';
 import type { Codec } from '../host/codec.js';
 import { BATCHES_KEY, REMOVED_KEY, sealNumber, sealPieces, storageKey } from './record.js';
 

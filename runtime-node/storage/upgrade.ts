@@ -6,7 +6,9 @@
 
 import { randomBytes } from 'node:crypto';
 
-import type { FolderId, LogChange, RecoveredLog } from '../../core/wal/index.js';
+import type { LogChange } from '../../core/wal/record.js';
+import type { RecoveredLog } from '../../core/wal/recovery.js';
+import type { FolderId } from '../../core/wal/segment.js';
 import { damagedFolder } from './damage.js';
 import { encodeIdentity, type DataIdentity, type FolderIdentity } from './identity.js';
 import { createLog, recoverLog, replaceLogIdentity } from './log-folder.js';

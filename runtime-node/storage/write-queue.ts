@@ -6,8 +6,10 @@
  * `orderOf` gives. Whatever fails, fails for good: nothing is known of the disk then but what is read back.
  */
 
-import type { Persist, StorageChange, WriteNumber } from '../../core/machine/index.js';
-import { orderOf, type LogChange } from '../../core/wal/index.js';
+import type { Persist, StorageChange } from '../../core/machine/machine.js';
+import type { WriteNumber } from '../../core/machine/units.js';
+import type { LogChange } from '../../core/wal/record.js';
+import { orderOf } from '../../core/wal/write-order.js';
 import type { Codec } from '../host/codec.js';
 import type { WriteListener } from '../host/host.js';
 import type { LogWriter } from './log-writer.js';

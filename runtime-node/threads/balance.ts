@@ -5,7 +5,8 @@
  * another one starts, and come back when the load has gone.
  */
 
-import { MAIN_THREAD, type GroupId } from '../../core/index.js';
+import type { GroupId } from '../../core/machine/units.js';
+import { MAIN_THREAD } from '../../core/messages/thread-post.js';
 
 export interface Load {
   /** By thread: the part of the time in which it did not wait, from 0 to 1. */

@@ -2,15 +2,11 @@
 
 import { setTimeout as sleep } from 'node:timers/promises';
 
-import {
-  groupId,
-  MAIN_THREAD,
-  META_GROUP,
-  radixForEach,
-  radixGet,
-  type GroupId,
-  type NodeState,
-} from '../../core/index.js';
+import { radixForEach, radixGet } from '../../core/collections/radix-array.js';
+import { groupId, type GroupId } from '../../core/machine/units.js';
+import { META_GROUP } from '../../core/messages/roster.js';
+import { MAIN_THREAD } from '../../core/messages/thread-post.js';
+import type { NodeState } from '../../core/node/state.js';
 import {
   couldReturn,
   planForWorkers,

@@ -1,6 +1,7 @@
 /** The direct requests for one worker. They go in batches, in their order, at the latest when the turn of the event loop ends. */
 
-import type { ClientCall, GroupId } from '../../core/index.js';
+import type { GroupId } from '../../core/machine/units.js';
+import type { ClientCall } from '../../core/operations/command.js';
 import { takeBuffer } from '../api/large-values.js';
 import type { RawItem } from '../grpc/raw-items.js';
 import { writeVarint } from '../grpc/varint.js';

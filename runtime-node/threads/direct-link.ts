@@ -1,6 +1,6 @@
 /** What the main thread and a worker say to each other about direct requests. A request is known by its ticket. */
 
-import type { ClientAnswer, ClientCall } from '../../core/index.js';
+import type { ClientAnswer, ClientCall } from '../../core/operations/command.js';
 
 /** One side of the channel between two threads. Its messages are ordered with the posts of the machines. */
 export interface DirectLink {

@@ -2,7 +2,8 @@
 
 import protobuf from 'protobufjs';
 
-import type { ClientAnswer, ClientCall, GroupId } from '../../core/index.js';
+import type { GroupId } from '../../core/machine/units.js';
+import type { ClientAnswer, ClientCall } from '../../core/operations/command.js';
 import { LARGE_VALUE_BYTES } from '../api/large-values.js';
 import { itemKinds, type ItemKind } from '../grpc/item-kinds.js';
 import { readMessage, type Message } from '../grpc/message-reader.js';

@@ -5,16 +5,11 @@
 
 import protobuf from 'protobufjs';
 
-import {
-  mapVersion,
-  nameIn,
-  refusalOf,
-  routeOperation,
-  type ClientAnswer,
-  type ClientCall,
-  type GroupId,
-  type Operation,
-} from '../../core/index.js';
+import type { GroupId } from '../../core/machine/units.js';
+import type { ClientAnswer, ClientCall, Operation } from '../../core/operations/command.js';
+import { nameIn, refusalOf } from '../../core/operations/operation.js';
+import { mapVersion } from '../../core/placement/partition-map.js';
+import { routeOperation } from '../../core/placement/routing.js';
 import { hintFor, routeOf, type ApiBackend, type RouteHint } from '../api/backend.js';
 import { LARGE_VALUE_BYTES } from '../api/large-values.js';
 import type { DirectPath, ItemReceiver } from '../grpc/direct-path.js';

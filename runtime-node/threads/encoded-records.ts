@@ -1,13 +1,9 @@
 /** A worker encodes the records that it writes, so the main thread only appends their bytes. */
 
-import {
-  decodeStored,
-  encodeStored,
-  encodeStoredPieces,
-  type PostToMain,
-  type StorageChange,
-  type Stored,
-} from '../../core/index.js';
+import type { StorageChange } from '../../core/machine/machine.js';
+import type { Stored } from '../../core/messages/disk.js';
+import type { PostToMain } from '../../core/node/threads/posts.js';
+import { decodeStored, encodeStored, encodeStoredPieces } from '../../core/wire/records/stored.js';
 import type { Codec } from '../host/codec.js';
 
 /** The main thread's machine does not look into the records of its workers. */

@@ -1,6 +1,8 @@
 /** What the main thread and a worker thread say to each other. */
 
-import type { GroupId, NodeOptions, ThreadPost } from '../../core/index.js';
+import type { NodeOptions } from '../../core/actors/options.js';
+import type { GroupId } from '../../core/machine/units.js';
+import type { ThreadPost } from '../../core/messages/thread-post.js';
 import type { ClientLimits } from '../limits/settings.js';
 
 export interface WorkerData {

@@ -1,6 +1,9 @@
 /** The threads of a node for Prometheus. */
 
-import { MAIN_THREAD, META_GROUP, radixForEach, type NodeState } from '../../core/index.js';
+import { radixForEach } from '../../core/collections/radix-array.js';
+import { META_GROUP } from '../../core/messages/roster.js';
+import { MAIN_THREAD } from '../../core/messages/thread-post.js';
+import type { NodeState } from '../../core/node/state.js';
 import { counter, gauge, type MetricFamily } from '../observe/exposition.js';
 
 /** @param busyMs by thread. */

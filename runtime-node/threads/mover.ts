@@ -1,13 +1,11 @@
 /** Moves groups between threads, one after the other: first it copies a group ahead, and then it lets the machines move it. */
 
-import {
-  MAIN_THREAD,
-  parcelOf,
-  radixGet,
-  threadOfGroup,
-  type GroupId,
-  type NodeState,
-} from '../../core/index.js';
+import { radixGet } from '../../core/collections/radix-array.js';
+import type { GroupId } from '../../core/machine/units.js';
+import { MAIN_THREAD } from '../../core/messages/thread-post.js';
+import type { NodeState } from '../../core/node/state.js';
+import { threadOfGroup } from '../../core/node/threads/main-thread.js';
+import { parcelOf } from '../../core/node/threads/parcel.js';
 import type { WorkerLink } from './worker-link.js';
 
 export interface Mover {

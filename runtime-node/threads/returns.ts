@@ -5,14 +5,11 @@
  * purge it, the recall waits here for the copy. So a large group never blocks both threads.
  */
 
-import {
-  parcelOf,
-  radixGet,
-  type GroupId,
-  type NodeState,
-  type PostToMain,
-  type PostToWorker,
-} from '../../core/index.js';
+import { radixGet } from '../../core/collections/radix-array.js';
+import type { GroupId } from '../../core/machine/units.js';
+import type { NodeState } from '../../core/node/state.js';
+import { parcelOf } from '../../core/node/threads/parcel.js';
+import type { PostToMain, PostToWorker } from '../../core/node/threads/posts.js';
 import type { Channel, CopiedAhead } from './channel.js';
 import type { FromWorker } from './messages.js';
 

@@ -1,20 +1,18 @@
 /** The worker threads of a node, as its main thread sees them. Everything here is wiring. */
 
+import type { NodeOptions } from '../../core/actors/options.js';
+import { radixForEach, radixGet } from '../../core/collections/radix-array.js';
+import type { MessageReceived } from '../../core/machine/machine.js';
+import { groupId, type GroupId } from '../../core/machine/units.js';
+import type { NodeMessage } from '../../core/messages/node-message.js';
 import {
-  groupId,
   MAIN_THREAD,
-  moveEvent,
-  radixForEach,
-  radixGet,
   threadAddress,
   threadOfAddress,
-  type GroupId,
-  type MessageReceived,
-  type NodeMessage,
-  type NodeOptions,
-  type NodeState,
   type ThreadPost,
-} from '../../core/index.js';
+} from '../../core/messages/thread-post.js';
+import type { NodeState } from '../../core/node/state.js';
+import { moveEvent } from '../../core/node/threads/posts.js';
 import { HostStopped, type TransportPort } from '../host/host.js';
 import { monotonicOrigin } from '../host/senses.js';
 import type { ClientLimits } from '../limits/settings.js';

@@ -2,7 +2,8 @@
 
 import { Worker } from 'node:worker_threads';
 
-import type { GroupId, ThreadPost } from '../../core/index.js';
+import type { GroupId } from '../../core/machine/units.js';
+import type { ThreadPost } from '../../core/messages/thread-post.js';
 import { openChannel, type Channel } from './channel.js';
 import type { DirectLink } from './direct-link.js';
 import type { FromWorker, ToWorker, WorkerData } from './messages.js';

@@ -2,16 +2,10 @@
 
 import { parentPort, workerData, type MessagePort } from 'node:worker_threads';
 
-import {
-  createWorkerThread,
-  MAIN_THREAD,
-  threadAddress,
-  type ClientAnswer,
-  type PostToMain,
-  type PostToWorker,
-  type ThreadPost,
-} from '../../core/index.js';
-import '../host/digests.js';
+import { MAIN_THREAD, threadAddress, type ThreadPost } from '../../core/messages/thread-post.js';
+import type { PostToMain, PostToWorker } from '../../core/node/threads/posts.js';
+import { createWorkerThread } from '../../core/node/threads/worker-thread.js';
+import type { ClientAnswer } from '../../core/operations/command.js';
 import { startHost, type StoragePort } from '../host/host.js';
 import { machineSenses } from '../host/senses.js';
 import type { Log } from '../observe/log.js';
@@ -21,6 +15,7 @@ import { serveDirect } from './direct-worker.js';
 import { withEncodedRecords } from './encoded-records.js';
 import type { FromWorker, ToWorker, WorkerData } from './messages.js';
 import { createReturns } from './returns.js';
+import '../host/digests.js';
 
 const { thread, options, limits, origin } = workerData as WorkerData;
 const channel = openChannel<FromWorker, ToWorker>(parentPort as MessagePort, receive);

@@ -9,7 +9,7 @@
 
 import { randomUUID } from 'node:crypto';
 
-import { nodeId, type NodeId } from '../../core/machine/index.js';
+import { nodeId, type NodeId } from '../../core/machine/units.js';
 import {
   CLUSTER_VERSION,
   FIRST_CLUSTER_VERSION,
@@ -20,14 +20,14 @@ import { decodeSafely, type Codec } from '../host/codec.js';
 import type { TransportPort } from '../host/host.js';
 import { listen } from '../host/listen.js';
 import type { Log } from '../observe/log.js';
+import { saySeldom } from '../observe/say-seldom.js';
+import type { Load } from './bulk.js';
 import { clusterVersionIn, protocolsAt, versionConflict, type Hello } from './hello.js';
 import { createIncoming } from './incoming.js';
 import { handshakeOf, type NodeAuth } from './node-auth.js';
 import { openOutgoing, type Outgoing, type OutgoingOptions } from './outgoing.js';
 import { startPulse } from './pulse.js';
-import { saySeldom } from '../observe/say-seldom.js';
 import { LARGE_BYTES } from './sending.js';
-import type { Load } from './bulk.js';
 
 export interface Transport<Message> extends TransportPort<Message> {
   /** Where this node listens for its peers. */

@@ -1,7 +1,7 @@
 /** The metrics of an upgrade. */
 
-import type { NodeState } from '../../core/index.js';
 import { isUpgradePending } from '../../core/messages/cluster-version.js';
+import type { NodeState } from '../../core/node/state.js';
 import { gauge, type MetricFamily } from '../observe/exposition.js';
 import { clusterVersionOf } from './node-upgrade.js';
 

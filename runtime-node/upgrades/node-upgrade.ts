@@ -1,13 +1,17 @@
 /** What a server does about the upgrade of its cluster: the options that follow from its folder, and what it logs. */
 
 import { recoverUpgrade } from '../../core/actors/membership/upgrade.js';
-import type { NodeId, NodeOptions, NodeState, Stored, StoredRecord } from '../../core/index.js';
+import type { NodeOptions } from '../../core/actors/options.js';
+import type { StoredRecord } from '../../core/machine/machine.js';
+import type { NodeId } from '../../core/machine/units.js';
 import {
   CLUSTER_VERSION,
   releaseOf,
   versionInUse,
   type ClusterVersion,
 } from '../../core/messages/cluster-version.js';
+import type { Stored } from '../../core/messages/disk.js';
+import type { NodeState } from '../../core/node/state.js';
 import { announcesUpgrade } from '../../core/node/upgrade-mail.js';
 import type { Log } from '../observe/log.js';
 import { saySeldom } from '../observe/say-seldom.js';

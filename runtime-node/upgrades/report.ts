@@ -1,6 +1,6 @@
 /** What `GET /v1/cluster/upgrade` says of a cluster and its members. */
 
-import type { MemberReport, MembersReport } from '../../core/index.js';
+import type { MemberReport, MembersReport } from '../../core/messages/admin.js';
 import { CLUSTER_VERSION } from '../../core/messages/cluster-version.js';
 
 export interface UpgradeReport {

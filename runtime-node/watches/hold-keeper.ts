@@ -1,22 +1,18 @@
 /** Carries out requests about history holds: brings this node's copy of group 0 up to date, plans the writes, and sends them. */
 
-import {
-  KeyValueCode,
-  ZERO_TIMESTAMP,
-  type ClientAnswer,
-  type ClientCall,
-  type NodeOptions,
-  type Operation,
-} from '../../core/index.js';
+import type { NodeOptions } from '../../core/actors/options.js';
+import { ZERO_TIMESTAMP } from '../../core/clock/hybrid-clock.js';
+import type { ClientAnswer, ClientCall, Operation } from '../../core/operations/command.js';
 import { HISTORY_HOLD_KEY_PREFIX, HOLDS_GROUP } from '../../core/operations/hold-command.js';
+import { KeyValueCode } from '../../core/operations/key-value-command.js';
 import type { Contents } from '../../core/partition/contents.js';
 import {
   planHolds,
-  type HistoryHold,
   type HistoryHoldAnswer,
   type HistoryHoldLimits,
   type HistoryHoldRequest,
-} from '../../core/watches/index.js';
+} from '../../core/watches/hold-plan.js';
+import type { HistoryHold } from '../../core/watches/hold-records.js';
 import { HostStopped } from '../host/host.js';
 
 const WRITES_AT_ONCE = 128;

@@ -1,8 +1,9 @@
 /** Carries the relay of watches over the connections between nodes, beside the messages of their machines. */
 
-import { nodeId, type NodeMessage } from '../../core/index.js';
+import { nodeId } from '../../core/machine/units.js';
+import type { NodeMessage } from '../../core/messages/node-message.js';
 import { bytesOfItem } from '../../core/watches/history.js';
-import type { RelayMessage } from '../../core/watches/index.js';
+import type { RelayMessage } from '../../core/watches/relay-messages.js';
 import { decodeRelayFrame, encodeRelayFrame, isRelayFrame } from '../../core/wire/messages/relay.js';
 import type { Codec } from '../host/codec.js';
 import { openTransport, type Transport, type TransportOptions } from '../transport/transport.js';

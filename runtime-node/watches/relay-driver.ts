@@ -1,5 +1,7 @@
 /** Drives the relay of a feed with real time and a channel. Its timer runs only while there is something to relay. */
 
+import type { Feed } from '../../core/watches/feed.js';
+import type { RelayMessage } from '../../core/watches/relay-messages.js';
 import {
   hasRelayMail,
   isRelayActive,
@@ -7,9 +9,7 @@ import {
   RELAY_TICK_MS,
   takeRelayMail,
   tickRelay,
-  type Feed,
-  type RelayMessage,
-} from '../../core/watches/index.js';
+} from '../../core/watches/relay.js';
 import type { RelayChannel } from './relay-channel.js';
 
 export interface RelayDriver {

@@ -5,35 +5,32 @@
  * before the next round. A watch whose queue fills up is served at once.
  */
 
-import {
-  groupId,
-  wallMs,
-  type ClientAnswer,
-  type ClientCall,
-  type NodeMachine,
-  type NodeOptions,
-} from '../../core/index.js';
+import type { NodeOptions } from '../../core/actors/options.js';
+import { groupId, wallMs } from '../../core/machine/units.js';
+import type { NodeMachine } from '../../core/node/host.js';
+import type { ClientAnswer, ClientCall } from '../../core/operations/command.js';
 import {
   closeWatch,
   endAll,
   followStep,
-  LagReason,
   openWatch,
   partitionIn,
-  reachedBy,
   sourcesOf,
   startFeed,
   takeFrames,
   tickFeed,
-  watchRefused,
   type Feed,
-  type HistoryHoldAnswer,
-  type HistoryHoldRequest,
-  type Watcher,
+} from '../../core/watches/feed.js';
+import {
+  LagReason,
+  watchRefused,
   type WatchFrame,
   type WatchRefused,
   type WatchRequest,
-} from '../../core/watches/index.js';
+} from '../../core/watches/frames.js';
+import type { HistoryHoldAnswer, HistoryHoldRequest } from '../../core/watches/hold-plan.js';
+import { reachedBy } from '../../core/watches/source.js';
+import type { Watcher } from '../../core/watches/watcher.js';
 import { renderMetrics } from '../observe/exposition.js';
 import { createHoldKeeper } from './hold-keeper.js';
 import type { RelayChannel } from './relay-channel.js';

@@ -1,8 +1,9 @@
 /** Runs the tasks of backups and restores over maps. */
 
-import { filesByBackup, manifestName, parseManifest } from '../../core/backup/index.js';
-import type { Catalog, CatalogEntry, ImageName, Need, Task } from '../../core/backup/index.js';
-import type { Stored } from '../../core/index.js';
+import { filesByBackup, type Catalog, type CatalogEntry } from '../../core/backup/catalog.js';
+import { manifestName, parseManifest } from '../../core/backup/manifest.js';
+import type { ImageName, Need, Task } from '../../core/backup/task.js';
+import type { Stored } from '../../core/messages/disk.js';
 import { applyWrite, createDisk, type Disk } from '../world/disk.js';
 
 export interface MemoryHost {

@@ -5,35 +5,28 @@
  * While a cut is open, the operator also overwrites and extends keys of their own: such writes destroy what a key was at the timestamp.
  */
 
+import { captureBackup } from '../../core/backup/capture.js';
+import { chooseParent } from '../../core/backup/catalog.js';
 import {
   answerCut,
-  captureBackup,
-  chooseParent,
-  encodeManifest,
   followCut,
   isBehind,
   lacksReplicas,
-  manifestName,
   needsLease,
   requestsOfCut,
   startCut,
   type Cut,
   type Images,
-  type Manifest,
-} from '../../core/backup/index.js';
+} from '../../core/backup/cut.js';
+import { encodeManifest, manifestName, type Manifest } from '../../core/backup/manifest.js';
 import { hexadecimal } from '../../core/collections/hexadecimal.js';
-import {
-  META_GROUP,
-  radixForEach,
-  radixGet,
-  revision,
-  SetFlag,
-  type ClientAnswer,
-  type Clocks,
-  type NodeId,
-  type NodeState,
-  type Operation,
-} from '../../core/index.js';
+import { radixForEach, radixGet } from '../../core/collections/radix-array.js';
+import type { Clocks } from '../../core/machine/machine.js';
+import { revision, type NodeId } from '../../core/machine/units.js';
+import { META_GROUP } from '../../core/messages/roster.js';
+import type { NodeState } from '../../core/node/state.js';
+import type { ClientAnswer, Operation } from '../../core/operations/command.js';
+import { SetFlag } from '../../core/operations/key-value-command.js';
 import { backupLearnerWrite } from '../../core/placement/backup-learners.js';
 import { headOf, mapIn, partitionsOf, rangesOf } from '../../core/placement/partition-map.js';
 import type { NodeObserver } from '../check/node-rules.js';

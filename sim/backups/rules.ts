@@ -3,21 +3,18 @@
  * logs. The model has each transaction under one timestamp, so a part of one shows as a wrong key.
  */
 
-import { BackupError, chainOf, endOfMillisecond, type Manifest } from '../../core/backup/index.js';
-import {
-  compareTimestamps,
-  groupId,
-  mapGet,
-  nodeId,
-  partitionOfKey,
-  wallMs,
-  ZERO_TIMESTAMP,
-  type Timestamp,
-} from '../../core/index.js';
+import { chainOf } from '../../core/backup/catalog.js';
+import { endOfMillisecond } from '../../core/backup/cut.js';
+import type { Manifest } from '../../core/backup/manifest.js';
+import { BackupError } from '../../core/backup/outcome.js';
+import { compareTimestamps, ZERO_TIMESTAMP, type Timestamp } from '../../core/clock/hybrid-clock.js';
+import { mapGet } from '../../core/collections/ordered-map.js';
+import { groupId, nodeId, wallMs } from '../../core/machine/units.js';
 import { MAX_EARLIER_EXPIRIES } from '../../core/partition/earlier-expiries.js';
 import { ownsKey } from '../../core/partition/ranges/ownership.js';
 import { describeSpan, type KeySpan } from '../../core/placement/key-span.js';
 import { rangesOf, type PartitionMap } from '../../core/placement/partition-map.js';
+import { partitionOfKey } from '../../core/placement/partition-of-key.js';
 import { routeKey } from '../../core/placement/routing.js';
 import type { Reference } from '../check/reference.js';
 import type { KeyFact } from '../check/reference/keys.js';

@@ -6,40 +6,29 @@
  * alone is answered as such reads are, by a leader that a majority stands behind.
  */
 
-import {
-  answerRead,
-  bucketNamed,
-  isRangeOperation,
-  keySpaceOf,
-  type PageOutcome,
-  type ScanOperation,
-  compareTimestamps,
-  groupMessagesOf,
-  HoldCode,
-  HOLDS_GROUP,
-  holdsLease,
-  groupOfOperation,
-  isRead,
-  nameIn,
-  tokenOnMain,
-  TransactionCode,
-  type HeartbeatAnswer,
-  type ClientAnswer,
-  type Operation,
-  type ClientCall,
-  type MonotonicMs,
-  type NodeEvent,
-  type NodeMessage,
-  type Outcome,
-  type ReadIndexAnswer,
-  type ReadWait,
-  type PendingRead,
-} from '../../core/index.js';
-import type { RangeRules } from './range-rules.js';
-import { wrongRangePage } from './reference/range-scans.js';
-import { isQuorum } from './raft/quorum.js';
+import type { ReadWait } from '../../core/actors/background-writer/values.js';
+import type { PendingRead } from '../../core/actors/consensus/state.js';
+import { compareTimestamps } from '../../core/clock/hybrid-clock.js';
+import type { MonotonicMs } from '../../core/machine/units.js';
+import { groupMessagesOf } from '../../core/messages/group-messages.js';
+import type { NodeMessage } from '../../core/messages/node-message.js';
+import type { NodeEvent } from '../../core/node/host.js';
+import { tokenOnMain } from '../../core/node/threads/direct.js';
+import type { ClientAnswer, ClientCall, Operation, Outcome } from '../../core/operations/command.js';
+import { HoldCode, HOLDS_GROUP } from '../../core/operations/hold-command.js';
+import type { PageOutcome, ScanOperation } from '../../core/operations/key-value-command.js';
+import { groupOfOperation, isRead, nameIn } from '../../core/operations/operation.js';
+import { isRangeOperation } from '../../core/operations/range-command.js';
+import { TransactionCode } from '../../core/operations/transaction-command.js';
+import { answerRead } from '../../core/partition/partition.js';
+import { bucketNamed, keySpaceOf } from '../../core/placement/partition-of-key.js';
+import { holdsLease } from '../../core/raft/lease.js';
+import type { HeartbeatAnswer, ReadIndexAnswer } from '../../core/raft/messages.js';
 import { PropertyBroken } from '../world/world.js';
-import { floorNow, holdNow } from './reference/holds.js';
+import type { Shown } from './end-rules.js';
+import type { Raft } from './raft/group-history.js';
+import { isQuorum } from './raft/quorum.js';
+import type { RangeRules } from './range-rules.js';
 import {
   checkGift,
   checkKnownFloor,
@@ -51,10 +40,10 @@ import {
   isPutOff,
   type Reference,
 } from './reference.js';
-import type { Raft } from './raft/group-history.js';
-import type { Shown } from './end-rules.js';
-import type { PassedAnswer } from './thread-turn.js';
+import { floorNow, holdNow } from './reference/holds.js';
+import { wrongRangePage } from './reference/range-scans.js';
 import { isRefusedForSpace, placeInLog } from './space-rules.js';
+import type { PassedAnswer } from './thread-turn.js';
 
 /** What was asked, and when the node came to know of it. */
 interface Asked {

@@ -9,7 +9,10 @@
  * gains meanwhile is allowed too. A wrong wall clock alone gains nothing.
  */
 
-import { NODE_TUNING, type Clocks, type NodeState, type PartitionState } from '../../core/index.js';
+import { NODE_TUNING } from '../../core/actors/tuning.js';
+import type { Clocks } from '../../core/machine/machine.js';
+import type { NodeState } from '../../core/node/state.js';
+import type { PartitionState } from '../../core/partition/partition.js';
 import { EPOCH_MS } from '../world/clock.js';
 import { PropertyBroken } from '../world/world.js';
 

@@ -6,18 +6,13 @@
  * earlier term, no more is left than the ticks in the log say. It may last as much longer as two clocks may drift apart.
  */
 
-import {
-  compareTimestamps,
-  decodeCommand,
-  KeyValueCode,
-  LockCode,
-  radixGet,
-  type GroupState,
-  type Operation,
-  type Outcome,
-  type ScanOperation,
-  type Timestamp,
-} from '../../core/index.js';
+import { compareTimestamps, type Timestamp } from '../../core/clock/hybrid-clock.js';
+import { radixGet } from '../../core/collections/radix-array.js';
+import type { GroupState } from '../../core/node/state.js';
+import type { Operation, Outcome } from '../../core/operations/command.js';
+import { KeyValueCode, type ScanOperation } from '../../core/operations/key-value-command.js';
+import { LockCode } from '../../core/operations/lock-command.js';
+import { decodeCommand } from '../../core/wire/operations/command.js';
 import { PropertyBroken } from '../world/world.js';
 import type { Reference } from './reference.js';
 import { isThere } from './reference/keys.js';

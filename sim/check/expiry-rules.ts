@@ -7,10 +7,11 @@
  * longer, it may.
  */
 
-import { decodeCommand, radixGet } from '../../core/index.js';
+import { radixGet } from '../../core/collections/radix-array.js';
+import { decodeCommand } from '../../core/wire/operations/command.js';
 import { PropertyBroken } from '../world/world.js';
-import { armedBy, type Reference } from './reference.js';
 import type { Raft } from './raft/group-history.js';
+import { armedBy, type Reference } from './reference.js';
 
 export interface ExpiryRules {
   /** The reference has executed all up to here: so much was committed by now. */

@@ -1,16 +1,13 @@
 /** The pages of keys that the nodes of a run have written, so that checkers see all keys of a state, also those on the disk. */
 
-import {
-  forEachLoaded,
-  radixForEach,
-  radixSet,
-  sha256,
-  withPageLoaded,
-  type NodeEffect,
-  type NodeState,
-  type Page,
-  type PartitionState,
-} from '../../core/index.js';
+import { forEachLoaded } from '../../core/collections/paged-map.js';
+import { radixForEach, radixSet } from '../../core/collections/radix-array.js';
+import { sha256 } from '../../core/collections/sha256.js';
+import type { Page } from '../../core/collections/tree-node.js';
+import type { NodeEffect } from '../../core/node/host.js';
+import type { NodeState } from '../../core/node/state.js';
+import type { PartitionState } from '../../core/partition/partition.js';
+import { withPageLoaded } from '../../core/wire/records/leaf-pages.js';
 import { PropertyBroken } from '../world/world.js';
 
 export interface KeyPages {

@@ -3,14 +3,11 @@
  * leadership, nothing ephemeral ends before its time, and who waits in line waits for something. Beyond the leadership nothing is promised.
  */
 
-import {
-  mapForEach,
-  mapGet,
-  type GroupState,
-  type KeyEntry,
-  type LockEntry,
-  type PartitionState,
-} from '../../core/index.js';
+import { mapForEach, mapGet } from '../../core/collections/ordered-map.js';
+import type { GroupState } from '../../core/node/state.js';
+import type { KeyEntry } from '../../core/partition/key-entry.js';
+import type { LockEntry } from '../../core/partition/lock-entry.js';
+import type { PartitionState } from '../../core/partition/partition.js';
 import { broken } from './raft/broken.js';
 import type { Raft } from './raft/group-history.js';
 

@@ -5,16 +5,12 @@
  * Only what a turn changed is looked at.
  */
 
-import {
-  logIndex,
-  mapForEach,
-  entryAt,
-  NODE_TUNING,
-  type GroupState,
-  type NodeMessage,
-  type NodeState,
-  type NodeTuning,
-} from '../../core/index.js';
+import { NODE_TUNING, type NodeTuning } from '../../core/actors/tuning.js';
+import { mapForEach } from '../../core/collections/ordered-map.js';
+import { logIndex } from '../../core/machine/units.js';
+import type { NodeMessage } from '../../core/messages/node-message.js';
+import type { GroupState, NodeState } from '../../core/node/state.js';
+import { entryAt } from '../../core/raft/log.js';
 import { PropertyBroken } from '../world/world.js';
 import { inherited, type ThreadTurn } from './thread-turn.js';
 

@@ -3,20 +3,16 @@
  * owns its keys, generations grow, and no id of a partition is given twice.
  */
 
-import {
-  describeSpan,
-  emptyOrderedMap,
-  headOf,
-  mapIn,
-  mapSet,
-  partitionRecords,
-  rangesOf,
-  type KeyEntry,
-  type MapHead,
-  type PartitionRecord,
-  type RangeDescriptor,
-  type RangeMove,
-} from '../../core/index.js';
+import { emptyOrderedMap, mapSet } from '../../core/collections/ordered-map.js';
+import type { KeyEntry } from '../../core/partition/key-entry.js';
+import { describeSpan } from '../../core/placement/key-span.js';
+import type {
+  MapHead,
+  PartitionRecord,
+  RangeDescriptor,
+  RangeMove,
+} from '../../core/placement/map-records.js';
+import { headOf, mapIn, partitionRecords, rangesOf } from '../../core/placement/partition-map.js';
 import { PropertyBroken } from '../world/world.js';
 import { liesIn, ownsAllAt, ownsAt } from './reference/ownership.js';
 import type { Cluster, Reference } from './reference/reference.js';

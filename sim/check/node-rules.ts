@@ -5,62 +5,42 @@
  * reply that the step lets go.
  */
 
+import { linkAlarm } from '../../core/actors/links.js';
+import { NODE_TUNING } from '../../core/actors/tuning.js';
+import { fifoToArray } from '../../core/collections/fifo.js';
 import {
-  isClientAnswer,
-  COLD_PREFIX,
-  decodeCommand,
-  groupOfOperation,
-  nameIn,
-  EMPTY_PARTITION,
   emptyRadixArray,
-  fifoToArray,
-  groupMessagesOf,
-  keySpaceOf,
-  linkAlarm,
-  MAIN_THREAD,
-  META_GROUP,
-  NODE_TUNING,
   radixFirstDifference,
   radixForEach,
   radixGet,
-  RETRY_WINDOW,
-  ROSTER_KEY,
-  type GroupState,
-  type ClientAnswer,
-  type ClientCall,
-  type NodeEffect,
-  type NodeEvent,
-  type NodeId,
-  type NodeMessage,
-  type NodeState,
-  type Operation,
-  type PartitionState,
-  type RaftMessage,
-  type RaftState,
-  type Persist,
-  type Step,
-  type Stored,
-  type Term,
-  type Turn,
-} from '../../core/index.js';
+} from '../../core/collections/radix-array.js';
+import { COLD_PREFIX, type Persist, type Step, type Turn } from '../../core/machine/machine.js';
+import type { NodeId, Term } from '../../core/machine/units.js';
+import { isClientAnswer } from '../../core/messages/admin.js';
+import { hasFeature } from '../../core/messages/cluster-version.js';
+import type { Stored } from '../../core/messages/disk.js';
+import { groupMessagesOf } from '../../core/messages/group-messages.js';
+import type { NodeMessage } from '../../core/messages/node-message.js';
+import { META_GROUP, ROSTER_KEY } from '../../core/messages/roster.js';
+import { MAIN_THREAD } from '../../core/messages/thread-post.js';
+import type { NodeEffect, NodeEvent } from '../../core/node/host.js';
+import type { GroupState, NodeState } from '../../core/node/state.js';
+import type { ClientAnswer, ClientCall, Operation } from '../../core/operations/command.js';
+import { groupOfOperation, nameIn } from '../../core/operations/operation.js';
+import { EMPTY_PARTITION, type PartitionState } from '../../core/partition/partition.js';
+import { RETRY_WINDOW } from '../../core/partition/retry-table.js';
+import { keySpaceOf } from '../../core/placement/partition-of-key.js';
+import type { RaftMessage } from '../../core/raft/messages.js';
+import type { RaftState } from '../../core/raft/state.js';
+import { decodeCommand } from '../../core/wire/operations/command.js';
 import type { Desk } from '../system/system.js';
 import { PropertyBroken, type Observer } from '../world/world.js';
-import {
-  checkChunksTaken,
-  checkPartsKept,
-  checkSnapshotWork,
-  type SnapshotLimits,
-} from './snapshot-rules.js';
 import { createAnswerRules, type Served } from './answers.js';
-import { createRangeRules, type RangeRules } from './range-rules.js';
-import { createReplicaRules } from './replica-rules.js';
-import { createReachRules } from './reach-rules.js';
-import type { ThreadTurn } from './thread-turn.js';
-import { createValueRules, newReads, valueReadsOf } from './value-rules.js';
 import { createClockRules, type ClockLimits } from './clock-rules.js';
-import { hasFeature } from '../../core/messages/cluster-version.js';
 import { createEndRules } from './end-rules.js';
 import { createExpiryRules } from './expiry-rules.js';
+import { createKeyPages, type KeyPages } from './key-pages.js';
+import { createLeadRules } from './lead-rules.js';
 import {
   boundsOf,
   checkGroupBounds,
@@ -68,7 +48,6 @@ import {
   checkNodeBounds,
   type Bounds,
 } from './limit-rules.js';
-import { createLeadRules } from './lead-rules.js';
 import {
   checkCare,
   checkHeard,
@@ -80,13 +59,13 @@ import {
 } from './raft/conduct.js';
 import { checkConfigurations, checkTold, checkTurnedAway } from './raft/configurations.js';
 import { checkAsks, checkAwake, checkDue, checkQuestions } from './raft/diligence.js';
-import { checkRecovered } from './raft/recovery.js';
 import { createDurableView, noteChange, type DurableView } from './raft/durable-view.js';
 import { createGroupHistory, lastCommitted, type GroupHistory } from './raft/group-history.js';
 import { createLandmarks } from './raft/landmarks.js';
 import { createLeaseRules } from './raft/lease-rules.js';
 import { checkLateAcceptance, checkMessage } from './raft/message-rules.js';
 import { checkLevel, checkVigil, createVigil, noteWaking, type Vigil } from './raft/quiescence.js';
+import { checkRecovered } from './raft/recovery.js';
 import {
   checkLeadership,
   checkStates,
@@ -94,9 +73,10 @@ import {
   type GroupLimits,
   type StateContext,
 } from './raft/state-rules.js';
-import { createTransactionRules, type TransactionRules } from './transaction-rules.js';
 import { checkTransfer } from './raft/transfer-rules.js';
 import { checkWritten, copyOfView } from './raft/written-view.js';
+import { createRangeRules, type RangeRules } from './range-rules.js';
+import { createReachRules } from './reach-rules.js';
 import {
   checkForgotten,
   compareAll,
@@ -106,7 +86,16 @@ import {
   execute,
   type Reference,
 } from './reference.js';
-import { createKeyPages, type KeyPages } from './key-pages.js';
+import { createReplicaRules } from './replica-rules.js';
+import {
+  checkChunksTaken,
+  checkPartsKept,
+  checkSnapshotWork,
+  type SnapshotLimits,
+} from './snapshot-rules.js';
+import type { ThreadTurn } from './thread-turn.js';
+import { createTransactionRules, type TransactionRules } from './transaction-rules.js';
+import { createValueRules, newReads, valueReadsOf } from './value-rules.js';
 
 export type NodeObserver = Observer<NodeState, NodeMessage, ClientCall, ClientAnswer, Stored>;
 

@@ -7,16 +7,10 @@
  * read under the hold, or when too little was written since its time for it to have been forgotten before the hold stood.
  */
 
-import {
-  compareTimestamps,
-  HoldCode,
-  KeyValueCode,
-  SetFlag,
-  ZERO_TIMESTAMP,
-  type ClientAnswer,
-  type Operation,
-  type Timestamp,
-} from '../../core/index.js';
+import { compareTimestamps, ZERO_TIMESTAMP, type Timestamp } from '../../core/clock/hybrid-clock.js';
+import type { ClientAnswer, Operation } from '../../core/operations/command.js';
+import { HoldCode } from '../../core/operations/hold-command.js';
+import { KeyValueCode, SetFlag } from '../../core/operations/key-value-command.js';
 import { PropertyBroken } from '../world/world.js';
 
 /** What was asked and told; times in milliseconds of true time. */

@@ -1,6 +1,8 @@
 /** Follows splits and merges through the committed logs: checks each version of the partition map, and names each step that is done. */
 
-import { MAP_HEAD_KEY, META_GROUP, type Command, type MovePhase } from '../../core/index.js';
+import { META_GROUP } from '../../core/messages/roster.js';
+import type { Command } from '../../core/operations/command.js';
+import { MAP_HEAD_KEY, type MovePhase } from '../../core/operations/range-command.js';
 import type { Desk } from '../system/system.js';
 import { checkMap, readMap, type KnownMap } from './map-rules.js';
 import type { Cluster, Reference } from './reference.js';

@@ -1,13 +1,10 @@
 /** A node that has heard no other node for long keeps no request waiting for a leader: its client could ask elsewhere. */
 
-import {
-  NO_NODE,
-  radixForEach,
-  radixGet,
-  type NodeEvent,
-  type NodeState,
-  type Turn,
-} from '../../core/index.js';
+import { radixForEach, radixGet } from '../../core/collections/radix-array.js';
+import type { Turn } from '../../core/machine/machine.js';
+import { NO_NODE } from '../../core/machine/units.js';
+import type { NodeEvent } from '../../core/node/host.js';
+import type { NodeState } from '../../core/node/state.js';
 import { PropertyBroken } from '../world/world.js';
 
 export interface ReachRules {

@@ -4,7 +4,7 @@
  * The rules of Raft go on holding for a replica that is created again: its votes, for example, are compared with those of its predecessor.
  */
 
-import { META_GROUP } from '../../core/index.js';
+import { META_GROUP } from '../../core/messages/roster.js';
 import { broken } from './raft/broken.js';
 import type { GroupHistory, Raft } from './raft/group-history.js';
 import type { RangeRules } from './range-rules.js';

@@ -3,13 +3,10 @@
  * kept of a leadership that is over (design notes, sections 8 and 9, invariant 19).
  */
 
-import {
-  radixGet,
-  type NodeEffect,
-  type NodeEvent,
-  type NodeState,
-  type SnapshotChunk,
-} from '../../core/index.js';
+import { radixGet } from '../../core/collections/radix-array.js';
+import type { SnapshotChunk } from '../../core/messages/node-message.js';
+import type { NodeEffect, NodeEvent } from '../../core/node/host.js';
+import type { NodeState } from '../../core/node/state.js';
 import { PropertyBroken } from '../world/world.js';
 import { inherited, type ThreadTurn } from './thread-turn.js';
 

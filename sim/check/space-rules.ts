@@ -5,18 +5,14 @@
  * The rules go by what the hosts told their nodes, and not by what the nodes remember of it.
  */
 
-import {
-  decodeCommand,
-  MAIN_THREAD,
-  radixFirstDifference,
-  radixGet,
-  ROSTER_KEY,
-  type NodeEvent,
-  type NodeId,
-  type NodeState,
-  type Operation,
-  type Outcome,
-} from '../../core/index.js';
+import { radixFirstDifference, radixGet } from '../../core/collections/radix-array.js';
+import type { NodeId } from '../../core/machine/units.js';
+import { ROSTER_KEY } from '../../core/messages/roster.js';
+import { MAIN_THREAD } from '../../core/messages/thread-post.js';
+import type { NodeEvent } from '../../core/node/host.js';
+import type { NodeState } from '../../core/node/state.js';
+import type { Operation, Outcome } from '../../core/operations/command.js';
+import { decodeCommand } from '../../core/wire/operations/command.js';
 import type { ThreadStep } from '../threads/machine.js';
 import { PropertyBroken } from '../world/world.js';
 import type { NodeObserver } from './node-rules.js';

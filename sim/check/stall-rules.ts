@@ -3,7 +3,10 @@
  * told of, and not by what it remembers of them.
  */
 
-import { radixForEach, type NodeId, type NodeOptions, type NodeState } from '../../core/index.js';
+import type { NodeOptions } from '../../core/actors/options.js';
+import { radixForEach } from '../../core/collections/radix-array.js';
+import type { NodeId } from '../../core/machine/units.js';
+import type { NodeState } from '../../core/node/state.js';
 import { PropertyBroken } from '../world/world.js';
 import type { NodeObserver } from './node-rules.js';
 import type { Raft } from './raft/group-history.js';

@@ -3,7 +3,7 @@
  * clocks of the nodes show.
  */
 
-import { compareTimestamps, type Timestamp } from '../../core/index.js';
+import { compareTimestamps, type Timestamp } from '../../core/clock/hybrid-clock.js';
 import { PropertyBroken } from '../world/world.js';
 
 /** By key: the times of its revisions, in no particular order of arrival. */

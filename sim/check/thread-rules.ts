@@ -4,23 +4,19 @@
  * The witness for what is durable is the disk, and for a summary the group itself.
  */
 
-import {
-  fifoToArray,
-  isMuted,
-  MAIN_THREAD,
-  META_GROUP,
-  radixForEach,
-  radixGet,
-  tokenOnMain,
-  type GroupState,
-  type NodeEvent,
-  type NodeState,
-  type Parcel,
-  type Persist,
-  type PostToMain,
-  type Stored,
-} from '../../core/index.js';
+import { isMuted } from '../../core/actors/identity/state.js';
+import { fifoToArray } from '../../core/collections/fifo.js';
+import { radixForEach, radixGet } from '../../core/collections/radix-array.js';
+import type { Persist } from '../../core/machine/machine.js';
+import type { Stored } from '../../core/messages/disk.js';
+import { META_GROUP } from '../../core/messages/roster.js';
+import { MAIN_THREAD } from '../../core/messages/thread-post.js';
+import type { NodeEvent } from '../../core/node/host.js';
 import { restoredProgress } from '../../core/node/restore.js';
+import type { GroupState, NodeState } from '../../core/node/state.js';
+import { tokenOnMain } from '../../core/node/threads/direct.js';
+import type { Parcel } from '../../core/node/threads/parcel.js';
+import type { PostToMain } from '../../core/node/threads/posts.js';
 import { parcelsIn, type ThreadedState, type ThreadStep } from '../threads/machine.js';
 import { PropertyBroken } from '../world/world.js';
 

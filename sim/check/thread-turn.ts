@@ -1,6 +1,9 @@
 /** What the rules of nodes must know of a turn that only one of a node's threads has taken (`threads/view.ts`). */
 
-import type { ForwardResult, GroupId, NodeState, Parcel } from '../../core/index.js';
+import type { GroupId } from '../../core/machine/units.js';
+import type { ForwardResult } from '../../core/messages/node-message.js';
+import type { NodeState } from '../../core/node/state.js';
+import type { Parcel } from '../../core/node/threads/parcel.js';
 
 export interface ThreadTurn {
   readonly thread: number;

@@ -4,13 +4,9 @@
  * it. Judged when an entry is first known to be committed, so from the logs alone.
  */
 
-import {
-  compareTimestamps,
-  TransactionCode,
-  type Command,
-  type Participant,
-  type Timestamp,
-} from '../../core/index.js';
+import { compareTimestamps, type Timestamp } from '../../core/clock/hybrid-clock.js';
+import type { Command } from '../../core/operations/command.js';
+import { TransactionCode, type Participant } from '../../core/operations/transaction-command.js';
 import { PropertyBroken } from '../world/world.js';
 import type { Reference } from './reference.js';
 

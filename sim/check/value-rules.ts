@@ -4,30 +4,21 @@
  * The witness is the disk: what it made durable, never what a node says of it.
  */
 
-import {
-  COLD_PREFIX,
-  fifoToArray,
-  forEachLeaf,
-  forEachOfPage,
-  forEachReference,
-  generationKey,
-  logIndex,
-  mapForEach,
-  mayReferTo,
-  radixForEach,
-  radixGet,
-  valueKey,
-  type GroupId,
-  type LogIndex,
-  type NodeEffect,
-  type NodeState,
-  type Parcel,
-  type PartitionState,
-  type Persist,
-  type ReadWait,
-  type Stored,
-  type ValueStore,
-} from '../../core/index.js';
+import { generationKey, valueKey } from '../../core/actors/background-writer/value-records.js';
+import type { ReadWait, ValueStore } from '../../core/actors/background-writer/values.js';
+import { fifoToArray } from '../../core/collections/fifo.js';
+import { mapForEach } from '../../core/collections/ordered-map.js';
+import { radixForEach, radixGet } from '../../core/collections/radix-array.js';
+import { forEachLeaf } from '../../core/collections/tree-node.js';
+import { COLD_PREFIX, type Persist } from '../../core/machine/machine.js';
+import { logIndex, type GroupId, type LogIndex } from '../../core/machine/units.js';
+import type { Stored } from '../../core/messages/disk.js';
+import type { NodeEffect } from '../../core/node/host.js';
+import type { NodeState } from '../../core/node/state.js';
+import type { Parcel } from '../../core/node/threads/parcel.js';
+import { forEachOfPage, mayReferTo } from '../../core/partition/mvcc/archived-revisions.js';
+import { forEachReference } from '../../core/partition/mvcc/key-history.js';
+import type { PartitionState } from '../../core/partition/partition.js';
 import { PropertyBroken } from '../world/world.js';
 import { inherited, type ThreadTurn } from './thread-turn.js';
 

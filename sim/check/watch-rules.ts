@@ -3,15 +3,11 @@
  * resumes, splits and merges. A change may come twice only after a resume, and only if it is later than the watermark.
  */
 
-import { compareTimestamps, RESERVED_KEY_PREFIX, type Timestamp } from '../../core/index.js';
-import {
-  WatchCode,
-  type ChangeKind,
-  type KeyChange,
-  type WatchCursor,
-  type WatchFrame,
-  type WatchScope,
-} from '../../core/watches/index.js';
+import { compareTimestamps, type Timestamp } from '../../core/clock/hybrid-clock.js';
+import { RESERVED_KEY_PREFIX } from '../../core/operations/key-value-command.js';
+import type { ChangeKind, KeyChange } from '../../core/watches/change.js';
+import type { WatchCursor } from '../../core/watches/cursor.js';
+import { WatchCode, type WatchFrame, type WatchScope } from '../../core/watches/frames.js';
 import { PropertyBroken } from '../world/world.js';
 import type { Reference } from './reference.js';
 import type { KeyFact } from './reference/keys.js';

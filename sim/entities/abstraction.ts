@@ -6,19 +6,12 @@
  * one more message.
  */
 
-import {
-  fromBase64,
-  NO_ENTITY_RECORD,
-  nodeId,
-  toBase64,
-  valuesEqual,
-  type Entity,
-  type EntityRecord,
-  type EntityTimer,
-  type HostEffect,
-  type Machine,
-  type TimeLimit,
-} from '../../core/index.js';
+import { fromBase64, toBase64 } from '../../core/data/base64.js';
+import type { Entity, TimeLimit } from '../../core/entities/define.js';
+import { NO_ENTITY_RECORD, type EntityRecord, type EntityTimer } from '../../core/entities/record.js';
+import type { HostEffect, Machine } from '../../core/machine/machine.js';
+import { nodeId } from '../../core/machine/units.js';
+import { valuesEqual } from '../../core/partition/value-reference.js';
 import { AUTHORED } from '../system/authored.js';
 import { defineSystem } from '../system/define.js';
 import type { System } from '../system/system.js';

@@ -1,21 +1,17 @@
 /** Finds the records of entities in the logs of the nodes, each at the moment at which it is first applied. */
 
-import {
-  decodeCommand,
-  decodeEntityRecord,
-  entryAt,
-  findRetry,
-  isEntityKey,
-  KeyValueCode,
-  logIndex,
-  radixForEach,
-  radixGet,
-  type Decoded,
-  type EntityRecord,
-  type GroupState,
-  type NodeState,
-  type RequestId,
-} from '../../core/index.js';
+import { radixForEach, radixGet } from '../../core/collections/radix-array.js';
+import type { EntityRecord } from '../../core/entities/record.js';
+import { logIndex } from '../../core/machine/units.js';
+import type { GroupState, NodeState } from '../../core/node/state.js';
+import type { RequestId } from '../../core/operations/command.js';
+import { isEntityKey } from '../../core/operations/entity-command.js';
+import { KeyValueCode } from '../../core/operations/key-value-command.js';
+import { entryAt } from '../../core/raft/log.js';
+import type { Decoded } from '../../core/wire/decoded.js';
+import { decodeCommand } from '../../core/wire/operations/command.js';
+import { decodeEntityRecord } from '../../core/wire/records/entity-record.js';
+import { findStoredRetry as findRetry } from '../../core/wire/records/retry-blocks.js';
 import { PropertyBroken } from '../world/world.js';
 
 export interface Commit {

@@ -1,17 +1,11 @@
 /** A user's entity as the simulator runs it: its messages, its time, and what is checked of every step. */
 
 import { sample } from 'fast-check';
-import {
-  decodeOrThrow,
-  handleMessage,
-  MAX_EXPIRES_MS,
-  stateInRecord,
-  type Entity,
-  type EntityInput,
-  type EntityRecord,
-  type TimeLimit,
-  type Value,
-} from '../../core/index.js';
+import { decodeOrThrow } from '../../core/data/codec.js';
+import type { Entity, TimeLimit } from '../../core/entities/define.js';
+import { handleMessage, stateInRecord, type EntityInput } from '../../core/entities/handle.js';
+import type { EntityRecord } from '../../core/entities/record.js';
+import { MAX_EXPIRES_MS, type Value } from '../../core/operations/key-value-command.js';
 import { callAuthored } from '../system/authored.js';
 import { ImpureCall, withoutOutside } from '../system/impurity.js';
 import { showData } from '../trace/plain-subject.js';

@@ -1,16 +1,10 @@
 /** What simulated clients send to entities. */
 
-import {
-  entityKey,
-  isClientAnswer,
-  KeyValueCode,
-  NO_ENTITY_RECORD,
-  type AskEntityOperation,
-  type GetOperation,
-  type NodeAnswer,
-  type NodeRequest,
-  type RequestId,
-} from '../../core/index.js';
+import { NO_ENTITY_RECORD } from '../../core/entities/record.js';
+import { isClientAnswer, type NodeAnswer, type NodeRequest } from '../../core/messages/admin.js';
+import type { RequestId } from '../../core/operations/command.js';
+import { entityKey, type AskEntityOperation } from '../../core/operations/entity-command.js';
+import { KeyValueCode, type GetOperation } from '../../core/operations/key-value-command.js';
 import type { Load } from '../workload/clients.js';
 import { draw, drawBelow, drawOne, streamOf } from '../world/chance.js';
 import { PropertyBroken } from '../world/world.js';

@@ -5,18 +5,12 @@
  * before it, and each answer must be that of the one record of its request. That record is committed between the request and its answer.
  */
 
-import {
-  describeEntityKey,
-  entityNamed,
-  KeyValueCode,
-  NO_ENTITY_RECORD,
-  parseEntityKey,
-  present,
-  valuesEqual,
-  type Entity,
-  type EntityRecord,
-  type KeyValueOutcome,
-} from '../../core/index.js';
+import { entityNamed, type Entity } from '../../core/entities/define.js';
+import { NO_ENTITY_RECORD, type EntityRecord } from '../../core/entities/record.js';
+import { present } from '../../core/machine/assert.js';
+import { describeEntityKey, parseEntityKey } from '../../core/operations/entity-command.js';
+import { KeyValueCode, type KeyValueOutcome } from '../../core/operations/key-value-command.js';
+import { valuesEqual } from '../../core/partition/value-reference.js';
 import type { Desk } from '../system/system.js';
 import { hashValue } from '../trace/state-hash.js';
 import { PropertyBroken } from '../world/world.js';

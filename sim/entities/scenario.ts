@@ -1,12 +1,12 @@
 /** Scenarios for entities: a cluster of our own nodes, and many clients that use few entities. */
 
-import { DEFAULT_TUNING } from '../../core/index.js';
+import { DEFAULT_TUNING } from '../../core/actors/tuning.js';
 import { count } from '../faults/fault-shapes.js';
 import type { Fault, Scenario } from '../faults/scenario.js';
 import type { SystemRules } from '../faults/schema.js';
 import type { Shape } from '../faults/shape.js';
-import { drawConditions, drawFaults, sizesOf } from '../faults/storm.js';
 import { STORM_KINDS, type StormKind } from '../faults/storm-kinds.js';
+import { drawConditions, drawFaults, sizesOf } from '../faults/storm.js';
 import { takeTurns } from '../faults/turns.js';
 import { WEATHERS, type Weather } from '../faults/weather.js';
 import { withTrueDrift } from '../key-value/leases.js';

@@ -1,27 +1,24 @@
 /** Entities in the simulator: the nodes that host them in production, clients that send their messages, and the checks. */
 
+import { forEachLoaded } from '../../core/collections/paged-map.js';
+import { radixForEach, radixGet } from '../../core/collections/radix-array.js';
 import {
-  createNode,
-  decodeEntityRecord,
-  describeEntityKey,
   entityNamed,
-  isReference,
-  forEachLoaded,
-  nodeId,
-  parseEntityKey,
   problemWithEntities,
-  radixForEach,
-  radixGet,
   type AnyEntity,
   type Entity,
-  type NodeAnswer,
-  type NodeId,
-  type NodeMessage,
-  type NodeRequest,
-  type NodeState,
-  type Stored,
   type TimeLimit,
-} from '../../core/index.js';
+} from '../../core/entities/define.js';
+import { nodeId, type NodeId } from '../../core/machine/units.js';
+import type { NodeAnswer, NodeRequest } from '../../core/messages/admin.js';
+import type { Stored } from '../../core/messages/disk.js';
+import type { NodeMessage } from '../../core/messages/node-message.js';
+import { createNode } from '../../core/node/node.js';
+import type { NodeState } from '../../core/node/state.js';
+import { describeEntityKey, parseEntityKey } from '../../core/operations/entity-command.js';
+import { isReference } from '../../core/partition/value-reference.js';
+import { decodeEntityRecord } from '../../core/wire/records/entity-record.js';
+import { createKeyPages } from '../check/key-pages.js';
 import { keepsToDrift } from '../key-value/leases.js';
 import { hearOrder, spaceReport, toCommand } from '../key-value/members.js';
 import { checkConvergence, describeReplicas, hashFinal, type NodeWorld } from '../key-value/replicas.js';
@@ -45,7 +42,6 @@ import {
   type EntityScenario,
   type EntitySettings,
 } from './scenario.js';
-import { createKeyPages } from '../check/key-pages.js';
 
 export type EntitySystem = System<EntitySettings, NodeState, NodeMessage, NodeRequest, NodeAnswer, Stored>;
 

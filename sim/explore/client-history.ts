@@ -7,8 +7,8 @@
  * would only allow more orders.
  */
 
-import { nodeId, type NodeId } from '../../core/index.js';
-import type { Operation } from '../check/linearizability/index.js';
+import { nodeId, type NodeId } from '../../core/machine/units.js';
+import type { Operation } from '../check/linearizability/history.js';
 import type { Scenario } from '../faults/scenario.js';
 import { loadOf } from '../system/trial.js';
 import type { Client, Drawn } from '../workload/load.js';

@@ -1,6 +1,6 @@
 /** A node's durable key/value records, as an immutable list in ascending order of keys. */
 
-import type { Persist, StoredRecord } from '../../core/index.js';
+import type { Persist, StoredRecord } from '../../core/machine/machine.js';
 
 /** The records after one more write. */
 export function afterWrite<Stored>(

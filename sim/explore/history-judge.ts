@@ -3,7 +3,7 @@
  * are under way look like ones that timed out.
  */
 
-import type { Operation } from '../check/linearizability/index.js';
+import type { Operation } from '../check/linearizability/history.js';
 import { callAuthored } from '../system/authored.js';
 import type { Judgement, Workload } from '../workload/workload.js';
 import { failureBy } from '../world/world.js';

@@ -23,23 +23,21 @@
  * - A loss is not an action unless `losses` says so: a message that never arrives was lost.
  */
 
-import {
-  ImpossibleState,
-  monotonicMs,
-  nodeId,
-  wallMs,
-  type HostEffect,
-  type HostEvent,
-  type Machine,
-  type NodeId,
-  type Persist,
-  type Step,
-  type Turn,
-} from '../../core/index.js';
+import { ImpossibleState } from '../../core/machine/assert.js';
+import type { HostEffect, HostEvent, Machine, Persist, Step, Turn } from '../../core/machine/machine.js';
+import { monotonicMs, nodeId, wallMs, type NodeId } from '../../core/machine/units.js';
 import { PropertyBroken, type Observer } from '../world/world.js';
 import { afterWrite } from './durable-records.js';
-import { createFingerprint, put, putNumber, putText, putValue, restart, seal } from './fingerprint.js';
-import type { Fingerprint } from './fingerprint.js';
+import {
+  createFingerprint,
+  put,
+  putNumber,
+  putText,
+  putValue,
+  restart,
+  seal,
+  type Fingerprint,
+} from './fingerprint.js';
 import type {
   Flight,
   Happened,

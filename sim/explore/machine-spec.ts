@@ -2,7 +2,8 @@
  * What a model of machines is made of: its settings, its states and its actions.
  */
 
-import type { HostEffect, HostEvent, Machine, NodeId, Persist, StoredRecord } from '../../core/index.js';
+import type { HostEffect, HostEvent, Machine, Persist, StoredRecord } from '../../core/machine/machine.js';
+import type { NodeId } from '../../core/machine/units.js';
 import type { Observer } from '../world/world.js';
 import type { Fingerprint } from './fingerprint.js';
 import type { Breach, Property, StateModel } from './model.js';

@@ -5,24 +5,19 @@
  * numbers as they are. For small bounds, and because a counterexample can be written as a trace for `wavetank replay`.
  */
 
-import {
-  createNode,
-  DEFAULT_NODE_OPTIONS,
-  groupMessagesOf,
-  nameIn,
-  nodeId,
-  radixGet,
-  revision,
-  SetFlag,
-  type GroupState,
-  type ClientCall,
-  type NodeAnswer,
-  type NodeMessage,
-  type NodeRequest,
-  type NodeState,
-  type Stored,
-  type StoredRecord,
-} from '../../core/index.js';
+import { DEFAULT_NODE_OPTIONS } from '../../core/actors/options.js';
+import { radixGet } from '../../core/collections/radix-array.js';
+import type { StoredRecord } from '../../core/machine/machine.js';
+import { nodeId, revision } from '../../core/machine/units.js';
+import type { NodeAnswer, NodeRequest } from '../../core/messages/admin.js';
+import type { Stored } from '../../core/messages/disk.js';
+import { groupMessagesOf } from '../../core/messages/group-messages.js';
+import type { NodeMessage } from '../../core/messages/node-message.js';
+import { createNode } from '../../core/node/node.js';
+import type { GroupState, NodeState } from '../../core/node/state.js';
+import type { ClientCall } from '../../core/operations/command.js';
+import { SetFlag } from '../../core/operations/key-value-command.js';
+import { nameIn } from '../../core/operations/operation.js';
 import { createDurableView, noteChange, type DurableView } from '../check/raft/durable-view.js';
 import { scenarioOf as profileScenario } from '../faults/profiles.js';
 import type { KeyValueScenario } from '../key-value/settings.js';

@@ -4,7 +4,7 @@
  * What must hold `eventually` is left to storms: a bound ends in the middle of things.
  */
 
-import { nodeId, type NodeId } from '../../core/index.js';
+import { nodeId, type NodeId } from '../../core/machine/units.js';
 import type { Scenario } from '../faults/scenario.js';
 import { judge, type Cluster, type Property } from '../system/properties.js';
 import type { System } from '../system/system.js';

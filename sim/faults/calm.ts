@@ -5,7 +5,7 @@
  * whatever state the rest is stuck in (the liveness mode of TigerBeetle's VOPR).
  */
 
-import type { NodeId } from '../../core/index.js';
+import type { NodeId } from '../../core/machine/units.js';
 import { draw, drawOne, streamOf } from '../world/chance.js';
 import { changeClock } from '../world/clock.js';
 import { feel } from '../world/felt.js';

@@ -3,7 +3,7 @@
  * for a vote or a lock. A node that restarts between the two must remember its first answer.
  */
 
-import type { HostEffect, HostEvent } from '../../core/index.js';
+import type { HostEffect, HostEvent } from '../../core/machine/machine.js';
 import type { World } from '../world/world.js';
 
 /** Hears every step. What it returns gives the microseconds until the rival message arrives, if the step is part of a race. */

@@ -3,7 +3,7 @@
  * whether it answers, and which text or truth fields of the state it changes. Faults wait for them, and coverage counts them.
  */
 
-import type { HostEffect, HostEvent, Step } from '../../core/index.js';
+import type { HostEffect, HostEvent, Step } from '../../core/machine/machine.js';
 
 /** `before` is undefined for a start. No kind is listed twice. */
 export type StepKinds = (

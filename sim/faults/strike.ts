@@ -4,7 +4,7 @@
  * Each fault is counted when it strikes ("Isolate struck") and where it is felt (see `felt.ts`).
  */
 
-import { nodeId, type NodeId } from '../../core/index.js';
+import { nodeId, type NodeId } from '../../core/machine/units.js';
 import { changeClock } from '../world/clock.js';
 import { feel } from '../world/felt.js';
 import { beginSquall, cutLink, endSquall, linkOf, mendLink } from '../world/network.js';

@@ -1,13 +1,9 @@
 /** By what replicas are told apart that should hold the same. */
 
-import {
-  emptyOrderedMap,
-  mapForEach,
-  mixNumber,
-  mixWord,
-  type Contents,
-  type HoldEntry,
-} from '../../core/index.js';
+import { mixNumber, mixWord } from '../../core/collections/digest.js';
+import { emptyOrderedMap, mapForEach } from '../../core/collections/ordered-map.js';
+import type { Contents } from '../../core/partition/contents.js';
+import type { HoldEntry } from '../../core/partition/mvcc/retention.js';
 import { hashValue } from '../trace/state-hash.js';
 
 /** All that a partition holds but its retry table, without the shape of its trees. */

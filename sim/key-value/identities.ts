@@ -5,21 +5,15 @@
  * these only while they take part; for them a node that comes back is one that nobody has seen before.
  */
 
-import {
-  delivered,
-  isIdentityMessage,
-  isMuted,
-  nodeOfMember,
-  type Boot,
-  type NodeEffect,
-  type NodeEvent,
-  type NodeId,
-  type NodeMessage,
-  type NodeState,
-  type Step,
-  type Stored,
-  type Turn,
-} from '../../core/index.js';
+import { isMuted } from '../../core/actors/identity/state.js';
+import type { Boot, Step, Turn } from '../../core/machine/machine.js';
+import type { NodeId } from '../../core/machine/units.js';
+import type { Stored } from '../../core/messages/disk.js';
+import { nodeOfMember } from '../../core/messages/member-id.js';
+import type { NodeMessage } from '../../core/messages/node-message.js';
+import type { NodeEffect, NodeEvent } from '../../core/node/host.js';
+import { delivered, isIdentityMessage } from '../../core/node/member-mail.js';
+import type { NodeState } from '../../core/node/state.js';
 import type { NodeObserver } from '../check/node-rules.js';
 import type { Desk } from '../system/system.js';
 

@@ -3,7 +3,10 @@
  * pages, and read them at recent times.
  */
 
-import { revision, SetFlag, wallMs, type Operation, type Timestamp } from '../../core/index.js';
+import type { Timestamp } from '../../core/clock/hybrid-clock.js';
+import { revision, wallMs } from '../../core/machine/units.js';
+import type { Operation } from '../../core/operations/command.js';
+import { SetFlag } from '../../core/operations/key-value-command.js';
 import type { Dice } from './pasts.js';
 import { toBytes } from './text.js';
 

@@ -1,16 +1,11 @@
 /** What simulated clients of our system ask, and how they understand the answers. */
 
-import {
-  isClientAnswer,
-  SequenceCode,
-  type ClientAnswer,
-  type NodeAnswer,
-  type NodeId,
-  type NodeRequest,
-  type Operation,
-  type RequestId,
-} from '../../core/index.js';
-import type { KeyValueInput, KeyValueOutput, Operation as Done } from '../check/linearizability/index.js';
+import type { NodeId } from '../../core/machine/units.js';
+import { isClientAnswer, type NodeAnswer, type NodeRequest } from '../../core/messages/admin.js';
+import type { ClientAnswer, Operation, RequestId } from '../../core/operations/command.js';
+import { SequenceCode } from '../../core/operations/sequence-command.js';
+import type { Operation as Done } from '../check/linearizability/history.js';
+import type { KeyValueInput, KeyValueOutput } from '../check/linearizability/key-value-model.js';
 import { isErrored, isInvalid, isPutOff } from '../check/reference.js';
 import { isRefusedForSpace } from '../check/space-rules.js';
 import { noteStamp, type Stamps } from '../check/stamps.js';

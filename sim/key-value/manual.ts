@@ -1,7 +1,8 @@
 /** What the requests of interventions mean to our system. */
 
-import { utf8Bytes, type NodeRequest } from '../../core/index.js';
-import { unconditional, type KeyValueInput } from '../check/linearizability/index.js';
+import { utf8Bytes } from '../../core/collections/utf8.js';
+import type { NodeRequest } from '../../core/messages/admin.js';
+import { unconditional, type KeyValueInput } from '../check/linearizability/key-value-model.js';
 import type { KeyRequest } from '../faults/intervention.js';
 import type { Scenario } from '../faults/scenario.js';
 import type { Drawn } from '../workload/clients.js';

@@ -6,41 +6,36 @@
  * later one that any log ever had. The same goes for rosters. So a node that is down is not forgotten.
  */
 
+import { isMuted } from '../../core/actors/identity/state.js';
+import { radixFirstDifference, radixForEach, radixGet } from '../../core/collections/radix-array.js';
+import { NO_NODE, type NodeId } from '../../core/machine/units.js';
 import {
   isAdminAnswer,
-  decodeCommand,
-  decodeRoster,
-  isJoint,
-  isMember,
-  isMuted,
+  type AdminAnswer,
+  type AdminCommand,
+  type NodeAnswer,
+  type NodeRequest,
+} from '../../core/messages/admin.js';
+import type { Stored } from '../../core/messages/disk.js';
+import type { NodeMessage } from '../../core/messages/node-message.js';
+import {
   memberOfNode,
   META_GROUP,
-  newestOf,
-  NO_NODE,
-  radixFirstDifference,
-  radixForEach,
-  radixGet,
   ROSTER_KEY,
   rosterLearners,
   rosterVoters,
-  type AdminAnswer,
-  type AdminCommand,
-  type Configuration,
-  type Entry,
-  type GroupState,
-  type NodeAnswer,
-  type NodeId,
-  type NodeMessage,
-  type NodeRequest,
-  type NodeState,
-  type PartitionState,
-  type RaftState,
   type Roster,
-  type Stored,
-} from '../../core/index.js';
-import { memberOn } from './identities.js';
+} from '../../core/messages/roster.js';
+import type { GroupState, NodeState } from '../../core/node/state.js';
+import type { PartitionState } from '../../core/partition/partition.js';
+import { isJoint, isMember, type Configuration } from '../../core/raft/configuration.js';
+import type { Entry } from '../../core/raft/messages.js';
+import { newestOf, type RaftState } from '../../core/raft/state.js';
+import { decodeCommand } from '../../core/wire/operations/command.js';
+import { decodeRoster } from '../../core/wire/records/roster.js';
 import type { Orders, Wish } from '../faults/operator.js';
 import type { Observer, SimNode } from '../world/world.js';
+import { memberOn } from './identities.js';
 
 type Nodes = readonly SimNode<NodeState, NodeMessage, NodeRequest, NodeAnswer, Stored>[];
 type NodeOrders = Orders<NodeRequest, NodeAnswer>;

@@ -8,14 +8,10 @@
  * An empty disk shows by itself while another founder has data. If all founders were empty, they would create a new cluster.
  */
 
-import {
-  createNode,
-  monotonicMs,
-  wallMs,
-  type NodeId,
-  type NodeOptions,
-  type Stored,
-} from '../../core/index.js';
+import type { NodeOptions } from '../../core/actors/options.js';
+import { monotonicMs, wallMs, type NodeId } from '../../core/machine/units.js';
+import type { Stored } from '../../core/messages/disk.js';
+import { createNode } from '../../core/node/node.js';
 
 interface Known {
   readonly id: NodeId;

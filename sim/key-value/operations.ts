@@ -2,9 +2,14 @@
  * What a simulated client asks for: conditional sets, plain ones, reads and deletes on few keys, so that they meet.
  */
 
-import { revision, SetFlag, type ClientAnswer, type KeyValueOperation } from '../../core/index.js';
-import { KeyValueCode } from '../../core/index.js';
-import { unconditional, type KeyValueInput, type KeyValueOutput } from '../check/linearizability/index.js';
+import { revision } from '../../core/machine/units.js';
+import type { ClientAnswer } from '../../core/operations/command.js';
+import { KeyValueCode, SetFlag, type KeyValueOperation } from '../../core/operations/key-value-command.js';
+import {
+  unconditional,
+  type KeyValueInput,
+  type KeyValueOutput,
+} from '../check/linearizability/key-value-model.js';
 import type { Drawn } from '../workload/clients.js';
 import { drawBelow, drawOne, type Stream } from '../world/chance.js';
 import type { KeyValueSettings } from './settings.js';

@@ -1,6 +1,6 @@
 /** The messages of our system as the network sees them. */
 
-import type { NodeMessage } from '../../core/index.js';
+import type { NodeMessage } from '../../core/messages/node-message.js';
 
 /** `Append`, `VoteRequest`, … for what a group says; `SnapshotChunk`, `Heartbeats`, `Forward` … for the rest. */
 export function kindOf(message: unknown): string {

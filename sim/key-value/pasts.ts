@@ -3,15 +3,11 @@
  * and go on reading what was there then, while others write so much more that it would be forgotten.
  */
 
-import {
-  HoldCode,
-  KeyValueCode,
-  revision,
-  SetFlag,
-  type ClientAnswer,
-  type Operation,
-  type Timestamp,
-} from '../../core/index.js';
+import type { Timestamp } from '../../core/clock/hybrid-clock.js';
+import { revision } from '../../core/machine/units.js';
+import type { ClientAnswer, Operation } from '../../core/operations/command.js';
+import { HoldCode } from '../../core/operations/hold-command.js';
+import { KeyValueCode, SetFlag } from '../../core/operations/key-value-command.js';
 import { toBytes } from './text.js';
 
 /** What a client remembers of the past. */

@@ -1,18 +1,13 @@
 /** Comparing the replicas of our nodes at the end of a run. */
 
-import {
-  describeNode,
-  mixNumber,
-  mixWord,
-  radixForEach,
-  radixGet,
-  type NodeAnswer,
-  type NodeId,
-  type NodeMessage,
-  type NodeRequest,
-  type NodeState,
-  type Stored,
-} from '../../core/index.js';
+import { mixNumber, mixWord } from '../../core/collections/digest.js';
+import { radixForEach, radixGet } from '../../core/collections/radix-array.js';
+import type { NodeId } from '../../core/machine/units.js';
+import type { NodeAnswer, NodeRequest } from '../../core/messages/admin.js';
+import type { Stored } from '../../core/messages/disk.js';
+import type { NodeMessage } from '../../core/messages/node-message.js';
+import type { NodeState } from '../../core/node/state.js';
+import { describeNode } from '../../core/node/status.js';
 import { PropertyBroken, type World } from '../world/world.js';
 import { hashContents } from './contents-hash.js';
 

@@ -1,22 +1,22 @@
 /** What scenarios of our own system may say, beyond what every scenario may. */
 
+import { checkNodeOptions } from '../../core/actors/options.js';
 import {
-  checkNodeOptions,
   NODE_TUNING,
-  nodeId,
   OPTIONAL_TUNABLES,
   TUNABLE_NAMES,
   type Tunable,
   type TunableName,
-} from '../../core/index.js';
+} from '../../core/actors/tuning.js';
+import { nodeId } from '../../core/machine/units.js';
 import { count, milliseconds } from '../faults/fault-shapes.js';
 import type { SystemRules } from '../faults/schema.js';
 import type { Shape } from '../faults/shape.js';
 import { RANGES_SHAPE } from '../ranges/settings.js';
 import { checkThreads, THREADS_SHAPE } from '../threads/settings.js';
 import {
-  ALL_TRANSACTION_KINDS,
   ALL_SERVICE_KINDS,
+  ALL_TRANSACTION_KINDS,
   type KeyValueScenario,
   type KeyValueSettings,
   type NodeSettings,

@@ -1,33 +1,23 @@
 /** What clients saw of locks and sequences, in the words of the checkers that judge such histories. */
 
+import type { ClientAnswer, Operation } from '../../core/operations/command.js';
+import { LockCode, type LockOperation, type LockOutcome } from '../../core/operations/lock-command.js';
 import {
-  KEYED_ALLOCATION_MS,
-  LockCode,
-  MAX_HISTORY,
   SequenceCode,
-  type ClientAnswer,
-  type LockOperation,
-  type LockOutcome,
-  type Operation,
   type SequenceOperation,
   type SequenceOutcome,
-} from '../../core/index.js';
-import {
-  checkLocks,
-  explainLocks,
-  type LockAnswer,
-  type LockOperation as LockEvent,
-  type LockRequest,
-  type LockRule,
-} from '../check/locks/index.js';
-import {
-  checkSequences,
-  explainSequences,
-  type SequenceAnswer,
-  type SequenceOperation as SequenceEvent,
-  type SequenceRequest,
-} from '../check/sequences/index.js';
+} from '../../core/operations/sequence-command.js';
+import { MAX_HISTORY } from '../../core/partition/key-entry.js';
+import { KEYED_ALLOCATION_MS } from '../../core/partition/sequence-block.js';
+import { checkLocks, explainLocks, type LockRule } from '../check/locks/check.js';
+import type { LockAnswer, LockOperation as LockEvent, LockRequest } from '../check/locks/history.js';
 import { checkPasts, type PastEvent, type Reclaims } from '../check/pasts.js';
+import { checkSequences, explainSequences } from '../check/sequences/check.js';
+import type {
+  SequenceAnswer,
+  SequenceOperation as SequenceEvent,
+  SequenceRequest,
+} from '../check/sequences/history.js';
 import { PropertyBroken } from '../world/world.js';
 import { toText } from './text.js';
 

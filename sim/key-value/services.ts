@@ -3,20 +3,15 @@
  * short enough to come to their end within the run.
  */
 
-import {
-  compareTimestamps,
-  KeyValueCode,
-  LockCode,
-  revision,
-  SetFlag,
-  type ClientAnswer,
-  type Operation,
-  type Timestamp,
-} from '../../core/index.js';
+import { compareTimestamps, type Timestamp } from '../../core/clock/hybrid-clock.js';
+import { revision } from '../../core/machine/units.js';
+import type { ClientAnswer, Operation } from '../../core/operations/command.js';
+import { KeyValueCode, SetFlag } from '../../core/operations/key-value-command.js';
+import { LockCode } from '../../core/operations/lock-command.js';
 import { drawBelow, drawOne, type Stream } from '../world/chance.js';
 import { drawLasting } from './lasting.js';
 import { drawPast, rememberPast, type Dice, type PastMemory } from './pasts.js';
-import type { ServiceKind, SERVICE_KINDS } from './settings.js';
+import type { SERVICE_KINDS, ServiceKind } from './settings.js';
 import { toBytes } from './text.js';
 
 /** What a client remembers of what it was told, so that it goes on as somebody would who meant something by it. */

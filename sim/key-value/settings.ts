@@ -1,6 +1,6 @@
 /** What the nodes of our system and their clients are told in a run. */
 
-import type { NodeOptions } from '../../core/index.js';
+import type { NodeOptions } from '../../core/actors/options.js';
 import type { Scenario } from '../faults/scenario.js';
 import type { RangeSettings } from '../ranges/settings.js';
 import type { ThreadSettings } from '../threads/settings.js';

@@ -1,6 +1,6 @@
 /** Storms for our own system: the scenario of a seed. */
 
-import { DEFAULT_NODE_OPTIONS } from '../../core/index.js';
+import { DEFAULT_NODE_OPTIONS } from '../../core/actors/options.js';
 import { drawConditions, drawFaults, sizesOf } from '../faults/storm.js';
 import { withTrueDrift } from './leases.js';
 import {

@@ -2,32 +2,34 @@
  * Our own system under the tank: the nodes of `core/node`, their clients, and everything that must hold of them.
  */
 
-import {
-  createNode,
-  DEFAULT_NODE_OPTIONS,
-  isStateKey,
-  isMuted,
-  MAX_HISTORY,
-  nodeId,
-  radixGet,
-  type NodeAnswer,
-  type NodeId,
-  type NodeMachine,
-  type NodeMessage,
-  type FullNodeOptions,
-  type NodeOptions,
-  type NodeRequest,
-  type NodeState,
-  type Stored,
-} from '../../core/index.js';
+import { isStateKey } from '../../core/actors/background-writer/journal.js';
+import { isMuted } from '../../core/actors/identity/state.js';
+import { DEFAULT_NODE_OPTIONS, type FullNodeOptions, type NodeOptions } from '../../core/actors/options.js';
+import { radixGet } from '../../core/collections/radix-array.js';
+import { nodeId, type NodeId } from '../../core/machine/units.js';
+import type { NodeAnswer, NodeRequest } from '../../core/messages/admin.js';
+import type { Stored } from '../../core/messages/disk.js';
+import type { NodeMessage } from '../../core/messages/node-message.js';
+import type { NodeMachine } from '../../core/node/host.js';
+import { createNode } from '../../core/node/node.js';
+import type { NodeState } from '../../core/node/state.js';
+import { MAX_HISTORY } from '../../core/partition/key-entry.js';
 import { createBackupOperator } from '../backups/operator.js';
-import { checkLinearizable, explainCounterexample, keyValueModel } from '../check/linearizability/index.js';
-import { conflictRows } from '../check/linearizability/report.js';
-import { MUST_REACH } from '../check/raft/landmarks.js';
+import { createKeyPages } from '../check/key-pages.js';
+import { checkLinearizable } from '../check/linearizability/check.js';
+import { keyValueModel } from '../check/linearizability/key-value-model.js';
+import { removingModel } from '../check/linearizability/removing-model.js';
+import { conflictRows, explainCounterexample } from '../check/linearizability/report.js';
 import { createNodeRules, type NodeObserver } from '../check/node-rules.js';
-import { checkStamps, createStamps } from '../check/stamps.js';
+import type { Reclaims } from '../check/pasts.js';
+import { MUST_REACH } from '../check/raft/landmarks.js';
+import type { Reference } from '../check/reference.js';
 import { createSpaceRules } from '../check/space-rules.js';
+import { watchStalls } from '../check/stall-rules.js';
+import { checkStamps, createStamps } from '../check/stamps.js';
 import { checkNothingLeft } from '../check/value-rules.js';
+import { checkWatches } from '../check/watch-rules.js';
+import { FLAVOURS, scenarioOf } from '../faults/profiles.js';
 import { ALARM } from '../months/churn.js';
 import { beginMonths } from '../months/trial.js';
 import { createRangeTrial } from '../ranges/trial.js';
@@ -40,34 +42,27 @@ import { hashValue } from '../trace/state-hash.js';
 import { startClients, type Clients } from '../workload/clients.js';
 import { EPOCH_MS } from '../world/clock.js';
 import { writtenRecords } from '../world/disk.js';
-import { FLAVOURS, scenarioOf } from '../faults/profiles.js';
 import { failureBy, nodesInUse } from '../world/world.js';
-import { keyHistory, keyValueLoad, serviceHistory, type WorkInput, type WorkOutput } from './load.js';
-import { clockSlackOf, keepsToDrift, wallSpreadOf } from './leases.js';
+import { compactInTurn } from './compactions.js';
 import { createForgetting, showMembers } from './identities.js';
+import { clockSlackOf, keepsToDrift, wallSpreadOf } from './leases.js';
+import { keyHistory, keyValueLoad, serviceHistory, type WorkInput, type WorkOutput } from './load.js';
 import { hasManualTransaction } from './manual.js';
-import { isNoticed } from './older-copies.js';
 import { hearOrder, spaceReport, toCommand, watched, watchMembers } from './members.js';
+import { isNoticed } from './older-copies.js';
 import { bytesOf, kindOf } from './parcels.js';
 import { checkConvergence, describeReplicas, hashFinal, isSettled, type NodeWorld } from './replicas.js';
-import type { KeyValueScenario, KeyValueSettings } from './settings.js';
 import { checkServices } from './service-histories.js';
+import type { KeyValueScenario, KeyValueSettings } from './settings.js';
 import { smallerKeyValue } from './smaller.js';
 import { stormScenario } from './storm.js';
 import { finalKeys } from './transactions/final.js';
-import { leftBehind } from './transactions/left.js';
 import { checkTransactions } from './transactions/judge.js';
+import { leftBehind } from './transactions/left.js';
 import { createTransactionLoad, type TransactionLoad } from './transactions/load.js';
 import { watchLockOwners } from './transactions/lock-owners.js';
 import { shorefrontOf } from './transactions/shorefront.js';
-import { createKeyPages } from '../check/key-pages.js';
-import type { Reference } from '../check/reference.js';
-import { watchStalls } from '../check/stall-rules.js';
-import { checkWatches } from '../check/watch-rules.js';
 import { createWatchers } from './watchers.js';
-import { removingModel } from '../check/linearizability/removing-model.js';
-import { compactInTurn } from './compactions.js';
-import type { Reclaims } from '../check/pasts.js';
 
 export type KeyValueSystem = System<
   KeyValueSettings,

@@ -1,6 +1,6 @@
 /** Workload values are short ASCII texts, so that histories can be read. */
 
-import type { Value } from '../../core/index.js';
+import type { Value } from '../../core/operations/key-value-command.js';
 
 export function toBytes(text: string): Uint8Array {
   const bytes = new Uint8Array(text.length);

@@ -1,14 +1,9 @@
 /** The network between the feeds of simulated nodes. It has a random stream of its own, and draws only while a feed relays. */
 
-import { isMuted } from '../../core/index.js';
-import {
-  isRelayActive,
-  receiveRelay,
-  takeRelayMail,
-  tickRelay,
-  type Feed,
-  type RelayMail,
-} from '../../core/watches/index.js';
+import { isMuted } from '../../core/actors/identity/state.js';
+import type { Feed } from '../../core/watches/feed.js';
+import type { RelayMail } from '../../core/watches/relay-messages.js';
+import { isRelayActive, receiveRelay, takeRelayMail, tickRelay } from '../../core/watches/relay.js';
 import { drawBelow, streamOf } from '../world/chance.js';
 
 export interface RelayNetwork {

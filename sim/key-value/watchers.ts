@@ -5,27 +5,24 @@
  * run is the same with and without them.
  */
 
-import { isMuted, type Step } from '../../core/index.js';
+import { isMuted } from '../../core/actors/identity/state.js';
+import type { Step } from '../../core/machine/machine.js';
 import type { ChangeNotice } from '../../core/watches/change.js';
 import {
   closeWatch,
   followStep,
-  isTerminal,
-  newResumption,
   openWatch,
   partitionIn,
-  reachedBy,
-  receiveFrame,
   startFeed,
   takeFrames,
   tickFeed,
   type Feed,
   type FeedLimits,
-  type Resumption,
-  type Watcher,
-  type WatchFrame,
-  type WatchScope,
-} from '../../core/watches/index.js';
+} from '../../core/watches/feed.js';
+import { isTerminal, type WatchFrame, type WatchScope } from '../../core/watches/frames.js';
+import { newResumption, receiveFrame, type Resumption } from '../../core/watches/resume.js';
+import { reachedBy } from '../../core/watches/source.js';
+import type { Watcher } from '../../core/watches/watcher.js';
 import type { NodeObserver } from '../check/node-rules.js';
 import type { WatchHistory } from '../check/watch-rules.js';
 import { drawBelow, streamOf } from '../world/chance.js';

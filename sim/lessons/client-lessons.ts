@@ -1,6 +1,7 @@
 /** The lessons on what clients see: reads, transactions and retries. */
 
-import { partitionOfKey, present } from '../../core/index.js';
+import { present } from '../../core/machine/assert.js';
+import { partitionOfKey } from '../../core/placement/partition-of-key.js';
 import { isLevel, KEY, RAFT_PAPER, succeeded, write, type Lesson } from './lesson.js';
 import type { Cluster } from './stage.js';
 

@@ -1,6 +1,7 @@
 /** What a lesson is, and conditions that several lessons use. */
 
-import { KeyValueCode, type GroupState } from '../../core/index.js';
+import type { GroupState } from '../../core/node/state.js';
+import { KeyValueCode } from '../../core/operations/key-value-command.js';
 import type { ClusterPlan } from '../session/playground.js';
 import type { ManualAnswer } from '../session/run.js';
 import type { Cluster, Condition, Stage } from './stage.js';

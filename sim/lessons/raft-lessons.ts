@@ -1,6 +1,9 @@
 /** The lessons on Raft itself. */
 
-import { isJoint, newestOf, termAt, type NodeId } from '../../core/index.js';
+import type { NodeId } from '../../core/machine/units.js';
+import { isJoint } from '../../core/raft/configuration.js';
+import { termAt } from '../../core/raft/log.js';
+import { newestOf } from '../../core/raft/state.js';
 import { isLevel, RAFT_PAPER, raftOf, succeeded, write, type Lesson } from './lesson.js';
 import type { Cluster } from './stage.js';
 

@@ -3,7 +3,9 @@
  * right when the code changes.
  */
 
-import { present, radixGet, type GroupState, type NodeState } from '../../core/index.js';
+import { radixGet } from '../../core/collections/radix-array.js';
+import { present } from '../../core/machine/assert.js';
+import type { GroupState, NodeState } from '../../core/node/state.js';
 import type { KeyRequest } from '../faults/intervention.js';
 import type { Scenario } from '../faults/scenario.js';
 import { effectiveUs, withAction, type Action, type Intent } from '../session/actions.js';

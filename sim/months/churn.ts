@@ -1,19 +1,13 @@
 /** What the client of the months does in a round: it uses every kind of state, under names that are new in each round of churn. */
 
-import {
-  dataCodec,
-  defineEntity,
-  entityKey,
-  revision,
-  SessionCode,
-  SetFlag,
-  type ClientAnswer,
-  type NodeRequest,
-  type Operation,
-  type SessionAnswer,
-  type SessionOptions,
-  type SetOperation,
-} from '../../core/index.js';
+import { dataCodec } from '../../core/data/codec.js';
+import { defineEntity } from '../../core/entities/define.js';
+import { revision } from '../../core/machine/units.js';
+import type { NodeRequest } from '../../core/messages/admin.js';
+import type { ClientAnswer, Operation } from '../../core/operations/command.js';
+import { entityKey } from '../../core/operations/entity-command.js';
+import { SetFlag, type SetOperation } from '../../core/operations/key-value-command.js';
+import { SessionCode, type SessionAnswer, type SessionOptions } from '../../core/transactions/calls.js';
 import { toBytes } from '../key-value/text.js';
 import { CHURN, HOUR_MS } from './scenario.js';
 

@@ -1,6 +1,6 @@
 /** The feeds of the nodes during the months, with watches that come and go. */
 
-import { isMuted } from '../../core/index.js';
+import { isMuted } from '../../core/actors/identity/state.js';
 import {
   closeWatch,
   followStep,
@@ -10,7 +10,7 @@ import {
   tickFeed,
   type Feed,
   type FeedLimits,
-} from '../../core/watches/index.js';
+} from '../../core/watches/feed.js';
 import type { NodeWorld } from '../key-value/replicas.js';
 import type { KeyValueScenario } from '../key-value/settings.js';
 

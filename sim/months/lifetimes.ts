@@ -1,6 +1,9 @@
 /** A key, a lock and a timer of 26 days must last that long under restarts, and not much longer. */
 
-import { dataCodec, KeyValueCode, LockCode, valuesEqual } from '../../core/index.js';
+import { dataCodec } from '../../core/data/codec.js';
+import { KeyValueCode } from '../../core/operations/key-value-command.js';
+import { LockCode } from '../../core/operations/lock-command.js';
+import { valuesEqual } from '../../core/partition/value-reference.js';
 import type { KeyValueScenario } from '../key-value/settings.js';
 import { PropertyBroken } from '../world/world.js';
 import { OWNER, perform, setOf, tellAlarm, type Work } from './churn.js';

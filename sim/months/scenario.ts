@@ -5,10 +5,10 @@
  * because one would hide what grows in memory.
  */
 
+import { DEFAULT_NODE_OPTIONS } from '../../core/actors/options.js';
 import type { Fault } from '../faults/fault.js';
 import { sizesOf } from '../faults/storm.js';
 import type { KeyValueScenario, NodeSettings } from '../key-value/settings.js';
-import { DEFAULT_NODE_OPTIONS } from '../../core/index.js';
 
 export const HOUR_MS = 3_600_000;
 export const DAY_MS = 24 * HOUR_MS;

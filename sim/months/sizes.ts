@@ -4,7 +4,7 @@
  * A part is a collection, named by the fields that lead to it. Its size is the number of values in it. Sixteen bytes or characters count as one.
  */
 
-import { radixForEach, type RadixArray } from '../../core/index.js';
+import { radixForEach, type RadixArray } from '../../core/collections/radix-array.js';
 
 /** By part. */
 export type Sizes = Map<string, number>;

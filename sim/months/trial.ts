@@ -3,17 +3,13 @@
  * parts must level off under churn, and return near their first size when everything is deleted.
  */
 
-import {
-  isClientAnswer,
-  KeyValueCode,
-  nodeId,
-  type NodeAnswer,
-  type NodeMessage,
-  type NodeRequest,
-  type NodeState,
-  type RequestId,
-  type Stored,
-} from '../../core/index.js';
+import { nodeId } from '../../core/machine/units.js';
+import { isClientAnswer, type NodeAnswer, type NodeRequest } from '../../core/messages/admin.js';
+import type { Stored } from '../../core/messages/disk.js';
+import type { NodeMessage } from '../../core/messages/node-message.js';
+import type { NodeState } from '../../core/node/state.js';
+import type { RequestId } from '../../core/operations/command.js';
+import { KeyValueCode } from '../../core/operations/key-value-command.js';
 import { createKeyPages } from '../check/key-pages.js';
 import { isErrored, isInvalid, isPutOff } from '../check/reference.js';
 import { checkConvergence, describeReplicas, hashFinal, type NodeWorld } from '../key-value/replicas.js';

@@ -1,17 +1,14 @@
 /** An operator who gives the commands of a scenario through any node, follows hints to the leader, and checks what the answers promise. */
 
+import { nodeId, type GroupId } from '../../core/machine/units.js';
 import {
   isAdminAnswer,
   isRangeAnswer,
-  nodeId,
-  nodeOfMember,
-  type GroupId,
   type NodeAnswer,
   type NodeRequest,
-  type RangeAnswer,
-  type RangeCommand,
-  type RangeStatus,
-} from '../../core/index.js';
+} from '../../core/messages/admin.js';
+import { nodeOfMember } from '../../core/messages/member-id.js';
+import type { RangeAnswer, RangeCommand, RangeStatus } from '../../core/messages/range-admin.js';
 import type { RangeRules } from '../check/range-rules.js';
 import { hearOrder } from '../key-value/members.js';
 import type { NodeWorld } from '../key-value/replicas.js';

@@ -1,16 +1,11 @@
 /** Where the replicas must be when all is calm: on the nodes that the map names, in the right number, and nowhere else. */
 
-import {
-  COLD_PREFIX,
-  isMuted,
-  memberOfNode,
-  nodeOfMember,
-  radixForEach,
-  radixGet,
-  rosterVoters,
-  type NodeId,
-  type Roster,
-} from '../../core/index.js';
+import { isMuted } from '../../core/actors/identity/state.js';
+import { radixForEach, radixGet } from '../../core/collections/radix-array.js';
+import { COLD_PREFIX } from '../../core/machine/machine.js';
+import type { NodeId } from '../../core/machine/units.js';
+import { nodeOfMember } from '../../core/messages/member-id.js';
+import { memberOfNode, rosterVoters, type Roster } from '../../core/messages/roster.js';
 import type { KnownMap } from '../check/map-rules.js';
 import type { NodeWorld } from '../key-value/replicas.js';
 import type { KeyValueSettings } from '../key-value/settings.js';

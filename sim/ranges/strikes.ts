@@ -1,6 +1,8 @@
 /** Crashes and pauses that fall between two steps of a split, a merge or the move of a replica. */
 
-import { META_GROUP, radixGet, type NodeId } from '../../core/index.js';
+import { radixGet } from '../../core/collections/radix-array.js';
+import type { NodeId } from '../../core/machine/units.js';
+import { META_GROUP } from '../../core/messages/roster.js';
 import type { NodeWorld } from '../key-value/replicas.js';
 import type { Desk } from '../system/system.js';
 import { feel } from '../world/felt.js';

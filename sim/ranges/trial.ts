@@ -1,13 +1,10 @@
 /** The part of a run that is about ranges and replicas: its operator, its strikes, and what must be true at its end. */
 
-import {
-  foundingRoster,
-  nodeId,
-  describeSpan,
-  mapForEach,
-  radixForEach,
-  type NodeId,
-} from '../../core/index.js';
+import { mapForEach } from '../../core/collections/ordered-map.js';
+import { radixForEach } from '../../core/collections/radix-array.js';
+import { nodeId, type NodeId } from '../../core/machine/units.js';
+import { foundingRoster } from '../../core/messages/roster.js';
+import { describeSpan } from '../../core/placement/key-span.js';
 import type { NodeObserver } from '../check/node-rules.js';
 import { createRangeRules, type RangeRules } from '../check/range-rules.js';
 import { createCluster, type Reference } from '../check/reference.js';

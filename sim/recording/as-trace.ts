@@ -1,6 +1,6 @@
 /** Presents replayed steps as the lines of a trace, with a subject that gives the tools those steps instead of computing them again. */
 
-import type { Boot, Turn } from '../../core/index.js';
+import type { Boot, Turn } from '../../core/machine/machine.js';
 import type { TraceEvent, TraceLine } from '../trace/record.js';
 import type { AnyEvent, SystemSubject } from '../trace/subject.js';
 import { mergeSteps, type Mergeable } from './merge.js';

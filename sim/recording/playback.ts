@@ -1,6 +1,7 @@
 /** Runs a node's machine on its recorded inputs, compares the results with what the node noted, and keeps the steps within a window. */
 
-import { monotonicMs, nodeId, wallMs, type Step, type Turn } from '../../core/index.js';
+import type { Step, Turn } from '../../core/machine/machine.js';
+import { monotonicMs, nodeId, wallMs } from '../../core/machine/units.js';
 import type { AnyEffect, AnyEvent } from '../trace/subject.js';
 import type { Chain } from './chains.js';
 import { firstDifference } from './first-difference.js';

@@ -1,19 +1,14 @@
 /** Builds the machine that the header of a recording names. A recording holds no code: that of users must be given. */
 
-import {
-  createNode,
-  decodeFrame,
-  encodeNodeMessage,
-  mixBytes,
-  nodeId,
-  type NodeMessage,
-  type AnyEntity,
-  type Decoded,
-  type Step,
-  type TimeLimit,
-  type Turn,
-} from '../../core/index.js';
+import { mixBytes } from '../../core/collections/digest.js';
+import type { AnyEntity, TimeLimit } from '../../core/entities/define.js';
 import { refusingBadRequests, RequestFailed } from '../../core/machine/bad-requests.js';
+import type { Step, Turn } from '../../core/machine/machine.js';
+import { nodeId } from '../../core/machine/units.js';
+import type { NodeMessage } from '../../core/messages/node-message.js';
+import { createNode } from '../../core/node/node.js';
+import type { Decoded } from '../../core/wire/decoded.js';
+import { decodeFrame, encodeNodeMessage } from '../../core/wire/messages/node-message.js';
 import type { AnySystem } from '../system/system.js';
 import { keyValueSubject } from '../trace/key-value-subject.js';
 import { showData, subjectOf } from '../trace/plain-subject.js';

@@ -6,21 +6,17 @@
  * values and parameters; so are digests, because they confirm guesses, and error messages, because they quote.
  */
 
+import { emptyRadixArray, radixFirstDifference, radixGet } from '../../core/collections/radix-array.js';
+import type { Step } from '../../core/machine/machine.js';
 import {
-  emptyRadixArray,
   isAdminAnswer,
   isRangeAnswer,
-  radixFirstDifference,
-  radixGet,
-  type GroupState,
   type NodeAnswer,
-  type NodeEffect,
-  type NodeEvent,
-  type NodeMessage,
   type NodeRequest,
-  type NodeState,
-  type Step,
-} from '../../core/index.js';
+} from '../../core/messages/admin.js';
+import type { NodeMessage } from '../../core/messages/node-message.js';
+import type { NodeEffect, NodeEvent } from '../../core/node/host.js';
+import type { GroupState, NodeState } from '../../core/node/state.js';
 import { describeMessage } from '../trace/describe.js';
 import type { AnyEffect, AnyEvent } from '../trace/subject.js';
 import { nameOfCode } from '../trace/words.js';

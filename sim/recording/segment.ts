@@ -1,6 +1,7 @@
 /** Reads one file of a recording, up to its first block that is cut off or damaged. */
 
-import { crc32, type Step } from '../../core/index.js';
+import type { Step } from '../../core/machine/machine.js';
+import { crc32 } from '../../core/wal/checksum.js';
 import type { AnyEffect } from '../trace/subject.js';
 import {
   BLOCK_HEAD_BYTES,

@@ -1,16 +1,10 @@
 /** Hashes that a live node can afford after every turn. They cover a part of the state; whole states are compared where segments meet. */
 
-import {
-  mixBytes,
-  mixText,
-  mixWord,
-  radixFirstDifference,
-  radixGet,
-  type GroupState,
-  type NodeEffect,
-  type NodeState,
-  type Step,
-} from '../../core/index.js';
+import { mixBytes, mixText, mixWord } from '../../core/collections/digest.js';
+import { radixFirstDifference, radixGet } from '../../core/collections/radix-array.js';
+import type { Step } from '../../core/machine/machine.js';
+import type { NodeEffect } from '../../core/node/host.js';
+import type { GroupState, NodeState } from '../../core/node/state.js';
 import type { AnyEffect } from '../trace/subject.js';
 
 /** The node's counters and clock, each changed group with the digest of all that it has applied, and an outline of the effects. */

@@ -1,6 +1,6 @@
 /** The modelled nodes and partitions. A partition is a size and a load; it has no keys and no log. */
 
-import { groupId, nodeId, type GroupId, type NodeId } from '../../core/index.js';
+import { groupId, nodeId, type GroupId, type NodeId } from '../../core/machine/units.js';
 import { DEFAULT_PLANNER_LIMITS, type ReplicaMove } from '../../core/placement/planner-types.js';
 import { draw, drawBelow, streamOf, type Stream } from '../world/chance.js';
 import { MIB, type ScaleSettings } from './settings.js';

@@ -4,14 +4,14 @@
  * A copy goes from the leader to the new replica. Each node shares its bandwidth equally among its copies.
  */
 
-import type { NodeId } from '../../core/index.js';
-import { planPlacement } from '../../core/placement/planner.js';
+import type { NodeId } from '../../core/machine/units.js';
 import type {
   PlannerCluster,
   PlannerNode,
   PlannerPartition,
   ReplicaMove,
 } from '../../core/placement/planner-types.js';
+import { planPlacement } from '../../core/placement/planner.js';
 import { drawOne, streamOf, type Stream } from '../world/chance.js';
 import { addTo, drawShare, isUp, randomCluster, type ModelCluster, type ModelPartition } from './cluster.js';
 import {

@@ -1,6 +1,6 @@
 /** Runs the events of the scale model one after the other on one cluster, and measures each. */
 
-import type { NodeId } from '../../core/index.js';
+import type { NodeId } from '../../core/machine/units.js';
 import { drawChance, streamOf } from '../world/chance.js';
 import { addNodes, drawLoad, isUp, unevennessOf, type Unevenness } from './cluster.js';
 import { ScaleModel, type Totals } from './model.js';

@@ -1,7 +1,9 @@
 /** The real partition map, changed as group 0 would change it, but without Raft. */
 
-import { logIndex, ZERO_TIMESTAMP, type GroupId, type NodeId, type RequestId } from '../../core/index.js';
+import { ZERO_TIMESTAMP } from '../../core/clock/hybrid-clock.js';
 import { assert } from '../../core/machine/assert.js';
+import { logIndex, type GroupId, type NodeId } from '../../core/machine/units.js';
+import type { RequestId } from '../../core/operations/command.js';
 import { RangeCode } from '../../core/operations/range-command.js';
 import type { Contents } from '../../core/partition/contents.js';
 import { EMPTY_PARTITION } from '../../core/partition/partition.js';

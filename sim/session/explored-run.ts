@@ -1,6 +1,6 @@
 /** A counterexample of `explore` as a run. It has no time of its own: each step takes a millisecond. */
 
-import { monotonicMs, nodeId, wallMs } from '../../core/index.js';
+import { monotonicMs, nodeId, wallMs } from '../../core/machine/units.js';
 import type { MachineAction, MachineModel } from '../explore/machine-spec.js';
 import { modelNamed } from '../explore/named-models.js';
 import { describeMemberMessage, describeMemberRequest } from '../explore/raft/describe.js';

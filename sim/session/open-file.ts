@@ -1,10 +1,12 @@
 /** Tells the kinds of files apart, and checks them. A file is data: nothing in it is run, and it cannot name code to load. */
 
+import { parseJsonFile } from '../../core/data/json-file.js';
 import { parseSchedule, SCHEDULE_FORMAT } from '../explore/schedule.js';
 import { count, microseconds } from '../faults/fault-shapes.js';
 import { machinesOf, type Scenario } from '../faults/scenario.js';
 import type { Shape } from '../faults/shape.js';
-import { isRecording, openRecording } from '../recording/index.js';
+import { isRecording } from '../recording/format.js';
+import { openRecording } from '../recording/open.js';
 import type { AnySystem } from '../system/system.js';
 import { subjectOf } from '../trace/plain-subject.js';
 import type { TraceLine } from '../trace/record.js';
@@ -16,7 +18,6 @@ import type { GivenFile, Probability } from './protocol.js';
 import { replayedRun } from './replayed-run.js';
 import { MAX_EVENTS, type Run } from './run.js';
 import { simulatedRun } from './simulated-run.js';
-import { parseJsonFile } from '../../core/data/json-file.js';
 
 export interface Opened {
   readonly title: string;

@@ -1,6 +1,6 @@
 /** Clusters without faults, for people to break. */
 
-import { DEFAULT_TUNING } from '../../core/index.js';
+import { DEFAULT_TUNING } from '../../core/actors/tuning.js';
 import type { Scenario } from '../faults/scenario.js';
 import type { KeyValueScenario, NodeSettings } from '../key-value/settings.js';
 import { withoutFaults } from '../system/run.js';

@@ -1,6 +1,6 @@
 /** What the author of a system wrote besides its machine: where it throws, the run is broken, and the report says by what. */
 
-import { ImpossibleState } from '../../core/index.js';
+import { ImpossibleState } from '../../core/machine/assert.js';
 import { PropertyBroken } from '../world/world.js';
 import { inWords } from './effect-check.js';
 

@@ -3,7 +3,9 @@
  * through one.
  */
 
-import { dataCodec, type Machine, type NodeId } from '../../core/index.js';
+import { dataCodec } from '../../core/data/codec.js';
+import type { Machine } from '../../core/machine/machine.js';
+import type { NodeId } from '../../core/machine/units.js';
 import { losesMinority, problemWithAssumptions, type Assumptions } from '../faults/assumptions.js';
 import { machinesOf, type Scenario } from '../faults/scenario.js';
 import { plainSubject, type Description } from '../trace/plain-subject.js';

@@ -3,7 +3,7 @@
  * machines come in JavaScript too, and a cast hides much.
  */
 
-import { COLD_PREFIX } from '../../core/index.js';
+import { COLD_PREFIX } from '../../core/machine/machine.js';
 import { suggest } from '../faults/shape.js';
 
 type Fields = Readonly<Record<string, unknown>>;

@@ -10,15 +10,8 @@
  * - The first of those are taken once more at the end of the run, when whatever lies outside the machine has changed.
  */
 
-import {
-  ImpossibleState,
-  type Boot,
-  type HostEffect,
-  type HostEvent,
-  type Machine,
-  type Step,
-  type Turn,
-} from '../../core/index.js';
+import { ImpossibleState } from '../../core/machine/assert.js';
+import type { Boot, HostEffect, HostEvent, Machine, Step, Turn } from '../../core/machine/machine.js';
 import { PropertyBroken } from '../world/world.js';
 import { thrownInWords } from './authored.js';
 import { inWords, wrongStep } from './effect-check.js';

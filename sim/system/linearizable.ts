@@ -1,8 +1,9 @@
 /** A judge for the clients of a system, from a sequential specification of one function. */
 
-import { writeValue } from '../../core/index.js';
-import { checkLinearizable, explainCounterexample, type Model } from '../check/linearizability/index.js';
-import { conflictRows } from '../check/linearizability/report.js';
+import { writeValue } from '../../core/data/tagged-json.js';
+import { checkLinearizable } from '../check/linearizability/check.js';
+import type { Model } from '../check/linearizability/model.js';
+import { conflictRows, explainCounterexample } from '../check/linearizability/report.js';
 import type { ClientsOf } from '../workload/custom.js';
 
 /**

@@ -4,8 +4,9 @@
  *     always('at most one leader', ({ up }) => up.filter(({ state }) => state.leads).length <= 1)
  */
 
-import type { NodeId, StoredRecord } from '../../core/index.js';
-import type { Operation } from '../check/linearizability/index.js';
+import type { StoredRecord } from '../../core/machine/machine.js';
+import type { NodeId } from '../../core/machine/units.js';
+import type { Operation } from '../check/linearizability/history.js';
 import { readDisk } from '../world/disk.js';
 import { PropertyBroken, type SimNode, type World } from '../world/world.js';
 import { callAuthored } from './authored.js';

@@ -3,16 +3,19 @@
  * from a machine and a few lines.
  */
 
-import type { AnyEntity, DataCodec, Machine, NodeId } from '../../core/index.js';
-import type { Operation } from '../check/linearizability/index.js';
+import type { DataCodec } from '../../core/data/codec.js';
+import type { AnyEntity } from '../../core/entities/define.js';
+import type { Machine } from '../../core/machine/machine.js';
+import type { NodeId } from '../../core/machine/units.js';
+import type { Operation } from '../check/linearizability/history.js';
 import type { Orders } from '../faults/operator.js';
-import type { SystemRules } from '../faults/schema.js';
 import type { Scenario } from '../faults/scenario.js';
+import type { SystemRules } from '../faults/schema.js';
 import type { SystemSubject } from '../trace/subject.js';
-import type { Property } from './properties.js';
 import type { Workload } from '../workload/workload.js';
 import type { Parcels } from '../world/network.js';
 import type { Failure, MachineOf, Observer, World } from '../world/world.js';
+import type { Property } from './properties.js';
 
 /** `unknown` when a checker ran out of its budget: not a pass. */
 export type Verdict = 'valid' | 'invalid' | 'unknown';

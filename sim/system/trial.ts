@@ -1,7 +1,7 @@
 /** One run of a system that `defineSystem` made: its clients, the limit on crashes, and the judge of the history. */
 
-import { nodeId, type NodeId } from '../../core/index.js';
-import type { Operation } from '../check/linearizability/index.js';
+import { nodeId, type NodeId } from '../../core/machine/units.js';
+import type { Operation } from '../check/linearizability/history.js';
 import { limitDown, type Assumptions } from '../faults/assumptions.js';
 import type { Scenario } from '../faults/scenario.js';
 import { startClients } from '../workload/clients.js';

@@ -1,6 +1,6 @@
 /** How far the writes of each node have come, as its machine knows it. A property learns from it when a state is backed by the disk. */
 
-import type { HostEffect, HostEvent } from '../../core/index.js';
+import type { HostEffect, HostEvent } from '../../core/machine/machine.js';
 
 export interface WriteProgress {
   /** Counts the starts of the node. Write numbers are comparable within one run only. */

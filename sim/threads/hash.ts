@@ -1,6 +1,6 @@
 /** The hash by which a replay is compared with its trace. */
 
-import type { NodeState } from '../../core/index.js';
+import type { NodeState } from '../../core/node/state.js';
 import { hashValue } from '../trace/state-hash.js';
 import { isThreaded } from './machine.js';
 

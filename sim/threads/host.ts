@@ -5,21 +5,16 @@
  * order and has delays of its own, so the posts of different channels overtake each other.
  */
 
-import {
-  MAIN_THREAD,
-  mapIn,
-  META_GROUP,
-  radixGet,
-  routeOperation,
-  threadOfGroup,
-  tokenOnMain,
-  type MonotonicMs,
-  type NodeAnswer,
-  type NodeEvent,
-  type NodeId,
-  type NodeRequest,
-  type PartitionMap,
-} from '../../core/index.js';
+import { radixGet } from '../../core/collections/radix-array.js';
+import type { MonotonicMs, NodeId } from '../../core/machine/units.js';
+import type { NodeAnswer, NodeRequest } from '../../core/messages/admin.js';
+import { META_GROUP } from '../../core/messages/roster.js';
+import { MAIN_THREAD } from '../../core/messages/thread-post.js';
+import type { NodeEvent } from '../../core/node/host.js';
+import { tokenOnMain } from '../../core/node/threads/direct.js';
+import { threadOfGroup } from '../../core/node/threads/main-thread.js';
+import { mapIn, type PartitionMap } from '../../core/placement/partition-map.js';
+import { routeOperation } from '../../core/placement/routing.js';
 import type { NodeWorld } from '../key-value/replicas.js';
 import { drawBelow, streamOf } from '../world/chance.js';
 import { readClocks, whenMonotonic } from '../world/clock.js';

@@ -1,15 +1,11 @@
 /** What was under way when a group moved, and which ways direct requests took: for the coverage of a sweep. */
 
-import {
-  fifoPeek,
-  isJoint,
-  MAIN_THREAD,
-  radixForEach,
-  radixGet,
-  type NodeState,
-  type Parcel,
-  type RadixArray,
-} from '../../core/index.js';
+import { fifoPeek } from '../../core/collections/fifo.js';
+import { radixForEach, radixGet, type RadixArray } from '../../core/collections/radix-array.js';
+import { MAIN_THREAD } from '../../core/messages/thread-post.js';
+import type { NodeState } from '../../core/node/state.js';
+import type { Parcel } from '../../core/node/threads/parcel.js';
+import { isJoint } from '../../core/raft/configuration.js';
 import { parcelsIn, type ThreadStep } from './machine.js';
 
 function hasAny(items: RadixArray<unknown>): boolean {

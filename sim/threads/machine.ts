@@ -7,33 +7,18 @@
  * The state is that of the main thread, but its `groups` are the groups themselves wherever they are, and never summaries.
  */
 
+import type { NodeOptions, ThreadedNodeOptions } from '../../core/actors/options.js';
+import { finish, mixNumber } from '../../core/collections/digest.js';
+import { radixDelete, radixFirstDifference, radixGet, radixSet } from '../../core/collections/radix-array.js';
 import { withFields } from '../../core/collections/with-fields.js';
-import {
-  createWorkerThread,
-  finish,
-  MAIN_THREAD,
-  mixNumber,
-  moveEvent,
-  originOf,
-  radixDelete,
-  radixFirstDifference,
-  radixGet,
-  radixSet,
-  threadAddress,
-  threadOfAddress,
-  tokenOnMain,
-  type NodeEffect,
-  type NodeEvent,
-  type NodeMachine,
-  type NodeOptions,
-  type NodeState,
-  type Parcel,
-  type PostToMain,
-  type PostToWorker,
-  type Step,
-  type ThreadedNodeOptions,
-  type Turn,
-} from '../../core/index.js';
+import type { Step, Turn } from '../../core/machine/machine.js';
+import { MAIN_THREAD, threadAddress, threadOfAddress } from '../../core/messages/thread-post.js';
+import type { NodeEffect, NodeEvent, NodeMachine } from '../../core/node/host.js';
+import type { NodeState } from '../../core/node/state.js';
+import { originOf, tokenOnMain } from '../../core/node/threads/direct.js';
+import type { Parcel } from '../../core/node/threads/parcel.js';
+import { moveEvent, type PostToMain, type PostToWorker } from '../../core/node/threads/posts.js';
+import { createWorkerThread } from '../../core/node/threads/worker-thread.js';
 import { copyOf } from './copy.js';
 import { orderIn } from './orders.js';
 import type { ThreadSettings } from './settings.js';

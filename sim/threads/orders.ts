@@ -1,6 +1,8 @@
 /** What the simulated host tells a node with several threads. An order travels as a request that gets no answer. */
 
-import type { GroupId, NodeEvent, NodeRequest } from '../../core/index.js';
+import type { GroupId } from '../../core/machine/units.js';
+import type { NodeRequest } from '../../core/messages/admin.js';
+import type { NodeEvent } from '../../core/node/host.js';
 
 export type ThreadOrder =
   /** The first event of a worker's turn. So many posts of the main thread have arrived, and the other events are the worker's. */

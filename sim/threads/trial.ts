@@ -1,6 +1,8 @@
 /** The part of a run that is about threads: their host, their troubles, their rules, and what the other checks see of them. */
 
-import { MAIN_THREAD, radixForEach, type NodeId } from '../../core/index.js';
+import { radixForEach } from '../../core/collections/radix-array.js';
+import type { NodeId } from '../../core/machine/units.js';
+import { MAIN_THREAD } from '../../core/messages/thread-post.js';
 import type { NodeObserver } from '../check/node-rules.js';
 import { createThreadRules } from '../check/thread-rules.js';
 import type { ThreadTurn } from '../check/thread-turn.js';

@@ -1,18 +1,11 @@
 /** What happens to the threads of a node until the calm: groups move between them, one stalls, or one crashes the node. */
 
-import {
-  groupId,
-  isJoint,
-  MAIN_THREAD,
-  radixFirstDifference,
-  radixForEach,
-  radixGet,
-  threadOfGroup,
-  type GroupId,
-  type GroupState,
-  type NodeId,
-  type NodeState,
-} from '../../core/index.js';
+import { radixFirstDifference, radixForEach, radixGet } from '../../core/collections/radix-array.js';
+import { groupId, type GroupId, type NodeId } from '../../core/machine/units.js';
+import { MAIN_THREAD } from '../../core/messages/thread-post.js';
+import type { GroupState, NodeState } from '../../core/node/state.js';
+import { threadOfGroup } from '../../core/node/threads/main-thread.js';
+import { isJoint } from '../../core/raft/configuration.js';
 import type { NodeWorld } from '../key-value/replicas.js';
 import type { KeyValueScenario } from '../key-value/settings.js';
 import { drawBelow, streamOf, type Stream } from '../world/chance.js';

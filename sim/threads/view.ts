@@ -5,25 +5,18 @@
  * lets that go, and not when the main thread passes it on.
  */
 
+import { fifoToArray } from '../../core/collections/fifo.js';
+import { radixGet, radixSet } from '../../core/collections/radix-array.js';
 import { withFields } from '../../core/collections/with-fields.js';
-import {
-  fifoToArray,
-  MAIN_THREAD,
-  radixGet,
-  radixSet,
-  tokenOnMain,
-  writeNumber,
-  type NodeEffect,
-  type NodeEvent,
-  type NodeId,
-  type NodeMessage,
-  type NodeState,
-  type PostToMain,
-  type PostToWorker,
-  type Step,
-  type Turn,
-} from '../../core/index.js';
+import type { Step, Turn } from '../../core/machine/machine.js';
+import { writeNumber, type NodeId } from '../../core/machine/units.js';
 import type { ActorMessage } from '../../core/messages/actor-message.js';
+import type { NodeMessage } from '../../core/messages/node-message.js';
+import { MAIN_THREAD } from '../../core/messages/thread-post.js';
+import type { NodeEffect, NodeEvent } from '../../core/node/host.js';
+import type { NodeState } from '../../core/node/state.js';
+import { tokenOnMain } from '../../core/node/threads/direct.js';
+import type { PostToMain, PostToWorker } from '../../core/node/threads/posts.js';
 import type { NodeObserver } from '../check/node-rules.js';
 import type { PassedAnswer, ThreadTurn } from '../check/thread-turn.js';
 import { parcelsIn, type ThreadStep } from './machine.js';

@@ -1,36 +1,30 @@
 /** Events and effects in few words, so that a trace reads as a story. */
 
 import {
-  describeEntityKey,
   isAdminAnswer,
   isRangeAnswer,
-  isRangeOperation,
   isTransactionAnswer,
-  KeyValueCode,
-  TransactionCode,
-  type TransactionCall,
-  SetFlag,
-  type GroupHeartbeat,
-  type GroupHeartbeatAnswer,
   type AdminRequest,
   type NodeAnswer,
-  type NodeEffect,
-  type NodeEvent,
-  type NodeMessage,
   type NodeRequest,
-  type Operation,
-  type Outcome,
-  type PartitionState,
-  type RaftMessage,
-  type Roster,
-  type SetOperation,
-  type Stored,
-  type IdentityAsk,
-} from '../../core/index.js';
+} from '../../core/messages/admin.js';
+import type { Stored } from '../../core/messages/disk.js';
+import type { IdentityAsk } from '../../core/messages/identity.js';
+import type { GroupHeartbeat, GroupHeartbeatAnswer, NodeMessage } from '../../core/messages/node-message.js';
+import type { Roster } from '../../core/messages/roster.js';
+import type { NodeEffect, NodeEvent } from '../../core/node/host.js';
+import type { Operation, Outcome } from '../../core/operations/command.js';
+import { describeEntityKey } from '../../core/operations/entity-command.js';
+import { KeyValueCode, SetFlag, type SetOperation } from '../../core/operations/key-value-command.js';
+import { isRangeOperation } from '../../core/operations/range-command.js';
+import { TransactionCode } from '../../core/operations/transaction-command.js';
+import type { PartitionState } from '../../core/partition/partition.js';
+import type { RaftMessage } from '../../core/raft/messages.js';
+import type { TransactionCall } from '../../core/transactions/calls.js';
 import { describeOrder, orderIn } from '../threads/orders.js';
 import { tellEffect, tellEvent, type Words } from './host-words.js';
-import { nameOfCode, tellBytes, tellJson } from './words.js';
 import { tellRangeCommand, tellRangeOperation } from './range-words.js';
+import { nameOfCode, tellBytes, tellJson } from './words.js';
 
 const WORDS: Words<NodeMessage, NodeRequest, NodeAnswer, Stored> = {
   message: describeMessage,

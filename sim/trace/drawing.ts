@@ -1,6 +1,9 @@
 /** How the page draws the state of a node. A drawing is plain data, and the page shows all of it as text. */
 
-import { entryAt, isJoint, newestOf, type Entry, type RaftState } from '../../core/index.js';
+import { isJoint } from '../../core/raft/configuration.js';
+import { entryAt } from '../../core/raft/log.js';
+import type { Entry } from '../../core/raft/messages.js';
+import { newestOf, type RaftState } from '../../core/raft/state.js';
 
 export interface Drawing {
   /** One word in the circle of the node. `leader` and `candidate` have colours of their own. */

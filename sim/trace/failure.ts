@@ -1,6 +1,9 @@
 /** What a trace that ends in a failure shows of it: the line that went wrong, the run that led there, and the members by then. */
 
-import { isJoint, newestOf, radixForEach, type Configuration, type NodeState } from '../../core/index.js';
+import { radixForEach } from '../../core/collections/radix-array.js';
+import type { NodeState } from '../../core/node/state.js';
+import { isJoint, type Configuration } from '../../core/raft/configuration.js';
+import { newestOf } from '../../core/raft/state.js';
 import type { Scenario } from '../faults/scenario.js';
 import type { System } from '../system/system.js';
 import { factsOfRun, factsOfScenario } from './story/facts.js';

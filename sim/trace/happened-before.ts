@@ -7,7 +7,7 @@
  * so are concurrent: whatever the clock on the wall said, neither can have caused the other.
  */
 
-import { assert } from '../../core/index.js';
+import { assert } from '../../core/machine/assert.js';
 import type { Causes } from './causes.js';
 
 export interface VectorClocks {

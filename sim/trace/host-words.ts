@@ -1,6 +1,6 @@
 /** What a host hands to a machine and does for it, in few words; what the machine itself says is told by its own words. */
 
-import type { HostEffect, HostEvent } from '../../core/index.js';
+import type { HostEffect, HostEvent } from '../../core/machine/machine.js';
 
 export interface Words<Message, Request, Answer, Stored> {
   message(message: Message): string;

@@ -1,6 +1,8 @@
 /** Our own system, as the recorder and the tools for traces see it. */
 
-import { describeNode, nodeId, type NodeState } from '../../core/index.js';
+import { nodeId } from '../../core/machine/units.js';
+import type { NodeState } from '../../core/node/state.js';
+import { describeNode } from '../../core/node/status.js';
 import { nodeNotation } from './node-notation.js';
 import { nodeSubject } from './node-subject.js';
 import type { SystemSubject } from './subject.js';

@@ -1,23 +1,16 @@
 /** How traces hold what our nodes say, are asked and store: in their wire encoding. */
 
-import {
-  decodeNodeMessage,
-  decodeStored,
-  decodeTransactionCall,
-  encodeNodeMessage,
-  encodeStored,
-  encodeTransactionCall,
-  fromBase64,
-  groupId,
-  toBase64,
-  type Decoded,
-  type NodeMachine,
-  type NodeMessage,
-  type NodeRequest,
-  type Operation,
-  type RequestId,
-  type Stored,
-} from '../../core/index.js';
+import { fromBase64, toBase64 } from '../../core/data/base64.js';
+import { groupId } from '../../core/machine/units.js';
+import type { NodeRequest } from '../../core/messages/admin.js';
+import type { Stored } from '../../core/messages/disk.js';
+import type { NodeMessage } from '../../core/messages/node-message.js';
+import type { NodeMachine } from '../../core/node/host.js';
+import type { Operation, RequestId } from '../../core/operations/command.js';
+import type { Decoded } from '../../core/wire/decoded.js';
+import { decodeNodeMessage, encodeNodeMessage } from '../../core/wire/messages/node-message.js';
+import { decodeTransactionCall, encodeTransactionCall } from '../../core/wire/messages/session.js';
+import { decodeStored, encodeStored } from '../../core/wire/records/stored.js';
 import { hashOfStep } from '../threads/hash.js';
 import { asRequest, orderOfRequest, readOrder } from '../threads/orders.js';
 import { describeEffect, describeEvent } from './describe.js';

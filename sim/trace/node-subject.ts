@@ -1,24 +1,18 @@
 /** Our node, as the tools for traces see it. */
 
-import {
-  describeNode,
-  encodeNodeMessage,
-  nodeId,
-  radixForEach,
-  radixGet,
-  toBase64,
-  type GroupState,
-  type NodeEffect,
-  type NodeMachine,
-  type NodeMessage,
-  type NodeState,
-  type SpokenMessage,
-} from '../../core/index.js';
+import { radixForEach, radixGet } from '../../core/collections/radix-array.js';
+import { toBase64 } from '../../core/data/base64.js';
+import { nodeId } from '../../core/machine/units.js';
+import type { NodeMessage, SpokenMessage } from '../../core/messages/node-message.js';
+import type { NodeEffect, NodeMachine } from '../../core/node/host.js';
+import type { GroupState, NodeState } from '../../core/node/state.js';
+import { describeNode } from '../../core/node/status.js';
+import { encodeNodeMessage } from '../../core/wire/messages/node-message.js';
 import { keyValueSystem } from '../key-value/system.js';
 import { hashOfStep } from '../threads/hash.js';
-import { decodeBoot, decodeTurn } from './node-notation.js';
 import { describeEffect, describeMessage } from './describe.js';
 import { drawRaft, type Drawing } from './drawing.js';
+import { decodeBoot, decodeTurn } from './node-notation.js';
 import type { TraceHeader } from './record.js';
 import type { StateField, TraceSubject } from './subject.js';
 import { unfoldCollection } from './unfold.js';

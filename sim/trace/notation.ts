@@ -3,15 +3,8 @@
  * and records are written by its script.
  */
 
-import {
-  monotonicMs,
-  nodeId,
-  wallMs,
-  writeNumber,
-  type Boot,
-  type Clocks,
-  type Turn,
-} from '../../core/index.js';
+import type { Boot, Clocks, Turn } from '../../core/machine/machine.js';
+import { monotonicMs, nodeId, wallMs, writeNumber } from '../../core/machine/units.js';
 import type { StartLine, TraceEvent, TurnLine } from './record.js';
 import type { AnyEvent } from './subject.js';
 

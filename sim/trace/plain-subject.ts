@@ -1,8 +1,10 @@
 /** Any machine, as the recorder and the tools for traces see it: what its author does not say follows from the values themselves. */
 
-import { fromBase64, nodeId, readValue, toBase64, writeValue } from '../../core/index.js';
-import { fingerprint } from '../system/fingerprint.js';
+import { fromBase64, toBase64 } from '../../core/data/base64.js';
+import { readValue, writeValue } from '../../core/data/tagged-json.js';
+import { nodeId } from '../../core/machine/units.js';
 import type { Codec } from '../system/encoding.js';
+import { fingerprint } from '../system/fingerprint.js';
 import type { System } from '../system/system.js';
 import type { Drawing } from './drawing.js';
 import { tellEffect, tellEvent, type Words } from './host-words.js';

@@ -1,6 +1,8 @@
 /** The commands about key ranges and the steps of a move, in few words. */
 
-import { describeSpan, type RangeCommand, type RangeOperation } from '../../core/index.js';
+import type { RangeCommand } from '../../core/messages/range-admin.js';
+import type { RangeOperation } from '../../core/operations/range-command.js';
+import { describeSpan } from '../../core/placement/key-span.js';
 
 export function tellRangeCommand(command: RangeCommand): string {
   switch (command.type) {

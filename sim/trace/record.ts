@@ -6,7 +6,9 @@
  * node can write the same format: nothing in a line is known only to the simulator.
  */
 
-import type { AdminRequest, RangeRequest, Operation } from '../../core/index.js';
+import type { AdminRequest } from '../../core/messages/admin.js';
+import type { RangeRequest } from '../../core/messages/range-admin.js';
+import type { Operation } from '../../core/operations/command.js';
 import type { NodeObserver } from '../check/node-rules.js';
 import type { Scenario } from '../faults/scenario.js';
 import type { KeyValueScenario } from '../key-value/settings.js';

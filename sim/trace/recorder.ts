@@ -1,6 +1,8 @@
 /** An observer that writes down, line by line, what machines are handed and what comes of it. */
 
-import { mixWord, type HostEffect, type NodeId, type Step } from '../../core/index.js';
+import { mixWord } from '../../core/collections/digest.js';
+import type { HostEffect, Step } from '../../core/machine/machine.js';
+import type { NodeId } from '../../core/machine/units.js';
 import type { Observer } from '../world/world.js';
 import type { Notation } from './notation.js';
 import type { TraceEvent, TraceLine } from './record.js';

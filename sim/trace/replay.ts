@@ -5,7 +5,9 @@
  * or names the first line at which it parts.
  */
 
-import { ImpossibleState, type NodeState, type Step } from '../../core/index.js';
+import { ImpossibleState } from '../../core/machine/assert.js';
+import type { Step } from '../../core/machine/machine.js';
+import type { NodeState } from '../../core/node/state.js';
 import type { Scenario } from '../faults/scenario.js';
 import type { KeyValueScenario } from '../key-value/settings.js';
 import { PropertyBroken } from '../world/world.js';

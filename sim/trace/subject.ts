@@ -6,7 +6,7 @@
  * of our node, `plain-subject.ts` makes one for any other machine.
  */
 
-import type { Boot, HostEffect, HostEvent, Machine, Turn } from '../../core/index.js';
+import type { Boot, HostEffect, HostEvent, Machine, Turn } from '../../core/machine/machine.js';
 import type { Scenario } from '../faults/scenario.js';
 import type { Drawing } from './drawing.js';
 import type { StartLine, TraceHeader, TurnLine } from './record.js';

@@ -5,8 +5,9 @@
  * is built once by replaying the trace and never changes; where the replay parts from the record it ends.
  */
 
+import { present } from '../../core/machine/assert.js';
+import type { InternalMessage } from '../../core/machine/machine.js';
 import { machinesOf, type Scenario } from '../faults/scenario.js';
-import { present, type InternalMessage } from '../../core/index.js';
 import { nodeSubject } from './node-subject.js';
 import { walkTrace, type Moment, type Parting, type Trace } from './replay.js';
 import type { TraceSubject } from './subject.js';

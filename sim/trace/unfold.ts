@@ -4,15 +4,11 @@
  * A reader of a state asks what a table holds, not how its tree is balanced; two trees of one content are one value.
  */
 
-import {
-  fifoToArray,
-  forEachLoaded,
-  radixForEach,
-  type DeadlineHeap,
-  type Fifo,
-  type OrderedMap,
-  type RadixArray,
-} from '../../core/index.js';
+import type { DeadlineHeap } from '../../core/collections/deadlines.js';
+import { fifoToArray, type Fifo } from '../../core/collections/fifo.js';
+import type { OrderedMap } from '../../core/collections/ordered-map.js';
+import { forEachLoaded } from '../../core/collections/paged-map.js';
+import { radixForEach, type RadixArray } from '../../core/collections/radix-array.js';
 import type { Contents } from './subject.js';
 
 /** What a collection of the core holds; undefined for any other value. */

@@ -1,24 +1,18 @@
 /** An earlier release as the simulator runs it: its own node machine, behind its own codecs. */
 
-import {
-  decodeFrame,
-  decodeStored,
-  encodeFrame,
-  encodeStored,
-  type ClusterVersion,
-  type Command,
-  type Decoded,
-  type NodeEffect,
-  type NodeEvent,
-  type NodeMachine,
-  type NodeMessage,
-  type NodeOptions,
-  type NodeState,
-  type PartitionState,
-  type Step,
-  type Stored,
-} from '../../core/index.js';
+import type { NodeOptions } from '../../core/actors/options.js';
+import type { Step } from '../../core/machine/machine.js';
+import type { ClusterVersion } from '../../core/messages/cluster-version.js';
+import type { Stored } from '../../core/messages/disk.js';
+import type { NodeMessage } from '../../core/messages/node-message.js';
+import type { NodeEffect, NodeEvent, NodeMachine } from '../../core/node/host.js';
+import type { NodeState } from '../../core/node/state.js';
+import type { Command } from '../../core/operations/command.js';
+import type { PartitionState } from '../../core/partition/partition.js';
+import type { Decoded } from '../../core/wire/decoded.js';
+import { decodeFrame, encodeFrame } from '../../core/wire/messages/node-message.js';
 import type { Chunk, ChunkPlace } from '../../core/wire/records/snapshot-chunk.js';
+import { decodeStored, encodeStored } from '../../core/wire/records/stored.js';
 import type { KeyPages } from '../check/key-pages.js';
 import { PropertyBroken } from '../world/world.js';
 

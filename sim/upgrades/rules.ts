@@ -1,22 +1,16 @@
 /** What must hold between nodes of an earlier release and of the current code. */
 
-import {
-  encodeStored,
-  isUpgradePending,
-  radixForEach,
-  radixGet,
-  radixSet,
-  sha256,
-  type NodeAnswer,
-  type NodeEffect,
-  type NodeId,
-  type NodeMessage,
-  type NodeRequest,
-  type NodeState,
-  type PartitionState,
-  type Step,
-  type Stored,
-} from '../../core/index.js';
+import { radixForEach, radixGet, radixSet } from '../../core/collections/radix-array.js';
+import { sha256 } from '../../core/collections/sha256.js';
+import type { Step } from '../../core/machine/machine.js';
+import type { NodeId } from '../../core/machine/units.js';
+import type { NodeAnswer, NodeRequest } from '../../core/messages/admin.js';
+import { isUpgradePending, versionInUse } from '../../core/messages/cluster-version.js';
+import type { Stored } from '../../core/messages/disk.js';
+import type { NodeMessage } from '../../core/messages/node-message.js';
+import type { NodeEffect } from '../../core/node/host.js';
+import type { NodeState } from '../../core/node/state.js';
+import type { PartitionState } from '../../core/partition/partition.js';
 import {
   decodeChunk,
   encodeChunk,
@@ -24,7 +18,7 @@ import {
   NO_CHUNKS,
   wholeState,
 } from '../../core/wire/records/snapshot-chunk.js';
-import { versionInUse } from '../../core/messages/cluster-version.js';
+import { encodeStored } from '../../core/wire/records/stored.js';
 import { createKeyPages } from '../check/key-pages.js';
 import type { Desk } from '../system/system.js';
 import { PropertyBroken, type Observer } from '../world/world.js';

@@ -1,6 +1,6 @@
 /** Scenarios of an upgrade: those of other profiles, in which nodes also change their program, and an operator finalizes. */
 
-import type { ClusterVersion } from '../../core/index.js';
+import type { ClusterVersion } from '../../core/messages/cluster-version.js';
 import type { Fault } from '../faults/fault.js';
 import { scenarioOf, type ProfileName } from '../faults/profiles.js';
 import type { Scenario } from '../faults/scenario.js';

@@ -3,24 +3,20 @@
  * histories of our own system. The rules about single steps (`check/node-rules.ts`) describe the current code, so they are left out.
  */
 
-import {
-  createNode,
-  CLUSTER_VERSION,
-  nodeId,
-  radixGet,
-  type ClusterVersion,
-  type NodeAnswer,
-  type NodeId,
-  type NodeMachine,
-  type NodeMessage,
-  type NodeOptions,
-  type NodeRequest,
-  type NodeState,
-  type Stored,
-} from '../../core/index.js';
-import { versionInUse } from '../../core/messages/cluster-version.js';
-import { checkLinearizable, explainCounterexample, keyValueModel } from '../check/linearizability/index.js';
+import type { NodeOptions } from '../../core/actors/options.js';
+import { radixGet } from '../../core/collections/radix-array.js';
+import { nodeId, type NodeId } from '../../core/machine/units.js';
+import type { NodeAnswer, NodeRequest } from '../../core/messages/admin.js';
+import { CLUSTER_VERSION, versionInUse, type ClusterVersion } from '../../core/messages/cluster-version.js';
+import type { Stored } from '../../core/messages/disk.js';
+import type { NodeMessage } from '../../core/messages/node-message.js';
+import type { NodeMachine } from '../../core/node/host.js';
+import { createNode } from '../../core/node/node.js';
+import type { NodeState } from '../../core/node/state.js';
+import { checkLinearizable } from '../check/linearizability/check.js';
+import { keyValueModel } from '../check/linearizability/key-value-model.js';
 import { removingModel } from '../check/linearizability/removing-model.js';
+import { explainCounterexample } from '../check/linearizability/report.js';
 import { createStamps } from '../check/stamps.js';
 import { keepsToDrift, wallSpreadOf } from '../key-value/leases.js';
 import {

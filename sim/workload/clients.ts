@@ -2,7 +2,7 @@
  * Simulated clients: each makes one operation after another, of any node. What they did and saw is the history that the checkers judge.
  */
 
-import { nodeId, type NodeId } from '../../core/index.js';
+import { nodeId, type NodeId } from '../../core/machine/units.js';
 import type { PlannedOperation, WorkloadSettings } from '../faults/scenario.js';
 import { drawBelow, streamOf } from '../world/chance.js';
 import { callAt, type World } from '../world/world.js';

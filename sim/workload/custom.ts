@@ -1,6 +1,6 @@
 /** Clients that the author of a system writes: their operations are the requests themselves. */
 
-import type { Operation } from '../check/linearizability/index.js';
+import type { Operation } from '../check/linearizability/history.js';
 import type { ClientContext, ClientOptions, Judgement, Workload } from './workload.js';
 
 export interface ClientsOf<Settings, Request, Answer> extends ClientOptions<Request, Answer> {

@@ -3,7 +3,7 @@
  * final reads. So a node that never answers again is noticed, and so is damage that no operation of the storm has seen.
  */
 
-import type { NodeId } from '../../core/index.js';
+import type { NodeId } from '../../core/machine/units.js';
 import { streamOf } from '../world/chance.js';
 import { callAt } from '../world/world.js';
 import type { Client } from './load.js';

@@ -1,7 +1,7 @@
 /** What the simulated clients must know of a system, and what they keep. */
 
-import type { NodeId } from '../../core/index.js';
-import type { Operation } from '../check/linearizability/index.js';
+import type { NodeId } from '../../core/machine/units.js';
+import type { Operation } from '../check/linearizability/history.js';
 import type { KeyRequest } from '../faults/intervention.js';
 import type { Stream } from '../world/chance.js';
 

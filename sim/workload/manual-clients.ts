@@ -1,7 +1,7 @@
 /** The clients of interventions. Each has one request, and repeats it only when told to. The checkers judge them with the others. */
 
-import { nodeId } from '../../core/index.js';
-import type { Operation } from '../check/linearizability/index.js';
+import { nodeId } from '../../core/machine/units.js';
+import type { Operation } from '../check/linearizability/history.js';
 import type { ManualAsk } from '../faults/intervention.js';
 import { streamOf } from '../world/chance.js';
 import { ask, callAt, type World } from '../world/world.js';

@@ -1,6 +1,7 @@
 /** A workload: what the clients of a user's system ask, of which node, and how their history is judged. */
 
-import type { Operation, Verdict } from '../check/linearizability/index.js';
+import type { Verdict } from '../check/linearizability/check.js';
+import type { Operation } from '../check/linearizability/history.js';
 import type { WorkloadSettings } from '../faults/scenario.js';
 import type { Failure } from '../world/world.js';
 

@@ -4,7 +4,8 @@
  * Virtual time is in whole microseconds; rates are in parts per million. Only integers decide.
  */
 
-import { monotonicMs, wallMs, type Clocks, type MonotonicMs } from '../../core/index.js';
+import type { Clocks } from '../../core/machine/machine.js';
+import { monotonicMs, wallMs, type MonotonicMs } from '../../core/machine/units.js';
 
 /** Both clocks of a node, from `sinceUs` until somebody sets them. */
 export interface NodeClock {

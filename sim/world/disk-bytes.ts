@@ -5,17 +5,11 @@
  * core's own recovery. A value is its number in a list there, followed by some filling.
  */
 
-import {
-  COLD_PREFIX,
-  createLogImage,
-  orderOf,
-  readLog,
-  type LogChange,
-  type LogImage,
-  type Persist,
-  type PlacedRecord,
-  type Recovery,
-} from '../../core/index.js';
+import { COLD_PREFIX, type Persist } from '../../core/machine/machine.js';
+import { createLogImage, type LogImage, type PlacedRecord } from '../../core/wal/log-image.js';
+import type { LogChange } from '../../core/wal/record.js';
+import { readLog, type Recovery } from '../../core/wal/recovery.js';
+import { orderOf } from '../../core/wal/write-order.js';
 import type { FileDamage } from '../faults/fault.js';
 import type { Disk } from './disk.js';
 

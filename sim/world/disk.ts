@@ -5,7 +5,12 @@
  * on it.
  */
 
-import { COLD_PREFIX, type Persist, type StorageChange, type StoredRecord } from '../../core/index.js';
+import {
+  COLD_PREFIX,
+  type Persist,
+  type StorageChange,
+  type StoredRecord,
+} from '../../core/machine/machine.js';
 
 export interface Disk<Stored> {
   /** What a crash is certain to leave. */

@@ -6,23 +6,20 @@
  * Inside a run the world is mutable; from outside a run is a function of its settings.
  */
 
-import {
-  assert,
-  ImpossibleState,
-  nodeId,
-  orderOf,
-  type Boot,
-  type HostEffect,
-  type HostEvent,
-  type Machine,
-  type MonotonicMs,
-  type NodeId,
-  type Persist,
-  type Read,
-  type Step,
-  type StorageChange,
-  type Turn,
-} from '../../core/index.js';
+import { assert, ImpossibleState } from '../../core/machine/assert.js';
+import type {
+  Boot,
+  HostEffect,
+  HostEvent,
+  Machine,
+  Persist,
+  Read,
+  Step,
+  StorageChange,
+  Turn,
+} from '../../core/machine/machine.js';
+import { nodeId, type MonotonicMs, type NodeId } from '../../core/machine/units.js';
+import { orderOf } from '../../core/wal/write-order.js';
 import type { ConflictRow } from '../check/linearizability/report.js';
 import type { Fault, FileDamage } from '../faults/fault.js';
 import type { ManualAsk } from '../faults/intervention.js';
@@ -30,6 +27,7 @@ import { machinesOf, type PlannedOperation, type Scenario } from '../faults/scen
 import { createBends, type Bends } from './bends.js';
 import { draw, drawBelow, drawBetween, drawChance, streamOf, type Stream } from './chance.js';
 import { changeClock, EPOCH_MS, readClocks, whenMonotonic, type NodeClock } from './clock.js';
+import { damageLog, isCold, tearWrite } from './disk-bytes.js';
 import {
   applyWrite,
   beginSync,
@@ -42,7 +40,6 @@ import {
   wipeDisk,
   type Disk,
 } from './disk.js';
-import { damageLog, isCold, tearWrite } from './disk-bytes.js';
 import { createEventQueue, nextTime, popEvent, pushEvent, type EventQueue } from './event-queue.js';
 import { feel, type Felt } from './felt.js';
 import { mangle } from './mangle.js';

@@ -6,10 +6,10 @@
 import { added, EMPTY_LIST } from '../../collections/list.js';
 import { mapDelete } from '../../collections/ordered-map.js';
 import { radixDelete, radixGet } from '../../collections/radix-array.js';
+import { PageFault, type Page } from '../../collections/tree-node.js';
 import { assert, present } from '../../machine/assert.js';
 import { logIndex, type GroupId, type LogIndex, type Term } from '../../machine/units.js';
 import { META_GROUP } from '../../messages/roster.js';
-import { intentsIn } from '../../partition/transactions/blocking.js';
 import {
   KeyValueCode,
   SetFlag,
@@ -17,20 +17,11 @@ import {
   type Outcome,
   type ReadOperation,
 } from '../../operations/command.js';
+import { isRead, nameIn, refusal } from '../../operations/operation.js';
+import type { StagedWrite } from '../../operations/transaction-command.js';
 import { NOTHING_KEPT_APART, type Answer as PartitionAnswer } from '../../partition/contents.js';
-import { nameIn, isRead, refusal } from '../../operations/operation.js';
-import { applyCommand, applyNothing, type PartitionState } from '../../partition/partition.js';
-import { entryAt } from '../../raft/log.js';
-import { decodeCommand } from '../../wire/index.js';
-import { encodeVersions } from '../../wire/records/archived-revisions.js';
-import { executed, tryAgain } from '../answer.js';
-import { actorFor, isTransactionWrite } from '../operation-kinds.js';
 import { CHECKPOINT_NOW } from '../../partition/dead/erase.js';
-import { isOfPreviousRelease } from '../previous-release.js';
-import { send, type Turn } from '../turn.js';
-import { answerApplied } from './proposals.js';
-import { addKeyBytes, isLeading, setKeyBytes, type Consensus, type OpenGroup, type Waiter } from './state.js';
-import { PageFault, type Page } from '../../collections/tree-node.js';
+import { isLive } from '../../partition/mvcc/key-history.js';
 import { missingForCommand } from '../../partition/paging/footprint.js';
 import {
   bytesInMemory,
@@ -40,14 +31,23 @@ import {
   takeStalePages,
   WRITE_BYTES,
 } from '../../partition/paging/paged-maps.js';
-import { writtenBy } from '../written-keys.js';
-import { noteApplied } from './ticks.js';
-import { loadForLog } from './page-faults.js';
-import type { StagedWrite } from '../../operations/transaction-command.js';
-import { RETRY_CODEC } from '../../wire/records/retry-blocks.js';
+import { applyCommand, applyNothing, type PartitionState } from '../../partition/partition.js';
+import { intentsIn } from '../../partition/transactions/blocking.js';
+import { entryAt } from '../../raft/log.js';
 import { changesOfEntry, type ChangeNotice } from '../../watches/change.js';
-import { isLive } from '../../partition/mvcc/key-history.js';
+import { decodeCommand } from '../../wire/operations/command.js';
+import { encodeVersions } from '../../wire/records/archived-revisions.js';
+import { RETRY_CODEC } from '../../wire/records/retry-blocks.js';
+import { executed, tryAgain } from '../answer.js';
+import { actorFor, isTransactionWrite } from '../operation-kinds.js';
+import { isOfPreviousRelease } from '../previous-release.js';
+import { send, type Turn } from '../turn.js';
+import { writtenBy } from '../written-keys.js';
 import { noteDeaths } from './dead-leaves.js';
+import { loadForLog } from './page-faults.js';
+import { answerApplied } from './proposals.js';
+import { addKeyBytes, isLeading, setKeyBytes, type Consensus, type OpenGroup, type Waiter } from './state.js';
+import { noteApplied } from './ticks.js';
 
 /** Executes the committed entries, up to one whose keys are on the disk, and answers the requests that wait for them. */
 export function applyCommitted(turn: Turn, own: Consensus, opened: OpenGroup): void {

@@ -15,13 +15,13 @@ import {
   missingForSearch,
 } from '../../partition/paging/footprint.js';
 import { entryAt } from '../../raft/log.js';
-import { decodeCommand } from '../../wire/index.js';
+import { decodeCommand } from '../../wire/operations/command.js';
 import { withPageLoaded } from '../../wire/records/leaf-pages.js';
 import { answer, overloaded } from '../answer.js';
 import { whyFull } from '../mailbox.js';
 import { send, type Turn } from '../turn.js';
-import { addKeyBytes, changePaging, type Consensus, type OpenGroup, type PageWait } from './state.js';
 import { noteDeaths } from './dead-leaves.js';
+import { addKeyBytes, changePaging, type Consensus, type OpenGroup, type PageWait } from './state.js';
 
 /** Pages that a group loads at a time, for the log and for other work each. A single operation may need more. */
 const MOST_LOADS = 128;

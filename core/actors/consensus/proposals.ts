@@ -7,8 +7,15 @@
 
 import { mapDelete, mapGet, mapSet } from '../../collections/ordered-map.js';
 import { radixDelete, radixForEach, radixGet, radixSet } from '../../collections/radix-array.js';
+import { leadOf } from '../../leases/timing.js';
 import { present } from '../../machine/assert.js';
 import type { GroupId, LogIndex } from '../../machine/units.js';
+import {
+  beganAtFirstVersion,
+  FIRST_CLUSTER_VERSION,
+  hasFeature,
+  versionInUse,
+} from '../../messages/cluster-version.js';
 import { sameAddress, type Execution, type ReplyAddress } from '../../messages/execution.js';
 import type { ForwardResult, TryAgain } from '../../messages/node-message.js';
 import type { Addition } from '../../messages/to-consensus.js';
@@ -21,21 +28,14 @@ import {
 import { HoldCode } from '../../operations/hold-command.js';
 import { describeOperation } from '../../operations/operation.js';
 import { propose } from '../../raft/replication.js';
-import { encodeCommand } from '../../wire/index.js';
+import { encodeCommand } from '../../wire/operations/command.js';
+import { findStoredRetry } from '../../wire/records/retry-blocks.js';
 import { answer, executed, overloaded, tryAgain } from '../answer.js';
 import { newTimestamp } from '../outbox.js';
-import {
-  beganAtFirstVersion,
-  FIRST_CLUSTER_VERSION,
-  hasFeature,
-  versionInUse,
-} from '../../messages/cluster-version.js';
 import { send, type Turn } from '../turn.js';
 import { refusedHold } from './hold-limits.js';
 import type { OpenGroup, Waiter } from './state.js';
 import { changeLead, tickForTimers, tickOf, tickProposed } from './ticks.js';
-import { leadOf } from '../../leases/timing.js';
-import { findStoredRetry } from '../../wire/records/retry-blocks.js';
 
 /**
  * Whether a request is already applied, or on its way: then it is answered from the retry table, or waits for the entry that is proposed.

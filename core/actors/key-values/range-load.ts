@@ -5,7 +5,7 @@ import type { Operation } from '../../operations/command.js';
 import type { RangeLoad } from '../../operations/range-command.js';
 import { isInSpan, type KeySpan } from '../../placement/key-span.js';
 import { entryAt } from '../../raft/log.js';
-import { decodeCommand } from '../../wire/index.js';
+import { decodeCommand } from '../../wire/operations/command.js';
 import type { GroupView, Turn } from '../turn.js';
 
 /** At most so many entries and bytes are read, and so many keys reported. */

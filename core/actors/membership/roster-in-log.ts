@@ -6,7 +6,8 @@ import { ROSTER_KEY, type Roster } from '../../messages/roster.js';
 import type { PartitionState } from '../../partition/partition.js';
 import { isReference } from '../../partition/value-reference.js';
 import type { Entry } from '../../raft/messages.js';
-import { decodeCommand, decodeRoster } from '../../wire/index.js';
+import { decodeCommand } from '../../wire/operations/command.js';
+import { decodeRoster } from '../../wire/records/roster.js';
 
 /** The roster in a state of group 0; undefined when none was ever written. */
 export function rosterIn(partition: PartitionState): Roster | undefined {

@@ -5,18 +5,18 @@
  * the change off: then node 2 is a member as before. Later the groups have moved on, and a removal is a removal.
  */
 
+import { revision } from '../../machine/units.js';
+import type { ChangeMembers } from '../../messages/admin.js';
+import { nodeOfMember } from '../../messages/member-id.js';
+import { foundingRoster, memberOf, nameNodes, ROSTER_KEY, type Roster } from '../../messages/roster.js';
 import { KeyValueCode } from '../../operations/command.js';
 import { answerRead, type PartitionState } from '../../partition/partition.js';
-import { revision } from '../../machine/units.js';
 import { isReference } from '../../partition/value-reference.js';
-import { decodeRoster } from '../../wire/index.js';
-import type { ChangeMembers } from '../../messages/admin.js';
-import { newestReports, type Judged } from './admin-rules.js';
-import { nodeOfMember } from '../../messages/member-id.js';
-import type { MemberSurvey } from './state.js';
-import type { NodeOptions } from '../options.js';
 import { isAsWanted, membersWanted } from '../../placement/members.js';
-import { foundingRoster, memberOf, nameNodes, ROSTER_KEY, type Roster } from '../../messages/roster.js';
+import { decodeRoster } from '../../wire/records/roster.js';
+import type { NodeOptions } from '../options.js';
+import { newestReports, type Judged } from './admin-rules.js';
+import type { MemberSurvey } from './state.js';
 
 /**
  * The roster without the change that the command calls off; undefined where it is a change of its own.

@@ -1,6 +1,7 @@
 /** From the outcome of an operation on snapshot holds to the JSON of its answer (REST specification, section 8). */
 
-import type { HoldOutcome, Told } from '../../../core/index.js';
+import type { Told } from '../../../core/operations/command.js';
+import type { HoldOutcome } from '../../../core/operations/hold-command.js';
 import type { Answered } from '../backend.js';
 import { reasonJson, timeJson } from './json.js';
 

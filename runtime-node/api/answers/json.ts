@@ -3,7 +3,8 @@
  * times faster than a serializer that has to find it out.
  */
 
-import type { Timestamp, Value } from '../../../core/index.js';
+import type { Timestamp } from '../../../core/clock/hybrid-clock.js';
+import type { Value } from '../../../core/operations/key-value-command.js';
 import type { RouteHint } from '../backend.js';
 
 export const NO_TIME = '{"n":0,"l":0,"c":0}';

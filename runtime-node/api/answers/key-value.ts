@@ -1,6 +1,6 @@
 /** From the outcome of a key/value operation to the JSON of its answer (REST specification, section 6). */
 
-import { KeyValueCode } from '../../../core/index.js';
+import { KeyValueCode } from '../../../core/operations/key-value-command.js';
 import type { Answered, RouteHint } from '../backend.js';
 import type { SessionedAnswer } from '../calls/session.js';
 import { reasonJson, retryJson, routeJson, timeJson } from './json.js';

@@ -1,6 +1,7 @@
 /** From the outcome of a lock operation to the JSON of its answer (REST specification, section 5). */
 
-import { LockCode, type LockOutcome, type Told } from '../../../core/index.js';
+import type { Told } from '../../../core/operations/command.js';
+import { LockCode, type LockOutcome } from '../../../core/operations/lock-command.js';
 import type { Answered, RouteHint } from '../backend.js';
 import { bytesJson, reasonJson, retryJson, routeJson, timeJson } from './json.js';
 

@@ -3,7 +3,7 @@
  * the memory of its values once, and not several times over.
  */
 
-import type { Value } from '../../../core/index.js';
+import type { Value } from '../../../core/operations/key-value-command.js';
 import { bytesJson } from './json.js';
 
 /** Bytes stand for their base64. */

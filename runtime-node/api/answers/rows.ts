@@ -1,6 +1,6 @@
 /** Answers of many rows as JSON: batches, and reads by prefix (REST specification, section 6). */
 
-import { KeyValueCode, type PageItem } from '../../../core/index.js';
+import { KeyValueCode, type PageItem } from '../../../core/operations/key-value-command.js';
 import { knowsNothing, type BatchDone, type RowDone } from '../calls/batch.js';
 import type { RowsDone } from '../calls/range.js';
 import { NO_TIME, reasonJson, retryJson, routeJson, timeJson } from './json.js';

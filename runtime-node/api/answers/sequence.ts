@@ -5,7 +5,7 @@ import {
   type SequenceAllocation,
   type SequenceOutcome,
   type SequenceRecord,
-} from '../../../core/index.js';
+} from '../../../core/operations/sequence-command.js';
 import type { Answered } from '../backend.js';
 import { PERSISTENT } from '../requests/asked.js';
 import { reasonJson, retryJson, routeJson, timeJson } from './json.js';

@@ -1,11 +1,8 @@
 /** From the answers about sessions, their locks and scripts to JSON (REST specification, sections 6 and 7). */
 
-import {
-  COMMIT_REFUSALS,
-  type RunAnswer,
-  type ScriptEntry,
-  type SessionAnswer,
-} from '../../../core/index.js';
+import { COMMIT_REFUSALS } from '../../../core/operations/commit-refusal.js';
+import type { Entry as ScriptEntry } from '../../../core/script/effects.js';
+import type { RunAnswer, SessionAnswer } from '../../../core/transactions/calls.js';
 import { reasonJson, timeJson } from './json.js';
 import { joinJson, listJson, valueJson, type Json } from './parts.js';
 

@@ -1,13 +1,9 @@
 /** Frames of watches as server-sent events, and history holds as JSON. `index`, `cluster`, `cursors` and `reason` are our own fields. */
 
-import { KeyValueCode } from '../../../core/index.js';
-import {
-  CHANGE_KINDS,
-  FRAME_NUMBERS,
-  type HistoryHoldAnswer,
-  type WatchCursor,
-  type WatchFrame,
-} from '../../../core/watches/index.js';
+import { KeyValueCode } from '../../../core/operations/key-value-command.js';
+import type { WatchCursor } from '../../../core/watches/cursor.js';
+import { CHANGE_KINDS, FRAME_NUMBERS, type WatchFrame } from '../../../core/watches/frames.js';
+import type { HistoryHoldAnswer } from '../../../core/watches/hold-plan.js';
 import { bytesJson, reasonJson, timeJson } from './json.js';
 
 export function frameEvent(frame: WatchFrame): string {

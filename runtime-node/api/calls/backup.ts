@@ -1,6 +1,7 @@
 /** The calls about backups, the same for both wires. Each rejects with `BackupError`. */
 
-import { backupIdOf, BackupError, type BackupKind } from '../../../core/backup/index.js';
+import { backupIdOf, type BackupKind } from '../../../core/backup/manifest.js';
+import { BackupError } from '../../../core/backup/outcome.js';
 import type { BackupService } from '../../backups/service.js';
 import { NO_BACKUPS } from '../no-backups.js';
 import { BadRequest } from '../problem.js';

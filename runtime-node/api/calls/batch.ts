@@ -1,6 +1,7 @@
 /** Doing the rows of a batch: each on its own, in no order, in turns with other batches. */
 
-import { KeyValueCode, refusal } from '../../../core/index.js';
+import { KeyValueCode } from '../../../core/operations/key-value-command.js';
+import { refusal } from '../../../core/operations/operation.js';
 import { excessOfBatch, excessOfOperation } from '../../limits/requests.js';
 import { CLIENT_LIMITS } from '../../limits/settings.js';
 import { createTurns, type Turns } from '../../limits/turns.js';

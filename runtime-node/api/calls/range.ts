@@ -2,24 +2,21 @@
 
 import { setTimeout as sleep } from 'node:timers/promises';
 
+import { ZERO_TIMESTAMP, type Timestamp } from '../../../core/clock/hybrid-clock.js';
+import type { ClientAnswer } from '../../../core/operations/command.js';
 import {
-  headOf,
   KeyValueCode,
-  partitionsOf,
-  ZERO_TIMESTAMP,
-  type ClientAnswer,
   type PageItem,
-  type PartitionMap,
   type ScanOperation,
-  type Timestamp,
-} from '../../../core/index.js';
+} from '../../../core/operations/key-value-command.js';
+import { headOf, partitionsOf, type PartitionMap } from '../../../core/placement/partition-map.js';
 import { CLIENT_LIMITS } from '../../limits/settings.js';
 import { mapOf } from '../../ranges/service.js';
 import { limitsOf, requestOf, type ApiBackend } from '../backend.js';
-import { pagesOf, type KeyCode, type SessionedPage } from './session.js';
 import { EPHEMERAL, PERSISTENT } from '../requests/asked.js';
 import { encodeCursor } from '../requests/cursor.js';
 import type { Range, RangeAsked } from '../requests/range.js';
+import { pagesOf, type KeyCode, type SessionedPage } from './session.js';
 
 export interface RowsDone {
   readonly code: KeyCode;

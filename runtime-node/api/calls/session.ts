@@ -1,21 +1,23 @@
 /** What is done in a session, and with one: asked of the node, and told in the words of the operations that were asked for. */
 
+import { ZERO_TIMESTAMP } from '../../../core/clock/hybrid-clock.js';
+import type { Told } from '../../../core/operations/command.js';
 import {
   KeyValueCode,
-  refusal,
-  ScriptCode,
-  SessionCode,
-  ZERO_TIMESTAMP,
   type KeyValueOperation,
   type KeyValueOutcome,
   type PageOutcome,
-  type RunAnswer,
   type ScanOperation,
+} from '../../../core/operations/key-value-command.js';
+import { refusal } from '../../../core/operations/operation.js';
+import { ScriptCode } from '../../../core/script/effects.js';
+import {
+  SessionCode,
+  type RunAnswer,
   type SessionAnswer,
-  type Told,
   type TransactionAnswer,
   type TransactionCall,
-} from '../../../core/index.js';
+} from '../../../core/transactions/calls.js';
 import { HostStopped } from '../../host/host.js';
 import { excessOfCall } from '../../limits/requests.js';
 import { limitsOf, overload, type ApiBackend } from '../backend.js';

@@ -1,15 +1,15 @@
 /** Requests for watches and history holds, over either wire (REST specification, section 8). */
 
-import { KeyValueCode, ZERO_TIMESTAMP } from '../../../core/index.js';
+import { ZERO_TIMESTAMP } from '../../../core/clock/hybrid-clock.js';
+import { KeyValueCode } from '../../../core/operations/key-value-command.js';
+import type { WatchCursor } from '../../../core/watches/cursor.js';
 import {
   HOLD_REQUEST_TYPES,
   watchRefused,
-  type HistoryHoldAnswer,
-  type HistoryHoldRequest,
-  type WatchCursor,
   type WatchRefused,
   type WatchScope,
-} from '../../../core/watches/index.js';
+} from '../../../core/watches/frames.js';
+import type { HistoryHoldAnswer, HistoryHoldRequest } from '../../../core/watches/hold-plan.js';
 import type { OpenWatch, WatchReader } from '../../watches/service.js';
 import type { ApiBackend } from '../backend.js';
 import { DURATION, INT32, INT64, type RequestReader } from '../request-reader.js';

@@ -1,16 +1,14 @@
 /** What a request was found to ask, and what requests of all families have in common. */
 
-import type {
-  ClientCall,
-  KeyValueOperation,
-  NodeId,
-  Operation,
-  ReadMode,
-  RequestId,
-  ScanOperation,
-  Timestamp,
-} from '../../../core/index.js';
-import { READ_MODES } from '../../../core/index.js';
+import type { Timestamp } from '../../../core/clock/hybrid-clock.js';
+import type { NodeId } from '../../../core/machine/units.js';
+import type { ClientCall, Operation, RequestId } from '../../../core/operations/command.js';
+import {
+  READ_MODES,
+  type KeyValueOperation,
+  type ReadMode,
+  type ScanOperation,
+} from '../../../core/operations/key-value-command.js';
 import { INT32, type RequestReader } from '../request-reader.js';
 import type { InSession } from './session.js';
 

@@ -3,7 +3,8 @@
  * fails alone, except for what makes the whole batch senseless: then every row is refused, for the same reason.
  */
 
-import { RESERVED_KEY_PREFIX, SetFlag, type Operation } from '../../../core/index.js';
+import type { Operation } from '../../../core/operations/command.js';
+import { RESERVED_KEY_PREFIX, SetFlag } from '../../../core/operations/key-value-command.js';
 import type { RequestReader } from '../request-reader.js';
 import {
   operationIn,

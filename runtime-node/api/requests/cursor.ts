@@ -6,7 +6,8 @@
  * with lengths in bytes of UTF-8 and all numbers little-endian.
  */
 
-import type { NodeId, Timestamp, WallMs } from '../../../core/index.js';
+import type { Timestamp } from '../../../core/clock/hybrid-clock.js';
+import type { NodeId, WallMs } from '../../../core/machine/units.js';
 
 export interface Cursor {
   /** The next page begins strictly after it. */

@@ -3,7 +3,7 @@
  * refused by the core's own rules.
  */
 
-import { ZERO_TIMESTAMP } from '../../../core/index.js';
+import { ZERO_TIMESTAMP } from '../../../core/clock/hybrid-clock.js';
 import { INT32, type RequestReader } from '../request-reader.js';
 import { askedUnless, readRequestId, type Asked } from './asked.js';
 

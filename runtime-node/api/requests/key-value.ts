@@ -6,14 +6,14 @@
  * number from 0, so there they mean what 0 means. `readMode` is a number, or one of our own names.
  */
 
+import type { Timestamp } from '../../../core/clock/hybrid-clock.js';
+import type { Revision } from '../../../core/machine/units.js';
 import {
   SetFlag,
   type KeyValueOperation,
   type KeyValueRead,
-  type Revision,
-  type Timestamp,
-} from '../../../core/index.js';
-import { LIFETIME, INT32, INT64, type RequestReader } from '../request-reader.js';
+} from '../../../core/operations/key-value-command.js';
+import { INT32, INT64, LIFETIME, type RequestReader } from '../request-reader.js';
 import {
   askedUnless,
   fieldsOfMode,

@@ -3,7 +3,7 @@
  * out counts as an empty one, which no operation accepts.
  */
 
-import type { LockOperation } from '../../../core/index.js';
+import type { LockOperation } from '../../../core/operations/lock-command.js';
 import { LIFETIME, type RequestReader } from '../request-reader.js';
 import {
   askedUnless,

@@ -1,6 +1,7 @@
 /** From the body of a request about members to what it asks for. */
 
-import type { AdminCommand, NewMember, NodeId, NodePriority } from '../../../core/index.js';
+import type { NodeId } from '../../../core/machine/units.js';
+import type { AdminCommand, NewMember, NodePriority } from '../../../core/messages/admin.js';
 import { BadRequest } from '../problem.js';
 
 type Json = Readonly<Record<string, unknown>>;

@@ -1,6 +1,7 @@
 /** From a request for many keys by their prefix to the scan that it asks for (REST specification, section 6). */
 
-import type { KeyBound, SpecialReadMode, Timestamp } from '../../../core/index.js';
+import type { Timestamp } from '../../../core/clock/hybrid-clock.js';
+import type { KeyBound, SpecialReadMode } from '../../../core/operations/key-value-command.js';
 import { INT64, type RequestReader } from '../request-reader.js';
 import {
   EPHEMERAL,

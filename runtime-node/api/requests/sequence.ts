@@ -3,7 +3,7 @@
  * idempotency keys are trimmed here, since a sequence is placed by its name; a blank key is none.
  */
 
-import type { Operation } from '../../../core/index.js';
+import type { Operation } from '../../../core/operations/command.js';
 import { INT32, INT64, type RequestReader } from '../request-reader.js';
 import { askedUnless, PERSISTENT, readDurability, readRequestId, type Asked } from './asked.js';
 

@@ -6,18 +6,18 @@
  * is `normal`. gRPC's numbers are one higher, so that 0 can mean "not said".
  */
 
+import type { Timestamp } from '../../../core/clock/hybrid-clock.js';
+import type { KeyBound } from '../../../core/operations/key-value-command.js';
+import type { LockNeed } from '../../../core/operations/transaction-command.js';
+import type { Parameter as ScriptParameter } from '../../../core/script/step.js';
 import {
   SessionCode,
   TRANSACTION_PRIORITIES,
-  type KeyBound,
-  type LockNeed,
-  type ScriptParameter,
   type SessionOptions,
-  type Timestamp,
   type TransactionCall,
   type TransactionHandle,
   type TransactionPriority,
-} from '../../../core/index.js';
+} from '../../../core/transactions/calls.js';
 import { DURATION, INT32, type RequestReader } from '../request-reader.js';
 import {
   problemWithDurability,

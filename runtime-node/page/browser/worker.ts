@@ -1,7 +1,7 @@
 /** The thread that runs the session, so that no replay holds up a frame. For a system of the user it asks `wavetank view` instead. */
 
 import { GALLERY } from 'wavetank:gallery';
-import { writeValue } from '../../../core/index.js';
+import { writeValue } from '../../../core/data/tagged-json.js';
 import type { GalleryBug } from '../../../sim/session/gallery.js';
 import { createDriver, type Question, type Reply } from '../driver.js';
 

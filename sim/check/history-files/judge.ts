@@ -2,26 +2,23 @@
  * From the text of a history file to a verdict: reads it, gives its operations the meaning that the model wants, has them checked,
  * and puts what came out into one form, whichever checker it came from.
  */
+import type { Anomaly, IsolationLevel } from '../isolation/anomaly.js';
+import { checkIsolation } from '../isolation/check.js';
+import type { HistoryModel } from '../isolation/history.js';
+import { explainAnomalies } from '../isolation/report.js';
 import {
-  checkIsolation,
-  explainAnomalies,
-  type Anomaly,
-  type HistoryModel,
-  type IsolationLevel,
-} from '../isolation/index.js';
-import {
-  casRegisterModel,
   checkLinearizable,
-  drawCounterexample,
-  explainCounterexample,
-  registerModel,
-  textModelFor,
   type CheckOptions,
   type CheckResult,
-  type Model,
   type Verdict,
-} from '../linearizability/index.js';
+} from '../linearizability/check.js';
+import type { Model } from '../linearizability/model.js';
+import { casRegisterModel, registerModel } from '../linearizability/register-model.js';
+import { explainCounterexample } from '../linearizability/report.js';
+import { drawCounterexample } from '../linearizability/svg.js';
+import { textModelFor } from '../linearizability/text-model.js';
 import { guessFormat, readHistory, type HistoryFormat } from './read.js';
+import type { Recording } from './recording.js';
 import {
   beginningWith,
   toCasRegisterOperations,
@@ -30,7 +27,6 @@ import {
   type Converted,
   type FailedCas,
 } from './to-operations.js';
-import type { Recording } from './recording.js';
 import { toTransactions } from './to-transactions.js';
 
 /** The first three are checked for linearizability, transactions for isolation. */

@@ -6,17 +6,16 @@
  *   `failedCas: 'compared'` a failure without an error is taken for that answer.
  * - A completed write must carry the value that was asked for, or none.
  */
+import type { Operation } from '../linearizability/history.js';
+import type { Model } from '../linearizability/model.js';
 import type {
   CasRegisterInput,
   CasRegisterOutput,
-  Model,
-  Operation,
   RegisterInput,
   RegisterOutput,
   RegisterState,
-  TextInput,
-  TextOutput,
-} from '../linearizability/index.js';
+} from '../linearizability/register-model.js';
+import type { TextInput, TextOutput } from '../linearizability/text-model.js';
 import { readEdn } from './edn.js';
 import { showForm, type Form } from './form.js';
 import { keyText, pairOf, withKeys, type KeyedOperation } from './keys.js';

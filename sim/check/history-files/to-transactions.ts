@@ -5,7 +5,7 @@
  * What a committed transaction read is in its completion; there `nil` says that the key was absent. Of any other transaction a `nil`
  * says nothing. A failed transaction is an aborted one, a crashed one is unknown.
  */
-import type { Element, HistoryModel, MicroOperation, Transaction } from '../isolation/index.js';
+import type { Element, HistoryModel, MicroOperation, Transaction } from '../isolation/history.js';
 import { integerOf, itemsOf, showForm, untagged, wordOf, type Form } from './form.js';
 import { keyText, pairOf } from './keys.js';
 import type { RecordedOperation, Recording } from './recording.js';

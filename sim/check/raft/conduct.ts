@@ -7,7 +7,9 @@
  * milliseconds, so that no clock fault makes an honest node look wrong.
  */
 
-import type { NodeId, PartitionState, RaftMessage } from '../../../core/index.js';
+import type { NodeId } from '../../../core/machine/units.js';
+import type { PartitionState } from '../../../core/partition/partition.js';
+import type { RaftMessage } from '../../../core/raft/messages.js';
 import { broken } from './broken.js';
 import type { Raft } from './group-history.js';
 import { isQuorum } from './quorum.js';

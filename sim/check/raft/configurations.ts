@@ -5,16 +5,11 @@
  * Judged from logs and from what was committed. What a quorum is stands in `quorum.ts`, and is the rules' own.
  */
 
-import {
-  radixFirstDifference,
-  radixGet,
-  type Configuration,
-  type LogIndex,
-  type NodeId,
-  type PartitionState,
-  type PlacedConfiguration,
-  type RaftMessage,
-} from '../../../core/index.js';
+import { radixFirstDifference, radixGet } from '../../../core/collections/radix-array.js';
+import type { LogIndex, NodeId } from '../../../core/machine/units.js';
+import type { PartitionState } from '../../../core/partition/partition.js';
+import type { Configuration, PlacedConfiguration } from '../../../core/raft/configuration.js';
+import type { RaftMessage } from '../../../core/raft/messages.js';
 import { broken } from './broken.js';
 import { lastCommitted, sameConfiguration, type GroupHistory, type Raft } from './group-history.js';
 import { isQuorum } from './quorum.js';

@@ -4,12 +4,13 @@
  * These are the liveness rules that can be seen in one state, long before a client has waited in vain.
  */
 
-import { fifoPeek, termAt } from '../../../core/index.js';
+import { fifoPeek } from '../../../core/collections/fifo.js';
+import { termAt } from '../../../core/raft/log.js';
 import { broken } from './broken.js';
+import type { DurableView } from './durable-view.js';
 import type { Raft } from './group-history.js';
 import { isQuorum, quorumNumber } from './quorum.js';
 import type { GroupLimits } from './state-rules.js';
-import type { DurableView } from './durable-view.js';
 
 type Peer = Raft['peers'][number];
 

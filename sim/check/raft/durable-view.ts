@@ -5,16 +5,10 @@
  * node that says something before it is so.
  */
 
-import {
-  COLD_PREFIX,
-  IDENTITY_RECORD,
-  type LogIndex,
-  type NodeId,
-  type StorageChange,
-  type Stored,
-  type StoredSnapshot,
-  type Term,
-} from '../../../core/index.js';
+import { IDENTITY_RECORD } from '../../../core/actors/identity/state.js';
+import { COLD_PREFIX, type StorageChange } from '../../../core/machine/machine.js';
+import type { LogIndex, NodeId, Term } from '../../../core/machine/units.js';
+import type { Stored, StoredSnapshot } from '../../../core/messages/disk.js';
 import { PropertyBroken } from '../../world/world.js';
 import type { Raft } from './group-history.js';
 

@@ -2,13 +2,10 @@
  * What has happened in one Raft group, over all nodes and all their runs: the history variables of the invariants.
  */
 
-import type {
-  Configuration,
-  Entry,
-  PartitionState,
-  PlacedConfiguration,
-  RaftState,
-} from '../../../core/index.js';
+import type { PartitionState } from '../../../core/partition/partition.js';
+import type { Configuration, PlacedConfiguration } from '../../../core/raft/configuration.js';
+import type { Entry } from '../../../core/raft/messages.js';
+import type { RaftState } from '../../../core/raft/state.js';
 
 export interface GroupHistory {
   /** Who led each term. */

@@ -4,16 +4,11 @@
  * Nothing is judged here. A sweep that never truncates a conflicting entry has not tested the rule that does it.
  */
 
-import {
-  hasVote,
-  isJoint,
-  isMember,
-  newestOf,
-  radixFirstDifference,
-  type PartitionState,
-  type RaftMessage,
-  type Role,
-} from '../../../core/index.js';
+import { radixFirstDifference } from '../../../core/collections/radix-array.js';
+import type { PartitionState } from '../../../core/partition/partition.js';
+import { hasVote, isJoint, isMember } from '../../../core/raft/configuration.js';
+import type { RaftMessage } from '../../../core/raft/messages.js';
+import { newestOf, type Role } from '../../../core/raft/state.js';
 import type { Raft } from './group-history.js';
 
 const KINDS: readonly RaftMessage<PartitionState>['type'][] = [

@@ -6,15 +6,12 @@
  * Only for runs whose clocks keep to what the nodes are told of them.
  */
 
-import {
-  fifoPeek,
-  fifoPop,
-  holdsLease,
-  type Configuration,
-  type MonotonicMs,
-  type PartitionState,
-  type RaftMessage,
-} from '../../../core/index.js';
+import { fifoPeek, fifoPop } from '../../../core/collections/fifo.js';
+import type { MonotonicMs } from '../../../core/machine/units.js';
+import type { PartitionState } from '../../../core/partition/partition.js';
+import type { Configuration } from '../../../core/raft/configuration.js';
+import { holdsLease } from '../../../core/raft/lease.js';
+import type { RaftMessage } from '../../../core/raft/messages.js';
 import { broken } from './broken.js';
 import { lastCommitted, pairKey, type GroupHistory, type Raft } from './group-history.js';
 import { isQuorum } from './quorum.js';

@@ -3,7 +3,10 @@
  * the message is released (design notes, section 5 and invariants 2, 11 and 13).
  */
 
-import { termAt, type NodeId, type PartitionState, type RaftMessage } from '../../../core/index.js';
+import type { NodeId } from '../../../core/machine/units.js';
+import type { PartitionState } from '../../../core/partition/partition.js';
+import { termAt } from '../../../core/raft/log.js';
+import type { RaftMessage } from '../../../core/raft/messages.js';
 import { PropertyBroken } from '../../world/world.js';
 import { durableTermAt, everHeld, lastDurableIndex, type DurableView } from './durable-view.js';
 import { isAhead, noteStated, pairKey, type GroupHistory, type Raft } from './group-history.js';

@@ -3,18 +3,16 @@
  * after it, and does not sleep on when the other side is no longer heard.
  */
 
-import {
-  groupMessagesOf,
-  isJoint,
-  radixForEach,
-  termAt,
-  type Link,
-  type NodeEvent,
-  type NodeId,
-  type NodeState,
-  type Rest,
-  type Turn,
-} from '../../../core/index.js';
+import type { Link } from '../../../core/actors/turn.js';
+import { radixForEach } from '../../../core/collections/radix-array.js';
+import type { Turn } from '../../../core/machine/machine.js';
+import type { NodeId } from '../../../core/machine/units.js';
+import { groupMessagesOf } from '../../../core/messages/group-messages.js';
+import type { NodeEvent } from '../../../core/node/host.js';
+import type { NodeState } from '../../../core/node/state.js';
+import { isJoint } from '../../../core/raft/configuration.js';
+import { termAt } from '../../../core/raft/log.js';
+import type { Rest } from '../../../core/raft/state.js';
 import { PropertyBroken } from '../../world/world.js';
 import { broken } from './broken.js';
 import type { Raft } from './group-history.js';

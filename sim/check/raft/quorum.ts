@@ -2,7 +2,8 @@
  * What a quorum is, as the rules count it: on their own, without the core's arithmetic, which they judge.
  */
 
-import type { Configuration, NodeId } from '../../../core/index.js';
+import type { NodeId } from '../../../core/machine/units.js';
+import type { Configuration } from '../../../core/raft/configuration.js';
 
 /** Whether those who hold something are more than half of each half of the configuration. */
 export function isQuorum({ voters, outgoing }: Configuration, holds: (node: NodeId) => boolean): boolean {

@@ -1,6 +1,6 @@
 /** A node that starts knows what its disk holds: no less, and no more. */
 
-import { termAt } from '../../../core/index.js';
+import { termAt } from '../../../core/raft/log.js';
 import { PropertyBroken } from '../../world/world.js';
 import { durableTermAt, lastDurableIndex, type DurableView } from './durable-view.js';
 import type { Raft } from './group-history.js';

@@ -5,10 +5,12 @@
  * broken by the step is not looked at again.
  */
 
-import { fifoPeek, termAt, type Entry, type NodeId } from '../../../core/index.js';
-import { radixFirstDifference, radixGet } from '../../../core/index.js';
+import { fifoPeek } from '../../../core/collections/fifo.js';
+import { radixFirstDifference, radixGet } from '../../../core/collections/radix-array.js';
+import type { NodeId } from '../../../core/machine/units.js';
+import { termAt } from '../../../core/raft/log.js';
+import type { Entry } from '../../../core/raft/messages.js';
 import { broken } from './broken.js';
-import { isQuorum } from './quorum.js';
 import {
   durableTermAt,
   holdsDurably,
@@ -17,6 +19,7 @@ import {
   type DurableView,
 } from './durable-view.js';
 import { isAhead, lastCommitted, pairKey, sameEntry, type GroupHistory, type Raft } from './group-history.js';
+import { isQuorum } from './quorum.js';
 
 export interface StateContext {
   readonly history: GroupHistory;

@@ -3,7 +3,8 @@
  * when its time is over, and who is told to campaign has the whole log.
  */
 
-import { radixGet, type NodeId } from '../../../core/index.js';
+import { radixGet } from '../../../core/collections/radix-array.js';
+import type { NodeId } from '../../../core/machine/units.js';
 import { broken } from './broken.js';
 import type { Raft } from './group-history.js';
 

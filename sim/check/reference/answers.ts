@@ -1,23 +1,18 @@
 /** Answers held against the reference: each is what the entry, or the state, that it names led to. */
 
+import { ZERO_TIMESTAMP, type Timestamp } from '../../../core/clock/hybrid-clock.js';
+import type { Operation, Outcome, ReadOperation } from '../../../core/operations/command.js';
+import type { SetFloorOperation } from '../../../core/operations/hold-command.js';
+import { KeyValueCode, type KeyValueRead } from '../../../core/operations/key-value-command.js';
+import { describeOperation, isRead, nameIn } from '../../../core/operations/operation.js';
 import {
-  bucketNamed,
-  describeOperation,
-  isRead,
-  KeyValueCode,
-  nameIn,
   SequenceCode,
-  ZERO_TIMESTAMP,
-  type KeyValueRead,
-  type Operation,
-  type Outcome,
-  type ReadOperation,
   type ReserveSequenceOperation,
   type SequenceOutcome,
-  type SetFloorOperation,
   type SequenceRecord,
-  type Timestamp,
-} from '../../../core/index.js';
+} from '../../../core/operations/sequence-command.js';
+import { bucketNamed } from '../../../core/placement/partition-of-key.js';
+import { floorsAt } from './floors.js';
 import { hasFloorFrom, wrongFloorRead } from './holds.js';
 import { wrongRead } from './keys.js';
 import { wrongLockRead } from './locks.js';
@@ -26,7 +21,6 @@ import { broken, NO_EFFECT, type Reference } from './reference.js';
 import { tellSequence, wrongGift } from './sequences.js';
 import { stateAt } from './timeline.js';
 import { blockedRead, wrongTransactionRead } from './transactions.js';
-import { floorsAt } from './floors.js';
 
 /** What is wrong with what the command at an index is said to have led to; undefined for nothing. */
 export function wrongOutcome(reference: Reference, index: number, told: Outcome): string | undefined {

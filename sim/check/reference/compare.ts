@@ -1,18 +1,15 @@
 /** Replicas held against the reference: what they hold, and which requests they remember. */
 
-import {
-  findRetry,
-  forEachPageOf,
-  isReference,
-  liveHolds,
-  mapForEach,
-  mapGet,
-  ownsKey,
-  type Command,
-  type PartitionState,
-  type PastPage,
-} from '../../../core/index.js';
+import { mapForEach, mapGet } from '../../../core/collections/ordered-map.js';
+import type { Command } from '../../../core/operations/command.js';
+import { forEachPageOf, type PastPage } from '../../../core/partition/mvcc/archived-revisions.js';
+import { liveHolds } from '../../../core/partition/mvcc/holds.js';
+import type { PartitionState } from '../../../core/partition/partition.js';
+import { ownsKey } from '../../../core/partition/ranges/ownership.js';
+import { isReference } from '../../../core/partition/value-reference.js';
+import { findStoredRetry as findRetry } from '../../../core/wire/records/retry-blocks.js';
 import { wrongOutcome } from './answers.js';
+import { wrongFloors } from './dead.js';
 import { holdsAt, wrongFloor, wrongHold } from './holds.js';
 import { unlessRemoved, wrongEntry } from './keys.js';
 import { wrongLock } from './locks.js';
@@ -21,7 +18,6 @@ import { broken, NO_EFFECT, type Place, type Reference } from './reference.js';
 import { wrongSequence } from './sequences.js';
 import { sameBytes, stateAt } from './timeline.js';
 import { wrongTransaction } from './transactions.js';
-import { wrongFloors } from './dead.js';
 
 /** Compares what a replica changed by applying everything after `from`, up to where it is. */
 export function compareChanges(

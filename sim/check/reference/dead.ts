@@ -1,19 +1,15 @@
 /** What the reclaiming of dead keys and locks does, and the floors that follow from it. */
 
-import {
-  compareTimestamps,
-  NO_NODE,
-  refusalOf,
-  type Command,
-  type DeleteOperation,
-  type Outcome,
-  type PartitionState,
-  type Timestamp,
-} from '../../../core/index.js';
+import { compareTimestamps, type Timestamp } from '../../../core/clock/hybrid-clock.js';
+import { NO_NODE } from '../../../core/machine/units.js';
+import type { Command, Outcome } from '../../../core/operations/command.js';
+import type { DeleteOperation } from '../../../core/operations/key-value-command.js';
+import { refusalOf } from '../../../core/operations/operation.js';
+import type { PartitionState } from '../../../core/partition/partition.js';
+import { floorsAt, NO_FLOORS, type Floors } from './floors.js';
 import { unlessRemoved, type KeyFact, type Moment } from './keys.js';
 import { liesIn, ownsAt } from './ownership.js';
 import type { Place, Reference } from './reference.js';
-import { NO_FLOORS, floorsAt, type Floors } from './floors.js';
 import { latest, put } from './timeline.js';
 import { intentOf } from './transactions.js';
 

@@ -1,6 +1,7 @@
 /** What a partition must remember of the keys and locks that it has removed. */
 
-import { ZERO_TIMESTAMP, type PartitionState } from '../../../core/index.js';
+import { ZERO_TIMESTAMP } from '../../../core/clock/hybrid-clock.js';
+import type { PartitionState } from '../../../core/partition/partition.js';
 import { stateAt, type Timeline } from './timeline.js';
 
 export type Floors = NonNullable<PartitionState['removed']>;

@@ -3,20 +3,13 @@
  * section 7), and which answers are true. Group 0 has the holds, each of the others a floor.
  */
 
-import {
-  compareTimestamps,
-  HoldCode,
-  holdIdOf,
-  liveHolds,
-  mapGet,
-  ZERO_TIMESTAMP,
-  type HoldEntry,
-  type HoldOutcome,
-  type HoldWrite,
-  type Outcome,
-  type PartitionState,
-  type Timestamp,
-} from '../../../core/index.js';
+import { compareTimestamps, ZERO_TIMESTAMP, type Timestamp } from '../../../core/clock/hybrid-clock.js';
+import { mapGet } from '../../../core/collections/ordered-map.js';
+import type { Outcome } from '../../../core/operations/command.js';
+import { HoldCode, type HoldOutcome, type HoldWrite } from '../../../core/operations/hold-command.js';
+import { holdIdOf, liveHolds } from '../../../core/partition/mvcc/holds.js';
+import type { HoldEntry } from '../../../core/partition/mvcc/retention.js';
+import type { PartitionState } from '../../../core/partition/partition.js';
 import { later, type Moment } from './keys.js';
 import { latest, put, stateAt, type Timeline } from './timeline.js';
 

@@ -1,36 +1,33 @@
 /** What keys must be like after each committed command, and which answers to reads of them are true. */
 
+import { compareTimestamps, ZERO_TIMESTAMP, type Timestamp } from '../../../core/clock/hybrid-clock.js';
+import { sha256 } from '../../../core/collections/sha256.js';
+import { NO_NODE, type Revision } from '../../../core/machine/units.js';
+import type { Outcome, Trim } from '../../../core/operations/command.js';
 import {
-  compareTimestamps,
-  isReference,
   KeyValueCode,
-  MAX_HISTORY,
-  MAX_UNPAGED_HISTORY,
-  NO_NODE,
   SetFlag,
-  sha256,
-  ZERO_TIMESTAMP,
   type KeyBound,
-  type KeptValue,
-  type KeyEntry,
   type KeyValueOutcome,
   type KeyValueRead,
   type KeyValueWrite,
-  type KeyVersion,
-  type Outcome,
   type PageOutcome,
-  type PastPage,
-  type Revision,
   type ScanOperation,
   type SetOperation,
-  type StagedWrite,
-  type Timestamp,
-  type Trim,
   type Value,
-} from '../../../core/index.js';
-import { latest, put, sameBytes, stateAt, type Timeline } from './timeline.js';
+} from '../../../core/operations/key-value-command.js';
+import type { StagedWrite } from '../../../core/operations/transaction-command.js';
+import {
+  MAX_HISTORY,
+  MAX_UNPAGED_HISTORY,
+  type KeyEntry,
+  type KeyVersion,
+} from '../../../core/partition/key-entry.js';
+import type { PastPage } from '../../../core/partition/mvcc/archived-revisions.js';
+import { isReference, type KeptValue } from '../../../core/partition/value-reference.js';
 import { PropertyBroken } from '../../world/world.js';
 import { NO_FLOORS, type Floors } from './floors.js';
+import { latest, put, sameBytes, stateAt, type Timeline } from './timeline.js';
 
 export interface KeyFact {
   readonly value: Value;

@@ -1,6 +1,6 @@
 /** What the ticks in a log say about a lease. */
 
-import type { Tick } from '../../../core/index.js';
+import type { Tick } from '../../../core/operations/command.js';
 
 export type Ticks = (Tick & { readonly index: number })[];
 

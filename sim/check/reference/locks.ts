@@ -1,16 +1,14 @@
 /** What locks must be like after each committed command (lock specification, sections 3 to 5), and which answers are true. */
 
+import { compareTimestamps, ZERO_TIMESTAMP, type Timestamp } from '../../../core/clock/hybrid-clock.js';
+import type { Outcome } from '../../../core/operations/command.js';
 import {
-  compareTimestamps,
   LockCode,
-  ZERO_TIMESTAMP,
   type GetLockOperation,
-  type LockEntry,
   type LockOutcome,
   type LockWrite,
-  type Outcome,
-  type Timestamp,
-} from '../../../core/index.js';
+} from '../../../core/operations/lock-command.js';
+import type { LockEntry } from '../../../core/partition/lock-entry.js';
 import { later, type Moment } from './keys.js';
 import { latest, put, sameBytes, stateAt, type Timeline } from './timeline.js';
 

@@ -5,16 +5,12 @@
  * when it ceded them. So whatever the copy loses or changes shows as a difference between a replica and the model.
  */
 
-import {
-  compareTimestamps,
-  describeSpan,
-  type ActivateRange,
-  type MovePhase,
-  type MoveWrite,
-  type Timestamp,
-  type Trim,
-} from '../../../core/index.js';
+import { compareTimestamps, type Timestamp } from '../../../core/clock/hybrid-clock.js';
+import type { Trim } from '../../../core/operations/command.js';
+import type { ActivateRange, MovePhase, MoveWrite } from '../../../core/operations/range-command.js';
+import { describeSpan } from '../../../core/placement/key-span.js';
 import { PropertyBroken } from '../../world/world.js';
+import { raiseFloors } from './dead.js';
 import { writeFloor } from './holds.js';
 import { trimKeys, type KeyFact, type Keys } from './keys.js';
 import { mostLeft } from './lease-clock.js';
@@ -22,7 +18,6 @@ import { liesIn, type Handover, type MoveStage } from './ownership.js';
 import type { Reference } from './reference.js';
 import { latest, put, stateAt } from './timeline.js';
 import { intentOf, type Course } from './transactions.js';
-import { raiseFloors } from './dead.js';
 
 /** What the target of a move has done while it receives. */
 export interface Receiving {

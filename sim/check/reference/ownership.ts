@@ -1,14 +1,11 @@
 /** Which keys a partition owns at each index of its log, and which operations it must refuse because of a move. */
 
-import {
-  compareTimestamps,
-  keySpaceOf,
-  type KeyBound,
-  type KeySpan,
-  type MovePhase,
-  type Observation,
-  type Timestamp,
-} from '../../../core/index.js';
+import { compareTimestamps, type Timestamp } from '../../../core/clock/hybrid-clock.js';
+import type { KeyBound } from '../../../core/operations/key-value-command.js';
+import type { MovePhase } from '../../../core/operations/range-command.js';
+import type { Observation } from '../../../core/operations/transaction-command.js';
+import type { KeySpan } from '../../../core/placement/key-span.js';
+import { keySpaceOf } from '../../../core/placement/partition-of-key.js';
 
 /** Keys have come to the partition, or have left it. */
 export interface Handover extends KeySpan {

@@ -1,16 +1,16 @@
 /** A page of a registered key space, which may come from several partitions: it shows all its keys as they were at one time. */
 
+import { compareTimestamps } from '../../../core/clock/hybrid-clock.js';
 import {
-  compareTimestamps,
   KeyValueCode,
   type PageOutcome,
   type ScanOperation,
-} from '../../../core/index.js';
+} from '../../../core/operations/key-value-command.js';
+import { floorsAt, NO_FLOORS, type Floors } from './floors.js';
 import { wrongRead, type Keys } from './keys.js';
 import { arrivalOf } from './ownership.js';
 import type { Cluster } from './reference.js';
 import { latest, put, stateAt } from './timeline.js';
-import { floorsAt, NO_FLOORS, type Floors } from './floors.js';
 
 /** The keys with the prefix, each from the partition that owns it or has last owned it. */
 function newestKeys({ references }: Cluster, prefix: string): Keys {

@@ -7,48 +7,53 @@
  */
 
 import {
-  bucketNamed,
-  mayMatch,
-  type KeyValueRead,
-  type ValidateOperation,
   compareTimestamps,
-  isRangeOperation,
-  isRead,
-  MAP_HEAD_KEY,
-  KeyValueCode,
-  nameIn,
   nextTimestamp,
-  OWN_REQUEST_ID_PREFIX,
-  partitionOfKey,
-  refusalOf,
   ZERO_TIMESTAMP,
-  type ChangeMapOperation,
+  type Timestamp,
+} from '../../../core/clock/hybrid-clock.js';
+import {
+  OWN_REQUEST_ID_PREFIX,
   type Command,
-  type KeyValueWrite,
   type Lapse,
   type Operation,
   type Outcome,
   type ReadOperation,
-  type Timestamp,
+} from '../../../core/operations/command.js';
+import {
+  KeyValueCode,
+  type KeyValueRead,
+  type KeyValueWrite,
   type Value,
-} from '../../../core/index.js';
+} from '../../../core/operations/key-value-command.js';
+import { isRead, nameIn, refusalOf } from '../../../core/operations/operation.js';
+import {
+  isRangeOperation,
+  MAP_HEAD_KEY,
+  type ChangeMapOperation,
+} from '../../../core/operations/range-command.js';
+import type { ValidateOperation } from '../../../core/operations/transaction-command.js';
+import { mayMatch } from '../../../core/placement/key-span.js';
+import { bucketNamed, partitionOfKey } from '../../../core/placement/partition-of-key.js';
 import { PropertyBroken } from '../../world/world.js';
-import { endKey, trimKeys, writeKey, type Keys, type Moment } from './keys.js';
+import { eraseDead, reclaimDead } from './dead.js';
+import { floorsAt, type Floors } from './floors.js';
 import { createPasts, endHold, floorNow, idOfHold, writeFloor, writeHold, type Pasts } from './holds.js';
+import { endKey, trimKeys, writeKey, type Keys, type Moment } from './keys.js';
+import type { Ticks } from './lease-clock.js';
 import { endLock, writeLock, type Locks } from './locks.js';
-import { createSequences, writeSequence, type Sequences } from './sequences.js';
 import { writeMove, type Receiving } from './moves.js';
 import {
   canValidate,
-  ownsAllAt,
-  ownsAt,
   isOlderThanRange,
   isWritable,
+  ownsAllAt,
+  ownsAt,
   type Handover,
   type MoveStage,
   type Owner,
 } from './ownership.js';
-import type { Ticks } from './lease-clock.js';
+import { createSequences, writeSequence, type Sequences } from './sequences.js';
 import { latest, put, stateAt, type Timeline } from './timeline.js';
 import {
   createTransactionFacts,
@@ -58,8 +63,6 @@ import {
   type PreparedFact,
   type TransactionFacts,
 } from './transactions.js';
-import { eraseDead, reclaimDead } from './dead.js';
-import { floorsAt, type Floors } from './floors.js';
 
 /** What the command at an index does. */
 export interface Effect {

@@ -3,19 +3,18 @@
  * block leaves to the leader that took it, and that no value is given twice.
  */
 
+import { compareTimestamps, type Timestamp } from '../../../core/clock/hybrid-clock.js';
+import type { SequenceTake } from '../../../core/operations/command.js';
 import {
-  compareTimestamps,
   SequenceCode,
   type ReserveSequenceOperation,
   type SequenceAllocation,
-  type SequenceEntry,
   type SequenceOutcome,
   type SequenceRecord,
-  type SequenceTake,
   type SequenceWrite,
-  type Timestamp,
   type UpdateSequenceOperation,
-} from '../../../core/index.js';
+} from '../../../core/operations/sequence-command.js';
+import type { SequenceEntry } from '../../../core/partition/sequence-entry.js';
 import type { Moment } from './keys.js';
 import { latest, put, stateAt, type Timeline } from './timeline.js';
 

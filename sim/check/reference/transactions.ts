@@ -3,27 +3,24 @@
  * keys, what was decided, and which observations hold.
  */
 
+import { compareTimestamps, ZERO_TIMESTAMP, type Timestamp } from '../../../core/clock/hybrid-clock.js';
+import { mapGet } from '../../../core/collections/ordered-map.js';
+import type { Outcome } from '../../../core/operations/command.js';
+import type { KeyBound, KeyValueRead } from '../../../core/operations/key-value-command.js';
 import {
-  compareTimestamps,
-  mapGet,
   TransactionCode,
-  ZERO_TIMESTAMP,
-  type KeyBound,
-  type KeyValueRead,
-  type Outcome,
   type Observation,
   type Participant,
-  type PartitionState,
   type StagedWrite,
-  type Timestamp,
   type TransactionOutcome,
   type TransactionRead,
   type TransactionWrite,
-} from '../../../core/index.js';
+} from '../../../core/operations/transaction-command.js';
+import type { PartitionState } from '../../../core/partition/partition.js';
+import { floorsAt, type Floors } from './floors.js';
 import { isThere, publishKey, unlessRemoved, type Keys, type Moment } from './keys.js';
 import { canValidate, isWritable, ownsAt, type Owner } from './ownership.js';
 import { latest, put, stateAt, type Timeline } from './timeline.js';
-import { floorsAt, type Floors } from './floors.js';
 
 /** A part of a transaction that is prepared here. */
 export interface PreparedFact {

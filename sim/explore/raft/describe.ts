@@ -1,6 +1,7 @@
 /** What members say to each other, in few words that tell different messages apart. */
 
-import { groupId, type Entry } from '../../../core/index.js';
+import { groupId } from '../../../core/machine/units.js';
+import type { Entry } from '../../../core/raft/messages.js';
 import { describeMessage } from '../../trace/describe.js';
 import type { MemberMessage, MemberRequest } from './member.js';
 

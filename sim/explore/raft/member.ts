@@ -6,29 +6,19 @@
  * same are equal however they came to it; and there is no partition above: a snapshot's image is its index.
  */
 
+import type { Boot, HostEffect, HostEvent, Machine, Step, Turn } from '../../../core/machine/machine.js';
+import { groupId, NO_NODE, term, type NodeId, type WriteNumber } from '../../../core/machine/units.js';
+import type { RaftWrite } from '../../../core/raft/durability.js';
+import type { RaftMessage } from '../../../core/raft/messages.js';
 import {
-  groupId,
-  NO_NODE,
   nextDeadline,
   restoreRaft,
-  stepRaft,
-  term,
-  type Boot,
   type DurableImage,
-  type HostEffect,
-  type HostEvent,
-  type Machine,
-  type NodeId,
-  type Outgoing,
-  type RaftInput,
-  type RaftMessage,
   type RaftOptions,
   type RaftState,
-  type RaftWrite,
-  type Step,
-  type Turn,
-  type WriteNumber,
-} from '../../../core/index.js';
+} from '../../../core/raft/state.js';
+import { stepRaft, type RaftInput } from '../../../core/raft/step.js';
+import type { Outgoing } from '../../../core/raft/turn.js';
 
 /** What a snapshot holds: nothing but the index that it stands for. */
 export type Image = number;

@@ -14,14 +14,12 @@
  * - Leases and reads at followers: the model has neither.
  */
 
-import {
-  fifoToArray,
-  radixGet,
-  type Configuration,
-  type Entry,
-  type RaftOptions,
-  type StoredRecord,
-} from '../../../core/index.js';
+import { fifoToArray } from '../../../core/collections/fifo.js';
+import { radixGet } from '../../../core/collections/radix-array.js';
+import type { StoredRecord } from '../../../core/machine/machine.js';
+import type { Configuration } from '../../../core/raft/configuration.js';
+import type { Entry } from '../../../core/raft/messages.js';
+import type { RaftOptions } from '../../../core/raft/state.js';
 import { put, putBag, putBytes, type Fingerprint } from '../fingerprint.js';
 import type { Names, Projection } from '../machine-spec.js';
 import type { Disk, MemberMessage, MemberState } from './member.js';

@@ -5,7 +5,8 @@
  * most so many elections, crashes, requests, …, in whatever order they and everything else happen.
  */
 
-import { nodeId, type RaftOptions } from '../../../core/index.js';
+import { nodeId } from '../../../core/machine/units.js';
+import type { RaftOptions } from '../../../core/raft/state.js';
 import { createDurableView, type DurableView } from '../../check/raft/durable-view.js';
 import { machineModel } from '../machine-model.js';
 import type { MachineModel, World } from '../machine-spec.js';

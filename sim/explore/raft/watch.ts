@@ -6,16 +6,11 @@
  * the logs that are there now, so that what nobody holds any more does not keep states apart.
  */
 
-import {
-  radixGet,
-  type Entry,
-  type HostEffect,
-  type HostEvent,
-  type NodeId,
-  type PartitionState,
-  type RaftMessage,
-  type StoredRecord,
-} from '../../../core/index.js';
+import { radixGet } from '../../../core/collections/radix-array.js';
+import type { HostEffect, HostEvent, StoredRecord } from '../../../core/machine/machine.js';
+import type { NodeId } from '../../../core/machine/units.js';
+import type { PartitionState } from '../../../core/partition/partition.js';
+import type { Entry, RaftMessage } from '../../../core/raft/messages.js';
 import { checkConfigurations } from '../../check/raft/configurations.js';
 import type { DurableView } from '../../check/raft/durable-view.js';
 import {

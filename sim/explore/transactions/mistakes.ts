@@ -1,6 +1,6 @@
 /** Mistakes that can be planted in the exploration of transactions, to see that it finds them. */
 
-import type { Operation } from '../../../core/index.js';
+import type { Operation } from '../../../core/operations/command.js';
 
 export const MISTAKES = ['observations ignored', 'settled unasked'] as const;
 

@@ -8,43 +8,42 @@
  * given to everybody who asks, because nothing may rest on them.
  */
 
+import type { Timestamp } from '../../../core/clock/hybrid-clock.js';
+import { mapGet } from '../../../core/collections/ordered-map.js';
+import {
+  logIndex,
+  monotonicMs,
+  nodeId,
+  revision,
+  wallMs,
+  type GroupId,
+} from '../../../core/machine/units.js';
+import type { Operation, Outcome, ReadOperation, RequestId } from '../../../core/operations/command.js';
+import { SetFlag } from '../../../core/operations/key-value-command.js';
+import { groupOfOperation, isRead } from '../../../core/operations/operation.js';
+import {
+  TransactionCode,
+  transactionIdOf,
+  type Decision,
+  type TransactionId,
+} from '../../../core/operations/transaction-command.js';
 import {
   answerRead,
   applyCommand,
   EMPTY_PARTITION,
-  forEachPrepared,
-  forEachUnfinished,
-  groupOfOperation,
-  intentsIn,
-  isAhead,
-  isRead,
-  logIndex,
-  mapGet,
-  monotonicMs,
-  newSession,
-  nodeId,
-  preparedIn,
-  revision,
-  SessionCode,
-  SetFlag,
-  stepSession,
-  TransactionCode,
-  transactionIdOf,
-  wallMs,
-  type Decision,
-  type GroupId,
-  type Operation,
-  type Outcome,
   type PartitionState,
-  type ReadOperation,
-  type RequestId,
+} from '../../../core/partition/partition.js';
+import { intentsIn, isAhead } from '../../../core/partition/transactions/blocking.js';
+import { forEachUnfinished } from '../../../core/partition/transactions/transaction-records.js';
+import { forEachPrepared, preparedIn } from '../../../core/partition/transactions/write-intents.js';
+import {
+  SessionCode,
   type SessionAnswer,
   type SessionOperation,
   type SessionOptions,
-  type SessionState,
-  type Timestamp,
-  type TransactionId,
-} from '../../../core/index.js';
+} from '../../../core/transactions/calls.js';
+import type { SessionState } from '../../../core/transactions/session-state.js';
+import { newSession, stepSession } from '../../../core/transactions/session.js';
 import { putValue, type Fingerprint } from '../fingerprint.js';
 import { sometimesHolds, type Breach, type Property, type StateModel } from '../model.js';
 import { misunderstood, type Mistake } from './mistakes.js';

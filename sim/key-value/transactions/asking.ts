@@ -1,12 +1,8 @@
 /** How a simulated client asks until it is answered: again and again, of other nodes, and not for ever. */
 
-import type {
-  NodeAnswer,
-  NodeId,
-  NodeRequest,
-  TransactionAnswer,
-  TransactionRequest,
-} from '../../../core/index.js';
+import type { NodeId } from '../../../core/machine/units.js';
+import type { NodeAnswer, NodeRequest } from '../../../core/messages/admin.js';
+import type { TransactionAnswer, TransactionRequest } from '../../../core/transactions/calls.js';
 
 export type AnyRequest = NodeRequest | TransactionRequest;
 export type AnyAnswer = NodeAnswer | TransactionAnswer;

@@ -1,7 +1,7 @@
 /** What a simulated client did in one transaction, and what it was told: the record that the checks judge. */
 
-import { compareTimestamps, type Timestamp } from '../../../core/index.js';
-import type { MicroOperation } from '../../check/isolation/index.js';
+import { compareTimestamps, type Timestamp } from '../../../core/clock/hybrid-clock.js';
+import type { MicroOperation } from '../../check/isolation/history.js';
 import { PropertyBroken } from '../../world/world.js';
 import type { TransactionKind } from '../settings.js';
 

@@ -1,12 +1,10 @@
 /** What the keys of a cluster hold when all is over, as the replica that has come farthest knows it. */
 
-import {
-  isReference,
-  mapForEach,
-  radixForEach,
-  type NodeState,
-  type PartitionState,
-} from '../../../core/index.js';
+import { mapForEach } from '../../../core/collections/ordered-map.js';
+import { radixForEach } from '../../../core/collections/radix-array.js';
+import type { NodeState } from '../../../core/node/state.js';
+import type { PartitionState } from '../../../core/partition/partition.js';
+import { isReference } from '../../../core/partition/value-reference.js';
 import type { Reference } from '../../check/reference.js';
 import { ownsAt } from '../../check/reference/ownership.js';
 import { toText } from '../text.js';

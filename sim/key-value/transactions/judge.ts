@@ -1,6 +1,8 @@
 /** What must hold of all that clients saw of transactions, once a run is over. */
 
-import { checkIsolation, explainAnomalies, type Transaction } from '../../check/isolation/index.js';
+import { checkIsolation } from '../../check/isolation/check.js';
+import type { Transaction } from '../../check/isolation/history.js';
+import { explainAnomalies } from '../../check/isolation/report.js';
 import { PropertyBroken } from '../../world/world.js';
 import type { Attempt } from './attempt.js';
 import { accountKey, ACCOUNTS, BALANCE, balanceOf, PLACES } from './programs.js';

@@ -1,12 +1,10 @@
 /** What transactions have left behind, where all is calm: nothing may stay. */
 
-import {
-  mapForEach,
-  radixForEach,
-  type NodeId,
-  type NodeState,
-  type PartitionState,
-} from '../../../core/index.js';
+import { mapForEach } from '../../../core/collections/ordered-map.js';
+import { radixForEach } from '../../../core/collections/radix-array.js';
+import type { NodeId } from '../../../core/machine/units.js';
+import type { NodeState } from '../../../core/node/state.js';
+import type { PartitionState } from '../../../core/partition/partition.js';
 import { readClocks, type NodeClock } from '../../world/clock.js';
 
 interface Known {

@@ -1,17 +1,18 @@
 /** What clients do in a run with transactions: which, in which mode, how often again; and plain operations on the same keys. */
 
+import type { Timestamp } from '../../../core/clock/hybrid-clock.js';
+import type { RequestId } from '../../../core/operations/command.js';
 import {
   KeyValueCode,
   type KeyValueOperation,
   type KeyValueOutcome,
   type PageOutcome,
-  type RequestId,
-  type Timestamp,
-} from '../../../core/index.js';
-import type { MicroOperation } from '../../check/isolation/index.js';
-import { PropertyBroken } from '../../world/world.js';
+} from '../../../core/operations/key-value-command.js';
+import type { MicroOperation } from '../../check/isolation/history.js';
 import type { Client as Asker } from '../../workload/clients.js';
 import { drawBelow, drawOne, type Stream } from '../../world/chance.js';
+import { PropertyBroken } from '../../world/world.js';
+import { isRefused } from '../load.js';
 import {
   TRANSACTION_KINDS,
   type SessionKind,
@@ -19,14 +20,13 @@ import {
   type TransactionSettings,
 } from '../settings.js';
 import { toText } from '../text.js';
-import { isRefused } from '../load.js';
 import { askUntilKnown, type AnyAnswer, type Shorefront } from './asking.js';
 import { latestOf, tellEnding, type Attempt, type TransactionMode } from './attempt.js';
 import { watchLocks, type LockWatch } from './lock-watch.js';
 import {
   ACCOUNTS,
-  balanceOf,
   BALANCE,
+  balanceOf,
   conditionsOf,
   elementsOf,
   listKey,

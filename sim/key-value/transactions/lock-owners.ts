@@ -5,18 +5,13 @@
  * when the session has no script any more. The release is then on its way, so a stray lock may be held for a moment, and no longer.
  */
 
-import {
-  mapForEach,
-  mapGet,
-  radixForEach,
-  radixGet,
-  timestampOf,
-  transactionIdOf,
-  type NodeId,
-  type NodeState,
-  type TransactionId,
-} from '../../../core/index.js';
+import { mapForEach, mapGet } from '../../../core/collections/ordered-map.js';
+import { radixForEach, radixGet } from '../../../core/collections/radix-array.js';
+import type { NodeId } from '../../../core/machine/units.js';
 import { memberOf } from '../../../core/messages/roster.js';
+import type { NodeState } from '../../../core/node/state.js';
+import { transactionIdOf, type TransactionId } from '../../../core/operations/transaction-command.js';
+import { timestampOf } from '../../../core/transactions/names.js';
 import type { NodeObserver } from '../../check/node-rules.js';
 import { readClocks, type NodeClock } from '../../world/clock.js';
 import { PropertyBroken } from '../../world/world.js';

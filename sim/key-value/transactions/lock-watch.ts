@@ -6,7 +6,7 @@
  * the lock first, each other client once: when he comes again he is behind.
  */
 
-import type { Timestamp } from '../../../core/index.js';
+import type { Timestamp } from '../../../core/clock/hybrid-clock.js';
 import { PropertyBroken } from '../../world/world.js';
 import type { Attempt } from './attempt.js';
 

@@ -7,15 +7,15 @@
  * are there for the locks.
  */
 
+import { revision } from '../../../core/machine/units.js';
 import {
   KeyValueCode,
-  revision,
   SetFlag,
   type KeyValueOutcome,
   type PageOutcome,
-  type SessionOperation,
-} from '../../../core/index.js';
-import type { Element } from '../../check/isolation/index.js';
+} from '../../../core/operations/key-value-command.js';
+import type { SessionOperation } from '../../../core/transactions/calls.js';
+import type { Element } from '../../check/isolation/history.js';
 import type { SessionKind } from '../settings.js';
 import { toBytes, toText } from '../text.js';
 import type { Attempt } from './attempt.js';

@@ -1,6 +1,6 @@
 /** Transactions that are scripts: the node that is asked runs them, and whoever gets no answer cannot ask again. */
 
-import { ScriptCode } from '../../../core/index.js';
+import { ScriptCode } from '../../../core/script/effects.js';
 import { PropertyBroken } from '../../world/world.js';
 import { toBytes } from '../text.js';
 import type { Shorefront } from './asking.js';

@@ -1,17 +1,19 @@
 /** A simulated client takes a session from its start to its end, through any nodes. */
 
+import type { Timestamp } from '../../../core/clock/hybrid-clock.js';
 import {
   KeyValueCode,
-  SessionCode,
   type KeyValueOutcome,
   type PageOutcome,
+} from '../../../core/operations/key-value-command.js';
+import {
+  SessionCode,
   type SessionAnswer,
   type SessionOperation,
   type SessionOptions,
-  type Timestamp,
   type TransactionCall,
   type TransactionHandle,
-} from '../../../core/index.js';
+} from '../../../core/transactions/calls.js';
 import { PropertyBroken } from '../../world/world.js';
 import { askUntilKnown, type AnyAnswer, type Question, type Shorefront } from './asking.js';
 import { tellEnding, type Attempt } from './attempt.js';

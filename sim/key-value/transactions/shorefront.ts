@@ -1,6 +1,8 @@
 /** The world as clients of transactions see it. */
 
-import type { NodeMessage, NodeState, Stored } from '../../../core/index.js';
+import type { Stored } from '../../../core/messages/disk.js';
+import type { NodeMessage } from '../../../core/messages/node-message.js';
+import type { NodeState } from '../../../core/node/state.js';
 import type { WorkloadSettings } from '../../faults/scenario.js';
 import type { Desk } from '../../system/system.js';
 import { drawOne, streamOf } from '../../world/chance.js';

@@ -8,16 +8,16 @@
  * The checker of isolation sees neither: a blind write over a lost key is still serializable.
  */
 
+import type { Operation } from '../../../core/operations/command.js';
+import { KeyValueCode } from '../../../core/operations/key-value-command.js';
+import { transactionPrefix } from '../../../core/operations/transaction-command.js';
 import {
-  KeyValueCode,
   SessionCode,
-  transactionPrefix,
-  type Operation,
   type SessionAnswer,
   type SessionOperation,
   type SessionOptions,
   type TransactionCall,
-} from '../../../core/index.js';
+} from '../../../core/transactions/calls.js';
 import { PropertyBroken } from '../../world/world.js';
 import type { AnyAnswer, AnyRequest, Shorefront } from './asking.js';
 

@@ -1,6 +1,6 @@
 /** The conditions of a scenario in plain words: what is not ideal about its network, disks, clocks and hosts, and what its machines are told. */
 
-import { nodeId } from '../../../core/index.js';
+import { nodeId } from '../../../core/machine/units.js';
 import { machinesOf, type Decision, type Scenario } from '../../faults/scenario.js';
 import { EPOCH_MS } from '../../world/clock.js';
 import { drawClock } from '../../world/world.js';

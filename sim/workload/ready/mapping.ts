@@ -3,7 +3,7 @@
  * read through that mapping. A mistake in the mapping is reported as such, not as a bug of the system.
  */
 
-import type { Operation } from '../../check/linearizability/index.js';
+import type { Operation } from '../../check/linearizability/history.js';
 import { callAuthored } from '../../system/authored.js';
 import { inWords } from '../../system/effect-check.js';
 import { PropertyBroken } from '../../world/world.js';

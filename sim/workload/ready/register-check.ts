@@ -7,14 +7,13 @@
  * Only compare-and-set needs the general search.
  */
 
+import { checkLinearizable, type CheckResult } from '../../check/linearizability/check.js';
+import type { Operation } from '../../check/linearizability/history.js';
 import {
   casRegisterModel,
-  checkLinearizable,
   type CasRegisterInput,
   type CasRegisterOutput,
-  type CheckResult,
-  type Operation,
-} from '../../check/linearizability/index.js';
+} from '../../check/linearizability/register-model.js';
 import { firstOf, name, succeeded, unwritten, type Violation } from './judgement.js';
 import type { Call } from './mapping.js';
 import type { RegisterOperation } from './register.js';

@@ -1,12 +1,9 @@
 /** Transactions that append unique values to lists and read whole lists. `checkIsolation` judges them. */
 
-import {
-  checkIsolation,
-  type IsolationLevel,
-  type MicroOperation,
-  type Transaction,
-} from '../../check/isolation/index.js';
-import type { Operation } from '../../check/linearizability/index.js';
+import type { IsolationLevel } from '../../check/isolation/anomaly.js';
+import { checkIsolation } from '../../check/isolation/check.js';
+import type { MicroOperation, Transaction } from '../../check/isolation/history.js';
+import type { Operation } from '../../check/linearizability/history.js';
 import type { Workload } from '../workload.js';
 import { finalViolation, haveConverged, type FinalRules } from './final-reads.js';
 import { firstOf, judgementOf, listInWords, name, succeeded, type Violation } from './judgement.js';
