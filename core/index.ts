@@ -6,12 +6,12 @@ export * from './machine/actor-machine.js';
 export { clockStatusOf, type ClockStatus, type ClusterTime } from './clock/cluster-time.js';
 export * from './clock/hybrid-clock.js';
 export * from './collections/deadlines.js';
-export * from './collections/digest.js';
+export * from './data/digest.js';
 export * from './collections/fifo.js';
 export * from './collections/ordered-map.js';
 export * from './collections/radix-array.js';
 export * from './collections/sha256.js';
-export * from './collections/utf8.js';
+export * from './data/utf8.js';
 export * from './data/base64.js';
 export * from './data/codec.js';
 export * from './data/tagged-json.js';
@@ -29,11 +29,11 @@ export { IDENTITY_RECORD, isMuted } from './actors/identity/state.js';
 export type * from './actors/identity/state.js';
 export { describeIdentity, type IdentityStatus } from './actors/identity/status.js';
 export { delivered, isIdentityMessage } from './node/member-mail.js';
-export { FIRST_REJOINED_ID, nodeOfMember } from './messages/member-id.js';
+export { FIRST_REJOINED_ID, nodeOfMember } from './placement/member-id.js';
 export type * from './actors/membership/state.js';
 export { createNode } from './node/node.js';
 export type * from './node/host.js';
-export * from './actors/options.js';
+export * from './settings/options.js';
 export * from './messages/node-message.js';
 export {
   CLUSTER_VERSION,
@@ -44,13 +44,13 @@ export {
   type StoredClusterVersion,
   type Upgrade,
   type UpgradePhase,
-} from './messages/cluster-version.js';
+} from './versions/cluster-version.js';
 export * from './messages/disk.js';
 export * from './placement/leaders.js';
-export * from './messages/roster.js';
+export * from './placement/roster.js';
 export { whyNotServing } from './actors/reach.js';
 export * from './node/status.js';
-export * from './actors/tuning.js';
+export * from './settings/tuning.js';
 export type * from './node/state.js';
 export type * from './actors/background-writer/values.js';
 export { generationKey, valueKey } from './actors/background-writer/value-records.js';
@@ -96,8 +96,8 @@ export * from './partition/retry-table.js';
 export { keysLookedAt, MAX_PAGE_BYTES, MAX_PAGE_ITEMS } from './partition/scan.js';
 export * from './operations/validate.js';
 export * from './operations/validate-sequence.js';
-export * from './placement/partition-of-key.js';
-export * from './placement/xxhash32.js';
+export * from './keys/partition-of-key.js';
+export * from './keys/xxhash32.js';
 export * from './raft/configuration.js';
 export * from './raft/lease.js';
 export * from './raft/log.js';
@@ -128,7 +128,7 @@ export { findStoredRetry as findRetry } from './wire/records/retry-blocks.js';
 export * from './messages/range-admin.js';
 export * from './operations/range-command.js';
 export { isFrozen, ownsKey, type OwnedRange, type Ownership } from './partition/ranges/ownership.js';
-export * from './placement/key-span.js';
+export * from './keys/key-span.js';
 export type * from './placement/map-records.js';
 export * from './placement/partition-map.js';
 export * from './placement/routing.js';

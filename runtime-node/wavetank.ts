@@ -14,4 +14,4 @@ export { storm } from '../sim/arbitraries/index.js';
 export { linearizable, replicatedLog, runSystem, workloads } from '../sim/index.js';
 export { createClient, createMachineClient, WavetankError } from './client/index.js';
 export { startEmbedded } from './embedded/index.js';
-export { defineSystem, entitySystem } from './systems.js';
+export { defineSystem, entitySystem } from './store/systems.js';

@@ -5,7 +5,7 @@ export * from './check/isolation/index.js';
 export * from './check/linearizability/index.js';
 export * from './check/locks/index.js';
 export * from './check/sequences/index.js';
-export { createNodeRules, type NodeObserver, type RuleSettings } from './check/node-rules.js';
+export { createNodeRules, type NodeObserver, type RuleSettings } from './store/check/node-rules.js';
 export type * from './faults/fault.js';
 export * from './explore/index.js';
 export type * from './faults/scenario.js';
@@ -17,21 +17,21 @@ export {
   profileOfSeed,
   scenarioOf,
   type ProfileName,
-} from './faults/profiles.js';
+} from './store/profiles/profiles.js';
 export { drawConditions, drawFaults, sizesOf, type FaultKind, type Shore } from './faults/storm.js';
-export { WEATHERS, type Weather } from './faults/weather.js';
-export { keyValueRules } from './key-value/schema.js';
-export { stormScenario } from './key-value/storm.js';
-export type { KeyValueScenario, KeyValueSettings, NodeSettings } from './key-value/settings.js';
+export { WEATHERS, type Weather } from './faults/generic-profiles.js';
+export { keyValueRules } from './store/schema.js';
+export { stormScenario } from './store/storm.js';
+export type { KeyValueScenario, KeyValueSettings, NodeSettings } from './store/settings.js';
 export {
   keyValueSystem,
   recordRun,
   run,
   type KeyValueRunOptions,
   type KeyValueSystem,
-} from './key-value/system.js';
-export { withThreads } from './threads/scenarios.js';
-export { MOST_THREADS, type ThreadSettings } from './threads/settings.js';
+} from './store/system.js';
+export { withThreads } from './store/threads/scenarios.js';
+export { MOST_THREADS, type ThreadSettings } from './store/threads/settings.js';
 export type { Assumptions } from './faults/assumptions.js';
 export type { ClientContext, Workload } from './workload/workload.js';
 export { chooseVariant } from './system/choose-variant.js';
@@ -71,7 +71,7 @@ export type {
   Variant,
   Verdict,
 } from './system/system.js';
-export { describeEffect, describeEvent, describeMessage } from './trace/describe.js';
+export { describeEffect, describeEvent, describeMessage } from './store/trace/describe.js';
 export {
   formatTrace,
   TRACE_FORMAT,

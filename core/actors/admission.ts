@@ -23,7 +23,7 @@ import {
 } from '../transactions/admission.js';
 import type { TransactionPriority } from '../transactions/calls.js';
 import { newNumber, NO_ALARMS, setAlarm, type Alarms } from './alarms.js';
-import type { NodeOptions } from './options.js';
+import type { NodeOptions } from '../settings/options.js';
 import type { Turn } from './turn.js';
 
 /** What an actor that admits `Entrant`s owns for that. */

@@ -2,7 +2,7 @@
 
 import { radixGet } from '../collections/radix-array.js';
 import { groupId, NO_NODE, type GroupId, type NodeId } from '../machine/units.js';
-import { memberOf, META_GROUP, rosterVoters } from '../messages/roster.js';
+import { memberOf, META_GROUP, rosterVoters } from '../placement/roster.js';
 import type { PartitionRecord, RangeMove } from '../placement/map-records.js';
 import { currentMembers, sameNodes } from '../placement/members.js';
 import { headOf, partitionRecord, partitionRecords, partitionsOf } from '../placement/partition-map.js';
@@ -12,9 +12,9 @@ import type {
   PlannerNode,
   PlannerPartition,
   ReplicaChange,
-} from '../placement/planner-types.js';
-import { placePartitions } from '../placement/planner.js';
-import type { FullNodeOptions } from './options.js';
+} from '../planner/types.js';
+import { placePartitions } from '../planner/planner.js';
+import type { FullNodeOptions } from '../settings/options.js';
 import type { PartitionLoad, Turn } from './turn.js';
 import { groupView, mapOf, rosterOf } from './views.js';
 

@@ -4,7 +4,7 @@
  */
 
 import { monotonicMs } from '../machine/units.js';
-import { isEnabled } from '../messages/cluster-version.js';
+import { isEnabled } from '../versions/cluster-version.js';
 import { reclaim } from '../partition/dead/reclaim.js';
 import { findDead, earliestDeathMs } from '../partition/dead/search.js';
 import { bytesInMemory, countDead, measure } from '../partition/paging/paged-maps.js';

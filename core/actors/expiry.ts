@@ -24,7 +24,7 @@ import {
 } from '../leases/leases.js';
 import { assert } from '../machine/assert.js';
 import { endOfInherited, leadOf } from '../leases/timing.js';
-import { isEnabled } from '../messages/cluster-version.js';
+import { isEnabled } from '../versions/cluster-version.js';
 import { monotonicMs, type LogIndex, type MonotonicMs } from '../machine/units.js';
 import type { Command, Lapse, Operation } from '../operations/command.js';
 import type { Contents } from '../partition/contents.js';

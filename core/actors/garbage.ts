@@ -7,7 +7,7 @@ import { fifoPeek } from '../collections/fifo.js';
 import { radixGet } from '../collections/radix-array.js';
 import type { PartitionState } from '../partition/partition.js';
 import { countRetries } from '../partition/retry-table.js';
-import type { FullNodeOptions } from './options.js';
+import type { FullNodeOptions } from '../settings/options.js';
 import type { GroupView, Turn, WriterView } from './turn.js';
 
 /** About what a record of a snapshot takes. */

@@ -1,7 +1,7 @@
 /** The members that each group should have now. */
 
 import { NO_NODE, type GroupId } from '../machine/units.js';
-import type { Roster } from '../messages/roster.js';
+import type { Roster } from '../placement/roster.js';
 import { rosterOfPartition, withPreferredLeader } from '../placement/group-roster.js';
 import { partitionRecord } from '../placement/partition-map.js';
 import type { Turn } from './turn.js';

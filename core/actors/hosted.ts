@@ -3,7 +3,7 @@
 import { entityNamed } from '../entities/define.js';
 import type { Operation } from '../operations/command.js';
 import { parseEntityKey } from '../operations/entity-command.js';
-import type { NodeOptions } from './options.js';
+import type { NodeOptions } from '../settings/options.js';
 
 /** Why this node takes no such message; undefined when it does, and for other operations. */
 export function whyNotHosted({ entities, node }: NodeOptions, operation: Operation): string | undefined {

@@ -1,6 +1,6 @@
 /** Links: what a node knows of the others with which it shares quiescent groups. `consensus/liveness.ts` uses them. */
 
-import { finish, mixNumber } from '../collections/digest.js';
+import { finish, mixNumber } from '../data/digest.js';
 import { monotonicMs, type GroupId, type MonotonicMs, type NodeId } from '../machine/units.js';
 import type { Tally } from '../messages/node-message.js';
 import type { Link } from './turn.js';

@@ -1,6 +1,6 @@
 /** The previous release cannot read a time to live or a lease beyond 32 bits. So those wait until the upgrade is finalized. */
 
-import { isEnabled } from '../messages/cluster-version.js';
+import { isEnabled } from '../versions/cluster-version.js';
 import { MAX_SHORT_LEASE_MS } from '../operations/key-value-command.js';
 import type { Turn } from './turn.js';
 

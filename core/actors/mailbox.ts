@@ -5,7 +5,7 @@
  * requests.
  */
 
-import type { TunableName } from './tuning.js';
+import type { TunableName } from '../settings/tuning.js';
 import type { Turn } from './turn.js';
 
 /** The setting, and what the actor keeps. */

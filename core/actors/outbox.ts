@@ -7,7 +7,7 @@ import type { NodeId } from '../machine/units.js';
 import type { NodeAnswer } from '../messages/admin.js';
 import type { Stored } from '../messages/disk.js';
 import type { NodeMessage } from '../messages/node-message.js';
-import type { NodeOptions } from './options.js';
+import type { NodeOptions } from '../settings/options.js';
 import type { ChangeNotice } from '../watches/change.js';
 
 export interface Outbox {

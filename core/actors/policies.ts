@@ -2,7 +2,7 @@
 
 import { EMPTY_LIST } from '../collections/list.js';
 import { policyOf, type RetentionPolicy } from '../partition/mvcc/policies.js';
-import { limitsHistory, type FullNodeOptions } from './options.js';
+import { limitsHistory, type FullNodeOptions } from '../settings/options.js';
 import type { Turn } from './turn.js';
 
 export function policiesOf({ published }: Turn): readonly RetentionPolicy[] {

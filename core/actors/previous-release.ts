@@ -10,12 +10,12 @@ import {
   releaseOf,
   versionInUse,
   type Feature,
-} from '../messages/cluster-version.js';
+} from '../versions/cluster-version.js';
 import type { ClientCall, Command } from '../operations/command.js';
 import { RETENTION_POLICIES_KEY } from '../operations/hold-command.js';
 import type { StartTransaction } from '../transactions/calls.js';
 import type { SessionCall } from '../transactions/session-state.js';
-import type { FullNodeOptions } from './options.js';
+import type { FullNodeOptions } from '../settings/options.js';
 import type { Turn } from './turn.js';
 
 const NO_LIMIT = Number.MAX_SAFE_INTEGER;

@@ -12,7 +12,7 @@ import { NO_NODE, type GroupId, type MonotonicMs, type NodeId } from '../machine
 import type { PartitionState } from '../partition/partition.js';
 import { hasQuorum, votersOf } from '../raft/configuration.js';
 import type { RaftState } from '../raft/state.js';
-import type { NodeOptions } from './options.js';
+import type { NodeOptions } from '../settings/options.js';
 import type { HeardNode, HostingView, Turn } from './turn.js';
 import { groupBefore, isHosted, isServing } from './views.js';
 

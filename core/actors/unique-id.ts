@@ -1,7 +1,7 @@
 /** Random ids of clusters and data folders. */
 
 import { sha256 } from '../collections/sha256.js';
-import { utf8Bytes } from '../collections/utf8.js';
+import { utf8Bytes } from '../data/utf8.js';
 
 /** An id that nobody else has: `name` is unique among all nodes and runs. */
 export function uniqueId(name: string, entropy: number): string {

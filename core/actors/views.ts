@@ -3,7 +3,7 @@
 import { radixForEach, radixGet } from '../collections/radix-array.js';
 import { present } from '../machine/assert.js';
 import { logIndex, NO_NODE, type GroupId, type LogIndex, type NodeId } from '../machine/units.js';
-import { foundingRoster, memberOf, META_GROUP, type Roster } from '../messages/roster.js';
+import { foundingRoster, memberOf, META_GROUP, type Roster } from '../placement/roster.js';
 import type { RaftState } from '../raft/state.js';
 import { hasVote } from '../raft/configuration.js';
 import { send, type GroupView, type HostingView, type Route, type StoredView, type Turn } from './turn.js';

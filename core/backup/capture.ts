@@ -5,7 +5,7 @@
 
 import { compareTimestamps, ZERO_TIMESTAMP, type Timestamp } from '../clock/hybrid-clock.js';
 import { groupId, revision, type GroupId } from '../machine/units.js';
-import { CLUSTER_VERSIONS, versionInUse } from '../messages/cluster-version.js';
+import { CLUSTER_VERSIONS, versionInUse } from '../versions/cluster-version.js';
 import { NEVER_WRITTEN, type KeyEntry, type KeyVersion } from '../partition/key-entry.js';
 import { revisionBefore, wasLive } from '../partition/mvcc/key-history.js';
 import { isReference } from '../partition/value-reference.js';

@@ -3,7 +3,7 @@
 import { emptyJournal, putChunk, recordWrite } from '../actors/background-writer/journal.js';
 import { IDENTITY_RECORD } from '../actors/identity/state.js';
 import { uniqueId } from '../actors/unique-id.js';
-import { mixBytes } from '../collections/digest.js';
+import { mixBytes } from '../data/digest.js';
 import type { StorageChange } from '../machine/machine.js';
 import { NO_NODE, term, type GroupId, type NodeId } from '../machine/units.js';
 import type { Stored } from '../messages/disk.js';

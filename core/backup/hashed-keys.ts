@@ -5,7 +5,7 @@
 
 import type { GroupId } from '../machine/units.js';
 import type { KeyEntry } from '../partition/key-entry.js';
-import { keySpaceOf } from '../placement/partition-of-key.js';
+import { keySpaceOf } from '../keys/partition-of-key.js';
 import { STORED_KEYS } from '../wire/records/leaf-pages.js';
 import { nextEntry, openCursor, type Cursor, type Image } from './image.js';
 import { rangeOfKey, type Layout, type PlacedRange } from './layout.js';

@@ -11,7 +11,7 @@ import type { KeyEntry, KeyVersion } from '../partition/key-entry.js';
 import { pageName, type PastPage } from '../partition/mvcc/archived-revisions.js';
 import type { PartitionState } from '../partition/partition.js';
 import { isValueOf, type ValueReference } from '../partition/value-reference.js';
-import type { Decoded } from '../wire/decoded.js';
+import type { Decoded } from '../data/decoded.js';
 import { decodeVersions } from '../wire/records/archived-revisions.js';
 import { decodeLeaf, STORED_KEYS, STORED_PAST, type StoredMap } from '../wire/records/leaf-pages.js';
 import { partitionOf } from './cut.js';

@@ -2,7 +2,7 @@
 
 import type { Timestamp } from '../clock/hybrid-clock.js';
 import type { GroupId, NodeId } from '../machine/units.js';
-import { META_GROUP } from '../messages/roster.js';
+import { META_GROUP } from '../placement/roster.js';
 import { EMPTY_PARTITION } from '../partition/partition.js';
 import { foundingOwnership, withFoundingMap } from './founding-ranges.js';
 import { snapshotChanges } from './founding.js';

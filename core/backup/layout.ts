@@ -7,9 +7,9 @@
 
 import { firstWhere } from '../collections/binary-search.js';
 import { groupId, type GroupId } from '../machine/units.js';
-import type { KeySpan } from '../placement/key-span.js';
+import type { KeySpan } from '../keys/key-span.js';
 import { rangesOf, type PartitionMap } from '../placement/partition-map.js';
-import { keySpaceOf, partitionOfKeySpace } from '../placement/partition-of-key.js';
+import { keySpaceOf, partitionOfKeySpace } from '../keys/partition-of-key.js';
 
 export interface Layout {
   /** The size of the hash pool. */

@@ -8,8 +8,8 @@ import { sha256 as hash } from '@noble/hashes/sha2.js';
 import { bytesToHex } from '@noble/hashes/utils.js';
 
 import { sha256 } from '../collections/sha256.js';
-import { utf8Bytes } from '../collections/utf8.js';
-import { CLUSTER_VERSION, CLUSTER_VERSIONS } from '../messages/cluster-version.js';
+import { utf8Bytes } from '../data/utf8.js';
+import { CLUSTER_VERSION, CLUSTER_VERSIONS } from '../versions/cluster-version.js';
 import type { SplitSpace } from './layout.js';
 import { BackupError } from './outcome.js';
 

@@ -3,7 +3,7 @@
 import { mapForEach, mapGet } from '../collections/ordered-map.js';
 import { radixGet } from '../collections/radix-array.js';
 import type { GroupId } from '../machine/units.js';
-import { META_GROUP } from '../messages/roster.js';
+import { META_GROUP } from '../placement/roster.js';
 import type { NodeState } from '../node/state.js';
 import type { HasOwnership } from '../partition/ranges/ownership.js';
 import { headOf, mapIn, mapVersion } from '../placement/partition-map.js';

@@ -5,7 +5,7 @@
 
 import { putValue } from '../actors/background-writer/value-records.js';
 import { ZERO_TIMESTAMP, type Timestamp } from '../clock/hybrid-clock.js';
-import { mixNumber } from '../collections/digest.js';
+import { mixNumber } from '../data/digest.js';
 import { emptyOrderedMap, type OrderedMap } from '../collections/ordered-map.js';
 import { appendLeaf } from '../collections/paged-map.js';
 import { MAX_KEYS, type Leaf, type Page } from '../collections/tree-node.js';

@@ -9,7 +9,7 @@ import type { Revision } from '../machine/units.js';
 import type { KeyVersion } from '../partition/key-entry.js';
 import type { SequenceEntry } from '../partition/sequence-entry.js';
 import { isReference } from '../partition/value-reference.js';
-import type { Decoded } from '../wire/decoded.js';
+import type { Decoded } from '../data/decoded.js';
 import { decoded, encoded, malformed, positive } from '../wire/fields.js';
 import { SEQUENCE_ENTRY } from '../wire/records/sequence-records.js';
 import { KEY_VERSION } from '../wire/records/state-records.js';

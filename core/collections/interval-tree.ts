@@ -7,7 +7,7 @@
  * a search costs O(log n) plus the number of results.
  */
 
-import { mixNumber } from './digest.js';
+import { mixNumber } from '../data/digest.js';
 
 /**
  * All texts from `from` on and before `to`, in the order of their UTF-16 code units; without an end if `to` is

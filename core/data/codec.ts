@@ -1,7 +1,7 @@
 /** How the values of user-defined services become bytes. */
 
-import { utf8Bytes, utf8Text } from '../collections/utf8.js';
-import type { Decoded } from '../wire/decoded.js';
+import { utf8Bytes, utf8Text } from './utf8.js';
+import type { Decoded } from './decoded.js';
 import { readValue, writeValue } from './tagged-json.js';
 
 export interface DataCodec<Value = unknown> {

@@ -5,7 +5,7 @@
  * makes one write. What leaves the node waits for that write and all earlier ones, unless its sender says `now`.
  */
 
-import { finish, mixWord } from '../collections/digest.js';
+import { finish, mixWord } from '../data/digest.js';
 import { drafts, withoutDrafts } from '../data/drafts.js';
 import { changesOf, checkDurability, restore } from './actor-records.js';
 import type { Actor, Addressable, ProtocolContext, SendTime } from './actor.js';

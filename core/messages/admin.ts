@@ -6,8 +6,8 @@
 import type { GroupId, LogIndex, NodeId, Term } from '../machine/units.js';
 import type { ClientAnswer, ClientCall } from '../operations/command.js';
 import type { TransactionAnswer, TransactionRequest } from '../transactions/calls.js';
-import type { UpgradePhase } from './cluster-version.js';
-import type { Member, Roster } from './roster.js';
+import type { UpgradePhase } from '../versions/cluster-version.js';
+import type { Member, Roster } from '../placement/roster.js';
 import type { RangeAnswer, RangeRequest } from './range-admin.js';
 import type { PlacementCommand, PlacementReport } from './placement-admin.js';
 

@@ -3,7 +3,7 @@
 import type { LogIndex, NodeId, Term } from '../machine/units.js';
 import type { Configuration } from '../raft/configuration.js';
 import type { Entry } from '../raft/messages.js';
-import type { StoredClusterVersion } from './cluster-version.js';
+import type { StoredClusterVersion } from '../versions/cluster-version.js';
 import type { StoredIdentity } from './identity.js';
 import type { Page } from '../collections/tree-node.js';
 import type { ValueReference } from '../partition/value-reference.js';

@@ -3,7 +3,7 @@
  */
 
 import type { NodeId } from '../machine/units.js';
-import type { Roster } from './roster.js';
+import type { Roster } from '../placement/roster.js';
 
 export type IdentityMessage = IdentityAsk | IdentityAnswer | ProgressNote;
 

@@ -5,7 +5,7 @@
  */
 
 import type { GroupId, NodeId } from '../machine/units.js';
-import { MAX_MEMBERS } from './roster.js';
+import { MAX_MEMBERS } from '../placement/roster.js';
 
 export type PlacementCommand = SetReplicationFactor | MoveReplica | ReportPlacement;
 

@@ -13,7 +13,7 @@ import type {
   SnapshotChunk,
   SpokenMessage,
 } from './node-message.js';
-import type { Roster } from './roster.js';
+import type { Roster } from '../placement/roster.js';
 import type { Search } from '../partition/paging/footprint.js';
 import type { PageRecord } from './disk.js';
 

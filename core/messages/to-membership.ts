@@ -1,11 +1,11 @@
 /** Messages to membership, which has the roster and administrative requests, and brings groups closer to the roster. */
 
-import type { ClusterVersion } from './cluster-version.js';
+import type { ClusterVersion } from '../versions/cluster-version.js';
 import type { GroupId, MonotonicMs, NodeId } from '../machine/units.js';
 import type { TransferStart } from '../raft/transfer.js';
 import type { AdminAnswer, AdminCommand } from './admin.js';
 import type { ClusterMessage, ForwardResult } from './node-message.js';
-import type { Roster } from './roster.js';
+import type { Roster } from '../placement/roster.js';
 
 export type ToMembership =
   /** A client of this node has an administrative request. */

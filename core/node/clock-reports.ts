@@ -2,7 +2,7 @@
 
 import { clockReported, type ClockReading } from '../clock/cluster-time.js';
 import { wallMs, type NodeId } from '../machine/units.js';
-import { rosterVoters } from '../messages/roster.js';
+import { rosterVoters } from '../placement/roster.js';
 import { rosterOf } from '../actors/views.js';
 import { setClusterTime, type NodeTurn } from './turn.js';
 

@@ -9,7 +9,7 @@ import { forEachGroup } from '../actors/views.js';
 import { radixForEach, radixGet } from '../collections/radix-array.js';
 import { groupId, type GroupId } from '../machine/units.js';
 import type { Compact } from '../messages/admin.js';
-import { META_GROUP } from '../messages/roster.js';
+import { META_GROUP } from '../placement/roster.js';
 import type { NodeState } from './state.js';
 
 export function beginCompaction(turn: Turn, { step }: Compact): void {

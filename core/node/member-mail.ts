@@ -8,7 +8,7 @@
 
 import type { NodeId } from '../machine/units.js';
 import type { IdentityMessage } from '../messages/identity.js';
-import { FIRST_REJOINED_ID, nodeOfMember } from '../messages/member-id.js';
+import { FIRST_REJOINED_ID, nodeOfMember } from '../placement/member-id.js';
 import type { NodeMessage } from '../messages/node-message.js';
 import type { Addressed } from '../actors/outbox.js';
 

@@ -19,11 +19,11 @@ import {
   withDefaultTuning,
   type FullNodeOptions,
   type ThreadedNodeOptions,
-} from '../actors/options.js';
+} from '../settings/options.js';
 import { recoverUpgrade } from '../actors/membership/upgrade.js';
 import { firstVersionOptions } from '../actors/previous-release.js';
 import { uniqueId } from '../actors/unique-id.js';
-import { FIRST_CLUSTER_VERSION, versionInUse, type Upgrade } from '../messages/cluster-version.js';
+import { FIRST_CLUSTER_VERSION, versionInUse, type Upgrade } from '../versions/cluster-version.js';
 import type { Stored } from '../messages/disk.js';
 import { nextDeadline, restartRaft } from '../raft/state.js';
 import { close } from './close.js';

@@ -9,7 +9,7 @@ import type { BackgroundWriter } from '../actors/background-writer/state.js';
 import type { Consensus } from '../actors/consensus/state.js';
 import { isMuted, type IdentityActor } from '../actors/identity/state.js';
 import type { MembershipActor } from '../actors/membership/state.js';
-import type { FullNodeOptions } from '../actors/options.js';
+import type { FullNodeOptions } from '../settings/options.js';
 import type { NodeState } from './state.js';
 import { timeOfTurn, type NodeTurn } from './turn.js';
 import type { HostingActor } from '../actors/hosting/state.js';

@@ -1,6 +1,6 @@
 /** One hidden class for the options of all nodes in a process, so that they share compiled code (`with-fields.ts`). */
 
-import { DEFAULT_NODE_OPTIONS, type FullNodeOptions } from '../actors/options.js';
+import { DEFAULT_NODE_OPTIONS, type FullNodeOptions } from '../settings/options.js';
 
 /** An option that is missing here works all the same. */
 const WITHOUT_DEFAULTS: Partial<Record<keyof FullNodeOptions, undefined>> = {

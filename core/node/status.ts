@@ -2,10 +2,10 @@
 
 import { radixForEach, radixGet } from '../collections/radix-array.js';
 import { NO_NODE, type GroupId, type LogIndex, type NodeId, type Term } from '../machine/units.js';
-import type { NodeOptions } from '../actors/options.js';
-import { nodeOfMember } from '../messages/member-id.js';
+import type { NodeOptions } from '../settings/options.js';
+import { nodeOfMember } from '../placement/member-id.js';
 import type { NodeState } from './state.js';
-import { META_GROUP } from '../messages/roster.js';
+import { META_GROUP } from '../placement/roster.js';
 import { mapIn, partitionRecord, type PartitionMap } from '../placement/partition-map.js';
 import { isServing } from '../actors/views.js';
 import { MAIN_THREAD } from '../messages/thread-post.js';

@@ -15,10 +15,10 @@ import {
   versionInUse,
   type ClusterVersion,
   type Upgrade,
-} from '../messages/cluster-version.js';
-import { nodeOfMember } from '../messages/member-id.js';
+} from '../versions/cluster-version.js';
+import { nodeOfMember } from '../placement/member-id.js';
 import type { MemberMessage, NodeMessage } from '../messages/node-message.js';
-import { memberOfNode } from '../messages/roster.js';
+import { memberOfNode } from '../placement/roster.js';
 import { mailed } from './member-mail.js';
 import type { NodeTurn } from './turn.js';
 

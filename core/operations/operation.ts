@@ -2,7 +2,7 @@
 
 import { ZERO_TIMESTAMP } from '../clock/hybrid-clock.js';
 import { revision, type GroupId } from '../machine/units.js';
-import { bucketNamed, partitionOfKey, partitionOfKeySpace } from '../placement/partition-of-key.js';
+import { bucketNamed, partitionOfKey, partitionOfKeySpace } from '../keys/partition-of-key.js';
 import type { Operation, Outcome, ReadOperation } from './command.js';
 import { KeyValueCode, type KeyValueOutcome } from './key-value-command.js';
 import { HoldCode, HOLDS_GROUP, isAboutHistoryHold } from './hold-command.js';

@@ -3,7 +3,7 @@
  * trimmed.
  */
 
-import { utf8Bytes } from '../collections/utf8.js';
+import { utf8Bytes } from '../data/utf8.js';
 import type {
   CreateSequenceOperation,
   ReserveSequenceOperation,

@@ -1,7 +1,7 @@
 /** A digest of everything that a command changes, so that replicas which applied different commands can be told apart. */
 
 import type { Timestamp } from '../clock/hybrid-clock.js';
-import { mixBytes, mixNumber, mixText } from '../collections/digest.js';
+import { mixBytes, mixNumber, mixText } from '../data/digest.js';
 import type { LogIndex } from '../machine/units.js';
 import type { HoldOutcome } from '../operations/hold-command.js';
 import type { Command, Operation, Outcome } from '../operations/command.js';

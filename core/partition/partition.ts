@@ -8,7 +8,7 @@
  */
 
 import { ZERO_TIMESTAMP } from '../clock/hybrid-clock.js';
-import { mixNumber } from '../collections/digest.js';
+import { mixNumber } from '../data/digest.js';
 import { emptyOrderedMap, mapGet } from '../collections/ordered-map.js';
 import { unreachable } from '../machine/assert.js';
 import { logIndex, type LogIndex } from '../machine/units.js';

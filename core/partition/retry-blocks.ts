@@ -3,7 +3,7 @@
  * collector does not visit it, and a snapshot only copies its bytes. Records are read so seldom that decoding them costs nothing.
  */
 
-import { finish, mixText } from '../collections/digest.js';
+import { finish, mixText } from '../data/digest.js';
 import type { LogIndex } from '../machine/units.js';
 import type { Outcome, RequestId } from '../operations/command.js';
 

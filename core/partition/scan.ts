@@ -19,7 +19,7 @@ import { forEachWithin } from './key-range.js';
 import { refusalOf } from '../operations/operation.js';
 import type { AtHand, VersionsOf } from './mvcc/archived-revisions.js';
 import { shownValue, sizeOf } from './value-reference.js';
-import { bucketNamed, keySpaceOf } from '../placement/partition-of-key.js';
+import { bucketNamed, keySpaceOf } from '../keys/partition-of-key.js';
 import { ownsKey } from './ranges/ownership.js';
 import { hasRemovedAfter } from './dead/removed.js';
 import { forEachNotDead } from './dead/walk.js';

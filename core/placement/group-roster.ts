@@ -1,8 +1,8 @@
 /** The members that one partition should have, in the form of a roster: groups are reconciled with it, and their leaders chosen from it. */
 
 import type { NodeId } from '../machine/units.js';
-import { nodeOfMember } from '../messages/member-id.js';
-import { memberOf, type Member, type Roster } from '../messages/roster.js';
+import { nodeOfMember } from './member-id.js';
+import { memberOf, type Member, type Roster } from './roster.js';
 import type { PartitionRecord } from './map-records.js';
 import { currentMembers } from './members.js';
 

@@ -7,7 +7,7 @@
  */
 
 import type { GroupId, NodeId } from '../machine/units.js';
-import type { Roster } from '../messages/roster.js';
+import type { Roster } from './roster.js';
 
 /** All voters, in order of preference for this group. */
 export function leadersInOrder(roster: Roster, group: GroupId): readonly NodeId[] {

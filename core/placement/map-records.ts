@@ -1,7 +1,7 @@
 /** What the partition map consists of. */
 
 import type { GroupId, NodeId } from '../machine/units.js';
-import type { KeySpan } from './key-span.js';
+import type { KeySpan } from '../keys/key-span.js';
 
 export interface MapHead {
   /** 0 while there is no map; one more with each change. */

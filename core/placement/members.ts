@@ -3,8 +3,8 @@
 import type { NodeId } from '../machine/units.js';
 import { isJoint, type Configuration } from '../raft/configuration.js';
 import type { Members } from '../raft/reconfigure.js';
-import { memberOfNode, rosterLearners, rosterVoters, type Roster } from '../messages/roster.js';
-import { nodeOfMember } from '../messages/member-id.js';
+import { memberOfNode, rosterLearners, rosterVoters, type Roster } from './roster.js';
+import { nodeOfMember } from './member-id.js';
 
 /** The members that every group should have. */
 export function membersWanted(roster: Roster): Members {

@@ -26,7 +26,7 @@ import type { KeyEntry } from '../partition/key-entry.js';
 import { decoded, encoded } from '../wire/fields.js';
 import { MAP_HEAD, PARTITION_RECORD, RANGE_DESCRIPTOR } from '../wire/records/map-records.js';
 import type { Codec } from '../wire/schema/field.js';
-import type { KeySpan } from './key-span.js';
+import type { KeySpan } from '../keys/key-span.js';
 import type { MapHead, PartitionRecord, RangeDescriptor } from './map-records.js';
 
 export interface PartitionMap {

@@ -3,9 +3,9 @@
 import type { GroupId } from '../machine/units.js';
 import type { Operation } from '../operations/command.js';
 import { groupOfOperation } from '../operations/operation.js';
-import { endsWithin, lowestOf, type Bounded } from './key-span.js';
+import { endsWithin, lowestOf, type Bounded } from '../keys/key-span.js';
 import { headOf, mapVersion, rangeAt, type PartitionMap } from './partition-map.js';
-import { bucketNamed, keySpaceOf, partitionOfKey, partitionOfKeySpace } from './partition-of-key.js';
+import { bucketNamed, keySpaceOf, partitionOfKey, partitionOfKeySpace } from '../keys/partition-of-key.js';
 import type { LockNeed } from '../operations/transaction-command.js';
 
 /** Ephemeral keys are in their leader's memory and could not move, so they stay in the hashed partition. */

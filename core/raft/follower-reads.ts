@@ -12,7 +12,7 @@
  */
 
 import { emptyFifo, fifoPeek, fifoPop, fifoPush, fifoToArray } from '../collections/fifo.js';
-import { mixNumber } from '../collections/digest.js';
+import { mixNumber } from '../data/digest.js';
 import { added, EMPTY_LIST } from '../collections/list.js';
 import { NO_NODE, type LogIndex } from '../machine/units.js';
 import type { ReadIndexAnswer, ReadIndexRefused } from './messages.js';

@@ -6,7 +6,7 @@
  * stays pure, and many inputs of one turn make one write and few messages.
  */
 
-import { finish, mixNumber } from '../collections/digest.js';
+import { finish, mixNumber } from '../data/digest.js';
 import { fifoFrom, fifoToArray } from '../collections/fifo.js';
 import { added, EMPTY_LIST } from '../collections/list.js';
 import { isBent, type Bend } from '../machine/bend.js';

@@ -2,7 +2,7 @@
 
 import { mapDelete, mapForEach } from '../collections/ordered-map.js';
 import { logIndex } from '../machine/units.js';
-import { ROSTER_KEY } from '../messages/roster.js';
+import { ROSTER_KEY } from '../placement/roster.js';
 import { MAP_PREFIX } from '../operations/range-command.js';
 import type { PartitionState } from '../partition/partition.js';
 import { EMPTY_RETRY_TABLE } from '../partition/retry-table.js';

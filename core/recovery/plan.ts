@@ -4,8 +4,8 @@ import { withFoundingMap } from '../backup/founding-ranges.js';
 import type { Layout } from '../backup/layout.js';
 import { mapGet } from '../collections/ordered-map.js';
 import { logIndex, NO_NODE, type GroupId, type LogIndex, type NodeId } from '../machine/units.js';
-import { nodeOfMember } from '../messages/member-id.js';
-import { META_GROUP } from '../messages/roster.js';
+import { nodeOfMember } from '../placement/member-id.js';
+import { META_GROUP } from '../placement/roster.js';
 import {
   headOf,
   isRemoved,

@@ -7,9 +7,9 @@
 
 import { mapForEach, mapGet } from '../collections/ordered-map.js';
 import type { PartitionState } from '../partition/partition.js';
-import { isBetween, type KeySpan } from '../placement/key-span.js';
+import { isBetween, type KeySpan } from '../keys/key-span.js';
 import { rangesOf, type PartitionMap } from '../placement/partition-map.js';
-import { partitionOfKeySpace } from '../placement/partition-of-key.js';
+import { partitionOfKeySpace } from '../keys/partition-of-key.js';
 import type { Replayed } from './replay.js';
 
 export interface Claim {

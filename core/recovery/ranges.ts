@@ -15,9 +15,9 @@ import { forEachPageOf, pageName, type PastPage } from '../partition/mvcc/archiv
 import { EMPTY_PARTITION, type PartitionState } from '../partition/partition.js';
 import type { Ownership } from '../partition/ranges/ownership.js';
 import { walkSpan } from '../partition/ranges/span-keys.js';
-import type { KeySpan } from '../placement/key-span.js';
+import type { KeySpan } from '../keys/key-span.js';
 import { headOf, type PartitionMap } from '../placement/partition-map.js';
-import { partitionOfKeySpace } from '../placement/partition-of-key.js';
+import { partitionOfKeySpace } from '../keys/partition-of-key.js';
 import { laterOf } from '../watches/cursor.js';
 import { piecesOfSpaces, type Claim, type Piece } from './range-claims.js';
 import { applyOwn, withPages, type Reading, type Replayed } from './replay.js';

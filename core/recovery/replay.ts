@@ -1,13 +1,13 @@
 /** Applying a surviving log to its snapshot, as a node would, and noting what the partition knows of each transaction. */
 
 import { valueKey } from '../actors/background-writer/value-records.js';
-import type { FullTuning } from '../actors/tuning.js';
+import type { FullTuning } from '../settings/tuning.js';
 import type { Timestamp } from '../clock/hybrid-clock.js';
 import { mapForEach } from '../collections/ordered-map.js';
 import { PageFault, type Page } from '../collections/tree-node.js';
 import { logIndex, type GroupId, type LogIndex } from '../machine/units.js';
 import type { Stored } from '../messages/disk.js';
-import { META_GROUP } from '../messages/roster.js';
+import { META_GROUP } from '../placement/roster.js';
 import {
   OWN_REQUEST_ID_PREFIX,
   type Command,
@@ -28,7 +28,7 @@ import {
   type TransactionRecord,
 } from '../partition/transactions/write-intents.js';
 import { isValueOf, type ValueReference } from '../partition/value-reference.js';
-import type { KeySpan } from '../placement/key-span.js';
+import type { KeySpan } from '../keys/key-span.js';
 import { entryAt } from '../raft/log.js';
 import { decodeCommand } from '../wire/operations/command.js';
 import { encodeVersions } from '../wire/records/archived-revisions.js';

@@ -6,7 +6,7 @@
  * plan that nobody used for a while goes, and when there is no room new ones are not kept. Nothing of a run is kept.
  */
 
-import { finish, mixText } from '../collections/digest.js';
+import { finish, mixText } from '../data/digest.js';
 import {
   emptyOrderedMap,
   mapDelete,

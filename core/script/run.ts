@@ -5,7 +5,7 @@
  */
 
 import { mapGet, mapSet } from '../collections/ordered-map.js';
-import { utf8Bytes } from '../collections/utf8.js';
+import { utf8Bytes } from '../data/utf8.js';
 import type { Clocks } from '../machine/machine.js';
 import { ScriptCode, type Answer, type Effect, type Entry } from './effects.js';
 import type { Asked, Evaluation, Phase, Result, ScriptOutcome, ScriptStep } from './evaluation.js';

@@ -5,7 +5,7 @@
 import { MAX_EXPIRES_MS } from '../operations/key-value-command.js';
 import { mapGet, type OrderedMap } from '../collections/ordered-map.js';
 import { SetFlag } from '../operations/key-value-command.js';
-import { bucketNamed } from '../placement/partition-of-key.js';
+import { bucketNamed } from '../keys/partition-of-key.js';
 import { wholeIn } from './arithmetic.js';
 import { ScriptCode, type Answer, type Entry, type ScriptSet, type StoreOperation } from './effects.js';
 import { evaluate, type Scope } from './expression.js';

@@ -13,7 +13,7 @@ import { emptyOrderedMap, mapGet, mapSet, type OrderedMap } from '../collections
 import { assert } from '../machine/assert.js';
 import type { Clocks } from '../machine/machine.js';
 import { monotonicMs } from '../machine/units.js';
-import { bucketNamed } from '../placement/partition-of-key.js';
+import { bucketNamed } from '../keys/partition-of-key.js';
 import { ScriptCode, type Answer, type LockNeed } from './effects.js';
 import type { Asked, Evaluation, ScriptInput, ScriptOutcome, ScriptStep } from './evaluation.js';
 import { describeFailure, type Failure } from './failure.js';

@@ -1,6 +1,6 @@
 /** Values as text and bytes: what is stored, compared, thrown and returned, and what is read back. */
 
-import { utf8Bytes } from '../collections/utf8.js';
+import { utf8Bytes } from '../data/utf8.js';
 import { formatFloat } from './number-text.js';
 import type { ArrayValue, ScriptValue } from './value.js';
 

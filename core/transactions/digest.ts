@@ -1,6 +1,6 @@
 /** A digest of an operation, which distinguishes a repetition from another operation with the same id. */
 
-import { finish, mixBytes, mixNumber, mixText } from '../collections/digest.js';
+import { finish, mixBytes, mixNumber, mixText } from '../data/digest.js';
 import type { SessionOperation } from './calls.js';
 
 /** 64 bits, from the type and all fields. */

@@ -2,7 +2,7 @@
 
 import type { GroupId } from '../machine/units.js';
 import type { LockNeed } from '../operations/transaction-command.js';
-import { lowestOf } from '../placement/key-span.js';
+import { lowestOf } from '../keys/key-span.js';
 import type { PartitionMap } from '../placement/partition-map.js';
 import { firstPart, routeLock } from '../placement/routing.js';
 

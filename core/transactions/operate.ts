@@ -64,7 +64,7 @@ import {
 } from './session-turn.js';
 import { statementRead } from './statement-snapshot.js';
 import { isRegistered } from '../placement/partition-map.js';
-import { bucketNamed } from '../placement/partition-of-key.js';
+import { bucketNamed } from '../keys/partition-of-key.js';
 import { firstPart, isOutdated } from '../placement/routing.js';
 
 type PointRead = GetOperation | ExistsOperation;

@@ -15,7 +15,7 @@ import type { Participant, RangeObservation } from '../operations/transaction-co
 import { itemOf } from './key-view.js';
 import type { KeyView } from './session-state.js';
 import { placeOf } from './session-turn.js';
-import { bucketNamed, keySpaceOf } from '../placement/partition-of-key.js';
+import { bucketNamed, keySpaceOf } from '../keys/partition-of-key.js';
 
 export type MergedPage =
   | { readonly type: 'Page'; readonly outcome: PageOutcome; readonly observation: RangeObservation }

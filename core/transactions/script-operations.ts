@@ -15,7 +15,7 @@ import {
 } from '../operations/key-value-command.js';
 import { MAX_PAGE_ITEMS } from '../partition/scan.js';
 import type { LockNeed } from '../operations/transaction-command.js';
-import { partitionOfKey, partitionOfKeySpace } from '../placement/partition-of-key.js';
+import { partitionOfKey, partitionOfKeySpace } from '../keys/partition-of-key.js';
 import {
   ScriptCode,
   type Answer,

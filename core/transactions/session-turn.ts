@@ -3,12 +3,7 @@
 import type { Timestamp } from '../clock/hybrid-clock.js';
 import { mapGet, mapSet } from '../collections/ordered-map.js';
 import { radixSet } from '../collections/radix-array.js';
-import {
-  bucketNamed,
-  keySpaceOf,
-  partitionOfKey,
-  partitionOfKeySpace,
-} from '../placement/partition-of-key.js';
+import { bucketNamed, keySpaceOf, partitionOfKey, partitionOfKeySpace } from '../keys/partition-of-key.js';
 import type { LockNeed, Participant } from '../operations/transaction-command.js';
 import type { SessionAnswer } from './calls.js';
 import type {

@@ -17,7 +17,7 @@ import type { PartitionState } from '../partition/partition.js';
 import { recordOf } from '../partition/transactions/transaction-records.js';
 import { preparedIn } from '../partition/transactions/write-intents.js';
 import { timestampOf } from '../transactions/names.js';
-import type { KeySpan } from '../placement/key-span.js';
+import type { KeySpan } from '../keys/key-span.js';
 
 export type ChangeKind = 'set' | 'deleted' | 'extended';
 

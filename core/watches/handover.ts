@@ -4,7 +4,7 @@
  */
 
 import type { Timestamp } from '../clock/hybrid-clock.js';
-import type { KeySpan } from '../placement/key-span.js';
+import type { KeySpan } from '../keys/key-span.js';
 import type { RangeMoved } from './change.js';
 
 export interface RangeHandover extends KeySpan {

@@ -6,7 +6,7 @@ import { KeyValueCode, MAX_SHORT_LEASE_MS, type SetOperation } from '../operatio
 import { problemWithName } from '../operations/validate-name.js';
 import type { Contents } from '../partition/contents.js';
 import { headOf, mapIn, rangesOf, type PartitionMap } from '../placement/partition-map.js';
-import { partitionOfKeySpace } from '../placement/partition-of-key.js';
+import { partitionOfKeySpace } from '../keys/partition-of-key.js';
 import { isValidTimestamp, laterOf } from './cursor.js';
 import { WatchCode } from './frames.js';
 import {

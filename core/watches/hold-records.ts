@@ -11,8 +11,8 @@ import { SetFlag, type SetOperation } from '../operations/key-value-command.js';
 import type { Contents } from '../partition/contents.js';
 import { NEVER_WRITTEN } from '../partition/key-entry.js';
 import { isLive } from '../partition/mvcc/key-history.js';
-import type { KeySpan } from '../placement/key-span.js';
-import { partitionOfKeySpace } from '../placement/partition-of-key.js';
+import type { KeySpan } from '../keys/key-span.js';
+import { partitionOfKeySpace } from '../keys/partition-of-key.js';
 
 /** Keeps the changes of a partition that are later than the timestamp. */
 export interface HistoryHold extends HoldRecord {

@@ -8,13 +8,13 @@ import {
   type Interval,
 } from '../collections/interval-tree.js';
 import { problemWithName, problemWithPlace } from '../operations/validate-name.js';
-import { isInSpan, type KeySpan } from '../placement/key-span.js';
+import { isInSpan, type KeySpan } from '../keys/key-span.js';
 import { rangeAfter, rangeAt } from '../placement/partition-map.js';
 import type { RangeDescriptor } from '../placement/map-records.js';
-import { bucketNamed, keySpaceOf, partitionOfKeySpace } from '../placement/partition-of-key.js';
+import { bucketNamed, keySpaceOf, partitionOfKeySpace } from '../keys/partition-of-key.js';
 import { isValidTimestamp } from './cursor.js';
 import type { WatchRequest, WatchScope } from './frames.js';
-import type { Layout } from './layout.js';
+import type { Layout } from '../feed/layout.js';
 
 /** A key space may be named with its final slash, as in reads of ranges. */
 export function normalScope(scope: WatchScope): WatchScope {

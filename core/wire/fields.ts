@@ -13,7 +13,7 @@
 
 import { Reader, Writer } from 'protobufjs/minimal.js';
 import { assert } from '../machine/assert.js';
-import type { Decoded } from './decoded.js';
+import type { Decoded } from '../data/decoded.js';
 
 export type { Reader, Writer };
 

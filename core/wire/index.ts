@@ -6,7 +6,7 @@
  * code and schema mean the same.
  */
 
-export type { Decoded } from './decoded.js';
+export type { Decoded } from '../data/decoded.js';
 export { decodeCommand, encodeCommand } from './operations/command.js';
 export {
   decodeFrame,

@@ -18,8 +18,12 @@ const LIBRARY = /^[@a-z](?!:)/i;
  * node does not load the simulator. A module that none of them imports stays in its own file.
  */
 const USERS = {
-  client: ['runtime-node/client/index.ts', 'runtime-node/cli/status.ts', 'runtime-node/cli/up.ts'],
-  node: ['runtime-node/server.ts'],
+  client: [
+    'runtime-node/client/index.ts',
+    'runtime-node/cli/cluster/status.ts',
+    'runtime-node/cli/cluster/up.ts',
+  ],
+  node: ['runtime-node/store/server.ts'],
   simulator: ['sim/index.ts'],
 };
 

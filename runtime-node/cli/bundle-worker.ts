@@ -8,10 +8,10 @@ import { join } from 'node:path';
 import { build } from 'rolldown';
 
 await build({
-  input: join(import.meta.dirname, 'sim-worker.js'),
+  input: join(import.meta.dirname, 'sim/sim-worker.js'),
   platform: 'node',
   // Libraries stay in their packages. A user's system is not run by the bundle (`sim-pool.ts`).
-  external: [/^[@a-z](?!:)/i, '../systems.js'],
+  external: [/^[@a-z](?!:)/i, '../../store/systems.js'],
   // Unlike a `const`, a `var` needs no check that it is initialized.
-  output: { file: join(import.meta.dirname, 'sim-worker.bundle.js'), comments: false, topLevelVar: true },
+  output: { file: join(import.meta.dirname, 'sim/sim-worker.bundle.js'), comments: false, topLevelVar: true },
 });

@@ -3,10 +3,10 @@
 
 import { CommanderError } from 'commander';
 
-import { endOnSignalsAsFirstProcess } from './first-process.js';
+import { endOnSignalsAsFirstProcess } from './shared/first-process.js';
 import { createProgram } from './program.js';
-import { exitCodeOf } from './refuse.js';
-import { guardOutput } from './terminal.js';
+import { exitCodeOf } from './shared/refuse.js';
+import { guardOutput } from './shared/terminal.js';
 
 endOnSignalsAsFirstProcess();
 guardOutput();

@@ -1,7 +1,7 @@
 /** Asks any node about the cluster's members, or for a change of them. */
 
-import { ADMIN_KEY_HEADER, problemWithAdminKey } from '../api/admin-keys.js';
-import type { ChangeAnswer, MembersAnswer } from '../api/cluster.js';
+import { ADMIN_KEY_HEADER, problemWithAdminKey } from '../security/admin-keys.js';
+import type { ChangeAnswer, MembersAnswer } from '../store/service/cluster.js';
 import { exchange, openConnections, type Connections, type TlsOptions } from './http.js';
 import { messageIn, parseObject } from './rest-fields.js';
 import { tellTroubles } from './troubles.js';

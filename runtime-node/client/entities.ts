@@ -5,10 +5,10 @@ import type { AnyEntity, Entity } from '../../core/entities/define.js';
 import type { Revision } from '../../core/machine/units.js';
 import { describeEntityKey, entityKey } from '../../core/operations/entity-command.js';
 import { KeyValueCode } from '../../core/operations/key-value-command.js';
-import { describeAsk, unexpectedAnswer } from './ask.js';
-import type { EntityRevision } from './entity-revision.js';
+import { describeAsk, unexpectedAnswer } from './request.js';
+import type { EntityRevision } from '../protocol/entity-revision.js';
 import { WavetankError } from './error.js';
-import { persist, signalOf, type CallOptions, type Patience } from './patience.js';
+import { persist, signalOf, type CallOptions, type Patience } from './retry-policy.js';
 import type { ClientPort } from './port.js';
 import { atOf, type Moment } from './values.js';
 
@@ -81,7 +81,7 @@ export function createEntities(port: ClientPort, defaultMs: number): Entities {
           if (settled.answer.code === KeyValueCode.doesNotExist) return undefined;
           if (settled.answer.code !== KeyValueCode.got) throw unexpectedAnswer(ask, settled);
           // Loaded here, so that other uses of the client start without immer and protobufjs.
-          const { revisionOf } = await import('./entity-revision.js');
+          const { revisionOf } = await import('../protocol/entity-revision.js');
           return revisionOf(type, settled.answer) as EntityRevision<State, Message, Reply>;
         },
       };

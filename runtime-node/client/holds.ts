@@ -2,8 +2,8 @@
 
 import type { Timestamp } from '../../core/clock/hybrid-clock.js';
 import { HoldCode } from '../../core/operations/hold-command.js';
-import { unexpectedAnswer } from './ask.js';
-import { persist, type CallOptions } from './patience.js';
+import { unexpectedAnswer } from './request.js';
+import { persist, type CallOptions } from './retry-policy.js';
 import type { ClientPort, PointAsk, Settled } from './port.js';
 import { timestampOf, type Moment } from './values.js';
 

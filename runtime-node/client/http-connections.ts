@@ -10,8 +10,8 @@ import {
   type ConnectionOptions as NodeTlsOptions,
 } from 'node:tls';
 
-import { readCertificates, trustedPem } from '../security/pem-files.js';
-import { problemWithToken } from '../security/token-text.js';
+import { readCertificates, trustedPem } from '../tls/pem-files.js';
+import { problemWithToken } from '../protocol/token-text.js';
 import { createAnswerReader, type AnswerReader, type HttpAnswer } from './http-answer.js';
 
 /** How nodes behind `https:` are known. */

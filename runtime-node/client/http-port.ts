@@ -6,7 +6,7 @@
 
 import { randomFillSync } from 'node:crypto';
 
-import { isDoneOnce, isMustRetry } from './ask.js';
+import { isDoneOnce, isMustRetry } from './request.js';
 import { exchange, openConnections, type ConnectionOptions, type Exchange } from './http.js';
 import type { AnswerTo, Ask, Attempt, AttemptLimits, BeginAsk, ClientPort, Prepared } from './port.js';
 import { parseObject, type Fields } from './rest-fields.js';

@@ -18,7 +18,7 @@ export {
   type MembersChange,
 } from './cluster-client.js';
 export type { Entities, EntityClient, EntityReadOptions } from './entities.js';
-export type { EntityRevision } from './entity-revision.js';
+export type { EntityRevision } from '../protocol/entity-revision.js';
 export * from './error.js';
 export * from './machine-client.js';
 export type { Hold, HoldOptions, Holds, SnapshotFloor } from './holds.js';
@@ -30,9 +30,9 @@ export type { AcquireOptions, LockInfo, LockOptions, Locks, Owner } from './lock
 export type * from './many-keys.js';
 export type { AdminOptions } from './admin-port.js';
 export type { Partitioning, ReplicaMove } from './partitioning.js';
-export type * from '../ranges/answers.js';
-export type * from '../ranges/report.js';
-export type { CallOptions } from './patience.js';
+export type * from '../protocol/range-answers.js';
+export type * from '../protocol/placement-report.js';
+export type { CallOptions } from './retry-policy.js';
 export type * from './ranges.js';
 export type { CreateSequenceOptions, ReserveOptions, Sequences, UpdateSequenceOptions } from './sequences.js';
 export type {

@@ -4,11 +4,11 @@ import { randomBytes } from 'node:crypto';
 
 import { LockCode } from '../../core/operations/lock-command.js';
 import type { Timestamp } from '../../core/clock/hybrid-clock.js';
-import { unexpectedAnswer } from './ask.js';
+import { unexpectedAnswer } from './request.js';
 import { WavetankError, type WavetankErrorCode } from './error.js';
 import { spaceOf } from './key-options.js';
 import { acquiredLock, refusedLock, type Lock } from './lock.js';
-import { persist, signalOf, sleepUnlessAborted, type CallOptions } from './patience.js';
+import { persist, signalOf, sleepUnlessAborted, type CallOptions } from './retry-policy.js';
 import type { AnswerTo, ClientPort, PointAsk, Settled } from './port.js';
 import { suspendedMs } from './suspension.js';
 

@@ -3,10 +3,10 @@
 import type { Timestamp } from '../../core/clock/hybrid-clock.js';
 import { KeyValueCode, type Value } from '../../core/operations/command.js';
 import type { Revision } from '../../core/machine/units.js';
-import { unexpectedAnswer } from './ask.js';
+import { unexpectedAnswer } from './request.js';
 import { isWavetankError } from './error.js';
 import { setOperation, spaceOf, type SpaceOptions, type WriteOptions } from './key-options.js';
-import { persist, type CallOptions } from './patience.js';
+import { persist, type CallOptions } from './retry-policy.js';
 import type { AnswerTo, BatchAsk, BatchOutcome, ClientPort } from './port.js';
 import { atOf, type Moment, type ValueInput } from './values.js';
 

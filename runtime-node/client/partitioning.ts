@@ -1,6 +1,6 @@
 /** Key ranges and the placement of replicas. */
 
-import type { ChangeAnswer } from '../api/cluster.js';
+import type { ChangeAnswer } from '../store/service/cluster.js';
 import type {
   MergeAnswer,
   Placement,
@@ -10,8 +10,8 @@ import type {
   ReplicationFactorAnswer,
   SplitAnswer,
   UnregisterAnswer,
-} from '../ranges/answers.js';
-import type { PlacementReport } from '../ranges/report.js';
+} from '../protocol/range-answers.js';
+import type { PlacementReport } from '../protocol/placement-report.js';
 import type { AdminCall, AdminOptions } from './admin-port.js';
 import { WavetankError } from './error.js';
 import type { ClientPort } from './port.js';

@@ -2,9 +2,9 @@
 
 import type { Timestamp } from '../../core/clock/hybrid-clock.js';
 import { KeyValueCode, type PageItem, type ReadMode, type Value } from '../../core/operations/command.js';
-import { unexpectedAnswer } from './ask.js';
+import { unexpectedAnswer } from './request.js';
 import { modeOf, spaceOf, type KeyInfo, type SpaceOptions } from './key-options.js';
-import { persist } from './patience.js';
+import { persist } from './retry-policy.js';
 import type { ClientPort, RangeAsk, RowsAsk } from './port.js';
 import { atOf, type Moment } from './values.js';
 

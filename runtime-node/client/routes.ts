@@ -10,7 +10,7 @@ import {
   FIRST_PARTITION,
   keySpaceOf,
   partitionOfKeySpace,
-} from '../../core/placement/partition-of-key.js';
+} from '../../core/keys/partition-of-key.js';
 import type { Ask } from './port.js';
 import { rangeOfKey, readRangeRoutes, type RangeRoutes, type RoutedRange } from './range-routes.js';
 import { asObject, asObjects, numberIn, textIn, type Fields } from './rest-fields.js';

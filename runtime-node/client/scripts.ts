@@ -6,9 +6,9 @@ import { bytesToHex } from '@noble/hashes/utils.js';
 import type { Timestamp } from '../../core/clock/hybrid-clock.js';
 import { ScriptCode } from '../../core/script/effects.js';
 import type { TransactionPriority } from '../../core/transactions/calls.js';
-import { describeAsk, unexpectedAnswer } from './ask.js';
+import { describeAsk, unexpectedAnswer } from './request.js';
 import { WavetankError, type WavetankErrorCode } from './error.js';
-import { persist, type CallOptions } from './patience.js';
+import { persist, type CallOptions } from './retry-policy.js';
 import type { ClientPort, ScriptAsk, Settled } from './port.js';
 import { textOf } from './values.js';
 

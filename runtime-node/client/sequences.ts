@@ -5,9 +5,9 @@ import {
   type SequenceAllocation,
   type SequenceRecord,
 } from '../../core/operations/sequence-command.js';
-import { describeAsk, unexpectedAnswer } from './ask.js';
+import { describeAsk, unexpectedAnswer } from './request.js';
 import { WavetankError, type WavetankErrorCode } from './error.js';
-import { persist, type CallOptions } from './patience.js';
+import { persist, type CallOptions } from './retry-policy.js';
 import type { ClientPort, PointAsk, Settled } from './port.js';
 
 export interface CreateSequenceOptions extends CallOptions {

@@ -10,7 +10,7 @@ import { WavetankError } from './error.js';
 import { setOperation, spaceOf } from './key-options.js';
 import type { Keys } from './keys.js';
 import type { SetItem } from './many-keys.js';
-import type { CallOptions } from './patience.js';
+import type { CallOptions } from './retry-policy.js';
 
 export interface SetAllResult {
   readonly written: boolean;

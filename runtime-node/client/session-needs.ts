@@ -2,7 +2,7 @@
 
 import type { LockNeed } from '../../core/operations/transaction-command.js';
 import type { Keys } from './keys.js';
-import type { CallOptions } from './patience.js';
+import type { CallOptions } from './retry-policy.js';
 import type { AskInSession } from './port.js';
 import type { RangeLockOptions, SessionKeys } from './session.js';
 

@@ -6,9 +6,9 @@
  */
 
 import { SessionCode, type TransactionHandle } from '../../core/transactions/calls.js';
-import { describeAsk } from './ask.js';
+import { describeAsk } from './request.js';
 import { WavetankError, type WavetankErrorCode } from './error.js';
-import { sleepUnlessAborted } from './patience.js';
+import { sleepUnlessAborted } from './retry-policy.js';
 import type {
   AnswerTo,
   Ask,

@@ -8,12 +8,12 @@ import { SessionCode, type TransactionHandle } from '../../core/transactions/cal
 import type { Timestamp } from '../../core/clock/hybrid-clock.js';
 import type { CommitRefusal } from '../../core/operations/commit-refusal.js';
 import type { LockNeed } from '../../core/operations/transaction-command.js';
-import { describeAsk, unexpectedAnswer } from './ask.js';
+import { describeAsk, unexpectedAnswer } from './request.js';
 import { WavetankError } from './error.js';
 import { spaceOf, type SpaceOptions } from './key-options.js';
 import { createKeys, type Keys } from './keys.js';
 import type { SetItem } from './many-keys.js';
-import { persist, sleepUnlessAborted, type CallOptions } from './patience.js';
+import { persist, sleepUnlessAborted, type CallOptions } from './retry-policy.js';
 import type { AskInSession, AttemptLimits, ClientPort, EndAsk, LockAsk } from './port.js';
 import { setAll, type SetAllResult } from './session-batch.js';
 import { keysOf, needOf, rangeNeed } from './session-needs.js';

@@ -3,9 +3,9 @@
 import { randomUUID } from 'node:crypto';
 
 import { SessionCode, type ConflictPolicy, type TransactionPriority } from '../../core/transactions/calls.js';
-import { unexpectedAnswer } from './ask.js';
+import { unexpectedAnswer } from './request.js';
 import { isWavetankError, WavetankError } from './error.js';
-import { persist, sleepUnlessAborted, type CallOptions } from './patience.js';
+import { persist, sleepUnlessAborted, type CallOptions } from './retry-policy.js';
 import type { BeginAsk, ClientPort } from './port.js';
 import { createSession, type Session } from './session.js';
 import { timestampOf, type Moment } from './values.js';

@@ -2,8 +2,8 @@
 
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { BugNotes } from '../../sim/session/protocol.js';
-import { importFile } from '../cli/load-module.js';
+import type { BugNotes } from '../../sim/page/protocol.js';
+import { importFile } from '../modules/load-module.js';
 import { excerptsOf } from './excerpts.js';
 
 const GALLERY = join(import.meta.dirname, '../../../runtime-node/examples/gallery');

@@ -3,7 +3,7 @@
  * `decode` answers with a reason and never throws for them.
  */
 
-import type { Decoded } from '../../core/wire/decoded.js';
+import type { Decoded } from '../../core/data/decoded.js';
 
 export type { Decoded };
 

@@ -19,8 +19,8 @@ import type {
   StoredRecord,
 } from '../../core/machine/machine.js';
 import type { MonotonicMs, NodeId, WriteNumber } from '../../core/machine/units.js';
-import type { Log } from '../observe/log.js';
-import { machineSenses, type Senses } from './senses.js';
+import type { Log } from '../support/log.js';
+import { machineSenses, type Senses } from './environment.js';
 import { TokenTable } from './token-table.js';
 
 /** Where a machine's `Persist` goes. */

@@ -1,16 +1,16 @@
 /** One node of a user's machine, with a data folder, sockets to its peers, and HTTP for clients. */
 
-import { DEFAULT_TUNING } from '../../core/actors/tuning.js';
+import { DEFAULT_TUNING } from '../../core/settings/tuning.js';
 import { refusingBadRequests } from '../../core/machine/bad-requests.js';
 import { nodeId } from '../../core/machine/units.js';
 import type { System } from '../../sim/system/system.js';
-import { formatAddress } from '../host/address.js';
+import { formatAddress } from '../support/address.js';
 import { startHost } from '../host/host.js';
-import { StartRefused } from '../host/start-refused.js';
+import { StartRefused } from '../support/start-refused.js';
 import { systemCapture } from '../recorder/capture.js';
 import { openRecorder } from '../recorder/recorder.js';
 import { openSecurity, type SecuredNode } from '../security/security.js';
-import type { Server, ServerOptions } from '../server.js';
+import type { Server, ServerOptions } from '../store/server.js';
 import { openData } from '../storage/open-data.js';
 import { openTransport } from '../transport/transport.js';
 import { createMachineApi } from './api.js';

@@ -2,17 +2,17 @@
 
 import type { IncomingMessage } from 'node:http';
 
-import type { LiveReport } from '../../sim/session/live-report.js';
-import { createDoor } from '../api/door.js';
-import { problemJson } from '../api/problem.js';
-import { formatAddress, type Address } from '../host/address.js';
-import { listen } from '../host/listen.js';
-import { openLimits } from '../limits/client-port.js';
-import { SILENT_LOG } from '../observe/log.js';
+import type { LiveReport } from '../../sim/page/live-report.js';
+import { createDoor } from '../http/shared-port.js';
+import { problemJson } from '../http/problem.js';
+import { formatAddress, type Address } from '../support/address.js';
+import { listen } from '../support/listen.js';
+import { openLimits } from '../http/client-port.js';
+import { SILENT_LOG } from '../support/log.js';
 import { CHALLENGES } from '../security/http-guard.js';
-import { refusalBy } from '../security/refusal.js';
+import { refusalBy } from '../protocol/refusal.js';
 import type { Security } from '../security/security.js';
-import type { ServerOptions } from '../server.js';
+import type { ServerOptions } from '../store/server.js';
 import { readPage } from './page-file.js';
 import { whyForeign } from './same-origin.js';
 

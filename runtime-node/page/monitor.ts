@@ -1,13 +1,13 @@
 /** Collects what the live page shows. It wraps the node's log and API, so a node without a page pays nothing. */
 
-import type { NodeOptions } from '../../core/actors/options.js';
+import type { NodeOptions } from '../../core/settings/options.js';
 import { nameIn } from '../../core/operations/operation.js';
 import type { TransactionCall } from '../../core/transactions/calls.js';
-import type { LiveEvent, LiveReport } from '../../sim/session/live-report.js';
-import type { ApiBackend } from '../api/backend.js';
-import type { Log, LogFields } from '../observe/log.js';
-import { packageVersion } from '../observe/version.js';
-import type { NodeHost } from '../server-face.js';
+import type { LiveEvent, LiveReport } from '../../sim/page/live-report.js';
+import type { ApiBackend } from '../store/service/backend.js';
+import type { Log, LogFields } from '../support/log.js';
+import { packageVersion } from '../support/version.js';
+import type { NodeHost } from '../store/node-service.js';
 import type { DiskSpace } from '../storage/disk-space.js';
 import { reportCluster } from './cluster-report.js';
 import { createTraffic } from './traffic.js';

@@ -3,7 +3,7 @@
 import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 
-import { StartRefused } from '../host/start-refused.js';
+import { StartRefused } from '../support/start-refused.js';
 
 const BUILT_PAGE = fileURLToPath(new URL('./index.html', import.meta.url));
 const SOURCE_TAG = /(<meta name="wavetank-source" content=")"/;

@@ -7,7 +7,7 @@ import { createServer, type IncomingMessage, type Server } from 'node:http';
 import { basename } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { readValue } from '../../core/data/tagged-json.js';
-import type { GivenFile } from '../../sim/session/protocol.js';
+import type { GivenFile } from '../../sim/page/protocol.js';
 import type { AnySystem } from '../../sim/system/system.js';
 import { createDriver, type Question } from './driver.js';
 import { MAX_FILE_BYTES } from './limits.js';

@@ -1,12 +1,12 @@
 /** What is recorded of each kind of machine. `sim/recording/player.ts` has the counterparts. */
 
-import type { NodeOptions } from '../../core/actors/options.js';
+import type { NodeOptions } from '../../core/settings/options.js';
 import type { TimeLimit } from '../../core/entities/define.js';
 import type { Step } from '../../core/machine/machine.js';
 import type { NodeEffect, NodeEvent } from '../../core/node/host.js';
 import type { NodeState } from '../../core/node/state.js';
 import type { RecordedMachine, RecordedTurn } from '../../sim/recording/format.js';
-import { REDACTED, redactEvent, redactStep } from '../../sim/recording/redaction.js';
+import { REDACTED, redactEvent, redactStep } from '../../sim/store/trace/redaction.js';
 import { hashAnyStep, hashNodeStep } from '../../sim/recording/step-hash.js';
 import type { AnyEffect, AnyEvent } from '../../sim/trace/subject.js';
 import type { Frames } from './frames.js';

@@ -7,13 +7,13 @@
 
 import { join, resolve, sep } from 'node:path';
 
-import { DEFAULT_TUNING } from '../../core/actors/tuning.js';
+import { DEFAULT_TUNING } from '../../core/settings/tuning.js';
 import type { Machine, Step, Turn } from '../../core/machine/machine.js';
 import type { AnyEffect, AnyEvent } from '../../sim/trace/subject.js';
-import { sourceFor } from '../cli/trace-source.js';
-import { StartRefused } from '../host/start-refused.js';
-import { packageVersion } from '../observe/version.js';
-import type { ServerOptions } from '../server.js';
+import { sourceFor } from '../modules/trace-source.js';
+import { StartRefused } from '../support/start-refused.js';
+import { packageVersion } from '../support/version.js';
+import type { ServerOptions } from '../store/server.js';
 import type { Capture } from './capture.js';
 import { createDiskQueue } from './disk-queue.js';
 import { prepareFolder } from './earlier-runs.js';

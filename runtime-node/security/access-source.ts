@@ -2,13 +2,13 @@
 
 import { statSync } from 'node:fs';
 
-import { readNamedFile } from '../api/tls.js';
-import { decodeText } from '../cli/decode-text.js';
-import { StartRefused } from '../host/start-refused.js';
+import { readNamedFile } from '../tls/server-certificate.js';
+import { decodeText } from '../support/decode-text.js';
+import { StartRefused } from '../support/start-refused.js';
 import { parseAccessFile } from './access-file.js';
 import { changesBetween, rulesOf, type AccessRules } from './access-rules.js';
 import type { Audit } from './audit.js';
-import { reloading, type Reloading } from './reloading.js';
+import { reloading, type Reloading } from '../tls/reloading.js';
 
 /** @throws StartRefused */
 export function followAccessFile(path: string, audit: Audit): Reloading<AccessRules> {

@@ -2,9 +2,9 @@
 
 import { appendFileSync } from 'node:fs';
 
-import { StartRefused } from '../host/start-refused.js';
-import type { Log, LogFields } from '../observe/log.js';
-import { saySeldom } from '../observe/say-seldom.js';
+import { StartRefused } from '../support/start-refused.js';
+import type { Log, LogFields } from '../support/log.js';
+import { saySeldom } from '../support/rate-limited-log.js';
 import type { Action } from './permissions.js';
 
 export interface Actor {

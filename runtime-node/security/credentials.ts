@@ -6,7 +6,7 @@ import type { TLSSocket } from 'node:tls';
 
 import { ANONYMOUS } from './access-file.js';
 import type { AccessRules, User } from './access-rules.js';
-import { shownOn, type Shown } from './certificates.js';
+import { shownOn, type Shown } from '../tls/certificates.js';
 import { hashOfToken } from './tokens.js';
 
 export type Credential =

@@ -1,6 +1,6 @@
 /** Which ports can be reached from other machines without TLS or authentication. */
 
-import { formatAddress, type Address } from '../host/address.js';
+import { formatAddress, type Address } from '../support/address.js';
 
 export interface Port {
   readonly name: 'client' | 'peer' | 'page';

@@ -2,10 +2,10 @@
 
 import type { X509Certificate } from 'node:crypto';
 
-import { renderMetrics, type MetricFamily, type Sample } from '../observe/exposition.js';
-import { commonNameOf } from './certificates.js';
+import { renderMetrics, type MetricFamily, type Sample } from '../support/exposition.js';
+import { commonNameOf } from '../tls/certificates.js';
 import { LACKS, lacksOf, warningAbout, type Port } from './exposure.js';
-import type { RefusalCode } from './refusal.js';
+import type { RefusalCode } from '../protocol/refusal.js';
 
 export interface SecurityState {
   readonly ports: readonly Port[];

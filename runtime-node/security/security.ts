@@ -2,17 +2,17 @@
 
 import type { X509Certificate } from 'node:crypto';
 
-import type { TlsFiles, TlsIdentity } from '../api/tls.js';
-import type { Address } from '../host/address.js';
-import { StartRefused } from '../host/start-refused.js';
-import type { Log } from '../observe/log.js';
+import type { TlsFiles, TlsIdentity } from '../tls/server-certificate.js';
+import type { Address } from '../support/address.js';
+import { StartRefused } from '../support/start-refused.js';
+import type { Log } from '../support/log.js';
 import type { NodeAuth } from '../transport/node-auth.js';
 import { ANONYMOUS } from './access-file.js';
 import { followAccessFile } from './access-source.js';
 import { openAudit, type Audit } from './audit.js';
 import type { Port } from './exposure.js';
 import { createGate, type Gate } from './gate.js';
-import { clientPortTls, expiringOf, fixedTls, peerPortTls, type PortTls } from './port-tls.js';
+import { clientPortTls, expiringOf, fixedTls, peerPortTls, type PortTls } from '../tls/port-tls.js';
 import { metricsOf, warningsOf, type SecurityState } from './report.js';
 import { systemUser } from './system-user.js';
 

@@ -1,6 +1,6 @@
 /** The refusal of a folder whose contents are not what was written. */
 
-import { StartRefused } from '../host/start-refused.js';
+import { StartRefused } from '../support/start-refused.js';
 
 /** The data in a folder are damaged. Nothing in it was changed. */
 export class FolderDamaged extends StartRefused {

@@ -7,7 +7,7 @@ import { mkdir, readdir, stat } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 
 import type { RecoveredLog } from '../../core/wal/recovery.js';
-import { StartRefused } from '../host/start-refused.js';
+import { StartRefused } from '../support/start-refused.js';
 import { damagedFolder, FolderDamaged } from './damage.js';
 import { syncFolder } from './files.js';
 import { checkIdentity, hasLogFiles, type DataIdentity, type FolderIdentity } from './identity.js';

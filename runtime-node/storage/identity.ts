@@ -9,9 +9,9 @@ import {
   FIRST_CLUSTER_VERSION,
   KNOWN_VERSIONS,
   type ClusterVersion,
-} from '../../core/messages/cluster-version.js';
+} from '../../core/versions/cluster-version.js';
 import type { FolderId } from '../../core/wal/segment.js';
-import { StartRefused } from '../host/start-refused.js';
+import { StartRefused } from '../support/start-refused.js';
 import { damagedFolder } from './damage.js';
 
 /** Grows when what this program writes cannot be read by older ones. */

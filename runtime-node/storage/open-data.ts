@@ -4,7 +4,7 @@
  */
 
 import type { StoredRecord } from '../../core/machine/machine.js';
-import type { Log } from '../observe/log.js';
+import type { Log } from '../support/log.js';
 import { FolderDamaged } from './damage.js';
 import { openStorage, type Storage, type StorageOptions } from './open.js';
 import { setAside } from './set-aside.js';

@@ -22,12 +22,12 @@ import {
   CLUSTER_VERSIONS,
   FIRST_CLUSTER_VERSION,
   type ClusterVersion,
-} from '../../core/messages/cluster-version.js';
+} from '../../core/versions/cluster-version.js';
 import type { RecoveredLog } from '../../core/wal/recovery.js';
 import type { FolderId } from '../../core/wal/segment.js';
 import { decodeSafely, type Codec, type Decoded } from '../host/codec.js';
 import type { StoragePort, WriteListener } from '../host/host.js';
-import { StartRefused } from '../host/start-refused.js';
+import { StartRefused } from '../support/start-refused.js';
 import { damagedFolder } from './damage.js';
 import { examineFolder, folderInUse, missingBatches, type Found } from './examine.js';
 import { checkIdentity, encodeIdentity, hasLogFiles, type DataIdentity } from './identity.js';

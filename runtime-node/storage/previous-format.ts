@@ -14,7 +14,7 @@ import {
   CLUSTER_VERSION_RECORD,
   FIRST_CLUSTER_VERSION,
   type ClusterVersion,
-} from '../../core/messages/cluster-version.js';
+} from '../../core/versions/cluster-version.js';
 import type { Found } from './examine.js';
 import {
   clusterVersionOfFolder,

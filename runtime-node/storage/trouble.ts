@@ -3,7 +3,7 @@
  * many files open. Each has a remedy of its own, and none of them calls for an older copy of the folder.
  */
 
-import { StartRefused } from '../host/start-refused.js';
+import { StartRefused } from '../support/start-refused.js';
 
 interface Trouble {
   readonly codes: readonly string[];

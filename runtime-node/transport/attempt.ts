@@ -2,7 +2,7 @@
 
 import type { LookupFunction, Socket } from 'node:net';
 
-import type { Address } from '../host/address.js';
+import type { Address } from '../support/address.js';
 import type { Decoded } from '../host/codec.js';
 import { createFrameReader, frameHeader, type FrameReader, type FrameResult } from './frame.js';
 import { decodeHello, encodeHello, MAX_HELLO_BYTES, type Hello } from './hello.js';

@@ -10,7 +10,7 @@ import {
   KNOWN_VERSIONS,
   releaseOf,
   type ClusterVersion,
-} from '../../core/messages/cluster-version.js';
+} from '../../core/versions/cluster-version.js';
 import type { Decoded } from '../host/codec.js';
 
 /** Grows when a node of the one version cannot read the messages of the other. */

@@ -8,9 +8,9 @@
 
 import type { Server, Socket } from 'node:net';
 
-import type { Log } from '../observe/log.js';
-import { saySeldom } from '../observe/say-seldom.js';
-import { receiveGuest, type Guest, type GuestOptions } from './guest.js';
+import type { Log } from '../support/log.js';
+import { saySeldom } from '../support/rate-limited-log.js';
+import { receiveGuest, type Guest, type GuestOptions } from './inbound-connection.js';
 import { disagreement, isPreviousProtocol, versionConflict, type Hello } from './hello.js';
 import type { Handshake } from './node-auth.js';
 import { createListener } from './sockets.js';

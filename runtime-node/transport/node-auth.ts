@@ -3,10 +3,10 @@
 import { createHash } from 'node:crypto';
 import type { ConnectionOptions, Server, TlsOptions, TLSSocket } from 'node:tls';
 
-import type { TlsIdentity } from '../api/tls.js';
-import { StartRefused } from '../host/start-refused.js';
-import { shownOn } from '../security/certificates.js';
-import { contextOptionsOf, renewOn, type PortTls } from '../security/port-tls.js';
+import type { TlsIdentity } from '../tls/server-certificate.js';
+import { StartRefused } from '../support/start-refused.js';
+import { shownOn } from '../tls/certificates.js';
+import { contextOptionsOf, renewOn, type PortTls } from '../tls/port-tls.js';
 
 export type NodeAuth =
   /** Made by the node itself from `security.nodeCa`. */

@@ -9,9 +9,9 @@
  * an outage, and TCP repeats them ever more seldom.
  */
 
-import { formatAddress, type Address } from '../host/address.js';
-import type { Log } from '../observe/log.js';
-import { saySeldom } from '../observe/say-seldom.js';
+import { formatAddress, type Address } from '../support/address.js';
+import type { Log } from '../support/log.js';
+import { saySeldom } from '../support/rate-limited-log.js';
 import { attempt, type Greeted } from './attempt.js';
 import type { Load } from './bulk.js';
 import { disagreement, isPreviousProtocol, type Hello } from './hello.js';

@@ -3,7 +3,7 @@
  * nothing else: no parts, no signs of life, and nothing comes back. Two nodes of the current code never use it with each other.
  */
 
-import type { Address } from '../host/address.js';
+import type { Address } from '../support/address.js';
 import { attempt, type Greeted } from './attempt.js';
 import { frameHeader } from './frame.js';
 import type { Hello } from './hello.js';

@@ -3,7 +3,7 @@
 import { connect, createServer, type LookupFunction, type Server, type Socket } from 'node:net';
 import { connect as connectTls, createServer as createTlsServer, type TLSSocket } from 'node:tls';
 
-import type { Address } from '../host/address.js';
+import type { Address } from '../support/address.js';
 import type { Handshake } from './node-auth.js';
 
 const TCP = { noDelay: true, keepAlive: true };

@@ -14,13 +14,13 @@ import {
   CLUSTER_VERSION,
   FIRST_CLUSTER_VERSION,
   type ClusterVersion,
-} from '../../core/messages/cluster-version.js';
-import { formatAddress, parseAddress, type Address } from '../host/address.js';
+} from '../../core/versions/cluster-version.js';
+import { formatAddress, parseAddress, type Address } from '../support/address.js';
 import { decodeSafely, type Codec } from '../host/codec.js';
 import type { TransportPort } from '../host/host.js';
-import { listen } from '../host/listen.js';
-import type { Log } from '../observe/log.js';
-import { saySeldom } from '../observe/say-seldom.js';
+import { listen } from '../support/listen.js';
+import type { Log } from '../support/log.js';
+import { saySeldom } from '../support/rate-limited-log.js';
 import type { Load } from './bulk.js';
 import { clusterVersionIn, protocolsAt, versionConflict, type Hello } from './hello.js';
 import { createIncoming } from './incoming.js';

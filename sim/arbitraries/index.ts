@@ -6,5 +6,5 @@
 export { fault, faultSchedule, type Cluster } from './faults.js';
 export { decisions, networkConditions, scenario, workload, type Constraints } from './scenario.js';
 export { shrinking, storm } from './storm.js';
-export { entitySystem, type EntitySystem, type EntitySystemOptions } from '../entities/system.js';
-export type { EntityScenario, EntitySettings } from '../entities/scenario.js';
+export { entitySystem, type EntitySystem, type EntitySystemOptions } from '../store/entities/system.js';
+export type { EntityScenario, EntitySettings } from '../store/entities/scenario.js';

@@ -1,10 +1,10 @@
 /** Whole scenarios of our own system for fast-check, built from parts that each may be given. */
 
 import fc, { type Arbitrary } from 'fast-check';
-import { scenarioOf } from '../faults/profiles.js';
+import { scenarioOf } from '../store/profiles/profiles.js';
 import type { Fault } from '../faults/fault.js';
 import type { Decisions, NetworkSettings, WorkloadSettings } from '../faults/scenario.js';
-import type { KeyValueScenario } from '../key-value/settings.js';
+import type { KeyValueScenario } from '../store/settings.js';
 import { faultSchedule, type Cluster } from './faults.js';
 
 /**

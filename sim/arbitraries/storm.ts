@@ -6,12 +6,12 @@
  */
 
 import { Arbitrary, Stream, Value, type Random } from 'fast-check';
-import { scenarioOf, type ProfileName } from '../faults/profiles.js';
+import { scenarioOf, type ProfileName } from '../store/profiles/profiles.js';
 import type { Scenario } from '../faults/scenario.js';
 import { parseScenario } from '../faults/schema.js';
-import { keyValueRules } from '../key-value/schema.js';
-import type { KeyValueScenario, KeyValueSettings } from '../key-value/settings.js';
-import { smallerKeyValue } from '../key-value/smaller.js';
+import { keyValueRules } from '../store/schema.js';
+import type { KeyValueScenario, KeyValueSettings } from '../store/settings.js';
+import { smallerKeyValue } from '../store/smaller.js';
 import { passesOf } from '../shrink/shrink.js';
 import type { Hand, Steps } from '../shrink/steps.js';
 import { chooseProfile } from '../system/choose-profile.js';

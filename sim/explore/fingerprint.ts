@@ -9,7 +9,7 @@
  * both depend on every bit of both. Parts that have no order (a bag of messages) are sealed one by one and added.
  */
 
-import { finish } from '../../core/collections/digest.js';
+import { finish } from '../../core/data/digest.js';
 
 /** Two signed 32-bit lanes, written to by the functions below; reused, never kept. */
 export interface Fingerprint {

@@ -42,8 +42,19 @@ export {
   type Property,
   type Sometimes,
 } from './model.js';
-export { DEFAULT_NODE_BOUND, nodeModel, traceOf, type NodeBound, type NodeModel } from './node-model.js';
-export { DEFAULT_RAFT_BOUND, raftModel, type RaftBound, type RaftModel } from './raft/raft-model.js';
+export {
+  DEFAULT_NODE_BOUND,
+  nodeModel,
+  traceOf,
+  type NodeBound,
+  type NodeModel,
+} from '../store/models/node-model.js';
+export {
+  DEFAULT_RAFT_BOUND,
+  raftModel,
+  type RaftBound,
+  type RaftModel,
+} from '../store/models/raft/raft-model.js';
 export {
   follow,
   parseSchedule,
@@ -59,12 +70,12 @@ export {
   type SystemBound,
   type SystemModel,
 } from './system-model.js';
-export { twoPhaseCommit, type TwoPhaseAction, type TwoPhaseState } from './two-phase-commit.js';
+export { twoPhaseCommit, type TwoPhaseAction, type TwoPhaseState } from '../store/models/two-phase-commit.js';
 export {
   DEFAULT_TRANSACTION_BOUND,
   transactionModel,
   type TransactionAction,
   type TransactionBound,
   type TransactionWorld,
-} from './transactions/model.js';
-export { MISTAKES, type Mistake } from './transactions/mistakes.js';
+} from '../store/models/transactions/model.js';
+export { MISTAKES, type Mistake } from '../store/models/transactions/mistakes.js';

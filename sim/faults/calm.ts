@@ -8,7 +8,7 @@
 import type { NodeId } from '../../core/machine/units.js';
 import { draw, drawOne, streamOf } from '../world/chance.js';
 import { changeClock } from '../world/clock.js';
-import { feel } from '../world/felt.js';
+import { feel } from '../world/fault-effects.js';
 import { cutLink, healLink, linkOf, reconnect } from '../world/network.js';
 import {
   armTimer,

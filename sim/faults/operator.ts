@@ -7,7 +7,7 @@
  */
 
 import { drawOne, streamOf } from '../world/chance.js';
-import { feel } from '../world/felt.js';
+import { feel } from '../world/fault-effects.js';
 import { ask, callAt, crashNode, nodeOf, nodesInUse, type SimNode, type World } from '../world/world.js';
 import type { Scenario } from './scenario.js';
 

@@ -5,7 +5,7 @@
  * be run: nothing in it names what is not there, or asks for what cannot be.
  */
 
-import { keyValueRules } from '../key-value/schema.js';
+import { keyValueRules } from '../store/schema.js';
 import { changesMembers, destroyed, isOrder, type Fault } from './fault.js';
 import { count, faultShape, microseconds, milliseconds, perMillion } from './fault-shapes.js';
 import { highestNodeOf, INTERVENTION_SHAPES } from './intervention.js';

@@ -10,7 +10,7 @@ import type { Fault } from './fault.js';
 import { createRaces, type Races } from './races.js';
 import type { Scenario } from './scenario.js';
 import { rulesIn } from './step-rule.js';
-import { createStepStrikes } from './step-strikes.js';
+import { createStepStrikes } from './step-injection.js';
 
 /** Hears the kinds of every step. What it returns is called after the effects of the step. */
 export type StepFaults = (

@@ -7,8 +7,8 @@
  * The header is the first block. The state is written while the node goes on, so its blocks lie between those of the turns.
  */
 
-import type { NodeOptions } from '../../core/actors/options.js';
-import { utf8Bytes } from '../../core/collections/utf8.js';
+import type { NodeOptions } from '../../core/settings/options.js';
+import { utf8Bytes } from '../../core/data/utf8.js';
 import type { Checksum } from '../../core/wal/checksum.js';
 import type { SystemSource } from '../trace/record.js';
 import type { AnyEvent } from '../trace/subject.js';

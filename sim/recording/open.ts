@@ -1,7 +1,7 @@
 /** Opens the files of a recording, of one node or of several, as one trace. */
 
 import type { Scenario } from '../faults/scenario.js';
-import { stormScenario } from '../key-value/storm.js';
+import { stormScenario } from '../store/storm.js';
 import type { AnySystem } from '../system/system.js';
 import { TRACE_FORMAT, type TraceHeader } from '../trace/record.js';
 import type { Trace } from '../trace/replay.js';

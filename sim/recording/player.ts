@@ -1,21 +1,21 @@
 /** Builds the machine that the header of a recording names. A recording holds no code: that of users must be given. */
 
-import { mixBytes } from '../../core/collections/digest.js';
+import { mixBytes } from '../../core/data/digest.js';
 import type { AnyEntity, TimeLimit } from '../../core/entities/define.js';
 import { refusingBadRequests, RequestFailed } from '../../core/machine/bad-requests.js';
 import type { Step, Turn } from '../../core/machine/machine.js';
 import { nodeId } from '../../core/machine/units.js';
 import type { NodeMessage } from '../../core/messages/node-message.js';
 import { createNode } from '../../core/node/node.js';
-import type { Decoded } from '../../core/wire/decoded.js';
+import type { Decoded } from '../../core/data/decoded.js';
 import { decodeFrame, encodeNodeMessage } from '../../core/wire/messages/node-message.js';
 import type { AnySystem } from '../system/system.js';
-import { keyValueSubject } from '../trace/key-value-subject.js';
+import { keyValueSubject } from '../store/trace/key-value-subject.js';
 import { showData, subjectOf } from '../trace/plain-subject.js';
 import type { AnyEffect, AnyEvent, AnyMachine, SystemSubject } from '../trace/subject.js';
 import type { Interruptions, RecordedMachine } from './format.js';
-import { redactedSubject } from './redacted-subject.js';
-import { REDACTED, type Outline, type RedactedOutcome } from './redaction.js';
+import { redactedSubject } from '../store/trace/redacted-subject.js';
+import { REDACTED, type Outline, type RedactedOutcome } from '../store/trace/redaction.js';
 import { reading, type Segment } from './segment.js';
 import { hashAnyStep, hashNodeStep } from './step-hash.js';
 

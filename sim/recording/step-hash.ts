@@ -1,6 +1,6 @@
 /** Hashes that a live node can afford after every turn. They cover a part of the state; whole states are compared where segments meet. */
 
-import { mixBytes, mixText, mixWord } from '../../core/collections/digest.js';
+import { mixBytes, mixText, mixWord } from '../../core/data/digest.js';
 import { radixFirstDifference, radixGet } from '../../core/collections/radix-array.js';
 import type { Step } from '../../core/machine/machine.js';
 import type { NodeEffect } from '../../core/node/host.js';

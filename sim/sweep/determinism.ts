@@ -2,7 +2,7 @@
  * Is a run really a function of its scenario? Run it again and compare, input by input.
  */
 
-import { mixNumber, mixWord } from '../../core/collections/digest.js';
+import { mixNumber, mixWord } from '../../core/data/digest.js';
 import type { Scenario } from '../faults/scenario.js';
 import { fingerprint } from '../system/fingerprint.js';
 import { runSystem, type Report } from '../system/run.js';

@@ -30,7 +30,7 @@ import {
 import { rulesFor } from './rules.js';
 import { defaultStorm, profilesOf, type StormPlan } from './storms.js';
 import type { System, Variant } from './system.js';
-import { beginTrial, drawOperation } from './trial.js';
+import { beginTrial, drawOperation } from './run-hooks.js';
 import { createAnswerProbe } from './who-answers.js';
 
 export type { ClientsOf };

@@ -1,7 +1,7 @@
 /** Carries a machine's messages and records as a host does: through bytes and back. */
 
 import { dataCodec } from '../../core/data/codec.js';
-import type { Decoded } from '../../core/wire/decoded.js';
+import type { Decoded } from '../../core/data/decoded.js';
 import { copyPlainData } from './plain-data.js';
 
 /** The codec that the host of `wavetank/runtime-node` is given. */

@@ -3,7 +3,7 @@
  * classes. Unlike `hashValue` it remembers only what is frozen all the way down, so it sees a value that was changed in place.
  */
 
-import { finish, mixBytes, mixNumber, mixText, mixWord } from '../../core/collections/digest.js';
+import { finish, mixBytes, mixNumber, mixText, mixWord } from '../../core/data/digest.js';
 
 const DEEPEST = 200;
 

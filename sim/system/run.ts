@@ -5,14 +5,14 @@
  * in time. A stall is excused only by name, and only where the scenario says beforehand that it asks the impossible.
  */
 
-import { mixNumber, mixWord } from '../../core/collections/digest.js';
+import { mixNumber, mixWord } from '../../core/data/digest.js';
 import { becalm } from '../faults/calm.js';
 import type { ManualAsk } from '../faults/intervention.js';
 import { createOperator } from '../faults/operator.js';
 import type { Decision, Fault, PlannedOperation, Scenario } from '../faults/scenario.js';
 import { createStepFaults } from '../faults/step-faults.js';
 import { createStepKinds } from '../faults/step-kinds.js';
-import { scheduleFaults, scheduleLosses, strike } from '../faults/strike.js';
+import { scheduleFaults, scheduleLosses, strike } from '../faults/inject.js';
 import { hashText } from '../trace/state-hash.js';
 import { scheduleBranch, type Branch } from '../world/branch.js';
 import { nextTime } from '../world/event-queue.js';

@@ -5,7 +5,7 @@ import type { Fault } from '../faults/fault.js';
 import type { Scenario, WorkloadSettings } from '../faults/scenario.js';
 import { asStorm, STORM_KINDS, withLostWrites, type StormKind } from '../faults/storm-kinds.js';
 import { drawConditions, drawFaults } from '../faults/storm.js';
-import { WEATHERS, type Weather } from '../faults/weather.js';
+import { WEATHERS, type Weather } from '../faults/generic-profiles.js';
 import { drawBelow, drawLogarithmic, drawOne, streamOf } from '../world/chance.js';
 import type { Profile } from './system.js';
 

@@ -3,7 +3,7 @@
  * of the rest is no failure. A short run without faults tells the two apart.
  */
 
-import { smooth } from '../faults/weather.js';
+import { smooth } from '../faults/generic-profiles.js';
 import type { Scenario } from '../faults/scenario.js';
 import { beginRun, withoutFaults } from './run.js';
 import type { System } from './system.js';

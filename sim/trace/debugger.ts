@@ -1,6 +1,6 @@
 /**
  * A debugger for traces: a session, commands as text, and answers as text. Pure, so that a terminal, a script and a
- * browser page can all have it; `runtime-node/cli/debug.ts` is the terminal.
+ * browser page can all have it; `runtime-node/cli/sim/debug.ts` is the terminal.
  */
 
 import { LOOKS } from './debugger/looks.js';

@@ -9,12 +9,12 @@
 import type { AdminRequest } from '../../core/messages/admin.js';
 import type { RangeRequest } from '../../core/messages/range-admin.js';
 import type { Operation } from '../../core/operations/command.js';
-import type { NodeObserver } from '../check/node-rules.js';
+import type { NodeObserver } from '../store/check/node-rules.js';
 import type { Scenario } from '../faults/scenario.js';
-import type { KeyValueScenario } from '../key-value/settings.js';
-import type { ThreadOrder } from '../threads/orders.js';
+import type { KeyValueScenario } from '../store/settings.js';
+import type { ThreadOrder } from '../store/threads/orders.js';
 import type { Failure } from '../world/world.js';
-import { nodeNotation } from './node-notation.js';
+import { nodeNotation } from '../store/trace/node-notation.js';
 import { createObserver } from './recorder.js';
 
 export { foldStep } from './recorder.js';

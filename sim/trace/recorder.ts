@@ -1,6 +1,6 @@
 /** An observer that writes down, line by line, what machines are handed and what comes of it. */
 
-import { mixWord } from '../../core/collections/digest.js';
+import { mixWord } from '../../core/data/digest.js';
 import type { HostEffect, Step } from '../../core/machine/machine.js';
 import type { NodeId } from '../../core/machine/units.js';
 import type { Observer } from '../world/world.js';

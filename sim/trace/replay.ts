@@ -9,9 +9,9 @@ import { ImpossibleState } from '../../core/machine/assert.js';
 import type { Step } from '../../core/machine/machine.js';
 import type { NodeState } from '../../core/node/state.js';
 import type { Scenario } from '../faults/scenario.js';
-import type { KeyValueScenario } from '../key-value/settings.js';
+import type { KeyValueScenario } from '../store/settings.js';
 import { PropertyBroken } from '../world/world.js';
-import { nodeSubject } from './node-subject.js';
+import { nodeSubject } from '../store/trace/node-subject.js';
 import {
   foldStep,
   FORMAT_WITHOUT_HASHES,

@@ -6,7 +6,7 @@
  * Only frozen-in-fact values may be given: the memory goes by identity, and a value that is mutated afterwards keeps its old hash.
  */
 
-import { finish, mixBytes, mixNumber, mixText, mixWord } from '../../core/collections/digest.js';
+import { finish, mixBytes, mixNumber, mixText, mixWord } from '../../core/data/digest.js';
 
 const KINDS = {
   undefined: 1,

@@ -8,7 +8,7 @@
 import { present } from '../../core/machine/assert.js';
 import type { InternalMessage } from '../../core/machine/machine.js';
 import { machinesOf, type Scenario } from '../faults/scenario.js';
-import { nodeSubject } from './node-subject.js';
+import { nodeSubject } from '../store/trace/node-subject.js';
 import { walkTrace, type Moment, type Parting, type Trace } from './replay.js';
 import type { TraceSubject } from './subject.js';
 

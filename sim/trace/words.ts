@@ -1,6 +1,6 @@
 /** Codes by their names, and bytes as text. */
 
-import { utf8Text } from '../../core/collections/utf8.js';
+import { utf8Text } from '../../core/data/utf8.js';
 import type { Outcome } from '../../core/operations/command.js';
 import { HoldCode } from '../../core/operations/hold-command.js';
 import { KeyValueCode } from '../../core/operations/key-value-command.js';

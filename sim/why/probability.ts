@@ -9,7 +9,7 @@ import type { System } from '../system/system.js';
 import type { Branch } from '../world/branch.js';
 import { drawBelow, streamOf } from '../world/chance.js';
 import type { Failure } from '../world/world.js';
-import { strikeTimes } from './strike-times.js';
+import { strikeTimes } from './fault-times.js';
 
 export interface ProbabilityOptions {
   /** Continuations from each moment. Default 30. */

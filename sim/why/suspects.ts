@@ -5,7 +5,7 @@ import { runSystem } from '../system/run.js';
 import type { System } from '../system/system.js';
 import { tellDecision } from '../trace/story/conditions.js';
 import { describeFault } from '../trace/story/fault-words.js';
-import { strikeTimes } from './strike-times.js';
+import { strikeTimes } from './fault-times.js';
 
 /** A fault, or a message with a fate of its own. */
 export interface Suspect {

@@ -8,7 +8,7 @@
 
 // Not the package's main file: that one asks the engine for randomness as soon as it is loaded.
 import alea from 'seedrandom/lib/alea.js';
-import { finish, mixNumber } from '../../core/collections/digest.js';
+import { finish, mixNumber } from '../../core/data/digest.js';
 
 /** All draws for one purpose and identity of one run. */
 export interface Stream {

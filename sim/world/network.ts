@@ -9,7 +9,7 @@
 
 import type { Decision, Decisions, NetworkSettings } from '../faults/scenario.js';
 import { drawBelow, drawBetween, drawChance, streamOf, type Stream } from './chance.js';
-import { feel, type Felt } from './felt.js';
+import { feel, type Felt } from './fault-effects.js';
 
 export interface Weather {
   readonly lossChance: number;

@@ -24,7 +24,7 @@ import type { ConflictRow } from '../check/linearizability/report.js';
 import type { Fault, FileDamage } from '../faults/fault.js';
 import type { ManualAsk } from '../faults/intervention.js';
 import { machinesOf, type PlannedOperation, type Scenario } from '../faults/scenario.js';
-import { createBends, type Bends } from './bends.js';
+import { createBends, type Bends } from './buggify.js';
 import { draw, drawBelow, drawBetween, drawChance, streamOf, type Stream } from './chance.js';
 import { changeClock, EPOCH_MS, readClocks, whenMonotonic, type NodeClock } from './clock.js';
 import { damageLog, isCold, tearWrite } from './disk-bytes.js';
@@ -41,7 +41,7 @@ import {
   type Disk,
 } from './disk.js';
 import { createEventQueue, nextTime, popEvent, pushEvent, type EventQueue } from './event-queue.js';
-import { feel, type Felt } from './felt.js';
+import { feel, type Felt } from './fault-effects.js';
 import { mangle } from './mangle.js';
 import {
   arrivals,

@@ -15,8 +15,8 @@ import {
   type NodeEvent,
   type NodeState,
 } from '../../core/index.js';
-import { tuneEngine } from '../../runtime-node/cli/engine.js';
-import { openChannel } from '../../runtime-node/threads/channel.js';
+import { tuneEngine } from '../../runtime-node/cli/cluster/engine.js';
+import { openChannel } from '../../runtime-node/store/threads/channel.js';
 import { median, percentile, type Section } from './table.js';
 
 const KEYS = 1_000_000;

@@ -2,10 +2,10 @@
 
 import { deserialize, serialize } from 'node:v8';
 import { MessageChannel, receiveMessageOnPort, type MessagePort } from 'node:worker_threads';
-import { Decoder } from '../../runtime-node/threads/channel-decoder.js';
-import { Encoder } from '../../runtime-node/threads/channel-encoder.js';
-import { Op, type Frame } from '../../runtime-node/threads/channel-format.js';
-import { writeTree } from '../../runtime-node/threads/channel-walk.js';
+import { Decoder } from '../../runtime-node/store/threads/channel-decoder.js';
+import { Encoder } from '../../runtime-node/store/threads/channel-encoder.js';
+import { Op, type Frame } from '../../runtime-node/store/threads/channel-format.js';
+import { writeTree } from '../../runtime-node/store/threads/channel-walk.js';
 import { median, type Section } from './table.js';
 
 const PUTS_IN_POST = [1, 8, 64];

@@ -7,7 +7,7 @@ import { Client, credentials, type ClientDuplexStream } from '@grpc/grpc-js';
 import type protobuf from 'protobufjs';
 
 import { KeyValueCode, LockCode, SequenceCode, SetFlag } from '../../core/index.js';
-import { loadSchema } from '../../runtime-node/grpc/schema.js';
+import { loadSchema } from '../../runtime-node/store/grpc/schema.js';
 import { LEASE_MS, OWNER, VALUE, type Question, type Wire } from './service-task.js';
 
 export type Message = Record<string, unknown>;

@@ -7,7 +7,7 @@
  */
 
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { PlacementReport } from '../../runtime-node/ranges/report.js';
+import type { PlacementReport } from '../../runtime-node/protocol/placement-report.js';
 import { drawBelow, streamOf } from '../../sim/index.js';
 import { joinCluster } from '../integration/join.js';
 import { canLimitCpu, startCpuQuota, type CpuQuota } from './cpu-quota.js';

@@ -6,7 +6,7 @@ import { isMainThread, parentPort, type MessagePort } from 'node:worker_threads'
 import type { LogChange } from '../../core/wal/index.js';
 import { createLog, recoverLog, SEGMENT_BYTES } from '../../runtime-node/storage/log-folder.js';
 import { createLogWriter } from '../../runtime-node/storage/log-writer.js';
-import { openChannel } from '../../runtime-node/threads/channel.js';
+import { openChannel } from '../../runtime-node/store/threads/channel.js';
 
 /** About what a put with a value of 256 bytes adds to the log. */
 export const RECORD_BYTES = 320;

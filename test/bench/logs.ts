@@ -4,7 +4,7 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { availableParallelism, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Worker } from 'node:worker_threads';
-import { openChannel } from '../../runtime-node/threads/channel.js';
+import { openChannel } from '../../runtime-node/store/threads/channel.js';
 import {
   openGroupLog,
   RECORD_BYTES,

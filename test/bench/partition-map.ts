@@ -30,7 +30,7 @@ import {
   type MapChange,
   type PartitionMap,
 } from '../../core/placement/partition-map.js';
-import { planPlacement } from '../../core/placement/planner.js';
+import { planPlacement } from '../../core/planner/planner.js';
 import { routeKey } from '../../core/placement/routing.js';
 import { encodeChunk, FIRST_CHUNK } from '../../core/wire/records/snapshot-chunk.js';
 import { heapUsed } from './group-machines.js';

@@ -12,7 +12,7 @@ import {
   type NodeState,
 } from '../../core/index.js';
 import { startHost } from '../../runtime-node/host/index.js';
-import { SILENT_LOG } from '../../runtime-node/observe/log.js';
+import { SILENT_LOG } from '../../runtime-node/support/log.js';
 import { openStorage } from '../../runtime-node/storage/index.js';
 
 const PARTITIONS = 4;

@@ -2,7 +2,7 @@
 
 import protobuf from 'protobufjs';
 
-import { FRAME } from '../../runtime-node/grpc/frames.js';
+import { FRAME } from '../../runtime-node/store/grpc/frames.js';
 
 /** Told of each envelope; the reader is at the first field of its payload. */
 export type Found = (type: number, requestId: number, payload: protobuf.Reader, isInFrame: boolean) => void;

@@ -9,8 +9,8 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 
 import { partitionOfKey } from '../../core/index.js';
-import type { RoutingMap } from '../../runtime-node/api/routing.js';
-import { startFlags } from '../../runtime-node/cli/engine.js';
+import type { RoutingMap } from '../../runtime-node/store/service/routing.js';
+import { startFlags } from '../../runtime-node/cli/cluster/engine.js';
 import { freePorts } from '../free-ports.js';
 import { combine, NO_USAGE, totalOf, watchUsage, type Reading, type Usage } from './threads-cpu.js';
 import { startLoad, type Load, type Target } from './threads-load.js';

@@ -5,7 +5,7 @@ import http2 from 'node:http2';
 import net, { type AddressInfo } from 'node:net';
 
 import { KeyValueCode } from '../../core/index.js';
-import { envelopesOf } from '../../runtime-node/grpc/item-kinds.js';
+import { envelopesOf } from '../../runtime-node/store/grpc/item-kinds.js';
 import { findEnvelopes } from './threads-envelopes.js';
 import { frameHead, frameItem, grpcMessage, KEYS, STREAM_PATH, VALUE_BYTES } from './threads-requests.js';
 

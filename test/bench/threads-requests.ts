@@ -1,8 +1,8 @@
 /** The requests of the threads benchmark, encoded once. Keys have 16 bytes and are spread over all partitions; values have 256. */
 
-import { envelopesOf } from '../../runtime-node/grpc/item-kinds.js';
-import { FRAME_TAG, FRAME, ITEM_TAG, TYPE_TAG } from '../../runtime-node/grpc/frames.js';
-import { varintBytes, writeVarint } from '../../runtime-node/grpc/varint.js';
+import { envelopesOf } from '../../runtime-node/store/grpc/item-kinds.js';
+import { FRAME_TAG, FRAME, ITEM_TAG, TYPE_TAG } from '../../runtime-node/store/grpc/frames.js';
+import { varintBytes, writeVarint } from '../../runtime-node/store/grpc/varint.js';
 
 export type Protocol = 'frames' | 'stream' | 'rest';
 export type LoadOperation = 'put' | 'get';

@@ -19,7 +19,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { transformSync } from 'rolldown/utils';
-import { SHORT_SWEEP_FLAGS } from '../../runtime-node/cli/sim-engine.js';
+import { SHORT_SWEEP_FLAGS } from '../../runtime-node/cli/sim/sim-engine.js';
 import { ALL_PROFILES, type RaftBound } from '../../sim/index.js';
 
 export const ROOT = fileURLToPath(
@@ -247,7 +247,7 @@ const [way, profile, ...seeds] = process.argv.slice(2);
 const tried = profile === 'entities'
   ? (await import('./${ENTITY_SYSTEM}.js')).system
   : profile === 'upgrades'
-  ? (await import('./sim/upgrades/system.js')).upgradeSystem(await (await import(${RELEASES})).loadRelease(2))
+  ? (await import('./test/tools/upgrades/system.js')).upgradeSystem(await (await import(${RELEASES})).loadRelease(2))
   : { ...keyValueSystem(), storm: (seed) => scenarioOf(profile, seed) };
 const guide = way === 'guided' ? createGuide(tried, Number(seeds[0])) : undefined;
 const used = () => (process.cpuUsage().user + process.cpuUsage().system) / 1e6;

@@ -12,7 +12,7 @@ const ROOT = fileURLToPath(new URL('../../', import.meta.url));
 const PLACES = {
   core: 'core/operations/validate.ts',
   sim: 'sim/world/clock.ts',
-  runtime: 'runtime-node/host/address.ts',
+  runtime: 'runtime-node/support/address.ts',
 } as const;
 
 let eslint: ESLint;
@@ -74,7 +74,7 @@ describe.each(['core', 'sim'] as const)('in %s the linter refuses', (room) => {
 });
 
 describe('in core the linter refuses an import of', () => {
-  it.each(['../../sim/index.js', '../../runtime-node/server.js', '../../test/core/support/pure.js'])(
+  it.each(['../../sim/index.js', '../../runtime-node/store/server.js', '../../test/core/support/pure.js'])(
     '%s',
     async (module) => {
       const found = await complaints('core', `import * as other from '${module}'; export const it = other;`);

@@ -6,7 +6,7 @@ import { promisify } from 'node:util';
 import { expect, onTestFinished, test } from 'vitest';
 
 import { createClient, readRecording } from '../../runtime-node/index.js';
-import type { LiveReport } from '../../sim/session/live-report.js';
+import type { LiveReport } from '../../sim/page/live-report.js';
 import { temporaryFolder } from '../runtime-node/support/temporary-folder.js';
 import { createRealCluster } from './real-cluster.js';
 

@@ -8,10 +8,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
 import { chainOf, manifestsIn, verifyChain, type Chain } from '../../core/backup/index.js';
-import type { BackupInfo } from '../../runtime-node/backups/info.js';
-import { restore } from '../../runtime-node/backups/restore.js';
-import { runTask } from '../../runtime-node/backups/run-task.js';
-import { openStore, type BackupStore } from '../../runtime-node/backups/store.js';
+import type { BackupInfo } from '../../runtime-node/store/backups/info.js';
+import { restore } from '../../runtime-node/store/backups/restore.js';
+import { runTask } from '../../runtime-node/store/backups/run-task.js';
+import { openStore, type BackupStore } from '../../runtime-node/store/backups/store.js';
 import { createClient, type Row, type WavetankClient } from '../../runtime-node/client/index.js';
 import { createRealCluster } from '../integration/real-cluster.js';
 import { HASHED_NAMES, RANGE_NAMES } from './key-names.js';

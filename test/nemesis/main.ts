@@ -6,8 +6,8 @@
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Command } from 'commander';
-import { wholeNumber } from '../../runtime-node/cli/arguments.js';
-import { createMeter } from '../../runtime-node/cli/progress.js';
+import { wholeNumber } from '../../runtime-node/cli/shared/arguments.js';
+import { createMeter } from '../../runtime-node/cli/shared/progress.js';
 import { runNemesis, type NemesisResult } from './run.js';
 
 interface Flags {

@@ -4,8 +4,8 @@
  */
 
 import { createClient, WavetankError } from '../../runtime-node/client/index.js';
-import type { RangeDescriptor } from '../../runtime-node/ranges/answers.js';
-import type { PlacementReport } from '../../runtime-node/ranges/report.js';
+import type { RangeDescriptor } from '../../runtime-node/protocol/range-answers.js';
+import type { PlacementReport } from '../../runtime-node/protocol/placement-report.js';
 import { drawBelow, drawOne, streamOf } from '../../sim/index.js';
 import { RANGE_NAMES, RANGE_SPACE } from './key-names.js';
 import type { Holders } from './replicas.js';

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { CreateBucketCommand, PutObjectLockConfigurationCommand, S3Client } from '@aws-sdk/client-s3';
 import { expect, it, onTestFinished } from 'vitest';
 
-import { openStore } from '../../runtime-node/backups/store.js';
+import { openStore } from '../../runtime-node/store/backups/store.js';
 import { freePorts } from '../free-ports.js';
 import { until } from '../runtime-node/api/services/start.js';
 import { backedUp, restored } from '../runtime-node/backups/backed-up.js';

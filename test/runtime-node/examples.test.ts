@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
-import { EXAMPLES } from '../../runtime-node/cli/new-files.js';
+import { EXAMPLES } from '../../runtime-node/cli/sim/new-files.js';
 import { openWorkplace } from '../guides/workplace.js';
 
 describe.each(Object.keys(EXAMPLES))('the example %s', (name) => {

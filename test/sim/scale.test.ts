@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { DEFAULT_SCALE_SETTINGS, describeScale, runScale } from '../../sim/scale/index.js';
+import { DEFAULT_SCALE_SETTINGS, describeScale, runScale } from '../../sim/store/scale/index.js';
 
 const SMALL = { ...DEFAULT_SCALE_SETTINGS, nodes: 12, zones: 4, partitions: 1_200 };
 

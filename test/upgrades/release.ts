@@ -5,7 +5,7 @@ import { dirname, join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { brotliDecompressSync } from 'node:zlib';
 
-import type { Release } from '../../sim/upgrades/release.js';
+import type { Release } from '../tools/upgrades/release.js';
 import { ROOT } from '../bug-bank/mutant.js';
 
 /** The commit of each release, by the newest cluster version that it knows. */
@@ -47,7 +47,7 @@ export async function loadRelease(release: ReleaseNumber): Promise<Release> {
   const files =
     release === 1
       ? ['core/wire/snapshot-chunk.js']
-      : ['core/wire/records/snapshot-chunk.js', 'sim/check/key-pages.js'];
+      : ['core/wire/records/snapshot-chunk.js', 'sim/store/check/key-pages.js'];
   const modules = await Promise.all(
     ['core/index.js', ...files].map((file) => importRelease<object>(release, file)),
   );

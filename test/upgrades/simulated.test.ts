@@ -9,7 +9,7 @@ import { applyCommand, EMPTY_PARTITION } from '../../core/partition/partition.js
 import { encodeVersions } from '../../core/wire/records/archived-revisions.js';
 import { encodeChunk, FIRST_CHUNK } from '../../core/wire/records/snapshot-chunk.js';
 import { runSystem } from '../../sim/index.js';
-import { upgradeSystem } from '../../sim/upgrades/system.js';
+import { upgradeSystem } from '../tools/upgrades/system.js';
 import { importRelease, loadRelease } from './release.js';
 
 test.each([

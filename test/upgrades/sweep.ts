@@ -1,7 +1,7 @@
 /** Simulates upgrades from an earlier release: `node dist/test/upgrades/sweep.js [COUNT] [FIRST SEED] [ITS CLUSTER VERSION]`. */
 
 import { runSystem } from '../../sim/index.js';
-import { upgradeSystem } from '../../sim/upgrades/system.js';
+import { upgradeSystem } from '../tools/upgrades/system.js';
 import { loadRelease, RELEASE_COMMITS, type ReleaseNumber } from './release.js';
 
 const [count = 100, first = 1, release = 2] = process.argv.slice(2).map(Number);

@@ -8,7 +8,7 @@
  * leaf that is on the disk already it has only the reference too (`consensus/eviction.ts`).
  */
 
-import { mixBytes } from '../../collections/digest.js';
+import { mixBytes } from '../../data/digest.js';
 import { EMPTY_LIST, listWith } from '../../collections/list.js';
 import { isBent } from '../../machine/bend.js';
 import {

@@ -20,7 +20,7 @@
  * after a crash, and are ignored.
  */
 
-import { mixBytes } from '../../collections/digest.js';
+import { mixBytes } from '../../data/digest.js';
 import { assert, present } from '../../machine/assert.js';
 import {
   emptyRadixArray,

@@ -10,7 +10,7 @@
  * number of snapshots at a time; one that has lost its sender gives way to a new one.
  */
 
-import { mixBytes } from '../../collections/digest.js';
+import { mixBytes } from '../../data/digest.js';
 import { EMPTY_LIST, listWith } from '../../collections/list.js';
 import type { GroupId, NodeId, WriteNumber } from '../../machine/units.js';
 import type { CarriedValue, SnapshotAnswer, SnapshotChunk } from '../../messages/node-message.js';

@@ -16,7 +16,7 @@
  * way to another one then, because a node sends a bounded number of them at a time.
  */
 
-import { mixBytes } from '../../collections/digest.js';
+import { mixBytes } from '../../data/digest.js';
 import { listWith } from '../../collections/list.js';
 import { emptyRadixArray, radixGet, radixSet } from '../../collections/radix-array.js';
 import { present } from '../../machine/assert.js';

@@ -9,7 +9,7 @@ import { radixDelete, radixGet } from '../../collections/radix-array.js';
 import { PageFault, type Page } from '../../collections/tree-node.js';
 import { assert, present } from '../../machine/assert.js';
 import { logIndex, type GroupId, type LogIndex, type Term } from '../../machine/units.js';
-import { META_GROUP } from '../../messages/roster.js';
+import { META_GROUP } from '../../placement/roster.js';
 import {
   KeyValueCode,
   SetFlag,

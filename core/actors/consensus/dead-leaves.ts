@@ -8,13 +8,13 @@
 import { censusOf } from '../../collections/census.js';
 import { isBranch, isPage, type TreeNode } from '../../collections/tree-node.js';
 import { monotonicMs } from '../../machine/units.js';
-import { isEnabled } from '../../messages/cluster-version.js';
+import { isEnabled } from '../../versions/cluster-version.js';
 import { countDead, type PagedMap } from '../../partition/paging/paged-maps.js';
 import { send, type Turn } from '../turn.js';
 import { BYTES_PER_TURN, measureGroup, pageOut, pinnedFrom } from './eviction.js';
 import { proposeOwn } from './proposals.js';
 import { changePaging, isLeading, type Consensus, type DeadLeaves, type OpenGroup } from './state.js';
-import { META_GROUP } from '../../messages/roster.js';
+import { META_GROUP } from '../../placement/roster.js';
 
 const ROUND_MS = 500;
 

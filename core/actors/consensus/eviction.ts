@@ -34,7 +34,7 @@ import {
   type OpenGroup,
 } from './state.js';
 import type { TreeNode } from '../../collections/tree-node.js';
-import { isEnabled } from '../../messages/cluster-version.js';
+import { isEnabled } from '../../versions/cluster-version.js';
 import { leaderBytes } from '../table-bytes.js';
 
 /** The memory of the leaves that one turn handles, beside as much as the turn has added. */

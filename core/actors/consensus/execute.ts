@@ -31,7 +31,7 @@ import { awaitPages, takeReadyWork } from './page-faults.js';
 import { fenced } from '../../partition/ranges/fence.js';
 import { mapGet } from '../../collections/ordered-map.js';
 import type { Answer as PartitionAnswer } from '../../partition/contents.js';
-import { isEnabled } from '../../messages/cluster-version.js';
+import { isEnabled } from '../../versions/cluster-version.js';
 
 /** Starts an operation. Its result comes now or in a later turn, unless this node crashes first. */
 export function submit(turn: Turn, own: Consensus, given: Execution): void {

@@ -19,7 +19,7 @@
  */
 
 import { withFields } from '../../collections/with-fields.js';
-import { finish, mixNumber } from '../../collections/digest.js';
+import { finish, mixNumber } from '../../data/digest.js';
 import { radixForEach } from '../../collections/radix-array.js';
 import { assert } from '../../machine/assert.js';
 import type { GroupId, NodeId } from '../../machine/units.js';

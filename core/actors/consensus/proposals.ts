@@ -15,7 +15,7 @@ import {
   FIRST_CLUSTER_VERSION,
   hasFeature,
   versionInUse,
-} from '../../messages/cluster-version.js';
+} from '../../versions/cluster-version.js';
 import { sameAddress, type Execution, type ReplyAddress } from '../../messages/execution.js';
 import type { ForwardResult, TryAgain } from '../../messages/node-message.js';
 import type { Addition } from '../../messages/to-consensus.js';

@@ -10,8 +10,8 @@
  */
 
 import type { NodeId } from '../../machine/units.js';
-import { nodeOfMember } from '../../messages/member-id.js';
-import type { Roster } from '../../messages/roster.js';
+import { nodeOfMember } from '../../placement/member-id.js';
+import type { Roster } from '../../placement/roster.js';
 import type { ToConsensus } from '../../messages/to-consensus.js';
 import { isAsWanted, membersWanted, sameNodes } from '../../placement/members.js';
 import { bestLeader } from '../../placement/leaders.js';

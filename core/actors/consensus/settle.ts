@@ -7,10 +7,10 @@
 import { addDeadline } from '../../collections/deadlines.js';
 import { isAnyDue } from '../../leases/leases.js';
 import { monotonicMs, NO_NODE, type MonotonicMs } from '../../machine/units.js';
-import { META_GROUP } from '../../messages/roster.js';
+import { META_GROUP } from '../../placement/roster.js';
 import { closeReads, settleMembers } from '../../raft/step.js';
 import { isSweepDue } from '../leader-state.js';
-import { configuresPlacement } from '../options.js';
+import { configuresPlacement } from '../../settings/options.js';
 import { reclaimsSpace } from '../policies.js';
 import { isWorthCheckpoint } from '../garbage.js';
 import { send, type Turn } from '../turn.js';

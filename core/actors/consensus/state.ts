@@ -18,7 +18,7 @@ import { linkOf } from '../links.js';
 import type { Link, StoredView, Turn } from '../turn.js';
 import { openView } from '../views.js';
 import type { PageRecord } from '../../messages/disk.js';
-import { META_GROUP } from '../../messages/roster.js';
+import { META_GROUP } from '../../placement/roster.js';
 import type { WaitingWork } from '../../messages/to-consensus.js';
 import { isBehind } from '../../raft/purged-log.js';
 

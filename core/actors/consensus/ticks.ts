@@ -7,7 +7,7 @@
 
 import { leadOf, readingOf, type Lead } from '../../leases/timing.js';
 import { logIndex, monotonicMs, type MonotonicMs } from '../../machine/units.js';
-import { isEnabled } from '../../messages/cluster-version.js';
+import { isEnabled } from '../../versions/cluster-version.js';
 import type { Operation, Tick } from '../../operations/command.js';
 import type { LeaseClock } from '../../partition/lease-clock.js';
 import { hasTimers } from '../../wire/records/entity-record.js';

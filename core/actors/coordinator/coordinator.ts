@@ -5,7 +5,7 @@ import { unreachable } from '../../machine/assert.js';
 import type { NodeId } from '../../machine/units.js';
 import type { AskerAnswer } from '../../messages/asking.js';
 import type { SessionMessage } from '../../messages/node-message.js';
-import { memberOf } from '../../messages/roster.js';
+import { memberOf } from '../../placement/roster.js';
 import type { ToCoordinator } from '../../messages/to-coordinator.js';
 import { SessionCode, type StartTransaction } from '../../transactions/calls.js';
 import type { SessionCall } from '../../transactions/session-state.js';

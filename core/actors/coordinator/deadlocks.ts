@@ -18,7 +18,7 @@ import { mapGet } from '../../collections/ordered-map.js';
 import { radixGet } from '../../collections/radix-array.js';
 import type { NodeId } from '../../machine/units.js';
 import { MAX_PATH, type Condemn, type WaitProbe } from '../../messages/node-message.js';
-import { memberOf } from '../../messages/roster.js';
+import { memberOf } from '../../placement/roster.js';
 import type { TransactionId } from '../../operations/transaction-command.js';
 import { timestampOf } from '../../transactions/names.js';
 import { sendAtOnce } from '../outbox.js';

@@ -1,7 +1,7 @@
 /** New sessions: of clients, which may have to wait to be admitted, and of scripts, which the scripts actor admits. */
 
 import { compareTimestamps, nextName, RUN_TAGS } from '../../clock/hybrid-clock.js';
-import { finish, mixText } from '../../collections/digest.js';
+import { finish, mixText } from '../../data/digest.js';
 import { mapSet } from '../../collections/ordered-map.js';
 import { radixGet, radixSet } from '../../collections/radix-array.js';
 import type { ToCoordinator } from '../../messages/to-coordinator.js';

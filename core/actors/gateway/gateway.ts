@@ -53,7 +53,7 @@ import { isRemoved, mapVersion } from '../../placement/partition-map.js';
 import { isOutdated, routeOperation } from '../../placement/routing.js';
 import { divide, isRangeScan, rangeAnswered } from './divided-requests.js';
 import { answerOfRemoved } from './removed.js';
-import { META_GROUP } from '../../messages/roster.js';
+import { META_GROUP } from '../../placement/roster.js';
 
 export function receive(turn: Turn, own: Gateway, message: ToGateway): void {
   switch (message.type) {

@@ -38,7 +38,7 @@ import {
 import { sameAddress, type ReplyAddress } from '../../messages/execution.js';
 import { floorRequestId } from '../../messages/floor-request.js';
 import type { Executed, ForwardResult } from '../../messages/node-message.js';
-import { META_GROUP } from '../../messages/roster.js';
+import { META_GROUP } from '../../placement/roster.js';
 import type { ToHolds } from '../../messages/to-holds.js';
 import type { Operation } from '../../operations/command.js';
 import { HoldCode } from '../../operations/hold-command.js';

@@ -1,8 +1,8 @@
 /** Comparing what nodes say of clusters and their rosters. */
 
 import type { NodeId } from '../../machine/units.js';
-import type { Roster } from '../../messages/roster.js';
-import type { NodeOptions } from '../options.js';
+import type { Roster } from '../../placement/roster.js';
+import type { NodeOptions } from '../../settings/options.js';
 import type { Identity } from './state.js';
 
 export function newestRoster(rosters: readonly (Roster | undefined)[]): Roster {

@@ -8,8 +8,8 @@
 
 import { NO_NODE, type NodeId } from '../../machine/units.js';
 import type { IdentityAsk } from '../../messages/identity.js';
-import { nodeOfMember, rejoinedMember } from '../../messages/member-id.js';
-import { memberOfNode, META_GROUP, type Member } from '../../messages/roster.js';
+import { nodeOfMember, rejoinedMember } from '../../placement/member-id.js';
+import { memberOfNode, META_GROUP, type Member } from '../../placement/roster.js';
 import { send, type Turn } from '../turn.js';
 import { groupView, leadsMeta, memberHeardAt, rosterOf } from '../views.js';
 

@@ -13,8 +13,8 @@ import { monotonicMs, NO_NODE, type GroupId, type MonotonicMs, type NodeId } fro
 import type { NodeAnswer } from '../../messages/admin.js';
 import { putCommit } from '../../messages/commit-record.js';
 import type { Founder, IdentityAnswer, IdentityAsk, IdentityMessage } from '../../messages/identity.js';
-import { nodeOfMember } from '../../messages/member-id.js';
-import { memberOfNode, rosterVoters } from '../../messages/roster.js';
+import { nodeOfMember } from '../../placement/member-id.js';
+import { memberOfNode, rosterVoters } from '../../placement/roster.js';
 import type { ToIdentity } from '../../messages/to-identity.js';
 import { reply, sendAtOnce, sendWhenWritten, store } from '../outbox.js';
 import type { Turn } from '../turn.js';

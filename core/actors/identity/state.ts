@@ -19,7 +19,7 @@ import type { StoredRecord } from '../../machine/machine.js';
 import { monotonicMs, NO_NODE, type GroupId, type MonotonicMs, type NodeId } from '../../machine/units.js';
 import type { Founder, IdentityAnswer, MemberProgress, StoredIdentity } from '../../messages/identity.js';
 import type { RaftState } from '../../raft/state.js';
-import type { FullNodeOptions, NodeOptions } from '../options.js';
+import type { FullNodeOptions, NodeOptions } from '../../settings/options.js';
 import { isOfGroup, type Stored } from '../../messages/disk.js';
 
 /** Where the record lies in a node's storage. */

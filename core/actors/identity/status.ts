@@ -3,9 +3,9 @@
 import { NO_NODE, type NodeId } from '../../machine/units.js';
 import { exceptions, isSameCluster, newestRoster } from './clusters.js';
 import type { Identity } from './state.js';
-import { nodeOfMember, REJOINING_IDS } from '../../messages/member-id.js';
-import type { NodeOptions } from '../options.js';
-import { memberOfNode, nameNodes, rosterVoters, type Roster } from '../../messages/roster.js';
+import { nodeOfMember, REJOINING_IDS } from '../../placement/member-id.js';
+import type { NodeOptions } from '../../settings/options.js';
+import { memberOfNode, nameNodes, rosterVoters, type Roster } from '../../placement/roster.js';
 
 export interface IdentityStatus {
   /** Empty while the node belongs to none, or to one that is older than these ids. */

@@ -32,7 +32,7 @@ import { intervalOfKey, intervalWithin, NO_LOCKS, type HeldLock, type LockTable 
 import type { KeyValues, KeyValuesState, TransactionLocks } from './state.js';
 import { lockAgainstRead, lockAgainstWrite, MAX_LOCKS, releaseLocks } from './transaction-locks.js';
 import { grantLocks, grantOf, takenOver } from './yielding-locks.js';
-import { isInSpan, type KeySpan } from '../../placement/key-span.js';
+import { isInSpan, type KeySpan } from '../../keys/key-span.js';
 import { stretchesOf } from '../../partition/ranges/span-keys.js';
 
 /** Executes an operation on locks now. Must be called only where it is confirmed that this node leads. */

@@ -3,7 +3,7 @@
 import { logIndex } from '../../machine/units.js';
 import type { Operation } from '../../operations/command.js';
 import type { RangeLoad } from '../../operations/range-command.js';
-import { isInSpan, type KeySpan } from '../../placement/key-span.js';
+import { isInSpan, type KeySpan } from '../../keys/key-span.js';
 import { entryAt } from '../../raft/log.js';
 import { decodeCommand } from '../../wire/operations/command.js';
 import type { GroupView, Turn } from '../turn.js';

@@ -6,8 +6,8 @@
  */
 
 import { logIndex, monotonicMs, type LogIndex, type MonotonicMs } from '../../machine/units.js';
-import { isEnabled } from '../../messages/cluster-version.js';
-import { META_GROUP } from '../../messages/roster.js';
+import { isEnabled } from '../../versions/cluster-version.js';
+import { META_GROUP } from '../../placement/roster.js';
 import { findDead, hasReclaimable, type DeadSearch } from '../../partition/dead/search.js';
 import { leadingState } from '../leader-state.js';
 import { limitsRevisions, nextBorder } from '../../partition/mvcc/policies.js';

@@ -13,7 +13,7 @@ import type { PartitionState } from '../../partition/partition.js';
 import type { PastPage } from '../../partition/mvcc/archived-revisions.js';
 import { isTrimmed, type Retained } from '../../partition/mvcc/trim.js';
 import { leadingState } from '../leader-state.js';
-import { limitsHistory } from '../options.js';
+import { limitsHistory } from '../../settings/options.js';
 import { policyOf, type RetentionPolicy } from '../../partition/mvcc/policies.js';
 import { defaultPolicy, policiesOf } from '../policies.js';
 import { send, type Turn } from '../turn.js';

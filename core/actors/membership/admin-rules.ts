@@ -14,7 +14,7 @@ import type {
   MemberReport,
   MembersReport,
 } from '../../messages/admin.js';
-import { nodeOfMember } from '../../messages/member-id.js';
+import { nodeOfMember } from '../../placement/member-id.js';
 import type { MemberSurvey } from './state.js';
 import {
   DEFAULT_PRIORITY,
@@ -28,7 +28,7 @@ import {
   rosterVoters,
   type Member,
   type Roster,
-} from '../../messages/roster.js';
+} from '../../placement/roster.js';
 
 export type Judged =
   | { readonly type: 'Change'; readonly roster: Roster; readonly summary: string }

@@ -9,9 +9,9 @@
 import { unreachable } from '../../machine/assert.js';
 import { monotonicMs, NO_NODE, type GroupId, type NodeId } from '../../machine/units.js';
 import type { AdminAnswer, AdminCommand, AdminRefusal } from '../../messages/admin.js';
-import { nodeOfMember } from '../../messages/member-id.js';
+import { nodeOfMember } from '../../placement/member-id.js';
 import type { AdminForward, AdminForwarded, ForwardedCommand } from '../../messages/node-message.js';
-import { memberOf, META_GROUP, type Roster } from '../../messages/roster.js';
+import { memberOf, META_GROUP, type Roster } from '../../placement/roster.js';
 import { whyFull } from '../mailbox.js';
 import { sendAtOnce } from '../outbox.js';
 import { send, type Turn } from '../turn.js';

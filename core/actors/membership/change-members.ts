@@ -4,7 +4,7 @@ import { unreachable } from '../../machine/assert.js';
 import { monotonicMs } from '../../machine/units.js';
 import type { ChangeMembers } from '../../messages/admin.js';
 import type { ForwardResult } from '../../messages/node-message.js';
-import { META_GROUP, type Roster, rosterVoters } from '../../messages/roster.js';
+import { META_GROUP, type Roster, rosterVoters } from '../../placement/roster.js';
 import { KeyValueCode } from '../../operations/command.js';
 import type { Turn } from '../turn.js';
 import { groupView, rosterOf } from '../views.js';

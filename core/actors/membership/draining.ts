@@ -2,7 +2,7 @@
 
 import type { GroupId, NodeId } from '../../machine/units.js';
 import type { AdminAnswer, ChangeMembers } from '../../messages/admin.js';
-import { memberOf, nameNodes } from '../../messages/roster.js';
+import { memberOf, nameNodes } from '../../placement/roster.js';
 import { sameNodes } from '../../placement/members.js';
 import { partitionsOn, wantedVoters } from '../cluster-load.js';
 import { isPlaced } from '../group-rosters.js';

@@ -5,7 +5,7 @@
 import { withFields } from '../../collections/with-fields.js';
 import { radixGet, radixSet } from '../../collections/radix-array.js';
 import type { GroupId, MonotonicMs, NodeId } from '../../machine/units.js';
-import { memberOf, type Roster } from '../../messages/roster.js';
+import { memberOf, type Roster } from '../../placement/roster.js';
 import type { Turn } from '../turn.js';
 import { forEachGroup } from '../views.js';
 import { isDraining, type GroupWork, type MembershipActor } from './state.js';

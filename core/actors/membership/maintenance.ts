@@ -16,7 +16,7 @@ import {
 } from '../../collections/radix-array.js';
 import { groupId, monotonicMs, NO_NODE, type GroupId, type NodeId } from '../../machine/units.js';
 import type { RosterAsk, RosterNews } from '../../messages/node-message.js';
-import { META_GROUP, type Roster } from '../../messages/roster.js';
+import { META_GROUP, type Roster } from '../../placement/roster.js';
 import { isMisplaced, isOutranked } from '../../placement/leaders.js';
 import { membersOf } from '../../raft/configuration.js';
 import { sendAtOnce } from '../outbox.js';

@@ -4,7 +4,7 @@ import { unreachable } from '../../machine/assert.js';
 import { monotonicMs, type NodeId } from '../../machine/units.js';
 import type { ClusterMessage } from '../../messages/node-message.js';
 import type { ToMembership } from '../../messages/to-membership.js';
-import { META_GROUP } from '../../messages/roster.js';
+import { META_GROUP } from '../../placement/roster.js';
 import { policiesIn } from '../../partition/mvcc/policies.js';
 import { send, type Turn } from '../turn.js';
 import { forEachGroup, groupView } from '../views.js';

@@ -2,7 +2,7 @@
 
 import { mapGet } from '../../collections/ordered-map.js';
 import { assert } from '../../machine/assert.js';
-import { ROSTER_KEY, type Roster } from '../../messages/roster.js';
+import { ROSTER_KEY, type Roster } from '../../placement/roster.js';
 import type { PartitionState } from '../../partition/partition.js';
 import { isReference } from '../../partition/value-reference.js';
 import type { Entry } from '../../raft/messages.js';

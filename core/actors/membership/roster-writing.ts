@@ -2,7 +2,7 @@
 
 import { mapGet } from '../../collections/ordered-map.js';
 import { revision } from '../../machine/units.js';
-import { META_GROUP, ROSTER_KEY, type Roster } from '../../messages/roster.js';
+import { META_GROUP, ROSTER_KEY, type Roster } from '../../placement/roster.js';
 import { OWN_REQUEST_ID_PREFIX, SetFlag, type RequestId } from '../../operations/command.js';
 import { encodeRoster } from '../../wire/records/roster.js';
 import { send, type Turn } from '../turn.js';

@@ -5,8 +5,8 @@ import { emptyRadixArray, type RadixArray } from '../../collections/radix-array.
 import type { GroupId, MonotonicMs, NodeId } from '../../machine/units.js';
 import type { AdminCommand, GroupReport } from '../../messages/admin.js';
 import type { RetentionPolicies } from '../../partition/mvcc/policies.js';
-import type { Upgrade, UpgradePhase } from '../../messages/cluster-version.js';
-import type { Roster } from '../../messages/roster.js';
+import type { Upgrade, UpgradePhase } from '../../versions/cluster-version.js';
+import type { Roster } from '../../placement/roster.js';
 
 /** Membership, opened for a turn. */
 export interface MembershipActor {

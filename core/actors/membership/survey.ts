@@ -3,7 +3,7 @@
 import { monotonicMs, NO_NODE, type GroupId, type NodeId } from '../../machine/units.js';
 import type { GroupReport } from '../../messages/admin.js';
 import type { SurveyAnswer, SurveyAsk } from '../../messages/node-message.js';
-import { listed, META_GROUP } from '../../messages/roster.js';
+import { listed, META_GROUP } from '../../placement/roster.js';
 import { newestOf } from '../../raft/state.js';
 import { sendAtOnce } from '../outbox.js';
 import type { Turn } from '../turn.js';

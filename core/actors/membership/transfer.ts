@@ -3,8 +3,8 @@
 import { unreachable } from '../../machine/assert.js';
 import { NO_NODE, type NodeId } from '../../machine/units.js';
 import type { TransferLeadership } from '../../messages/admin.js';
-import { nodeOfMember } from '../../messages/member-id.js';
-import { memberOfNode, nameNodes } from '../../messages/roster.js';
+import { nodeOfMember } from '../../placement/member-id.js';
+import { memberOfNode, nameNodes } from '../../placement/roster.js';
 import type { ToMembership } from '../../messages/to-membership.js';
 import { send, type Turn } from '../turn.js';
 import { groupView, isHosted, leaderOf, leads, rosterOf, useRoute } from '../views.js';

@@ -7,14 +7,14 @@
 
 import { revision } from '../../machine/units.js';
 import type { ChangeMembers } from '../../messages/admin.js';
-import { nodeOfMember } from '../../messages/member-id.js';
-import { foundingRoster, memberOf, nameNodes, ROSTER_KEY, type Roster } from '../../messages/roster.js';
+import { nodeOfMember } from '../../placement/member-id.js';
+import { foundingRoster, memberOf, nameNodes, ROSTER_KEY, type Roster } from '../../placement/roster.js';
 import { KeyValueCode } from '../../operations/command.js';
 import { answerRead, type PartitionState } from '../../partition/partition.js';
 import { isReference } from '../../partition/value-reference.js';
 import { isAsWanted, membersWanted } from '../../placement/members.js';
 import { decodeRoster } from '../../wire/records/roster.js';
-import type { NodeOptions } from '../options.js';
+import type { NodeOptions } from '../../settings/options.js';
 import { newestReports, type Judged } from './admin-rules.js';
 import type { MemberSurvey } from './state.js';
 

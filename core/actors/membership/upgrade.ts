@@ -19,11 +19,11 @@ import {
   versionInUse,
   type ClusterVersion,
   type Upgrade,
-} from '../../messages/cluster-version.js';
+} from '../../versions/cluster-version.js';
 import type { Stored } from '../../messages/disk.js';
-import { nodeOfMember } from '../../messages/member-id.js';
-import { memberOf, nameNodes } from '../../messages/roster.js';
-import type { NodeOptions } from '../options.js';
+import { nodeOfMember } from '../../placement/member-id.js';
+import { memberOf, nameNodes } from '../../placement/roster.js';
+import type { NodeOptions } from '../../settings/options.js';
 import { store } from '../outbox.js';
 import { send, type Turn } from '../turn.js';
 import { rosterOf } from '../views.js';

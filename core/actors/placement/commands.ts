@@ -2,9 +2,9 @@
 
 import { NO_NODE } from '../../machine/units.js';
 import type { AdminAnswer, AdminRefusal } from '../../messages/admin.js';
-import { nodeOfMember } from '../../messages/member-id.js';
+import { nodeOfMember } from '../../placement/member-id.js';
 import type { MoveReplica, SetReplicationFactor } from '../../messages/placement-admin.js';
-import { memberOfNode, nameNodes } from '../../messages/roster.js';
+import { memberOfNode, nameNodes } from '../../placement/roster.js';
 import type { PartitionRecord } from '../../placement/map-records.js';
 import { headOf, partitionRecord } from '../../placement/partition-map.js';
 import { isMoving, loadOf, plannerNodes, recordOf, wantedVoters } from '../cluster-load.js';

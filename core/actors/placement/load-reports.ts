@@ -3,7 +3,7 @@
 import { radixGet, radixSet } from '../../collections/radix-array.js';
 import type { MonotonicMs, NodeId } from '../../machine/units.js';
 import type { LedPartition, LoadReport } from '../../messages/placement-messages.js';
-import { META_GROUP } from '../../messages/roster.js';
+import { META_GROUP } from '../../placement/roster.js';
 import { sizeOfGroup } from '../group-contents.js';
 import { isRemoved } from '../../placement/partition-map.js';
 import { isJoint, votersOf } from '../../raft/configuration.js';

@@ -1,6 +1,6 @@
 /** Proposing new records of partitions. Nobody waits for the result: whoever wants a change looks at the map again, and repeats it. */
 
-import { META_GROUP } from '../../messages/roster.js';
+import { META_GROUP } from '../../placement/roster.js';
 import { OWN_REQUEST_ID_PREFIX, type RequestId } from '../../operations/command.js';
 import type { PartitionRecord } from '../../placement/map-records.js';
 import { changeOf, mapVersion } from '../../placement/partition-map.js';

@@ -11,11 +11,11 @@ import { emptyRadixArray, radixDelete, radixSet } from '../../collections/radix-
 import { unreachable } from '../../machine/assert.js';
 import { monotonicMs, type MonotonicMs, type NodeId } from '../../machine/units.js';
 import type { AdminAnswer } from '../../messages/admin.js';
-import { memberOf, META_GROUP } from '../../messages/roster.js';
+import { memberOf, META_GROUP } from '../../placement/roster.js';
 import type { ToPlacement } from '../../messages/to-placement.js';
 import { headOf, isRemoved, mapVersion, partitionRecords } from '../../placement/partition-map.js';
 import { hasStrayReplicas, isMoving } from '../cluster-load.js';
-import { configuresPlacement } from '../options.js';
+import { configuresPlacement } from '../../settings/options.js';
 import { sendAtOnce } from '../outbox.js';
 import { whyMapMustWait } from '../previous-release.js';
 import { send, type Turn } from '../turn.js';

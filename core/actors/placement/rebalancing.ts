@@ -1,8 +1,8 @@
 /** One pass of the rebalancer: the planner chooses moves, and they become records of the partition map. */
 
 import { NO_NODE, type GroupId, type NodeId } from '../../machine/units.js';
-import { nodeOfMember } from '../../messages/member-id.js';
-import { memberOf, rosterVoters } from '../../messages/roster.js';
+import { nodeOfMember } from '../../placement/member-id.js';
+import { memberOf, rosterVoters } from '../../placement/roster.js';
 import type { PartitionRecord } from '../../placement/map-records.js';
 import { currentMembers, sameNodes } from '../../placement/members.js';
 import {
@@ -13,8 +13,8 @@ import {
   type PlannerLimits,
   type PlannerNode,
   type PlannerPartition,
-} from '../../placement/planner-types.js';
-import { placePartitions, planPlacement } from '../../placement/planner.js';
+} from '../../planner/types.js';
+import { placePartitions, planPlacement } from '../../planner/planner.js';
 import { balancesLeaders, hasLeader, loadOf, plannerCluster, recordOf } from '../cluster-load.js';
 import type { Turn } from '../turn.js';
 import { rosterOf } from '../views.js';

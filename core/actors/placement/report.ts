@@ -1,7 +1,7 @@
 /** The report of placement, for operators. */
 
 import { NO_NODE, type GroupId, type NodeId } from '../../machine/units.js';
-import { nodeOfMember } from '../../messages/member-id.js';
+import { nodeOfMember } from '../../placement/member-id.js';
 import type {
   PartitionPlacement,
   PlacementReport,
@@ -9,7 +9,7 @@ import type {
   ReplicaPlacement,
 } from '../../messages/placement-admin.js';
 import { headOf, partitionsOf } from '../../placement/partition-map.js';
-import type { Plan } from '../../placement/planner-types.js';
+import type { Plan } from '../../planner/types.js';
 import {
   hasLeader,
   isMoving,

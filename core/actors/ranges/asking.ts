@@ -1,7 +1,7 @@
 /** The requests of the ranges actor, and its alarm. */
 
 import { monotonicMs, type MonotonicMs } from '../../machine/units.js';
-import { META_GROUP } from '../../messages/roster.js';
+import { META_GROUP } from '../../placement/roster.js';
 import type { ClientAnswer, Operation } from '../../operations/command.js';
 import { RangeCode } from '../../operations/range-command.js';
 import { send, type Turn } from '../turn.js';

@@ -1,14 +1,14 @@
 /** The commands of operators, from their arrival until the partition map shows their result. */
 
 import { NO_NODE } from '../../machine/units.js';
-import { nodeOfMember } from '../../messages/member-id.js';
+import { nodeOfMember } from '../../placement/member-id.js';
 import { MAX_BORDER_LENGTH, type RangeAnswer, type RangeCommand } from '../../messages/range-admin.js';
-import { META_GROUP } from '../../messages/roster.js';
+import { META_GROUP } from '../../placement/roster.js';
 import type { ClientAnswer, Operation } from '../../operations/command.js';
 import { RangeCode } from '../../operations/range-command.js';
 import { problemWithName, problemWithPlace } from '../../operations/validate-name.js';
 import { changeOf, headOf, isRegistered, rangeAt, type PartitionMap } from '../../placement/partition-map.js';
-import { partitionOfKeySpace } from '../../placement/partition-of-key.js';
+import { partitionOfKeySpace } from '../../keys/partition-of-key.js';
 import { whyFull } from '../mailbox.js';
 import { reply } from '../outbox.js';
 import { whyMapMustWait } from '../previous-release.js';

@@ -7,7 +7,7 @@ import type { RangeDescriptor } from '../../placement/map-records.js';
 import { rangeAfter, rangeAt, type PartitionMap } from '../../placement/partition-map.js';
 import type { Turn } from '../turn.js';
 import { groupView } from '../views.js';
-import { META_GROUP } from '../../messages/roster.js';
+import { META_GROUP } from '../../placement/roster.js';
 import { backupLearnersIn } from '../../placement/backup-learners.js';
 import { judgeMerge, judgeRange } from './policy.js';
 import { ask, inMs, isDue, mayAsk } from './asking.js';

@@ -3,7 +3,7 @@
 import { mapDelete, mapSet } from '../../collections/ordered-map.js';
 import { groupId } from '../../machine/units.js';
 import type { ClientAnswer, Operation } from '../../operations/command.js';
-import { describeSpan, type KeySpan } from '../../placement/key-span.js';
+import { describeSpan, type KeySpan } from '../../keys/key-span.js';
 import type { MapHead, RangeDescriptor, RangeMove } from '../../placement/map-records.js';
 import {
   changeOf,
@@ -13,7 +13,7 @@ import {
   rangesOf,
   type PartitionMap,
 } from '../../placement/partition-map.js';
-import { keySpaceOf } from '../../placement/partition-of-key.js';
+import { keySpaceOf } from '../../keys/partition-of-key.js';
 import type { Turn } from '../turn.js';
 import { replicasForNew } from '../cluster-load.js';
 import { mapOf } from '../views.js';

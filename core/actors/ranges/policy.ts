@@ -1,7 +1,7 @@
 /** Whether a range is to be split or merged, by its size and its load. */
 
 import { MAX_BORDER_LENGTH } from '../../messages/range-admin.js';
-import { rosterVoters } from '../../messages/roster.js';
+import { rosterVoters } from '../../placement/roster.js';
 import type { RangeLoad, RangeSize } from '../../operations/range-command.js';
 import type { RangeDescriptor } from '../../placement/map-records.js';
 import { splitKeyOf } from '../../placement/split-key.js';

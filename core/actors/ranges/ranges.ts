@@ -6,7 +6,7 @@
 
 import { emptyOrderedMap } from '../../collections/ordered-map.js';
 import type { AskerAnswer } from '../../messages/asking.js';
-import { META_GROUP } from '../../messages/roster.js';
+import { META_GROUP } from '../../placement/roster.js';
 import type { ToRanges } from '../../messages/to-ranges.js';
 import { headOf } from '../../placement/partition-map.js';
 import type { Turn } from '../turn.js';

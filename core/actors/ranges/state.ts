@@ -6,7 +6,7 @@ import type { GroupId, LogIndex, MonotonicMs, Term } from '../../machine/units.j
 import type { MeasuredRange, RangeCommand } from '../../messages/range-admin.js';
 import type { Floor } from '../../partition/mvcc/retention.js';
 import type { Batch, Cursor, ExportPart } from '../../operations/range-command.js';
-import type { KeySpan } from '../../placement/key-span.js';
+import type { KeySpan } from '../../keys/key-span.js';
 import type { RangeDescriptor, RangeMove } from '../../placement/map-records.js';
 import type { Removed } from '../../partition/dead/removed.js';
 

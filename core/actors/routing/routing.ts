@@ -19,7 +19,7 @@ import {
   type NodeId,
 } from '../../machine/units.js';
 import type { ReplicaStatus } from '../../messages/placement-messages.js';
-import { META_GROUP } from '../../messages/roster.js';
+import { META_GROUP } from '../../placement/roster.js';
 import type { ToCoordinator } from '../../messages/to-coordinator.js';
 import type { ToRouting } from '../../messages/to-routing.js';
 import { currentMembers } from '../../placement/members.js';

@@ -7,7 +7,7 @@ import { compareOwnClock } from '../../clock/cluster-time.js';
 import { added, EMPTY_LIST } from '../../collections/list.js';
 import { emptyRadixArray, radixDelete, radixForEach, radixGet } from '../../collections/radix-array.js';
 import { withFields } from '../../collections/with-fields.js';
-import { withDefaultTuning, type FullNodeOptions, type NodeOptions } from '../../actors/options.js';
+import { withDefaultTuning, type FullNodeOptions, type NodeOptions } from '../../settings/options.js';
 import { reply, type Addressed } from '../../actors/outbox.js';
 import { send, type Shared } from '../../actors/turn.js';
 import { assert, ImpossibleState } from '../../machine/assert.js';

@@ -13,7 +13,7 @@ import { mapDelete, mapGet, mapSet } from '../../collections/ordered-map.js';
 import { revision } from '../../machine/units.js';
 import type { Reclaim } from '../../operations/command.js';
 import { isEntityKey } from '../../operations/entity-command.js';
-import { isInSpan } from '../../placement/key-span.js';
+import { isInSpan } from '../../keys/key-span.js';
 import type { Contents } from '../contents.js';
 import { NEVER_WRITTEN, type KeyEntry } from '../key-entry.js';
 import type { LockEntry } from '../lock-entry.js';

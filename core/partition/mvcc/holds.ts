@@ -16,7 +16,7 @@ import {
   type OrderedMap,
 } from '../../collections/ordered-map.js';
 import { sha256 } from '../../collections/sha256.js';
-import { utf8Bytes } from '../../collections/utf8.js';
+import { utf8Bytes } from '../../data/utf8.js';
 import type { LogIndex } from '../../machine/units.js';
 import type { Command, Lapse } from '../../operations/command.js';
 import { endOfLease, type Answer, type Change, type Contents } from '../contents.js';

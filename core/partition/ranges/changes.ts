@@ -3,7 +3,7 @@
 import { emptyOrderedMap, mapSet } from '../../collections/ordered-map.js';
 import type { LogIndex } from '../../machine/units.js';
 import type { Command } from '../../operations/command.js';
-import { isInSpan } from '../../placement/key-span.js';
+import { isInSpan } from '../../keys/key-span.js';
 import type { Contents } from '../contents.js';
 import { pageName, type PastChange } from '../mvcc/archived-revisions.js';
 import { preparedIn } from '../transactions/write-intents.js';

@@ -7,7 +7,7 @@
 import { mapForEach } from '../../collections/ordered-map.js';
 import { OWN_REQUEST_ID_PREFIX } from '../../operations/command.js';
 import type { Cursor, ExportRange, MovedRetry } from '../../operations/range-command.js';
-import { isInSpan, type KeySpan } from '../../placement/key-span.js';
+import { isInSpan, type KeySpan } from '../../keys/key-span.js';
 import type { RetryCodec } from '../retry-blocks.js';
 import { forEachRetryAfter, type RetryTable } from '../retry-table.js';
 import type { Ownership } from './ownership.js';

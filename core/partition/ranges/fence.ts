@@ -10,7 +10,7 @@ import {
   type Observation,
   type TransactionOutcome,
 } from '../../operations/transaction-command.js';
-import { keySpaceOf } from '../../placement/partition-of-key.js';
+import { keySpaceOf } from '../../keys/partition-of-key.js';
 import type { Answer, Contents } from '../contents.js';
 import { recordOf } from '../transactions/transaction-records.js';
 import { preparedIn } from '../transactions/write-intents.js';

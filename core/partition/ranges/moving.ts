@@ -13,7 +13,7 @@ import {
   type MovePhase,
   type MoveWrite,
 } from '../../operations/range-command.js';
-import { describeSpan } from '../../placement/key-span.js';
+import { describeSpan } from '../../keys/key-span.js';
 import { nextStamp, type Change, type Contents } from '../contents.js';
 import { knowsFloor } from '../mvcc/holds.js';
 import type { Moment } from '../transactions/two-phase-commit.js';

@@ -9,15 +9,8 @@ import { compareTimestamps, type Timestamp } from '../../clock/hybrid-clock.js';
 import { emptyOrderedMap, mapForEach, mapGet, type OrderedMap } from '../../collections/ordered-map.js';
 import { logIndex, type LogIndex } from '../../machine/units.js';
 import type { MovedRetry, MovePhase } from '../../operations/range-command.js';
-import {
-  covers,
-  isBetween,
-  isInSpan,
-  mayMatch,
-  type Bounded,
-  type KeySpan,
-} from '../../placement/key-span.js';
-import { bucketNamed, keySpaceOf } from '../../placement/partition-of-key.js';
+import { covers, isBetween, isInSpan, mayMatch, type Bounded, type KeySpan } from '../../keys/key-span.js';
+import { bucketNamed, keySpaceOf } from '../../keys/partition-of-key.js';
 
 export interface Ownership {
   /** The partition serves no key space that is not in `ranges`. */

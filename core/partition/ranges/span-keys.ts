@@ -2,8 +2,8 @@
 
 import { mapForEach, type OrderedMap } from '../../collections/ordered-map.js';
 import type { TransactionId } from '../../operations/transaction-command.js';
-import type { KeySpan } from '../../placement/key-span.js';
-import { keySpaceOf } from '../../placement/partition-of-key.js';
+import type { KeySpan } from '../../keys/key-span.js';
+import { keySpaceOf } from '../../keys/partition-of-key.js';
 import type { Contents } from '../contents.js';
 
 /** The texts between which a span's keys sort. A key without a slash is its own key space, and sorts apart from the others. */

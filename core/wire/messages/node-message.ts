@@ -18,7 +18,7 @@ import type {
 } from '../../messages/node-message.js';
 import { CLOCK } from './clock.js';
 import { CLUSTER_MESSAGES } from './cluster.js';
-import type { Decoded } from '../decoded.js';
+import type { Decoded } from '../../data/decoded.js';
 import {
   decoded,
   encoded,

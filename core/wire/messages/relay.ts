@@ -13,7 +13,7 @@ import type {
   HistoryRefusal,
   RelayMessage,
 } from '../../watches/relay-messages.js';
-import type { Decoded } from '../decoded.js';
+import type { Decoded } from '../../data/decoded.js';
 import { decoded, encoded, positive } from '../fields.js';
 import { lengthTag, type Codec, type Field } from '../schema/field.js';
 import { bool, choice, needed, signed, text, unsigned } from '../schema/kinds.js';

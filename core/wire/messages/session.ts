@@ -29,7 +29,7 @@ import {
   type UnlockInTransaction,
 } from '../../transactions/calls.js';
 import type { SessionCall } from '../../transactions/session-state.js';
-import type { Decoded } from '../decoded.js';
+import type { Decoded } from '../../data/decoded.js';
 import { decoded, encoded, keepable, malformed, readText, writePresentText, type Reader } from '../fields.js';
 import { OPERATION } from '../operations/operations.js';
 import { OUTCOME, PAGE } from '../operations/outcomes.js';

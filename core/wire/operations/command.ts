@@ -12,7 +12,7 @@ import type {
   Trim,
 } from '../../operations/command.js';
 import { isRead } from '../../operations/operation.js';
-import type { Decoded } from '../decoded.js';
+import type { Decoded } from '../../data/decoded.js';
 import {
   decoded,
   encoded,

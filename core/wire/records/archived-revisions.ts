@@ -3,7 +3,7 @@
 import { compareTimestamps } from '../../clock/hybrid-clock.js';
 import { NEVER_WRITTEN, type KeyVersion } from '../../partition/key-entry.js';
 import type { PastPage } from '../../partition/mvcc/archived-revisions.js';
-import type { Decoded } from '../decoded.js';
+import type { Decoded } from '../../data/decoded.js';
 import { decoded, encoded, malformed } from '../fields.js';
 import { needed, text, unsigned } from '../schema/kinds.js';
 import { message } from '../schema/message.js';

@@ -6,7 +6,7 @@
  */
 
 import type { EntityRecord, EntityTimer } from '../../entities/record.js';
-import type { Decoded } from '../decoded.js';
+import type { Decoded } from '../../data/decoded.js';
 import { decoded, encoded, positive } from '../fields.js';
 import { text, unsigned } from '../schema/kinds.js';
 import { message } from '../schema/message.js';

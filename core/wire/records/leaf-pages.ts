@@ -11,7 +11,7 @@ import type { KeyEntry } from '../../partition/key-entry.js';
 import { FIRST_LEAF_PAGE, pageName, type PastPage } from '../../partition/mvcc/archived-revisions.js';
 import { KEYS, LOCKS, PAST, SEQUENCES, type PagedMap } from '../../partition/paging/paged-maps.js';
 import { sizeOf, type ValueReference } from '../../partition/value-reference.js';
-import type { Decoded } from '../decoded.js';
+import type { Decoded } from '../../data/decoded.js';
 import {
   decoded,
   encoded,

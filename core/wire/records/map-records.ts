@@ -1,6 +1,6 @@
 /** The records of the partition map, as values of keys in group 0. */
 
-import type { KeySpan } from '../../placement/key-span.js';
+import type { KeySpan } from '../../keys/key-span.js';
 import type { MapHead, PartitionRecord, RangeDescriptor, RangeMove } from '../../placement/map-records.js';
 import { positive, readText, writePresentText } from '../fields.js';
 import { choice, list, text, unsigned } from '../schema/kinds.js';

@@ -1,7 +1,7 @@
 /** The roster: the value of a reserved key, and part of messages. */
 
-import { problemWithRoster, type Member, type Roster } from '../../messages/roster.js';
-import type { Decoded } from '../decoded.js';
+import { problemWithRoster, type Member, type Roster } from '../../placement/roster.js';
+import type { Decoded } from '../../data/decoded.js';
 import { decoded, encoded, malformed, positive } from '../fields.js';
 import { called, either, text, unsigned } from '../schema/kinds.js';
 import { message } from '../schema/message.js';

@@ -37,7 +37,7 @@ import {
 import type { Floor, HoldEntry, Retention } from '../../partition/mvcc/retention.js';
 import type { SequenceEntry } from '../../partition/sequence-entry.js';
 import type { ValueReference } from '../../partition/value-reference.js';
-import type { Decoded } from '../decoded.js';
+import type { Decoded } from '../../data/decoded.js';
 import {
   decoded,
   encoded,

@@ -1,7 +1,7 @@
 /** What lies under a node's storage keys: a group's term and vote, its log segments, its snapshot, separated values. */
 
 import type { LogIndex } from '../../machine/units.js';
-import type { StoredClusterVersion } from '../../messages/cluster-version.js';
+import type { StoredClusterVersion } from '../../versions/cluster-version.js';
 import type {
   Stored,
   StoredChunk,
@@ -14,7 +14,7 @@ import type {
 } from '../../messages/disk.js';
 import type { Entry } from '../../raft/messages.js';
 import { CONFIGURATION } from './configuration.js';
-import type { Decoded } from '../decoded.js';
+import type { Decoded } from '../../data/decoded.js';
 import {
   decoded,
   encoded,

@@ -1,7 +1,7 @@
 /** The layout, which is the same for a simulation, a trace, a recording and a real cluster. */
 
 import type { VNode } from 'preact';
-import type { Frame, View } from '../../../sim/session/protocol.js';
+import type { Frame, View } from '../../../sim/page/protocol.js';
 import { BranchBar, ComparisonPanel } from './branches.js';
 import { BugPanel } from './bug.js';
 import { Cluster } from './cluster.js';

@@ -1,7 +1,7 @@
 /** Making, choosing, comparing and keeping branches. */
 
 import type { VNode } from 'preact';
-import type { Comparison, RunFrame } from '../../../sim/session/protocol.js';
+import type { Comparison, RunFrame } from '../../../sim/page/protocol.js';
 import { Cluster } from './cluster.js';
 import { save } from './files.js';
 import { currentLink } from './links.js';

@@ -1,7 +1,7 @@
 /** A bug of the gallery: what goes wrong, where it was published, and its code. */
 
 import type { VNode } from 'preact';
-import type { BugNotes, Excerpt } from '../../../sim/session/protocol.js';
+import type { BugNotes, Excerpt } from '../../../sim/page/protocol.js';
 import { goTo, player, togglePlay } from './player.js';
 
 export function BugPanel({

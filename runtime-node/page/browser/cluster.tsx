@@ -1,7 +1,7 @@
 /** The nodes in a ring with their links and messages, and as a table with their logs. */
 
 import type { VNode } from 'preact';
-import type { ClusterPicture, Controls, Flight, NodePicture } from '../../../sim/session/protocol.js';
+import type { ClusterPicture, Controls, Flight, NodePicture } from '../../../sim/page/protocol.js';
 import { lose, toggleLink } from './controls.js';
 import { Table } from './parts.js';
 import { look } from './player.js';

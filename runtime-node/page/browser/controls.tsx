@@ -3,8 +3,8 @@
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
 import { KEY_REQUESTS, type KeyRequest } from '../../../sim/faults/intervention.js';
-import type { NodeAction } from '../../../sim/session/actions.js';
-import type { ClusterPicture, Controls, Flight, NodePicture } from '../../../sim/session/protocol.js';
+import type { NodeAction } from '../../../sim/page/actions.js';
+import type { ClusterPicture, Controls, Flight, NodePicture } from '../../../sim/page/protocol.js';
 import { act, send } from './player.js';
 
 export function toggleLink(cluster: ClusterPicture, node: number, other: number): void {

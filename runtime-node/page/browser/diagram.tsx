@@ -1,7 +1,7 @@
 /** The space-time diagram: a line for each node, and the events in their order. */
 
 import type { VNode } from 'preact';
-import type { RunFrame } from '../../../sim/session/protocol.js';
+import type { RunFrame } from '../../../sim/page/protocol.js';
 import { Panel } from './parts.js';
 import { goTo } from './player.js';
 

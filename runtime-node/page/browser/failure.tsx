@@ -1,7 +1,7 @@
 /** The violated property, the history without a valid order, and the probability of the failure over time. */
 
 import type { VNode } from 'preact';
-import type { Probability, RunFrame } from '../../../sim/session/protocol.js';
+import type { Probability, RunFrame } from '../../../sim/page/protocol.js';
 import type { Failure } from '../../../sim/world/world.js';
 import { Lines, Panel, percent, timeText } from './parts.js';
 import { goTo, send } from './player.js';

@@ -1,6 +1,6 @@
 /** Reads files from the user's disk and from addresses, and saves them. */
 
-import type { GivenFile } from '../../../sim/session/protocol.js';
+import type { GivenFile } from '../../../sim/page/protocol.js';
 import { requireSmallEnough } from '../limits.js';
 
 export async function readFiles(files: readonly File[]): Promise<readonly GivenFile[]> {

@@ -2,7 +2,7 @@
 
 import type { VNode } from 'preact';
 import { useRef } from 'preact/hooks';
-import { LESSON_TITLES } from '../../../sim/lessons/titles.js';
+import { LESSON_TITLES } from '../../../sim/page/lessons/titles.js';
 import { SERVED_BY } from './connection.js';
 import { openChosen } from './links.js';
 

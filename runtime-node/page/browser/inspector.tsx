@@ -1,7 +1,7 @@
 /** The current moment as text: its event, messages, requests and states. */
 
 import type { VNode } from 'preact';
-import type { CallRow, Flight, StateDetails, StepDetails, View } from '../../../sim/session/protocol.js';
+import type { CallRow, Flight, StateDetails, StepDetails, View } from '../../../sim/page/protocol.js';
 import { kindOf } from './cluster.js';
 import { lose } from './controls.js';
 import { EventLink, Lines, nameOf, Panel, Scrolls } from './parts.js';

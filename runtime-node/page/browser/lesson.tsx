@@ -1,7 +1,7 @@
 /** The text and the task of a lesson. */
 
 import type { VNode } from 'preact';
-import type { LessonFrame } from '../../../sim/session/protocol.js';
+import type { LessonFrame } from '../../../sim/page/protocol.js';
 import { goTo, player, send, togglePlay } from './player.js';
 
 export function LessonPanel({

@@ -1,6 +1,6 @@
 /** The address of the page says what is open, what the user did, and which moment is shown. */
 
-import type { Source } from '../../../sim/session/protocol.js';
+import type { Source } from '../../../sim/page/protocol.js';
 import { SERVED_BY } from './connection.js';
 import { download, readFiles, servedFiles } from './files.js';
 import { FIRST_VIEW, isMoving, look, player, send, togglePlay, update } from './player.js';

@@ -1,7 +1,7 @@
 /** What a real node reports. */
 
 import type { VNode } from 'preact';
-import type { LiveReport } from '../../../sim/session/live-report.js';
+import type { LiveReport } from '../../../sim/page/live-report.js';
 import { Panel, Table } from './parts.js';
 
 export function PartitionsPanel({ live: { partitions, node } }: { readonly live: LiveReport }): VNode {

@@ -1,7 +1,7 @@
 /** The state of the page, and the loop that asks the session for frames: after each input, while it plays, and while the session has work. */
 
-import type { Intent } from '../../../sim/session/actions.js';
-import type { Frame, Position, View } from '../../../sim/session/protocol.js';
+import type { Intent } from '../../../sim/page/actions.js';
+import type { Frame, Position, View } from '../../../sim/page/protocol.js';
 import type { Question, Reply } from '../driver.js';
 import { askSession } from './connection.js';
 

@@ -1,7 +1,7 @@
 /** The timeline at the bottom: play, step and jump. */
 
 import type { VNode } from 'preact';
-import type { Frame } from '../../../sim/session/protocol.js';
+import type { Frame } from '../../../sim/page/protocol.js';
 import { Choice, percent, timeText } from './parts.js';
 import { goTo, goToEnd, isMoving, step, togglePlay, update, type Player } from './player.js';
 

@@ -2,7 +2,7 @@
 
 import { GALLERY } from 'wavetank:gallery';
 import { writeValue } from '../../../core/data/tagged-json.js';
-import type { GalleryBug } from '../../../sim/session/gallery.js';
+import type { GalleryBug } from '../../../sim/page/gallery.js';
 import { createDriver, type Question, type Reply } from '../driver.js';
 
 const driver = createDriver(undefined, GALLERY as readonly GalleryBug[]);

@@ -10,7 +10,7 @@ export const UPGRADES: readonly Bug[] = [
   bug(
     'features-before-finalizing',
     'a node uses the features of the new cluster version while the upgrade is pending',
-    edit('core/messages/cluster-version.ts', 'ENABLED_FROM[feature] <= versionInUse(membership)', 'true'),
+    edit('core/versions/cluster-version.ts', 'ENABLED_FROM[feature] <= versionInUse(membership)', 'true'),
   ),
   bug(
     'expiries-kept-before-finalizing',

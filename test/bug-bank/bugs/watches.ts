@@ -6,12 +6,12 @@ const bug = bugsOf('watches');
 
 const CHANGE = 'core/watches/change.ts';
 const CURSOR = 'core/watches/cursor.ts';
-const EXCERPT = 'core/watches/excerpt.ts';
-const OPENING = 'core/watches/opening.ts';
-const FEED = 'core/watches/feed.ts';
+const EXCERPT = 'core/feed/excerpt.ts';
+const OPENING = 'core/feed/opening.ts';
+const FEED = 'core/feed/feed.ts';
 const HISTORY = 'core/watches/history.ts';
 const RESUME = 'core/watches/resume.ts';
-const WATCHER = 'core/watches/watcher.ts';
+const WATCHER = 'core/feed/watcher.ts';
 
 export const WATCHES: readonly Bug[] = [
   bug(

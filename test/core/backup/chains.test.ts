@@ -15,7 +15,7 @@ import {
   type Manifest,
   type RetentionPolicy,
 } from '../../../core/backup/index.js';
-import { catalogOf, finishTask, memoryHost } from '../../../sim/backups/memory-host.js';
+import { catalogOf, finishTask, memoryHost } from '../../../sim/store/backups/memory-host.js';
 import { addBackup, idOf, OWN, refusalOf } from './made-up.js';
 
 type Files = Map<string, Uint8Array>;

@@ -10,8 +10,8 @@ import {
   withChecksum,
 } from '../../../core/backup/index.js';
 import { nodeId, sha256, utf8Bytes } from '../../../core/index.js';
-import { finishTask, memoryHost } from '../../../sim/backups/memory-host.js';
-import { restoreAndStart } from '../../../sim/backups/restored.js';
+import { finishTask, memoryHost } from '../../../sim/store/backups/memory-host.js';
+import { restoreAndStart } from '../../../sim/store/backups/restored.js';
 import { addBackup, idOf, keyRecords, refusalOf, version } from './made-up.js';
 
 const manifest = addBackup(new Map(), 10);

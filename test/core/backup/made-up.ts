@@ -18,7 +18,7 @@ import {
   type KeyVersion,
   type Timestamp,
 } from '../../../core/index.js';
-import { finishTask, memoryHost } from '../../../sim/backups/memory-host.js';
+import { finishTask, memoryHost } from '../../../sim/store/backups/memory-host.js';
 import type { Removed } from '../../../core/partition/dead/removed.js';
 
 export const OWN = { cluster: 'test', clusterId: 'c1' };

@@ -39,8 +39,8 @@ import {
 import type { OwnedRange } from '../../../core/partition/ranges/ownership.js';
 import { rangesOf } from '../../../core/placement/partition-map.js';
 import { routeKey } from '../../../core/placement/routing.js';
-import { finishTask, memoryHost } from '../../../sim/backups/memory-host.js';
-import { restoreAndStart } from '../../../sim/backups/restored.js';
+import { finishTask, memoryHost } from '../../../sim/store/backups/memory-host.js';
+import { restoreAndStart } from '../../../sim/store/backups/restored.js';
 import { idOf, refusalOf, stamp } from './made-up.js';
 import { FIRST_FULL, GROUPS, KEYS, MOMENTS, type Moment } from './moving-history.js';
 

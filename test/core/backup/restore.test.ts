@@ -10,7 +10,7 @@ import {
   type KeyEntry,
   type SequenceRecord,
 } from '../../../core/index.js';
-import { restoreAndStart, type RestoredPartition } from '../../../sim/backups/restored.js';
+import { restoreAndStart, type RestoredPartition } from '../../../sim/store/backups/restored.js';
 import { addBackup, idOf, keyRecords, refusalOf, stamp, version } from './made-up.js';
 import type { Removed } from '../../../core/partition/dead/removed.js';
 

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { finish, mixBytes, mixNumber, mixText, mixWord } from '../../../core/collections/digest.js';
+import { finish, mixBytes, mixNumber, mixText, mixWord } from '../../../core/data/digest.js';
 
 describe('digests are fixed for ever, because traces and replicas compare them', () => {
   it('of words', () => {

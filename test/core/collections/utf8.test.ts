@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { utf8Bytes } from '../../../core/collections/utf8.js';
+import { utf8Bytes } from '../../../core/data/utf8.js';
 
 const encoder = new TextEncoder();
 

@@ -3,9 +3,9 @@
 import { expect } from 'vitest';
 import type { Timestamp } from '../../../core/clock/hybrid-clock.js';
 import { revision } from '../../../core/machine/units.js';
-import type { NodeOptions } from '../../../core/actors/options.js';
+import type { NodeOptions } from '../../../core/settings/options.js';
 import type { KeyValueOperation } from '../../../core/operations/command.js';
-import { partitionOfKey } from '../../../core/placement/partition-of-key.js';
+import { partitionOfKey } from '../../../core/keys/partition-of-key.js';
 import {
   SessionCode,
   type RunAnswer,

@@ -8,7 +8,7 @@ import { KeyValueCode, type ClientCall } from '../../../core/operations/command.
 import { HoldCode } from '../../../core/operations/hold-command.js';
 import { holdIdOf } from '../../../core/partition/mvcc/holds.js';
 import { stamp } from '../partition/support.js';
-import type { NodeOptions } from '../../../core/actors/options.js';
+import type { NodeOptions } from '../../../core/settings/options.js';
 import { call, commandsAfter } from './operations.js';
 import { get, restartNode, set, startReadyCluster, startReadyNode, groupOf } from './support.js';
 import type { InFlight, TestCluster, TestNode } from './support.js';

@@ -3,7 +3,7 @@ import { radixForEach } from '../../../core/collections/radix-array.js';
 import { nodeId } from '../../../core/machine/units.js';
 import type { NodeRequest } from '../../../core/messages/admin.js';
 import { describeIdentity } from '../../../core/actors/identity/status.js';
-import { nodeOfMember } from '../../../core/messages/member-id.js';
+import { nodeOfMember } from '../../../core/placement/member-id.js';
 import { KeyValueCode } from '../../../core/operations/command.js';
 import { get, set, startCluster, type InFlight, type TestCluster } from './support.js';
 

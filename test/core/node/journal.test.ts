@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { mixBytes } from '../../../core/collections/digest.js';
+import { mixBytes } from '../../../core/data/digest.js';
 import { simpleConfiguration } from '../../../core/raft/configuration.js';
 import type { StorageChange } from '../../../core/machine/machine.js';
 import {

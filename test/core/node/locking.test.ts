@@ -10,7 +10,7 @@ import {
 } from '../../../core/operations/command.js';
 import { TransactionCode, type LockNeed } from '../../../core/operations/transaction-command.js';
 import { logIndex, nodeId } from '../../../core/machine/units.js';
-import type { NodeOptions } from '../../../core/actors/options.js';
+import type { NodeOptions } from '../../../core/settings/options.js';
 import { MAX_LOCKS } from '../../../core/actors/key-values/transaction-locks.js';
 import { call, ephemeral } from './operations.js';
 import {

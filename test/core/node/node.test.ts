@@ -4,7 +4,7 @@ import type { NodeEvent } from '../../../core/node/host.js';
 import type { NodeMessage, SpokenMessage } from '../../../core/messages/node-message.js';
 import { KeyValueCode } from '../../../core/operations/command.js';
 import { groupOfOperation } from '../../../core/operations/operation.js';
-import { partitionOfKey } from '../../../core/placement/partition-of-key.js';
+import { partitionOfKey } from '../../../core/keys/partition-of-key.js';
 import {
   effectsOf,
   get,

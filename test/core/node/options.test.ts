@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { nodeId } from '../../../core/machine/units.js';
 import { createNode } from '../../../core/node/node.js';
-import { checkNodeOptions, DEFAULT_NODE_OPTIONS, type NodeOptions } from '../../../core/actors/options.js';
+import { checkNodeOptions, DEFAULT_NODE_OPTIONS, type NodeOptions } from '../../../core/settings/options.js';
 
 const good: NodeOptions = { ...DEFAULT_NODE_OPTIONS, node: nodeId(2), voters: [1, 2, 3].map(nodeId) };
 

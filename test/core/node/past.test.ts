@@ -5,7 +5,7 @@ import { mapForEach } from '../../../core/collections/ordered-map.js';
 import { radixGet } from '../../../core/collections/radix-array.js';
 import { ZERO_TIMESTAMP } from '../../../core/clock/hybrid-clock.js';
 import { groupId, logIndex, nodeId, term, wallMs, type Revision } from '../../../core/machine/units.js';
-import type { NodeOptions } from '../../../core/actors/options.js';
+import type { NodeOptions } from '../../../core/settings/options.js';
 import {
   KeyValueCode,
   type ClientAnswer,

@@ -1,7 +1,7 @@
 /** A `TestCluster` with short timeouts, whose partitions are on some of its nodes. Every wait is for a condition. */
 
 import { radixGet } from '../../../core/collections/radix-array.js';
-import type { FullNodeOptions } from '../../../core/actors/options.js';
+import type { FullNodeOptions } from '../../../core/settings/options.js';
 import { groupId, nodeId } from '../../../core/machine/units.js';
 import type { AdminAnswer, AdminCommand, ChangeMembers, NodeRequest } from '../../../core/messages/admin.js';
 import type { PlacementReport } from '../../../core/messages/placement-admin.js';

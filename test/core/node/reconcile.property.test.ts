@@ -4,7 +4,7 @@ import { nodeId, type GroupId, type NodeId } from '../../../core/machine/units.j
 import { bestLeader, leadersInOrder } from '../../../core/placement/leaders.js';
 import { nextMembers } from '../../../core/actors/consensus/reconcile.js';
 import { isAsWanted } from '../../../core/placement/members.js';
-import type { Member, Roster } from '../../../core/messages/roster.js';
+import type { Member, Roster } from '../../../core/placement/roster.js';
 import {
   hasQuorum,
   isJoint,

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { present } from '../../../core/machine/assert.js';
 import { groupId, logIndex, nodeId, term } from '../../../core/machine/units.js';
-import { nodeOfMember } from '../../../core/messages/member-id.js';
+import { nodeOfMember } from '../../../core/placement/member-id.js';
 import type { NodeMessage } from '../../../core/messages/node-message.js';
 import { restoredProgress } from '../../../core/node/restore.js';
 import { KeyValueCode, type RequestId } from '../../../core/operations/command.js';

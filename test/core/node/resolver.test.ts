@@ -1,7 +1,7 @@
 /** How transactions come to their end when their coordinator is gone. */
 
 import { describe, expect, it } from 'vitest';
-import type { NodeOptions } from '../../../core/actors/options.js';
+import type { NodeOptions } from '../../../core/settings/options.js';
 import { KeyValueCode, type ClientAnswer, type ClientCall } from '../../../core/operations/command.js';
 import type { PartitionState } from '../../../core/partition/partition.js';
 import { TransactionCode, type Decision } from '../../../core/operations/transaction-command.js';

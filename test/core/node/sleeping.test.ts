@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import type { NodeMessage } from '../../../core/messages/node-message.js';
 import type { NodeEffect } from '../../../core/node/host.js';
 import { KeyValueCode } from '../../../core/operations/command.js';
-import { partitionOfKey } from '../../../core/placement/partition-of-key.js';
+import { partitionOfKey } from '../../../core/keys/partition-of-key.js';
 import { setFor } from './operations.js';
 import { effectsOf, get, set, startReadyCluster, type InFlight, type TestCluster } from './support.js';
 

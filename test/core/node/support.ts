@@ -23,7 +23,7 @@ import {
 import type { NodeEffect, NodeEvent } from '../../../core/node/host.js';
 import { createNode } from '../../../core/node/node.js';
 import { describeNode } from '../../../core/node/status.js';
-import { DEFAULT_NODE_OPTIONS, type FullNodeOptions } from '../../../core/actors/options.js';
+import { DEFAULT_NODE_OPTIONS, type FullNodeOptions } from '../../../core/settings/options.js';
 import type { NodeMessage } from '../../../core/messages/node-message.js';
 import type { Stored } from '../../../core/messages/disk.js';
 import { radixGet } from '../../../core/collections/radix-array.js';

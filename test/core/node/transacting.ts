@@ -11,7 +11,7 @@ import type {
   StagedWrite,
   TransactionId,
 } from '../../../core/operations/transaction-command.js';
-import { partitionOfKey } from '../../../core/placement/partition-of-key.js';
+import { partitionOfKey } from '../../../core/keys/partition-of-key.js';
 import type { TestCluster } from './support.js';
 
 export const FIRST = groupId(1);

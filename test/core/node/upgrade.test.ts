@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { mapGet } from '../../../core/collections/ordered-map.js';
 import { nodeId } from '../../../core/machine/units.js';
 import type { AdminAnswer, AdminCommand } from '../../../core/messages/admin.js';
-import { CLUSTER_VERSION_RECORD, hasFeature, type Feature } from '../../../core/messages/cluster-version.js';
+import { CLUSTER_VERSION_RECORD, hasFeature, type Feature } from '../../../core/versions/cluster-version.js';
 import type { NodeMessage } from '../../../core/messages/node-message.js';
 import { KeyValueCode } from '../../../core/operations/command.js';
 import { SessionCode } from '../../../core/transactions/calls.js';

@@ -3,7 +3,7 @@ import { fifoToArray } from '../../../core/collections/fifo.js';
 import { emptyOrderedMap, mapForEach, mapGet } from '../../../core/collections/ordered-map.js';
 import { radixGet } from '../../../core/collections/radix-array.js';
 import type { NodeEffect, NodeEvent } from '../../../core/node/host.js';
-import type { NodeOptions } from '../../../core/actors/options.js';
+import type { NodeOptions } from '../../../core/settings/options.js';
 import type { GroupValues } from '../../../core/actors/background-writer/values.js';
 import type { Revision } from '../../../core/machine/units.js';
 import { KeyValueCode, SetFlag, type ClientCall } from '../../../core/operations/command.js';

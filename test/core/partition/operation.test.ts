@@ -11,7 +11,7 @@ import {
   type Refusal,
 } from '../../../core/operations/operation.js';
 import { SequenceCode } from '../../../core/operations/sequence-command.js';
-import { partitionOfKey, partitionOfKeySpace } from '../../../core/placement/partition-of-key.js';
+import { partitionOfKey, partitionOfKeySpace } from '../../../core/keys/partition-of-key.js';
 import {
   acquire,
   bytes,

@@ -1,8 +1,8 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { utf8Bytes } from '../../../core/collections/utf8.js';
-import { jumpHash, keySpaceOf, partitionOfKey } from '../../../core/placement/partition-of-key.js';
-import { xxHash32 } from '../../../core/placement/xxhash32.js';
+import { utf8Bytes } from '../../../core/data/utf8.js';
+import { jumpHash, keySpaceOf, partitionOfKey } from '../../../core/keys/partition-of-key.js';
+import { xxHash32 } from '../../../core/keys/xxhash32.js';
 
 /** Where a whole text is placed, as clients compute it: both halves of its hash, then the jump. */
 function bucketOf(text: string, buckets: number): number {

@@ -1,14 +1,14 @@
 /** Builds clusters for the planner, and applies its plans at once. */
 
 import { groupId, nodeId } from '../../../core/machine/units.js';
-import { planPlacement } from '../../../core/placement/planner.js';
+import { planPlacement } from '../../../core/planner/planner.js';
 import {
   DEFAULT_PLANNER_LIMITS,
   type Plan,
   type PlannerCluster,
   type PlannerNode,
   type PlannerPartition,
-} from '../../../core/placement/planner-types.js';
+} from '../../../core/planner/types.js';
 
 export const GIB = 1024 ** 3;
 

@@ -1,12 +1,12 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { groupId, nodeId } from '../../../core/machine/units.js';
-import { placePartitions, planPlacement } from '../../../core/placement/planner.js';
+import { placePartitions, planPlacement } from '../../../core/planner/planner.js';
 import {
   DEFAULT_PLANNER_LIMITS,
   type PlannerCluster,
   type PlannerPartition,
-} from '../../../core/placement/planner-types.js';
+} from '../../../core/planner/types.js';
 import { GIB, node, nodes, partition, partitions, replicaCounts, settle } from './planner-support.js';
 
 const LOST = { liveness: 'lost' } as const;

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { xxHash32 } from '../../../core/placement/xxhash32.js';
+import { xxHash32 } from '../../../core/keys/xxhash32.js';
 
 const encoder = new TextEncoder();
 

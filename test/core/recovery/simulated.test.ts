@@ -18,7 +18,7 @@ import {
 import { ownsKey } from '../../../core/partition/ranges/ownership.js';
 import { planRecovery, statesOf, type RecoveryPlan } from '../../../core/recovery/plan.js';
 import { readReference, replay, type Replayed } from '../../../core/recovery/replay.js';
-import { scenarioOf } from '../../../sim/faults/profiles.js';
+import { scenarioOf } from '../../../sim/store/profiles/profiles.js';
 import { momentsOf, perform, type Disk, type Moment } from './simulated-disks.js';
 
 /** `RECOVERY_SEEDS=200` tries so many seeds of each profile, at more moments. */

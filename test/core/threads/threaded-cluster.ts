@@ -1,6 +1,6 @@
 /** A `PlacedCluster` whose nodes have one worker thread each. Posts arrive as copies, as between real threads. */
 
-import type { FullNodeOptions } from '../../../core/actors/options.js';
+import type { FullNodeOptions } from '../../../core/settings/options.js';
 import { radixGet } from '../../../core/collections/radix-array.js';
 import { groupId, monotonicMs, wallMs } from '../../../core/machine/units.js';
 import type { NodeMessage } from '../../../core/messages/node-message.js';

@@ -1,7 +1,7 @@
 /** What scripts lock: the order that keeps them from blocking each other, and what goes together. */
 
 import { describe, expect, it } from 'vitest';
-import { partitionOfKey } from '../../../core/placement/partition-of-key.js';
+import { partitionOfKey } from '../../../core/keys/partition-of-key.js';
 import type { LockNeed } from '../../../core/script/effects.js';
 import { locksInOrder } from '../../../core/transactions/script-operations.js';
 

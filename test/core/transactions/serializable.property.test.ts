@@ -8,7 +8,7 @@ import { describe, expect, it, vi } from 'vitest';
 import { revision } from '../../../core/machine/units.js';
 import { KeyValueCode, type KeyValueOperation, type Outcome } from '../../../core/operations/command.js';
 import type { TransactionId } from '../../../core/operations/transaction-command.js';
-import { partitionOfKey } from '../../../core/placement/partition-of-key.js';
+import { partitionOfKey } from '../../../core/keys/partition-of-key.js';
 import { SessionCode } from '../../../core/transactions/calls.js';
 import { call, crash, emptyWorld, execute, goOn, recover, startSession, type World } from './world.js';
 

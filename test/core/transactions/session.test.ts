@@ -15,7 +15,7 @@ import {
   type TransactionId,
   type TransactionOutcome,
 } from '../../../core/operations/transaction-command.js';
-import { partitionOfKey } from '../../../core/placement/partition-of-key.js';
+import { partitionOfKey } from '../../../core/keys/partition-of-key.js';
 import {
   SessionCode,
   type SessionAnswer,

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 
 import { ZERO_TIMESTAMP, wallMs } from '../../../core/index.js';
-import { append } from '../../../core/watches/feed.js';
+import { append } from '../../../core/feed/feed.js';
 import {
   closeWatch,
   LagReason,
@@ -12,7 +12,7 @@ import {
   type KeyChange,
   type Watcher,
 } from '../../../core/watches/index.js';
-import type { Source } from '../../../core/watches/source.js';
+import type { Source } from '../../../core/feed/source.js';
 import { startReadyNode } from '../node/support.js';
 
 const LIMITS = {

@@ -1,7 +1,7 @@
 import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 
-import { isInSpan } from '../../../core/placement/key-span.js';
+import { isInSpan } from '../../../core/keys/key-span.js';
 import type { WatchScope } from '../../../core/watches/index.js';
 import { covers, touches } from '../../../core/watches/scope.js';
 

@@ -26,7 +26,7 @@ import type {
 } from '../../../core/messages/node-message.js';
 import type { Stored } from '../../../core/messages/disk.js';
 import type { IdentityMessage } from '../../../core/messages/identity.js';
-import type { Roster } from '../../../core/messages/roster.js';
+import type { Roster } from '../../../core/placement/roster.js';
 import {
   KeyValueCode,
   type Command,

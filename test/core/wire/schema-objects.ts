@@ -8,7 +8,7 @@
 import { emptyOrderedMap, mapForEach } from '../../../core/collections/ordered-map.js';
 import { radixForEach } from '../../../core/collections/radix-array.js';
 import { ADMIN_OUTCOMES, ADMIN_REFUSALS } from '../../../core/messages/admin.js';
-import type { Roster } from '../../../core/messages/roster.js';
+import type { Roster } from '../../../core/placement/roster.js';
 import type {
   Command,
   Operation,

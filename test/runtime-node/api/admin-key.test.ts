@@ -4,9 +4,9 @@ import { join } from 'node:path';
 import { Client, credentials, Metadata, status } from '@grpc/grpc-js';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 
-import { createAdminGuard, warnOfOpenAdmin } from '../../../runtime-node/api/admin-guard.js';
-import { readAdminKeys } from '../../../runtime-node/api/admin-keys.js';
-import { planCluster } from '../../../runtime-node/cli/up-plan.js';
+import { createAdminGuard, warnOfOpenAdmin } from '../../../runtime-node/security/admin-guard.js';
+import { readAdminKeys } from '../../../runtime-node/security/admin-keys.js';
+import { planCluster } from '../../../runtime-node/cli/cluster/up-plan.js';
 import { changeMembers } from '../../../runtime-node/client/index.js';
 import { codecs } from '../grpc/grpc-fake.js';
 import { recordingLog } from '../support/recording-log.js';

@@ -1,7 +1,7 @@
 import { beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 
 import { nodeId, type AdminAnswer, type AdminCommand, type GroupId } from '../../../core/index.js';
-import { createApi, type ApiBackend, type LocalRole } from '../../../runtime-node/api/index.js';
+import { createApi, type ApiBackend, type LocalRole } from '../../../runtime-node/store/service/index.js';
 import { recordingLog } from '../support/recording-log.js';
 
 let base: string;

@@ -1,8 +1,8 @@
 import { join } from 'node:path';
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { metricRows, type MetricRow } from '../../../runtime-node/api/metric-rows.js';
-import { renderMetrics } from '../../../runtime-node/observe/exposition.js';
+import { metricRows, type MetricRow } from '../../../runtime-node/store/rest/metric-rows.js';
+import { renderMetrics } from '../../../runtime-node/support/exposition.js';
 import { loneServer } from '../support/lone-server.js';
 import { temporaryFolder } from '../support/temporary-folder.js';
 

@@ -1,7 +1,11 @@
 /** What the API's tests put in place of a node: it answers as the test says, and knows two nodes. */
 
 import { nodeId, type ClientAnswer, type ClientCall, type GroupId } from '../../../core/index.js';
-import { RouteProvenance, type ApiBackend, type RouteHint } from '../../../runtime-node/api/index.js';
+import {
+  RouteProvenance,
+  type ApiBackend,
+  type RouteHint,
+} from '../../../runtime-node/store/service/index.js';
 
 export const OWN_URL = 'http://127.0.0.1:2070';
 export const OTHER_URL = 'http://127.0.0.1:2080';

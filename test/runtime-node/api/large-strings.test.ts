@@ -1,8 +1,8 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 
-import { readBody } from '../../../runtime-node/api/fields.js';
-import { createLifter, type LargeStrings } from '../../../runtime-node/api/large-strings.js';
+import { readBody } from '../../../runtime-node/store/rest/fields.js';
+import { createLifter, type LargeStrings } from '../../../runtime-node/http/large-strings.js';
 
 function lift(
   body: Buffer,

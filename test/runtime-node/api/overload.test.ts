@@ -10,10 +10,10 @@ import {
   type ClientCall,
   type Operation,
 } from '../../../core/index.js';
-import { ask, MAX_UNDER_WAY } from '../../../runtime-node/api/backend.js';
-import { doBatch } from '../../../runtime-node/api/calls/batch.js';
-import { readBody } from '../../../runtime-node/api/fields.js';
-import { readGetMany } from '../../../runtime-node/api/requests/batch.js';
+import { ask, MAX_UNDER_WAY } from '../../../runtime-node/store/service/backend.js';
+import { doBatch } from '../../../runtime-node/store/service/calls/batch.js';
+import { readBody } from '../../../runtime-node/store/rest/fields.js';
+import { readGetMany } from '../../../runtime-node/store/service/requests/batch.js';
 import { fakeBackend } from './fake-backend.js';
 
 const OPERATIONS: readonly Operation[] = [

@@ -15,7 +15,7 @@ import {
   type TransactionAnswer,
   type TransactionCall,
 } from '../../../core/index.js';
-import { createApi } from '../../../runtime-node/api/index.js';
+import { createApi } from '../../../runtime-node/store/service/index.js';
 import { HostStopped } from '../../../runtime-node/index.js';
 import { recordingLog } from '../support/recording-log.js';
 import { fakeBackend } from './fake-backend.js';

@@ -3,8 +3,8 @@
 import { join } from 'node:path';
 import { onTestFinished } from 'vitest';
 
-import type { BackupInfo } from '../../../runtime-node/backups/info.js';
-import type { BackupOptions } from '../../../runtime-node/backups/options.js';
+import type { BackupInfo } from '../../../runtime-node/store/backups/info.js';
+import type { BackupOptions } from '../../../runtime-node/store/backups/options.js';
 import { createClient, type WavetankClient } from '../../../runtime-node/client/index.js';
 import type { Server, ServerOptions } from '../../../runtime-node/index.js';
 import { loneServer } from '../support/lone-server.js';

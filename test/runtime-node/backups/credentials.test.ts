@@ -4,7 +4,7 @@ import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 
-import { openStore } from '../../../runtime-node/backups/store.js';
+import { openStore } from '../../../runtime-node/store/backups/store.js';
 import { temporaryFolder } from '../support/temporary-folder.js';
 import { mockS3, type MockS3 } from './mock-s3.js';
 

@@ -6,7 +6,7 @@ import type { AddressInfo } from 'node:net';
 import { buffer } from 'node:stream/consumers';
 import { onTestFinished } from 'vitest';
 
-import type { S3Options } from '../../../runtime-node/backups/options.js';
+import type { S3Options } from '../../../runtime-node/store/backups/options.js';
 
 export interface MockS3 {
   readonly options: S3Options & { readonly endpoint: string };

@@ -4,7 +4,7 @@ import { Client, credentials, status, type ServiceError } from '@grpc/grpc-js';
 import { describe, expect, it, onTestFinished } from 'vitest';
 
 import { defineEntity } from '../../../core/index.js';
-import type { GarbageReport } from '../../../runtime-node/backups/garbage.js';
+import type { GarbageReport } from '../../../runtime-node/store/backups/garbage.js';
 import { startServer } from '../../../runtime-node/index.js';
 import { codecs } from '../grpc/grpc-fake.js';
 import { ANY_PORT, loneOptions, until } from '../support/lone-server.js';

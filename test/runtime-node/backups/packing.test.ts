@@ -4,7 +4,7 @@ import fc from 'fast-check';
 import { expect, it } from 'vitest';
 
 import { BackupError } from '../../../core/backup/index.js';
-import { pack, unpack } from '../../../runtime-node/backups/packing.js';
+import { pack, unpack } from '../../../runtime-node/store/backups/packing.js';
 import { backedUp, restored } from './backed-up.js';
 
 const [OLD, NEW] = ['o', 'n'].map((letter) => Buffer.from(letter.repeat(32))) as [Buffer, Buffer];

@@ -6,8 +6,8 @@ import { join } from 'node:path';
 import { expect, it } from 'vitest';
 
 import { chooseChain, leafOf } from '../../../core/backup/index.js';
-import { restore } from '../../../runtime-node/backups/restore.js';
-import { openStore } from '../../../runtime-node/backups/store.js';
+import { restore } from '../../../runtime-node/store/backups/restore.js';
+import { openStore } from '../../../runtime-node/store/backups/store.js';
 import { until } from '../api/services/start.js';
 import { recordingLog } from '../support/recording-log.js';
 import { backedUp, restored } from './backed-up.js';

@@ -4,11 +4,11 @@ import { join } from 'node:path';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 
 import { BackupError } from '../../../core/backup/index.js';
-import { folderFiles } from '../../../runtime-node/backups/folder-files.js';
-import { checkTarget, writeNewCluster } from '../../../runtime-node/backups/new-cluster.js';
-import { s3LocationOf } from '../../../runtime-node/backups/options.js';
-import { openStore, storeOver } from '../../../runtime-node/backups/store.js';
-import { s3OptionsOf } from '../../../runtime-node/cli/backup-flags.js';
+import { folderFiles } from '../../../runtime-node/store/backups/folder-files.js';
+import { checkTarget, writeNewCluster } from '../../../runtime-node/store/backups/new-cluster.js';
+import { s3LocationOf } from '../../../runtime-node/store/backups/options.js';
+import { openStore, storeOver } from '../../../runtime-node/store/backups/store.js';
+import { s3OptionsOf } from '../../../runtime-node/cli/cluster/backup-flags.js';
 import { addBackup } from '../../core/backup/made-up.js';
 import { temporaryFolder } from '../support/temporary-folder.js';
 import { backedUp, told } from './backed-up.js';

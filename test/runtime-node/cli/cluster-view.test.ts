@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 
 import { groupId, logIndex, nodeId, term, type GroupStatus } from '../../../core/index.js';
-import { viewPartitions } from '../../../runtime-node/cli/cluster-view.js';
+import { viewPartitions } from '../../../runtime-node/cli/cluster/cluster-view.js';
 import type { NodeReport } from '../../../runtime-node/index.js';
 
 interface Replica {

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { decodeText } from '../../../runtime-node/cli/decode-text.js';
+import { decodeText } from '../../../runtime-node/support/decode-text.js';
 
 const text = '{"name":"Zoë"}\r\n';
 const little = Buffer.from(text, 'utf16le');

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { startFlags } from '../../../runtime-node/cli/engine.js';
+import { startFlags } from '../../../runtime-node/cli/cluster/engine.js';
 
 it('a node gets a larger young generation, unless memory is short or the user has chosen one', () => {
   expect(startFlags(4e9, '')).toEqual(['--max-semi-space-size=64']);

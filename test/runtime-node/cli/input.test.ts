@@ -10,11 +10,11 @@ import { Command } from 'commander';
 import fc from 'fast-check';
 import { afterEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 
-import { checkTextSize } from '../../../runtime-node/cli/decode-text.js';
-import { cleanValues } from '../../../runtime-node/cli/flag-values.js';
-import { serveCommand } from '../../../runtime-node/cli/serve.js';
-import { nameText, printable } from '../../../runtime-node/cli/terminal.js';
-import { textStream } from '../../../runtime-node/cli/text-file.js';
+import { checkTextSize } from '../../../runtime-node/support/decode-text.js';
+import { cleanValues } from '../../../runtime-node/cli/shared/flag-values.js';
+import { serveCommand } from '../../../runtime-node/cli/cluster/serve.js';
+import { nameText, printable } from '../../../runtime-node/cli/shared/terminal.js';
+import { textStream } from '../../../runtime-node/support/text-file.js';
 
 afterEach(() => void vi.unstubAllEnvs());
 

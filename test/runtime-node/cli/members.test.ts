@@ -1,8 +1,8 @@
 import { stripVTControlCharacters } from 'node:util';
 import { describe, expect, it } from 'vitest';
 
-import type { MemberAnswer, MembersAnswer } from '../../../runtime-node/api/cluster.js';
-import { describeAwaited, render } from '../../../runtime-node/cli/members.js';
+import type { MemberAnswer, MembersAnswer } from '../../../runtime-node/store/service/cluster.js';
+import { describeAwaited, render } from '../../../runtime-node/cli/cluster/members.js';
 
 function member(nodeId: number, rest: Partial<MemberAnswer> = {}): MemberAnswer {
   return {

@@ -2,7 +2,7 @@ import { CommanderError } from 'commander';
 import { describe, expect, it } from 'vitest';
 
 import { COMMANDS, createProgram } from '../../../runtime-node/cli/program.js';
-import { exitCodeOf } from '../../../runtime-node/cli/refuse.js';
+import { exitCodeOf } from '../../../runtime-node/cli/shared/refuse.js';
 
 interface Ran {
   readonly exitCode: number | undefined;

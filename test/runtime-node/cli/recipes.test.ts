@@ -7,9 +7,9 @@ import { stripVTControlCharacters } from 'node:util';
 import { Command } from 'commander';
 import { expect, it, onTestFinished } from 'vitest';
 
-import type { Seat } from '../../../runtime-node/cli/service.js';
-import { SERVICE_COMMANDS } from '../../../runtime-node/cli/services.js';
-import { wordsIn } from '../../../runtime-node/cli/words.js';
+import type { Seat } from '../../../runtime-node/cli/shared/service.js';
+import { SERVICE_COMMANDS } from '../../../runtime-node/cli/data/services.js';
+import { wordsIn } from '../../../runtime-node/cli/data/words.js';
 import type { WavetankClient } from '../../../runtime-node/client/index.js';
 import { startEmbedded } from '../../../runtime-node/embedded/index.js';
 

@@ -5,9 +5,9 @@ import { PassThrough } from 'node:stream';
 import { CommanderError } from 'commander';
 import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from 'vitest';
 
-import { debug } from '../../../runtime-node/cli/debug.js';
+import { debug } from '../../../runtime-node/cli/sim/debug.js';
 import { createProgram } from '../../../runtime-node/cli/program.js';
-import { exitCodeOf } from '../../../runtime-node/cli/refuse.js';
+import { exitCodeOf } from '../../../runtime-node/cli/shared/refuse.js';
 import { buildTimeline, formatTrace, openSession, type Trace } from '../../../sim/index.js';
 import { recorded, shortStorm } from '../../sim/support/recorded.js';
 

@@ -4,9 +4,9 @@ import { stripVTControlCharacters } from 'node:util';
 import { Command, CommanderError } from 'commander';
 import { describe, expect, it } from 'vitest';
 
-import { exitCodeOf } from '../../../runtime-node/cli/refuse.js';
-import type { Seat } from '../../../runtime-node/cli/service.js';
-import { SERVICE_COMMANDS } from '../../../runtime-node/cli/services.js';
+import { exitCodeOf } from '../../../runtime-node/cli/shared/refuse.js';
+import type { Seat } from '../../../runtime-node/cli/shared/service.js';
+import { SERVICE_COMMANDS } from '../../../runtime-node/cli/data/services.js';
 import { clientOf } from '../client/support.js';
 import { deadEndpoint, fakeNode, type FakeAnswer, type FakeNode } from '../support/fake-node.js';
 

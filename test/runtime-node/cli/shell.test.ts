@@ -2,8 +2,8 @@ import { stripVTControlCharacters } from 'node:util';
 
 import { describe, expect, it, onTestFinished } from 'vitest';
 
-import { paint } from '../../../runtime-node/cli/shell-scripts.js';
-import { createShell, type Shell } from '../../../runtime-node/cli/shell-session.js';
+import { paint } from '../../../runtime-node/cli/data/shell-scripts.js';
+import { createShell, type Shell } from '../../../runtime-node/cli/data/shell-session.js';
 import { startEmbedded } from '../../../runtime-node/embedded/index.js';
 import { clientOf } from '../client/support.js';
 import { fakeNode, type FakeAnswer, type FakeNode } from '../support/fake-node.js';

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { CommanderError } from 'commander';
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { createProgram } from '../../../runtime-node/cli/program.js';
-import { exitCodeOf } from '../../../runtime-node/cli/refuse.js';
+import { exitCodeOf } from '../../../runtime-node/cli/shared/refuse.js';
 import { parseTrace, scenarioOf, stormScenario, type KeyValueScenario } from '../../../sim/index.js';
 import { temporaryFolder } from '../support/temporary-folder.js';
 

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { againBySeed } from '../../../runtime-node/cli/reproduce.js';
-import { loadSystem } from '../../../runtime-node/cli/system-file.js';
+import { againBySeed } from '../../../runtime-node/cli/sim/reproduce.js';
+import { loadSystem } from '../../../runtime-node/cli/sim/system-file.js';
 import { beginSweep, mergeSweeps, type KeyValueScenario } from '../../../sim/index.js';
 
 describe('sim --threads', () => {

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 
-import { planCluster, shellLine } from '../../../runtime-node/cli/up-plan.js';
+import { planCluster, shellLine } from '../../../runtime-node/cli/cluster/up-plan.js';
 
 describe('the plan of a cluster', () => {
   it('puts clients ten ports apart, peers five above them, and data side by side', () => {

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 
-import { planCluster } from '../../../runtime-node/cli/up-plan.js';
-import { describeWait } from '../../../runtime-node/cli/up-wait.js';
+import { planCluster } from '../../../runtime-node/cli/cluster/up-plan.js';
+import { describeWait } from '../../../runtime-node/cli/cluster/up-wait.js';
 import type { NodeReport } from '../../../runtime-node/client/index.js';
 
 const PLAN = planCluster({ nodes: 1, clientPort: 3000, data: 'd', partitions: 8 });

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 
-import { wordsIn } from '../../../runtime-node/cli/words.js';
+import { wordsIn } from '../../../runtime-node/cli/data/words.js';
 
 describe('a line of the shell', () => {
   it.each([

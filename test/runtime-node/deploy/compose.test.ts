@@ -5,9 +5,9 @@ import { join } from 'node:path';
 
 import { expect, it } from 'vitest';
 
-import { serveCommand } from '../../../runtime-node/cli/serve.js';
-import { planCluster, type PlanOptions } from '../../../runtime-node/cli/up-plan.js';
-import { upCommand } from '../../../runtime-node/cli/up.js';
+import { serveCommand } from '../../../runtime-node/cli/cluster/serve.js';
+import { planCluster, type PlanOptions } from '../../../runtime-node/cli/cluster/up-plan.js';
+import { upCommand } from '../../../runtime-node/cli/cluster/up.js';
 import { documentsOf, ROOT } from './files.js';
 
 function flagsOf([name, ...args]: readonly string[], command = serveCommand()) {

@@ -2,7 +2,7 @@ import { describe, expect, it, onTestFinished } from 'vitest';
 
 import { KeyValueCode, refusal, type ClientAnswer, type ClientCall } from '../../../core/index.js';
 import { clientOver, type WavetankClient } from '../../../runtime-node/client/client.js';
-import { createInProcessPort } from '../../../runtime-node/embedded/in-process-port.js';
+import { createInProcessPort } from '../../../runtime-node/store/embedded/in-process-port.js';
 import { HostStopped } from '../../../runtime-node/index.js';
 import { failureOf } from '../client/support.js';
 

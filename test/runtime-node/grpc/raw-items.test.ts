@@ -3,12 +3,12 @@ import seedrandom from 'seedrandom';
 import { describe, expect, it } from 'vitest';
 
 import { mapIn, routeOperation, type Operation } from '../../../core/index.js';
-import { operationIn } from '../../../runtime-node/api/requests/asked.js';
-import { BATCH_STREAMS } from '../../../runtime-node/grpc/batch-payloads.js';
-import { envelopesOf, itemKinds, type ItemKind } from '../../../runtime-node/grpc/item-kinds.js';
-import { readMessage, type Message } from '../../../runtime-node/grpc/message-reader.js';
-import { createSplit, RawItem } from '../../../runtime-node/grpc/raw-items.js';
-import { varintBytes, writeVarint } from '../../../runtime-node/grpc/varint.js';
+import { operationIn } from '../../../runtime-node/store/service/requests/request.js';
+import { BATCH_STREAMS } from '../../../runtime-node/store/grpc/batch-payloads.js';
+import { envelopesOf, itemKinds, type ItemKind } from '../../../runtime-node/store/grpc/item-kinds.js';
+import { readMessage, type Message } from '../../../runtime-node/store/grpc/message-reader.js';
+import { createSplit, RawItem } from '../../../runtime-node/store/grpc/raw-items.js';
+import { varintBytes, writeVarint } from '../../../runtime-node/store/grpc/varint.js';
 
 const MAP = mapIn(16);
 const route = (operation: Operation) => routeOperation(MAP, operation);

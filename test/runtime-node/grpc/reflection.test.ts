@@ -3,7 +3,7 @@ import protobuf from 'protobufjs';
 import descriptor from 'protobufjs/ext/descriptor.js';
 import { beforeEach, describe, expect, it } from 'vitest';
 
-import { loadSchema } from '../../../runtime-node/grpc/schema.js';
+import { loadSchema } from '../../../runtime-node/store/grpc/schema.js';
 import type { Fields } from '../api/services/driver.js';
 import { grpcFake, type GrpcFake } from './grpc-fake.js';
 

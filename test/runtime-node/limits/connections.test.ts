@@ -7,10 +7,10 @@ import {
   connectionName,
   createConnections,
   type Connections,
-} from '../../../runtime-node/limits/connections.js';
-import { connectionsWithin, descriptorLimit } from '../../../runtime-node/limits/descriptors.js';
-import { withinHeap } from '../../../runtime-node/limits/heap.js';
-import { DEFAULT_CLIENT_LIMITS } from '../../../runtime-node/limits/settings.js';
+} from '../../../runtime-node/http/connections.js';
+import { connectionsWithin, descriptorLimit } from '../../../runtime-node/http/descriptors.js';
+import { withinHeap } from '../../../runtime-node/http/heap.js';
+import { DEFAULT_CLIENT_LIMITS } from '../../../runtime-node/http/limits.js';
 
 let ports = 0;
 

@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 
 import { KeyValueCode, refusal, type ClientCall } from '../../../core/index.js';
-import { takingTurns } from '../../../runtime-node/limits/large-writes.js';
+import { takingTurns } from '../../../runtime-node/store/service/large-writes.js';
 
 const MIB = 1 << 20;
 

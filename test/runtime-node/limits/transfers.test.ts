@@ -1,10 +1,6 @@
 import { expect, it, onTestFinished, vi } from 'vitest';
 
-import {
-  createTransfers,
-  LEAST_MOVED_BYTES,
-  type Transfers,
-} from '../../../runtime-node/limits/transfers.js';
+import { createTransfers, LEAST_MOVED_BYTES, type Transfers } from '../../../runtime-node/http/transfers.js';
 
 const TIMEOUT_MS = 1_000;
 const MAX_BYTES = 10 << 20;

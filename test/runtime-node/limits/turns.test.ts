@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
 
-import { createTurns, type Turns } from '../../../runtime-node/limits/turns.js';
+import { createTurns, type Turns } from '../../../runtime-node/http/turns.js';
 
 const turn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
 

@@ -1,10 +1,10 @@
 import { afterEach, describe, expect, it, vi } from 'vitest';
 
 import { DEFAULT_NODE_OPTIONS, monotonicMs, nodeId, type NodeState } from '../../../core/index.js';
-import { createDiskForecast } from '../../../runtime-node/observe/disk-forecast.js';
-import { gauge, renderMetrics } from '../../../runtime-node/observe/exposition.js';
-import { SILENT_LOG } from '../../../runtime-node/observe/log.js';
-import { watchStall, whyStalled } from '../../../runtime-node/observe/stall-watch.js';
+import { createDiskForecast } from '../../../runtime-node/store/observe/disk-forecast.js';
+import { gauge, renderMetrics } from '../../../runtime-node/support/exposition.js';
+import { SILENT_LOG } from '../../../runtime-node/support/log.js';
+import { watchStall, whyStalled } from '../../../runtime-node/store/observe/stall-watch.js';
 
 const [MINUTE, HOUR, GB] = [60_000, 3_600_000, 1e9];
 

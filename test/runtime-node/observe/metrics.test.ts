@@ -11,9 +11,9 @@ import {
   type Operation,
 } from '../../../core/index.js';
 import { startEmbedded } from '../../../runtime-node/embedded/index.js';
-import { renderMetrics } from '../../../runtime-node/observe/exposition.js';
-import { createRequestMetrics } from '../../../runtime-node/observe/request-metrics.js';
-import { createTransactionMetrics } from '../../../runtime-node/observe/transaction-metrics.js';
+import { renderMetrics } from '../../../runtime-node/support/exposition.js';
+import { createRequestMetrics } from '../../../runtime-node/store/observe/request-metrics.js';
+import { createTransactionMetrics } from '../../../runtime-node/store/observe/transaction-metrics.js';
 import { clientOf } from '../client/support.js';
 import { realNode } from '../support/real-node.js';
 

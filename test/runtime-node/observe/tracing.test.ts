@@ -8,7 +8,7 @@ import { Client, credentials, Metadata } from '@grpc/grpc-js';
 import protobuf from 'protobufjs';
 import { afterEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 
-import { chooseTracing } from '../../../runtime-node/cli/tracing-flags.js';
+import { chooseTracing } from '../../../runtime-node/cli/cluster/tracing-flags.js';
 import { codecs } from '../grpc/grpc-fake.js';
 import { loneServer, until } from '../support/lone-server.js';
 import { recordingLog } from '../support/recording-log.js';

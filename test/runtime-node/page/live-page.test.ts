@@ -5,11 +5,11 @@ import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { expect, it, onTestFinished } from 'vitest';
 
-import { defaultPageAddress } from '../../../runtime-node/cli/page-flag.js';
+import { defaultPageAddress } from '../../../runtime-node/cli/cluster/page-flag.js';
 import { createClient, type Server, type ServerOptions } from '../../../runtime-node/index.js';
 import { readPage } from '../../../runtime-node/page/page-file.js';
 import { createTraffic } from '../../../runtime-node/page/traffic.js';
-import type { LiveReport } from '../../../sim/session/live-report.js';
+import type { LiveReport } from '../../../sim/page/live-report.js';
 import { SOUND_CERT, SOUND_KEY } from '../api/certificates.js';
 import { ANY_PORT, loneServer } from '../support/lone-server.js';
 import { temporaryFolder } from '../support/temporary-folder.js';

@@ -14,9 +14,9 @@ import {
   type ScanOperation,
 } from '../../../core/index.js';
 import { mapSet } from '../../../core/collections/ordered-map.js';
-import { readAllRows, type AskPage } from '../../../runtime-node/api/calls/range.js';
-import { leave } from '../../../runtime-node/api/leave.js';
-import type { RangeService } from '../../../runtime-node/ranges/service.js';
+import { readAllRows, type AskPage } from '../../../runtime-node/store/service/calls/range.js';
+import { leave } from '../../../runtime-node/store/service/leave.js';
+import type { RangeService } from '../../../runtime-node/store/ranges/service.js';
 import { fakeBackend } from '../api/fake-backend.js';
 import { clientOf, failureOf } from '../client/support.js';
 import { deadEndpoint, fakeNode } from '../support/fake-node.js';

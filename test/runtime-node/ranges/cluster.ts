@@ -7,7 +7,7 @@ import { CommanderError } from 'commander';
 import { vi } from 'vitest';
 
 import { createProgram } from '../../../runtime-node/cli/program.js';
-import { exitCodeOf } from '../../../runtime-node/cli/refuse.js';
+import { exitCodeOf } from '../../../runtime-node/cli/shared/refuse.js';
 import { createClient, type ServerOptions, type WavetankClient } from '../../../runtime-node/index.js';
 import { freePorts } from '../../free-ports.js';
 import type { Fields } from '../api/services/driver.js';

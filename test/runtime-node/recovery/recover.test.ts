@@ -14,7 +14,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { DEFAULT_NODE_OPTIONS } from '../../../core/index.js';
 import { createClient } from '../../../runtime-node/client/index.js';
 import { startEmbedded } from '../../../runtime-node/embedded/index.js';
-import { openRecovery } from '../../../runtime-node/recovery/recovery.js';
+import { openRecovery } from '../../../runtime-node/store/recovery/recovery.js';
 import { createRealCluster, type RealCluster } from '../../integration/real-cluster.js';
 import { until } from '../support/lone-server.js';
 

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 
 import type { RecoveryReport } from '../../../core/recovery/plan.js';
-import { reportText } from '../../../runtime-node/recovery/report-text.js';
+import { reportText } from '../../../runtime-node/store/recovery/report-text.js';
 
 const textOf = (rest: object) =>
   reportText({

@@ -10,7 +10,7 @@ import * as x509 from '@peculiar/x509';
 import fc from 'fast-check';
 import { describe, expect, it, onTestFinished } from 'vitest';
 
-import { readTlsIdentity } from '../../../runtime-node/api/tls.js';
+import { readTlsIdentity } from '../../../runtime-node/tls/server-certificate.js';
 import { createClient } from '../../../runtime-node/client/index.js';
 import {
   issue,
@@ -18,8 +18,8 @@ import {
   issueForNode,
   validFor,
   type Issued,
-} from '../../../runtime-node/security/issue.js';
-import { readCertificates, readPrivateKey } from '../../../runtime-node/security/pem-files.js';
+} from '../../../runtime-node/tls/issue.js';
+import { readCertificates, readPrivateKey } from '../../../runtime-node/tls/pem-files.js';
 import { PFX_PASSPHRASE, SOUND_PFX } from '../api/certificates.js';
 import { temporaryFolder } from '../support/temporary-folder.js';
 import { HOSTS, startSecureNode, writeFiles, writeIssued, YEAR } from './secure-node.js';

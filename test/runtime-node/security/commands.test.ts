@@ -8,9 +8,9 @@ import type { Command, CommanderError } from 'commander';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 
 import { createProgram } from '../../../runtime-node/cli/program.js';
-import { exitCodeOf } from '../../../runtime-node/cli/refuse.js';
+import { exitCodeOf } from '../../../runtime-node/cli/shared/refuse.js';
 import { parseAccessFile } from '../../../runtime-node/security/access-file.js';
-import { peerPortTls } from '../../../runtime-node/security/port-tls.js';
+import { peerPortTls } from '../../../runtime-node/tls/port-tls.js';
 import { hashOfToken } from '../../../runtime-node/security/tokens.js';
 import { temporaryFolder } from '../support/temporary-folder.js';
 

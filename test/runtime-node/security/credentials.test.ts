@@ -8,7 +8,7 @@ import { status } from '@grpc/grpc-js';
 import { afterAll, afterEach, describe, expect, it } from 'vitest';
 
 import { changeMembers, createClient } from '../../../runtime-node/index.js';
-import { issueForClient, issueForNode } from '../../../runtime-node/security/issue.js';
+import { issueForClient, issueForNode } from '../../../runtime-node/tls/issue.js';
 import { until } from '../support/lone-server.js';
 import {
   accessJson,

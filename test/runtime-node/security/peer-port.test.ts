@@ -8,9 +8,9 @@ import { expect, it, onTestFinished } from 'vitest';
 
 import { nodeId } from '../../../core/index.js';
 import { openTransport, type NodeAuth } from '../../../runtime-node/index.js';
-import { issueForClient, issueForNode, type Issued } from '../../../runtime-node/security/issue.js';
-import { peerPortTls } from '../../../runtime-node/security/port-tls.js';
-import { reloading } from '../../../runtime-node/security/reloading.js';
+import { issueForClient, issueForNode, type Issued } from '../../../runtime-node/tls/issue.js';
+import { peerPortTls } from '../../../runtime-node/tls/port-tls.js';
+import { reloading } from '../../../runtime-node/tls/reloading.js';
 import { ANY_PORT, until } from '../support/lone-server.js';
 import { recordingLog } from '../support/recording-log.js';
 import { temporaryFolder } from '../support/temporary-folder.js';

@@ -16,14 +16,14 @@ import { rulesOf } from '../../../runtime-node/security/access-rules.js';
 import { openAudit } from '../../../runtime-node/security/audit.js';
 import { createGate } from '../../../runtime-node/security/gate.js';
 import { guardRoutes } from '../../../runtime-node/security/http-guard.js';
-import { checkOperation } from '../../../runtime-node/security/operations.js';
+import { checkOperation } from '../../../runtime-node/store/service/operation-needs.js';
 import {
   allows,
   grantsOf,
   parsePermission,
   type Permission,
 } from '../../../runtime-node/security/permissions.js';
-import { reloading } from '../../../runtime-node/security/reloading.js';
+import { reloading } from '../../../runtime-node/tls/reloading.js';
 import { warningsOf } from '../../../runtime-node/security/report.js';
 import { ruleOfMethod, ruleOfRoute } from '../../../runtime-node/security/route-rules.js';
 import { openSecurity, type SecuredNode } from '../../../runtime-node/security/security.js';

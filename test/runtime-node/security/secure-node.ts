@@ -21,7 +21,7 @@ import {
   issueForNode,
   validFor,
   type Issued,
-} from '../../../runtime-node/security/issue.js';
+} from '../../../runtime-node/tls/issue.js';
 import { hashOfToken } from '../../../runtime-node/security/tokens.js';
 import { defineEntity } from '../../../runtime-node/wavetank.js';
 import type { Fields } from '../api/services/driver.js';

@@ -5,7 +5,7 @@ import { onTestFinished } from 'vitest';
 
 import type { AnyEntity } from '../../../core/index.js';
 import { startServer } from '../../../runtime-node/index.js';
-import type { ClientLimits } from '../../../runtime-node/limits/settings.js';
+import type { ClientLimits } from '../../../runtime-node/http/limits.js';
 import { recordingLog } from './recording-log.js';
 import { temporaryFolder } from './temporary-folder.js';
 

@@ -6,7 +6,7 @@ import {
   planForWorkers,
   planSpreading,
   type Load,
-} from '../../../runtime-node/threads/balance.js';
+} from '../../../runtime-node/store/threads/balance.js';
 
 /** @param threads the thread of group 1, 2 … */
 function loadOf(busy: number[], threads: number[], work: number[] = [], hasQueue = true): Load {

@@ -4,7 +4,7 @@ import { MessageChannel, type MessagePort } from 'node:worker_threads';
 import fc from 'fast-check';
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { emptyOrderedMap, mapSet } from '../../../core/index.js';
-import { openChannel } from '../../../runtime-node/threads/channel.js';
+import { openChannel } from '../../../runtime-node/store/threads/channel.js';
 
 const LARGE = 16 << 10;
 const ports: MessagePort[] = [];

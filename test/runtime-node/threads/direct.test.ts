@@ -12,16 +12,16 @@ import {
   type ClientCall,
   type GroupId,
 } from '../../../core/index.js';
-import { createApi } from '../../../runtime-node/api/index.js';
-import { envelopesOf, itemKinds } from '../../../runtime-node/grpc/item-kinds.js';
-import type { Message } from '../../../runtime-node/grpc/message-reader.js';
-import type { ClientLimits } from '../../../runtime-node/limits/settings.js';
-import { createRequestMetrics } from '../../../runtime-node/observe/request-metrics.js';
+import { createApi } from '../../../runtime-node/store/service/index.js';
+import { envelopesOf, itemKinds } from '../../../runtime-node/store/grpc/item-kinds.js';
+import type { Message } from '../../../runtime-node/store/grpc/message-reader.js';
+import type { ClientLimits } from '../../../runtime-node/http/limits.js';
+import { createRequestMetrics } from '../../../runtime-node/store/observe/request-metrics.js';
 import type { Caller } from '../../../runtime-node/security/gate.js';
-import { guardBackend } from '../../../runtime-node/security/guarded-backend.js';
-import type { DirectLink } from '../../../runtime-node/threads/direct-link.js';
-import { serveDirect } from '../../../runtime-node/threads/direct-worker.js';
-import { createDirect } from '../../../runtime-node/threads/direct.js';
+import { guardBackend } from '../../../runtime-node/store/service/guarded-backend.js';
+import type { DirectLink } from '../../../runtime-node/store/threads/direct-link.js';
+import { serveDirect } from '../../../runtime-node/store/threads/direct-worker.js';
+import { createDirect } from '../../../runtime-node/store/threads/direct.js';
 import { fakeBackend } from '../api/fake-backend.js';
 import { recordingLog } from '../support/recording-log.js';
 

@@ -1,8 +1,8 @@
 import { Command } from 'commander';
 import { describe, expect, it } from 'vitest';
 
-import { threadCountOf } from '../../../runtime-node/cli/thread-flags.js';
-import { coresOfQuota, defaultThreads } from '../../../runtime-node/threads/options.js';
+import { threadCountOf } from '../../../runtime-node/cli/cluster/thread-flags.js';
+import { coresOfQuota, defaultThreads } from '../../../runtime-node/store/threads/options.js';
 
 describe('the default number of threads', () => {
   it.each([

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 
 import { groupId, type NodeState, type PostToMain, type PostToWorker } from '../../../core/index.js';
-import { createReturns } from '../../../runtime-node/threads/returns.js';
+import { createReturns } from '../../../runtime-node/store/threads/returns.js';
 
 function worker() {
   const happened: string[] = [];

@@ -1,8 +1,8 @@
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
 
-import { positionsIn } from '../../../runtime-node/api/event-source.js';
-import { BadRequest } from '../../../runtime-node/api/problem.js';
+import { positionsIn } from '../../../runtime-node/store/rest/event-source.js';
+import { BadRequest } from '../../../runtime-node/http/problem.js';
 import { createClient } from '../../../runtime-node/client/index.js';
 import { realNode } from '../support/real-node.js';
 

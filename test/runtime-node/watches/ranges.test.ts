@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 
 import { partitionOfKey } from '../../../core/index.js';
 import { isTerminal, type WatchCursor, type WatchFrame } from '../../../core/watches/index.js';
-import type { WatchSettings } from '../../../runtime-node/watches/settings.js';
+import type { WatchSettings } from '../../../runtime-node/store/watches/settings.js';
 import { until } from '../api/services/start.js';
 import { watchedNode, type Watched } from './faces.js';
 import { take } from './take.js';

@@ -25,8 +25,8 @@ import {
   type SentRound,
 } from '../../../core/index.js';
 import { encodeCommand } from '../../../core/wire/index.js';
-import { createAnswerRules, type AnswerRules, type Served } from '../../../sim/check/answers.js';
-import { createReference, execute } from '../../../sim/check/reference.js';
+import { createAnswerRules, type AnswerRules, type Served } from '../../../sim/store/check/answers.js';
+import { createReference, execute } from '../../../sim/store/check/reference.js';
 import { leader, raft, verdictOf } from './support/states.js';
 
 const READ: KeyValueOperation = { type: 'Get', key: 'a' };

@@ -14,8 +14,8 @@ import {
   type Outcome,
   type RequestId,
 } from '../../../core/index.js';
-import { createEndRules, type EndRules } from '../../../sim/check/end-rules.js';
-import { createReference, execute, type Reference } from '../../../sim/check/reference.js';
+import { createEndRules, type EndRules } from '../../../sim/store/check/end-rules.js';
+import { createReference, execute, type Reference } from '../../../sim/store/check/reference.js';
 import { leader, raft, verdictOf } from './support/states.js';
 
 const NODE = 1;

@@ -9,8 +9,8 @@ import {
   type Operation,
   type RequestId,
 } from '../../../core/index.js';
-import { createExpiryRules } from '../../../sim/check/expiry-rules.js';
-import { createReference, execute, type Reference } from '../../../sim/check/reference.js';
+import { createExpiryRules } from '../../../sim/store/check/expiry-rules.js';
+import { createReference, execute, type Reference } from '../../../sim/store/check/reference.js';
 import { leader, raft, verdictOf } from './support/states.js';
 
 const acquire: Operation = {

@@ -10,7 +10,7 @@ import {
   type GroupState,
   type LockEntry,
 } from '../../../core/index.js';
-import { createLeadRules, type LeadRules } from '../../../sim/check/lead-rules.js';
+import { createLeadRules, type LeadRules } from '../../../sim/store/check/lead-rules.js';
 import { leader, raft, verdictOf } from './support/states.js';
 
 let nowUs: number;

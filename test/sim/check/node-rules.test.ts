@@ -23,7 +23,7 @@ import {
   type NodeOptions,
   type SpokenMessage,
 } from '../../../core/index.js';
-import { saidTo } from '../../../sim/check/node-rules.js';
+import { saidTo } from '../../../sim/store/check/node-rules.js';
 import { run } from '../../../sim/index.js';
 import type { Fault as Strike } from '../../../sim/faults/scenario.js';
 import {

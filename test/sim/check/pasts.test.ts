@@ -11,7 +11,7 @@ import {
   type Operation,
   type Timestamp,
 } from '../../../core/index.js';
-import { checkPasts, type PastEvent } from '../../../sim/check/pasts.js';
+import { checkPasts, type PastEvent } from '../../../sim/store/check/histories.js';
 import { verdictOf } from './support/states.js';
 
 const KEEPS = 2;

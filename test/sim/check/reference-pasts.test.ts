@@ -40,7 +40,7 @@ import {
   createReference,
   execute,
   type Reference,
-} from '../../../sim/check/reference.js';
+} from '../../../sim/store/check/reference.js';
 import { encodeVersions } from '../../../core/wire/records/archived-revisions.js';
 import { verdictOf } from './support/states.js';
 

@@ -30,7 +30,7 @@ import {
   createReference,
   execute,
   type Reference,
-} from '../../../sim/check/reference.js';
+} from '../../../sim/store/check/reference.js';
 import { verdictOf } from './support/states.js';
 
 const WINDOW = 100;

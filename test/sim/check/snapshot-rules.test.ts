@@ -14,7 +14,11 @@ import {
   type SnapshotSending,
   type SnapshotWriting,
 } from '../../../core/index.js';
-import { checkChunksTaken, checkPartsKept, checkSnapshotWork } from '../../../sim/check/snapshot-rules.js';
+import {
+  checkChunksTaken,
+  checkPartsKept,
+  checkSnapshotWork,
+} from '../../../sim/store/check/snapshot-rules.js';
 import { leader, raft, verdictOf } from './support/states.js';
 
 const LIMITS = {

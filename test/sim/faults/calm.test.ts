@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { monotonicMs, writeNumber, type HostEffect, type Machine } from '../../../core/index.js';
 import { becalm } from '../../../sim/faults/calm.js';
 import type { CalmSettings, Fault, Scenario } from '../../../sim/faults/scenario.js';
-import { scheduleFaults } from '../../../sim/faults/strike.js';
+import { scheduleFaults } from '../../../sim/faults/inject.js';
 import { runSystem, type Report } from '../../../sim/system/run.js';
 import type { System } from '../../../sim/system/system.js';
 import { callAt, createWorld, runWorld, startNode, type World } from '../../../sim/world/world.js';

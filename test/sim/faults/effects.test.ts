@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
 import type { Fault } from '../../../sim/faults/scenario.js';
-import type { KeyValueScenario } from '../../../sim/key-value/settings.js';
-import { stormScenario } from '../../../sim/key-value/storm.js';
-import { run } from '../../../sim/key-value/system.js';
+import type { KeyValueScenario } from '../../../sim/store/settings.js';
+import { stormScenario } from '../../../sim/store/storm.js';
+import { run } from '../../../sim/store/system.js';
 import { noEffects, watchEffects, type Effects } from '../support/effects.js';
 
 /** A storm of this seed without any fault, of whatever kind. */

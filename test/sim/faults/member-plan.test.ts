@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { changesMembers, type Fault } from '../../../sim/faults/fault.js';
 import { drawMemberChanges } from '../../../sim/faults/member-plan.js';
 import { describeProblem, parseScenario } from '../../../sim/faults/schema.js';
-import { membershipStorm, stormScenario } from '../../../sim/key-value/storm.js';
+import { membershipStorm, stormScenario } from '../../../sim/store/storm.js';
 
 const CALM_MS = 45_000;
 const HARBOUR = { seed: 1, nodes: 3, spares: 2, groups: 2, paceMs: 400 };

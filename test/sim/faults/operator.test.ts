@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { nodeId, type HostEffect, type Machine } from '../../../core/index.js';
 import { createOperator, type Orders, type Wish } from '../../../sim/faults/operator.js';
 import type { Fault, Scenario } from '../../../sim/faults/scenario.js';
-import { scheduleFaults } from '../../../sim/faults/strike.js';
+import { scheduleFaults } from '../../../sim/faults/inject.js';
 import { callAt, createWorld, runWorld, startNode, type World } from '../../../sim/world/world.js';
 
 /** A machine that does nothing but hear orders, and answers each of them as it is told to. */

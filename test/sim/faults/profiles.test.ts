@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
-import { profileNames, scenarioOf, type ProfileName } from '../../../sim/faults/profiles.js';
+import { profileNames, scenarioOf, type ProfileName } from '../../../sim/store/profiles/profiles.js';
 import { parseScenario } from '../../../sim/faults/schema.js';
-import { stormScenario } from '../../../sim/key-value/storm.js';
+import { stormScenario } from '../../../sim/store/storm.js';
 
 const SEEDS = [1, 2, 3, 4, 5, 6, 7, 8];
 

@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { Fault } from '../../../sim/faults/fault.js';
 import { describeProblem, parseScenario, scenarioJsonSchema } from '../../../sim/faults/schema.js';
-import { membershipStorm, stormScenario } from '../../../sim/key-value/storm.js';
+import { membershipStorm, stormScenario } from '../../../sim/store/storm.js';
 
 /** A sound scenario with little in it, as JSON that may be spoilt. */
 // eslint-disable-next-line @typescript-eslint/no-explicit-any

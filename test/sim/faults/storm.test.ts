@@ -2,8 +2,8 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { destroyed } from '../../../sim/faults/fault.js';
 import { machinesOf, type Fault } from '../../../sim/faults/scenario.js';
-import type { KeyValueScenario } from '../../../sim/key-value/settings.js';
-import { stormScenario } from '../../../sim/key-value/storm.js';
+import type { KeyValueScenario } from '../../../sim/store/settings.js';
+import { stormScenario } from '../../../sim/store/storm.js';
 
 const SCENARIOS = Array.from({ length: 600 }, (_, i) => stormScenario(i + 1));
 

@@ -11,7 +11,7 @@ import {
 import { FILE_DAMAGES } from '../../../sim/faults/fault.js';
 import type { Fault } from '../../../sim/faults/scenario.js';
 import { becalm } from '../../../sim/faults/calm.js';
-import { scheduleFaults } from '../../../sim/faults/strike.js';
+import { scheduleFaults } from '../../../sim/faults/inject.js';
 import {
   callAt,
   createWorld,

@@ -10,7 +10,7 @@ import {
   type Retention,
   type Timestamp,
 } from '../../../core/index.js';
-import { hashContents } from '../../../sim/key-value/contents-hash.js';
+import { hashContents } from '../../../sim/store/contents-hash.js';
 
 const at = (wall: number): Timestamp => ({ node: nodeId(1), wall: wallMs(wall), counter: 0 });
 

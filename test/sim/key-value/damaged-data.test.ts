@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest';
 import { FILE_DAMAGES } from '../../../sim/faults/fault.js';
-import { scenarioOf } from '../../../sim/faults/profiles.js';
+import { scenarioOf } from '../../../sim/store/profiles/profiles.js';
 import type { Fault } from '../../../sim/faults/scenario.js';
-import type { KeyValueScenario } from '../../../sim/key-value/settings.js';
-import { run } from '../../../sim/key-value/system.js';
+import type { KeyValueScenario } from '../../../sim/store/settings.js';
+import { run } from '../../../sim/store/system.js';
 
 const NEW_MEMBER = 'node without its data taken in as a new member';
 

@@ -2,8 +2,8 @@
 
 import { describe, expect, it } from 'vitest';
 import { createNode, type NodeEffect, type NodeMachine } from '../../../core/index.js';
-import { scenarioOf } from '../../../sim/faults/profiles.js';
-import { run } from '../../../sim/key-value/system.js';
+import { scenarioOf } from '../../../sim/store/profiles/profiles.js';
+import { run } from '../../../sim/store/system.js';
 
 const storm = scenarioOf('hasty-scripts', 2);
 const short = { ...storm, workload: { ...storm.workload, operationsPerClient: 4 }, minimumMs: 5_000 };

@@ -2,10 +2,10 @@
 
 import { describe, expect, it } from 'vitest';
 import { nodeId, wallMs } from '../../../core/machine/units.js';
-import { scenarioOf } from '../../../sim/faults/profiles.js';
-import { run } from '../../../sim/key-value/system.js';
-import type { Attempt } from '../../../sim/key-value/transactions/attempt.js';
-import { watchLocks } from '../../../sim/key-value/transactions/lock-watch.js';
+import { scenarioOf } from '../../../sim/store/profiles/profiles.js';
+import { run } from '../../../sim/store/system.js';
+import type { Attempt } from '../../../sim/store/transactions/attempt.js';
+import { watchLocks } from '../../../sim/store/transactions/lock-watch.js';
 
 const attempt = (id: number): Attempt => ({
   id,

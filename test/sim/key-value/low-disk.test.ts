@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
-import { scenarioOf } from '../../../sim/faults/profiles.js';
-import type { KeyValueScenario } from '../../../sim/key-value/settings.js';
-import { run } from '../../../sim/key-value/system.js';
+import { scenarioOf } from '../../../sim/store/profiles/profiles.js';
+import type { KeyValueScenario } from '../../../sim/store/settings.js';
+import { run } from '../../../sim/store/system.js';
 
 const REFUSED = 'new data refused for want of disk space';
 

@@ -3,8 +3,8 @@
 import { describe, expect, it } from 'vitest';
 import { emptyRadixArray, groupId, logIndex, nodeId, radixSet, type NodeState } from '../../../core/index.js';
 import { simpleConfiguration } from '../../../core/raft/configuration.js';
-import type { Raft } from '../../../sim/check/raft/group-history.js';
-import { watchMembers } from '../../../sim/key-value/members.js';
+import type { Raft } from '../../../sim/store/check/raft/group-history.js';
+import { watchMembers } from '../../../sim/store/members.js';
 import { raft } from '../check/support/states.js';
 
 const GROUP = groupId(1);

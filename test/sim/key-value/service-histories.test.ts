@@ -6,7 +6,7 @@ import {
   type ClientAnswer,
   type Operation,
 } from '../../../core/index.js';
-import { checkServices, type ServiceEvent } from '../../../sim/key-value/service-histories.js';
+import { checkServices, type ServiceEvent } from '../../../sim/store/service-histories.js';
 import { verdictOf } from '../check/support/states.js';
 
 const TRUE_CLOCKS = { keepToDrift: true, mayDifferMs: 0 };

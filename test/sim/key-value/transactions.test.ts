@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { tellEnding, type Attempt } from '../../../sim/key-value/transactions/attempt.js';
-import { checkTransactions } from '../../../sim/key-value/transactions/judge.js';
+import { tellEnding, type Attempt } from '../../../sim/store/transactions/attempt.js';
+import { checkTransactions } from '../../../sim/store/transactions/judge.js';
 
 const BLANK: Attempt = {
   id: 0,

@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest';
 import { emptyOrderedMap, emptyRadixArray, mapSet, radixSet } from '../../../core/index.js';
-import { scenarioOf } from '../../../sim/faults/profiles.js';
-import type { NodeSettings } from '../../../sim/key-value/settings.js';
-import { run } from '../../../sim/key-value/system.js';
-import { addParts, grownParts, type Sizes } from '../../../sim/months/sizes.js';
+import { scenarioOf } from '../../../sim/store/profiles/profiles.js';
+import type { NodeSettings } from '../../../sim/store/settings.js';
+import { run } from '../../../sim/store/system.js';
+import { addParts, grownParts, type Sizes } from '../../../sim/store/months/sizes.js';
 
 describe('two months of churn on one node', () => {
   function runWith(changes: Partial<NodeSettings>) {

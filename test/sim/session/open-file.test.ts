@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { modelNamed } from '../../../sim/explore/named-models.js';
+import { modelNamed } from '../../../sim/store/models/named-models.js';
 import {
   DEFAULT_NODE_BOUND,
   DEFAULT_RAFT_BOUND,

@@ -1,7 +1,7 @@
-import { decodeText } from '../../../runtime-node/cli/decode-text.js';
-import type { Intent } from '../../../sim/session/actions.js';
-import type { Frame, Position, RunFrame, Source } from '../../../sim/session/protocol.js';
-import { openSession } from '../../../sim/session/session.js';
+import { decodeText } from '../../../runtime-node/support/decode-text.js';
+import type { Intent } from '../../../sim/page/actions.js';
+import type { Frame, Position, RunFrame, Source } from '../../../sim/page/protocol.js';
+import { openSession } from '../../../sim/page/session.js';
 import { formatTrace, recordRun, type AnySystem, type KeyValueScenario } from '../../../sim/index.js';
 
 /** A session that does all its work before it gives a frame. */

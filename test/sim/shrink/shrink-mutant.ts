@@ -4,7 +4,7 @@ import { execFileSync } from 'node:child_process';
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import type { KeyValueScenario, Shrunk } from '../../../sim/index.js';
-import type { KeyValueSettings } from '../../../sim/key-value/settings.js';
+import type { KeyValueSettings } from '../../../sim/store/settings.js';
 import { writeMutant, type Mutant } from '../../bug-bank/mutant.js';
 
 export interface ShrunkMutant {

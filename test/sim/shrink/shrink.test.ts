@@ -1,10 +1,10 @@
 import { describe, expect, it } from 'vitest';
 import type { Fault } from '../../../sim/faults/fault.js';
 import { parseScenario } from '../../../sim/faults/schema.js';
-import { keyValueSystem } from '../../../sim/key-value/system.js';
-import { scenarioOf } from '../../../sim/faults/profiles.js';
-import { stormScenario } from '../../../sim/key-value/storm.js';
-import type { KeyValueScenario } from '../../../sim/key-value/settings.js';
+import { keyValueSystem } from '../../../sim/store/system.js';
+import { scenarioOf } from '../../../sim/store/profiles/profiles.js';
+import { stormScenario } from '../../../sim/store/storm.js';
+import type { KeyValueScenario } from '../../../sim/store/settings.js';
 import { namesOf } from '../../../sim/shrink/cluster.js';
 import { describeShrunk, fatesOf, shrink, type Fails, type Found } from '../../../sim/shrink/index.js';
 import { runSystem } from '../../../sim/system/run.js';

@@ -1,7 +1,7 @@
 /** Traces that tests look into: a short storm, recorded once, and its timeline. */
 
 import { formatTrace, parseTrace, recordRun, stormScenario, type Trace } from '../../../sim/index.js';
-import type { KeyValueScenario } from '../../../sim/key-value/settings.js';
+import type { KeyValueScenario } from '../../../sim/store/settings.js';
 
 /** A storm of this seed, cut short: some ten virtual seconds, and about a thousand lines. */
 export function shortStorm(seed: number): KeyValueScenario {

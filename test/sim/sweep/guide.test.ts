@@ -1,10 +1,10 @@
 import { describe, expect, it } from 'vitest';
 import type { Report } from '../../../sim/system/run.js';
 import { createGuide } from '../../../sim/sweep/guide.js';
-import { scenarioOf } from '../../../sim/faults/profiles.js';
+import { scenarioOf } from '../../../sim/store/profiles/profiles.js';
 import { parseScenario } from '../../../sim/faults/schema.js';
-import type { KeyValueScenario } from '../../../sim/key-value/settings.js';
-import { stormScenario } from '../../../sim/key-value/storm.js';
+import type { KeyValueScenario } from '../../../sim/store/settings.js';
+import { stormScenario } from '../../../sim/store/storm.js';
 
 const STORMS = { storm: stormScenario };
 

@@ -12,9 +12,9 @@ import {
   type KeyValueScenario,
   type ThreadSettings,
 } from '../../../sim/index.js';
-import { smallerKeyValue } from '../../../sim/key-value/smaller.js';
-import { copyOf } from '../../../sim/threads/copy.js';
-import { readOrder } from '../../../sim/threads/orders.js';
+import { smallerKeyValue } from '../../../sim/store/smaller.js';
+import { copyOf } from '../../../sim/store/threads/copy.js';
+import { readOrder } from '../../../sim/store/threads/orders.js';
 
 const THREADS: ThreadSettings = {
   least: 2,

@@ -3,7 +3,7 @@
 import { Client, credentials, type ChannelCredentials } from '@grpc/grpc-js';
 import type protobuf from 'protobufjs';
 
-import { loadSchema, SERVICE_FILES } from '../../../../runtime-node/grpc/schema.js';
+import { loadSchema, SERVICE_FILES } from '../../../../runtime-node/store/grpc/schema.js';
 import { METHODS, turnBytes, withUsual, type Driver, type Fields, type ServicePath } from './driver.js';
 
 export function grpcDriver(url: string, trust: ChannelCredentials = credentials.createInsecure()): Driver {

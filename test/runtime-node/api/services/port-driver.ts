@@ -2,9 +2,9 @@
 
 import { COMMIT_REFUSALS, TRANSACTION_PRIORITIES, type Revision } from '../../../../core/index.js';
 import { createHttpPort } from '../../../../runtime-node/client/http-port.js';
-import { persist } from '../../../../runtime-node/client/patience.js';
+import { persist } from '../../../../runtime-node/client/retry-policy.js';
 import type { AnswerTo, Ask, BatchAsk, ClientPort, Prepared } from '../../../../runtime-node/client/port.js';
-import { startNode, type EmbeddedOptions } from '../../../../runtime-node/embedded/start-node.js';
+import { startNode, type EmbeddedOptions } from '../../../../runtime-node/store/embedded/start-node.js';
 import { bytesOf, timestampOf } from '../../../../runtime-node/client/values.js';
 import { withUsual, type Driver, type Fields, type ServicePath } from './driver.js';
 

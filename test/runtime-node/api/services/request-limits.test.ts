@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 
-import { parseSettings } from '../../../../runtime-node/cli/settings.js';
+import { parseSettings } from '../../../../runtime-node/cli/cluster/settings.js';
 import { KAHUNA_LIMITS } from '../../../../runtime-node/index.js';
 import type { Driver, Fields, ServicePath } from './driver.js';
 import { beginSession } from './session.js';

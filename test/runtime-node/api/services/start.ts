@@ -6,7 +6,7 @@ import { join } from 'node:path';
 
 import { startServer, type Server, type ServerOptions } from '../../../../runtime-node/index.js';
 import { recordingLog } from '../../support/recording-log.js';
-import type { EmbeddedOptions } from '../../../../runtime-node/embedded/start-node.js';
+import type { EmbeddedOptions } from '../../../../runtime-node/store/embedded/start-node.js';
 import type { Driver, Fields, ServicePath } from './driver.js';
 import { grpcDriver } from './grpc-driver.js';
 import { clientDriver, embeddedDriver } from './port-driver.js';

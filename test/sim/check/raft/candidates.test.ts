@@ -1,14 +1,14 @@
 import { beforeEach, describe, expect, it } from 'vitest';
 import { logIndex, monotonicMs, nodeId, term, type Stored } from '../../../../core/index.js';
-import { createDurableView, noteChange } from '../../../../sim/check/raft/durable-view.js';
+import { createDurableView, noteChange } from '../../../../sim/store/check/raft/durable-view.js';
 import {
   createGroupHistory,
   noteStated,
   pairKey,
   type GroupHistory,
-} from '../../../../sim/check/raft/group-history.js';
-import { checkLateAcceptance } from '../../../../sim/check/raft/message-rules.js';
-import { checkVoteAsked } from '../../../../sim/check/raft/state-rules.js';
+} from '../../../../sim/store/check/raft/group-history.js';
+import { checkLateAcceptance } from '../../../../sim/store/check/raft/message-rules.js';
+import { checkVoteAsked } from '../../../../sim/store/check/raft/state-rules.js';
 import { entry, judge, raft, scene, verdictOf } from '../support/states.js';
 
 let history: GroupHistory;

@@ -8,8 +8,8 @@ import {
   createConduct,
   noteLeaders,
   type Conduct,
-} from '../../../../sim/check/raft/conduct.js';
-import type { Raft } from '../../../../sim/check/raft/group-history.js';
+} from '../../../../sim/store/check/raft/raft-history.js';
+import type { Raft } from '../../../../sim/store/check/raft/group-history.js';
 import { entry, leader, progress, raft, verdictOf } from '../support/states.js';
 
 type Message = RaftMessage<PartitionState>;

@@ -13,14 +13,14 @@ import {
   checkConfigurations,
   checkTold,
   checkTurnedAway,
-} from '../../../../sim/check/raft/configurations.js';
+} from '../../../../sim/store/check/raft/configurations.js';
 import {
   createGroupHistory,
   sameConfiguration,
   sameEntry,
   type GroupHistory,
   type Raft,
-} from '../../../../sim/check/raft/group-history.js';
+} from '../../../../sim/store/check/raft/group-history.js';
 import type { Snapshot } from '../../../../core/raft/messages.js';
 import { entry, progress, raft, verdictOf } from '../support/states.js';
 

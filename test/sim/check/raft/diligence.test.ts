@@ -1,7 +1,12 @@
 import { describe, expect, it } from 'vitest';
 import { fifoFrom, logIndex, monotonicMs, nodeId, term, writeNumber } from '../../../../core/index.js';
-import { checkAsks, checkAwake, checkDue, checkQuestions } from '../../../../sim/check/raft/diligence.js';
-import type { Raft } from '../../../../sim/check/raft/group-history.js';
+import {
+  checkAsks,
+  checkAwake,
+  checkDue,
+  checkQuestions,
+} from '../../../../sim/store/check/raft/liveness-rules.js';
+import type { Raft } from '../../../../sim/store/check/raft/group-history.js';
 import { leader, progress, raft, verdictOf } from '../support/states.js';
 
 const LIMITS = {

@@ -8,7 +8,7 @@ import {
   lastDurableIndex,
   noteChange,
   type DurableView,
-} from '../../../../sim/check/raft/durable-view.js';
+} from '../../../../sim/store/check/raft/durable-view.js';
 import { entry } from '../support/states.js';
 
 const put = (value: Stored): StorageChange<Stored> => ({ type: 'Put', key: 'group/00000001/any', value });

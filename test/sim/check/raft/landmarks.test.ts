@@ -1,7 +1,7 @@
 import { beforeEach, describe, expect, it } from 'vitest';
 import { logIndex, radixSet, term, type PartitionState, type RaftMessage } from '../../../../core/index.js';
-import type { Raft } from '../../../../sim/check/raft/group-history.js';
-import { createLandmarks, type Landmarks } from '../../../../sim/check/raft/landmarks.js';
+import type { Raft } from '../../../../sim/store/check/raft/group-history.js';
+import { createLandmarks, type Landmarks } from '../../../../sim/store/check/raft/coverage-points.js';
 import { entry, leader, raft } from '../support/states.js';
 
 let reached: string[];

@@ -10,12 +10,12 @@ import {
   type PartitionState,
   type RaftMessage,
 } from '../../../../core/index.js';
-import { createGroupHistory, type GroupHistory } from '../../../../sim/check/raft/group-history.js';
+import { createGroupHistory, type GroupHistory } from '../../../../sim/store/check/raft/group-history.js';
 import {
   createLeaseRules,
   shortestPromiseUs,
   type LeaseRules,
-} from '../../../../sim/check/raft/lease-rules.js';
+} from '../../../../sim/store/check/raft/lease-rules.js';
 import { entry, leader, raft, verdictOf } from '../support/states.js';
 
 const TOLD = { leaseMs: 101, maxClockDriftPercent: 25 };

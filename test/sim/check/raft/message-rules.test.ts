@@ -1,8 +1,8 @@
 import { beforeEach, describe, expect, it } from 'vitest';
 import { logIndex, nodeId, term, type PartitionState, type RaftMessage } from '../../../../core/index.js';
-import { checkMessage } from '../../../../sim/check/raft/message-rules.js';
-import type { DurableView } from '../../../../sim/check/raft/durable-view.js';
-import type { Raft } from '../../../../sim/check/raft/group-history.js';
+import { checkMessage } from '../../../../sim/store/check/raft/message-rules.js';
+import type { DurableView } from '../../../../sim/store/check/raft/durable-view.js';
+import type { Raft } from '../../../../sim/store/check/raft/group-history.js';
 import { leader, raft, scene, store, verdictOf, type Scene } from '../support/states.js';
 
 type Message = RaftMessage<PartitionState>;

@@ -6,8 +6,8 @@ import {
   lastDurableIndex,
   noteChange,
   type DurableView,
-} from '../../../../sim/check/raft/durable-view.js';
-import { checkRecovered } from '../../../../sim/check/raft/recovery.js';
+} from '../../../../sim/store/check/raft/durable-view.js';
+import { checkRecovered } from '../../../../sim/store/check/raft/recovery.js';
 import { entry, raft, verdictOf } from '../support/states.js';
 
 function viewOf(...records: readonly (readonly [string, Stored])[]): DurableView {

@@ -11,8 +11,8 @@ import {
   type Rest,
   type Turn,
 } from '../../../../core/index.js';
-import type { Raft } from '../../../../sim/check/raft/group-history.js';
-import { checkLevel, checkVigil, createVigil } from '../../../../sim/check/raft/quiescence.js';
+import type { Raft } from '../../../../sim/store/check/raft/group-history.js';
+import { checkLevel, checkVigil, createVigil } from '../../../../sim/store/check/raft/quiescence.js';
 import { PropertyBroken } from '../../../../sim/world/world.js';
 import { leader, progress, raft } from '../support/states.js';
 

@@ -12,7 +12,7 @@ import {
   writeNumber,
 } from '../../../../core/index.js';
 import type { ReadRound } from '../../../../core/raft/read-state.js';
-import { checkLeadership } from '../../../../sim/check/raft/state-rules.js';
+import { checkLeadership } from '../../../../sim/store/check/raft/state-rules.js';
 import {
   elect,
   entry,

@@ -1,8 +1,8 @@
 import { beforeEach, describe, expect, it } from 'vitest';
 import { nodeId } from '../../../../core/index.js';
-import { createDurableView, type DurableView } from '../../../../sim/check/raft/durable-view.js';
-import type { Raft } from '../../../../sim/check/raft/group-history.js';
-import { checkWritten, copyOfView } from '../../../../sim/check/raft/written-view.js';
+import { createDurableView, type DurableView } from '../../../../sim/store/check/raft/durable-view.js';
+import type { Raft } from '../../../../sim/store/check/raft/group-history.js';
+import { checkWritten, copyOfView } from '../../../../sim/store/check/raft/written-view.js';
 import { raft, verdictOf } from '../support/states.js';
 
 let view: DurableView;

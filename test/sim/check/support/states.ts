@@ -12,9 +12,9 @@ import {
   type PartitionState,
   type RaftState,
 } from '../../../../core/index.js';
-import { createDurableView, type DurableView } from '../../../../sim/check/raft/durable-view.js';
-import { createGroupHistory, pairKey, type Raft } from '../../../../sim/check/raft/group-history.js';
-import { checkStates, type StateContext } from '../../../../sim/check/raft/state-rules.js';
+import { createDurableView, type DurableView } from '../../../../sim/store/check/raft/durable-view.js';
+import { createGroupHistory, pairKey, type Raft } from '../../../../sim/store/check/raft/group-history.js';
+import { checkStates, type StateContext } from '../../../../sim/store/check/raft/state-rules.js';
 import { PropertyBroken } from '../../../../sim/world/world.js';
 
 export const VOTERS = [1, 2, 3].map(nodeId);

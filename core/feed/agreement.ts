@@ -1,0 +1,41 @@
+/** Whether a replica owns what the partition map says. Group 0 and the replica apply a move at different times. */
+
+import type { KeySpan } from '../keys/key-span.js';
+import { partitionOfKeySpace } from '../keys/partition-of-key.js';
+import type { WatchScope } from '../watches/frames.js';
+import type { Layout } from './layout.js';
+import type { OwnedSpan } from '../watches/ownership.js';
+import { rangesOfScope, touches, wholeSpace } from '../watches/scope.js';
+
+/** Only the keys of the scope count. */
+export function agreementWithMap(
+  scope: WatchScope,
+  layout: Layout,
+): (partition: number, owned: readonly OwnedSpan[]) => boolean {
+  const { keySpaces, lastMove, map } = layout;
+  /** By partition and key space; undefined for no keys of the scope. */
+  const mapped = new Map<number, Map<string, KeySpan | undefined>>();
+  const expect = (partition: number, keySpace: string, span: KeySpan | undefined): void =>
+    void mapped.set(
+      partition,
+      (mapped.get(partition) ?? new Map<string, KeySpan | undefined>()).set(keySpace, span),
+    );
+  const homeOf = (keySpace: string): number => partitionOfKeySpace(keySpace, map.pool);
+  const isInReach = (keySpace: string): boolean => touches(scope, wholeSpace(keySpace));
+  for (const keySpace of keySpaces) if (isInReach(keySpace)) expect(homeOf(keySpace), keySpace, undefined);
+  for (const range of rangesOfScope(scope, layout)) expect(range.partition, range.keySpace, range);
+
+  return (partition, owned) => {
+    const wanted = mapped.get(partition);
+    const spans = new Map(owned.map((span) => [span.keySpace, span]));
+    return [...new Set([...spans.keys(), ...(wanted?.keys() ?? [])])].filter(isInReach).every((keySpace) => {
+      const byHash = homeOf(keySpace) === partition ? wholeSpace(keySpace) : undefined;
+      const span = spans.get(keySpace);
+      if (span !== undefined && span.move > lastMove) return false;
+      const has = span === undefined ? byHash : span.isEmpty ? undefined : span;
+      const shouldHave = keySpaces.has(keySpace) ? wanted?.get(keySpace) : byHash;
+      if (shouldHave === undefined) return has === undefined || !touches(scope, has);
+      return has?.start === shouldHave.start && has.end === shouldHave.end;
+    });
+  };
+}

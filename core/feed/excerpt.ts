@@ -1,0 +1,84 @@
+/** The part of a history that answers another node's question. */
+
+import { firstWhere } from '../collections/binary-search.js';
+import { advanced, BEGINNING, type WatchCursor } from '../watches/cursor.js';
+import {
+  bytesOfItem,
+  lostWith,
+  reachesBackTo,
+  type ChangeHistory,
+  type HistoryItem,
+} from '../watches/history.js';
+import type { HistoryAnswer, HistoryAsk, HistoryRefusal } from '../watches/relay-messages.js';
+import type { Standing } from './source.js';
+
+/** An answer ends with the entry that reaches one of these. The queue of a watch has room for several answers. */
+const ANSWER_BYTES = 512 << 10;
+const ANSWER_ITEMS = 512;
+
+export function excerptFor(
+  { id, after, continues, mayWait }: HistoryAsk,
+  history: ChangeHistory,
+  standing: Standing,
+  watchMaxBufferedBytes: number,
+): HistoryAnswer | HistoryRefusal {
+  if (after !== undefined && !reachesBackTo(history, after))
+    return { type: 'HistoryRefusal', id, isLost: true };
+  const { changes } = history;
+  const { first, lost } =
+    continues && after !== undefined
+      ? { first: firstAfter(changes, after.index), lost: undefined }
+      : beginningFor(history, after);
+  const items = changes.slice(
+    first,
+    endOfAnswer(changes, first, Math.min(ANSWER_BYTES, watchMaxBufferedBytes / 4)),
+  );
+  const last = items.at(-1);
+  const hasMore = last !== changes.at(-1) && last !== undefined;
+  const reached = hasMore
+    ? { ...standing.reached, timestamp: BEGINNING, index: last.index }
+    : standing.reached;
+  // What a replica owns says nothing about a later index, which the asker may have from another one.
+  const isBehind = continues && after !== undefined && reached.index < after.index;
+  const showsOwned = !hasMore && !isBehind && (!mayWait || items.some(({ type }) => type !== 'Change'));
+  return {
+    type: 'HistoryAnswer',
+    id,
+    ...(lost && { lost }),
+    items,
+    reached: continues && after !== undefined ? advanced(after, reached) : reached,
+    hasMore,
+    ...(showsOwned && { owned: standing.owned }),
+  };
+}
+
+/** Leaves out as much as the cursor allows. */
+function beginningFor(
+  { changes, lost: known }: ChangeHistory,
+  cursor: WatchCursor | undefined,
+): { readonly first: number; readonly lost: WatchCursor } {
+  let lost = known;
+  let first = 0;
+  for (const item of changes) {
+    const next = lostWith(lost, item);
+    if (cursor !== undefined && !reachesBackTo({ lost: next }, cursor)) break;
+    lost = next;
+    first += 1;
+  }
+  return { first, lost };
+}
+
+function firstAfter(changes: readonly HistoryItem[], index: number): number {
+  return firstWhere(changes, (change) => change.index > index);
+}
+
+function endOfAnswer(changes: readonly HistoryItem[], first: number, maxBytes: number): number {
+  let bytes = 0;
+  for (let at = first; at < changes.length; at += 1) {
+    const item = changes[at] as HistoryItem;
+    const isFull = bytes >= maxBytes || at - first >= ANSWER_ITEMS;
+    if (isFull && item.index !== changes[at - 1]?.index) return at;
+    bytes += bytesOfItem(item);
+  }
+  return changes.length;
+}

@@ -1,0 +1,62 @@
+/** What a feed knows of the cluster: the partition map and the members, as its node has applied them. */
+
+import { radixGet } from '../collections/radix-array.js';
+import { groupId } from '../machine/units.js';
+import { nodeOfMember } from '../placement/member-id.js';
+import { META_GROUP } from '../placement/roster.js';
+import type { NodeState } from '../node/state.js';
+import type { KeySpan } from '../keys/key-span.js';
+import { headOf, mapIn, partitionRecord, rangeAfter, type PartitionMap } from '../placement/partition-map.js';
+
+/** What does not change while a node runs. */
+export interface FeedNode {
+  readonly node: number;
+  /** The number of hashed partitions. */
+  readonly partitions: number;
+  /** The members until there is a roster. */
+  readonly voters: readonly number[];
+}
+
+export interface Layout {
+  readonly map: PartitionMap;
+  /** 0 while there is no map. */
+  readonly version: number;
+  readonly lastMove: number;
+  readonly nextPartition: number;
+  /** The registered key spaces. */
+  readonly keySpaces: ReadonlySet<string>;
+}
+
+export function mapOfState({ groups }: NodeState, pool: number): PartitionMap {
+  return mapIn(pool, radixGet(groups, META_GROUP)?.partition);
+}
+
+export function layoutOf(map: PartitionMap): Layout {
+  const { version, lastMove, nextPartition } = headOf(map);
+  const keySpaces = new Set<string>();
+  // One step for each key space, however many ranges it has.
+  for (let range = rangeAfter(map); range !== undefined; range = rangeAfter(map, lastOf(range)))
+    keySpaces.add(range.keySpace);
+  return { map, version, lastMove, nextPartition, keySpaces };
+}
+
+/** Later than the start of each range of the key space, because those begin with its name and a slash. */
+function lastOf({ keySpace }: KeySpan): KeySpan {
+  return { keySpace, start: `${keySpace}0`, end: '' };
+}
+
+/** Empty where nodes do not check who they are. */
+export function clusterOf({ identity }: NodeState): string {
+  return identity?.cluster ?? '';
+}
+
+/** The ids of the members' nodes. */
+export function nodesOf({ membership }: NodeState, { voters }: FeedNode): readonly number[] {
+  return membership.roster?.members.map(({ node }) => nodeOfMember(node)) ?? voters;
+}
+
+/** The nodes that are to have the partition; undefined where these are all members. */
+export function placedNodes({ map }: Layout, partition: number): readonly number[] | undefined {
+  const replicas = partitionRecord(map, groupId(partition))?.replicas ?? [];
+  return replicas.length === 0 ? undefined : replicas.map(nodeOfMember);
+}

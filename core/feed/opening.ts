@@ -1,0 +1,217 @@
+/**
+ * Where a watch begins: in which partitions, and at which cursor in each.
+ *
+ * The map says who has the keys now. A watch that resumes also needs the partitions that had them since its cursors. The handovers in
+ * the histories lead to those: forward to the target of a range, and back to its source.
+ *
+ * Replicas apply at different times. So a watch opens only when each of its partitions owns what the map says: then all moves up to
+ * the map's are in the histories, and none after it.
+ */
+
+import { compareTimestamps, type Timestamp } from '../clock/hybrid-clock.js';
+import { groupId } from '../machine/units.js';
+import { isRemoved } from '../placement/partition-map.js';
+import { agreementWithMap } from './agreement.js';
+import { earlierOf, isAfter, type WatchCursor } from '../watches/cursor.js';
+import type { WatchRequest } from '../watches/frames.js';
+import type { RangeHandover } from '../watches/handover.js';
+import type { Layout } from './layout.js';
+import { isAllowed, partitionsOfWatch, touches } from '../watches/scope.js';
+import type { Source, Standing } from './source.js';
+
+export interface Start {
+  readonly source: Source;
+  /** Absent for "from now on". */
+  readonly from: WatchCursor | undefined;
+  /** The partition has keys of the scope now, or may have them by a later map. */
+  readonly isOwner: boolean;
+}
+
+export type Plan =
+  | {
+      readonly type: 'Ready';
+      readonly starts: readonly Start[];
+      /** Of partitions that need not be read. They prove that to the next resume. */
+      readonly otherCursors: readonly WatchCursor[];
+      /** The moves whose source has not been read up to the handover. */
+      readonly moves: readonly number[];
+    }
+  | { readonly type: 'Wait'; readonly reason: string }
+  /** The cursors are those of the request, so that the watcher can try them on another node. */
+  | {
+      readonly type: 'Unavailable';
+      readonly partition: number;
+      readonly otherCursors: readonly WatchCursor[];
+    };
+
+export interface Sources {
+  readonly layout: Layout;
+  /** Empty for none. */
+  readonly cluster: string;
+  /** One that has all changes after the cursor. */
+  find(partition: number, from: WatchCursor | undefined): Source | 'loading' | 'unavailable';
+  standingOf(source: Source): Standing;
+}
+
+interface Search {
+  readonly sources: Sources;
+  readonly request: WatchRequest;
+  readonly owners: ReadonlySet<number>;
+  readonly agreesWithMap: ReturnType<typeof agreementWithMap>;
+  readonly given: ReadonlyMap<number, WatchCursor>;
+  readonly starts: Map<number, Start>;
+  readonly finished: Map<number, WatchCursor>;
+  /** Those after the starts that were not followed yet. */
+  readonly handovers: RangeHandover[];
+  readonly moves: number[];
+  /** The earliest cursor in a former owner whose history is gone. It may have ceded keys at any time since. */
+  unreadSince: Timestamp | undefined;
+  waitsFor: string | undefined;
+  lacks: number | undefined;
+}
+
+export function planWatch(sources: Sources, request: WatchRequest): Plan {
+  const owners = partitionsOfWatch(request, sources.layout);
+  const search: Search = {
+    sources,
+    request,
+    owners: new Set(owners),
+    agreesWithMap: agreementWithMap(request.scope, sources.layout),
+    given: new Map(request.cursors?.map((cursor) => [cursor.partition, cursor])),
+    starts: new Map(),
+    finished: new Map(),
+    handovers: [],
+    moves: [],
+    unreadSince: undefined,
+    waitsFor: undefined,
+    lacks: undefined,
+  };
+  const unplaced = owners.filter((partition) => cursorFor(search, partition) === undefined);
+  for (const partition of owners) {
+    const from = cursorFor(search, partition);
+    if (from !== undefined) add(search, partition, from);
+  }
+  if (sources.layout.version > 0) addOthers(search, unplaced.length > 0);
+  while (search.handovers.length > 0 && search.waitsFor === undefined) followOldest(search);
+  for (const partition of unplaced) {
+    if (search.starts.has(partition)) continue;
+    if (mayBeginNow(search, partition)) add(search, partition, undefined);
+    else search.lacks ??= partition;
+  }
+  if (search.waitsFor !== undefined) return { type: 'Wait', reason: search.waitsFor };
+  if (search.lacks !== undefined) {
+    const named = [...new Set([...search.given.keys(), ...owners])];
+    const otherCursors = named.flatMap((partition) => cursorFor(search, partition) ?? []);
+    return { type: 'Unavailable', partition: search.lacks, otherCursors };
+  }
+  const starts = [...search.starts.values()].sort((a, b) => a.source.partition - b.source.partition);
+  const finished = [...search.finished.values()].filter(({ partition }) => !search.starts.has(partition));
+  return { type: 'Ready', starts, otherCursors: finished, moves: search.moves };
+}
+
+function cursorFor({ given, request: { resumeFrom } }: Search, partition: number): WatchCursor | undefined {
+  return given.get(partition) ?? (resumeFrom && { partition, timestamp: resumeFrom, index: 0 });
+}
+
+/** A partition without a cursor may have taken keys from one with a cursor, unless all of them are hashed partitions. */
+function mayBeginNow({ given, sources: { layout } }: Search, partition: number): boolean {
+  return given.size === 0 || [partition, ...given.keys()].every((one) => one <= layout.map.pool);
+}
+
+function add(search: Search, partition: number, from: WatchCursor | undefined): void {
+  const source = settledSource(search, partition, from);
+  if (source === 'unavailable') search.lacks ??= partition;
+  else if (source !== undefined) begin(search, source, from, search.owners.has(partition));
+}
+
+function begin(search: Search, source: Source, from: WatchCursor | undefined, isOwner: boolean): void {
+  search.starts.set(source.partition, { source, from, isOwner });
+  if (from !== undefined) search.handovers.push(...handoversAfter(search, source, from));
+}
+
+function handoversAfter({ request }: Search, { history }: Source, from: WatchCursor): RangeHandover[] {
+  return history.handovers.filter((handover) => isAfter(handover, from) && touches(request.scope, handover));
+}
+
+/** Undefined when the watch has to wait. */
+function settledSource(
+  search: Search,
+  partition: number,
+  from: WatchCursor | undefined,
+): Source | 'unavailable' | undefined {
+  const { sources, given, owners } = search;
+  const { layout, cluster } = sources;
+  // A cluster that was restored or created anew may have the same address, and has another log.
+  if (cluster !== '' && (from?.cluster ?? cluster) !== cluster) return 'unavailable';
+  const source = sources.find(partition, from);
+  if (source === 'unavailable') return source;
+  if (source === 'loading') {
+    search.waitsFor ??= `the changes of partition ${partition} have not come from another node yet`;
+    return undefined;
+  }
+  const { owned, reached } = sources.standingOf(source);
+  // The cursors may be of a later map than this node has. Then those that seem needless are not.
+  const isBehind =
+    reached.index < (from?.index ?? 0) &&
+    layout.version > 0 &&
+    [...given.keys()].some((one) => !owners.has(one));
+  if (!isBehind && search.agreesWithMap(partition, owned)) return source;
+  search.waitsFor ??= unsettled(partition);
+  return undefined;
+}
+
+function unsettled(partition: number): string {
+  return `the range map is not settled: a range of partition ${partition} is being moved`;
+}
+
+/** Adds partitions that have a cursor and no keys of the scope now: those that have ceded some since, or may be about to get some. */
+function addOthers(search: Search, lacksCursors: boolean): void {
+  const { sources, starts, owners, request } = search;
+  // A cursor without an index does not prove that it is ahead of a replica: its time may be any.
+  const mayBeBehind = [...starts.values()].some(
+    ({ source, from }) =>
+      from?.index === 0 &&
+      compareTimestamps(sources.standingOf(source).reached.timestamp, from.timestamp) < 0,
+  );
+  if (!lacksCursors && !mayBeBehind && search.handovers.length === 0) return;
+  for (const [partition, from] of search.given) {
+    if (owners.has(partition) || !isAllowed(request, partition)) continue;
+    const source = settledSource(search, partition, from);
+    if (source === undefined) continue;
+    if (source === 'unavailable')
+      search.unreadSince = earlierOf(from.timestamp, search.unreadSince ?? from.timestamp);
+    else if (handoversAfter(search, source, from).length > 0) begin(search, source, from, false);
+    else if (mayBeBehind && !isRemoved(sources.layout.map, groupId(partition)))
+      begin(search, source, from, true);
+  }
+}
+
+function followOldest(search: Search): void {
+  const { handovers, sources, starts } = search;
+  const handover = handovers.reduce((a, b) => (b.move < a.move ? b : a));
+  handovers.splice(handovers.indexOf(handover), 1);
+  const { move, other } = handover;
+  if (move > sources.layout.lastMove) search.waitsFor ??= unsettled(handover.partition);
+  if (handover.type === 'Ceded') search.moves.push(move);
+  if (search.waitsFor !== undefined || !isAllowed(search.request, other)) return;
+  if (!starts.has(other)) {
+    if (handover.type === 'Ceded') addTarget(search, handover);
+    else addSource(search, handover);
+  }
+  const source = starts.get(other)?.source;
+  if (source === undefined) return;
+  const span = sources.standingOf(source).owned.find(({ keySpace }) => keySpace === handover.keySpace);
+  if ((span?.move ?? 0) < move) search.waitsFor ??= unsettled(other);
+}
+
+function addTarget(search: Search, { other, cededAt }: RangeHandover): void {
+  const timestamp = earlierOf(cededAt, search.unreadSince ?? cededAt);
+  add(search, other, cursorFor(search, other) ?? { partition: other, timestamp, index: 0 });
+}
+
+function addSource(search: Search, { other, cededAt }: RangeHandover): void {
+  const from = cursorFor(search, other);
+  if (from === undefined) search.lacks ??= other;
+  else if (compareTimestamps(from.timestamp, cededAt) >= 0) search.finished.set(other, from);
+  else add(search, other, from);
+}

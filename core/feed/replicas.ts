@@ -1,0 +1,44 @@
+/** The histories of a node's own replicas, by partition. */
+
+import { radixForEach } from '../collections/radix-array.js';
+import { META_GROUP } from '../placement/roster.js';
+import type { NodeState } from '../node/state.js';
+import { EMPTY_PARTITION, type PartitionState } from '../partition/partition.js';
+import { historyFrom } from '../watches/history.js';
+import type { Source } from './source.js';
+
+/** Of so many partitions that have ceded all their keys, a node keeps the history. */
+const MAX_RETIRED = 256;
+
+/** A replica that the node gets while it runs begins empty. */
+export function replicaOf(replicas: Map<number, Source>, partition: number): Source {
+  const known = replicas.get(partition);
+  if (known !== undefined && known.standing === undefined) return known;
+  const source = newSource(partition, EMPTY_PARTITION);
+  replicas.set(partition, source);
+  return source;
+}
+
+export function replicasIn({ groups }: NodeState): Map<number, Source> {
+  const replicas = new Map<number, Source>();
+  radixForEach(groups, ({ raft }, id) => {
+    if (id !== META_GROUP) replicas.set(id, newSource(id, raft.snapshot?.state ?? EMPTY_PARTITION));
+  });
+  return replicas;
+}
+
+export function newSource(
+  partition: number,
+  snapshot: Pick<PartitionState, 'applied' | 'lastModified'>,
+): Source {
+  return { partition, history: historyFrom(partition, snapshot), standing: undefined, readers: 0 };
+}
+
+/** The history of a partition that has ceded all its keys stays: it is complete, and resumes need it. */
+export function dropReplica(replicas: Map<number, Source>, partition: number): void {
+  const owned = replicas.get(partition)?.standing?.owned ?? [];
+  const hasCededAll = owned.length > 0 && owned.every(({ isEmpty }) => isEmpty);
+  if (!hasCededAll) return void replicas.delete(partition);
+  const retired = [...replicas.values()].filter(({ standing }) => standing !== undefined);
+  for (const old of retired.slice(0, -MAX_RETIRED)) replicas.delete(old.partition);
+}

@@ -1,0 +1,44 @@
+/** Where a feed gets the changes of a partition: from the node's own replica, or from a mirror of another node's history. */
+
+import type { Timestamp } from '../clock/hybrid-clock.js';
+import { radixGet } from '../collections/radix-array.js';
+import type { NodeState } from '../node/state.js';
+import { EMPTY_PARTITION, type PartitionState } from '../partition/partition.js';
+import { watermarkOf, type WatchCursor } from '../watches/cursor.js';
+import type { ChangeHistory } from '../watches/history.js';
+import { spansOf, type OwnedSpan } from '../watches/ownership.js';
+
+export interface Source {
+  readonly partition: number;
+  history: ChangeHistory;
+  /** Of a mirror, or of a replica that is gone. Absent while the node's state says it. */
+  standing: Standing | undefined;
+  /** How many watches read it. */
+  readers: number;
+  /** How often a replica has asked other nodes for held changes, and the time of the last hold that none could serve. */
+  misses?: number;
+  missed?: Timestamp;
+}
+
+/** Where a partition is at the end of its history. */
+export interface Standing {
+  readonly reached: WatchCursor;
+  readonly owned: readonly OwnedSpan[];
+}
+
+export function reachedBy(state: NodeState, { partition, standing }: Source): WatchCursor {
+  if (standing !== undefined) return standing.reached;
+  const replica = replicaIn(state, partition);
+  const timestamp = radixGet(state.groups, partition)?.away?.watermark ?? watermarkOf(replica);
+  return { partition, timestamp, index: replica.applied };
+}
+
+export function ownedBy(state: NodeState, { partition, standing }: Source): readonly OwnedSpan[] {
+  return (
+    standing?.owned ?? radixGet(state.groups, partition)?.away?.owned ?? spansOf(replicaIn(state, partition))
+  );
+}
+
+export function replicaIn({ groups }: NodeState, group: number): PartitionState {
+  return radixGet(groups, group)?.partition ?? EMPTY_PARTITION;
+}

@@ -1,0 +1,265 @@
+/**
+ * One open watch: the changes that wait for its reader, and the frames that are made of them.
+ *
+ * In a partition a watcher either replays the history, as fast as its reader takes frames, or gets changes as they are applied. It changes
+ * over at the end of the history, so there is no gap. Progress is reported only when no change waits.
+ *
+ * The replay of a range's target stops at the handover until that of its source has passed it. So the changes of a key keep their order.
+ */
+
+import type { Timestamp } from '../clock/hybrid-clock.js';
+import { NO_NODE } from '../machine/units.js';
+import { addToBacklog, removeFromBacklog, type Backlog } from '../watches/backlog.js';
+import { bytesOfChange, type KeyChange } from '../watches/change.js';
+import { advanced, earlierOf, isAfter, type WatchCursor } from '../watches/cursor.js';
+import {
+  LagReason,
+  type TerminalFrame,
+  type WatchFrame,
+  type WatchRequest,
+  type WatchScope,
+} from '../watches/frames.js';
+import type { RangeHandover } from '../watches/handover.js';
+import { reachesBackTo, type ChangeHistory, type HistoryItem } from '../watches/history.js';
+import type { Plan } from './opening.js';
+import { covers, isAllowed, touches } from '../watches/scope.js';
+import type { Source } from './source.js';
+
+export interface Watcher {
+  readonly number: number;
+  readonly scope: WatchScope;
+  readonly keysOnly: boolean;
+  readonly capacity: number;
+  /** As in the request. */
+  readonly partitions: readonly number[] | undefined;
+  /** By partition. */
+  readonly places: Map<number, Place>;
+  /** The first frame has these cursors in addition to those of the places. */
+  otherCursors: readonly WatchCursor[];
+  /** The moves whose source is still replayed up to its handover. */
+  readonly moves: Set<number>;
+  /** Those that still replay. */
+  readonly replays: Replay[];
+  /** Holds whole log entries. */
+  queue: KeyChange[];
+  bytes: number;
+  /** Of all watchers of the node. */
+  readonly backlog: Backlog;
+  /** How many changes at the front of the queue were replayed. They take no capacity: a watch must get past a large transaction. */
+  replayed: number;
+  /** `opening` while its places are not known; `new` until its first frame is taken. */
+  phase: 'opening' | 'new' | 'open' | 'closed';
+  isProgressDue: boolean;
+  /** Sent after the queue. */
+  ending: TerminalFrame | undefined;
+}
+
+export interface Place {
+  readonly source: Source;
+  /** False for a partition that has ceded all its keys of the scope. */
+  readonly isOwner: boolean;
+  /** Where the watch began, or the newest progress. */
+  cursor: WatchCursor;
+  isLive: boolean;
+  hasProgress: boolean;
+}
+
+export interface Replay {
+  readonly place: Place;
+  readonly history: ChangeHistory;
+  /** The next change to look at; dropped ones count. */
+  next: number;
+}
+
+/** Frames are taken in batches of about this size, and a batch looks at about so many changes of the history. */
+const BATCH_BYTES = 256 << 10;
+const BATCH_LOOKS = 8_192;
+
+export function newWatcher(
+  number: number,
+  request: WatchRequest,
+  capacity: number,
+  backlog: Backlog,
+): Watcher {
+  return {
+    number,
+    scope: request.scope,
+    keysOnly: request.keysOnly === true,
+    capacity,
+    partitions: request.partitions,
+    places: new Map(),
+    otherCursors: [],
+    moves: new Set(),
+    replays: [],
+    queue: [],
+    bytes: 0,
+    backlog,
+    replayed: 0,
+    phase: 'opening',
+    isProgressDue: true,
+    ending: undefined,
+  };
+}
+
+/** Opens the watch as planned. */
+export function begin(
+  watcher: Watcher,
+  plan: Exclude<Plan, { readonly type: 'Wait' }>,
+  cluster: string,
+  reached: (source: Source) => WatchCursor,
+): void {
+  const named = (cursor: WatchCursor): WatchCursor => ({ ...(cluster !== '' && { cluster }), ...cursor });
+  watcher.phase = 'new';
+  watcher.otherCursors = plan.otherCursors.map(named);
+  if (plan.type === 'Unavailable') {
+    watcher.ending = { type: 'HistoryUnavailable', partition: plan.partition };
+    return;
+  }
+  for (const move of plan.moves) watcher.moves.add(move);
+  for (const { source, from, isOwner } of plan.starts) {
+    const cursor = named(from ?? reached(source));
+    const place = { source, isOwner, cursor, isLive: from === undefined, hasProgress: false };
+    const { history } = source;
+    source.readers += 1;
+    watcher.places.set(source.partition, place);
+    if (from !== undefined) watcher.replays.push({ place, history, next: history.dropped });
+  }
+}
+
+/** Queues a change if the watcher wants it, and says whether it does. */
+export function offer(watcher: Watcher, { cursor }: Place, change: KeyChange): boolean {
+  if (!isAfter(change, cursor) || !covers(watcher.scope, change.key)) return false;
+  const shown = watcher.keysOnly ? { ...change, value: null } : change;
+  watcher.queue.push(shown);
+  watcher.bytes += bytesOfChange(shown);
+  addToBacklog(watcher.backlog, shown);
+  return true;
+}
+
+export function dropQueue(watcher: Watcher): void {
+  for (const change of watcher.queue) removeFromBacklog(watcher.backlog, change);
+  watcher.queue = [];
+  watcher.bytes = 0;
+  watcher.replayed = 0;
+}
+
+/** Whether the place can have no more changes for its watch. */
+export function isSpent({ isOwner, isLive }: Place): boolean {
+  return isLive && !isOwner;
+}
+
+/** @param cededAt when keys of the scope went to a partition that the watch does not read. */
+export function laggedFrame({ places }: Watcher, lagReason: number, cededAt?: Timestamp): TerminalFrame {
+  const watermarks = [...places.values()].flatMap((place) =>
+    isSpent(place) ? [] : [place.cursor.timestamp],
+  );
+  if (cededAt !== undefined) watermarks.push(cededAt);
+  return { type: 'Lagged', lagReason, watermark: watermarks.reduce(earlierOf) };
+}
+
+/** @param reached how far the history of a source goes. */
+export function nextFrames(
+  watcher: Watcher,
+  reached: (source: Source) => WatchCursor,
+): readonly WatchFrame[] {
+  if (watcher.phase === 'opening') return watcher.ending === undefined ? [] : [watcher.ending];
+  const frames: WatchFrame[] = [];
+  if (watcher.phase === 'new') {
+    watcher.phase = 'open';
+    const cursors = [...watcher.places.values()].map(({ cursor }) => cursor);
+    frames.push({ type: 'Opened', cursors: [...cursors, ...watcher.otherCursors] });
+  }
+  takeChanges(watcher, frames);
+  if (watcher.queue.length === 0 && watcher.ending === undefined && watcher.replays.length > 0) {
+    replay(watcher, watcher.replays[0] as Replay, frames);
+    watcher.replayed = watcher.queue.length;
+    takeChanges(watcher, frames);
+  }
+  if (watcher.queue.length > 0) return frames;
+  if (watcher.ending !== undefined) frames.push(watcher.ending);
+  else if (watcher.isProgressDue) takeProgress(watcher, frames, reached);
+  return frames;
+}
+
+function takeChanges(watcher: Watcher, frames: WatchFrame[]): void {
+  const { queue } = watcher;
+  const keepBytes = watcher.bytes - BATCH_BYTES;
+  let count = 0;
+  for (const change of queue) {
+    if (watcher.bytes <= keepBytes) break;
+    watcher.bytes -= bytesOfChange(change);
+    removeFromBacklog(watcher.backlog, change);
+    count += 1;
+    frames.push(change);
+    const { partition, transactionId } = change;
+    if (transactionId.node !== NO_NODE && !isSameEntry(change, queue[count]))
+      frames.push({ type: 'TransactionEnd', partition, transactionId });
+  }
+  watcher.queue = queue.slice(count);
+  watcher.replayed = Math.max(0, watcher.replayed - count);
+}
+
+function replay(watcher: Watcher, current: Replay, frames: WatchFrame[]): void {
+  const { place, history } = current;
+  const { changes, dropped } = history;
+  if (current.next < dropped && !reachesBackTo(history, place.cursor)) {
+    watcher.ending = { type: 'HistoryUnavailable', partition: place.cursor.partition };
+    return;
+  }
+  const first = Math.max(0, current.next - dropped);
+  for (let at = first; at < changes.length; at += 1) {
+    const change = changes[at] as HistoryItem;
+    const isFull =
+      watcher.bytes >= BATCH_BYTES || watcher.queue.length >= watcher.capacity || at - first >= BATCH_LOOKS;
+    if (isFull && !isSameEntry(change, changes[at - 1])) {
+      current.next = dropped + at;
+      return;
+    }
+    if (change.type === 'Change') offer(watcher, place, change);
+    else if (touches(watcher.scope, change) && !pass(watcher, place, change, frames)) {
+      current.next = dropped + at;
+      return;
+    }
+  }
+  watcher.replays.shift();
+  place.isLive = true;
+  watcher.isProgressDue = true;
+}
+
+/** Whether the replay may go on behind the handover. */
+function pass(watcher: Watcher, place: Place, handover: RangeHandover, frames: WatchFrame[]): boolean {
+  const { moves, replays, queue } = watcher;
+  if (!moves.has(handover.move)) return true;
+  if (handover.type === 'Activated') {
+    replays.push(replays.shift() as Replay);
+    return false;
+  }
+  if (queue.length > 0) return false;
+  moves.delete(handover.move);
+  // Otherwise a resume could repeat the source's last change after newer ones of the target.
+  place.cursor = { ...place.cursor, index: handover.index };
+  frames.push({ type: 'Progress', cursor: place.cursor });
+  if (isAllowed(watcher, handover.other)) return true;
+  watcher.ending = laggedFrame(watcher, LagReason.rangeMapChanged, handover.cededAt);
+  return false;
+}
+
+function takeProgress(
+  watcher: Watcher,
+  frames: WatchFrame[],
+  reached: (source: Source) => WatchCursor,
+): void {
+  watcher.isProgressDue = false;
+  for (const place of watcher.places.values()) {
+    if (!place.isLive) continue;
+    const cursor = advanced(place.cursor, reached(place.source));
+    if (cursor === place.cursor && place.hasProgress) continue;
+    place.cursor = cursor;
+    place.hasProgress = true;
+    frames.push({ type: 'Progress', cursor });
+  }
+}
+
+function isSameEntry(change: HistoryItem, other: HistoryItem | undefined): boolean {
+  return change.index === other?.index && change.partition === other.partition;
+}

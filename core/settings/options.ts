@@ -1,0 +1,168 @@
+/**
+ * What a node must be told, with sane defaults, checked before it starts.
+ */
+
+import { problemWithEntities, type HostedEntities } from '../entities/define.js';
+import type { NodeId } from '../machine/units.js';
+import type { ClusterVersion } from '../versions/cluster-version.js';
+import { FIRST_REJOINED_ID } from '../placement/member-id.js';
+import {
+  DEFAULT_TUNING,
+  OPTIONAL_TUNABLES,
+  problemWithTunable,
+  TUNABLE_NAMES,
+  type FullTuning,
+  type NodeTuning,
+} from './tuning.js';
+import { MAX_THREADS } from '../messages/thread-post.js';
+
+/** Who a node is, and its timeouts and limits (`tuning.ts`). */
+export interface NodeOptions extends NodeTuning {
+  readonly node: NodeId;
+  /**
+   * The voters with whom the cluster began, this node included, in ascending order; none for a node that is to join a
+   * running cluster. They count as long as the log says nothing else.
+   */
+  readonly voters: readonly NodeId[];
+  /** Where each of the voters listens for the others, in their order; absent where the host needs none. */
+  readonly addresses?: readonly string[];
+  /** The id of each voter's data folder, in their order; absent where nobody checks them. The node sees to it itself. */
+  readonly storages?: readonly (string | undefined)[];
+  /**
+   * Whether the node makes sure that its storage has forgotten nothing before it takes part (`identity/`). The same on
+   * every node. Needs `meta`.
+   */
+  readonly checksIdentity?: boolean;
+  /**
+   * Voters that need not answer when the cluster is created. Whoever does not answer may hold the data of a cluster that
+   * exists: the operator says that it does not.
+   */
+  readonly bootstrapWithout?: readonly NodeId[];
+  /**
+   * Whether the cluster keeps its roster, in a group 0 beside the data partitions: then its members can be changed and
+   * its leaders are spread. The same on every node.
+   */
+  readonly meta: boolean;
+  /** Number of hashed partitions; fixed for the cluster's life. They are groups 1 … partitions. Splits create further ones. */
+  readonly partitions: number;
+  /** Nodes that may fail together have the same zone. The replicas of a partition go to different zones where possible. */
+  readonly zone?: string;
+  /** The user-defined entities that this node hosts; absent for none. */
+  readonly entities?: HostedEntities;
+  /**
+   * An earlier version, where an earlier release wrote the storage or created the cluster that this node joins. The node then keeps
+   * to those formats until the upgrade is finalized. The current version when absent.
+   */
+  readonly clusterVersion?: ClusterVersion;
+}
+
+/** The host of such a node also runs its worker threads (`node/threads/`). */
+export interface ThreadedNodeOptions extends NodeOptions {
+  /** How many threads may have groups, the main thread included; absent for one. */
+  readonly threads?: number;
+}
+
+/** Options that have every setting. */
+export type FullNodeOptions = ThreadedNodeOptions & FullTuning;
+
+export const DEFAULT_NODE_OPTIONS: Omit<FullNodeOptions, 'node' | 'voters' | 'addresses'> = {
+  partitions: 8,
+  meta: true,
+  ...DEFAULT_TUNING,
+};
+
+/** Adds the default of every optional setting that is absent. */
+export function withDefaultTuning(options: NodeOptions): FullNodeOptions {
+  const optional = OPTIONAL_TUNABLES.map((name) => [name, options[name] ?? DEFAULT_TUNING[name]]);
+  return { ...options, ...Object.fromEntries(optional) } as FullNodeOptions;
+}
+
+/** Whether old revisions of keys are removed. */
+export function limitsHistory(options: NodeOptions): boolean {
+  return options.persistentRevisionRetentionCount > 0 || options.persistentRevisionRetentionAgeMs > 0;
+}
+
+/** Whether the settings ask for more than a replica of every partition on every node, with leaders by the roster. */
+export function configuresPlacement({
+  replicationFactor,
+  placementRebalancer,
+  leaderBalancer,
+}: FullNodeOptions): boolean {
+  return replicationFactor > 0 || placementRebalancer === 1 || leaderBalancer === 1;
+}
+
+const MAX_ZONE_LENGTH = 100;
+
+/** What is wrong with these options, in words; empty when nothing is. */
+export function checkNodeOptions(given: ThreadedNodeOptions): readonly string[] {
+  const options = withDefaultTuning(given);
+  const problems: string[] = [];
+  for (const name of ['node', 'partitions'] as const) {
+    const value = options[name];
+    if (!Number.isSafeInteger(value) || value < 1) {
+      problems.push(`${name} must be a whole number of 1 or more, but is ${value}`);
+    }
+  }
+  const { threads = 1 } = options;
+  if (!Number.isInteger(threads) || threads < 1 || threads > MAX_THREADS)
+    problems.push(`threads must be a whole number from 1 to ${MAX_THREADS}, but is ${threads}`);
+  if (threads > 1 && options.entities !== undefined)
+    problems.push(`a node that hosts entities has one thread, but threads is ${threads}`);
+  for (const name of TUNABLE_NAMES) {
+    const problem = problemWithTunable(name, options[name]);
+    if (problem !== undefined) problems.push(problem);
+  }
+  if (options.electionTimeoutMs < 2 * options.heartbeatIntervalMs) {
+    problems.push(
+      `electionTimeoutMs (${options.electionTimeoutMs}) must be at least twice heartbeatIntervalMs ` +
+        `(${options.heartbeatIntervalMs}), or one late heartbeat starts an election`,
+    );
+  }
+  if (options.leaseMs > options.electionTimeoutMs) {
+    problems.push(
+      `leaseMs (${options.leaseMs}) must be at most electionTimeoutMs (${options.electionTimeoutMs}): ` +
+        'a voter promises no leader more than that',
+    );
+  }
+  for (const name of ['maxConcurrentSessions', 'maxConcurrentScripts'] as const) {
+    const places = options[name];
+    if (places > 0 && options.reservedSlots >= places) {
+      problems.push(
+        `reservedSlots (${options.reservedSlots}) must be less than ${name} (${places}), ` +
+          'or nothing but urgent transactions ever runs',
+      );
+    }
+  }
+  const { voters, addresses, meta, zone = '' } = options;
+  if (zone.length > MAX_ZONE_LENGTH)
+    problems.push(`zone must have at most ${MAX_ZONE_LENGTH} characters, but has ${zone.length}`);
+  if (!meta && configuresPlacement(options)) {
+    problems.push(
+      'replicationFactor, placementRebalancer and leaderBalancer need meta: group 0 has the partition map',
+    );
+  }
+  const joins = voters.length === 0 && meta;
+  if (options.checksIdentity === true) {
+    if (!meta) problems.push('checksIdentity needs meta: the roster records whose storage is whose');
+    const large = [options.node, ...voters].find((node) => node >= FIRST_REJOINED_ID);
+    if (large !== undefined) {
+      problems.push(
+        `node ids must be below ${FIRST_REJOINED_ID}, but one is ${large}: higher ones are given by the cluster`,
+      );
+    }
+  }
+  if ((voters.length === 0 && !joins) || voters.some((voter) => !Number.isSafeInteger(voter) || voter < 1)) {
+    problems.push(`voters must be node ids of 1 or more, but are [${voters.join(', ')}]`);
+  }
+  if (voters.some((voter, i) => i > 0 && voter <= (voters[i - 1] as NodeId))) {
+    problems.push(`voters must be in ascending order without repeats, but are [${voters.join(', ')}]`);
+  }
+  if (!joins && !voters.includes(options.node)) {
+    problems.push(`voters [${voters.join(', ')}] must include this node, ${options.node}`);
+  }
+  if (addresses !== undefined && addresses.length !== voters.length) {
+    problems.push(`addresses must be as many as voters, ${voters.length}, but are ${addresses.length}`);
+  }
+  const ofEntities = problemWithEntities(options.entities?.types ?? []);
+  return ofEntities === undefined ? problems : [...problems, ofEntities];
+}

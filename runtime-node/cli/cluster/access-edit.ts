@@ -1,0 +1,68 @@
+/** Reads and changes the access file for `wavetank access`. A file that a node would refuse is never written. */
+
+import { closeSync, existsSync, openSync, rmSync } from 'node:fs';
+import { setTimeout as delay } from 'node:timers/promises';
+
+import type { Command } from 'commander';
+
+import {
+  BadAccessFile,
+  formatAccessFile,
+  parseAccessFile,
+  type AccessFile,
+} from '../../security/access-file.js';
+import { systemUser } from '../../security/system-user.js';
+import { reasonOf, refuse, refuseArguments } from '../shared/refuse.js';
+import { replaceFile } from '../shared/replace-file.js';
+import { readTextFile } from '../../support/text-file.js';
+
+const LOCK_PATIENCE_MS = 3_000;
+const LOCK_PAUSE_MS = 20;
+
+export function readAccess(path: string): AccessFile {
+  if (!existsSync(path))
+    refuse(`there is no ${path}: name the file with --file, or make one with \`wavetank access init\`.`);
+  try {
+    return parseAccessFile(readTextFile(path));
+  } catch (error) {
+    return refuse(`${path} cannot be used: ${reasonOf(error)}.`);
+  }
+}
+
+/** One command at a time, so that a revocation is not lost to a concurrent change. @param next reads the file, and gives the new one. */
+export async function writeAccess(path: string, command: Command, next: () => AccessFile): Promise<void> {
+  const lock = await takeLock(`${path}.lock`);
+  try {
+    const text = formatAccessFile({
+      ...next(),
+      lastChange: { ...systemUser(), at: new Date().toISOString() },
+    });
+    try {
+      parseAccessFile(text);
+      replaceFile(path, text, 0o644);
+    } catch (error) {
+      if (error instanceof BadAccessFile) refuseArguments(command, `${error.message}. Nothing was changed.`);
+      refuse(`cannot write ${path}: ${reasonOf(error)}. Nothing was changed.`);
+    }
+  } finally {
+    rmSync(lock, { force: true });
+  }
+}
+
+async function takeLock(lock: string): Promise<string> {
+  const deadline = performance.now() + LOCK_PATIENCE_MS;
+  for (;;) {
+    try {
+      closeSync(openSync(lock, 'wx'));
+      return lock;
+    } catch (error) {
+      if ((error as NodeJS.ErrnoException).code !== 'EEXIST')
+        refuse(
+          `cannot write beside the access file: ${reasonOf(error)}. Its folder must exist and be writable.`,
+        );
+      if (performance.now() > deadline)
+        refuse(`another command is changing the file. If none runs, remove ${lock}.`);
+    }
+    await delay(LOCK_PAUSE_MS);
+  }
+}

@@ -1,0 +1,42 @@
+/** Settings of V8 for a process that is a node. A flag on Node's own command line comes first. */
+
+import { setFlagsFromString } from 'node:v8';
+import { isMainThread } from 'node:worker_threads';
+
+import { isLittleMemory, memoryLimit } from '../../store/memory.js';
+import { continueInThread } from '../shared/command-thread.js';
+
+const SEMI_SPACE_MB = 64;
+
+export function tuneEngine(memoryBytes: number | undefined): void {
+  const flags = [
+    // By default the heap may grow to four times its live objects before it is collected.
+    `heap-growing-percent=${isLittleMemory(memoryLimit(memoryBytes)) ? 25 : 70}`,
+    // The same few functions make the nodes of all trees. V8 would take them all for long-lived, because some are.
+    'no-allocation-site-pretenuring',
+    // A step reaches most of the core. With the default, each new kind of request makes V8 compile very large functions again.
+    'max-inlined-bytecode-size-cumulative=200',
+  ];
+  const given = process.execArgv.join(' ').replaceAll('_', '-');
+  for (const flag of flags)
+    if (!given.includes(flag.replace(/^no-|=.*/g, ''))) setFlagsFromString(`--${flag}`);
+}
+
+/** A larger young generation makes a busy node faster. V8 takes its size only when a process or a thread starts. */
+export function startFlags(
+  limitBytes: number = memoryLimit(),
+  nodeOptions: string = process.env.NODE_OPTIONS ?? '',
+): string[] {
+  return isLittleMemory(limitBytes) || /semi[-_]space/.test(nodeOptions)
+    ? []
+    : [`--max-semi-space-size=${SEMI_SPACE_MB}`];
+}
+
+/** For a process that was started without `startFlags`. Returns only if the node is to run in this thread. */
+export async function enlargeYoungGeneration(memoryBytes: number | undefined): Promise<void> {
+  const given = [...process.execArgv, process.env.NODE_OPTIONS].join(' ');
+  // The channel to a parent and the debugger belong to the main thread.
+  if (!isMainThread || process.send !== undefined || given.includes('--inspect')) return;
+  // V8 counts two semi-spaces, and as much as a third one for large objects.
+  if (startFlags(memoryLimit(memoryBytes), given).length > 0) await continueInThread(3 * SEMI_SPACE_MB);
+}

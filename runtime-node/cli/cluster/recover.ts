@@ -1,0 +1,237 @@
+/** `wavetank recover`: a new cluster from the data folders that are left of an old one. */
+
+import { randomBytes } from 'node:crypto';
+import { existsSync, mkdtempSync, realpathSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { basename, dirname, join, resolve, sep } from 'node:path';
+import { createInterface } from 'node:readline';
+
+import { Command, InvalidArgumentError, Option } from 'commander';
+
+import { NODE_TUNING } from '../../../core/settings/tuning.js';
+import { MAX_MEMBERS } from '../../../core/placement/roster.js';
+import { formatAddress, type Address } from '../../support/address.js';
+import type { Recovery } from '../../store/recovery/recovery.js';
+import { peerList } from '../shared/addresses.js';
+import { wholeNumber } from '../shared/arguments.js';
+import { ExitCode } from '../shared/exit-codes.js';
+import { refuse, refuseArguments } from '../shared/refuse.js';
+import { parseSettings, settingArguments, type Settings } from './settings.js';
+import { shellLine } from './up-plan.js';
+
+interface RecoverFlags {
+  readonly to?: string;
+  readonly peers?: ReadonlyMap<number, Address>;
+  readonly cluster?: string;
+  readonly skip: number;
+  readonly atomic?: boolean;
+  readonly allowLostPartitions?: boolean;
+  readonly set: Settings;
+  readonly yes?: boolean;
+  readonly json?: boolean;
+}
+
+const DEFAULT_SKIP = 1_000_000;
+/** Thousands of recoveries with it leave tokens below 2^53. */
+const MAX_SKIP = 1e12;
+
+export function recoverCommand(): Command {
+  return new Command('recover')
+    .description(
+      'rebuild a cluster from its remaining data folders, after the loss of a majority or of all addresses',
+    )
+    .argument('<folders...>', 'every data folder that is left; their nodes must be stopped')
+    .option(
+      '--to <folder>',
+      'where to make the new data folders, node-ID; without it there is only the report',
+    )
+    .option(
+      '--peers <list>',
+      'the nodes of the new cluster: ID=HOST:PORT, with commas between',
+      peerList('--peers'),
+    )
+    .option(
+      '--cluster <name>',
+      'a new name, which keeps the old nodes out (default: the old one with a random suffix)',
+    )
+    .option(
+      '--skip <number>',
+      'without a majority: how many fencing tokens and sequence values to skip',
+      parseSkip,
+      DEFAULT_SKIP,
+    )
+    .option('--atomic', 'without a majority: drop the newest entries until no transaction is cut in half')
+    .option(
+      '--allow-lost-partitions',
+      'go on although no folder has a replica of some partitions: they begin empty',
+    )
+    .addOption(
+      new Option('--set <name=number>', 'the settings of the old nodes, as `serve` had them')
+        .env('WAVETANK_SET')
+        .argParser(parseSettings)
+        .default({}, 'none'),
+    )
+    .option('--yes', 'do not ask before the new folders are written')
+    .option('--json', 'print one JSON object')
+    .addHelpText(
+      'after',
+      `
+The old folders are only read. With a majority of them, no acknowledged write is lost.
+
+Exit codes: 0 reported or written, 1 refused or not confirmed, 2 bad arguments.
+
+Examples:
+  wavetank recover data/node-1
+  wavetank recover data/node-1 --to recovered --peers "1=10.0.1.1:2075,2=10.0.1.2:2075,3=10.0.1.3:2075"`,
+    )
+    .action(recover);
+}
+
+function parseSkip(text: string): number {
+  const skip = wholeNumber('--skip', 0)(text);
+  if (skip > MAX_SKIP) throw new InvalidArgumentError(`--skip may be at most ${MAX_SKIP}.`);
+  return skip;
+}
+
+async function recover(paths: readonly string[], flags: RecoverFlags, command: Command): Promise<void> {
+  checkFlags(paths, flags, command);
+  // Loaded here, so that the other commands start without LevelDB and the core.
+  const [{ openRecovery }, { RecoveryRefused }, { BackupError }, { checkTarget }] = await Promise.all([
+    import('../../store/recovery/recovery.js'),
+    import('../../../core/recovery/survivors.js'),
+    import('../../../core/backup/outcome.js'),
+    import('../../store/backups/new-cluster.js'),
+  ]);
+  const {
+    retryWindow = NODE_TUNING.retryWindow.default,
+    separateValuesFrom = NODE_TUNING.separateValuesFrom.default,
+    hotRevisions = NODE_TUNING.hotRevisions.default,
+  } = flags.set;
+  const tuning = { retryWindow, separateValuesFrom, hotRevisions };
+  let recovery: Recovery | undefined;
+  try {
+    if (flags.to !== undefined) await checkTarget(flags.to);
+    recovery = await openRecovery(paths, workFolder(), {
+      tuning,
+      skip: flags.skip,
+      isAtomic: flags.atomic === true,
+    });
+    await reportAndWrite(recovery, flags, command);
+  } catch (error) {
+    if (error instanceof RecoveryRefused || error instanceof BackupError) refuse(error.message);
+    throw error;
+  } finally {
+    await recovery?.close();
+  }
+}
+
+function checkFlags(
+  paths: readonly string[],
+  { to, peers, cluster, yes }: RecoverFlags,
+  command: Command,
+): void {
+  if (to === undefined) {
+    if (peers !== undefined || cluster !== undefined || yes === true)
+      refuseArguments(command, '--peers, --cluster and --yes need --to: where to make the new data folders.');
+    return;
+  }
+  if (peers === undefined)
+    refuseArguments(
+      command,
+      '--to needs --peers: the nodes of the new cluster, such as --peers "1=10.0.1.1:2075".',
+    );
+  if (peers.size > MAX_MEMBERS)
+    refuseArguments(command, `--peers names ${peers.size} nodes; a cluster has at most ${MAX_MEMBERS}.`);
+  if (cluster?.trim() === '')
+    refuseArguments(command, '--cluster is empty: give a name, or leave the flag out.');
+  const around = paths.find((path) => `${realPath(to)}${sep}`.startsWith(`${realPath(path)}${sep}`));
+  if (around !== undefined)
+    refuseArguments(
+      command,
+      `--to ${to} lies in the old folder ${around}, which must stay as it is. Give another one.`,
+    );
+}
+
+/** With links resolved, as far as the path exists. */
+function realPath(path: string): string {
+  const full = resolve(path);
+  return existsSync(full) ? realpathSync(full) : join(realPath(dirname(full)), basename(full));
+}
+
+/** It holds copies of the logs, so it is removed however the process ends, but for `kill -9`. */
+function workFolder(): string {
+  let work: string;
+  try {
+    work = mkdtempSync(join(tmpdir(), 'wavetank-recover-'));
+  } catch (error) {
+    return refuse(
+      `no temporary folder can be made (${String(error)}). Set TMPDIR to a folder that is writable.`,
+    );
+  }
+  process.once('exit', () => rmSync(work, { recursive: true, force: true }));
+  for (const signal of ['SIGINT', 'SIGTERM']) process.once(signal, () => process.exit(ExitCode.interrupted));
+  return work;
+}
+
+async function reportAndWrite(recovery: Recovery, flags: RecoverFlags, command: Command): Promise<void> {
+  const { to, peers, json = false } = flags;
+  const cluster =
+    flags.cluster ?? `${recovery.cluster.replace(/-r[0-9a-f]{6}$/, '')}-r${randomBytes(3).toString('hex')}`;
+  if (cluster === recovery.cluster) {
+    refuseArguments(
+      command,
+      `the old cluster is called "${cluster}" too. Give another name: it keeps old nodes out if they come back.`,
+    );
+  }
+  for (const path of recovery.unlocked)
+    process.stderr.write(
+      `warning: ${path} is read-only, so it cannot be locked. Make sure that its node is stopped.\n`,
+    );
+  const { lostText, reportText } = await import('../../store/recovery/report-text.js');
+  const print = (text: string): void => void (json || process.stdout.write(text));
+  print(reportText(recovery.report));
+
+  const lost = flags.allowLostPartitions === true ? undefined : lostText(recovery.report);
+  const isConfirmed =
+    to !== undefined && lost === undefined && (flags.yes === true || (!json && (await confirm(to))));
+  if (to === undefined || peers === undefined || !isConfirmed) {
+    if (json) process.stdout.write(`${JSON.stringify(recovery.report)}\n`);
+    if (to !== undefined && lost !== undefined)
+      refuse(
+        `${lost}, so nothing was written. Add the folders of other nodes, restore a backup, or accept the loss with --allow-lost-partitions.`,
+      );
+    if (to !== undefined)
+      refuse('not confirmed, so nothing was written. Add --yes to go on without the question.');
+    return print('\nNothing was changed. Add --to and --peers to make the folders of a new cluster.\n');
+  }
+  const ids = [...peers.keys()].sort((a, b) => a - b);
+  const folders = await recovery.write(to, cluster, ids);
+  const common = [
+    ...['--cluster', cluster, '--partitions', String(recovery.partitions)],
+    ...['--peers', [...peers].map(([id, address]) => `${id}=${formatAddress(address)}`).join(',')],
+    ...settingArguments(flags.set),
+  ];
+  const nodes = ids.map((id, i) => {
+    const folder = folders[i] as string;
+    return { id, folder, args: ['serve', '--id', String(id), '--data', folder, ...common] };
+  });
+  if (json) process.stdout.write(`${JSON.stringify({ ...recovery.report, cluster, nodes })}\n`);
+  print(
+    `\nThe new cluster is called "${cluster}". Move each folder to its machine, and start its node there with --client and your other flags:\n` +
+      nodes.map(({ args }) => `  ${shellLine(args)}\n`).join('') +
+      'Keep the old nodes stopped. The new cluster refuses them, but a majority of them would serve its old data to clients.\n',
+  );
+}
+
+/** False where nobody can be asked. */
+function confirm(to: string): Promise<boolean> {
+  if (!process.stdin.isTTY) return Promise.resolve(false);
+  const lines = createInterface({ input: process.stdin, output: process.stderr });
+  return new Promise((answered) => {
+    lines.once('close', () => answered(false));
+    lines.question(`\nWrite the new data folders to ${to}? Type "yes": `, (answer) => {
+      answered(/^y(es)?$/i.test(answer.trim()));
+      lines.close();
+    });
+  });
+}

@@ -1,0 +1,166 @@
+/** `wavetank restore`: the data folders of a new cluster from a backup. */
+
+import { Command, Option } from 'commander';
+
+import { chooseChain } from '../../../core/backup/choose-chain.js';
+import { DEFAULT_FENCING_GAP, type UnknownKeys } from '../../../core/backup/restore.js';
+import { MAX_MEMBERS } from '../../../core/placement/roster.js';
+import type { Restored, RestoreRequest } from '../../store/backups/restore.js';
+import { wholeNumber } from '../shared/arguments.js';
+import { addStoreOptions, storeOptionsOf, type StoreFlags } from './backup-flags.js';
+import { backupId, tellingRefusals } from './backup-source.js';
+import { moment } from '../data/key-value.js';
+import { refuseArguments } from '../shared/refuse.js';
+import { DEFAULT_PARTITIONS } from './serve.js';
+import { shellLine } from './up-plan.js';
+
+interface Flags extends StoreFlags {
+  readonly to: string;
+  readonly nodes: number;
+  readonly at?: Date;
+  readonly cluster?: string;
+  readonly id?: number;
+  readonly restoreToken?: string;
+  readonly fencingGap: number;
+  readonly unknownKeys?: UnknownKeys;
+  readonly json?: boolean;
+}
+
+/** Tokens must stay below 2^53 through many restores. */
+const MAX_FENCING_GAP = 1e12;
+
+export function restoreCommand(): Command {
+  const command = new Command('restore')
+    .description('write the data folders of a new cluster from a backup')
+    .argument('[id]', 'the backup (default: the newest, or the one that covers --at)', backupId)
+    .requiredOption('--to <folder>', 'a new or empty folder; it gets node-1, node-2 …')
+    .option('--nodes <number>', 'how many nodes the new cluster has', wholeNumber('--nodes', 1), 3)
+    .option('--at <time>', 'the state at this time: an ISO date, or milliseconds since 1970', (text) =>
+      moment(text, '--at'),
+    )
+    .option('--cluster <name>', 'the name of the new cluster (default: a new one)')
+    .option('--id <number>', "write only this node's data, directly into --to", wholeNumber('--id', 1))
+    .option(
+      '--restore-token <text>',
+      'with --id: any text, the same on all machines, and new for each restore',
+    )
+    .option(
+      '--fencing-gap <number>',
+      'added to the fencing token of every lock',
+      wholeNumber('--fencing-gap', 0),
+      DEFAULT_FENCING_GAP,
+    )
+    .addOption(
+      new Option(
+        '--unknown-keys <choice>',
+        'accept keys whose version at --at is unknown: they get the one before or after',
+      ).choices(['older', 'newer']),
+    )
+    .option('--json', 'print one JSON object')
+    .addHelpText(
+      'after',
+      `
+It needs no running node, reads the whole chain before it writes, and changes no existing data.
+
+Exit codes: 0 restored, 1 refused or failed (--to is as it was), 2 bad arguments.
+
+Examples:
+  wavetank restore --backup-store backups --to restored
+  wavetank restore --backup-store s3://backups/wavetank --to restored --nodes 5 --at 2026-11-21T20:00:00Z`,
+    )
+    .action((id: string | undefined, flags: Flags, own: Command) =>
+      tellingRefusals(flags.json, () => run(id, flags, own)),
+    );
+  return addStoreOptions(command);
+}
+
+async function run(id: string | undefined, flags: Flags, command: Command): Promise<void> {
+  const options =
+    storeOptionsOf(flags, command) ??
+    refuseArguments(
+      command,
+      '--backup-store is needed: the folder or the s3://BUCKET/PREFIX that has the backups.',
+    );
+  const request = requestOf(flags, command);
+  const [{ openStore }, { restore, isoTime }] = await Promise.all([
+    import('../../store/backups/store.js'),
+    import('../../store/backups/restore.js'),
+  ]);
+  const stopping = new AbortController();
+  const stop = (): void => stopping.abort('the restore was interrupted, and nothing was restored');
+  process.once('SIGINT', stop).once('SIGTERM', stop);
+  try {
+    const store = await openStore(options);
+    const catalog = await store.catalog(stopping.signal);
+    const chain = chooseChain(catalog, id, request.timeMs, isoTime);
+    const restored = await restore(store, { ...request, catalog, chain }, stopping.signal);
+    const ids = chain.map((link) => link.id);
+    const json = JSON.stringify({ outcome: 'Ok', ...restored, chain: ids });
+    process.stdout.write(flags.json === true ? `${json}\n` : describe(restored, ids.at(-1) ?? '', flags));
+  } finally {
+    process.off('SIGINT', stop).off('SIGTERM', stop);
+  }
+}
+
+function requestOf(flags: Flags, command: Command): Omit<RestoreRequest, 'catalog' | 'chain'> {
+  const { to: target, nodes, at, cluster, id: node, restoreToken: token, fencingGap } = flags;
+  const refuse = (message: string): never => refuseArguments(command, message);
+  if (target.trim() === '') refuse('--to is blank: give a new or an empty folder.');
+  if (cluster?.trim() === '') refuse('--cluster is blank: give a name, or leave it out.');
+  if (nodes > MAX_MEMBERS) refuse(`--nodes is ${nodes}, but a cluster has at most ${MAX_MEMBERS} members.`);
+  if (fencingGap > MAX_FENCING_GAP) refuse(`--fencing-gap is at most ${MAX_FENCING_GAP}.`);
+  if (node !== undefined && node > nodes)
+    refuse(`--id is ${node}, but the nodes are 1 to ${nodes}: raise --nodes.`);
+  if ((node === undefined) !== (token === undefined || token === ''))
+    refuse('--id and --restore-token go together: the token makes the folders of all machines one cluster.');
+  const voters = Array.from({ length: nodes }, (_, i) => i + 1);
+  const only = node === undefined || token === undefined ? undefined : { node, token };
+  return { target, voters, timeMs: at?.getTime(), cluster, only, fencingGap, unknownKeys: flags.unknownKeys };
+}
+
+function describe(restored: Restored, id: string, { to, nodes, id: node, unknownKeys }: Flags): string {
+  const { cluster, partitions, timeMs, keys, sequences, ranges, splits } = restored;
+  const same = [
+    '--cluster',
+    cluster,
+    ...(partitions === DEFAULT_PARTITIONS ? [] : ['--partitions', `${partitions}`]),
+  ];
+  const peers = Array.from({ length: nodes }, (_, i) => `${i + 1}=HOST:PORT`).join(',');
+  const data = node === undefined ? `${to.replace(/\/$/, '')}/node-1` : to;
+  const serve = shellLine(['serve', '--id', `${node ?? 1}`, '--data', data, ...same, '--peers', peers]);
+  const up = shellLine(['up', '--data', to, '--nodes', `${nodes}`, ...same]);
+  const lines = [
+    `restored ${count(keys, 'key')} and ${count(sequences, 'sequence')} as of ${new Date(timeMs).toISOString()} from the backup ${id}`,
+    ...(ranges === 0
+      ? []
+      : [`It has ${count(ranges, 'range')} in ${count(ranges - splits, 'registered key space')}.`]),
+    ...doubtsOf(restored, unknownKeys),
+    ...(node === undefined && nodes % 2 === 1 ? ['Start the cluster on this machine:', `  ${up}`] : []),
+    node === undefined
+      ? 'To run it elsewhere, move each folder to its machine, and start its node like this:'
+      : 'Start the node:',
+    `  ${serve}`,
+  ];
+  return `${lines.join('\n')}\n`;
+}
+
+function doubtsOf(
+  { unknownKeyCount: all, unknownKeys, mayLackKeys, warnings }: Restored,
+  choice: UnknownKeys | undefined,
+): readonly string[] {
+  return [
+    ...(all === 0
+      ? []
+      : [`The version at that time is unknown for ${count(all, 'key')}, so the ${choice} one was taken:`]),
+    ...unknownKeys.map((key) => `  ${JSON.stringify(key)}`),
+    ...(all > unknownKeys.length ? [`  and ${all - unknownKeys.length} more`] : []),
+    ...(mayLackKeys
+      ? ['warning: keys that were created and removed between the two backups are missing']
+      : []),
+    ...warnings.map((warning) => `warning: ${warning}`),
+  ];
+}
+
+function count(number: number, thing: string): string {
+  return `${number} ${thing}${number === 1 ? '' : 's'}`;
+}

@@ -1,0 +1,330 @@
+/** `wavetank serve`: one node of a cluster, in this process. */
+
+import { Command, Option } from 'commander';
+
+import { formatAddress, isEverywhere, type Address } from '../../support/address.js';
+import { StartRefused } from '../../support/start-refused.js';
+import { LOG_LEVELS, type LogLevel } from '../../support/log-level.js';
+import type { ServerOptions } from '../../store/server.js';
+import { adminKeyOption, type AdminKeyFlags } from '../shared/admin-key-flag.js';
+import { nodeList, wholeNumber } from '../shared/arguments.js';
+import { addressList, hostAndPort, peerList } from '../shared/addresses.js';
+import { addBackupOptions, backupOptionsOf, type BackupFlags } from './backup-flags.js';
+import { addTlsOptions, clientUrl } from './client-port-flags.js';
+import { enlargeYoungGeneration, tuneEngine } from './engine.js';
+import { ExitCode } from '../shared/exit-codes.js';
+import { addNodeAuthOptions, nodeAuthOf, type NodeAuthFlags } from './node-auth-flags.js';
+import { defaultPageAddress, refusePageOfMachine } from './page-flag.js';
+import {
+  rebalanceOption,
+  replicationFactorOption,
+  settingsOf,
+  zoneOption,
+  type PlacementFlags,
+} from './placement-flags.js';
+import { addRecordOptions, recordOptionsOf, type RecordFlags } from './record-flags.js';
+import { reasonOf, refuse, refuseArguments } from '../shared/refuse.js';
+import { addSecurityOptions, securityFilesOf, type SecurityFlags } from './security-flags.js';
+import { dataFolderFor, loadService, machineIn, type Service } from '../shared/service-file.js';
+import { setOption, splitSettings, type Settings } from './settings.js';
+import { stopOnSignals } from '../shared/signals.js';
+import { logStrayRejections } from './stray-promises.js';
+import { threadBalancingOption, threadCountOf, threadsOption, type ThreadFlags } from './thread-flags.js';
+import { otlpOption, tracingOf, type TracingFlags } from './tracing-flags.js';
+
+interface ServeFlags
+  extends
+    BackupFlags,
+    AdminKeyFlags,
+    NodeAuthFlags,
+    SecurityFlags,
+    RecordFlags,
+    ThreadFlags,
+    TracingFlags,
+    PlacementFlags {
+  readonly id: number;
+  readonly client: Address;
+  readonly listen?: Address;
+  readonly peers?: ReadonlyMap<number, Address>;
+  readonly join?: readonly Address[];
+  readonly bootstrapWithout?: readonly number[];
+  readonly advertise?: Address;
+  readonly advertiseClient?: string;
+  readonly data?: string;
+  readonly system?: string;
+  readonly cluster: string;
+  readonly partitions: number;
+  readonly zone?: string;
+  readonly memory?: number;
+  readonly page?: Address | true;
+  readonly set: Settings;
+  readonly logLevel: LogLevel;
+}
+
+export const DEFAULT_PARTITIONS = 8;
+export const DEFAULT_CLUSTER = 'wavetank';
+
+export function serveCommand(): Command {
+  const command = new Command('serve')
+    .description('run one node of a cluster')
+    .addOption(
+      new Option('--id <number>', "this node's number in --peers")
+        .env('WAVETANK_ID')
+        .argParser(wholeNumber('--id', 1))
+        .makeOptionMandatory(),
+    )
+    .addOption(
+      new Option(
+        '--peers <list>',
+        'every node with which the cluster begins, this one included: ID=HOST:PORT, with commas between',
+      )
+        .env('WAVETANK_PEERS')
+        .argParser(peerList('--peers')),
+    )
+    .addOption(
+      new Option(
+        '--join <list>',
+        'instead of --peers: join a running cluster, some of whose nodes are at HOST:PORT',
+      )
+        .env('WAVETANK_JOIN')
+        .argParser(addressList('--join')),
+    )
+    .addOption(
+      new Option(
+        '--bootstrap-without <list>',
+        'create a new cluster although these nodes of --peers do not answer; only if none of them has data of it',
+      )
+        .env('WAVETANK_BOOTSTRAP_WITHOUT')
+        .argParser(nodeList('--bootstrap-without')),
+    )
+    .addOption(
+      new Option(
+        '--advertise <host:port>',
+        'where the others reach this node, when it joins (default: --listen)',
+      )
+        .env('WAVETANK_ADVERTISE')
+        .argParser(hostAndPort('--advertise')),
+    )
+    .addOption(
+      new Option('--client <host:port>', 'where to listen for clients (REST and gRPC)')
+        .env('WAVETANK_CLIENT')
+        .argParser(hostAndPort('--client'))
+        .default({ host: '127.0.0.1', port: 2070 }, '127.0.0.1:2070'),
+    )
+    .addOption(
+      new Option(
+        '--advertise-client <url>',
+        'the base URL at which clients reach this node (default: that of --client, unless it names every interface)',
+      )
+        .env('WAVETANK_ADVERTISE_CLIENT')
+        .argParser(clientUrl),
+    )
+    .addOption(
+      new Option(
+        '--listen <host:port>',
+        'where to listen for the other nodes (default: its own entry in --peers; needed with --join)',
+      )
+        .env('WAVETANK_LISTEN')
+        .argParser(hostAndPort('--listen')),
+    )
+    .addOption(
+      new Option('--data <folder>', 'where to keep the data (default: .wavetank/node-ID)').env(
+        'WAVETANK_DATA',
+      ),
+    )
+    .addOption(
+      new Option('--cluster <name>', 'nodes and data of another cluster are refused')
+        .env('WAVETANK_CLUSTER')
+        .default(DEFAULT_CLUSTER),
+    )
+    .addOption(
+      new Option(
+        '--partitions <number>',
+        "hashed partitions, fixed for the cluster's life; splits add others",
+      )
+        .env('WAVETANK_PARTITIONS')
+        .argParser(wholeNumber('--partitions', 1))
+        .default(DEFAULT_PARTITIONS),
+    )
+    .addOption(
+      new Option(
+        '--memory <megabytes>',
+        'size the caches of keys and values for this much memory (default: the limit of the container or the heap)',
+      )
+        .env('WAVETANK_MEMORY')
+        .argParser(wholeNumber('--memory', 256)),
+    )
+    .addOption(
+      new Option(
+        '--page [host:port]',
+        'serve a read-only web page that shows the cluster (default: 127.0.0.1, one port above --client)',
+      )
+        .env('WAVETANK_PAGE')
+        .argParser(hostAndPort('--page')),
+    )
+    .addOption(threadsOption('one less than the cores').env('WAVETANK_THREADS'))
+    .addOption(threadBalancingOption().env('WAVETANK_THREAD_BALANCING'))
+    .addOption(zoneOption())
+    .addOption(replicationFactorOption().env('WAVETANK_REPLICATION_FACTOR'))
+    .addOption(rebalanceOption())
+    .addOption(systemOption().env('WAVETANK_SYSTEM'))
+    .addOption(adminKeyOption('node'))
+    .addOption(otlpOption())
+    .addOption(setOption().env('WAVETANK_SET'))
+    .addOption(
+      new Option('--log-level <level>', 'what to log, as JSON lines on stderr')
+        .env('WAVETANK_LOG_LEVEL')
+        .choices(LOG_LEVELS)
+        .default('info'),
+    )
+    .addHelpText(
+      'after',
+      `
+SIGTERM hands over all that this node leads and then stops it, so that the cluster's clients notice nothing; SIGINT
+(Ctrl-C) stops it cleanly without that; a second signal stops it at once.
+
+A cluster begins with the nodes in --peers. One that comes later is started with --join, and taken in by
+\`wavetank members add\`; from then on it keeps the list of members itself. Start a node again with the same arguments.
+
+A new cluster is created when all nodes of --peers answer and have empty folders. A node whose data is gone, or is an
+older copy, rejoins by itself, as long as a majority of the others has its data.
+
+Exit codes: 0 stopped, 1 cannot start (port or data folder), 2 bad arguments, 70 stopped by itself: its state or its
+disk is not sound.
+
+Example:
+  wavetank serve --id 1 --client 127.0.0.1:2070 --data data/node-1 \\
+    --peers "1=127.0.0.1:2075,2=127.0.0.1:2085,3=127.0.0.1:2095"
+  wavetank serve --id 4 --client 127.0.0.1:2100 --data data/node-4 \\
+    --listen 127.0.0.1:2105 --join 127.0.0.1:2075,127.0.0.1:2085
+  wavetank serve --id 1 --client 0.0.0.0:2070 --advertise-client https://10.0.0.7:2070 \\
+    --tls-cert node.crt --tls-key node.key --peers "1=10.0.0.7:2075"`,
+    )
+    .action(serve);
+  return addSecurityOptions(
+    addTlsOptions(addNodeAuthOptions(addRecordOptions(addBackupOptions(command)))),
+    'serve',
+  );
+}
+
+export function systemOption(): Option {
+  return new Option(
+    '--system <file>',
+    'host the entities, or run the machine, that this .ts, .js or .mjs file exports',
+  );
+}
+
+/** What `--system` names; a file that cannot be used ends the command. */
+export async function serviceOf(file: string | undefined, command: Command): Promise<Service | undefined> {
+  if (file === undefined) return undefined;
+  return loadService(file).catch((error: unknown) => refuseArguments(command, reasonOf(error)));
+}
+
+async function serve(flags: ServeFlags, command: Command): Promise<void> {
+  const listening = listeningOf(flags, command);
+  const memoryBytes = flags.memory === undefined ? undefined : flags.memory * 1_000_000;
+  // A user's module may need the main thread.
+  if (flags.system === undefined) await enlargeYoungGeneration(memoryBytes);
+  tuneEngine(memoryBytes);
+  const service = await serviceOf(flags.system, command);
+  const page = flags.page === true ? defaultPageAddress(flags.client) : flags.page;
+  if (page !== undefined) refusePageOfMachine(service, command);
+  const record = recordOptionsOf(flags, command);
+  const count = threadCountOf(flags, { service, record, memoryBytes }, command);
+  const backups = backupOptionsOf(flags, command);
+  if (backups !== undefined && machineIn(service) !== undefined)
+    refuseArguments(
+      command,
+      '--backup-store is for the key/value store and entities, not for a machine of your own.',
+    );
+  const security = securityFilesOf(flags, flags.id, command);
+  // Loaded here, so that the other commands start without LevelDB, fastify and the core.
+  const [{ startServer }, { createLog }, { readTlsIdentity }] = await Promise.all([
+    import('../../store/server.js'),
+    import('../../support/log.js'),
+    import('../../tls/server-certificate.js'),
+  ]);
+  const log = createLog(flags.logLevel, { node: flags.id });
+  if (service !== undefined) logStrayRejections(log);
+  const tracing = tracingOf(flags, command, (message) => log.warn({}, message));
+  if (tracing !== undefined && machineIn(service) !== undefined)
+    log.warn({}, 'no traces are sent: a machine of your own has none');
+  try {
+    const tls = security.tls && readTlsIdentity(security.tls, Date.now());
+    const options: ServerOptions = {
+      cluster: flags.cluster,
+      node: flags.id,
+      peers: flags.peers ?? new Map(),
+      seeds: flags.join ?? [],
+      bootstrapWithout: flags.bootstrapWithout ?? [],
+      ...(flags.advertise === undefined ? {} : { advertised: flags.advertise }),
+      clientAddress: flags.client,
+      ...(flags.advertiseClient === undefined ? {} : { clientUrl: flags.advertiseClient }),
+      security,
+      nodeAuth: nodeAuthOf(flags, tls),
+      adminApiKeys: flags.adminApiKeyFile?.keys,
+      peerAddress: listening,
+      dataFolder: flags.data ?? `${dataFolderFor(service)}/node-${flags.id}`,
+      entities: service?.entities ?? [],
+      partitions: flags.partitions,
+      zone: flags.zone,
+      threads: { count, balancing: flags.threadBalancing },
+      ...splitSettings(settingsOf(flags)),
+      ...(memoryBytes === undefined ? {} : { memoryBytes }),
+      ...(page === undefined ? {} : { page: { address: page } }),
+      ...(record === undefined ? {} : { record }),
+      backups,
+      tracing,
+      log,
+      // In a moment, so that those who wait can still be told.
+      onFatal: () => setImmediate(() => process.exit(ExitCode.fatal)),
+    };
+    const machine = machineIn(service);
+    if (machine !== undefined) {
+      const { startMachineServer } = await import('../../machines/server.js');
+      return stopOnSignals((await startMachineServer(machine, options)).stop);
+    }
+    const server = await startServer(options);
+    stopOnSignals(async (othersGoOn) => {
+      if (othersGoOn) await server.handOver();
+      await server.stop();
+    });
+  } catch (error) {
+    if (error instanceof StartRefused) refuse(error.message);
+    log.fatal({ stack: error instanceof Error ? error.stack : undefined }, `cannot start: ${String(error)}`);
+    process.exit(ExitCode.fatal);
+  }
+}
+
+/** Where the node listens for the others; refuses arguments that leave that, or whom it belongs to, open. */
+function listeningOf({ id, peers, join, listen, advertise }: ServeFlags, command: Command): Address {
+  if (peers === undefined) {
+    if (join === undefined) {
+      return refuseArguments(
+        command,
+        `either --peers or --join is needed: --peers "${id}=127.0.0.1:2075,…" begins a cluster, ` +
+          '--join 127.0.0.1:2075 joins one.',
+      );
+    }
+    if (listen !== undefined && advertise === undefined && isEverywhere(listen)) {
+      return refuseArguments(
+        command,
+        `--listen ${formatAddress(listen)} is no address at which others reach this node: add --advertise HOST:PORT.`,
+      );
+    }
+    return (
+      listen ??
+      refuseArguments(command, '--join needs --listen too: where the others reach this node, as HOST:PORT.')
+    );
+  }
+  const own = peers.get(id);
+  if (own === undefined) {
+    const known = [...peers.keys()].join(', ');
+    return refuseArguments(
+      command,
+      `--id is ${id}, but --peers names only the nodes ${known}. ` +
+        `--peers lists every node, this one included, for example --peers "${id}=127.0.0.1:2075,…".`,
+    );
+  }
+  return listen ?? own;
+}

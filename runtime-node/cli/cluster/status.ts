@@ -1,0 +1,205 @@
+/** `wavetank status`: the nodes of a cluster, and who leads its partitions. */
+
+import { Command } from 'commander';
+
+import { CLUSTER_VERSION } from '../../../core/versions/cluster-version.js';
+import { createClient } from '../../client/client.js';
+import { askStatus, type NodeReport } from '../../client/status-client.js';
+import { CLOCK_REMEDY, distanceInWords } from '../../store/observe/clock-words.js';
+import type { PlacementReport } from '../../protocol/placement-report.js';
+import { moveTable, partitionTable, rangeTable } from '../../protocol/placement-tables.js';
+import { codeOfRefusal } from '../../protocol/refusal.js';
+import { endpointsOption } from '../shared/addresses.js';
+import { wholeNumber } from '../shared/arguments.js';
+import { viewPartitions, type PartitionView } from './cluster-view.js';
+import { pc } from '../shared/colours.js';
+import { ExitCode } from '../shared/exit-codes.js';
+import { reportIfAny } from './ranges.js';
+import { table, tables } from '../../support/table.js';
+import { tlsOf, withTlsOptions, type TlsFlags } from '../shared/tls-options.js';
+
+interface StatusFlags extends TlsFlags {
+  readonly endpoints: readonly string[];
+  readonly timeout: number;
+  readonly json?: boolean;
+}
+
+export function statusCommand(): Command {
+  const command = new Command('status')
+    .description('show each node, and each partition with its leader')
+    .addOption(endpointsOption());
+  return withTlsOptions(command)
+    .option('--timeout <ms>', 'how long to wait for a node', wholeNumber('--timeout', 1), 2_000)
+    .option('--json', 'print one JSON object')
+    .addHelpText(
+      'after',
+      `
+Partition 0 holds the list of members; it is not for keys. "agree" means: replicas that applied the same entries are the same. A partition's commit and applied index are shown
+for each node that has a replica, in the order of the nodes. A cluster with key ranges or placed replicas also shows those, with sizes, load and moves.
+
+Exit codes: 0 every partition has a leader and no replicas differ, 1 otherwise, 2 bad arguments, 69 no node answers.
+
+Examples:
+  wavetank status
+  wavetank status --json --endpoints http://127.0.0.1:2070
+  wavetank status --endpoints https://127.0.0.1:2070 --ca authority.pem`,
+    )
+    .action(status);
+}
+
+async function status({ endpoints, timeout, json, ...flags }: StatusFlags): Promise<void> {
+  const reports = await askStatus(endpoints, timeout, tlsOf(flags));
+  const partitions = viewPartitions(reports);
+  const placement = await placementOf(reports, timeout, flags);
+  const more =
+    placement === undefined
+      ? ''
+      : `\n${tables(partitionTable(placement), rangeTable({ ...placement, partitions: [] }), moveTable(placement))}`;
+  process.stdout.write(
+    json === true
+      ? `${JSON.stringify({ ...describe(reports, partitions), placement })}\n`
+      : render(reports, partitions) + more,
+  );
+  // The nodes that were asked may have no replica of a partition.
+  const isLeaderless = placement?.partitions.some(({ leader }) => leader === null) === true;
+  process.exitCode = isLeaderless ? ExitCode.no : exitCodeOf(reports, partitions);
+}
+
+/** Only of a cluster with range spaces or placed replicas. */
+async function placementOf(
+  reports: readonly NodeReport[],
+  timeoutMs: number,
+  flags: TlsFlags,
+): Promise<PlacementReport | undefined> {
+  const endpoints = reports.flatMap((one) =>
+    one.type === 'Reached' && (one.status.mapVersion ?? 0) > 0 ? one.endpoint : [],
+  );
+  if (endpoints.length === 0) return undefined;
+  await using client = createClient({ endpoints, tls: tlsOf(flags) });
+  return await reportIfAny(client, timeoutMs);
+}
+
+function exitCodeOf(reports: readonly NodeReport[], partitions: readonly PartitionView[]): number {
+  if (!reports.some(({ type }) => type === 'Reached'))
+    return reports.some(isRefusal) ? ExitCode.no : ExitCode.unreachable;
+  const isSound = partitions.every(({ leader, agreement }) => leader !== 0 && agreement !== 'differ');
+  return isSound ? ExitCode.ok : ExitCode.no;
+}
+
+function describe(reports: readonly NodeReport[], partitions: readonly PartitionView[]): object {
+  const nodes = reports.map((report) => {
+    if (report.type === 'Unreachable')
+      return { endpoint: report.endpoint, reachable: false, reason: report.reason };
+    const { node, pid, uptimeMs, cluster, version, dataFolder, clientAddress, peerAddress, voters } =
+      report.status;
+    const about = { node, pid, uptimeMs, cluster, version, dataFolder, clientAddress, peerAddress, voters };
+    const { clock, identity, warnings, clusterVersion, threads } = report.status;
+    return {
+      endpoint: report.endpoint,
+      reachable: true,
+      ...about,
+      clock,
+      identity,
+      warnings,
+      clusterVersion,
+      threads,
+    };
+  });
+  return { nodes, partitions };
+}
+
+function render(reports: readonly NodeReport[], partitions: readonly PartitionView[]): string {
+  const nodes = reports.map((report) => {
+    if (report.type === 'Unreachable')
+      return [
+        '-',
+        report.endpoint,
+        '-',
+        '-',
+        pc.red(isRefusal(report) ? report.reason : `unreachable: ${report.reason}`),
+      ];
+    const { node, pid, uptimeMs, dataFolder } = report.status;
+    return [`${node}`, report.endpoint, `${pid}`, uptime(uptimeMs), dataFolder];
+  });
+  const rows = partitions.map(({ partition, leader, term, replicas, agreement }) => [
+    `${partition}`,
+    leader === 0 ? pc.red('none') : `node ${leader}`,
+    `${term}`,
+    join(replicas.map(({ commit }) => commit)),
+    join(replicas.map(({ applied }) => applied)),
+    join(replicas.map(({ keys }) => keys)),
+    agreement === 'agree'
+      ? pc.green(agreement)
+      : agreement === 'differ'
+        ? pc.red('DIFFER')
+        : pc.yellow(agreement),
+  ]);
+  const nodeTable = `${table(['node', 'endpoint', 'pid', 'up', 'data'], nodes)}${whoWaits(reports)}${warningsOf(reports)}${pendingUpgrade(reports)}`;
+  if (rows.length === 0 && reports.some(isRefusal)) return nodeTable;
+  if (rows.length === 0) return `${nodeTable}\n${pc.red('No node answers.')}${howToStart(reports)}\n`;
+  return `${nodeTable}\n${wrongClocks(reports)}${table(['partition', 'leader', 'term', 'commit', 'applied', 'keys', 'replicas'], rows)}`;
+}
+
+function wrongClocks(reports: readonly NodeReport[]): string {
+  const lines = reports.flatMap((report) => {
+    if (report.type === 'Unreachable' || report.status.clock?.wrong !== true) return [];
+    const { node, clock } = report.status;
+    return [
+      `${pc.yellow(`The wall clock of node ${node} is ${distanceInWords(clock.aheadMs)} the others`)}: ${CLOCK_REMEDY}.\n`,
+    ];
+  });
+  return lines.length === 0 ? '' : `${lines.join('')}\n`;
+}
+
+/** The node answers, but not to these credentials. */
+function isRefusal(report: NodeReport): boolean {
+  return report.type === 'Unreachable' && codeOfRefusal(report.reason) !== 'invalidInput';
+}
+
+function warningsOf(reports: readonly NodeReport[]): string {
+  const statuses = reports.flatMap((report) => (report.type === 'Reached' ? report.status : []));
+  const lines = statuses.flatMap(({ node, warnings = [] }) =>
+    warnings.map((warning) => `node ${node}: ${warning}`),
+  );
+  return lines.map((line) => `${pc.yellow(`warning: ${line}`)}\n`).join('');
+}
+
+/** Nodes that do not take part yet, and why. */
+function whoWaits(reports: readonly NodeReport[]): string {
+  const reasons = reports.flatMap((report) => {
+    const identity = report.type === 'Reached' ? report.status.identity : undefined;
+    return identity === undefined || identity.phase === 'running' ? [] : [identity];
+  });
+  return reasons.map(({ phase, reason }) => `${pc.yellow(`${phase}: ${reason}`)}\n`).join('');
+}
+
+function pendingUpgrade(reports: readonly NodeReport[]): string {
+  const isPending = reports.some(
+    (report) =>
+      report.type === 'Reached' && (report.status.clusterVersion ?? CLUSTER_VERSION) < CLUSTER_VERSION,
+  );
+  const note =
+    'An upgrade is pending: the cluster uses the formats of an earlier release. See `wavetank upgrade status`.';
+  return isPending ? `${pc.yellow(note)}\n` : '';
+}
+
+function howToStart(reports: readonly NodeReport[]): string {
+  const isNobodyThere = reports.every(
+    (report) => report.type === 'Unreachable' && report.reason.includes('ECONNREFUSED'),
+  );
+  return isNobodyThere ? ' `npx wavetank up` starts a cluster here.' : '';
+}
+
+/** One number where all nodes say the same. */
+function join(numbers: readonly number[]): string {
+  return new Set(numbers).size === 1 ? `${numbers[0] ?? ''}` : numbers.join(' / ');
+}
+
+function uptime(ms: number): string {
+  const seconds = Math.floor(ms / 1_000);
+  if (seconds < 60) return `${seconds} s`;
+  const minutes = Math.floor(seconds / 60);
+  return minutes < 60
+    ? `${minutes} min ${seconds % 60} s`
+    : `${Math.floor(minutes / 60)} h ${minutes % 60} min`;
+}

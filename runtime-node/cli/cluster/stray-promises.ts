@@ -1,0 +1,20 @@
+/** A handler cannot wait, but it can start a promise by mistake. Its rejection must not end the node. */
+
+import type { Log } from '../../support/log.js';
+
+const OURS = new URL('../../../', import.meta.url).href;
+
+/** A rejection of our own code or of a library still ends the process. */
+export function logStrayRejections(log: Log): void {
+  process.on('unhandledRejection', (error) => {
+    const stack = error instanceof Error ? (error.stack ?? '') : undefined;
+    const files = stack?.match(/file:\/\/\S+/g) ?? [];
+    const isOfUser =
+      stack === undefined || files.some((file) => !file.startsWith(OURS) && !file.includes('/node_modules/'));
+    if (!isOfUser) throw error;
+    log.error(
+      { event: 'stray-promise', stack },
+      'a promise of the service has failed, and what it did is not stored. A handler cannot wait: remove `async` from it and its callbacks',
+    );
+  });
+}

@@ -1,0 +1,37 @@
+/** What `wavetank up` waits for when its cluster does not come up: which nodes are missing, and how to start them. */
+
+import type { NodeReport } from '../../client/status-client.js';
+import { formatAddress } from '../../support/address.js';
+import type { PlannedNode } from './up-plan.js';
+
+/** Empty when there is nothing to say. */
+export function describeWait(plan: readonly PlannedNode[], reports: readonly NodeReport[]): string {
+  const lines: string[] = [];
+  const missing = new Set<number>();
+  reports.forEach((report, place) => {
+    const id = plan[place]?.id;
+    if (report.type === 'Unreachable') {
+      lines.push(`  node ${id} does not answer yet`);
+      return;
+    }
+    const { notReady, voters } = report.status;
+    if (notReady !== undefined) lines.push(`  node ${id} is not ready: ${notReady}`);
+    for (const voter of voters) if (!plan.some((planned) => planned.id === voter)) missing.add(voter);
+  });
+  if (lines.length === 0) return '';
+  return [`Still waiting for the cluster:`, ...lines, ...howToStart(plan, [...missing])].join('\n');
+}
+
+/** Members that came later are not among the nodes that `up` starts. */
+function howToStart(plan: readonly PlannedNode[], missing: readonly number[]): readonly string[] {
+  const [first] = plan;
+  if (missing.length === 0 || first === undefined) return [];
+  const join = formatAddress(first.peer);
+  return [
+    `The cluster's other voters are not started by this command. Start them as before:`,
+    ...missing.map(
+      (id) =>
+        `  npx wavetank serve --id ${id} --join ${join} --listen HOST:PORT --client HOST:PORT --data FOLDER`,
+    ),
+  ];
+}

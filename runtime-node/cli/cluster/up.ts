@@ -1,0 +1,376 @@
+/** `wavetank up`: a cluster on this machine, each node a process of its own, to try things with. */
+
+import { createServer } from 'node:net';
+import { fileURLToPath } from 'node:url';
+
+import { Command } from 'commander';
+
+import { urlAt } from '../../client/base-url.js';
+import { exchange, openConnections } from '../../client/http.js';
+import { askStatus, type NodeReport } from '../../client/status-client.js';
+import { formatAddress } from '../../support/address.js';
+import { listen } from '../../support/listen.js';
+import { StartRefused } from '../../support/start-refused.js';
+import { adminKeyOption, type AdminKeyFlags } from '../shared/admin-key-flag.js';
+import { wholeNumber } from '../shared/arguments.js';
+import { addBackupOptions, backupOptionsOf, type BackupFlags } from './backup-flags.js';
+import { addTlsOptions, tlsFilesOf } from './client-port-flags.js';
+import { viewPartitions } from './cluster-view.js';
+import { pc } from '../shared/colours.js';
+import { ExitCode } from '../shared/exit-codes.js';
+import { refusePageOfMachine } from './page-flag.js';
+import {
+  rebalanceOption,
+  replicationFactorOption,
+  settingsOf,
+  type PlacementFlags,
+} from './placement-flags.js';
+import { addRecordOptions, recordOptionsOf, type RecordFlags } from './record-flags.js';
+import { refuse, refuseArguments } from '../shared/refuse.js';
+import {
+  addSecurityOptions,
+  clientVariables,
+  refuseBadSecurity,
+  type SecurityFlags,
+} from './security-flags.js';
+import { DEFAULT_PARTITIONS, serviceOf, systemOption } from './serve.js';
+import { dataFolderFor, machineIn, type Service } from '../shared/service-file.js';
+import { setOption, type Settings } from './settings.js';
+import { stopOnSignals } from '../shared/signals.js';
+import { rewriteLine } from '../shared/terminal.js';
+import { threadCountOf, threadsOption, type ThreadFlags } from './thread-flags.js';
+import { describeEnd, startChild, type ChildNode } from './up-child.js';
+import { lastPort, planCluster, shellLine, type PlannedNode } from './up-plan.js';
+import { describeWait } from './up-wait.js';
+
+interface UpFlags
+  extends BackupFlags, AdminKeyFlags, SecurityFlags, RecordFlags, PlacementFlags, ThreadFlags {
+  readonly nodes: number;
+  readonly clientPort: number;
+  readonly data: string;
+  readonly cluster?: string;
+  readonly partitions: number;
+  readonly set: Settings;
+  readonly system?: string;
+  readonly page?: boolean;
+  readonly verbose?: boolean;
+}
+
+const DEFAULT_CLIENT_PORT = 2070;
+const MOST_NODES = 7;
+const ASK_EVERY_MS = 100;
+/** A start seldom takes longer; then a person wants to know what is missing. */
+const TELL_AFTER_MS = 5_000;
+/** Longer than a node gives itself to stop. */
+const STOP_PATIENCE_MS = 15_000;
+/** This command has started them itself, on this machine: whose certificate they have is no question. */
+const OWN_NODES = { insecure: true };
+
+export function upCommand(): Command {
+  const command = new Command('up')
+    .description('run a cluster on this machine, each node a process of its own')
+    .option('--nodes <number>', `an odd number of nodes, up to ${MOST_NODES}`, wholeNumber('--nodes', 1), 3)
+    .option(
+      '--client-port <port>',
+      "the first node's port for clients; the next ones are 10 further each, ports for peers 5 above",
+      wholeNumber('--client-port', 1),
+      DEFAULT_CLIENT_PORT,
+    )
+    .option('--data <folder>', 'where the nodes keep their data, in node-1, node-2 …', '.wavetank')
+    .option(
+      '--partitions <number>',
+      "hashed partitions, fixed for the cluster's life; splits add others",
+      wholeNumber('--partitions', 1),
+      DEFAULT_PARTITIONS,
+    )
+    .option(
+      '--cluster <name>',
+      'the name of the cluster, as `wavetank restore` printed it (default: wavetank)',
+    )
+    .addOption(threadsOption('the nodes share all cores but one'))
+    .addOption(replicationFactorOption())
+    .addOption(rebalanceOption())
+    .addOption(systemOption())
+    .addOption(adminKeyOption('node'))
+    .addOption(setOption())
+    .option(
+      '--page',
+      'each node serves a read-only web page that shows the cluster, one port above its clients',
+    )
+    .option('--verbose', 'show all that the nodes log')
+    .addHelpText(
+      'after',
+      `
+Stops all its nodes on Ctrl-C, and at once on the second one. What they hold is there again at the next start.
+
+Exit codes: 0 stopped, 1 cannot start (ports or data folders), 2 bad arguments.
+
+Examples:
+  wavetank up
+  wavetank up --system service.ts
+  wavetank up --nodes 5 --client-port 3070 --data /tmp/five`,
+    )
+    .action(up);
+  return addSecurityOptions(addTlsOptions(addRecordOptions(addBackupOptions(command))), 'up');
+}
+
+async function up(flags: UpFlags, command: Command): Promise<void> {
+  const service = await serviceOf(flags.system, command);
+  if ((flags.nodes % 2 === 0 && machineIn(service) === undefined) || flags.nodes > MOST_NODES) {
+    const why =
+      flags.nodes > MOST_NODES
+        ? 'that is more than one machine should run'
+        : 'an even number bears no more failures';
+    refuseArguments(
+      command,
+      `--nodes wants an odd number from 1 to ${MOST_NODES}, but is ${flags.nodes}: ${why}. For example --nodes 3.`,
+    );
+  }
+  if (lastPort(flags) > 65_535) {
+    refuseArguments(
+      command,
+      `--client-port ${flags.clientPort} is too high: the last node would listen on port ${lastPort(flags)}. ` +
+        `For example --client-port ${DEFAULT_CLIENT_PORT}.`,
+    );
+  }
+  if (flags.page === true) refusePageOfMachine(service, command);
+  const record = recordOptionsOf(flags, command);
+  // Said once, instead of by every node.
+  backupOptionsOf(flags, command);
+  const tls = tlsFilesOf(flags, command);
+  await refuseBadSecurity(flags, flags.nodes, command);
+  const data = command.getOptionValueSource('data') === 'default' ? dataFolderFor(service) : flags.data;
+  const count = threadCountOf(flags, { service, record, nodes: flags.nodes }, command);
+  // Left out where a node alone would choose the same, to keep the printed commands short.
+  const threads = count === threadCountOf({}, { service, record }, command) ? undefined : count;
+  const plan = planCluster({
+    ...flags,
+    threads,
+    set: settingsOf(flags),
+    data,
+    ...(tls === undefined ? {} : { tls }),
+  });
+  await refuseTakenPorts(plan);
+  if (record !== undefined)
+    process.stdout.write(`The nodes record their inputs: ${shellLine(['replay', record.folder ?? data])}\n`);
+  const cluster = startCluster(plan, service, flags);
+  // A terminal that was closed takes no words any more; the nodes must be stopped all the same.
+  process.stdout.on('error', () => undefined);
+  stopOnSignals(() => cluster.stop(), cluster.kill);
+  await cluster.run();
+}
+
+async function refuseTakenPorts(plan: readonly PlannedNode[]): Promise<void> {
+  try {
+    for (const { id, client, peer } of plan) {
+      for (const [address, what] of [
+        [client, `the clients of node ${id}`],
+        [peer, `the peers of node ${id}`],
+      ] as const) {
+        const server = createServer();
+        await listen(server, address, what, '--client-port');
+        await new Promise((resolve) => server.close(resolve));
+      }
+    }
+  } catch (error) {
+    if (!(error instanceof StartRefused)) throw error;
+    refuse(`${error.message}\nIs a cluster running here already? \`npx wavetank status\` shows it.`);
+  }
+}
+
+interface Cluster {
+  /** Tells what happens, until the cluster is stopped or its last node is gone. */
+  run(): Promise<void>;
+  stop(): Promise<void>;
+  kill(): void;
+}
+
+function startCluster(plan: readonly PlannedNode[], service: Service | undefined, flags: UpFlags): Cluster {
+  const verbose = flags.verbose === true;
+  const say = (line: string): void => void process.stdout.write(`${line}\n`);
+  const progress = createWaitingLine();
+  let stopping = false;
+  let ready = false;
+  const running = new Set<ChildNode>();
+  const main = fileURLToPath(new URL('../main.js', import.meta.url));
+
+  const children = plan.map((planned) =>
+    startChild(planned, main, verbose, (line, isTrouble) => {
+      // Nodes that start or stop together cannot always reach each other; that is no news.
+      if ((!ready || stopping) && !isTrouble && !verbose) return;
+      progress.clear();
+      say(line);
+    }),
+  );
+  for (const child of children) {
+    running.add(child);
+    void child.ended.then((end) => {
+      running.delete(child);
+      if (stopping) return;
+      progress.clear();
+      const { id, args } = child.planned;
+      say(pc.red(`node ${id} (pid ${child.process.pid ?? 'none'}) ${describeEnd(end)}.`));
+      if (ready) say(`Start it again, in another terminal:\n  ${shellLine(args)}`);
+    });
+  }
+
+  async function stop(): Promise<void> {
+    stopping = true;
+    progress.clear();
+    if (running.size > 0) say('Stopping …');
+    // All of them stop, so none hands anything over: that is what they do when the channel to this process closes.
+    for (const child of running) if (child.process.connected) child.process.disconnect();
+    const patience = setTimeout(() => {
+      say(`Nodes ${[...running].map(({ planned }) => planned.id).join(', ')} do not stop, and are killed.`);
+      kill();
+    }, STOP_PATIENCE_MS);
+    await Promise.all(children.map(({ ended }) => ended));
+    clearTimeout(patience);
+    say('Stopped.');
+  }
+
+  function kill(): void {
+    for (const child of running) child.process.kill('SIGKILL');
+  }
+
+  /** Of a user's machine nothing more is known, and the status of a node with an access file needs credentials. */
+  async function waitUntilListening(): Promise<boolean> {
+    const connections = openConnections(OWN_NODES);
+    const isWanted = (): boolean => !stopping && running.size === children.length;
+    for (const { endpoint } of plan) {
+      const probe = {
+        method: 'GET',
+        url: urlAt(endpoint, '/readyz'),
+        timeoutMs: 1_000,
+        connections,
+      } as const;
+      while (isWanted()) {
+        const got = await exchange(probe);
+        if (got.type === 'Answered' && got.status === 200) break;
+        await new Promise((resolve) => setTimeout(resolve, ASK_EVERY_MS));
+      }
+    }
+    connections.destroy();
+    return isWanted();
+  }
+
+  async function waitUntilReady(): Promise<boolean> {
+    const startedAt = performance.now();
+    let told = '';
+    const endpoints = plan.map(({ endpoint }) => endpoint);
+    while (!stopping) {
+      if (running.size < children.length) return false;
+      const reports = await askStatus(endpoints, 1_000, OWN_NODES);
+      const { led, all } = countLed(reports);
+      if (all > 0 && led === all && reports.every(({ type }) => type === 'Reached')) return true;
+      progress.show(`waiting for leaders: ${led} of ${all === 0 ? '?' : all} partitions`);
+      const awaited = performance.now() - startedAt < TELL_AFTER_MS ? '' : describeWait(plan, reports);
+      if (awaited !== '' && awaited !== told) {
+        progress.clear();
+        say(awaited);
+        told = awaited;
+      }
+      await new Promise((resolve) => setTimeout(resolve, ASK_EVERY_MS));
+    }
+    return false;
+  }
+
+  return {
+    stop,
+    kill,
+    async run() {
+      // Only now: whoever reads this may send a signal at once, and its handler is in place.
+      say(`Starting ${plan.length} node${plan.length === 1 ? '' : 's'} …`);
+      const hasStatus = machineIn(service) === undefined && flags.accessFile === undefined;
+      const isUp = await (hasStatus ? waitUntilReady() : waitUntilListening());
+      progress.clear();
+      if (stopping) return;
+      if (!isUp) {
+        say('A node did not start, so the others are stopped.');
+        await stop();
+        process.exit(ExitCode.no);
+      }
+      ready = true;
+      describeCluster(children, service, clientVariables(flags), say);
+      await Promise.all(children.map(({ ended }) => ended));
+      if (stopping) return;
+      say('No node that this command started is left.');
+      process.exit(ExitCode.no);
+    },
+  };
+}
+
+function countLed(reports: readonly NodeReport[]): { readonly led: number; readonly all: number } {
+  const partitions = viewPartitions(reports);
+  return { led: partitions.filter(({ leader }) => leader !== 0).length, all: partitions.length };
+}
+
+function describeCluster(
+  children: readonly ChildNode[],
+  service: Service | undefined,
+  variables: string,
+  say: (line: string) => void,
+): void {
+  const nodes = children.map(({ planned, process: { pid } }) => ({ ...planned, pid: pid ?? 0 }));
+  const [first] = nodes;
+  if (first === undefined) return;
+  say(
+    pc.green(
+      machineIn(service) === undefined
+        ? 'The cluster is up; every partition has a leader.'
+        : 'All nodes are up.',
+    ),
+  );
+  say('');
+  for (const { id, endpoint, peer, pid, dataFolder } of nodes) {
+    say(
+      `  node ${id}   clients ${endpoint}   peers ${formatAddress(peer)}   pid ${pid}   data ${dataFolder}`,
+    );
+  }
+  const pages = nodes.flatMap(({ pageUrl }) => pageUrl ?? []);
+  if (pages.length > 0) say(`\nThe live page of each node:\n  ${pages.join('\n  ')}`);
+  const isDefault = nodes.length === 3 && first.client.port === DEFAULT_CLIENT_PORT;
+  const endpoints = nodes.map(({ endpoint }) => endpoint).join(',');
+  const isTls = endpoints.startsWith('https:');
+  say(`
+Try, in another terminal:${isDefault && !isTls ? '' : `\n  export WAVETANK_ENDPOINTS=${endpoints}`}${variables}
+  ${thingsToTry(first.endpoint, service).join('\n  ')}
+
+Kill a node, and start it again:
+  kill -9 ${first.pid}
+  ${shellLine(first.args)}
+
+Ctrl-C stops the cluster.
+`);
+}
+
+function thingsToTry(endpoint: string, service: Service | undefined): readonly string[] {
+  const status = 'npx wavetank status';
+  if (service === undefined) return [status, 'npx wavetank set greeting hello', 'npx wavetank get greeting'];
+  const post = (path: string): string =>
+    `curl ${endpoint}${path} -H 'content-type: application/json' -d 'YOUR JSON'`;
+  if (machineIn(service) !== undefined) return [post('/v1/ask'), `curl ${endpoint}/metrics`];
+  return [status, ...service.entities.map(({ name }) => post(`/v1/entities/${name}/first`))];
+}
+
+interface WaitingLine {
+  show(text: string): void;
+  clear(): void;
+}
+
+/** One line that is drawn over; nothing at all where the output is not a terminal. */
+function createWaitingLine(): WaitingLine {
+  const { stdout } = process;
+  let shown = false;
+  return {
+    show(text) {
+      if (!stdout.isTTY) return;
+      rewriteLine(stdout, pc.dim(text));
+      shown = true;
+    },
+    clear() {
+      if (shown) rewriteLine(stdout, '');
+      shown = false;
+    },
+  };
+}

@@ -1,0 +1,93 @@
+/** What `ranges` and `placement` have in common: their options, their client, and the exit code of a refusal. */
+
+import type { Command } from 'commander';
+
+import { createClient, type WavetankClient } from '../../client/client.js';
+import type { CallOptions } from '../../client/retry-policy.js';
+import { plainText } from '../../protocol/range-words.js';
+import { adminKeyOption, type AdminKeyFlags } from './admin-key-flag.js';
+import { ExitCode } from './exit-codes.js';
+import { refuseArguments } from './refuse.js';
+import {
+  PROCESS_SEAT,
+  runService,
+  withServiceOptions,
+  type Seat,
+  type ServiceFlags,
+  type Telling,
+} from './service.js';
+import { tlsOf } from './tls-options.js';
+
+export const EXIT_CODES = `
+Exit codes: 0 done, or so already; 1 refused, with the reason; 2 bad arguments; 3 unknown whether it was done; 69 the
+cluster does not answer.`;
+
+export function withAdminOptions(command: Command): Command {
+  return withServiceOptions(command).addOption(adminKeyOption('client'));
+}
+
+export function addSubcommands(parent: Command, commands: readonly Command[]): Command {
+  for (const command of commands) {
+    withAdminOptions(command).addHelpText('after', EXIT_CODES);
+    parent.addCommand(command.showHelpAfterError('(add --help to see what is expected)').exitOverride());
+  }
+  // The parent takes the flag wherever it stands, and the subcommand would run in earnest.
+  return parent.hook('preSubcommand', (_parent, subcommand) => {
+    if (parent.opts()['dryRun'] === true)
+      refuseArguments(
+        parent,
+        `${subcommand.name()} has no dry run. \`wavetank ${parent.name()} --dry-run\` shows what is planned.`,
+      );
+  });
+}
+
+export function runAdmin(
+  command: Command,
+  call: (client: WavetankClient, options: CallOptions) => Promise<Telling>,
+): Promise<void> {
+  // The parent has options of the same names, and commander gives it those that follow the subcommand.
+  const flags = command.optsWithGlobals<ServiceFlags & AdminKeyFlags>();
+  const { endpoints, timeout: timeoutMs, adminApiKeyFile } = flags;
+  const seat: Seat = {
+    ...PROCESS_SEAT,
+    async with(_flags, use) {
+      await using client = createClient({
+        endpoints,
+        timeoutMs,
+        tls: tlsOf(flags),
+        adminApiKey: adminApiKeyFile?.keys[0],
+      });
+      return await use(client);
+    },
+  };
+  // Without --timeout, a call that moves keys is given longer than others.
+  const isGiven = command.getOptionValueSourceWithGlobals('timeout') !== 'default';
+  return runService(seat, flags, (client) => call(client, isGiven ? { timeoutMs } : {}));
+}
+
+export interface Verdict {
+  readonly success: boolean;
+  readonly status: string;
+  readonly reason: string | null;
+  readonly determinate?: boolean;
+  readonly leaderUrl?: string | null;
+}
+
+/** @param text for a success. */
+export function tellingOf(answer: Verdict, text: string): Telling {
+  const { success, status, determinate } = answer;
+  const json = { outcome: status, ...answer };
+  if (success) return { text, json, exitCode: ExitCode.ok, isResult: true };
+  const failed = (exitCode: number, what: string): Telling => ({
+    text: `${what}${status === 'Refused' ? '' : ` (${status})`}: ${plainText(answer.reason ?? '')}`,
+    json,
+    exitCode,
+    isResult: false,
+  });
+  if (status === 'InvalidInput') return failed(ExitCode.badArguments, 'refused');
+  if (answer.leaderUrl !== undefined || status === 'Unavailable')
+    return failed(ExitCode.unreachable, 'the leader of partition 0 does not answer');
+  if (determinate === false || status === 'Indeterminate' || status === 'Unknown')
+    return failed(ExitCode.unknownOutcome, 'not done yet, and it may still happen');
+  return failed(ExitCode.no, 'refused');
+}

@@ -1,0 +1,45 @@
+/** What a user's file defines: entities, or a system. */
+
+import { isEntity, problemWithEntities, type AnyEntity } from '../../../core/entities/define.js';
+import type { AnySystem } from '../../../sim/system/system.js';
+import { importFile } from '../../modules/load-module.js';
+
+export interface Service {
+  /** Undefined where the file exports only entities. */
+  readonly system: AnySystem | undefined;
+  /** Empty for a machine of the user's own. */
+  readonly entities: readonly AnyEntity[];
+}
+
+/** @throws Error that says what is wrong with the file. */
+export async function loadService(file: string): Promise<Service> {
+  const module = await importFile(file);
+  const system = module['system'] as Partial<AnySystem> | null | undefined;
+  if (typeof system?.begin === 'function' && typeof system.storm === 'function') {
+    return { system: system as AnySystem, entities: system.entities ?? [] };
+  }
+  const entities = [...new Set(Object.values(module).filter(isEntity))];
+  const problem = problemWithEntities(entities);
+  if (problem !== undefined) throw new Error(`${file}: ${problem}`);
+  if (entities.length > 0) return { system: undefined, entities };
+  const names = Object.keys(module);
+  const found =
+    system === undefined
+      ? `it exports ${names.length === 0 ? 'nothing' : names.join(', ')}`
+      : 'what it exports as `system` was not made by defineSystem';
+  throw new Error(
+    `${file} exports no system: ${found}. It must hold \`export const system = defineSystem({ … })\`, or export what defineEntity gives. ` +
+      '`wavetank new` makes an example',
+  );
+}
+
+/** The system, if it is a machine of the user's own. */
+export function machineIn(service: Service | undefined): AnySystem | undefined {
+  return service?.entities.length === 0 ? service.system : undefined;
+}
+
+/** The default folder for the data of all nodes. A machine of the user's own cannot share one with our nodes. */
+export function dataFolderFor(service: Service | undefined): string {
+  const name = machineIn(service)?.name;
+  return name === undefined ? '.wavetank' : `.wavetank/${name.replace(/[^\w-]+/g, '-')}`;
+}

@@ -1,0 +1,115 @@
+/** Files that outlive a failing run: its scenario, and a trace of it. */
+
+import { writeFileSync } from 'node:fs';
+import type { Scenario } from '../../../sim/faults/scenario.js';
+import { SAME_TWICE, type SweepFailure } from '../../../sim/sweep/report.js';
+import { recordSystem } from '../../../sim/system/record.js';
+import type { Report } from '../../../sim/system/run.js';
+import { tellFailure } from '../../../sim/trace/failure.js';
+import { subjectOf } from '../../../sim/trace/plain-subject.js';
+import { formatTrace, type TraceAbout, type TraceLine } from '../../../sim/trace/record.js';
+import { parseTrace } from '../../../sim/trace/replay.js';
+import { buildTimeline } from '../../../sim/trace/timeline.js';
+import { packageVersion } from '../../support/version.js';
+import { quoted } from '../shared/quoted.js';
+import { reasonOf } from '../shared/refuse.js';
+import { againByFile, shrinkOf, type Tried } from './reproduce.js';
+import type { AnySystem } from './system-file.js';
+import { sourceFor } from '../../modules/trace-source.js';
+
+export interface WrittenTrace {
+  /** Says where it is, or why there is none. */
+  readonly line: string;
+  /** What led to the failure, in words; nothing when all holds. */
+  readonly tell: () => readonly string[];
+}
+
+/**
+ * Writes what every node does in a run.
+ *
+ * @param systemFile what exports the system; undefined for ours.
+ */
+export function writeTrace(
+  file: string,
+  scenario: Scenario,
+  system: AnySystem,
+  systemFile: string | undefined,
+): WrittenTrace {
+  const text = recordTrace(scenario, system, sourceFor(file, systemFile));
+  if (typeof text !== 'string')
+    return { line: `trace      none, for it cannot be written: ${text.reason}`, tell: () => [] };
+  writeFileSync(file, text);
+  return { line: `trace      ${file}`, tell: () => tellTrace(text, system, quoted(file)) };
+}
+
+/** The story of a failing run whose trace is not written; nothing where the run cannot be recorded. */
+export function tellRun(scenario: Scenario, system: AnySystem): readonly string[] {
+  const text = recordTrace(scenario, system, {});
+  return typeof text === 'string' ? tellTrace(text, system) : [];
+}
+
+function recordTrace(
+  scenario: Scenario,
+  system: AnySystem,
+  source: ReturnType<typeof sourceFor>,
+): string | { readonly reason: string } {
+  let recorded: ReturnType<typeof recordSystem>;
+  try {
+    recorded = recordSystem(system, scenario);
+  } catch (error) {
+    return { reason: reasonOf(error) };
+  }
+  const failure = recorded.report.failure ?? null;
+  const about = `seed ${scenario.seed}: ${failure?.property ?? 'all holds'}`;
+  return traceText({ about, scenario, failure, ...source }, recorded.lines);
+}
+
+function tellTrace(text: string, system: AnySystem, file?: string): readonly string[] {
+  const trace = parseTrace(text);
+  return trace.header.failure === null
+    ? []
+    : tellFailure(buildTimeline(trace, subjectOf(system)), file, system);
+}
+
+/** A trace as this version of the program writes it. */
+export function traceText(about: Omit<TraceAbout<Scenario>, 'version'>, lines: readonly TraceLine[]): string {
+  return formatTrace({ version: packageVersion(), ...about }, lines);
+}
+
+export function writeScenario(file: string, scenario: Scenario): void {
+  writeFileSync(file, `${JSON.stringify(scenario, null, 2)}\n`);
+}
+
+/** A failing run, and what it was a run of. */
+export interface Finding {
+  readonly failure: SweepFailure;
+  readonly report: Report;
+  readonly scenario: Scenario;
+}
+
+/**
+ * Writes the scenario of a failure and, where something is broken, a trace of it. Gives the lines that say so.
+ *
+ * @param name of the files, but for its ending.
+ * @param written the trace of it, where there is one already.
+ */
+export function writeFailure(
+  { failure, scenario }: Finding,
+  system: AnySystem,
+  tried: Tried,
+  name = nameOf(scenario),
+  written?: WrittenTrace,
+): string {
+  writeScenario(`${name}.json`, scenario);
+  const lines = [`scenario   ${name}.json (run it again: ${againByFile(`${name}.json`, failure, tried)})`];
+  if (failure.verdict === 'invalid') {
+    const { line, tell } = written ?? writeTrace(`${name}.jsonl`, scenario, system, tried.system);
+    lines.push(line, '', ...tell());
+    if (failure.property !== SAME_TWICE) lines.push(`shrink     ${shrinkOf(`${name}.json`, tried)}`);
+  }
+  return lines.join('\n');
+}
+
+export function nameOf({ seed }: Scenario): string {
+  return `wavetank-failure-${seed}`;
+}

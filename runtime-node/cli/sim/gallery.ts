@@ -1,0 +1,143 @@
+/** `wavetank gallery`: finds a published bug with an ordinary sweep, and shows it with its code. */
+
+import { copyFileSync, mkdirSync } from 'node:fs';
+import { dirname, relative } from 'node:path';
+import { Command } from 'commander';
+import { suggest } from '../../../sim/faults/shape.js';
+import type { BugNotes } from '../../../sim/page/protocol.js';
+import { readCatalog, type ListedBug } from '../../gallery/catalog.js';
+import { wholeNumber } from '../shared/arguments.js';
+import { quoted } from '../shared/quoted.js';
+import { refuseArguments } from '../shared/refuse.js';
+import { simCommand, type SimFlags } from './sim.js';
+import { sweep } from './sweep.js';
+import { servePage } from './view.js';
+import { readViewFiles } from './view-files.js';
+
+const NOT_FOUND = 3;
+/** A saved failure is read often, so it is worth more time. */
+const SAVE_SHRINK_SECONDS = 60;
+
+interface GalleryFlags {
+  readonly seeds: number;
+  readonly from: number;
+  readonly jobs?: number;
+  readonly page: boolean;
+  readonly port?: number;
+  readonly save?: boolean;
+}
+
+export function galleryCommand(): Command {
+  return new Command('gallery')
+    .description('list published bugs of Raft, Kafka and Redlock, or find one and show it in the page')
+    .argument('[bug]', 'such as raft/duplicate-votes')
+    .option('--seeds <count>', 'give up after so many seeds', wholeNumber('--seeds', 1), 10_000)
+    .option('--from <number>', 'the first seed', wholeNumber('--from', 0), 1)
+    .option('--jobs <count>', 'worker threads (default: one for each core)', wholeNumber('--jobs', 1))
+    .option('--no-page', 'print the failure, and end')
+    .option(
+      '--port <port>',
+      'the port of the page on 127.0.0.1 (default: a free one)',
+      wholeNumber('--port', 0),
+    )
+    .option(
+      '--save',
+      "in a checkout: keep the failure for the page's menu, and end; without a bug, those of all",
+    )
+    .addHelpText(
+      'after',
+      `
+Exit codes: 0 listed or found, 2 bad arguments, 3 no seed failed.
+
+Examples:
+  wavetank gallery
+  wavetank gallery raft/duplicate-votes`,
+    )
+    .action(gallery);
+}
+
+async function gallery(id: string | undefined, flags: GalleryFlags, command: Command): Promise<void> {
+  const catalog = await readCatalog();
+  if (id === undefined && flags.save !== true) return print(listOf(catalog));
+  const chosen = catalog.filter(({ notes }) => id === undefined || notes.id === id);
+  if (chosen.length === 0) {
+    const ids = catalog.map(({ notes }) => notes.id);
+    refuseArguments(command, `the gallery has no bug "${id}". ${suggest(id ?? '', ids)}`);
+  }
+  for (const bug of chosen) {
+    const name = await find(bug, flags, command);
+    if (name === undefined) {
+      print([`not found  ${bug.notes.id} has no shrunk failure; try more --seeds`]);
+      process.exitCode = NOT_FOUND;
+      continue;
+    }
+    print(['', ...describeBug(bug.notes), '']);
+    if (flags.save === true) {
+      mkdirSync(dirname(bug.scenarioFile), { recursive: true });
+      copyFileSync(`${name}.json`, bug.scenarioFile);
+      print([`saved      ${bug.scenarioFile}; \`npm run build\` puts it into the page`]);
+    } else if (flags.page) {
+      // The page has the code of the gallery, so it needs no system from here.
+      await servePage(
+        readViewFiles([`${name}.jsonl`], (note) => print([note])),
+        undefined,
+        flags.port,
+        command,
+      );
+    }
+  }
+}
+
+/** Does what `wavetank sim` does. Gives the name of the shrunk failure's files, without an ending. */
+async function find(
+  { systemFile, variant }: ListedBug,
+  { seeds, from, jobs, save }: GalleryFlags,
+  command: Command,
+): Promise<string | undefined> {
+  const near = relative('.', systemFile);
+  const args = [
+    ...[
+      '--system',
+      near.startsWith('..') ? systemFile : near,
+      '--variant',
+      variant,
+      '--seeds',
+      String(seeds),
+    ],
+    ...(from === 1 ? [] : ['--from', String(from)]),
+    ...(jobs === undefined ? [] : ['--jobs', String(jobs)]),
+    ...(save === true ? ['--shrink-seconds', String(SAVE_SHRINK_SECONDS)] : []),
+  ];
+  print([`searching  npx wavetank sim ${args.map(quoted).join(' ')}`, '']);
+  const sim = simCommand();
+  sim.parseOptions(args);
+  let shrunk: string | undefined;
+  await sweep(sim.opts<SimFlags>(), command, (name) => (shrunk = name));
+  return shrunk;
+}
+
+function listOf(catalog: readonly ListedBug[]): readonly string[] {
+  const width = Math.max(...catalog.map(({ notes }) => notes.id.length));
+  return [
+    ...catalog.map(({ notes }) => `${notes.id.padEnd(width)}  ${notes.about}`),
+    '',
+    'Find one, and open it in the page: npx wavetank gallery BUG',
+  ];
+}
+
+function describeBug({ about, explanation, source, excerpts }: BugNotes): readonly string[] {
+  return [
+    `bug        ${about}. ${explanation}`,
+    `published  ${source}`,
+    ...excerpts.flatMap(({ file, firstLine, lines }) => [
+      `code       ${file}`,
+      ...lines.map(
+        ({ text, isMarked }, i) => `${String(firstLine + i).padStart(7)} ${isMarked ? '>' : ' '}  ${text}`,
+      ),
+    ]),
+  ];
+}
+
+function print(lines: readonly string[]): void {
+  process.stdout.write(`${lines.join('\n')}\n`);
+}

@@ -1,0 +1,77 @@
+/** `wavetank new`: a small project with a service, its tests and a CI file. It needs no network. */
+
+import { execSync } from 'node:child_process';
+import { existsSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs';
+import { basename, dirname, join, resolve } from 'node:path';
+import { Command, Option } from 'commander';
+import { packageVersion } from '../../support/version.js';
+import { EXAMPLES, packageFolder, projectFiles, type Example } from './new-files.js';
+import { reasonOf, refuse } from '../shared/refuse.js';
+import { quoted } from '../shared/quoted.js';
+
+interface NewFlags {
+  readonly example: Example;
+  readonly wavetank?: string;
+}
+
+export function newCommand(): Command {
+  return new Command('new')
+    .description('create a project with a service of your own, its tests and a CI file')
+    .argument('<folder>', 'a folder that does not exist, or is empty')
+    .addOption(
+      new Option('--example <name>', 'the service to start from')
+        .choices(Object.keys(EXAMPLES))
+        .default('job-queue'),
+    )
+    .option(
+      '--wavetank <spec>',
+      'the dependency in package.json (default: a copy of this package, in vendor/)',
+    )
+    .addHelpText(
+      'after',
+      '\nExit codes: 0 created, 1 the folder cannot be used, 2 bad arguments.\n\nExample:\n  wavetank new my-service',
+    )
+    .action((folder: string, flags: NewFlags) => {
+      try {
+        create(folder, flags);
+      } catch (error) {
+        refuse(`cannot create ${folder}: ${reasonOf(error)}`);
+      }
+      process.stdout.write(
+        `Created ${folder}. Next:\n  cd ${quoted(folder)}\n  npm install\n  npm test\n  npm start\n`,
+      );
+    });
+}
+
+function create(folder: string, { example, wavetank }: NewFlags): void {
+  if (existsSync(folder) && readdirSync(folder).some((name) => name !== '.git')) {
+    throw new Error('it is not empty, and nothing was changed. Name a new folder');
+  }
+  const name = basename(resolve(folder))
+    .toLowerCase()
+    .replace(/[^a-z0-9]+/g, '-')
+    .replace(/^-|-$/g, '');
+  const files = projectFiles(
+    name === '' || name === 'wavetank' ? 'my-service' : name,
+    example,
+    wavetank ?? copyPackage(folder),
+  );
+  for (const [file, text] of Object.entries(files)) {
+    mkdirSync(dirname(join(folder, file)), { recursive: true });
+    writeFileSync(join(folder, file), text);
+  }
+}
+
+/** The project then installs exactly this version, on any machine, whether a registry has it or not. */
+function copyPackage(folder: string): string {
+  const vendor = resolve(folder, 'vendor');
+  mkdirSync(vendor, { recursive: true });
+  // Through a shell, because npm is a script on Windows. The path goes through the environment, so it needs no quoting.
+  const env = { ...process.env, npm_config_pack_destination: vendor, WAVETANK_IS_BUILT: '1' };
+  execSync('npm pack --offline --ignore-scripts --loglevel error', {
+    cwd: packageFolder(),
+    env,
+    stdio: 'pipe',
+  });
+  return `file:vendor/wavetank-${packageVersion()}.tgz`;
+}

@@ -1,0 +1,46 @@
+/** Tells recordings from traces on the command line, and finds the code that they need. */
+
+import { closeSync, openSync, readSync, statSync } from 'node:fs';
+
+import { isRecording, MAGIC } from '../../../sim/recording/format.js';
+import { readHeader, type RecordingFile } from '../../../sim/recording/segment.js';
+import { EXTENSION } from '../../recorder/files.js';
+import { hasChanged, systemFileOf } from '../../modules/trace-source.js';
+
+export function isRecordingPath(path: string): boolean {
+  const stats = statSync(path);
+  if (stats.isDirectory() || path.endsWith(EXTENSION)) return true;
+  // A pipe can be read only once.
+  if (!stats.isFile()) return false;
+  const start = new Uint8Array(MAGIC.length);
+  const file = openSync(path, 'r');
+  try {
+    readSync(file, start);
+  } finally {
+    closeSync(file);
+  }
+  return isRecording(start);
+}
+
+/**
+ * The file that exports the machine or entities of a recording; undefined where none is needed or known.
+ *
+ * @param named by `--system`.
+ * @throws Error when the file that the recording names is gone.
+ */
+export function recordedSystem(
+  files: readonly RecordingFile[],
+  named: string | undefined,
+): { readonly systemFile: string | undefined; readonly isChanged: boolean } {
+  for (const file of files) {
+    const { machine, source } = readHeader(file) ?? {};
+    if (machine === undefined || source === undefined || machine.type === 'Redacted') continue;
+    const origin = {
+      source,
+      scenario: { system: machine.type === 'System' ? machine.name : machine.entities.join(', ') },
+    };
+    const systemFile = named ?? systemFileOf(file.name, origin);
+    return { systemFile, isChanged: systemFile !== undefined && hasChanged(systemFile, origin) };
+  }
+  return { systemFile: named, isChanged: false };
+}

@@ -1,0 +1,120 @@
+/**
+ * `wavetank shrink`: makes a failing scenario small, and tells what is left of it.
+ */
+
+import { Command } from 'commander';
+import { shrinkRun } from '../../../sim/shrink/run.js';
+import type { ShrinkProgress, Shrunk } from '../../../sim/shrink/shrink.js';
+import { describeSize } from '../../../sim/shrink/size.js';
+import { describeShrunk } from '../../../sim/shrink/story.js';
+import { wholeNumber } from '../shared/arguments.js';
+import { pc } from '../shared/colours.js';
+import { inputOf, NOTHING_FAILS, withInputOptions, type InputFlags } from './failing-input.js';
+import { tellRun, writeScenario, writeTrace, type WrittenTrace } from './failure-files.js';
+import { systemFileFor } from './scenario-file.js';
+import { trySystem, type AnySystem } from './system-file.js';
+import { rewriteLine } from '../shared/terminal.js';
+
+const REDRAW_MS = 100;
+
+interface ShrinkFlags extends InputFlags {
+  readonly out?: string;
+  readonly trace?: string;
+  readonly maxRuns: number;
+  readonly json?: boolean;
+}
+
+export function shrinkCommand(): Command {
+  return withInputOptions(new Command('shrink'))
+    .description('make a failing scenario small: fewer faults, operations, nodes and chances')
+    .option('--out <file>', 'write the small scenario to this file')
+    .option('--trace <file>', 'write what every node did in the small run to this file')
+    .option('--max-runs <count>', 'run at most so many candidates', wholeNumber('--max-runs', 1), 5_000)
+    .option('--json', 'print one JSON object')
+    .addHelpText(
+      'after',
+      `
+A candidate is kept when it breaks the same property, or gives a wrong answer instead of a stall.
+ What is left is deterministic: the same input shrinks the
+same way, and the small scenario fails every time.
+
+Exit codes: 0 shrunk, 2 bad input, 4 the scenario does not fail.
+
+Examples:
+  wavetank shrink --seed 42 --out small.json --trace small.jsonl
+  wavetank shrink wavetank-failure-42.jsonl --out small.json
+  wavetank shrink --seed 7 --profile partitions --max-runs 1000
+  wavetank shrink --seed 7 --system ./my-system.ts
+
+The trace of another system than ours names its file itself.`,
+    )
+    .action(async (file: string | undefined, given: ShrinkFlags, command: Command) => {
+      const flags = { ...given, ...systemFileFor(file, given.system, command) };
+      const { system, scenario } = await inputOf(file, flags, command);
+      const progress = createDisplay(flags.json === true);
+      const shrunk = await trySystem(flags.system, command, () =>
+        shrinkRun(system, scenario, { maxRuns: flags.maxRuns, onProgress: progress.show }),
+      );
+      progress.finish();
+      process.exitCode = shrunk === undefined ? NOTHING_FAILS : 0;
+      if (shrunk === undefined) return printNothing(flags);
+      if (flags.out !== undefined) writeScenario(flags.out, shrunk.scenario);
+      const trace =
+        flags.trace === undefined
+          ? undefined
+          : writeTrace(flags.trace, shrunk.scenario, system, flags.system);
+      print(shrunk, system, trace, flags);
+    });
+}
+
+function print(
+  shrunk: Shrunk<unknown>,
+  system: AnySystem,
+  trace: WrittenTrace | undefined,
+  flags: ShrinkFlags,
+): void {
+  if (flags.json === true) {
+    const { failure, before, size, runs, unfinished, scenario } = shrunk;
+    process.stdout.write(
+      `${JSON.stringify({ fails: true, failure, before, size, runs, unfinished, scenario })}\n`,
+    );
+    return;
+  }
+  const files = [
+    ...(flags.out === undefined ? [] : [`scenario   ${flags.out}`]),
+    ...(trace === undefined ? tellRun(shrunk.scenario, system) : [trace.line, '', ...trace.tell()]),
+  ];
+  process.stdout.write(`${[describeShrunk(shrunk), '', ...files].join('\n').trimEnd()}\n`);
+}
+
+function printNothing({ json }: ShrinkFlags): void {
+  process.stdout.write(
+    json === true
+      ? `${JSON.stringify({ fails: false })}\n`
+      : `${pc.green('holds')}      the scenario does not fail, so there is nothing to shrink\n`,
+  );
+}
+
+interface Display {
+  show(progress: ShrinkProgress): void;
+  /** Clears the line. */
+  finish(): void;
+}
+
+/** One line that says how far it is, on a terminal; nothing at all in a pipe. */
+function createDisplay(quiet: boolean): Display {
+  const stream = process.stderr;
+  const silent = quiet || !stream.isTTY;
+  let drawnAt = 0;
+  return {
+    show({ runs, pass, size }) {
+      const now = performance.now();
+      if (silent || now - drawnAt < REDRAW_MS) return;
+      drawnAt = now;
+      rewriteLine(stream, `${runs} runs  ${pass}  ${describeSize(size)}`);
+    },
+    finish() {
+      if (!silent) rewriteLine(stream, '');
+    },
+  };
+}

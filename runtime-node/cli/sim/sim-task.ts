@@ -1,0 +1,25 @@
+/** A piece of a sweep, which a worker thread or the main thread runs. */
+
+import type { Scenario } from '../../../sim/faults/scenario.js';
+import { runOnceOrTwice } from '../../../sim/sweep/determinism.js';
+import type { SeedResult } from '../../../sim/sweep/report.js';
+import type { AnySystem } from '../../../sim/system/system.js';
+
+/** What a worker is given: seeds to draw scenarios from, or one scenario that has a place among others. */
+export type Task =
+  { readonly seeds: readonly number[] } | { readonly scenario: Scenario; readonly place: number } | 'stop';
+
+/** @param place that of the scenario in its task, or as the task says. */
+export type OnResult = (result: SeedResult, place: number) => void;
+
+export function runTask(
+  task: Exclude<Task, 'stop'>,
+  system: AnySystem,
+  recheckPercent: number,
+  onResult: OnResult,
+): void {
+  const run = (scenario: Scenario, place: number): void =>
+    onResult(runOnceOrTwice(system, scenario, recheckPercent), place);
+  if ('seeds' in task) task.seeds.forEach((seed, place) => run(system.storm(seed), place));
+  else run(task.scenario, task.place);
+}

@@ -1,0 +1,34 @@
+/** A worker thread of `wavetank sim`: runs the scenarios that it is given, and reports each. */
+
+import { parentPort, workerData } from 'node:worker_threads';
+import type { SeedResult } from '../../../sim/sweep/report.js';
+import { runTask, type Task } from './sim-task.js';
+import { loadSystem } from './system-file.js';
+
+export interface WorkerSettings {
+  readonly systemFile: string | undefined;
+  readonly profile: string;
+  readonly threads?: number | undefined;
+  readonly variant?: string | undefined;
+  /** Of a hundred seeds, so many are run twice. */
+  readonly recheckPercent: number;
+}
+
+/** What it says: what came of each, in order, then that it wants more. */
+export type WorkerWord = { readonly result: SeedResult; readonly place: number } | 'done';
+
+const settings = workerData as WorkerSettings;
+const port = parentPort;
+if (port !== null) {
+  const system = await loadSystem(settings.systemFile, settings.profile, settings.threads, settings.variant);
+  port.on('message', (task: Task) => {
+    if (task === 'stop') {
+      port.close();
+      return;
+    }
+    runTask(task, system, settings.recheckPercent, (result, place) =>
+      port.postMessage({ result, place } satisfies WorkerWord),
+    );
+    port.postMessage('done' satisfies WorkerWord);
+  });
+}

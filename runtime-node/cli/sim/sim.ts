@@ -1,0 +1,330 @@
+/**
+ * `wavetank sim`: runs a system under simulated storms, one seed or many, and says what held.
+ */
+
+import { availableParallelism } from 'node:os';
+import { Command, InvalidArgumentError } from 'commander';
+import { ALL_PROFILES } from '../../../sim/store/profiles/profiles.js';
+import type { Scenario } from '../../../sim/faults/scenario.js';
+import { scenarioJsonSchema } from '../../../sim/faults/schema.js';
+import { STORM_KINDS } from '../../../sim/faults/storm-kinds.js';
+import { WEATHERS } from '../../../sim/faults/generic-profiles.js';
+import { profileOfSeed } from '../../../sim/store/profiles/default-sweep.js';
+import { describeProfile, profileNames } from '../../../sim/store/profiles/services.js';
+import { runOnceOrTwice } from '../../../sim/sweep/determinism.js';
+import { failureOfSeed, type SeedResult, type Shard, type SweepFailure } from '../../../sim/sweep/report.js';
+import { pinFaults } from '../../../sim/system/pin.js';
+import { systemsOf } from '../../../sim/system/rules.js';
+import type { Report } from '../../../sim/system/run.js';
+import type { Verdict } from '../../../sim/system/system.js';
+import { wholeNumber } from '../shared/arguments.js';
+import { pc } from '../shared/colours.js';
+import { writeFailure, writeScenario, writeTrace, type WrittenTrace } from './failure-files.js';
+import { reasonOf, refuseArguments } from '../shared/refuse.js';
+import { againByFile, againBySeed } from './reproduce.js';
+import { readScenario, systemFileFor } from './scenario-file.js';
+import { tuneEngine } from './sim-engine.js';
+import { sweep } from './sweep.js';
+import { DEFAULT_PROFILE, loadSystem, trySystem, variantOption, type AnySystem } from './system-file.js';
+
+/** 0: all holds. 1: a property failed. 2: bad arguments. 3: a verdict is unknown. */
+export const SIM_EXIT_CODES: Readonly<Record<Verdict, number>> = { valid: 0, invalid: 1, unknown: 3 };
+
+export interface SimFlags {
+  readonly seed?: number;
+  readonly seeds?: number;
+  readonly scenario?: string;
+  readonly schema?: boolean;
+  readonly system?: string;
+  readonly variant?: string;
+  readonly profile: string;
+  readonly threads?: number;
+  readonly from: number;
+  readonly jobs: number;
+  readonly shard?: Shard;
+  readonly report?: string;
+  readonly resume?: boolean;
+  readonly recheck: number;
+  readonly guided?: boolean;
+  readonly keepGoing?: boolean;
+  readonly shrinkSeconds?: number;
+  readonly coverage?: boolean;
+  readonly trace?: string;
+  readonly save?: string;
+  readonly json?: boolean;
+}
+
+export function simCommand(): Command {
+  return new Command('sim')
+    .description('run the system under simulated storms and check every promise that it makes')
+    .option('--seed <number>', 'run this one seed', wholeNumber('--seed', 0))
+    .option(
+      '--seeds <count>',
+      'run so many seeds; stops at the first failure, unless told to --keep-going',
+      wholeNumber('--seeds', 1),
+    )
+    .option('--scenario <file>', 'run this scenario (JSON), or that of a trace')
+    .option(
+      '--schema',
+      'print what a scenario looks like, as JSON Schema for editors that complete and check',
+    )
+    .option(
+      '--system <file>',
+      'try the entities or the system that this .ts, .js or .mjs file exports, instead of ours',
+    )
+    .addOption(variantOption())
+    .option('--profile <name>', 'which kind of scenarios; see below', DEFAULT_PROFILE)
+    .option(
+      '--threads <count>',
+      'give the nodes of every scenario 2 to so many threads',
+      wholeNumber('--threads', 2),
+    )
+    .option('--from <number>', 'the first seed of a sweep', wholeNumber('--from', 0), 1)
+    .option('--jobs <count>', 'worker threads of a sweep', wholeNumber('--jobs', 1), availableParallelism())
+    .option('--shard <i/n>', 'of a sweep, run only the i-th of n parts', parseShard)
+    .option('--report <file>', 'keep the report of a sweep in this file while it goes on')
+    .option('--resume', 'go on with the sweep whose report is in --report')
+    .option('--recheck <percent>', 'run so many of a hundred seeds twice and compare', percent, 2)
+    .option(
+      '--guided',
+      'prefer what reaches something new, and change its faults, instead of fresh seeds only',
+    )
+    .option('--keep-going', 'do not stop a sweep at its first failure')
+    .option(
+      '--shrink-seconds <seconds>',
+      'how long a sweep may shrink its failure (default: 10; with --json 0)',
+      wholeNumber('--shrink-seconds', 0),
+    )
+    .option('--coverage', 'show what a sweep reached and what the storms did')
+    .option('--trace <file>', 'with --seed or --scenario: write what every node did to this file')
+    .option('--save <file>', 'with --seed: write the scenario to this file, as JSON to be changed by hand')
+    .option('--json', 'print one JSON object')
+    .addHelpText(
+      'after',
+      `
+A seed decides everything: the cluster, its clients, every fault and every delay. The same seed prints the same
+hash every time, everywhere.
+
+Profiles, the kinds of scenarios:
+${profileLines()}
+
+With --system and a machine of your own, the seeds take turns at ${Object.keys(STORM_KINDS).join(', ')} and storm.
+These profiles suit any system too: ${ANY_SYSTEM.join(', ')}.
+
+Exit codes: 0 all holds, 1 a property failed, 2 bad arguments, 3 a verdict is unknown (a budget ran out, nothing was checked, or a
+sweep of 200 seeds or more never reached what it must).
+
+Examples:
+  wavetank sim --seed 7
+  wavetank sim --seeds 1000 --coverage
+  wavetank sim --seeds 1000 --profile partitions
+  wavetank sim --seeds 1000 --threads 4
+  wavetank sim --schema > scenario.schema.json
+  wavetank sim --seeds 20000 --report sweep.json          and later, with --resume, the rest of it
+  wavetank sim --seeds 1000000 --shard 3/64 --report part-3.json --keep-going    then: wavetank merge part-*.json
+  wavetank sim --seed 7 --trace seven.jsonl && wavetank replay seven.jsonl --to 100 --state
+  wavetank sim --system ./my-system.ts --seeds 500
+  wavetank sim --system ./my-system.ts --seeds 500 --variant no-fsync
+  wavetank sim --system ./my-system.ts --seed 7 --trace seven.jsonl`,
+    )
+    .action(async (flags: SimFlags, command: Command) => {
+      refuseContradictions(flags, command);
+      if (flags.schema === true) return printSchema(await systemOf(flags, command));
+      process.exitCode = await trySystem(flags.system, command, () =>
+        flags.seeds === undefined ? runOne(flags, command) : sweep(flags, command),
+      );
+    });
+}
+
+const ANY_SYSTEM = Object.keys(WEATHERS);
+
+function profileLines(): string {
+  const width = Math.max(...profileNames.map((name) => name.length));
+  const line = (name: string, about: string): string => `  ${name.padEnd(width)}  ${about}`;
+  return [
+    line(ALL_PROFILES, 'The default: the seeds take turns at all of the following.'),
+    ...profileNames.map((name) => line(name, describeProfile(name))),
+  ].join('\n');
+}
+
+function printSchema(system: AnySystem): void {
+  process.stdout.write(`${JSON.stringify(scenarioJsonSchema(systemsOf(system)), null, 2)}\n`);
+}
+
+function refuseContradictions(flags: SimFlags, command: Command): void {
+  const { seed, seeds, scenario, schema } = flags;
+  if ([seed, seeds, scenario, schema].filter((way) => way !== undefined).length !== 1) {
+    refuseArguments(
+      command,
+      'say either --seed NUMBER or --scenario FILE for one run, or --seeds COUNT for a sweep, or --schema',
+    );
+  }
+  if (flags.trace !== undefined && seeds !== undefined) {
+    refuseArguments(
+      command,
+      '--trace needs --seed or --scenario: a sweep writes a trace of its first failure by itself',
+    );
+  }
+  if (flags.threads !== undefined && scenario !== undefined) {
+    refuseArguments(
+      command,
+      '--threads needs --seed or --seeds: a scenario has its threads in settings.threads',
+    );
+  }
+  if (flags.save !== undefined && seed === undefined) refuseArguments(command, '--save needs --seed');
+  if (flags.resume === true && flags.report === undefined) {
+    refuseArguments(command, '--resume needs --report FILE, to know what has been done');
+  }
+}
+
+function parseShard(text: string): Shard {
+  const [index, of] = text.split('/').map(Number);
+  const isWhole = (value: number | undefined): value is number => Number.isSafeInteger(value);
+  if (!isWhole(index) || !isWhole(of) || index < 1 || index > of) {
+    throw new InvalidArgumentError('--shard wants i/n with i from 1 to n, for example --shard 3/64.');
+  }
+  return { index, of };
+}
+
+function percent(text: string): number {
+  const value = Number(text);
+  if (text.trim() === '' || !Number.isSafeInteger(value) || value < 0 || value > 100) {
+    throw new InvalidArgumentError('--recheck wants a whole number from 0 to 100.');
+  }
+  return value;
+}
+
+/** The system that the flags name. */
+export async function systemOf(flags: SimFlags, command: Command): Promise<AnySystem> {
+  try {
+    return await loadSystem(flags.system, flags.profile, flags.threads, flags.variant);
+  } catch (error) {
+    return refuseArguments(command, reasonOf(error));
+  }
+}
+
+async function runOne(given: SimFlags, command: Command): Promise<number> {
+  tuneEngine(1);
+  const flags = { ...given, ...systemFileFor(given.scenario, given.system, command) };
+  const system = await systemOf(flags, command);
+  const drawn: Scenario =
+    flags.scenario === undefined
+      ? system.storm(flags.seed ?? 0)
+      : readScenario(flags.scenario, system, command, flags.variant);
+  // What is written lists the faults that struck at steps.
+  const scenario = (flags.save ?? flags.trace) === undefined ? drawn : pinFaults(system, drawn);
+  if (flags.save !== undefined) writeScenario(flags.save, scenario);
+  const startedAt = performance.now();
+  const result = runOnceOrTwice(system, scenario, flags.recheck);
+  const realMs = Math.round(performance.now() - startedAt);
+  const trace =
+    flags.trace === undefined ? undefined : writeTrace(flags.trace, scenario, system, flags.system);
+  if (flags.json === true) process.stdout.write(`${JSON.stringify(summaryOf(result, realMs, flags))}\n`);
+  else
+    process.stdout.write(`${describeOne({ result, realMs, scenario, system, trace }, flags).join('\n')}\n`);
+  return SIM_EXIT_CODES[failureOfSeed(result)?.verdict ?? 'valid'];
+}
+
+/** What `--json` prints of one run. */
+function summaryOf(result: SeedResult, realMs: number, flags: SimFlags): unknown {
+  const failure = failureOfSeed(result);
+  const verdict = failure?.verdict ?? 'valid';
+  const reproduce = (again: SweepFailure): string =>
+    flags.scenario === undefined ? againBySeed(again, flags) : againByFile(flags.scenario, again, flags);
+  const failures = failure === undefined ? [] : [{ ...failure, reproduce: reproduce(failure) }];
+  const profile = profileUsed(result.report.seed, flags);
+  return {
+    seeds: 1,
+    ...(profile === undefined ? {} : { profile }),
+    ...result.report,
+    verdict,
+    realMs,
+    failures,
+  };
+}
+
+interface RunOnce {
+  readonly result: SeedResult;
+  readonly realMs: number;
+  readonly scenario: Scenario;
+  readonly system: AnySystem;
+  readonly trace: WrittenTrace | undefined;
+}
+
+function describeOne(
+  { result, realMs, scenario, system, trace }: RunOnce,
+  flags: SimFlags,
+): readonly string[] {
+  const { report } = result;
+  const failure = failureOfSeed(result);
+  const lines = [describeReport(report, failure, realMs, profileUsed(report.seed, flags))];
+  if (flags.coverage === true) lines.push(describeCounts(report));
+  if (flags.save !== undefined) lines.push(`scenario   ${flags.save}`);
+  const isKept = flags.save !== undefined || flags.scenario !== undefined;
+  if (failure?.verdict === 'invalid' && !isKept) {
+    lines.push(
+      writeFailure(
+        { failure, report, scenario: pinFaults(system, scenario) },
+        system,
+        flags,
+        undefined,
+        trace,
+      ),
+    );
+  } else if (trace !== undefined) {
+    lines.push(trace.line, ...trace.tell().flatMap((row, i) => (i === 0 ? ['', row] : row)));
+  }
+  return lines;
+}
+
+/** The profile of a seed, where it has one; undefined for a scenario from a file, which holds what its profile made of it. */
+export function profileUsed(
+  seed: number,
+  { profile, system, scenario }: Pick<SimFlags, 'profile' | 'system' | 'scenario'>,
+): string | undefined {
+  if (scenario !== undefined) return undefined;
+  if (profile !== ALL_PROFILES) return profile;
+  return system === undefined ? profileOfSeed(seed) : undefined;
+}
+
+/**
+ * @param failure as it is told of a sweep; absent when all holds.
+ * @param profile that of the seed, where it has one.
+ */
+export function describeReport(
+  { seed, events, operations, answered, virtualMs, hash, excuse, checked = {} }: Report,
+  failure: SweepFailure | undefined,
+  realMs: number | undefined,
+  profile: string | undefined,
+): string {
+  const verdict = failure?.verdict ?? 'valid';
+  const colour = { valid: pc.green, invalid: pc.red, unknown: pc.yellow }[verdict];
+  const checksThat = (hadInput: boolean, label: string): readonly string[] => {
+    const names = Object.keys(checked).filter((name) => checked[name] === hadInput);
+    return names.length === 0 ? [] : [`${label} ${names.join('; ')}`];
+  };
+  const lines = [
+    `seed       ${seed}`,
+    ...(profile === undefined ? [] : [`profile    ${profile}`]),
+    `verdict    ${colour(verdict)}`,
+    `events     ${events}`,
+    `operations ${operations} (${answered} answered)`,
+    `virtual    ${virtualMs} ms`,
+    ...(realMs === undefined ? [] : [`real       ${realMs} ms`]),
+    `hash       ${hash}`,
+    ...(verdict === 'invalid' ? [] : [...checksThat(true, 'checked   '), ...checksThat(false, 'unchecked ')]),
+    ...(excuse === undefined ? [] : [`excuse     ${excuse}`]),
+  ];
+  if (failure?.verdict === 'unknown' && excuse === undefined)
+    lines.push(`excuse     ${failure.property}: ${failure.detail}`);
+  if (failure?.verdict === 'invalid') {
+    lines.push('', `broken     ${failure.property}, at ${failure.atMs} ms`, failure.detail, '');
+  }
+  return lines.join('\n');
+}
+
+function describeCounts({ felt, reached }: Report): string {
+  const rows = (counts: Readonly<Record<string, number>>): readonly string[] =>
+    Object.entries(counts).map(([name, count]) => `${String(count).padStart(8)}  ${name}`);
+  return ['', 'what the storm did', ...rows(felt), '', 'what was reached', ...rows(reached)].join('\n');
+}

@@ -1,0 +1,260 @@
+/** A sweep of `wavetank sim`: many seeds on all cores, resumable, in shards, guided or not. */
+
+import { existsSync, renameSync, writeFileSync } from 'node:fs';
+import type { Command } from 'commander';
+import { parseJsonFile } from '../../../core/data/json-file.js';
+import type { Scenario } from '../../../sim/faults/scenario.js';
+import { createGuide } from '../../../sim/sweep/guide.js';
+import {
+  beginSweep,
+  createTally,
+  remainingSeeds,
+  SWEEP_FORMAT,
+  verdictOf,
+  type SeedResult,
+  type SweepFailure,
+  type SweepReport,
+} from '../../../sim/sweep/report.js';
+import { packageVersion } from '../../support/version.js';
+import { createFindings, type Findings } from './findings.js';
+import { createProgress } from '../shared/progress.js';
+import { reasonOf, refuseArguments } from '../shared/refuse.js';
+import { tuneEngine } from './sim-engine.js';
+import { createPool, type Pool } from './sim-pool.js';
+import type { Task } from './sim-task.js';
+import { describeReport, profileUsed, SIM_EXIT_CODES, systemOf, type SimFlags } from './sim.js';
+import { describeCoverage, describeSweep, sweepJson } from './sweep-text.js';
+import type { AnySystem } from './system-file.js';
+import { readTextFile } from '../../support/text-file.js';
+
+/**
+ * Seeds in one message to a worker. A worker ends what it was given, so a sweep that stops at its first failure hands out single seeds;
+ * one that goes on saves messages.
+ */
+const SEEDS_PER_TASK = { untilFailure: 1, keepGoing: 8 } as const;
+/** Scenarios that a guide chooses before it learns what came of them; the same whatever the number of workers. */
+const GENERATION = 16;
+/** A guide learns from so many scenarios; then a new one begins. */
+const GUIDED_BLOCK = 256;
+const SAVE_EVERY_MS = 5_000;
+const SHRINK_SECONDS = 10;
+
+/** @param place the seed, or in a guided sweep the number of the scenario. */
+type Hear = (result: SeedResult, scenario: () => Scenario, place: number) => void;
+
+/** @param onShrunk gets the name of the shrunk failure's files, without an ending. */
+export async function sweep(
+  flags: SimFlags,
+  command: Command,
+  onShrunk?: (name: string) => void,
+): Promise<number> {
+  const system = await systemOf(flags, command);
+  const start = startOf(flags, system, command);
+  const tally = createTally(start);
+  const startedAt = performance.now();
+  const realMs = (): number => Math.round(performance.now() - startedAt);
+  const seeds = remainingSeeds(start);
+  const progress = createProgress(seeds.length, flags.json === true);
+  const findings = createFindings(system, {
+    shrinkSeconds: flags.json === true ? 0 : SHRINK_SECONDS,
+    ...flags,
+  });
+  let savedAt = 0;
+  const hear: Hear = (result, scenario, place) => {
+    const failure = tally.add(result);
+    progress.advance();
+    if (failure !== undefined) findings.add({ failure, report: result.report, scenario: scenario() }, place);
+    if (flags.report !== undefined && realMs() - savedAt > SAVE_EVERY_MS) {
+      savedAt = realMs();
+      save(flags.report, tally.report(realMs()));
+    }
+  };
+  const perTask = flags.keepGoing === true ? SEEDS_PER_TASK.keepGoing : SEEDS_PER_TASK.untilFailure;
+  tuneEngine(seeds.length / flags.jobs);
+  const pool = createPool(
+    Math.min(flags.jobs, Math.ceil(seeds.length / perTask)),
+    {
+      systemFile: flags.system,
+      profile: flags.profile,
+      threads: flags.threads,
+      variant: flags.variant,
+      recheckPercent: flags.recheck,
+    },
+    system,
+  );
+  const isWanted = (): boolean => flags.keepGoing === true || findings.worst()?.failure.verdict !== 'invalid';
+  try {
+    if (flags.guided === true) await guided(pool, system, { ...start, seeds }, isWanted, hear);
+    else await plain(pool, system, { seeds, perTask }, isWanted, hear);
+  } finally {
+    pool.close();
+    progress.finish();
+  }
+  const report = tally.report(realMs());
+  if (flags.report !== undefined) save(flags.report, report);
+  print(flags, report, findings);
+  const shrunk = findings.shrunkTo();
+  if (shrunk !== undefined) onShrunk?.(shrunk);
+  return SIM_EXIT_CODES[verdictOf(report)];
+}
+
+function startOf(flags: SimFlags, system: AnySystem, command: Command): SweepReport {
+  const fresh = beginSweep({
+    version: packageVersion(),
+    system: system.name,
+    ...(flags.variant === undefined ? {} : { variant: flags.variant }),
+    profile: flags.profile,
+    ...(flags.threads === undefined ? {} : { threads: flags.threads }),
+    from: flags.from,
+    count: flags.seeds ?? 1,
+    shard: flags.shard ?? { index: 1, of: 1 },
+    sometimes: system.sometimes,
+    ...(flags.guided === true && { guidedBlock: GUIDED_BLOCK }),
+  });
+  if (flags.resume !== true || flags.report === undefined || !existsSync(flags.report)) return fresh;
+  const saved = readSweep(flags.report, command);
+  for (const field of [
+    'version',
+    'system',
+    'variant',
+    'profile',
+    'threads',
+    'from',
+    'count',
+    'guidedBlock',
+  ] as const) {
+    if (saved[field] !== fresh[field]) {
+      refuseArguments(
+        command,
+        `${flags.report} is of another sweep: its ${field} is ${saved[field] ?? 'not set'}, that of this one ${fresh[field] ?? 'not set'}; ` +
+          'give the same options again, or another file',
+      );
+    }
+  }
+  return saved;
+}
+
+/** A report from a file. */
+export function readSweep(file: string, command: Command): SweepReport {
+  try {
+    const value = parseJsonFile(readTextFile(file)) as Partial<SweepReport>;
+    if (value.wavetank !== 'sweep') throw new Error('it does not say {"wavetank":"sweep", …}');
+    if (value.format !== 1 && value.format !== SWEEP_FORMAT) {
+      throw new Error(
+        `its format is ${String(value.format)}; this version reads formats 1 and ${SWEEP_FORMAT}`,
+      );
+    }
+    return value as SweepReport;
+  } catch (error) {
+    return refuseArguments(command, `${file} is no report of a sweep: ${reasonOf(error)}`);
+  }
+}
+
+/** Written beside and then renamed, so that a sweep that is killed leaves a whole report. */
+function save(file: string, report: SweepReport): void {
+  writeFileSync(`${file}.new`, `${JSON.stringify(report)}\n`);
+  renameSync(`${file}.new`, file);
+}
+
+async function plain(
+  pool: Pool,
+  system: AnySystem,
+  { seeds, perTask }: { readonly seeds: readonly number[]; readonly perTask: number },
+  isWanted: () => boolean,
+  hear: Hear,
+): Promise<void> {
+  let next = 0;
+  const giveSeeds = (): Task | undefined => {
+    if (!isWanted() || next >= seeds.length) return undefined;
+    const task = seeds.slice(next, next + perTask);
+    next += perTask;
+    return { seeds: task };
+  };
+  await pool.run(giveSeeds, (result) => {
+    const { seed } = result.report;
+    hear(result, () => system.storm(seed), seed);
+  });
+}
+
+/** Each block has a guide of its own, so a seed has the same scenario in any shard and after a resume. */
+async function guided(
+  pool: Pool,
+  system: AnySystem,
+  {
+    from,
+    count,
+    seeds,
+  }: { readonly from: number; readonly count: number; readonly seeds: readonly number[] },
+  isWanted: () => boolean,
+  hear: Hear,
+): Promise<void> {
+  const open = new Set(seeds);
+  for (const first of new Set(seeds.map((seed) => seed - ((seed - from) % GUIDED_BLOCK)))) {
+    await guideBlock(
+      pool,
+      system,
+      { from: first, count: Math.min(GUIDED_BLOCK, from + count - first) },
+      isWanted,
+      (result, scenario, number) => {
+        if (open.has(result.report.seed)) hear(result, scenario, first - from + number);
+      },
+    );
+  }
+}
+
+/** Whole generations, learnt from in the order of their numbers, so that the workers' order decides nothing. */
+async function guideBlock(
+  pool: Pool,
+  system: AnySystem,
+  { from, count }: { readonly from: number; readonly count: number },
+  isWanted: () => boolean,
+  hear: Hear,
+): Promise<void> {
+  const guide = createGuide(system, from);
+  for (let first = 1; first <= count && isWanted(); first += GENERATION) {
+    const size = Math.min(GENERATION, count - first + 1);
+    const scenarios = Array.from({ length: size }, (_, i) => guide.next(first + i));
+    const waiting = scenarios.map((scenario, place) => ({ scenario, place }));
+    const results = new Map<number, SeedResult>();
+    await pool.run(
+      () => waiting.shift(),
+      (result, place) => void results.set(place, result),
+    );
+    scenarios.forEach((scenario, place) => {
+      const result = results.get(place);
+      if (result === undefined) return;
+      guide.learn(scenario, result.report);
+      hear(result, () => scenario, first + place);
+    });
+  }
+}
+
+function print(flags: SimFlags, report: SweepReport, findings: Findings): void {
+  const kept = findings.keep();
+  if (flags.json === true) {
+    process.stdout.write(`${JSON.stringify(sweepJson(report, findings.again))}\n`);
+    return;
+  }
+  const worst = findings.worst();
+  // The shrunk failure has the details.
+  const headline = (failure: SweepFailure): SweepFailure =>
+    findings.shrunkTo() !== undefined
+      ? { ...failure, detail: failure.detail.split('\n', 1).join() }
+      : failure;
+  const told =
+    worst === undefined
+      ? []
+      : [
+          describeReport(
+            worst.report,
+            headline(worst.failure),
+            undefined,
+            profileUsed(worst.failure.seed, flags),
+          ),
+          ...kept,
+          '',
+        ];
+  const coverage = flags.coverage === true ? [describeCoverage(report), ''] : [];
+  const summary = describeSweep(report, findings.again, worst?.failure);
+  process.stdout.write(`${[...told, ...coverage, summary].join('\n')}\n`);
+}

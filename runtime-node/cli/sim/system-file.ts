@@ -1,0 +1,94 @@
+/** The system that a command tries: ours, or one that a file exports. */
+
+import { CommanderError, Option, type Command } from 'commander';
+import { ALL_PROFILES, scenarioOf } from '../../../sim/store/profiles/profiles.js';
+import { keyValueRules } from '../../../sim/store/schema.js';
+import type { KeyValueScenario } from '../../../sim/store/settings.js';
+import { keyValueSystem } from '../../../sim/store/system.js';
+import { thrownInWords } from '../../../sim/system/authored.js';
+import { chooseProfile } from '../../../sim/system/choose-profile.js';
+import { chooseVariant } from '../../../sim/system/choose-variant.js';
+import type { AnySystem } from '../../../sim/system/system.js';
+import { withThreads } from '../../../sim/store/threads/scenarios.js';
+import { MOST_THREADS } from '../../../sim/store/threads/settings.js';
+import { keyValueSubject } from '../../../sim/store/trace/key-value-subject.js';
+import { refuseArguments } from '../shared/refuse.js';
+import { loadService } from '../shared/service-file.js';
+
+export type { AnySystem };
+
+type Storm = (seed: number) => KeyValueScenario;
+
+export const DEFAULT_PROFILE = ALL_PROFILES;
+
+export function variantOption(): Option {
+  return new Option(
+    '--variant <name>',
+    'one of the `variants` of the system of --system, such as a planted bug',
+  );
+}
+
+/**
+ * @param file a module that exports `system` or entities; ours when undefined.
+ * @param profile the kind of storms.
+ * @param threads gives the nodes of every scenario 2 to so many threads.
+ * @param variant is named by every scenario.
+ * @throws Error that says what is wrong with the file, or names the profiles or variants when there is none of this name.
+ */
+export async function loadSystem(
+  file: string | undefined,
+  profile: string = DEFAULT_PROFILE,
+  threads?: number,
+  variant?: string,
+): Promise<AnySystem> {
+  if (threads !== undefined && threads > MOST_THREADS)
+    throw new Error(`--threads is ${threads}, but a simulated node has at most ${MOST_THREADS}`);
+  if (file !== undefined) {
+    if (threads !== undefined)
+      throw new Error('entities and machines of your own run on one thread: leave out --threads or --system');
+    const plain = await importSystem(file);
+    const system = variant === undefined ? plain : chooseVariant(plain, variant);
+    return profile === DEFAULT_PROFILE ? system : chooseProfile(system, profile);
+  }
+  if (variant !== undefined)
+    throw new Error('--variant needs --system FILE: the built-in system has no variants');
+  scenarioOf(profile, 0);
+  const threaded =
+    (draw: Storm): Storm =>
+    (seed) =>
+      threads === undefined ? draw(seed) : withThreads(draw(seed), threads);
+  const ours = keyValueSystem();
+  const storm = threaded((seed) => scenarioOf(profile, seed));
+  const flavours = (ours.flavours ?? []).map(threaded);
+  const system = { ...ours, subject: keyValueSubject, rules: keyValueRules, storm, flavours };
+  // A guide chooses among the profiles itself where none was asked for.
+  return (profile === DEFAULT_PROFILE ? system : { ...system, flavours: [] }) as unknown as AnySystem;
+}
+
+/**
+ * Does something with the system that a file exports. What its settings or descriptions throw is for its author to mend: the command ends
+ * with where that was. What a machine throws is a failure of its run.
+ *
+ * @param problem what the system does wrong, before what was thrown.
+ */
+export async function trySystem<Result>(
+  file: string | undefined,
+  command: Command,
+  run: () => Result | Promise<Result>,
+  problem = 'throws',
+): Promise<Result> {
+  try {
+    return await run();
+  } catch (error) {
+    if (file === undefined || error instanceof CommanderError) throw error;
+    return refuseArguments(command, `the system in ${file} ${problem} ${thrownInWords(error)}`);
+  }
+}
+
+async function importSystem(file: string): Promise<AnySystem> {
+  const { system, entities } = await loadService(file);
+  if (system !== undefined) return system;
+  // Loaded here, because it needs fast-check.
+  const { entitySystem } = await import('../../store/systems.js');
+  return entitySystem(entities) as unknown as AnySystem;
+}

@@ -1,0 +1,79 @@
+/** `wavetank view`: serves the page, with a file or a system of the user. */
+
+import { Command } from 'commander';
+import { isRecording } from '../../../sim/recording/format.js';
+import type { GivenFile } from '../../../sim/page/protocol.js';
+import { listen } from '../../support/listen.js';
+import { createViewServer } from '../../page/view-server.js';
+import { wholeNumber } from '../shared/arguments.js';
+import { recordedSystem } from './recording-source.js';
+import { reasonOf, refuseArguments } from '../shared/refuse.js';
+import { systemFileFor } from './scenario-file.js';
+import { stopOnSignals } from '../shared/signals.js';
+import { loadSystem, variantOption, type AnySystem } from './system-file.js';
+import { readViewFiles } from './view-files.js';
+
+interface ViewFlags {
+  readonly system?: string;
+  readonly variant?: string;
+  readonly port?: number;
+}
+
+export function viewCommand(): Command {
+  return new Command('view')
+    .description('serve the page: break a simulated cluster, take a lesson, or step through a trace')
+    .argument('[files...]', 'a trace, a scenario, the output of explore or why, or recordings')
+    .option('--system <file>', 'the system that this .ts, .js or .mjs file exports, instead of ours')
+    .addOption(variantOption())
+    .option('--port <port>', 'the port on 127.0.0.1 (default: a free one)', wholeNumber('--port', 0))
+    .addHelpText(
+      'after',
+      `
+Examples:
+  wavetank view
+  wavetank view wavetank-failure-42.jsonl
+  wavetank view --system service.ts`,
+    )
+    .action(view);
+}
+
+async function view(paths: readonly string[], flags: ViewFlags, command: Command): Promise<void> {
+  const orRefuse = async <Result>(run: () => Result | Promise<Result>): Promise<Result> => {
+    try {
+      return await run();
+    } catch (error) {
+      return refuseArguments(command, reasonOf(error));
+    }
+  };
+  if (flags.variant !== undefined && (paths.length > 0 || flags.system === undefined))
+    refuseArguments(
+      command,
+      '--variant needs --system FILE and no other file: a trace or a scenario names its own variant',
+    );
+  const files = await orRefuse(() => readViewFiles(paths, (note) => process.stderr.write(`note: ${note}\n`)));
+  const code = files.some(({ bytes }) => isRecording(bytes))
+    ? await orRefuse(() => recordedSystem(files, flags.system).systemFile)
+    : (flags.system ?? systemFileFor(paths[0], undefined, command).system);
+  const system =
+    code === undefined
+      ? undefined
+      : await orRefuse(() => loadSystem(code, undefined, undefined, flags.variant));
+  await servePage(files, system, flags.port, command);
+}
+
+/** Serves the page until a signal stops the process, and prints its address. */
+export async function servePage(
+  files: readonly GivenFile[],
+  system: AnySystem | undefined,
+  wantedPort: number | undefined,
+  command: Command,
+): Promise<void> {
+  try {
+    const address = { host: '127.0.0.1', port: wantedPort ?? 0 };
+    const { host, port } = await listen(createViewServer(files, system), address, 'the page', '--port');
+    stopOnSignals(() => Promise.resolve());
+    process.stdout.write(`Open http://${host}:${port}/ in a browser. Ctrl-C stops the server.\n`);
+  } catch (error) {
+    refuseArguments(command, reasonOf(error));
+  }
+}

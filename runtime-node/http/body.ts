@@ -1,0 +1,200 @@
+/**
+ * Reading the body of a REST request. What is too large is refused by its declared length, before any of it is read; a body that
+ * declares none is read up to the limit. Both are told the limit.
+ */
+
+import { isAscii, isUtf8 } from 'node:buffer';
+import type { IncomingMessage } from 'node:http';
+
+import type { FastifyInstance } from 'fastify';
+
+import type { PortLimits } from './client-port.js';
+import { OBJECT_BYTES, ROW_BYTES, type Room } from './parsing.js';
+import type { ClientLimitName, ClientLimits } from './limits.js';
+import { LEAST_MOVED_BYTES, type AbortReason, type Transfer } from './transfers.js';
+import { parsedJsonBytes } from './json-size.js';
+import { createLifter, NO_LARGE_STRINGS, type LargeStrings, type Lifter } from './large-strings.js';
+import { createPieces } from './pieces.js';
+import { BadRequest } from './problem.js';
+
+export interface Bodies {
+  /** The largest body that a request to this URL may have. */
+  limitOf(url: string): BodyLimit;
+  /** The large strings of the request's body, which its text only names. */
+  largeStringsOf(request: IncomingMessage): LargeStrings;
+  /** The request is answered: its body takes no memory any more. */
+  answered(request: IncomingMessage): void;
+}
+
+export interface BodyLimit {
+  readonly bytes: number;
+  readonly setting: ClientLimitName;
+}
+
+/** The options of a route that takes a user's data. Its body stays whole, because no field of it is known to be base64. */
+export const DATA_ROUTE: { readonly config: { readonly isData: true } } = { config: { isData: true } };
+
+/** These carry many keys. */
+const MANY = /-many\/?(?:\?|$)/;
+/** A body that is over once this much has come need not be followed. */
+const SMALL_BODY_BYTES = 64 << 10;
+/** The elements of a shorter body need not be counted. */
+const FEW_ELEMENTS_BYTES = 2 << 10;
+/** From here on the values in it are decoded while it comes. */
+const LARGE_BODY_BYTES = 256 << 10;
+
+/** Bodies reach the handlers as text, since only their reader knows the rules; other media types are refused (415). */
+export function acceptJsonBodies(
+  app: FastifyInstance,
+  { settings: limits, receiving, parsing }: PortLimits,
+): Bodies {
+  const rooms = new WeakMap<IncomingMessage, Room>();
+  const unanswered = new WeakMap<IncomingMessage, Transfer>();
+  const largeStrings = new WeakMap<IncomingMessage, LargeStrings>();
+
+  function limitOf(url: string): BodyLimit {
+    const setting = MANY.test(url) ? 'maxBodyBytes' : 'maxSingleBodyBytes';
+    return { bytes: limits[setting], setting };
+  }
+
+  app.removeAllContentTypeParsers();
+  app.addContentTypeParser('application/json', (request, payload: IncomingMessage, done) => {
+    const isData = 'isData' in request.routeOptions.config;
+    const limit: BodyLimit = isData
+      ? { bytes: limits.maxDataBodyBytes, setting: 'maxDataBodyBytes' }
+      : limitOf(request.url);
+    const declared = declaredLength(payload);
+    if (declared !== undefined && declared > limit.bytes) return done(tooLarge(limit, declared));
+    let pieces = createPieces();
+    let length = 0;
+    let lifter: Lifter | undefined;
+    const transfer = receiving.begin((reason) => finish(givenUp(reason, limits)));
+
+    function finish(error: Error | null, text?: string): void {
+      payload.removeListener('data', take).removeListener('end', end).removeListener('error', fail);
+      payload.on('error', ignore);
+      if (error !== null || length <= SMALL_BODY_BYTES) transfer.end();
+      else unanswered.set(payload, transfer);
+      done(error, text);
+    }
+    function take(chunk: Buffer): void {
+      length += chunk.length;
+      if (length > limit.bytes) return finish(tooLarge(limit));
+      if (lifter !== undefined) lifter.push(chunk);
+      else pieces.add(chunk);
+      if (length > LARGE_BODY_BYTES && lifter === undefined && !isData && !isUtf16(pieces.all)) {
+        lifter = createLifter(declared);
+        for (const each of pieces.all) lifter.push(each);
+        pieces = createPieces();
+      }
+      transfer.move(chunk.length);
+      if (length > SMALL_BODY_BYTES || pieces.all.length > 1) transfer.hold(chunk.length);
+    }
+    function end(): void {
+      transfer.complete();
+      try {
+        if (lifter === undefined) return finish(null, admitted(textOf(pieces.all)));
+        const { chunks: rest, strings } = lifter.end();
+        largeStrings.set(payload, strings);
+        finish(null, admitted(textOf(rest)));
+      } catch (error) {
+        if (!(error instanceof BadRequest)) throw error;
+        finish(error);
+      }
+    }
+    function admitted(text: string): string {
+      if (text.length <= FEW_ELEMENTS_BYTES) return text;
+      const room = parsing.take(parsedJsonBytes(text, isData ? OBJECT_BYTES : ROW_BYTES, parsing.maxBytes));
+      if (room.type !== 'Room') throw new BadRequest(room.reason, room.type === 'Full' ? 503 : 413);
+      rooms.set(payload, room);
+      return text;
+    }
+    function fail(error: Error): void {
+      finish(new BadRequest(`the body was cut off: ${error.message}`));
+    }
+    payload.on('data', take).on('end', end).on('error', fail);
+  });
+
+  return {
+    limitOf,
+    largeStringsOf: (request) => largeStrings.get(request) ?? NO_LARGE_STRINGS,
+    answered(request) {
+      unanswered.get(request)?.end();
+      rooms.get(request)?.release();
+    },
+  };
+}
+
+/** Undefined where the length is not known beforehand. */
+export function declaredLength({ headers }: IncomingMessage): number | undefined {
+  const declared = headers['content-length'];
+  return declared === undefined ? undefined : Number(declared);
+}
+
+export function tooLarge({ bytes, setting }: BodyLimit, declared?: number): BadRequest {
+  const size = declared === undefined ? `more than ${bytes}` : `${declared}`;
+  return new BadRequest(
+    `the body has ${size} bytes, but this route takes at most ${bytes} (${setting}): ` +
+      'send smaller values, or fewer keys at a time',
+    413,
+  );
+}
+
+function givenUp(reason: AbortReason, { transferTimeoutMs, maxReceivingBytes }: ClientLimits): BadRequest {
+  return reason === 'slow'
+    ? new BadRequest(
+        `less than ${LEAST_MOVED_BYTES} bytes of the body came within ${transferTimeoutMs} ms (transferTimeoutMs)`,
+        408,
+      )
+    : new BadRequest(
+        `this node is receiving more than ${maxReceivingBytes} bytes of requests (maxReceivingBytes); ` +
+          'nothing was executed: retry it later',
+        503,
+      );
+}
+
+/** How long a client that is refused may go on sending what nobody reads. */
+const DISCARD_MS = 10_000;
+
+/**
+ * Discards what is still to come of a refused body. A connection that is closed with bytes unread is reset, and the
+ * client would never see the answer.
+ */
+export function discardRest(request: IncomingMessage): void {
+  if (request.complete) return;
+  const timer = setTimeout(() => request.socket.destroy(), DISCARD_MS);
+  timer.unref();
+  request.once('close', () => clearTimeout(timer));
+  request.resume();
+}
+
+/** Whether the body begins with the mark of a text whose characters are no bytes. */
+function isUtf16([first]: readonly Buffer[]): boolean {
+  return first !== undefined && (first[0] ?? 0) >= 0xfe;
+}
+
+/** Text as people save it may begin with a byte order mark, and be UTF-16. */
+function textOf(chunks: readonly Buffer[]): string {
+  const [first] = chunks;
+  const body = chunks.length === 1 && first !== undefined ? first : Buffer.concat(chunks);
+  // For large texts Node keeps these characters outside the heap.
+  if (isAscii(body)) return body.toString('latin1');
+  if (body[0] === 0xff && body[1] === 0xfe) return decode('utf-16le', body);
+  if (body[0] === 0xfe && body[1] === 0xff) return decode('utf-16be', body);
+  if (!isUtf8(body)) throw new BadRequest('the body is not valid UTF-8');
+  const hasMark = body[0] === 0xef && body[1] === 0xbb && body[2] === 0xbf;
+  return body.toString('utf8', hasMark ? 3 : 0);
+}
+
+function decode(encoding: 'utf-16le' | 'utf-16be', body: Buffer): string {
+  try {
+    return new TextDecoder(encoding, { fatal: true }).decode(body);
+  } catch {
+    throw new BadRequest(
+      `the body begins with the mark of ${encoding.toUpperCase()}, but is not valid in it`,
+    );
+  }
+}
+
+/** The connection is gone, and so is whoever could be told. */
+function ignore(): void {}

@@ -1,0 +1,109 @@
+/** The limits of the port for clients at work: one of each kind, what they have seen so far as metrics, and words for the log. */
+
+import { getHeapStatistics } from 'node:v8';
+
+import type { Log } from '../support/log.js';
+import { counter, gauge, renderMetrics } from '../support/exposition.js';
+import { saySeldom } from '../support/rate-limited-log.js';
+import { connectionsWithin, descriptorLimit } from './descriptors.js';
+import { createConnections, type Connections } from './connections.js';
+import { withinHeap } from './heap.js';
+import { limitsWithin, memoryLimit } from '../store/memory.js';
+import { createParsing, type Parsing } from './parsing.js';
+import type { ClientLimits } from './limits.js';
+import { createTransfers, type Transfers } from './transfers.js';
+import { createTurns, type Turns } from './turns.js';
+
+export interface PortLimits {
+  readonly settings: ClientLimits;
+  readonly connections: Connections;
+  readonly receiving: Transfers;
+  readonly parsing: Parsing;
+  readonly sending: Transfers;
+  readonly turns: Turns;
+  /** For Prometheus, in its text format. */
+  metrics(): string;
+  close(): void;
+}
+
+const COMPLAINT_INTERVAL_MS = 30_000;
+
+/** @param memoryBytes the memory of the node, if that is less than its container and its heap have. */
+export function openLimits(asked: Partial<ClientLimits>, log: Log, memoryBytes?: number): PortLimits {
+  const heapBytes = getHeapStatistics().heap_size_limit;
+  const { limits, lowered } = withinHeap(limitsWithin(memoryLimit(memoryBytes), asked), heapBytes);
+  if (lowered.length > 0) {
+    const told = lowered.map((name) => `${name} is ${limits[name]}`).join(', ');
+    log.warn(
+      { lowered },
+      `a heap of ${heapBytes} bytes lowers limits: ${told}; start Node with a larger --max-old-space-size for more`,
+    );
+  }
+  const { maxReceivingBytes, maxSendingBytes, transferTimeoutMs: timeoutMs } = limits;
+  const descriptors = descriptorLimit();
+  const max = connectionsWithin(limits.maxConnections, descriptors);
+  const seldom = saySeldom(COMPLAINT_INTERVAL_MS);
+  const why =
+    max < limits.maxConnections ? `of ${descriptors} file descriptors (ulimit -n)` : 'maxConnections';
+  const connections = createConnections({
+    max,
+    keepAliveMs: limits.keepAliveMs,
+    onFull: () =>
+      seldom.about('connections', (repeats) =>
+        log.warn(
+          { event: 'connections-full', repeats, max },
+          `there are ${max} connections of clients, and no more may be (${why}): idle ones are closed for new ones`,
+        ),
+      ),
+  });
+  const receiving = createTransfers({ maxBytes: maxReceivingBytes, timeoutMs });
+  const parsing = createParsing(limits.maxParsedBytes);
+  const sending = createTransfers({ maxBytes: maxSendingBytes, timeoutMs });
+  const turns = createTurns({ maxRows: limits.maxBatchRowsUnderWay, maxWaiting: limits.maxBatchRowsWaiting });
+
+  return {
+    settings: limits,
+    connections,
+    receiving,
+    parsing,
+    sending,
+    turns,
+    metrics: () =>
+      renderMetrics([
+        gauge('wavetank_client_connections', 'Open connections of clients.', connections.open()),
+        gauge('wavetank_client_connections_max', 'Connections that clients may have open.', max),
+        counter(
+          'wavetank_client_connections_evicted_total',
+          'Idle connections closed for new ones.',
+          connections.evicted(),
+        ),
+        counter(
+          'wavetank_client_connections_refused_total',
+          'Connections refused, as none was idle.',
+          connections.refused(),
+        ),
+        gauge(
+          'wavetank_client_receiving_bytes',
+          'Bytes of REST requests that are not answered.',
+          receiving.held(),
+        ),
+        gauge('wavetank_client_parsed_bytes', 'Estimated memory of large parsed requests.', parsing.held()),
+        gauge(
+          'wavetank_client_sending_bytes',
+          'Bytes of large REST answers that are not read yet.',
+          sending.held(),
+        ),
+        counter(
+          'wavetank_client_transfers_aborted_total',
+          'Requests and answers given up because the client was slow, or there was no room.',
+          receiving.aborted() + sending.aborted(),
+        ),
+        gauge('wavetank_batch_rows_under_way', 'Rows of batches that are worked on.', turns.underWay()),
+        gauge('wavetank_batch_rows_waiting', 'Rows of batches that wait for their turn.', turns.waiting()),
+      ]),
+    close() {
+      receiving.close();
+      sending.close();
+    },
+  };
+}

@@ -1,0 +1,64 @@
+/** What is answered instead of an outcome: requests that cannot be read or routed, and mistakes of this program. */
+
+import type { FastifyReply, FastifyRequest } from 'fastify';
+
+import type { Log } from '../support/log.js';
+import { discardRest } from './body.js';
+import { BadRequest, problemJson } from './problem.js';
+import { sendJson } from './send.js';
+
+export const WANTS_JSON = 'this route takes a JSON body: send the header content-type: application/json';
+
+const SLOW_CLIENT = 408;
+
+export function answerError(
+  error: unknown,
+  request: FastifyRequest,
+  reply: FastifyReply,
+  log: Log,
+): FastifyReply {
+  const { status, message } = understandError(error);
+  if (!request.raw.complete && status !== SLOW_CLIENT) {
+    reply.removeHeader('connection');
+    discardRest(request.raw);
+  }
+  if (status >= 500 && !(error instanceof BadRequest)) {
+    const stack = error instanceof Error ? error.stack : String(error);
+    log.error(
+      { method: request.method, url: request.url, stack },
+      `a request failed unexpectedly: ${message}`,
+    );
+    return sendJson(
+      reply.code(status),
+      problemJson(status, 'an unexpected error; the log of this node says more'),
+    );
+  }
+  return sendJson(reply.code(status), problemJson(status, message));
+}
+
+function understandError(error: unknown): { readonly status: number; readonly message: string } {
+  if (error instanceof BadRequest) return { status: error.status, message: error.message };
+  if (!(error instanceof Error)) return { status: 500, message: String(error) };
+  const status = 'statusCode' in error && typeof error.statusCode === 'number' ? error.statusCode : 500;
+  switch (status) {
+    case 415:
+      return { status, message: WANTS_JSON };
+    default:
+      return { status, message: error.message };
+  }
+}
+
+/** @param methods the method of each path that there is. */
+export function answerNotFound(
+  request: FastifyRequest,
+  reply: FastifyReply,
+  methods: Readonly<Record<string, string>>,
+): FastifyReply {
+  const path = request.url.replace(/\?.*$/, '');
+  const method = methods[path === '/' ? path : path.replace(/\/$/, '')];
+  if (method === undefined) {
+    return sendJson(reply.code(404), problemJson(404, `there is no route ${path}`));
+  }
+  const message = `${path} takes ${method}, not ${request.method}`;
+  return sendJson(reply.code(405).header('allow', method), problemJson(405, message));
+}

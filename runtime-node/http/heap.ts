@@ -1,0 +1,26 @@
+/** Limits that a small heap lowers: what a request or an answer becomes in memory must leave room for the node itself. */
+
+import type { ClientLimitName, ClientLimits } from './limits.js';
+
+/** The text of a body and what is parsed of it are in the heap at the same time; an answer and its parts likewise. */
+const SHARES = [
+  ['maxBodyBytes', 1 / 3],
+  ['maxSingleBodyBytes', 1 / 3],
+  ['maxResponseBytes', 1 / 6],
+] as const satisfies readonly (readonly [ClientLimitName, number])[];
+
+/** @returns the limits that hold in a heap of this size, and the names of those that it has lowered. */
+export function withinHeap(
+  limits: ClientLimits,
+  heapBytes: number,
+): { readonly limits: ClientLimits; readonly lowered: readonly ClientLimitName[] } {
+  const fitting: { [Name in ClientLimitName]: number } = { ...limits };
+  const lowered: ClientLimitName[] = [];
+  for (const [name, share] of SHARES) {
+    const most = Math.floor(heapBytes * share);
+    if (limits[name] <= most) continue;
+    fitting[name] = most;
+    lowered.push(name);
+  }
+  return { limits: fitting, lowered };
+}

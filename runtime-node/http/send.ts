@@ -1,0 +1,63 @@
+/** Sending JSON: short answers at once, long ones as fast as the client reads them. */
+
+import { Readable } from 'node:stream';
+
+import type { FastifyReply } from 'fastify';
+
+import type { Transfers } from './transfers.js';
+import { lengthOfJson, piecesOfJson, type Json } from '../store/rest/answers/parts.js';
+import { problemJson } from './problem.js';
+
+const JSON_TYPE = 'application/json; charset=utf-8';
+/** Longer answers are followed while they are read. */
+const LONG_ANSWER = 64 << 10;
+
+export type Send = (reply: FastifyReply, json: Json) => FastifyReply;
+
+export function sendJson(reply: FastifyReply, json: string): FastifyReply {
+  return reply.header('content-type', JSON_TYPE).send(json);
+}
+
+/** @param sending bounds what clients leave unread. */
+export function createSend(sending: Transfers, maxSendingBytes: number): Send {
+  return (reply, json) =>
+    typeof json === 'string' && json.length < LONG_ANSWER
+      ? sendJson(reply, json)
+      : sendLong(reply, json, sending, maxSendingBytes);
+}
+
+function sendLong(
+  reply: FastifyReply,
+  json: Json,
+  sending: Transfers,
+  maxSendingBytes: number,
+): FastifyReply {
+  const length = lengthOfJson(json);
+  if (length < LONG_ANSWER) {
+    const whole = Buffer.concat([...piecesOfJson(json)], length);
+    return reply.header('content-type', JSON_TYPE).send(whole);
+  }
+  let isUnderWay = false;
+  let isGivenUp = false;
+  const transfer = sending.begin(() => {
+    isGivenUp = true;
+    if (isUnderWay) reply.raw.destroy();
+  });
+  transfer.hold(length);
+  if (isGivenUp) {
+    const reason =
+      `clients have yet to read more than ${maxSendingBytes} bytes of this node's answers (maxSendingBytes), and this one ` +
+      'finds no room: retry it later';
+    return sendJson(reply.code(503), problemJson(503, reason));
+  }
+  function* pieces(): Generator<Buffer> {
+    for (const piece of piecesOfJson(json)) {
+      transfer.move(piece.length);
+      yield piece;
+    }
+  }
+  const stream = Readable.from(pieces(), { objectMode: false });
+  isUnderWay = true;
+  reply.raw.once('close', () => transfer.end());
+  return reply.header('content-type', JSON_TYPE).header('content-length', length).send(stream);
+}

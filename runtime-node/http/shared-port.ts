@@ -1,0 +1,192 @@
+/**
+ * The one port where clients come in, whether they speak HTTP/1.1 (REST) or HTTP/2 (gRPC).
+ *
+ * Without TLS the first bytes tell: HTTP/2 with prior knowledge begins with "PRI", which is no method of HTTP/1.1. With TLS
+ * both sides have agreed by ALPN. Who can do both gets HTTP/2, where that serves REST too: a proxy offers both, and sends
+ * gRPC over whatever was agreed.
+ */
+
+import { createServer, type RequestListener, type Server, type ServerResponse } from 'node:http';
+import { createServer as createTlsServer } from 'node:https';
+import type { Socket } from 'node:net';
+import type { Duplex } from 'node:stream';
+import type { TLSSocket } from 'node:tls';
+
+import type { PortLimits } from './client-port.js';
+import { connectionName } from './connections.js';
+import { contextOptionsOf, renewOn, type PortTls } from '../tls/port-tls.js';
+import { problemJson } from './problem.js';
+
+export interface Door {
+  /** A server that serves HTTP/1.1 by itself. */
+  readonly createServer: (handler: RequestListener) => Server;
+  /** Lets go of connections on which nothing was said yet. */
+  close(): void;
+}
+
+const HTTP_2_PREFACE = Buffer.from('PRI');
+/** The type of the record with which TLS begins. */
+const TLS_HANDSHAKE = 22;
+const USE_HTTPS = refusal(
+  400,
+  'Bad Request',
+  'this port speaks TLS alone: ask it with https instead of http',
+);
+const NO_ROOM = refusal(
+  503,
+  'Service Unavailable',
+  'this node has as many connections as it can have (maxConnections, ulimit -n), and none is idle: retry it later',
+);
+/** How long a connection that is refused may stay. */
+const REFUSAL_MS = 1_000;
+/** A connection on which nothing is said for so long is closed. */
+const SILENCE_MS = 60_000;
+/**
+ * How long a connection is kept after an answer. Longer than clients keep theirs: a request that comes while it is being closed is
+ * lost, and nobody knows then whether it was executed.
+ */
+const KEEP_ALIVE_MS = 130_000;
+
+/** @param takeHttp2 serves a connection on which HTTP/2 is spoken, and decrypted where it was encrypted. */
+export function createDoor(
+  tls: PortTls | undefined,
+  takeHttp2: (connection: Duplex) => void,
+  { connections, settings }: PortLimits,
+  prefersHttp2 = false,
+): Door {
+  const silent = new Set<Socket>();
+
+  /** Serves a connection for which there is room, as soon as something is said on it. */
+  function admit(socket: Socket, decide: Decide): void {
+    if (!connections.admit(socket)) return refuse(socket, NO_ROOM);
+    lookAtFirst(socket, silent, (bytes) => {
+      const take = decide(bytes);
+      if (take !== undefined) connections.spoke(socket);
+      return take;
+    });
+  }
+
+  /** Counts the requests of each connection, so that none is closed while it waits for an answer. */
+  function counting(handler: RequestListener): RequestListener {
+    return (request, response) => {
+      const name = connectionName(request.socket);
+      if (connections.underWay(name) >= settings.maxRequestsPerConnection) return refuseRequest(response);
+      response.once('close', connections.began(name));
+      handler(request, response);
+    };
+  }
+
+  function createPlain(handler: RequestListener): Server {
+    const server = createServer({ keepAliveTimeout: KEEP_ALIVE_MS }, counting(handler));
+    const takeHttp1 = replaceListener(server, 'connection', (socket) => {
+      admit(socket, (bytes) => {
+        const compared = Math.min(bytes.length, HTTP_2_PREFACE.length);
+        const mayBeHttp2 = bytes.subarray(0, compared).equals(HTTP_2_PREFACE.subarray(0, compared));
+        if (mayBeHttp2 && compared < HTTP_2_PREFACE.length) return undefined;
+        return mayBeHttp2 ? takeHttp2 : takeHttp1;
+      });
+    });
+    return server;
+  }
+
+  function createEncrypted(own: PortTls, handler: RequestListener): Server {
+    const protocols = { ALPNProtocols: prefersHttp2 ? ['h2', 'http/1.1'] : ['http/1.1', 'h2'] };
+    // A bad client certificate is refused with its request: the answer says why, which an alert of TLS cannot.
+    const clients = { requestCert: own.current().authorities.length > 0, rejectUnauthorized: false };
+    const server = createTlsServer(
+      { ...contextOptionsOf(own.current()), ...protocols, ...clients, keepAliveTimeout: KEEP_ALIVE_MS },
+      counting(handler),
+    );
+    renewOn(server, own);
+    const takeHttp1 = replaceListener(server, 'secureConnection', (socket) => {
+      if ((socket as TLSSocket).alpnProtocol === 'h2') takeHttp2(socket);
+      else takeHttp1(socket);
+    });
+    const takeTls = replaceListener(server, 'connection', (socket) => {
+      admit(socket, (bytes) =>
+        bytes[0] === TLS_HANDSHAKE ? takeTls : (cleartext) => refuse(cleartext, USE_HTTPS),
+      );
+    });
+    return server;
+  }
+
+  return {
+    createServer: (handler) => (tls === undefined ? createPlain(handler) : createEncrypted(tls, handler)),
+    close() {
+      for (const socket of silent) socket.destroy();
+    },
+  };
+}
+
+/** To hang up without a word would look like an answer that was lost. */
+function refuse(socket: Socket, answer: string): void {
+  socket.on('error', ignore);
+  socket.setTimeout(REFUSAL_MS, () => socket.destroy());
+  // What is left unread when a connection is closed takes the answer away from the other side.
+  socket.resume();
+  socket.end(answer);
+}
+
+/** Said before any server has the connection. */
+function refusal(status: number, name: string, message: string): string {
+  const body = problemJson(status, message);
+  return (
+    `HTTP/1.1 ${status} ${name}\r\ncontent-type: application/json; charset=utf-8\r\nconnection: close\r\n` +
+    `content-length: ${Buffer.byteLength(body)}\r\n\r\n${body}`
+  );
+}
+
+function refuseRequest(response: ServerResponse): void {
+  const message =
+    'too many requests are under way on this connection (maxRequestsPerConnection): wait for answers before you send more';
+  response
+    .writeHead(429, { 'content-type': 'application/json; charset=utf-8' })
+    .end(problemJson(429, message));
+}
+
+/** Is given all bytes so far, and returns who takes the connection; undefined until they are enough. */
+type Decide = (bytes: Buffer) => ((socket: Socket) => void) | undefined;
+
+/** Waits for what the other side says first, as long as that may take. */
+function lookAtFirst(socket: Socket, silent: Set<Socket>, decide: Decide): void {
+  silent.add(socket);
+  const patience = setTimeout(() => socket.destroy(), SILENCE_MS);
+  const decided = (): void => {
+    silent.delete(socket);
+    clearTimeout(patience);
+    socket.removeListener('readable', look);
+    socket.removeListener('close', decided);
+    socket.removeListener('error', ignore);
+  };
+  let seen: Buffer = Buffer.alloc(0);
+  const look = (): void => {
+    const bytes = socket.read() as Buffer | null;
+    if (bytes === null) return;
+    seen = seen.length === 0 ? bytes : Buffer.concat([seen, bytes]);
+    const take = decide(seen);
+    if (take === undefined) return;
+    decided();
+    socket.unshift(seen);
+    take(socket);
+  };
+  socket.on('readable', look);
+  socket.on('close', decided);
+  socket.on('error', ignore);
+}
+
+/** @returns what was done so far with a connection: the server's own way of serving it. */
+function replaceListener(
+  server: Server,
+  event: 'connection' | 'secureConnection',
+  take: (socket: Socket) => void,
+): (socket: Socket) => void {
+  const own = server.listeners(event);
+  server.removeAllListeners(event);
+  server.on(event, take);
+  return (socket) => {
+    for (const listener of own) listener.call(server, socket);
+  };
+}
+
+/** A connection that breaks before anything was said is nobody's concern. */
+function ignore(): void {}

@@ -1,0 +1,84 @@
+/** Imports a file that a user names, and says in words what is wrong with it. */
+
+import { isUtf8 } from 'node:buffer';
+import { spawnSync } from 'node:child_process';
+import { existsSync } from 'node:fs';
+import * as nodeModule from 'node:module';
+import { resolve } from 'node:path';
+import { pathToFileURL } from 'node:url';
+import { isMainThread } from 'node:worker_threads';
+import { localFilesOf, newerSourceOf, TYPESCRIPT, type LocalFile } from './local-imports.js';
+import { reasonOf } from '../cli/shared/refuse.js';
+import * as typeHooks from './type-hooks.js';
+
+/** In newer versions of Node than the types here are of. */
+interface NewerModule {
+  readonly registerHooks?: (hooks: Pick<typeof typeHooks, 'resolve' | 'load'>) => void;
+}
+
+/** With source maps, a frame has the path of the source in place of a URL. */
+const OURS = /runtime-node[\\/]cli[\\/]/;
+
+let takesTypes = false;
+
+/** @throws Error with the cause, where it is, and what can be done. */
+export async function importFile(file: string): Promise<Readonly<Record<string, unknown>>> {
+  const path = resolve(file);
+  if (!existsSync(path)) throw new Error(`cannot load ${file}: there is no such file at ${path}`);
+  if (!/\.([cm]?[jt]s|tsx)$/.test(path))
+    throw new Error(`cannot load ${file}: it must be a .ts, .js or .mjs file`);
+  const source = newerSourceOf(path);
+  if (source !== undefined && isMainThread)
+    process.stderr.write(`warning: ${file} is older than ${source}. Compile it again, or name that file.\n`);
+  try {
+    if (!localFilesOf(path).every(isPlain)) takeTypes();
+    return (await import(pathToFileURL(path).href)) as Readonly<Record<string, unknown>>;
+  } catch (error) {
+    throw new Error(`cannot load ${file}: ${explain(error, path)}`, { cause: error });
+  }
+}
+
+/** Whether Node loads it without the hooks, which slow down all later imports. */
+function isPlain({ path, bytes, isNamedExactly }: LocalFile): boolean {
+  return isNamedExactly && /\.[cm]?js$/.test(path) && isUtf8(bytes) && !bytes.subarray(0, 2).includes(0);
+}
+
+/** Once for each thread. */
+function takeTypes(): void {
+  if (takesTypes) return;
+  takesTypes = true;
+  // So that errors name the lines of the source.
+  process.setSourceMapsEnabled(true);
+  const { registerHooks } = nodeModule as NewerModule;
+  if (registerHooks === undefined) nodeModule.register('./type-hooks.js', import.meta.url);
+  else registerHooks({ resolve: typeHooks.resolve, load: typeHooks.load });
+}
+
+function explain(error: unknown, path: string): string {
+  const reason = reasonOf(error);
+  const code = (error as { readonly code?: unknown } | null)?.code;
+  if (code === 'ERR_MODULE_NOT_FOUND' && reason.includes("'wavetank'")) {
+    return `${reason}. Run \`npm install wavetank\` in its folder, or save it in a project that has wavetank`;
+  }
+  if (/does not provide an export named/.test(reason) && TYPESCRIPT.test(path)) {
+    return `${reason}${placeOf(error, path)}\nIf it is a type, import it with \`type\`: import { type Machine } from 'wavetank/core'`;
+  }
+  return `${reason}${placeOf(error, path)}`;
+}
+
+/** Where it went wrong, where that is known and not told yet. */
+function placeOf(error: unknown, path: string): string {
+  const lines = error instanceof Error ? (error.stack ?? '').split('\n') : [];
+  if (lines[0]?.startsWith('file:') === true) {
+    const mark = lines.findIndex((line) => /^\s*\^+\s*$/.test(line));
+    return `\n${lines.slice(0, Math.max(1, mark + 1)).join('\n')}`;
+  }
+  const at = lines.find(
+    (line) => /^\s*at .*[\\/].*:\d+/.test(line) && !/\(?node:/.test(line) && !OURS.test(line),
+  );
+  if (at !== undefined) return `\n  ${at.trim()}`;
+  if (!(error instanceof SyntaxError) || TYPESCRIPT.test(path)) return '';
+  // Node tells the line of a syntax error only to those who check the file.
+  const { stderr } = spawnSync(process.execPath, ['--check', path], { encoding: 'utf8' });
+  return stderr === '' ? '' : `\n${stderr.split('\n').slice(0, 3).join('\n')}`;
+}

@@ -1,0 +1,128 @@
+/** Which of a user's own files an import means, by the rules of TypeScript and `tsx`. Packages are left to Node. */
+
+import { existsSync, readFileSync, statSync } from 'node:fs';
+import { createRequire } from 'node:module';
+import { dirname, isAbsolute, join, resolve } from 'node:path';
+
+import type * as GetTsconfig from 'get-tsconfig';
+import type * as PackageMaps from 'resolve-pkg-maps';
+
+import { decodeText } from '../support/decode-text.js';
+
+export const TYPESCRIPT = /\.(?:[cm]?ts|tsx)$/;
+const CODE = /\.(?:[cm]?[jt]s|[jt]sx)$/;
+const ENDINGS = ['.ts', '.tsx', '.js', '.jsx', '.json'];
+
+/** Most systems are one JavaScript file, and need none of these packages. */
+const required = createRequire(import.meta.url);
+const tsconfigCache = new Map<string, unknown>();
+
+export function tsconfigOf(file: string): GetTsconfig.TsConfigResult | null {
+  const { getTsconfig } = required('get-tsconfig') as typeof GetTsconfig;
+  return getTsconfig(dirname(file), 'tsconfig.json', tsconfigCache);
+}
+
+/** Undefined for a package, and where there is no such file. */
+export function localFileOf(specifier: string, parent: string): string | undefined {
+  const isTyped = TYPESCRIPT.test(parent);
+  return placesOf(specifier, parent)
+    .flatMap((place) => candidatesOf(place, isTyped))
+    .find((file) => statSync(file, { throwIfNoEntry: false })?.isFile() === true);
+}
+
+function placesOf(specifier: string, parent: string): readonly string[] {
+  if (/^\.\.?(?:\/|$)/.test(specifier) || isAbsolute(specifier))
+    return [resolve(dirname(parent), specifier) + (/(?:^|\/)\.{0,2}$/.test(specifier) ? '/' : '')];
+  if (/^(?:\w+:|(?:wavetank|fast-check)(?:\/|$))/.test(specifier) || isInPackage(parent)) return [];
+  const tsconfig = tsconfigOf(parent);
+  const { createPathsMatcher } = required('get-tsconfig') as typeof GetTsconfig;
+  const mapped = (tsconfig && createPathsMatcher(tsconfig))?.(specifier) ?? [];
+  return specifier.startsWith('#') ? [...mapped, ...importsOfPackage(specifier, dirname(parent))] : mapped;
+}
+
+export function isInPackage(file: string): boolean {
+  return /[\\/]node_modules[\\/]/.test(file);
+}
+
+/** By the field `imports` of the nearest package.json. */
+function importsOfPackage(specifier: string, folder: string): readonly string[] {
+  const manifest = join(folder, 'package.json');
+  if (!existsSync(manifest))
+    return dirname(folder) === folder ? [] : importsOfPackage(specifier, dirname(folder));
+  try {
+    const { resolveImports } = required('resolve-pkg-maps') as typeof PackageMaps;
+    const { imports } = JSON.parse(decodeText(readFileSync(manifest))) as {
+      imports: PackageMaps.PathConditionsMap;
+    };
+    return resolveImports(imports, specifier, ['node', 'import'])
+      .filter((target) => target.startsWith('./'))
+      .map((target) => resolve(folder, target));
+  } catch {
+    // Node says what is wrong.
+    return [];
+  }
+}
+
+/** The source comes before what was compiled from it. A JavaScript file gets the file that it names, unless the source is newer. */
+function candidatesOf(place: string, isTyped: boolean): readonly string[] {
+  const indexes = ENDINGS.map((ending) => join(place, `index${ending}`));
+  if (place.endsWith('/')) return indexes;
+  const sources = sourcesOf(place);
+  const named = isTyped || newerSourceOf(place) !== undefined ? [...sources, place] : [place, ...sources];
+  return [...named, ...ENDINGS.map((ending) => place + ending), ...indexes];
+}
+
+function sourcesOf(file: string): readonly string[] {
+  if (!/\.[cm]?js$|\.jsx$/.test(file)) return [];
+  const source = file.replace(/js(x?)$/, 'ts$1');
+  return file.endsWith('.js') ? [source, `${source}x`] : [source];
+}
+
+/** The TypeScript file beside a JavaScript file, if it was changed later. */
+export function newerSourceOf(file: string): string | undefined {
+  const changedAt = (path: string): number =>
+    statSync(path, { throwIfNoEntry: false })?.mtimeMs ?? Number.NaN;
+  return isInPackage(file)
+    ? undefined
+    : sourcesOf(file).find((source) => changedAt(source) > changedAt(file));
+}
+
+export interface LocalFile {
+  readonly path: string;
+  readonly bytes: Uint8Array;
+  /** Whether Node finds it by the names under which it is imported. */
+  readonly isNamedExactly: boolean;
+}
+
+const IMPORT = /\b(?:from|import|import\s*\(|require\s*\()\s*(["'`])([^"'`\n]+)\1/g;
+
+/**
+ * The entry and the user's own files that it imports, directly or not. Imports are found by their text, so one with a computed name is
+ * missed, and one in a comment counts.
+ *
+ * @throws Error that names a file which is no text.
+ */
+export function localFilesOf(entry: string): readonly LocalFile[] {
+  const isExact = new Map([[entry, true]]);
+  const contents = new Map<string, Uint8Array>();
+  for (const path of isExact.keys()) {
+    const bytes = readFileSync(path);
+    contents.set(path, bytes);
+    if (!CODE.test(path)) continue;
+    for (const [, , specifier = ''] of sourceText(path, bytes).matchAll(IMPORT)) {
+      const file = localFileOf(specifier, path);
+      if (file === undefined || (isInPackage(file) && !isInPackage(entry))) continue;
+      isExact.set(file, isExact.get(file) !== false && file === resolve(dirname(path), specifier));
+    }
+  }
+  return [...contents].map(([path, bytes]) => ({ path, bytes, isNamedExactly: isExact.get(path) === true }));
+}
+
+/** @throws Error that names the file. */
+export function sourceText(path: string, bytes: Uint8Array): string {
+  try {
+    return decodeText(bytes);
+  } catch (error) {
+    throw new Error(`${path}: ${(error as Error).message}`, { cause: error });
+  }
+}

@@ -1,0 +1,72 @@
+/** The placement report: ranges, replicas, sizes, load and moves of the whole cluster. The commands and the live page show it. */
+
+import type { PartitionState, RangeDescriptor, ReplicaRole } from './range-answers.js';
+
+export interface PlacementReport {
+  /** 0 for a cluster without range spaces and placed replicas. */
+  readonly mapVersion: number;
+  /** 0: every member has every partition. */
+  readonly replicationFactor: number;
+  readonly rebalancerEnabled: boolean;
+  readonly leaderBalancerEnabled: boolean;
+  readonly nodes: readonly ReportedNode[];
+  readonly partitions: readonly ReportedPartition[];
+  readonly ranges: readonly ReportedRange[];
+  /** Under way. */
+  readonly moves: readonly Move[];
+  /** The last 50 that the asked node has seen since its start, oldest first. */
+  readonly recentMoves: readonly PastMove[];
+  /** Of a dry run: what would begin next. */
+  readonly plannedMoves: readonly Move[];
+  /** Needed, and not possible. */
+  readonly blockedMoves: readonly { readonly partitionId: number; readonly reason: string }[];
+}
+
+export interface ReportedNode {
+  readonly nodeId: number;
+  /** `down`: it does not answer. `lost`: not for so long that its replicas are rebuilt elsewhere. */
+  readonly liveness: 'alive' | 'down' | 'lost';
+  readonly leaving: boolean;
+  /** Empty for none. */
+  readonly zone: string;
+  readonly replicas: number;
+  readonly leads: number;
+  /** Of the partitions of which it has a replica. */
+  readonly bytes: number;
+  readonly writesPerSecond: number;
+  /** Null when it is unknown. */
+  readonly freeDiskBytes: number | null;
+}
+
+export interface ReportedPartition {
+  readonly partitionId: number;
+  readonly state: PartitionState;
+  readonly replicationFactor: number;
+  readonly leader: number | null;
+  readonly replicas: readonly { readonly nodeId: number; readonly role: ReplicaRole }[];
+  /** Deleted keys count until they are collected. */
+  readonly keys: number;
+  /** An estimate. */
+  readonly bytes: number;
+  readonly writesPerSecond: number;
+  /** Why its replicas or its leader were last changed; empty if they never were. */
+  readonly reason: string;
+}
+
+export interface ReportedRange extends RangeDescriptor {
+  readonly keySpace: string;
+}
+
+export interface Move {
+  /** `split`, `merge`, or what happens to replicas and leaders, such as `repair`, `balance` or `leader`. */
+  readonly kind: string;
+  readonly partitionId: number;
+  /** What moves from where to where, in words. */
+  readonly description: string;
+  readonly reason: string;
+}
+
+export interface PastMove extends Move {
+  /** By the wall clock of the asked node. */
+  readonly atMs: number;
+}

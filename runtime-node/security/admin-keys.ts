@@ -1,0 +1,48 @@
+/** The keys that allow changes of the cluster, and their file (limits specification, section 2). No message here shows a key. */
+
+import { readTextFile } from '../support/text-file.js';
+import { StartRefused } from '../support/start-refused.js';
+
+/** In HTTP and in the metadata of gRPC. */
+export const ADMIN_KEY_HEADER = 'x-kahuna-admin-key';
+
+const LEAST_LENGTH = 32;
+const REMEDY = 'make one with `openssl rand -hex 32`';
+
+/** What is wrong with a key; undefined for a valid one. */
+export function problemWithAdminKey(key: string): string | undefined {
+  if (key.length < LEAST_LENGTH)
+    return `an admin key needs ${LEAST_LENGTH} characters, but this one has ${key.length}: ${REMEDY}`;
+  return /^[!-~][ -~]*[!-~]$/.test(key)
+    ? undefined
+    : `an admin key is printable ASCII without blanks around it: ${REMEDY}`;
+}
+
+/**
+ * One key on each line; blank lines and those that begin with `#` are skipped.
+ *
+ * @throws StartRefused if the file cannot be read, or has an invalid key or none.
+ */
+export function readAdminKeys(file: string): readonly [string, ...string[]] {
+  const [first, ...others] = textOf(file)
+    .split('\n')
+    .flatMap((line, i) => {
+      const key = line.trim();
+      if (key === '' || key.startsWith('#')) return [];
+      const problem = problemWithAdminKey(key);
+      if (problem !== undefined) throw new StartRefused(`${file}, line ${i + 1}: ${problem}`);
+      return [key];
+    });
+  if (first === undefined) throw new StartRefused(`${file} holds no admin key: ${REMEDY}`);
+  return [first, ...others];
+}
+
+function textOf(file: string): string {
+  try {
+    return readTextFile(file);
+  } catch (error) {
+    throw new StartRefused(
+      `the file of admin keys cannot be read (${(error as Error).message}): check its path and permissions`,
+    );
+  }
+}

@@ -1,0 +1,146 @@
+/** Drives the cut of a backup (`core/backup/cut.ts`) on a running node, and pins the state store for its images. */
+
+import { setTimeout as sleep } from 'node:timers/promises';
+
+import {
+  answerCut,
+  checkRoom,
+  cutTimedOut,
+  followCut,
+  needsLease,
+  requestsOfCut,
+  startCut,
+  type Cut,
+  type Images,
+} from '../../../core/backup/cut.js';
+import { BackupError } from '../../../core/backup/outcome.js';
+import type { ImageName } from '../../../core/backup/task.js';
+import type { Clocks } from '../../../core/machine/machine.js';
+import { nodeId } from '../../../core/machine/units.js';
+import type { Stored } from '../../../core/messages/disk.js';
+import type { NodeMachine } from '../../../core/node/host.js';
+import type { NodeState } from '../../../core/node/state.js';
+import { timeOfTurn } from '../../../core/node/turn.js';
+import type { ClientAnswer, ClientCall } from '../../../core/operations/command.js';
+import { machineSenses } from '../../host/environment.js';
+import type { PinnedStorage, Storage } from '../../storage/open.js';
+import { reasonOf } from '../../storage/trouble.js';
+import { createLease } from './lease.js';
+import type { Surroundings } from './run-task.js';
+import { cancelled } from './store.js';
+
+export interface CutNode {
+  readonly node: number;
+  readonly partitions: number;
+  readonly tuning?: { readonly meta?: boolean } | undefined;
+  readonly storage: Pick<Storage<Stored>, 'pin'>;
+  /** Rejects with `HostStopped` when there will be no answer. */
+  request(call: ClientCall): Promise<ClientAnswer>;
+  /** Keeps all partitions on the main thread during the work. Absent on a node with one thread. */
+  readonly onMainThread?: (<T>(work: () => Promise<T>) => Promise<T>) | undefined;
+}
+
+type Pin = PinnedStorage<Stored>;
+type Load = NonNullable<Surroundings['load']>;
+
+export interface Cutter {
+  /** The same machine, followed by the cutter. */
+  around(machine: NodeMachine): NodeMachine;
+  /** Undefined until the node has started. */
+  state(): NodeState | undefined;
+  /** By the clocks of the majority, if this node's is wrong. */
+  nowMs(): number;
+  /** One at a time. The images can be read until `use` has ended. */
+  withCut<T>(signal: AbortSignal, use: (images: Images, load: Load) => Promise<T>): Promise<T>;
+}
+
+const LOOK_EVERY_MS = 5;
+const ASK_AGAIN_MS = 100;
+/** A cluster may have thousands of partitions, and clients need the node too. */
+const MOST_REQUESTS = 64;
+
+export function createCutter(node: CutNode, timeoutMs: number): Cutter {
+  const senses = machineSenses();
+  const lease = createLease(node);
+  const options = { partitions: node.partitions, readsMap: node.tuning?.meta !== false };
+  let state: NodeState | undefined;
+  let now: Clocks | undefined;
+  let cut: Cut | undefined;
+
+  async function complete(own: Cut, signal: AbortSignal): Promise<Images> {
+    let deadline = performance.now() + timeoutMs;
+    const received = new Map<number, number>();
+    const asking = new Set<number>();
+    while (own.images === undefined) {
+      if (signal.aborted) throw cancelled(signal);
+      checkRoom(own);
+      if (needsLease(own)) lease.hold(own.state.identity?.member ?? nodeId(node.node));
+      // Replicas that this node lacks may take long to come. The time counts from the last progress of their transfer.
+      for (const { group, chunks } of own.state.receiving) {
+        if (chunks <= (received.get(group) ?? -1)) continue;
+        received.set(group, chunks);
+        deadline = performance.now() + timeoutMs;
+      }
+      if (performance.now() > deadline) throw cutTimedOut(own, timeoutMs);
+      for (const request of requestsOfCut(own)) {
+        if (asking.has(request.group) || asking.size === MOST_REQUESTS) continue;
+        asking.add(request.group);
+        const done = (): void => void asking.delete(request.group);
+        const answered = (answer: ClientAnswer): void => {
+          if (cut === own) answerCut(own, request, answer);
+          if (answer.reason === undefined) done();
+          else setTimeout(done, ASK_AGAIN_MS).unref();
+        };
+        node.request(request.call).then(answered).catch(done);
+      }
+      await sleep(LOOK_EVERY_MS);
+    }
+    return own.images;
+  }
+
+  return {
+    around: (machine) => ({
+      start(boot) {
+        const step = machine.start(boot);
+        state = step.state;
+        now = boot.now;
+        return step;
+      },
+      step(before, turn) {
+        const step = machine.step(before, turn);
+        state = step.state;
+        now = turn.now;
+        if (cut !== undefined) followCut(cut, step, now);
+        return step;
+      },
+    }),
+    state: () => state,
+    nowMs() {
+      const shown = senses.clocks();
+      return (state === undefined ? shown : timeOfTurn(state.time, shown)).wall;
+    },
+    async withCut(signal, use) {
+      const pins: Partial<Record<ImageName, Pin>> = {};
+      const all: Pin[] = [];
+      const load: Load = async (image, key) => {
+        const record = await pins[image]?.read(key).catch((error: unknown) => {
+          const message = `this node cannot read its record ${key}: ${reasonOf(error)}. Take the backup on another node`;
+          throw new BackupError('IoError', message);
+        });
+        return record?.type === 'Value' ? record.bytes : undefined;
+      };
+      const takeImages = (): Promise<Images> => {
+        if (state === undefined || now === undefined)
+          throw new BackupError('PartitionCaptureFailed', 'this node is still starting: try again');
+        cut = startCut(state, now, options, (image) => all.push((pins[image] = node.storage.pin())));
+        return complete(cut, signal).finally(lease.release);
+      };
+      try {
+        return await use(await (node.onMainThread?.(takeImages) ?? takeImages()), load);
+      } finally {
+        cut = undefined;
+        await Promise.all(all.map((pin) => pin.release()));
+      }
+    },
+  };
+}

@@ -1,0 +1,14 @@
+/** What a folder and an S3 bucket have in common. Names are `<backup id>/<file>`. */
+
+import type { StoredFile } from '../../../core/backup/catalog.js';
+
+/** Each method rejects with `BackupError`. */
+export interface BackupFiles {
+  /** Undefined if there is no such file. */
+  get(name: string, signal: AbortSignal): Promise<Uint8Array | undefined>;
+  /** Afterwards the file is durable. It is never seen in part. */
+  put(name: string, bytes: Uint8Array, signal: AbortSignal): Promise<void>;
+  /** Harmless if there is no such file. */
+  remove(name: string, signal: AbortSignal): Promise<void>;
+  list(signal: AbortSignal): Promise<readonly StoredFile[]>;
+}

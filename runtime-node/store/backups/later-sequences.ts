@@ -1,0 +1,40 @@
+/** Reads how far the sequences have come after the time of a restore. */
+
+import type { Catalog } from '../../../core/backup/catalog.js';
+import type { Manifest } from '../../../core/backup/manifest.js';
+import { laterBackups, readSequences, type LaterSequences } from '../../../core/backup/newest-sequences.js';
+import { BackupError } from '../../../core/backup/outcome.js';
+import { runTask, type Surroundings } from './run-task.js';
+
+export interface Later {
+  readonly sequences: LaterSequences;
+  /** For the operator: the later backups that could not be read. */
+  readonly warnings: readonly string[];
+}
+
+/** The newest backup of each cluster that can be read counts. One that cannot does not forbid the restore. */
+export async function readLater(
+  catalog: Catalog,
+  of: Manifest,
+  timeMs: number,
+  surroundings: Surroundings,
+): Promise<Later> {
+  const sequences: LaterSequences = new Map();
+  const warnings: string[] = [];
+  for (const newestFirst of laterBackups(catalog, of, timeMs)) {
+    for (const manifest of newestFirst.slice(0, MAX_TRIED)) {
+      try {
+        await runTask(readSequences(manifest, timeMs, sequences), surroundings);
+        break;
+      } catch (error) {
+        if (!(error instanceof BackupError) || error.outcome === 'Cancelled') throw error;
+        warnings.push(
+          `sequences may repeat values that the later backup ${manifest.id} knows: ${error.message}`,
+        );
+      }
+    }
+  }
+  return { sequences, warnings };
+}
+
+const MAX_TRIED = 3;

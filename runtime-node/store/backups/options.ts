@@ -1,0 +1,72 @@
+/** Where backups are kept, and for how long. */
+
+import type { RetentionPolicy } from '../../../core/backup/retention.js';
+
+export interface StoreOptions {
+  /** A folder, or `s3://BUCKET/PREFIX`. */
+  readonly store: string;
+  readonly s3?: S3Options | S3Settings | undefined;
+  /** Signs manifests. With it, only backups that were signed with it are accepted. */
+  readonly key?: Uint8Array | undefined;
+  /** The first encrypts new backups, and all decrypt. */
+  readonly encryptionKeys?: readonly Uint8Array[] | undefined;
+  /** Of new backups. */
+  readonly compression?: 'gzip' | undefined;
+  /** For one attempt of a request to the store. */
+  readonly timeoutMs?: number | undefined;
+  /** How fast parts are written and read; absent for no limit. */
+  readonly bytesPerSecond?: number | undefined;
+}
+
+/** Without keys, the credentials come from a profile, a web identity or the container. */
+export interface S3Settings {
+  /** That of AWS for the region when absent. */
+  readonly endpoint?: string | undefined;
+  readonly region?: string | undefined;
+  /** Whether the bucket is in the path or in the host name. By default in the path if there is an endpoint. */
+  readonly addressStyle?: 'path' | 'virtual' | undefined;
+  readonly accessKeyId?: string | undefined;
+  readonly secretAccessKey?: string | undefined;
+  readonly sessionToken?: string | undefined;
+}
+
+export interface S3Options extends S3Settings {
+  readonly accessKeyId: string;
+  readonly secretAccessKey: string;
+}
+
+export interface BackupOptions extends StoreOptions {
+  readonly retention?: RetentionPolicy | undefined;
+  /** Clients may have backups restored into folders below this one. */
+  readonly restoreRoot?: string | undefined;
+  /** How long a backup waits for leaders and prepared transactions. */
+  readonly cutTimeoutMs?: number | undefined;
+}
+
+export const DEFAULT_STORE_TIMEOUT_MS = 60_000;
+export const DEFAULT_CUT_TIMEOUT_MS = 30_000;
+
+export interface S3Location {
+  readonly bucket: string;
+  /** Empty, or with a final slash. */
+  readonly prefix: string;
+}
+
+/**
+ * Undefined for a folder.
+ *
+ * @throws Error for any other URL.
+ */
+export function s3LocationOf(store: string): S3Location | undefined {
+  if (store.trim() === '') throw new Error('the backup store is blank: give a folder, or s3://BUCKET/PREFIX');
+  if (!/^[a-z][a-z\d+.-]+:\/\//i.test(store)) return undefined;
+  const [, bucket, path = ''] = /^s3:\/\/([\w.-]+)((?:\/[\w.=-]*)*)$/i.exec(store) ?? [];
+  const names = path.split('/').filter((name) => name !== '');
+  if (bucket === undefined || [bucket, ...names].some((name) => /^\.+$/.test(name))) {
+    throw new Error(
+      'a backup store is a folder, or s3://BUCKET/PREFIX with names of letters, digits and . _ = -; ' +
+        'the address of an S3 server goes into --backup-s3-endpoint',
+    );
+  }
+  return { bucket, prefix: names.map((name) => `${name}/`).join('') };
+}

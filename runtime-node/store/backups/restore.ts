@@ -1,0 +1,88 @@
+/** Restores a chain into the data folders of a new cluster. */
+
+import { randomBytes } from 'node:crypto';
+
+import { leafOf, verifyChain, type Catalog, type Chain } from '../../../core/backup/catalog.js';
+import { foundedClusterId } from '../../../core/backup/founding.js';
+import {
+  checkCoverage,
+  DEFAULT_FENCING_GAP,
+  restoreChain,
+  type RestoreCounts,
+  type UnknownKeys,
+} from '../../../core/backup/restore.js';
+import { nodeId } from '../../../core/machine/units.js';
+import { readLater } from './later-sequences.js';
+import { checkTarget, writeNewCluster, type WrittenCluster } from './new-cluster.js';
+import { runTask } from './run-task.js';
+import type { BackupStore } from './store.js';
+
+export interface RestoreRequest {
+  /** Its later backups say how far the sequences have come. */
+  readonly catalog: Catalog;
+  readonly chain: Chain;
+  /** The end of the chain when absent. */
+  readonly timeMs?: number | undefined;
+  readonly target: string;
+  /** In ascending order. */
+  readonly voters: readonly number[];
+  /** Write only the folder of this node. The other machines must restore with the same request and token. */
+  readonly only?: { readonly node: number; readonly token: string } | undefined;
+  /** A new name when absent. Nodes refuse peers of another name, so old and restored nodes cannot overwrite each other. */
+  readonly cluster?: string | undefined;
+  readonly fencingGap?: number | undefined;
+  readonly unknownKeys?: UnknownKeys | undefined;
+}
+
+export interface Restored extends WrittenCluster, Readonly<RestoreCounts> {
+  readonly cluster: string;
+  readonly partitions: number;
+  readonly timeMs: number;
+  readonly warnings: readonly string[];
+}
+
+export function isoTime(ms: number): string {
+  const date = new Date(ms);
+  return Number.isNaN(date.getTime()) ? `${ms} ms` : date.toISOString();
+}
+
+/** @throws BackupError; the target is then as it was. */
+export async function restore(
+  store: BackupStore,
+  request: RestoreRequest,
+  signal: AbortSignal,
+): Promise<Restored> {
+  const { chain, target, only, unknownKeys, fencingGap = DEFAULT_FENCING_GAP } = request;
+  const { partitions, checksum, cluster: oldName, timeMs: end } = leafOf(chain);
+  const { timeMs = end } = request;
+  checkCoverage(chain, timeMs, isoTime);
+  await checkTarget(target);
+  await runTask(verifyChain(chain), { store, signal });
+  const { sequences: laterSequences, warnings } = await readLater(request.catalog, chain[0], timeMs, {
+    store,
+    signal,
+  });
+  const voters = request.voters.map(nodeId);
+  // Folders whose data would differ get different ids, and so refuse each other.
+  const seed = JSON.stringify([
+    only?.token ?? randomBytes(16).toString('hex'),
+    checksum,
+    timeMs,
+    voters,
+    fencingGap,
+    unknownKeys,
+    [...laterSequences].map(([name, { record }]) => [name, record.currentValue, record.revision]),
+  ]);
+  const suffix = `-restored-${foundedClusterId(seed).slice(0, 6)}`;
+  const { cluster = oldName.replace(/-restored-[\da-f]{6}$/, '') + suffix } = request;
+  let counts: RestoreCounts | undefined;
+  const plan = { target, cluster, partitions, voters, only: only?.node, seed };
+  const written = await writeNewCluster(plan, async ({ write }) => {
+    counts = await runTask(restoreChain({ chain, timeMs, voters, fencingGap, unknownKeys, laterSequences }), {
+      store,
+      signal,
+      write,
+    });
+  });
+  return { ...written, ...(counts as RestoreCounts), cluster, partitions, timeMs, warnings };
+}

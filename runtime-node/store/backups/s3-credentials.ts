@@ -1,0 +1,61 @@
+/** Where the credentials for S3 come from, in the order of the AWS tools. The metadata service of a virtual machine is not among them. */
+
+import { existsSync } from 'node:fs';
+import { homedir } from 'node:os';
+import { join } from 'node:path';
+
+import type { S3ClientConfig } from '@aws-sdk/client-s3';
+import { fromHttp } from '@aws-sdk/credential-provider-http';
+import { fromIni } from '@aws-sdk/credential-provider-ini';
+import { fromTokenFile } from '@aws-sdk/credential-provider-web-identity';
+
+import { BackupError } from '../../../core/backup/outcome.js';
+import { reasonOf } from '../../storage/trouble.js';
+import type { S3Settings } from './options.js';
+
+type Credentials = NonNullable<S3ClientConfig['credentials']>;
+type Provider = ReturnType<typeof fromIni>;
+
+/** The library renews credentials five minutes before their end. So a profile is read again after a minute. */
+const PROFILE_LIFE_MS = 6 * 60_000;
+
+/** @throws Error if no source is set up. */
+export function credentialsOf({ accessKeyId, secretAccessKey, sessionToken }: S3Settings): Credentials {
+  if (accessKeyId !== undefined && secretAccessKey !== undefined)
+    return { accessKeyId, secretAccessKey, ...(sessionToken !== undefined && { sessionToken }) };
+  const sources = configuredSources();
+  if (sources.length === 0)
+    throw new Error(
+      'an S3 store needs credentials: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or AWS_PROFILE, or give the pod or container a role',
+    );
+  return async (...caller: Parameters<Provider>) => {
+    const troubles: string[] = [];
+    for (const [name, provider] of sources) {
+      try {
+        const found = await provider(...caller);
+        return { ...found, expiration: found.expiration ?? new Date(Date.now() + PROFILE_LIFE_MS) };
+      } catch (error) {
+        troubles.push(`${name}: ${reasonOf(error)}`);
+      }
+    }
+    throw new BackupError('IoError', `there are no credentials for the S3 store. ${troubles.join('; ')}`);
+  };
+}
+
+function configuredSources(): readonly (readonly [string, Provider])[] {
+  const { env } = process;
+  const isSet = (name: string): boolean => (env[name] ?? '') !== '';
+  const files = [
+    env['AWS_SHARED_CREDENTIALS_FILE'] ?? join(homedir(), '.aws', 'credentials'),
+    env['AWS_CONFIG_FILE'] ?? join(homedir(), '.aws', 'config'),
+  ];
+  const sources: (readonly [string, Provider])[] = [];
+  if (isSet('AWS_PROFILE') || files.some((file) => existsSync(file)))
+    sources.push(['the profile', fromIni({ ignoreCache: true })]);
+  // A profile that is named must not be replaced by another identity.
+  if (isSet('AWS_PROFILE')) return sources;
+  if (isSet('AWS_WEB_IDENTITY_TOKEN_FILE')) sources.push(['the web identity', fromTokenFile()]);
+  if (isSet('AWS_CONTAINER_CREDENTIALS_FULL_URI') || isSet('AWS_CONTAINER_CREDENTIALS_RELATIVE_URI'))
+    sources.push(['the container', fromHttp()]);
+  return sources;
+}

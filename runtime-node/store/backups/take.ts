@@ -1,0 +1,120 @@
+/** Takes one backup: the cut, the parts, and last the manifest. */
+
+import { randomUUID } from 'node:crypto';
+
+import { captureBackup } from '../../../core/backup/capture.js';
+import {
+  chainOf,
+  chooseParent,
+  problemWithFiles,
+  type ClusterIdentity,
+} from '../../../core/backup/catalog.js';
+import { isBehind } from '../../../core/backup/cut.js';
+import {
+  encodeManifest,
+  manifestName,
+  type BackupKind,
+  type Manifest,
+} from '../../../core/backup/manifest.js';
+import { BackupError } from '../../../core/backup/outcome.js';
+import type { Cutter } from './cutter.js';
+import { infoOf, type BackupInfo } from './info.js';
+import { packs } from './packing.js';
+import { runTask } from './run-task.js';
+import type { BackupStore } from './store.js';
+
+export interface BackupRequest {
+  readonly kind: BackupKind;
+  /** Of an incremental backup; the newest backup of this cluster when absent. */
+  readonly parent?: string | undefined;
+}
+
+export interface Taker {
+  readonly store: BackupStore;
+  readonly cutter: Cutter;
+  readonly node: number;
+  readonly own: () => ClusterIdentity;
+  readonly deleting: (id: string, files: number, reason: string) => void;
+  readonly signal: AbortSignal;
+}
+
+/** @throws BackupError */
+export async function takeBackup(taker: Taker, request: BackupRequest): Promise<BackupInfo> {
+  const { store, cutter, node, signal } = taker;
+  const id = randomUUID();
+  const createdMs = cutter.nowMs();
+  const catalog = request.kind === 'Incremental' ? await store.catalog(signal) : undefined;
+  const written: string[] = [];
+  const noting: BackupStore = {
+    ...store,
+    async put(name, bytes) {
+      await store.put(name, bytes, signal);
+      written.push(name);
+    },
+  };
+  const gaps = { count: 0, first: [] as string[] };
+  let manifest: Manifest;
+  try {
+    manifest = await cutter.withCut(signal, (images, load) => {
+      // Only now is it certain that the node knows the id of its cluster.
+      const own = taker.own();
+      const { parent, substitution = null } = (catalog && chooseParent(catalog, own, request.parent)) ?? {};
+      const plan = {
+        id,
+        requested: request.kind,
+        parent,
+        substitution,
+        cluster: own.cluster,
+        node,
+        createdMs,
+        ...(packs(store.packing) && { isPacked: true as const }),
+        onGap(key: string): void {
+          if ((gaps.count += 1) <= MAX_NAMED_GAPS) gaps.first.push(JSON.stringify(key));
+        },
+      };
+      if (parent !== undefined && isBehind(images, parent.timeMs)) throw parentIsAhead(parent);
+      return runTask(captureBackup(images, plan), { store: noting, signal, load });
+    });
+    await checkStillThere(store, manifest, signal);
+  } catch (error) {
+    // What cannot be deleted now is collected later.
+    if (written.length > 0) taker.deleting(id, written.length, 'it has failed');
+    for (const name of written.reverse()) await store.remove(name, signal).catch(() => written.splice(0));
+    throw error;
+  }
+  // If this fails, the manifest may still arrive. So the parts stay.
+  await store.put(manifestName(id), encodeManifest(manifest, store.key), signal);
+  const first = catalog && manifest.parent && chainOf(catalog, manifest.parent.id)[0];
+  const info = infoOf(manifest, (first ?? manifest).timeMs);
+  if (gaps.count === 0) return info;
+  const warning =
+    `${gaps.count} ${gaps.count === 1 ? 'key was' : 'keys were'} written without revisions, or lost history to retention, since the parent ` +
+    `(${gaps.first.join(', ')}${gaps.count > MAX_NAMED_GAPS ? ' …' : ''}). A restore to a time between the two backups may need --unknown-keys`;
+  return { ...info, warning };
+}
+
+const MAX_NAMED_GAPS = 5;
+
+function parentIsAhead({ id }: Manifest): BackupError {
+  return new BackupError(
+    'NeedsFull',
+    `the backup ${id} is newer than this cluster's data: take a full backup`,
+  );
+}
+
+/** The store may have lost a part, and another node's retention may have deleted the parent. */
+async function checkStillThere(store: BackupStore, manifest: Manifest, signal: AbortSignal): Promise<void> {
+  const files = await store.list(signal);
+  const problem = problemWithFiles(manifest, files);
+  if (problem !== undefined)
+    throw new BackupError(
+      'IoError',
+      `the backup store did not keep what it took: ${problem}. Check the store`,
+    );
+  const { parent } = manifest;
+  if (parent !== null && !files.some(({ name }) => name === manifestName(parent.id)))
+    throw new BackupError(
+      'ParentMissing',
+      `the parent ${parent.id} was deleted meanwhile: take another backup`,
+    );
+}

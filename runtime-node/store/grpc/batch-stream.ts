@@ -1,0 +1,251 @@
+/**
+ * The streams on which clients send many requests at once (gRPC specification, section 8): each request runs by itself and is
+ * answered with its own number, in whatever order they finish. A request that fails takes nothing else with it.
+ *
+ * A request for a partition on a worker thread comes as a `RawItem`, and its answer as an `EncodedAnswer`.
+ */
+
+import { Metadata, type MethodDefinition, type ServerDuplexStream } from '@grpc/grpc-js';
+
+import { KeyValueCode } from '../../../core/operations/key-value-command.js';
+import { limitsOf, overload, type ApiBackend } from '../service/backend.js';
+import type { Room } from '../../http/parsing.js';
+import type { Log } from '../../support/log.js';
+import type { RefusedStatus } from './grpc-guard.js';
+import { AccessRefused } from '../../protocol/refusal.js';
+import {
+  KEY_VALUE_PAYLOADS,
+  refusedAnswer,
+  surplusAnswer,
+  type Payload,
+  type Payloads,
+} from './batch-payloads.js';
+import { AnswerTooLarge, UNARY_CALLS } from './calls.js';
+import type { DirectPath, ItemReceiver } from './direct-path.js';
+import { joinAnswers, type EncodedAnswer } from './encoded-answers.js';
+import { FIELD_BYTES, FRAME, FRAMES_HEADER, inFrames } from './frames.js';
+import type { Message } from './message-reader.js';
+import { roomOf } from './message-size.js';
+import { createSplit, RawItem, type Split } from './raw-items.js';
+
+export interface BatchStream {
+  /** Takes no more requests, answers those that have come, and ends: with that status, if there is one. */
+  finish(refused?: RefusedStatus): void;
+}
+
+/** What the answers of one stream may take while they are not read, unless a single one has more. */
+const UNREAD_BYTES = 16 << 20;
+/** Answers count as so large until larger ones have come. */
+const ASSUMED_ANSWER_BYTES = 16 << 10;
+
+/** A request; `isSurplus` if it came after the most that a frame may hold. */
+type Waiting = Message & { readonly isSurplus?: true };
+
+function decoded(request: Message | RawItem): Message {
+  return request instanceof RawItem ? request.decode() : request;
+}
+
+/** The values in an answer, or in its rows. */
+function bytesOf(answer: Message): number {
+  const { Value, Items } = answer;
+  const own = Value instanceof Uint8Array ? Value.length : 0;
+  if (!Array.isArray(Items)) return own;
+  return (Items as readonly Message[]).reduce((sum, row) => sum + bytesOf(row), own);
+}
+
+/** The method of a batch stream, with a codec that leaves to the workers what is theirs. */
+export function withDirectPath(
+  method: MethodDefinition<Message, Message>,
+  direct: DirectPath,
+): MethodDefinition<Message | RawItem, Message | Buffer> {
+  const { path, requestDeserialize, responseSerialize } = method;
+  let split: Split | undefined;
+  return {
+    ...(method as MethodDefinition<Message | RawItem, Message | Buffer>),
+    requestDeserialize(bytes) {
+      const route = direct.router();
+      return route === undefined ? requestDeserialize(bytes) : (split ??= createSplit(path))(bytes, route);
+    },
+    responseSerialize: (answer) => (Buffer.isBuffer(answer) ? answer : responseSerialize(answer)),
+  };
+}
+
+/** @param maxUnderWay requests beyond which no more are read until some are answered. */
+export function serveBatchStream(
+  backend: ApiBackend,
+  payloads: Payloads,
+  stream: ServerDuplexStream<Message | RawItem, Message | Buffer>,
+  log: Log,
+  maxUnderWay: number,
+): BatchStream {
+  /** Requests that have begun, and whose answers have not gone out. */
+  let underWay = 0;
+  /** Requests that have come and not begun, from `next` on. */
+  let waiting: (Waiting | RawItem)[] = [];
+  let next = 0;
+  /** Of the large message from which they came. A paused stream brings no other. */
+  let room: Room | undefined;
+  let isEnding = false;
+  let endStatus: RefusedStatus | undefined;
+  /** Frames are for those who have shown that they know them. */
+  let knowsFrames = false;
+  let finished: Message[] = [];
+  let encoded: EncodedAnswer[] = [];
+  let largestAnswer = ASSUMED_ANSWER_BYTES;
+  const receiver: ItemReceiver = {
+    encoded(answer) {
+      largestAnswer = Math.max(answer.length, largestAnswer);
+      writeSoon();
+      encoded.push(answer);
+    },
+    answered: ({ kind, requestId }, answer) => answered(kind.type, requestId, kind.payload, answer),
+    returned: (item) => run(item.decode(), item.kind.payload),
+    failed: (item, error) => receiver.answered(item, failure(item.kind.payload, {}, error)),
+  };
+
+  if (payloads === KEY_VALUE_PAYLOADS) {
+    const headers = new Metadata();
+    headers.set(FRAMES_HEADER, '1');
+    stream.sendMetadata(headers);
+  }
+  stream.on('data', (request: Message | RawItem) => {
+    if (isEnding) return;
+    room = roomOf(request);
+    if (request instanceof RawItem || request.Type !== FRAME || payloads !== KEY_VALUE_PAYLOADS)
+      waiting.push(request);
+    else {
+      knowsFrames = true;
+      const { Items = [] } = (request.Frame ?? {}) as { readonly Items?: readonly (Message | RawItem)[] };
+      const most = limitsOf(backend).maxFrameItems || Infinity;
+      Items.forEach((item, i) => waiting.push(i < most ? item : { ...decoded(item), isSurplus: true }));
+    }
+    beginMore();
+  });
+  stream.on('end', () => finish());
+  // The caller is gone; what it asked for is done nonetheless, and told to nobody.
+  stream.on('error', (error) => log.debug({}, `a batch stream broke: ${error.message}`));
+  stream.on('cancelled', () => (isEnding = true));
+
+  /** So many requests may be under way that their answers are bounded too, should nobody read them. */
+  function mayBegin(): boolean {
+    return underWay < Math.min(maxUnderWay, Math.max(1, UNREAD_BYTES / largestAnswer));
+  }
+
+  /** A client that sends faster than it reads has to wait. */
+  function beginMore(): void {
+    while (next < waiting.length && mayBegin()) {
+      const request = waiting[next] as Waiting | RawItem;
+      if (request instanceof RawItem && goesDirectly(request)) underWay += 1;
+      else begin(decoded(request));
+      next += 1;
+    }
+    if (next < waiting.length) {
+      stream.pause();
+      return;
+    }
+    waiting = [];
+    next = 0;
+    room?.release();
+    if (stream.isPaused()) stream.resume();
+  }
+
+  function goesDirectly(item: RawItem): boolean {
+    return overload(backend) === undefined && backend.direct?.send(item, receiver) === true;
+  }
+
+  function begin(request: Waiting): void {
+    const { Type, RequestId } = request;
+    const payload = typeof Type === 'number' ? payloads[Type] : undefined;
+    if (payload === undefined) {
+      log.warn({ type: Type, requestId: RequestId }, 'a batch stream brought a request of no known type');
+      return;
+    }
+    underWay += 1;
+    run(request, payload);
+  }
+
+  function run(request: Waiting, payload: Payload): void {
+    const { Type, RequestId } = request;
+    const asked = (request[payload.field] ?? {}) as Message;
+    const done = (answer: Message): void => answered(Type, RequestId, payload, answer);
+    if (request.isSurplus) return done(surplusAnswer(payload, asked));
+    const answer =
+      UNARY_CALLS[payload.call]?.(backend, asked, isWanted) ?? Promise.resolve(payload.failed(asked));
+    answer.then(done, (error: unknown) => done(failure(payload, asked, error)));
+  }
+
+  function answered(Type: unknown, RequestId: unknown, payload: Payload, answer: Message): void {
+    largestAnswer = Math.max(bytesOf(answer), largestAnswer);
+    const envelope: Record<string, unknown> = { Type, RequestId };
+    envelope[payload.field] = answer;
+    writeSoon();
+    finished.push(envelope);
+  }
+
+  /** After all promises that are settled by now. */
+  function writeSoon(): void {
+    if (finished.length + encoded.length === 0) process.nextTick(write);
+  }
+
+  function isWanted(): boolean {
+    return !stream.cancelled;
+  }
+
+  function failure(payload: Payload, asked: Message, error: unknown): Message {
+    const { call, failed } = payload;
+    if (error instanceof AccessRefused) return refusedAnswer(payload, asked, error.message);
+    if (error instanceof AnswerTooLarge) return { Type: KeyValueCode.invalidInput };
+    log.error(
+      { call, stack: error instanceof Error ? error.stack : undefined },
+      `a request of a batch stream failed unexpectedly: ${String(error)}`,
+    );
+    return failed(asked);
+  }
+
+  /** All answers of one turn of the node go together, as far as a message holds them. */
+  function write(): void {
+    const [answers, ready] = [finished, encoded];
+    finished = [];
+    encoded = [];
+    if (stream.cancelled || stream.destroyed) underWay -= answers.length + ready.length;
+    else if (knowsFrames) {
+      for (const frame of inFrames(answers)) send(messageOf(frame), frame.length);
+      for (const frame of inFrames(ready, bytesInFrame)) send(joinAnswers(frame), frame.length);
+    } else {
+      for (const answer of answers) send(answer, 1);
+      for (const answer of ready) send(joinAnswers([answer]), 1);
+    }
+  }
+
+  function send(message: Message | Buffer, answers: number): void {
+    stream.write(message, () => {
+      underWay -= answers;
+      if (isWanted()) beginMore();
+      endWhenDone();
+    });
+  }
+
+  function finish(refused?: RefusedStatus): void {
+    endStatus ??= refused;
+    isEnding = true;
+    endWhenDone();
+  }
+
+  function endWhenDone(): void {
+    if (!isEnding || underWay > 0 || stream.cancelled || stream.writableEnded) return;
+    // That is how grpc-js is told the status.
+    if (endStatus === undefined) stream.end();
+    else stream.emit('error', endStatus);
+  }
+
+  return { finish };
+}
+
+function messageOf(answers: readonly Message[]): Message {
+  const [only] = answers;
+  return answers.length === 1 && only !== undefined ? only : { Type: FRAME, Frame: { Items: answers } };
+}
+
+function bytesInFrame({ length }: EncodedAnswer): number {
+  return FIELD_BYTES + length;
+}

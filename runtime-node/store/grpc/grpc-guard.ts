@@ -1,0 +1,100 @@
+/** Access control and auditing for all gRPC methods. */
+
+import {
+  ServerInterceptingCall,
+  status,
+  type handleUnaryCall,
+  type Metadata,
+  type ServerInterceptor,
+} from '@grpc/grpc-js';
+
+import { streamOf } from './message-guard.js';
+import type { Message } from './message-reader.js';
+import type { Audit } from '../../security/audit.js';
+import type { Caller, Gate } from '../../security/gate.js';
+import type { Action } from '../../security/permissions.js';
+import { refusalBy, type AccessRefused } from '../../protocol/refusal.js';
+import { ruleOfMethod } from '../../security/route-rules.js';
+
+export interface RefusedStatus {
+  readonly code: status;
+  readonly details: string;
+}
+
+/** By the metadata of a call, which is all that an interceptor and a handler share. */
+const callers = new WeakMap<Metadata, Caller>();
+
+export function statusOfRefusal({ refusal, message }: AccessRefused): RefusedStatus {
+  return {
+    code: refusal === 'unauthenticated' ? status.UNAUTHENTICATED : status.PERMISSION_DENIED,
+    details: message,
+  };
+}
+
+/** Refuses a call by its metadata, before a message is read. */
+export function admitting(gate: Gate, inner: ServerInterceptor): ServerInterceptor {
+  return (method, base) => {
+    const call = inner(method, base);
+    const socket = streamOf(base)?.session?.socket;
+    return new ServerInterceptingCall(call, {
+      start: (next) =>
+        next({
+          onReceiveMetadata(metadata, pass) {
+            const request = {
+              operation: method.path,
+              authorization: metadata.get('authorization')[0]?.toString(),
+              socket,
+            };
+            const refusal = refusalBy(() =>
+              callers.set(metadata, gate.admit(request, ruleOfMethod(method.path))),
+            );
+            if (refusal === undefined) pass(metadata);
+            else call.sendStatus(statusOfRefusal(refusal));
+          },
+        }),
+    });
+  };
+}
+
+/** Of a call that `admitting` has let through. */
+export function callerOfCall({ metadata }: { readonly metadata: Metadata }): Caller {
+  const caller = callers.get(metadata);
+  if (caller === undefined) throw new Error('a call has reached its handler without passing the gate');
+  return caller;
+}
+
+/** Calls `end` once, when the credential of an open stream is no longer valid. @returns what stops looking. */
+export function whenRevoked(caller: Caller, end: (refused: RefusedStatus) => void): () => void {
+  const unfollow = caller.follow(() => {
+    const refusal = refusalBy(caller.user);
+    if (refusal === undefined) return;
+    unfollow();
+    end(statusOfRefusal(refusal));
+  });
+  return unfollow;
+}
+
+/** All methods that change the cluster are unary. */
+export function audited(
+  handler: handleUnaryCall<Message, Message>,
+  permission: Action,
+  audit: Audit,
+): handleUnaryCall<Message, Message> {
+  return (call, respond) => {
+    const from = call.getPeer().replace(/:\d+$/, '');
+    const actor = callers.get(call.metadata)?.actor() ?? {
+      user: null,
+      credential: 'none',
+      from,
+      operation: call.getPath(),
+    };
+    const answered = audit.requested(actor, permission, call.request);
+    handler(call, (error, answer, ...rest) => {
+      answered(
+        status[error === null ? status.OK : (error.code ?? status.UNKNOWN)],
+        error === null ? answer : error.details,
+      );
+      respond(error, answer, ...rest);
+    });
+  };
+}

@@ -1,0 +1,93 @@
+/** Estimates the memory of a gRPC request once it is decoded, and decodes only those that have room. */
+
+import protobuf from 'protobufjs';
+
+import {
+  ELEMENT_BYTES,
+  FREE_BYTES,
+  ROW_BYTES,
+  type NoRoom,
+  type Parsing,
+  type Room,
+} from '../../http/parsing.js';
+
+const LENGTH_DELIMITED = 2;
+/** An empty message as a field has a tag and a length. */
+const LEAST_ROW_WIRE_BYTES = 2;
+
+/**
+ * Damaged bytes end the count: the decoder gets no further either.
+ *
+ * @param most counting stops above it.
+ */
+export function decodedBytes(type: protobuf.Type, bytes: Uint8Array, most: number): number {
+  const reader = protobuf.Reader.create(bytes);
+  const outer: { readonly type: protobuf.Type; readonly end: number }[] = [];
+  let inner = { type, end: bytes.length };
+  let size = 0;
+  try {
+    while (size <= most && reader.pos < bytes.length) {
+      while (reader.pos >= inner.end) inner = outer.pop() as typeof inner;
+      const tag = reader.uint32();
+      const field = inner.type.fieldsById[tag >>> 3];
+      size += ELEMENT_BYTES;
+      if ((tag & 7) !== LENGTH_DELIMITED) {
+        reader.skipType(tag & 7);
+        continue;
+      }
+      const length = reader.uint32();
+      if (field?.resolvedType instanceof protobuf.Type) {
+        size += ROW_BYTES;
+        outer.push(inner);
+        inner = { type: field.resolvedType, end: reader.pos + length };
+        continue;
+      }
+      // Packed numbers may have one byte each.
+      if (field?.repeated === true && field.type !== 'string' && field.type !== 'bytes')
+        size += length * ELEMENT_BYTES;
+      reader.skip(length);
+    }
+  } catch {
+    return size;
+  }
+  return size;
+}
+
+/** What the decoder gives for a request that has no room. */
+export class RefusedMessage {
+  readonly reason: string;
+
+  constructor({ reason }: NoRoom) {
+    this.reason = reason;
+  }
+}
+
+const rooms = new WeakMap<object, Room>();
+
+/** The room that a large request has taken; the one who is done with the request releases it. */
+export function roomOf(message: object): Room | undefined {
+  return rooms.get(message);
+}
+
+export function decodingWithin<Decoded extends object>(
+  parsing: Parsing,
+  type: protobuf.Type,
+  decode: (bytes: Buffer) => Decoded,
+): (bytes: Buffer) => Decoded | RefusedMessage {
+  const harmless =
+    (Math.min(FREE_BYTES, parsing.maxBytes) / (ROW_BYTES + ELEMENT_BYTES)) * LEAST_ROW_WIRE_BYTES;
+  return (bytes) => {
+    if (bytes.length <= harmless) return decode(bytes);
+    const size = decodedBytes(type, bytes, parsing.maxBytes);
+    const room = parsing.take(size);
+    if (room.type !== 'Room') return new RefusedMessage(room);
+    try {
+      const message = decode(bytes);
+      if (size > FREE_BYTES) rooms.set(message, room);
+      return message;
+    } catch (error) {
+      room.release();
+      throw error;
+    }
+  };
+}

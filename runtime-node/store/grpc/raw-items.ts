@@ -1,0 +1,152 @@
+/**
+ * Finds the requests in a message of a batch stream, and leaves undecoded those that a worker thread is to decode.
+ *
+ * Only the usual encoding is left as it is: known fields, each at most once, no transaction, no large value. Such bytes are
+ * sure to decode. All else is decoded here, so a malformed message still fails as a whole before any of its requests runs.
+ */
+
+import protobuf from 'protobufjs';
+
+import type { GroupId } from '../../../core/machine/units.js';
+import type { Operation } from '../../../core/operations/command.js';
+import { LARGE_VALUE_BYTES } from '../../http/large-values.js';
+import { EPHEMERAL, PERSISTENT } from '../service/requests/request.js';
+import { FRAME, FRAME_TAG, ITEM_TAG, REQUEST_ID_TAG, TYPE_TAG } from './frames.js';
+import { envelopesOf, itemKinds, type ItemKind } from './item-kinds.js';
+import type { Message } from './message-reader.js';
+
+/** The partition of an operation if a worker has it. */
+export type Router = (operation: Operation) => GroupId | undefined;
+
+/** A request that is still encoded: its payload is `bytes` from `start` to `end`. */
+export class RawItem {
+  constructor(
+    readonly kind: ItemKind,
+    readonly requestId: number,
+    /** Only its type, its name and whether it is ephemeral: enough to route it and to refuse it. */
+    readonly outline: Operation,
+    readonly group: GroupId,
+    readonly bytes: Buffer,
+    readonly start: number,
+    readonly end: number,
+  ) {}
+
+  /** Its envelope, as the decoder gives it. */
+  decode(): Message {
+    const { type, payload, request } = this.kind;
+    const asked = request.decode(this.bytes.subarray(this.start, this.end));
+    return { Type: type, RequestId: this.requestId, [payload.field]: asked };
+  }
+}
+
+/** Gives a request, or a frame with requests; each is a `RawItem` or decoded. Throws as the decoder does. */
+export type Split = (bytes: Buffer, route: Router) => Message | RawItem;
+
+export function createSplit(stream: string): Split {
+  const envelope = envelopesOf(stream).request;
+  const hasFrames = 'Frame' in envelope.fields;
+  const kinds: (ItemKind | undefined)[] = [];
+  for (const kind of itemKinds()) if (kind.stream === stream) kinds[kind.type] = kind;
+
+  function split(bytes: Buffer, route: Router): Message | RawItem | undefined {
+    const reader = protobuf.Reader.create(bytes);
+    if (!hasFrames || !enterFrame(reader)) {
+      reader.pos = 0;
+      return rawItem(kinds, reader, bytes.length, route);
+    }
+    const Items: (Message | RawItem)[] = [];
+    while (reader.pos < bytes.length) {
+      if (reader.tag() !== ITEM_TAG) return undefined;
+      const length = reader.size();
+      const start = reader.pos;
+      const raw = rawItem(kinds, reader, start + length, route);
+      if (raw === undefined) reader.pos = start;
+      Items.push(raw ?? (envelope.decode(reader, length) as unknown as Message));
+    }
+    return { Type: FRAME, Frame: { Items } };
+  }
+
+  return (bytes, route) => {
+    try {
+      const found = split(bytes, route);
+      if (found !== undefined) return found;
+    } catch {
+      // The decoder says what is wrong.
+    }
+    return envelope.decode(bytes) as unknown as Message;
+  };
+}
+
+/** Whether the message is a frame and nothing else; the reader is then at its first item. */
+function enterFrame(reader: protobuf.Reader): boolean {
+  if (reader.tag() !== TYPE_TAG || reader.int32() !== FRAME) return false;
+  let tag = reader.tag();
+  if (tag === REQUEST_ID_TAG) {
+    reader.int32();
+    tag = reader.tag();
+  }
+  return tag === FRAME_TAG && reader.size() + reader.pos === reader.len;
+}
+
+/** Reads the envelope that ends at `end`. */
+function rawItem(
+  kinds: readonly (ItemKind | undefined)[],
+  reader: protobuf.Reader,
+  end: number,
+  route: Router,
+): RawItem | undefined {
+  if (end - reader.pos >= LARGE_VALUE_BYTES || end > reader.len || reader.pos === end) return undefined;
+  const kind = reader.tag() === TYPE_TAG ? kinds[reader.int32()] : undefined;
+  if (kind === undefined || reader.pos >= end) return undefined;
+  let tag = reader.tag();
+  let requestId = 0;
+  if (tag === REQUEST_ID_TAG) {
+    requestId = reader.int32();
+    if (reader.pos >= end) return undefined;
+    tag = reader.tag();
+  }
+  if (tag !== kind.tag || reader.size() + reader.pos !== end) return undefined;
+  const start = reader.pos;
+  const outline = readOutline(kind, reader, end);
+  const group = outline && route(outline);
+  if (outline === undefined || group === undefined) return undefined;
+  return new RawItem(kind, requestId, outline, group, reader.buf as Buffer, start, end);
+}
+
+function readOutline(kind: ItemKind, reader: protobuf.Reader, end: number): Operation | undefined {
+  let name = '';
+  let durability = EPHEMERAL;
+  let seen = 0;
+  while (reader.pos < end) {
+    const tag = reader.tag();
+    const bit = 1 << (tag >>> 3);
+    if ((seen & bit) !== 0) return undefined;
+    seen |= bit;
+    switch (kind.roles[tag]) {
+      case 'name':
+        name = reader.stringVerify();
+        break;
+      case 'durability':
+        durability = reader.int32();
+        break;
+      case 'number':
+        reader.uint32();
+        break;
+      case 'bytes':
+        reader.skip(reader.size());
+        break;
+      // Some clients write a zero or an empty text, and not nothing.
+      case 'transaction':
+      case 'coordinator':
+        if (reader.buf[reader.pos] !== 0) return undefined;
+        reader.pos += 1;
+        break;
+      case undefined:
+        return undefined;
+    }
+  }
+  if (reader.pos !== end || (durability !== EPHEMERAL && durability !== PERSISTENT)) return undefined;
+  const { operation: type, isLock } = kind;
+  const outline = isLock ? { type, resource: name } : { type, key: name };
+  return (durability === EPHEMERAL ? { ...outline, ephemeral: true } : outline) as Operation;
+}

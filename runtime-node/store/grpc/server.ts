@@ -1,0 +1,268 @@
+/**
+ * The gRPC face of a node, by @grpc/grpc-js. It listens on no port of its own: connections that speak HTTP/2 are handed
+ * to it by whoever listens.
+ *
+ * Business outcomes, and trouble inside the cluster, are messages with status OK; a method that it does not
+ * know is UNIMPLEMENTED, and a mistake of this program is UNKNOWN.
+ */
+
+import type { Duplex } from 'node:stream';
+
+import {
+  Server,
+  ServerCredentials,
+  status,
+  type handleBidiStreamingCall,
+  type handleServerStreamingCall,
+  type handleUnaryCall,
+  type Metadata,
+  type ServerWritableStream,
+  type UntypedServiceImplementation,
+} from '@grpc/grpc-js';
+
+import { KeyValueCode } from '../../../core/operations/key-value-command.js';
+import { isAdminMethod, NEEDS_ADMIN_KEY, type AdminGuard } from '../../security/admin-guard.js';
+import { ADMIN_KEY_HEADER } from '../../security/admin-keys.js';
+import type { ApiBackend } from '../service/backend.js';
+import { doRange } from '../service/calls/range.js';
+import { readGrpcRange, type RangeAsked } from '../service/requests/range.js';
+import type { TakeStream } from '../../http/rest-on-http2.js';
+import type { PortLimits } from '../../http/client-port.js';
+import type { Connections } from '../../http/connections.js';
+import type { Log } from '../../support/log.js';
+import { admitting, audited, callerOfCall, statusOfRefusal, whenRevoked } from './grpc-guard.js';
+import { guardBackend } from '../service/guarded-backend.js';
+import { AccessRefused } from '../../protocol/refusal.js';
+import { isAudited, ruleOfMethod } from '../../security/route-rules.js';
+import type { Security } from '../../security/security.js';
+import { pageMessage } from './answers.js';
+import { backupHandler } from './backup-calls.js';
+import { BATCH_STREAMS } from './batch-payloads.js';
+import { serveBatchStream, withDirectPath, type BatchStream } from './batch-stream.js';
+import { AnswerTooLarge, UNARY_CALLS } from './calls.js';
+import { healthService } from './health.js';
+import { joiningWrites } from './joined-writes.js';
+import { guardMessages } from './message-guard.js';
+import { readMessage, type Message } from './message-reader.js';
+import { decodingWithin } from './message-size.js';
+import { divertOtherStreams } from './other-streams.js';
+import { reflectionServices } from './reflection.js';
+import { definitionOf, loadSchema, SERVICE_FILES } from './schema.js';
+import { serveWatchStream } from './watch-stream.js';
+
+export interface GrpcFace {
+  /** Serves a connection whose other side speaks HTTP/2. */
+  take(connection: Duplex): void;
+  /** Takes nothing more; what is under way is answered, for a bounded time. */
+  close(): void;
+}
+
+/** Values have at most 64 MiB; a message with the largest one is refused, as it is by clients. */
+const MAX_MESSAGE_BYTES = 64 << 20;
+/** What calls under way are given when the node stops. */
+const CLOSE_GRACE_MS = 3_000;
+/** Rows of one message of a streamed range, when the caller does not say. */
+const STREAMED_ROWS = 100;
+
+/** What an answer of many rows has beside keys and values must fit into the same message. */
+const ROOM_IN_MESSAGE = 8 << 20;
+
+export function createGrpc(
+  node: ApiBackend,
+  log: Log,
+  limits: PortLimits,
+  takeOther: TakeStream,
+  guard?: AdminGuard,
+  security?: Security,
+): GrpcFace {
+  const { keepAliveMs, maxRequestsPerConnection } = limits.settings;
+  const backend = withSmallerAnswers(node);
+  const gate = security?.gate;
+  const bounding = joiningWrites(guardMessages(limits));
+  const server = new Server({
+    'grpc.keepalive_time_ms': keepAliveMs,
+    'grpc.keepalive_timeout_ms': keepAliveMs,
+    'grpc.max_concurrent_streams': maxRequestsPerConnection,
+    interceptors: [
+      gate === undefined ? bounding : admitting(gate, bounding),
+      ...(node.tracing === undefined ? [] : [node.tracing.grpcInterceptor]),
+    ],
+    'grpc.max_receive_message_length': MAX_MESSAGE_BYTES,
+    'grpc.max_send_message_length': MAX_MESSAGE_BYTES,
+    'grpc.enable_channelz': 0,
+  });
+  // Access control and tracing need decoded requests.
+  const direct = gate === undefined && node.tracing === undefined ? node.direct : undefined;
+  const streams = new Set<BatchStream>();
+  for (const file of SERVICE_FILES) {
+    for (const service of loadSchema(file).services) {
+      const definition = { ...definitionOf(service) };
+      const handlers: UntypedServiceImplementation = {};
+      for (const [name, method] of Object.entries(definition)) {
+        const { path } = method;
+        if (direct !== undefined && path in BATCH_STREAMS) definition[name] = withDirectPath(method, direct);
+        const { requestDeserialize } = definition[name] ?? method;
+        const type = service.lookupType(service.methods[name]?.requestType ?? '');
+        definition[name] = {
+          ...(definition[name] ?? method),
+          requestDeserialize: decodingWithin(limits.parsing, type, requestDeserialize),
+        };
+        const rule = ruleOfMethod(path);
+        const isChecked = gate !== undefined && rule === 'data';
+        let handler = handlerOf({ backend, isChecked }, path, streams, log, limits);
+        if (handler === undefined) continue;
+        if (security !== undefined && isAudited(rule))
+          handler = audited(handler as handleUnaryCall<Message, Message>, rule, security.audit);
+        handlers[name] = guard !== undefined && isAdminMethod(path) ? guarded(handler, path, guard) : handler;
+      }
+      server.addService(definition, handlers);
+    }
+  }
+  for (const { definition, handlers } of reflectionServices()) server.addService(definition, handlers);
+  const health = healthService(backend);
+  server.addService(health.definition, health.handlers);
+  divertOtherStreams(server, takeOther);
+  // The connection is decrypted already, where it was encrypted.
+  const injector = server.createConnectionInjector(ServerCredentials.createInsecure());
+
+  return {
+    take: (connection) => injector.injectConnection(connection),
+    close() {
+      for (const stream of streams) stream.finish();
+      health.finish();
+      injector.drain(CLOSE_GRACE_MS);
+    },
+  };
+}
+
+/** All methods that need the admin key are unary. */
+function guarded(handler: Handler, operation: string, guard: AdminGuard): handleUnaryCall<Message, Message> {
+  return (call, respond) => {
+    const [key] = call.metadata.get(ADMIN_KEY_HEADER);
+    if (guard({ operation, address: call.getPeer().replace(/:\d+$/, ''), key }))
+      (handler as handleUnaryCall<Message, Message>)(call, respond);
+    else respond({ code: status.UNAUTHENTICATED, details: NEEDS_ADMIN_KEY });
+  };
+}
+
+function withSmallerAnswers(node: ApiBackend): ApiBackend {
+  const { admission } = node;
+  if (admission === undefined) return node;
+  const maxResponseBytes = Math.min(admission.maxResponseBytes, MAX_MESSAGE_BYTES - ROOM_IN_MESSAGE);
+  return { ...node, admission: { ...admission, maxResponseBytes } };
+}
+
+type Handler =
+  | handleUnaryCall<Message, Message>
+  | handleServerStreamingCall<Message, Message>
+  | handleBidiStreamingCall<Message, Message>;
+
+type BackendOf = (call: { readonly metadata: Metadata }) => ApiBackend;
+
+/**
+ * Undefined for what is not implemented: grpc-js then says so.
+ *
+ * @param isChecked whether each operation needs a permission of its caller.
+ */
+function handlerOf(
+  { backend, isChecked }: { readonly backend: ApiBackend; readonly isChecked: boolean },
+  path: string,
+  streams: Set<BatchStream>,
+  log: Log,
+  { connections, settings }: PortLimits,
+): Handler | undefined {
+  const backendOf: BackendOf = isChecked
+    ? (call) => guardBackend(backend, callerOfCall(call))
+    : () => backend;
+  if (path === '/KeyValuer/GetByRangeStream') return rangeStream(backendOf, log, connections);
+  const payloads = BATCH_STREAMS[path];
+  if (payloads !== undefined || path === '/KeyValuer/Watch') {
+    const serve: handleBidiStreamingCall<Message, Message> = (stream) => {
+      const serving =
+        payloads === undefined
+          ? serveWatchStream(backendOf(stream), stream)
+          : serveBatchStream(backendOf(stream), payloads, stream, log, settings.maxRequestsPerConnection);
+      const ended = connections.began(stream.getPeer());
+      streams.add(serving);
+      if (isChecked) stream.once('close', whenRevoked(callerOfCall(stream), serving.finish));
+      stream.once('close', () => {
+        ended();
+        streams.delete(serving);
+      });
+    };
+    return serve;
+  }
+  if (path.startsWith('/Backups/'))
+    return backupHandler(backend, path, connections, (error) => statusOfError(path, error, log).details);
+  const run = UNARY_CALLS[path];
+  if (run === undefined) return undefined;
+  const unary: handleUnaryCall<Message, Message> = (call, respond) => {
+    const ended = connections.began(call.getPeer());
+    run(backendOf(call), call.request, () => !call.cancelled)
+      .then(
+        (answer) => respond(null, answer),
+        (error: unknown) => respond(statusOfError(path, error, log)),
+      )
+      .finally(ended);
+  };
+  return unary;
+}
+
+/** A whole range, a message for each page, all pages of the moment of the first. */
+function rangeStream(
+  backendOf: BackendOf,
+  log: Log,
+  connections: Connections,
+): handleServerStreamingCall<Message, Message> {
+  return (stream) => {
+    stream.once('close', connections.began(stream.getPeer()));
+    // That is how grpc-js is told the status. A destroyed stream sends none.
+    streamPages(backendOf(stream), stream).catch((error: unknown) =>
+      stream.emit('error', statusOfError('/KeyValuer/GetByRangeStream', error, log)),
+    );
+  };
+}
+
+async function streamPages(
+  backend: ApiBackend,
+  stream: ServerWritableStream<Message, Message>,
+): Promise<void> {
+  // A stream has no transaction: the contract ignores its coordinator, and a transaction without one is refused.
+  let asked: RangeAsked = readGrpcRange(readMessage({ ...stream.request, CoordinatorKey: '' }));
+  if (stream.request.Prefix === '') return void stream.end();
+  if (asked.type === 'Range' && asked.range.limit === Infinity)
+    asked = { type: 'Range', range: { ...asked.range, limit: STREAMED_ROWS } };
+  while (!stream.cancelled) {
+    const page = await doRange(backend, asked);
+    const isFull = !stream.write(pageMessage(page));
+    if (page.code !== KeyValueCode.got || page.next === undefined) return void stream.end();
+    asked = { type: 'Range', range: page.next };
+    // No faster than the caller reads.
+    if (isFull) await drained(stream);
+  }
+}
+
+function drained(stream: ServerWritableStream<Message, Message>): Promise<void> {
+  return new Promise((resolve) => {
+    const done = (): void => {
+      stream.removeListener('drain', done);
+      stream.removeListener('cancelled', done);
+      stream.removeListener('close', done);
+      resolve();
+    };
+    stream.on('drain', done).on('cancelled', done).on('close', done);
+  });
+}
+
+/** What the caller is told. A mistake of this program is logged. */
+function statusOfError(
+  path: string,
+  error: unknown,
+  log: Log,
+): { readonly code: status; readonly details: string } {
+  if (error instanceof AccessRefused) return statusOfRefusal(error);
+  if (error instanceof AnswerTooLarge) return { code: status.RESOURCE_EXHAUSTED, details: error.message };
+  const stack = error instanceof Error ? error.stack : String(error);
+  log.error({ call: path, stack }, `a call failed unexpectedly: ${String(error)}`);
+  return { code: status.UNKNOWN, details: 'an unexpected error; the log of this node says more' };
+}

@@ -1,0 +1,144 @@
+/** `KeyValuer.Watch`: many watches on one call. They take turns, and frames are taken no faster than the client reads. */
+
+import type { ServerDuplexStream } from '@grpc/grpc-js';
+
+import {
+  isTerminal,
+  watchRefused,
+  type WatchFrame,
+  type WatchRefused,
+} from '../../../core/watches/frames.js';
+import type { ApiBackend } from '../service/backend.js';
+import { callWatch } from '../service/calls/watch.js';
+import { INT32, type RequestReader } from '../service/request-reader.js';
+import { paced } from '../../http/pacer.js';
+import { AccessRefused } from '../../protocol/refusal.js';
+import type { OpenWatch } from '../watches/service.js';
+import type { BatchStream } from './batch-stream.js';
+import { readMessage, type Message } from './message-reader.js';
+import { roomOf } from './message-size.js';
+import { frameMessage } from './watch-answers.js';
+
+const OPEN = 0;
+const CANCEL = 1;
+/** Well below the 4 MiB that clients accept by default. */
+const MESSAGE_BYTES = 256 << 10;
+const FRAME_BYTES = 64;
+/** A message of this size is encoded in a turn of its own. */
+const LARGE_MESSAGE_BYTES = 64 << 10;
+
+/** @returns what ends the call when the node stops. */
+export function serveWatchStream(
+  backend: ApiBackend,
+  stream: ServerDuplexStream<Message, Message>,
+): BatchStream {
+  const maxWatches = backend.watches?.settings.watchMaxPerCall || Infinity;
+  const watches = new Map<string, { readonly id: unknown; readonly watch: OpenWatch }>();
+  /** Woken while the stream was full. */
+  const waiting = new Set<string>();
+  let frames: Message[] = [];
+  let bytes = 0;
+  /** Messages that wait for their turn, and the bytes of all that are not written. */
+  const outbox: { readonly frames: readonly Message[]; readonly bytes: number }[] = [];
+  let unsentBytes = 0;
+  /** No more requests will be served. */
+  let isEnding = false;
+
+  function requested(message: Message): void {
+    roomOf(message)?.release();
+    const body = readMessage(message);
+    const [type, name, id] = [body.integer('type', INT32, OPEN), body.uint64('watchId'), message.WatchId];
+    if (type === CANCEL) return forget(name);
+    const watch = refusalOf(type, name) ?? open(body, name);
+    if (watch.type === 'Refused') add(id, watch);
+    else watches.set(name, { id, watch });
+  }
+
+  function open(body: RequestReader, name: string): OpenWatch | WatchRefused {
+    try {
+      return callWatch(backend, body, { wake: () => serve(name), connection: stream });
+    } catch (error) {
+      if (error instanceof AccessRefused) return watchRefused('invalidInput', error.message);
+      throw error;
+    }
+  }
+
+  function refusalOf(type: number, name: string): WatchRefused | undefined {
+    if (type !== OPEN) return watchRefused('invalidInput', 'Type must be 0 (open) or 1 (cancel)');
+    if (name === '0' || watches.has(name)) return watchRefused('invalidInput', 'WatchId is 0 or in use');
+    return watches.size < maxWatches
+      ? undefined
+      : watchRefused('watchLimitReached', 'too many watches (watchMaxPerCall)');
+  }
+
+  function serve(name: string): void {
+    const known = watches.get(name);
+    if (known === undefined) return;
+    if (unsentBytes + bytes >= MESSAGE_BYTES) return void waiting.add(name);
+    for (const frame of known.watch.take()) {
+      add(known.id, frame);
+      if (isTerminal(frame)) forget(name);
+    }
+  }
+
+  function forget(name: string): void {
+    watches.get(name)?.watch.close();
+    watches.delete(name);
+    waiting.delete(name);
+  }
+
+  function add(id: unknown, frame: WatchFrame): void {
+    const size = FRAME_BYTES + (frame.type === 'Change' ? frame.key.length + (frame.value?.length ?? 0) : 0);
+    if (bytes + size > MESSAGE_BYTES) flush();
+    if (frames.length === 0) queueMicrotask(flush);
+    frames.push(frameMessage(id, frame));
+    bytes += size;
+  }
+
+  function flush(): void {
+    if (frames.length > 0) {
+      unsentBytes += bytes;
+      // Refusals would pile up otherwise.
+      if (unsentBytes >= MESSAGE_BYTES) stream.pause();
+      if (outbox.push({ frames, bytes }) === 1) {
+        if (bytes < LARGE_MESSAGE_BYTES) write();
+        else paced(write);
+      }
+    }
+    frames = [];
+    bytes = 0;
+    endWhenDone();
+  }
+
+  function write(): void {
+    for (const message of outbox.splice(0))
+      if (stream.writable) stream.write({ Frames: message.frames }, () => written(message.bytes));
+    endWhenDone();
+  }
+
+  function written(size: number): void {
+    unsentBytes -= size;
+    if (unsentBytes >= MESSAGE_BYTES) return;
+    if (stream.isPaused()) stream.resume();
+    const names = [...waiting];
+    waiting.clear();
+    for (const name of names) serve(name);
+  }
+
+  function endWhenDone(): void {
+    if (isEnding && watches.size + outbox.length + frames.length === 0 && stream.writable) stream.end();
+  }
+
+  function finish(): void {
+    isEnding = true;
+    flush();
+  }
+
+  stream.on('data', requested).on('end', finish);
+  const gone = (): void => {
+    stream.off('data', requested);
+    for (const name of watches.keys()) forget(name);
+  };
+  stream.on('cancelled', gone).on('close', gone).on('error', gone);
+  return { finish: (refused) => (refused === undefined ? finish() : void stream.emit('error', refused)) };
+}

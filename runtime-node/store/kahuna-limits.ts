@@ -1,0 +1,19 @@
+/** The default limits of Kahuna 1.15.0 that are stricter than ours. */
+
+import type { NodeTuning } from '../../core/settings/tuning.js';
+import type { ClientLimits } from '../http/limits.js';
+
+/** Options of `startServer`; the same as `--set limits=kahuna`. */
+export const KAHUNA_LIMITS: { readonly limits: Partial<ClientLimits>; readonly tuning: Partial<NodeTuning> } =
+  {
+    limits: {
+      maxKeyBytes: 16 << 10,
+      maxValueBytes: 4 << 20,
+      maxBatchItems: 20_000,
+      maxPageRows: 4_096,
+      maxFrameItems: 256,
+      maxScriptBytes: 64 << 10,
+      maxHoldLeaseMs: 86_400_000,
+    },
+    tuning: { maxTransactionMutations: 20_000, maxHoldsPerHolder: 4_096 },
+  };

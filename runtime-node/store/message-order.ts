@@ -1,0 +1,48 @@
+/** Which messages between nodes may be large, and which of them have to keep their order. */
+
+import type { NodeMessage } from '../../core/messages/node-message.js';
+import { valueBytesIn } from '../../core/operations/operation.js';
+import type { MessageOrder } from '../transport/transport.js';
+
+/** Beyond this size a message would hold up heartbeats. */
+const LARGE_BYTES = 64 << 10;
+
+/**
+ * The appends of a group keep their order, because a follower refuses one that overtakes another, and the leader would send
+ * all of them again. Everything else may overtake: Raft expects that of a network.
+ */
+export const MESSAGE_ORDER: MessageOrder<NodeMessage> = {
+  seriesOf(message) {
+    if (message.type === 'MemberMessage') return MESSAGE_ORDER.seriesOf(message.message);
+    if (message.type === 'SnapshotChunk') return message.group;
+    return message.type === 'Group' && message.message.type === 'Append' ? message.group : undefined;
+  },
+  isLarge(message) {
+    switch (message.type) {
+      case 'MemberMessage':
+        return MESSAGE_ORDER.isLarge(message.message);
+      case 'Group':
+        return message.message.type === 'Append' && hasMoreThan(LARGE_BYTES, message.message.entries);
+      case 'SnapshotChunk':
+        return true;
+      case 'Forward':
+        return valueBytesIn(message.operation) > LARGE_BYTES;
+      case 'ForwardAnswer': {
+        const { result } = message;
+        if (result.type !== 'Executed' || result.outcome.family !== undefined) return false;
+        return (result.outcome.value?.length ?? 0) > LARGE_BYTES;
+      }
+      default:
+        return false;
+    }
+  },
+};
+
+function hasMoreThan(bytes: number, entries: readonly { readonly payload: Uint8Array }[]): boolean {
+  let sum = 0;
+  for (const { payload } of entries) {
+    sum += payload.length;
+    if (sum > bytes) return true;
+  }
+  return false;
+}

@@ -1,0 +1,226 @@
+/**
+ * What a node's API speaks for: it exists before the machine runs, so that a port in use is known before anything is
+ * promised, and is given the machine's host once there is one.
+ */
+
+import { describeIdentity } from '../../core/actors/identity/status.js';
+import type { NodeOptions } from '../../core/settings/options.js';
+import { whyNotServing } from '../../core/actors/reach.js';
+import { clockStatusOf } from '../../core/clock/cluster-time.js';
+import { NO_NODE, type GroupId, type NodeId } from '../../core/machine/units.js';
+import type { AdminAnswer, AdminCommand, NodeAnswer, NodeRequest } from '../../core/messages/admin.js';
+import { memberOfNode, rosterOfNodes, rosterVoters } from '../../core/placement/roster.js';
+import { diskSilenceMs } from '../../core/node/disk-stall.js';
+import type { NodeState } from '../../core/node/state.js';
+import { describeNode, leaderHintOf, type GroupStatus } from '../../core/node/status.js';
+import type { ClientAnswer } from '../../core/operations/command.js';
+import { mapVersion } from '../../core/placement/partition-map.js';
+import type { TransactionAnswer } from '../../core/transactions/calls.js';
+import { RouteProvenance, type ApiBackend, type RouteHint } from './service/backend.js';
+import type { HealthStatus, LocalRole, ServerStatus } from './service/server-status.js';
+import { HostStopped, type Host } from '../host/host.js';
+import type { DiskWatch } from './observe/disk-watch.js';
+import { SILENT_LOG, type Log } from '../support/log.js';
+import { isOut } from './observe/member-watch.js';
+import { metricsPage } from './observe/metrics.js';
+import { createRequestMetrics, type RequestMetrics } from './observe/request-metrics.js';
+import { whyStalled } from './observe/stall-watch.js';
+import { createRangeService, type RangeService } from './ranges/service.js';
+import { STOPPING } from './session-drain.js';
+import type { NodeThreads } from './threads/threads.js';
+import { clusterVersionOf } from './upgrades/node-upgrade.js';
+
+const LOOK_EVERY_MS = 50;
+
+export type NodeHost = Host<NodeState, NodeRequest, NodeAnswer>;
+
+export interface ServerFace extends ApiBackend {
+  readonly ranges: RangeService;
+  readonly requests: RequestMetrics;
+  /** From here on there is a machine to ask. */
+  attach(host: NodeHost): void;
+  /** Who knows how much room the disk has. */
+  setDisk(space: DiskWatch['space']): void;
+  /** From here on this node says that it is not ready. */
+  leaving(): void;
+}
+
+/** The part of the status that the machine does not know. */
+export type Surroundings = Omit<
+  ServerStatus,
+  'node' | 'voters' | 'uptimeMs' | 'groups' | 'clock' | 'identity' | 'notReady'
+>;
+
+/**
+ * @param surroundings is asked anew each time: ports are known only once they are listened on.
+ * @param clientUrlOf where clients reach a node, this one included; undefined or empty where nobody has said.
+ */
+export function createFace(
+  options: NodeOptions,
+  surroundings: () => Surroundings,
+  clientUrlOf: (node: NodeId) => string | undefined,
+  log: Log = SILENT_LOG,
+  threads?: Pick<NodeThreads, 'direct' | 'families'>,
+): ServerFace {
+  const startedAt = performance.now();
+  const requests = createRequestMetrics();
+  let host: NodeHost | undefined;
+  const ranges = createRangeService(options, () => host, log, clientUrlOf);
+  let disk: DiskWatch['space'] = () => undefined;
+  let isLeaving = false;
+  /** Whether every partition of this node had a leader once; a later election is no reason to take a node out of service. */
+  let initialized = false;
+  let lookout: NodeJS.Timeout | undefined;
+  /** The last hint for each partition: the same object as long as it says the same. */
+  const hints = new Map<GroupId, RouteHint>();
+
+  function groups(): readonly GroupStatus[] {
+    if (host === undefined) return [];
+    const known = describeNode(options, host.state()).groups;
+    initialized ||= known.every(({ leader }) => leader !== NO_NODE);
+    return known;
+  }
+
+  /** Nobody may ask before the next election. */
+  function lookForLeaders(): void {
+    groups();
+    if (initialized) clearInterval(lookout);
+  }
+
+  function ask(asked: NodeRequest): Promise<NodeAnswer> {
+    return host?.request(asked) ?? Promise.reject(new HostStopped('this node is still starting'));
+  }
+
+  function leaderOf(group: GroupId): NodeId {
+    return host === undefined ? NO_NODE : leaderHintOf(options, host.state(), group);
+  }
+
+  function routeOf(group: GroupId): RouteHint | undefined {
+    const leader = leaderOf(group);
+    const endpoint = leader === NO_NODE ? undefined : clientUrlOf(leader);
+    if (endpoint === undefined || endpoint === '') return undefined;
+    const provenance = leader === options.node ? RouteProvenance.executed : RouteProvenance.forwarded;
+    const last = hints.get(group);
+    if (last?.endpoint === endpoint && last.provenance === provenance) return last;
+    const hint = { partitionId: group, endpoint, provenance, generation: 0 };
+    hints.set(group, hint);
+    return hint;
+  }
+
+  /** What this node is in the cluster, as far as it knows. */
+  function localRole(): LocalRole {
+    const roster = host?.state().membership.roster;
+    if (roster === undefined) return options.voters.includes(options.node) ? 'Voter' : 'NotMember';
+    const member = memberOfNode(roster, options.node);
+    if (member === undefined) return 'NotMember';
+    return member.role === 'voter' ? 'Voter' : 'Learner';
+  }
+
+  /** Who votes, as far as this node knows. */
+  function voters(): readonly number[] {
+    const roster = host?.state().membership.roster;
+    return roster === undefined ? options.voters : rosterVoters(rosterOfNodes(roster));
+  }
+
+  function identity(): Pick<ServerStatus, 'identity'> {
+    const known = host === undefined ? undefined : describeIdentity(options, host.state());
+    return known === undefined ? {} : { identity: known };
+  }
+
+  function whyNotReady(): string | undefined {
+    if (isLeaving) return 'it is stopping, or leaving the cluster';
+    if (host === undefined) return 'it is starting';
+    if (localRole() === 'NotMember') return 'it is no member of the cluster';
+    const who = describeIdentity(options, host.state());
+    if (who !== undefined && who.phase !== 'running') return who.reason;
+    const why = whyStalled(options, host) ?? whyNotServing(options, host.state(), host.now());
+    if (why !== undefined) return why;
+    groups();
+    return initialized ? undefined : 'it is starting: not every partition has had a leader since';
+  }
+
+  function health(): HealthStatus {
+    const hostedPartitions = groups().filter(({ group }) => group > 0).length;
+    const role = localRole();
+    const ready = whyNotReady() === undefined;
+    const storageFault = host && whyStalled(options, host);
+    return {
+      ready,
+      initialized,
+      localRole: isLeaving ? 'Leaving' : role,
+      hostedPartitions,
+      ...(storageFault !== undefined && { storageFault }),
+    };
+  }
+
+  return {
+    // The machine answers each kind of request with its own kind of answer.
+    request: (asked) => requests.measure(asked, ask(asked) as Promise<ClientAnswer>),
+    transact: (call) =>
+      isLeaving && call.type === 'StartTransaction'
+        ? Promise.resolve(STOPPING)
+        : requests.measureTransaction(call, ask({ transaction: call }) as Promise<TransactionAnswer>),
+    admin: (command: AdminCommand) => ask({ admin: command }) as Promise<AdminAnswer>,
+    underWay: () => host?.waiting() ?? 0,
+    isLeaving: () => isLeaving,
+    partitions: options.partitions,
+    ranges,
+    requests,
+    routeOf,
+    clientUrl: () => clientUrlOf(options.node) ?? '',
+    async untilOut(timeoutMs) {
+      const deadline = performance.now() + timeoutMs;
+      while (performance.now() < deadline) {
+        if (host !== undefined && isOut(host.state())) return true;
+        await new Promise((resolve) => setTimeout(resolve, LOOK_EVERY_MS));
+      }
+      return false;
+    },
+    status() {
+      const notReady = whyNotReady();
+      return {
+        node: options.node,
+        voters: voters(),
+        uptimeMs: Math.round(performance.now() - startedAt),
+        ...surroundings(),
+        ...identity(),
+        groups: groups(),
+        ...(host === undefined ? {} : { clock: clockStatusOf(host.state().time) }),
+        ...(host === undefined ? {} : { clusterVersion: clusterVersionOf(host.state()) }),
+        mapVersion: mapVersion(ranges.map()),
+        ...(notReady === undefined ? {} : { notReady }),
+      };
+    },
+    health,
+    whyNotReady,
+    metrics: () => {
+      const node = host && {
+        state: host.state(),
+        waiting: host.waiting() + (threads?.direct.waiting() ?? 0),
+      };
+      return metricsPage({
+        requests,
+        node,
+        ranges,
+        threads: host && threads?.families(),
+        isReady: whyNotReady() === undefined,
+        disk: disk(),
+        stall: host && {
+          silenceMs: diskSilenceMs(host.state().diskWork, host.now()),
+          isStalled: whyStalled(options, host) !== undefined,
+        },
+      });
+    },
+    setDisk(space) {
+      disk = space;
+    },
+    attach(started) {
+      host = started;
+      lookout = setInterval(lookForLeaders, LOOK_EVERY_MS).unref();
+    },
+    leaving() {
+      isLeaving = true;
+      clearInterval(lookout);
+    },
+  };
+}

@@ -1,0 +1,37 @@
+/** Says in the log when this node's wall clock is wrong, by how much and against whom, and when it is right again. */
+
+import { clockStatusOf, type ClusterTime } from '../../../core/clock/cluster-time.js';
+import type { NodeState } from '../../../core/node/state.js';
+import { CLOCK_REMEDY, distanceInWords } from './clock-words.js';
+import type { Log } from '../../support/log.js';
+
+const LOOK_EVERY_MS = 200;
+
+/** @returns stops the watch. */
+export function watchClock(state: () => Pick<NodeState, 'time'>, log: Log): () => void {
+  let said: ClusterTime['lastWrong'];
+  let isWrong = false;
+  const look = (): void => {
+    const { time } = state();
+    const { lastWrong, source } = time;
+    const { wrong, others } = clockStatusOf(time);
+    if (lastWrong !== undefined && lastWrong !== said) {
+      said = lastWrong;
+      isWrong = true;
+      const { aheadMs } = lastWrong;
+      const against =
+        source === 'own' || others.length === 0
+          ? 'what it should show by the monotonic clock'
+          : `the clocks of a majority (heard from node ${others.map(({ node }) => node).join(', ')})`;
+      log.warn(
+        { event: 'clock-wrong', aheadMs, others },
+        `the wall clock of this node is ${distanceInWords(aheadMs)} ${against}; timestamps do not follow it: ${CLOCK_REMEDY}`,
+      );
+    }
+    if (!isWrong || wrong) return;
+    isWrong = false;
+    log.info({ event: 'clock-right' }, 'the wall clock of this node is used again');
+  };
+  const interval = setInterval(look, LOOK_EVERY_MS).unref();
+  return () => clearInterval(interval);
+}

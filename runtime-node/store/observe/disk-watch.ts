@@ -1,0 +1,73 @@
+/** How much room the disk of the data folder has: for the machine, which refuses writes when it is little, for metrics and the log. */
+
+import type { NodeAnswer, NodeRequest } from '../../../core/messages/admin.js';
+import type { NodeState } from '../../../core/node/state.js';
+import type { Host } from '../../host/host.js';
+import { diskSpaceOf, type DiskSpace } from '../../storage/disk-space.js';
+import { createDiskForecast } from './disk-forecast.js';
+import type { Log } from '../../support/log.js';
+
+export interface DiskReading extends DiskSpace {
+  readonly fullInSeconds?: number;
+}
+
+export interface DiskWatch {
+  /** As last seen; undefined until it was, and where the system does not tell. */
+  space(): DiskReading | undefined;
+  stop(): void;
+}
+
+const LOOK_EVERY_MS = 1_000;
+/** A smaller change is not worth a turn of the machine. */
+const STEP_BYTES = 1 << 20;
+
+export function watchDisk(
+  folder: string,
+  host: Pick<Host<NodeState, NodeRequest, NodeAnswer>, 'request' | 'state'>,
+  log: Log,
+): DiskWatch {
+  const forecast = createDiskForecast();
+  let seen: DiskSpace | undefined;
+  let reported: DiskSpace | undefined;
+  let wasLow = false;
+  let isLooking = false;
+
+  async function look(): Promise<void> {
+    if (isLooking) return;
+    isLooking = true;
+    try {
+      seen = await diskSpaceOf(folder);
+      forecast.note(performance.now(), seen.freeBytes);
+      // Placement keeps the figures only from the time when it is first asked for them.
+      const isMissed = host.state().placement?.diskBytes === 0;
+      if (reported === undefined || isMissed || Math.abs(seen.freeBytes - reported.freeBytes) >= STEP_BYTES) {
+        reported = seen;
+        await host.request({ admin: { type: 'ReportSpace', ...seen } });
+      }
+      tell(seen);
+    } catch {
+      // A folder that cannot be asked, or a node that stops: both are told elsewhere.
+    } finally {
+      isLooking = false;
+    }
+  }
+
+  function tell({ freeBytes }: DiskSpace): void {
+    if ((host.state().isDiskLow === true) === wasLow) return;
+    wasLow = !wasLow;
+    const room = `${Math.round(freeBytes / (1 << 20))} MiB are free on the disk of ${folder}`;
+    if (wasLow)
+      log.warn(
+        { event: 'disk-low', freeBytes },
+        `${room}: new writes are refused, deletes go on. Make the disk larger, or delete keys and run \`wavetank compact\``,
+      );
+    else log.info({ event: 'disk-well', freeBytes }, `${room}: writes are taken again`);
+  }
+
+  const interval = setInterval(() => void look(), LOOK_EVERY_MS).unref();
+  void look();
+  return {
+    space: () => seen && { ...seen, fullInSeconds: forecast.secondsUntilFull() },
+    stop: () => clearInterval(interval),
+  };
+}

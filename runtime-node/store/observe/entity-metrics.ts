@@ -1,0 +1,34 @@
+/** What the entities of a node do. */
+
+import { mapForEach } from '../../../core/collections/ordered-map.js';
+import { radixForEach } from '../../../core/collections/radix-array.js';
+import type { NodeState } from '../../../core/node/state.js';
+import { gauge, type MetricFamily, type Sample } from '../../support/exposition.js';
+
+const COUNTERS = [
+  ['messages', 'Messages that entities have handled on this node.'],
+  ['timers', 'Those of them that came from timers.'],
+  ['errors', 'Those of them that failed: the handler threw, did not return, or gave what cannot be stored.'],
+] as const;
+
+export function entityFamilies({ entities }: NodeState): readonly MetricFamily[] {
+  if (entities === undefined) return [];
+  let active = 0;
+  let withTimers = 0;
+  radixForEach(entities.partitions, (led) => {
+    active += led.active.size;
+    withTimers += led.armed.size;
+  });
+  return [
+    ...COUNTERS.map(([count, help]): MetricFamily => {
+      const samples: Sample[] = [];
+      mapForEach(
+        entities.counts,
+        (entity, counts) => void samples.push({ labels: { entity }, value: counts[count] }),
+      );
+      return { name: `wavetank_entity_${count}_total`, help, type: 'counter', samples };
+    }),
+    gauge('wavetank_entities_active', 'Entities of this node that have a message to handle.', active),
+    gauge('wavetank_entities_with_timers', 'Entities of this node that wait for a timer.', withTimers),
+  ];
+}

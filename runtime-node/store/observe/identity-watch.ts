@@ -1,0 +1,59 @@
+/** Says in the log what a node waits for before it takes part, and whose data does not belong to its cluster. */
+
+import type { Stranger } from '../../../core/actors/identity/state.js';
+import { describeIdentity } from '../../../core/actors/identity/status.js';
+import type { NodeOptions } from '../../../core/settings/options.js';
+import type { NodeState } from '../../../core/node/state.js';
+import type { Log } from '../../support/log.js';
+
+const LOOK_EVERY_MS = 200;
+/** What a start takes anyway is not worth a line. */
+const PATIENCE_MS = 1_000;
+const IN_USE_MS = 5_000;
+
+/** @returns stops the watch. */
+export function watchIdentity(options: NodeOptions, state: () => NodeState, log: Log): () => void {
+  const startedAt = performance.now();
+  let said = '';
+  /** When each was first seen; undefined once it was said. */
+  let known = new Map<Stranger, number | undefined>();
+  const look = (): void => {
+    const now = state();
+    const identity = describeIdentity(options, now);
+    if (identity === undefined) return;
+    const { phase, reason, cluster, storage, missing } = identity;
+    const isWaiting = phase !== 'running';
+    const isLate = performance.now() - startedAt > PATIENCE_MS;
+    if (isWaiting && reason !== said && (isLate || phase === 'rejoining' || phase === 'refused')) {
+      said = reason;
+      log.warn({ event: 'identity', phase, cluster, storage, missing }, reason);
+    }
+    if (!isWaiting && said !== 'running') {
+      said = 'running';
+      log.info(
+        { event: 'identity', phase, cluster, storage },
+        `takes part in cluster ${cluster} with data folder ${storage}`,
+      );
+    }
+    const { strangers = [] } = now.identity ?? {};
+    const clock = performance.now();
+    known = new Map(strangers.map((one) => [one, known.has(one) ? known.get(one) : clock]));
+    for (const [stranger, since] of known) {
+      // A node that has just died is believed to be alive for a moment.
+      if (since === undefined || (stranger.why === 'in use' && clock - since < IN_USE_MS)) continue;
+      known.set(stranger, undefined);
+      sayStranger(stranger, cluster, log);
+    }
+  };
+  const interval = setInterval(look, LOOK_EVERY_MS).unref();
+  return () => clearInterval(interval);
+}
+
+function sayStranger(stranger: Stranger, own: string, log: Log): void {
+  const { node, why, storage, cluster } = stranger;
+  const what =
+    why === 'in use'
+      ? `a second process with an empty data folder (${storage}) says that it is node ${node}, which still answers`
+      : `node ${node} has a data folder (${storage}) of cluster ${cluster}, but this is cluster ${own}`;
+  log.warn({ event: 'stranger', peer: node, why, storage, cluster }, `${what}: it is not let in`);
+}

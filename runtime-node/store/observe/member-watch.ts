@@ -1,0 +1,83 @@
+/** Says in the log who the cluster's members are, whenever that changes, and what it means for this node. */
+
+import type { NodeOptions } from '../../../core/settings/options.js';
+import { radixForEach } from '../../../core/collections/radix-array.js';
+import { FIRST_REJOINED_ID, nodeOfMember } from '../../../core/placement/member-id.js';
+import {
+  memberOfNode,
+  rosterLearners,
+  rosterOfNodes,
+  rosterVoters,
+  type Roster,
+} from '../../../core/placement/roster.js';
+import type { NodeState } from '../../../core/node/state.js';
+import { isMember } from '../../../core/raft/configuration.js';
+import type { Log } from '../../support/log.js';
+
+const LOOK_EVERY_MS = 200;
+
+/** @returns stops the watch. */
+export function watchMembership(
+  { node }: Pick<NodeOptions, 'node'>,
+  state: () => NodeState,
+  log: Log,
+): () => void {
+  let said: Roster | undefined;
+  let saidOut = false;
+  const look = (): void => {
+    const now = state();
+    const { roster } = now.membership;
+    if (roster === undefined) return;
+    if (roster !== said) {
+      const before = said;
+      said = roster;
+      saidOut = false;
+      sayWhoRejoins(before, roster, log);
+      const voters = rosterVoters(rosterOfNodes(roster));
+      const learners = rosterLearners(rosterOfNodes(roster));
+      log.info(
+        { event: 'members', version: roster.version, voters, learners },
+        `the cluster's members are now: voters ${voters.join(', ')}` +
+          (learners.length > 0 ? `, learners ${learners.join(', ')}` : ''),
+      );
+      if (memberOfNode(roster, node) === undefined) {
+        log.warn(
+          { event: 'removed', version: roster.version },
+          `node ${node} is no member of the cluster any more: it takes no requests, and hands over what it still has`,
+        );
+      }
+    }
+    if (saidOut || memberOfNode(roster, node) !== undefined || !isOut(now)) return;
+    saidOut = true;
+    log.warn(
+      { event: 'out' },
+      `node ${node} is out of every partition: it may be stopped, and its data removed`,
+    );
+  };
+  const interval = setInterval(look, LOOK_EVERY_MS).unref();
+  return () => clearInterval(interval);
+}
+
+/** Members that came back without their storage have new ids. */
+function sayWhoRejoins(before: Roster | undefined, roster: Roster, log: Log): void {
+  for (const { node: member, since, storage } of roster.members) {
+    const isKnown = before?.members.some((known) => known.node === member) ?? since < roster.version;
+    if (member < FIRST_REJOINED_ID || isKnown) continue;
+    const node = nodeOfMember(member);
+    log.warn(
+      { event: 'rejoins', peer: node, member, storage },
+      `node ${node} came back without the data that it had: it rejoins as a learner, and votes again when it has caught up`,
+    );
+  }
+}
+
+/** Whether no group counts this node among its members any more, as far as it knows. */
+export function isOut({ groups }: NodeState): boolean {
+  let out = true;
+  radixForEach(groups, ({ raft }) => {
+    const config = raft.configs[raft.configs.length - 1];
+    const isLeftOut = config !== undefined && raft.leftOutAt > config.index;
+    if (isMember(raft.config, raft.self) && !isLeftOut) out = false;
+  });
+  return out;
+}

@@ -1,0 +1,83 @@
+/** All that a node tells Prometheus, at `GET /metrics`. */
+
+import { rangeFamilies } from '../ranges/metrics.js';
+import type { RangeService } from '../ranges/service.js';
+import { upgradeFamilies } from '../upgrades/metrics.js';
+import { nodeFamilies, processFamilies, type NodeReadings } from './node-metrics.js';
+import type { DiskReading } from './disk-watch.js';
+import { entityFamilies } from './entity-metrics.js';
+import { gauge, renderMetrics, type MetricFamily } from '../../support/exposition.js';
+import type { RequestMetrics } from './request-metrics.js';
+
+export interface Readings {
+  readonly requests: RequestMetrics;
+  /** Undefined before the machine runs. */
+  readonly node: NodeReadings | undefined;
+  readonly ranges?: RangeService;
+  /** Absent on a node with one thread. */
+  readonly threads?: readonly MetricFamily[] | undefined;
+  /** Whether the node takes requests, as `/v1/cluster/health` says it too. */
+  readonly isReady: boolean;
+  /** Undefined where it is not known, or nothing is kept on a disk. */
+  readonly disk?: DiskReading | undefined;
+  readonly stall?: Stall | undefined;
+}
+
+interface Stall {
+  readonly silenceMs: number;
+  readonly isStalled: boolean;
+}
+
+export function metricsPage({
+  requests,
+  node,
+  ranges,
+  threads = [],
+  isReady,
+  disk,
+  stall,
+}: Readings): string {
+  return renderMetrics([
+    gauge('wavetank_ready', 'Whether this node takes requests.', isReady ? 1 : 0),
+    ...requests.families(),
+    ...(node === undefined
+      ? []
+      : [...nodeFamilies(node), ...entityFamilies(node.state), ...upgradeFamilies(node.state)]),
+    ...(node && ranges ? rangeFamilies(node.state, ranges) : []),
+    ...(disk === undefined ? [] : diskFamilies(disk, node?.state.isDiskLow === true)),
+    ...(stall === undefined ? [] : stallFamilies(stall)),
+    ...threads,
+    ...processFamilies(),
+  ]);
+}
+
+function stallFamilies({ silenceMs, isStalled }: Stall): readonly MetricFamily[] {
+  return [
+    gauge(
+      'wavetank_disk_wait_seconds',
+      'For how long the disk has had work and ended none.',
+      silenceMs / 1_000,
+    ),
+    gauge('wavetank_disk_stalled', 'Whether that is longer than diskStallMs.', isStalled ? 1 : 0),
+  ];
+}
+
+function diskFamilies(
+  { freeBytes, totalBytes, fullInSeconds }: DiskReading,
+  isLow: boolean,
+): readonly MetricFamily[] {
+  return [
+    gauge('wavetank_disk_free_bytes', 'Room that the disk of the data folder has left.', freeBytes),
+    gauge('wavetank_disk_size_bytes', 'The size of that disk.', totalBytes),
+    gauge(
+      'wavetank_disk_full_in_seconds',
+      'When the disk will be full at the rate of the last six hours.',
+      fullInSeconds ?? Infinity,
+    ),
+    gauge(
+      'wavetank_disk_low',
+      'Whether new writes are refused because the disk has too little room.',
+      isLow ? 1 : 0,
+    ),
+  ];
+}

@@ -1,0 +1,149 @@
+/**
+ * Server spans for the requests of clients, sent by OpenTelemetry's SDK over OTLP/HTTP. Only a node that traces loads this file.
+ *
+ * A span holds the route or method and the status. It never holds a URL, a header or a body, which may contain keys and values.
+ * Nothing is registered globally, so a program that embeds a node keeps its own setup.
+ */
+
+import { ServerInterceptingCall, status, type ServerInterceptor } from '@grpc/grpc-js';
+import {
+  defaultTextMapGetter,
+  ROOT_CONTEXT,
+  SpanKind,
+  SpanStatusCode,
+  type Attributes,
+  type Span,
+} from '@opentelemetry/api';
+import { ExportResultCode, W3CTraceContextPropagator } from '@opentelemetry/core';
+import { OTLPTraceExporter } from '@opentelemetry/exporter-trace-otlp-proto';
+import { detectResources, envDetector, resourceFromAttributes } from '@opentelemetry/resources';
+import { BasicTracerProvider, BatchSpanProcessor, type SpanExporter } from '@opentelemetry/sdk-trace-base';
+import type { FastifyInstance } from 'fastify';
+
+import type { Log } from '../../support/log.js';
+import { saySeldom } from '../../support/rate-limited-log.js';
+import type { Tracing, TracingOptions } from './tracing.js';
+import { packageVersion } from '../../support/version.js';
+
+type StartSpan = (name: string, attributes: Attributes, carrier: Readonly<Record<string, unknown>>) => Span;
+
+/** Probes and scrapes would fill the collector with spans that nobody reads. */
+const UNTRACED: ReadonlySet<string> = new Set(['/livez', '/readyz', '/metrics']);
+/** What OpenTelemetry's conventions count as the fault of a gRPC server. */
+const SERVER_FAULTS: ReadonlySet<status> = new Set([
+  status.UNKNOWN,
+  status.DEADLINE_EXCEEDED,
+  status.UNIMPLEMENTED,
+  status.INTERNAL,
+  status.UNAVAILABLE,
+  status.DATA_LOSS,
+]);
+/** A stop waits so long for the collector. */
+const CLOSE_MS = 1_000;
+const COMPLAINT_INTERVAL_MS = 60_000;
+
+export function openTelemetry(
+  { url }: TracingOptions,
+  { cluster, node, log }: { readonly cluster: string; readonly node: number; readonly log: Log },
+): Tracing {
+  const resource = resourceFromAttributes({
+    'service.name': 'wavetank',
+    'service.version': packageVersion(),
+    'service.namespace': cluster,
+    'service.instance.id': String(node),
+  }).merge(detectResources({ detectors: [envDetector] }));
+  // The processor keeps 2,048 spans and drops further ones. It has one export under way at a time.
+  const processor = new BatchSpanProcessor(reporting(new OTLPTraceExporter({ url }), url, log));
+  const provider = new BasicTracerProvider({ resource, spanProcessors: [processor] });
+  const tracer = provider.getTracer('wavetank', packageVersion());
+  const propagator = new W3CTraceContextPropagator();
+  const startSpan: StartSpan = (name, attributes, carrier) =>
+    tracer.startSpan(
+      name,
+      { kind: SpanKind.SERVER, attributes },
+      propagator.extract(ROOT_CONTEXT, carrier, defaultTextMapGetter),
+    );
+  log.info({ event: 'tracing' }, `traces of requests go to ${shown(url)}`);
+
+  return {
+    traceRest: (app) => traceRest(app, startSpan),
+    grpcInterceptor: traceGrpc(startSpan),
+    close: () =>
+      new Promise((resolve) => {
+        const timeout = setTimeout(resolve, CLOSE_MS);
+        const done = (): void => resolve(clearTimeout(timeout));
+        provider.shutdown().then(done, done);
+      }),
+  };
+}
+
+function traceRest(app: FastifyInstance, startSpan: StartSpan): void {
+  app.addHook('onRequest', ({ method, routeOptions: { url: route }, headers }, { raw: response }, done) => {
+    if (route !== undefined && UNTRACED.has(route)) return done();
+    const attributes = { 'http.request.method': method, 'http.route': route };
+    const span = startSpan(route === undefined ? method : `${method} ${route}`, attributes, headers);
+    // Also when the client goes away.
+    response.once('close', () => {
+      if (response.headersSent) span.setAttribute('http.response.status_code', response.statusCode);
+      if (response.headersSent && response.statusCode >= 500) span.setStatus({ code: SpanStatusCode.ERROR });
+      span.end();
+    });
+    done();
+  });
+}
+
+function traceGrpc(startSpan: StartSpan): ServerInterceptor {
+  return ({ path }, call) => {
+    const [, service = '', method = ''] = path.split('/');
+    if (service === 'grpc.health.v1.Health') return new ServerInterceptingCall(call);
+    let span: Span | undefined;
+    const end = (code: status): void => {
+      span?.setAttribute('rpc.grpc.status_code', code);
+      if (SERVER_FAULTS.has(code)) span?.setStatus({ code: SpanStatusCode.ERROR });
+      span?.end();
+      span = undefined;
+    };
+    return new ServerInterceptingCall(call, {
+      start: (next) =>
+        next({
+          onReceiveMetadata(metadata, pass) {
+            const attributes = { 'rpc.system': 'grpc', 'rpc.service': service, 'rpc.method': method };
+            span = startSpan(`${service}/${method}`, attributes, metadata.getMap());
+            pass(metadata);
+          },
+          onCancel: () => end(status.CANCELLED),
+        }),
+      sendStatus(sent, pass) {
+        end(sent.code);
+        pass(sent);
+      },
+    });
+  };
+}
+
+/** The SDK keeps failed exports to itself. */
+function reporting(exporter: SpanExporter, url: string, log: Log): SpanExporter {
+  const complaints = saySeldom(COMPLAINT_INTERVAL_MS);
+  return {
+    export: (spans, done) =>
+      exporter.export(spans, (result) => {
+        if (result.code === ExportResultCode.FAILED) {
+          complaints.about('export', (repeats) =>
+            log.warn(
+              { event: 'traces-dropped', spans: spans.length, repeats },
+              `the collector at ${shown(url)} did not take ${spans.length} spans (${result.error?.message ?? 'no reason'}). ` +
+                'They are dropped; requests are not affected',
+            ),
+          );
+        }
+        done(result);
+      }),
+    shutdown: () => exporter.shutdown(),
+  };
+}
+
+/** Without a password or a query, which may hold a token. */
+function shown(url: string): string {
+  const { origin, pathname } = new URL(url);
+  return origin + pathname;
+}

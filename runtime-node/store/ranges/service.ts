@@ -1,0 +1,95 @@
+/** What the API needs of a node for key ranges and placement. */
+
+import { DEFAULT_NODE_OPTIONS, type NodeOptions } from '../../../core/settings/options.js';
+import { radixGet } from '../../../core/collections/radix-array.js';
+import { NO_NODE, type NodeId } from '../../../core/machine/units.js';
+import { nodeOfMember } from '../../../core/placement/member-id.js';
+import type { RangeAnswer, RangeCommand } from '../../../core/messages/range-admin.js';
+import { foundingRoster, memberOfNode, META_GROUP } from '../../../core/placement/roster.js';
+import type { NodeState } from '../../../core/node/state.js';
+import { mapOfNode } from '../../../core/node/status.js';
+import { mapIn, type PartitionMap } from '../../../core/placement/partition-map.js';
+import { HostStopped } from '../../host/host.js';
+import type { Log } from '../../support/log.js';
+import type { NodeHost } from '../node-service.js';
+import { createMoveWatch, type MoveWatch } from './move-watch.js';
+import { keyText } from '../../protocol/range-words.js';
+
+export interface RangeService {
+  /** As far as this node has applied it. */
+  map(): PartitionMap;
+  /** Never rejects because the node stops. */
+  ask(command: RangeCommand): Promise<RangeAnswer>;
+  /** Who leads partition 0; undefined if this node does. */
+  otherLeader(): OtherLeader | undefined;
+  readonly replicationFactor: number;
+  readonly rebalancerEnabled: boolean;
+  readonly drainTimeoutMs: number;
+  readonly moves: MoveWatch;
+}
+
+/** Each is null while it is unknown. */
+export interface OtherLeader {
+  readonly node: number | null;
+  readonly endpoint: string | null;
+  readonly url: string | null;
+}
+
+/** @param host undefined until the node runs. */
+export function createRangeService(
+  options: NodeOptions,
+  host: () => NodeHost | undefined,
+  log: Log,
+  clientUrlOf: (node: NodeId) => string | undefined = () => undefined,
+): RangeService {
+  const { replicationFactor, placementRebalancer, drainTimeoutMs } = { ...DEFAULT_NODE_OPTIONS, ...options };
+
+  function leaderIn(state: NodeState | undefined): OtherLeader | undefined {
+    const node = nodeOfMember((state && radixGet(state.groups, META_GROUP)?.raft.leader) ?? NO_NODE);
+    if (node === options.node || !options.meta) return undefined;
+    if (node === NO_NODE) return { node: null, endpoint: null, url: null };
+    const member = memberOfNode(state?.membership.roster ?? foundingRoster(options), node);
+    return { node, endpoint: member?.address || null, url: clientUrlOf(node) || null };
+  }
+
+  async function ask(command: RangeCommand): Promise<RangeAnswer> {
+    try {
+      const running = host();
+      if (running === undefined) throw new HostStopped('this node is still starting');
+      const answer = (await running.request({ ranges: command })) as RangeAnswer;
+      if ('keySpace' in command && (answer.status === 'Seeded' || answer.status === 'Removed')) {
+        const { keySpace } = command;
+        const mode = answer.status === 'Seeded' ? 'ranges' : 'its hash';
+        log.info({ event: 'key-space', keySpace }, `the key space ${keyText(keySpace)} is placed by ${mode}`);
+      }
+      return answer;
+    } catch (error) {
+      if (!(error instanceof HostStopped)) throw error;
+      return { family: 'ranges', status: 'Indeterminate', reason: error.message };
+    }
+  }
+
+  return {
+    map() {
+      const state = host()?.state();
+      return state === undefined ? mapIn(options.partitions) : mapOfNode(options, state);
+    },
+    ask,
+    otherLeader: () => leaderIn(host()?.state()),
+    replicationFactor,
+    rebalancerEnabled: placementRebalancer === 1,
+    drainTimeoutMs,
+    moves: createMoveWatch(options, log),
+  };
+}
+
+/** The map of a node; an empty one where it has no ranges. */
+export function mapOf({
+  ranges,
+  partitions,
+}: {
+  readonly ranges?: RangeService;
+  readonly partitions: number;
+}): PartitionMap {
+  return ranges?.map() ?? mapIn(partitions);
+}

@@ -1,0 +1,172 @@
+/**
+ * Reads a data folder without changing a byte of it. Opening a folder repairs, converts and compacts it, so a private copy is
+ * opened. The tables, which are most of the data, are only linked. The folder's lock is held meanwhile, so that no node starts on it.
+ */
+
+import { chmod, copyFile, link, mkdir, readdir, symlink } from 'node:fs/promises';
+import { join, resolve } from 'node:path';
+
+import { Level } from 'level';
+
+import { isStateKey } from '../../../core/actors/background-writer/journal.js';
+import type { Stored } from '../../../core/messages/disk.js';
+import { damaged, holdsNoData, RecoveryRefused, type Folder } from '../../../core/recovery/survivors.js';
+import { decodeStored, encodeStored } from '../../../core/wire/records/stored.js';
+import { StartRefused } from '../../support/start-refused.js';
+import { FolderDamaged } from '../../storage/damage.js';
+import { readIdentity, type FolderIdentity } from '../../storage/identity.js';
+import { checkDatabase, liveTables } from '../../storage/leveldb-check.js';
+import { logFolder, readLogIdentity } from '../../storage/log-folder.js';
+import { openStorage, type Storage } from '../../storage/open.js';
+import { peek } from '../../storage/peek.js';
+import { IDENTITY_KEY, unsealRecord } from '../../storage/record.js';
+import { codeOf, reasonOf } from '../../storage/trouble.js';
+
+export interface OldFolder extends Folder {
+  /** False where this user may not write to the folder: then nobody can tell whether a node runs on it. */
+  readonly isLocked: boolean;
+  /** A cold record. @throws RecoveryRefused */
+  read(key: string): Promise<Stored | undefined>;
+  close(): Promise<void>;
+}
+
+interface Lock {
+  close(): Promise<void>;
+}
+
+/**
+ * @param work a folder that does not exist yet, for the copy. The caller removes it.
+ * @throws RecoveryRefused
+ */
+export async function openOldFolder(path: string, work: string): Promise<OldFolder> {
+  const copy = resolve(work, 'copy');
+  let lock: Lock | undefined;
+  let storage: Storage<Stored> | undefined;
+  const close = async (): Promise<void> => {
+    await storage?.close();
+    await lock?.close();
+  };
+  try {
+    const names = await namesIn(path);
+    await mkdir(copy, { recursive: true });
+    lock = names.includes('LOCK') ? await lockFolder(path, join(work, 'lock')) : undefined;
+    await copyFolder(path, copy);
+    const identity = await identityOf(path, copy);
+    const codec = { encode: encodeStored, decode: decodeStored };
+    const opened = await openStorage<Stored>({ folder: copy, identity, codec, isState: isStateKey });
+    storage = opened;
+    const { cluster, node, partitions, voters } = identity;
+    const read = (key: string): Promise<Stored | undefined> =>
+      opened.read(key).catch((error: unknown) => {
+        throw damaged(path, `"${key}": ${reasonOf(error)}`);
+      });
+    const isLocked = lock !== undefined || !names.includes('LOCK');
+    return {
+      name: path,
+      cluster,
+      node,
+      partitions,
+      voters,
+      stored: await opened.load(),
+      isLocked,
+      read,
+      close,
+    };
+  } catch (error) {
+    await close();
+    throw refusalOf(error, path, copy);
+  }
+}
+
+async function namesIn(path: string): Promise<readonly string[]> {
+  const names = await readdir(path);
+  if (names.includes('CURRENT') || names.includes('wal')) return names;
+  const inner = names.filter((name) => /^node-\d+$/.test(name));
+  if (inner.length === 0) throw holdsNoData(path);
+  throw new RecoveryRefused(
+    `${path} is no data folder, but holds some. Name those: ${inner.map((name) => join(path, name)).join(' ')}`,
+  );
+}
+
+/** An empty database whose file `LOCK` is a link to that of the folder. Undefined where that file cannot be opened for writing. */
+async function lockFolder(path: string, holder: string): Promise<Lock | undefined> {
+  await mkdir(holder);
+  await linkTo(resolve(path, 'LOCK'), join(holder, 'LOCK'));
+  const database = new Level(holder);
+  try {
+    await database.open();
+    return database;
+  } catch (error) {
+    if (codeOf(error) === 'LEVEL_LOCKED') {
+      throw new RecoveryRefused(
+        `the data folder ${path} is in use by another process. Stop all nodes of the old cluster first.`,
+      );
+    }
+    if (/read-only file system|permission denied|operation not permitted/i.test(reasonOf(error)))
+      return undefined;
+    throw error;
+  }
+}
+
+async function copyFolder(from: string, to: string): Promise<void> {
+  const tables = await liveTables(from);
+  for (const name of await readdir(from)) {
+    if (/^\d+\.(ldb|sst)$/.test(name) && tables.has(Number.parseInt(name, 10)))
+      await linkTo(resolve(from, name), join(to, name));
+    else if (/^(CURRENT|MANIFEST-\d+|\d+\.log)$/.test(name)) await copyWritable(from, to, name);
+    else if (join(from, name) === logFolder(from)) {
+      await mkdir(logFolder(to));
+      for (const file of await readdir(logFolder(from)))
+        await copyWritable(logFolder(from), logFolder(to), file);
+    }
+  }
+}
+
+/** Windows makes symbolic links only for administrators, and hard links only within a volume. */
+async function linkTo(file: string, path: string): Promise<void> {
+  try {
+    await symlink(file, path);
+  } catch (error) {
+    if (codeOf(error) !== 'EPERM') throw error;
+    await link(file, path).catch(() => copyFile(file, path));
+  }
+}
+
+async function copyWritable(from: string, to: string, name: string): Promise<void> {
+  await copyFile(join(from, name), join(to, name));
+  await chmod(join(to, name), 0o600);
+}
+
+/** Beside the log, or in the database where the format has no log files. */
+async function identityOf(path: string, copy: string): Promise<FolderIdentity> {
+  const sealed = await readLogIdentity(copy);
+  if (sealed !== undefined) {
+    const bytes = unsealRecord(IDENTITY_KEY, sealed);
+    if (bytes === undefined) throw damaged(path, 'the file wal/identity is missing or damaged');
+    return readIdentity(copy, bytes);
+  }
+  const checked = await checkDatabase(copy);
+  if (!checked.ok) throw damaged(path, checked.damage);
+  // The types say that there is always a value; LevelDB knows better.
+  const bytes = (await peek(copy, (database) => database.get(IDENTITY_KEY))) as Uint8Array | undefined;
+  if (bytes === undefined) throw holdsNoData(path);
+  return readIdentity(copy, bytes);
+}
+
+/** Messages name the folder that the operator knows, not its copy. */
+function refusalOf(error: unknown, path: string, copy: string): unknown {
+  if (error instanceof FolderDamaged) return damaged(path, error.damage);
+  if (error instanceof StartRefused) return new RecoveryRefused(error.message.replaceAll(copy, path));
+  switch (codeOf(error)) {
+    case undefined:
+      return error;
+    case 'ENOENT':
+    case 'ENOTDIR':
+      return new RecoveryRefused(`${path} is no data folder (${reasonOf(error)}). Check the path.`);
+    default:
+      return new RecoveryRefused(
+        `the data folder ${path} cannot be read: ${reasonOf(error)}. This user must be able to read it, and the ` +
+          'folder for temporary files (TMPDIR) needs room for a copy of its log.',
+      );
+  }
+}

@@ -1,0 +1,74 @@
+/** A recovery on real folders: reads the old ones, has the core plan it, and writes the new ones when it is told to. */
+
+import { join } from 'node:path';
+
+import { nodeId } from '../../../core/machine/units.js';
+import {
+  planRecovery,
+  statesOf,
+  type RecoveryOptions,
+  type RecoveryReport,
+} from '../../../core/recovery/plan.js';
+import { readReference, type Reading } from '../../../core/recovery/replay.js';
+import { writeNewCluster } from '../backups/new-cluster.js';
+import { openOldFolder, type OldFolder } from './old-folder.js';
+
+export interface Recovery {
+  readonly report: RecoveryReport;
+  /** Of the old cluster. */
+  readonly cluster: string;
+  readonly partitions: number;
+  /** The folders on which a node could be running unnoticed. */
+  readonly unlocked: readonly string[];
+  /** Makes `target/node-ID` for each voter: all of them, or none. @returns these folders. */
+  write(target: string, cluster: string, voters: readonly number[]): Promise<readonly string[]>;
+  /** Lets go of the old folders. */
+  close(): Promise<void>;
+}
+
+/**
+ * @param work an empty folder for temporary files. The caller removes it.
+ * @throws RecoveryRefused
+ */
+export async function openRecovery(
+  paths: readonly string[],
+  work: string,
+  options: RecoveryOptions,
+): Promise<Recovery> {
+  const folders: OldFolder[] = [];
+  const close = async (): Promise<void> => {
+    for (const folder of folders) await folder.close();
+  };
+  try {
+    for (const [i, path] of paths.entries()) folders.push(await openOldFolder(path, join(work, String(i))));
+    const plan = await perform(planRecovery(folders, options));
+    const { cluster: oldName, partitions } = folders[0] as OldFolder;
+    return {
+      report: plan.report,
+      cluster: oldName,
+      partitions,
+      unlocked: folders.filter(({ isLocked }) => !isLocked).map(({ name }) => name),
+      async write(target, cluster, voters) {
+        const made = await writeNewCluster({ target, cluster, partitions, voters }, async (writer) => {
+          for (const partition of statesOf(plan, voters.toSorted((a, b) => a - b).map(nodeId))) {
+            await writer.copyState(partition.group, partition.state, (reference) =>
+              perform(readReference(partition, reference)),
+            );
+          }
+        });
+        return made.folders;
+      },
+      close,
+    };
+  } catch (error) {
+    await close();
+    throw error;
+  }
+}
+
+/** Gives the work the cold records that it asks for. */
+async function perform<Result>(work: Reading<Result>): Promise<Result> {
+  let step = work.next();
+  while (step.done !== true) step = work.next(await (step.value.folder as OldFolder).read(step.value.key));
+  return step.value;
+}

@@ -1,0 +1,164 @@
+/** The report of a recovery, for people. */
+
+import { listed } from '../../../core/placement/roster.js';
+import type { SkippedLock } from '../../../core/recovery/counters.js';
+import type { PartitionReport, RecoveryReport } from '../../../core/recovery/plan.js';
+import type { DamagedRange } from '../../../core/recovery/ranges.js';
+import type { Part, TransactionFate } from '../../../core/recovery/transactions.js';
+import { table } from '../../support/table.js';
+
+/** Of each list; the JSON report has all. */
+const MOST_SHOWN = 20;
+
+export function reportText(report: RecoveryReport): string {
+  const sections = [
+    table(
+      ['folder', 'node', ''],
+      report.folders.map(({ name, node, isOlderCopy }) => [
+        name,
+        String(node),
+        isOlderCopy ? 'an older copy: it does not count for a majority' : '',
+      ]),
+    ),
+    table(
+      ['partition', 'voters left', 'log of', 'known committed', 'uncertain', 'newest change', 'result'],
+      report.partitions.map(partitionRow),
+    ),
+    list('Key ranges whose last owner is lost', report.ranges, rangeText),
+    ...transactionSections(report.transactions),
+    counterSection('Fencing tokens that lost nodes may have handed out are skipped', report.locks, () => ''),
+    counterSection(
+      'Sequence values that lost nodes may have handed out are skipped',
+      report.sequences,
+      ({ isExhausted }) => (isExhausted ? ', its maximum: it has no values left' : ''),
+    ),
+    verdict(report),
+  ];
+  return sections.filter((section) => section !== '').join('\n');
+}
+
+function partitionRow(partition: PartitionReport): readonly string[] {
+  const { group, present, voters, source, committed, last, kept, newestChangeMs, isComplete } = partition;
+  if (partition.isLost)
+    return [String(group), `0 of ${voters.length}`, '-', '-', '-', '-', 'LOST: no replica is left'];
+  const cut = kept < last ? `; entries ${kept + 1} to ${last} are dropped` : '';
+  return [
+    String(group),
+    `${present.length} of ${voters.length}`,
+    `node ${source}`,
+    `${committed} entries`,
+    kept > committed ? `${kept - committed} more, kept` : 'none',
+    newestChangeMs === 0 ? '-' : new Date(newestChangeMs).toISOString(),
+    (isComplete ? 'complete' : 'later writes may be lost') + cut,
+  ];
+}
+
+function rangeText({ keySpace, start, end, result, asOfMs = 0 }: DamagedRange): string {
+  const span = quote(keySpace) + (start && ` from ${quote(start)}`) + (end && ` before ${quote(end)}`);
+  if (result === 'older') return `${span}: as its earlier owner had it at ${new Date(asOfMs).toISOString()}`;
+  return `${span}: ${result === 'lost' ? 'all keys are lost' : 'only the keys that an unfinished move had copied'}`;
+}
+
+/** Undefined unless partitions or key ranges are lost as a whole. */
+export function lostText({ partitions, ranges }: RecoveryReport): string | undefined {
+  const lost = partitions.filter(({ isLost }) => isLost).map(({ group }) => group);
+  if (lost.length > 0)
+    return `no folder has a replica of partition${lost.length === 1 ? '' : 's'} ${listed(lost)}`;
+  return ranges.some(({ result }) => result !== 'older')
+    ? 'no folder has all keys of some key ranges'
+    : undefined;
+}
+
+const FATES: Readonly<Record<TransactionFate['fate'], string>> = {
+  committed: 'Committed transactions that are completed now',
+  aborted: 'Unfinished transactions that are aborted, and leave nothing',
+  torn: 'Transactions that are CUT IN HALF: the surviving writes stay, the others are lost',
+  unknown:
+    'Transactions that may be cut in half: their prepared writes are dropped, others may have taken effect',
+};
+
+function transactionSections(fates: readonly TransactionFate[]): readonly string[] {
+  // Of some, only the record is still open.
+  const notable = fates.filter(
+    ({ fate, parts }) =>
+      fate === 'torn' || fate === 'unknown' || parts.some(({ state }) => state === 'prepared'),
+  );
+  return Object.entries(FATES).map(([kind, title]) =>
+    list(
+      title,
+      notable.filter(({ fate }) => fate === kind),
+      ({ transaction, parts }) => {
+        const isPartial = kind === 'torn' || kind === 'unknown';
+        const shown = parts.filter(({ state }) => state !== 'empty' && (isPartial || state === 'prepared'));
+        return `${transaction}: ${shown.map((part) => partText(part, kind)).join('; ')}`;
+      },
+    ),
+  );
+}
+
+function partText({ group, state, keys }: Part, fate: string): string {
+  const more = keys.length > 5 ? ` and ${keys.length - 5} more` : '';
+  const named = keys.length === 0 ? '' : ` ${keys.slice(0, 5).map(quote).join(', ')}${more}`;
+  if (state === 'lost') return `partition ${group} has lost its part${named}`;
+  if (state === 'ended') return `partition ${group} has ended its part${named}`;
+  return `partition ${group} ${state === 'published' || fate === 'committed' || fate === 'torn' ? 'keeps' : 'drops'}${named || ' its part'}`;
+}
+
+function counterSection<Counter extends SkippedLock>(
+  title: string,
+  counters: readonly Counter[],
+  remark: (counter: Counter) => string,
+): string {
+  const skipping = counters.filter(({ from, to }) => to !== from);
+  return list(
+    title,
+    skipping,
+    (each) => `${quote(each.name)}: from ${each.from} to ${each.to}${remark(each)}`,
+  );
+}
+
+function list<Item>(title: string, items: readonly Item[], line: (item: Item) => string): string {
+  if (items.length === 0) return '';
+  const lines = items.slice(0, MOST_SHOWN).map(line);
+  if (items.length > MOST_SHOWN) lines.push(`… and ${items.length - MOST_SHOWN} more (--json lists all)`);
+  return `${title} (${items.length}):\n${lines.map((text) => `  ${text}\n`).join('')}`;
+}
+
+function verdict(report: RecoveryReport): string {
+  const { isComplete, folders, partitions, transactions } = report;
+  const lost = lostText(report);
+  if (isComplete) return 'No acknowledged write is lost: the folders are a majority in every partition.\n';
+  const given = folders.filter(({ isOlderCopy }) => !isOlderCopy).map(({ node }) => node);
+  const missing = partitions
+    .filter((partition) => !partition.isComplete)
+    .flatMap(({ voters }) => voters.filter((node) => !given.includes(node)));
+  const nodes = [...new Set(missing)].sort((a, b) => a - b);
+  const mayCut = transactions.some(
+    ({ fate, parts }) =>
+      fate === 'torn' && parts.every(({ state, publishedAt }) => state !== 'published' || publishedAt > 0),
+  );
+  return [
+    ...(lost === undefined
+      ? []
+      : [`DATA IS LOST: ${lost}. Add the folders of other nodes, or restore a backup.`]),
+    'ACKNOWLEDGED WRITES MAY BE LOST: the folders are no majority' +
+      (partitions.some((partition) => partition.isComplete) ? ' in some partitions.' : '.') +
+      (nodes.length === 0
+        ? ''
+        : ` Missing ${nodes.length === 1 ? 'is node' : 'are nodes'} ${listed(nodes)}.`),
+    'What was written after the newest change of a partition cannot be listed. Locks and sequences that were first used then begin anew.',
+    ...(mayCut
+      ? ['--atomic takes back the transactions that are cut in half, and the writes after them.']
+      : []),
+  ]
+    .map((line) => `${line}\n`)
+    .join('');
+}
+
+/** Names come from clients: control characters must not reach the terminal. */
+function quote(name: string): string {
+  return JSON.stringify(name).replaceAll(
+    /[\u007f-\u009f]/g,
+    (character) => `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`,
+  );
+}

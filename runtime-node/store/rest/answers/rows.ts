@@ -1,0 +1,73 @@
+/** Answers of many rows as JSON: batches, and reads by prefix (REST specification, section 6). */
+
+import { KeyValueCode, type PageItem } from '../../../../core/operations/key-value-command.js';
+import { knowsNothing, type BatchDone, type RowDone } from '../../service/calls/batch.js';
+import type { RowsDone } from '../../service/calls/range.js';
+import { NO_TIME, reasonJson, retryJson, routeJson, timeJson } from './json.js';
+import { joinJson, listJson, valueJson, type Json } from './parts.js';
+
+export type BatchKind = 'Set' | 'Delete' | 'Get' | 'Exists';
+
+/** What the envelope says when the batch was done, whatever became of its rows. */
+const ENVELOPE_CODES: Readonly<Record<BatchKind, KeyValueCode>> = {
+  Set: KeyValueCode.set,
+  Delete: KeyValueCode.deleted,
+  Get: KeyValueCode.got,
+  Exists: KeyValueCode.got,
+};
+
+/** @param elapsedMs since the batch was taken. */
+export function batchJson(kind: BatchKind, done: BatchDone, elapsedMs: number): Json {
+  if (knowsNothing(done)) return retryJson(KeyValueCode.mustRetry, done.rows[0]?.answer.reason);
+  const code = done.isRefused ? KeyValueCode.invalidInput : ENVELOPE_CODES[kind];
+  const servedFrom = kind === 'Get' || kind === 'Exists' ? ',"servedFrom":null' : '';
+  return joinJson(
+    `{"type":${code}${servedFrom},"items":[`,
+    listJson(done.rows.map((row) => rowJson(kind, row))),
+    `],"timeElapsedMs":${elapsedMs},"routes":[${done.routes.map(routeJson).join(',')}]}`,
+  );
+}
+
+function rowJson(kind: BatchKind, { key, durability, answer, routeIndex }: RowDone): Json {
+  const { code, value, revision, lastModified, reason } = answer;
+  const isRead = kind === 'Get' || kind === 'Exists';
+  const begin = `${isRead ? '{' : '{"servedFrom":null,'}"key":${JSON.stringify(key)},"type":${code}`;
+  const end =
+    `,"revision":${revision},"lastModified":${timeJson(lastModified)},"durability":${durability},` +
+    `"routeIndex":${routeIndex}` +
+    (kind === 'Set' ? `,"holderTransactionId":${NO_TIME}` : '') +
+    `${reasonJson(reason)}}`;
+  return isRead ? joinJson(`${begin},"value":`, valueJson(value), end) : begin + end;
+}
+
+/** The rows of a prefix. Unlike Kahuna's answer, it says when the limit on rows has cut it. */
+export function rowsJson({ code, reason, items, hasMore }: RowsDone): Json {
+  if (code === KeyValueCode.mustRetry) return retryJson(code, reason);
+  return joinJson(
+    `{"servedFrom":null,"type":${code},"items":[`,
+    itemsJson(items),
+    `]${hasMore ? ',"hasMore":true' : ''}${reasonJson(reason)}}`,
+  );
+}
+
+/** One page of a range. */
+export function pageJson({ code, reason, items, nextCursor, hasMore }: RowsDone): Json {
+  if (code === KeyValueCode.mustRetry) return retryJson(code, reason);
+  return joinJson(
+    `{"servedFrom":null,"type":${code},"items":[`,
+    itemsJson(items),
+    `],"nextCursor":${JSON.stringify(nextCursor)},"hasMore":${hasMore}${reasonJson(reason)}}`,
+  );
+}
+
+function itemsJson(items: readonly PageItem[]): Json {
+  return listJson(
+    items.map(({ key, value, revision, lastModified }) =>
+      joinJson(
+        `{"key":${JSON.stringify(key)},"value":`,
+        valueJson(value),
+        `,"revision":${revision},"lastModified":${timeJson(lastModified)}}`,
+      ),
+    ),
+  );
+}

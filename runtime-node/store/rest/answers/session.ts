@@ -1,0 +1,58 @@
+/** From the answers about sessions, their locks and scripts to JSON (REST specification, sections 6 and 7). */
+
+import { COMMIT_REFUSALS } from '../../../../core/operations/commit-refusal.js';
+import type { Entry as ScriptEntry } from '../../../../core/script/effects.js';
+import type { RunAnswer, SessionAnswer } from '../../../../core/transactions/calls.js';
+import { reasonJson, timeJson } from './json.js';
+import { joinJson, listJson, valueJson, type Json } from './parts.js';
+
+export function startJson({ code, id, reason }: SessionAnswer): string {
+  return `{"servedFrom":null,"type":${code},"transactionId":${timeJson(id)}${reasonJson(reason)}}`;
+}
+
+export function commitJson({
+  code,
+  anchorKey,
+  refusal = 'none',
+  reason,
+  commitTimestamp,
+}: SessionAnswer): string {
+  return (
+    `{"servedFrom":null,"type":${code},"recordAnchorKey":${JSON.stringify(anchorKey ?? null)},` +
+    `"refusal":${COMMIT_REFUSALS.indexOf(refusal)},"reason":${JSON.stringify(reason ?? null)},` +
+    `"commitTimestamp":${timeJson(commitTimestamp)}}`
+  );
+}
+
+export function rollbackJson({ code, anchorKey, reason }: SessionAnswer): string {
+  const anchor = JSON.stringify(anchorKey ?? null);
+  return `{"servedFrom":null,"type":${code},"recordAnchorKey":${anchor}${reasonJson(reason)}}`;
+}
+
+/** Of taking a lock of a session, or giving it back. */
+export function sessionLockJson({ code, holder, reason }: SessionAnswer): string {
+  return `{"servedFrom":null,"type":${code},"holderTransactionId":${timeJson(holder)}${reasonJson(reason)}}`;
+}
+
+/** The first entry stands on the outside too, as it did before there were several. */
+export function runJson({ code, entries, reason }: RunAnswer): Json {
+  const [first = NO_ENTRY] = entries;
+  return joinJson(
+    `{"servedFrom":null,"type":${code},"value":`,
+    valueJson(first.value ?? null),
+    `,"revision":${first.revision},"expires":${timeJson(first.expires)},` +
+      `"reason":${JSON.stringify(reason ?? null)},"values":[`,
+    listJson(entries.map(entryJson)),
+    ']}',
+  );
+}
+
+const NO_ENTRY: ScriptEntry = { revision: 0 };
+
+function entryJson({ key, value, revision, expires, lastModified }: ScriptEntry): Json {
+  return joinJson(
+    `{"key":${JSON.stringify(key ?? null)},"value":`,
+    valueJson(value ?? null),
+    `,"revision":${revision},"expires":${timeJson(expires)},"lastModified":${timeJson(lastModified)}}`,
+  );
+}

@@ -1,0 +1,80 @@
+/** Kahuna's status page and its data. They show only what `/v1/status` and `/metrics` show too. */
+
+import { readdir } from 'node:fs/promises';
+
+import type { FastifyInstance } from 'fastify';
+
+import { partitionsOf } from '../../../core/placement/partition-map.js';
+import { mapOf } from '../ranges/service.js';
+import type { ApiBackend } from '../service/backend.js';
+import { describeMembership } from '../service/cluster.js';
+import { metricRows } from './metric-rows.js';
+
+export const DASHBOARD_METHODS: Readonly<Record<string, string>> = {
+  '/': 'GET',
+  '/v1/dashboard/summary': 'GET',
+  '/v1/dashboard/metrics': 'GET',
+};
+
+const REFRESH_SECONDS = 5;
+const MOST_ROWS = 2_000;
+
+type Summary = Readonly<Record<string, string | number | boolean>>;
+
+export function addDashboardRoutes(app: FastifyInstance, backend: ApiBackend, metrics: () => string): void {
+  // Programs get the text that earlier releases gave. Some HTTP libraries accept HTML by default, but only browsers ask for XHTML.
+  app.get('/', async ({ headers: { accept = '' } }, reply) => {
+    const isBrowser = accept === 'text/html' || accept.includes('application/xhtml+xml');
+    reply.header('vary', 'accept').type(`text/${isBrowser ? 'html' : 'plain'}; charset=utf-8`);
+    return isBrowser ? pageOf(await summaryOf(backend)) : 'Kahuna.Server';
+  });
+  app.get('/v1/dashboard/summary', () => summaryOf(backend));
+  app.get('/v1/dashboard/metrics', () => {
+    const rows = metricRows(metrics());
+    return {
+      rows: rows.slice(0, MOST_ROWS),
+      omitted: Math.max(0, rows.length - MOST_ROWS),
+      sampledAtUnixMs: Date.now(),
+      monotonicMs: Math.floor(performance.now()),
+    };
+  });
+}
+
+async function summaryOf(backend: ApiBackend): Promise<Summary> {
+  const { node, peerAddress, uptimeMs, dataFolder, version } = backend.status();
+  const { members, membershipVersion } = await describeMembership(backend);
+  return {
+    localEndpoint: peerAddress,
+    nodeName: `node-${node}`,
+    ...backend.health(),
+    clusterMode: members.length > 1,
+    backupConfigured: backend.backups !== undefined,
+    totalPartitions: partitionsOf(mapOf(backend)).length,
+    memberCount: members.length,
+    replicationFactor: backend.ranges?.replicationFactor ?? 0,
+    // Only Linux lists them.
+    threadCount: (await readdir('/proc/self/task').catch(() => [])).length,
+    refreshSeconds: REFRESH_SECONDS,
+    membershipVersion,
+    uptimeSeconds: Math.floor(uptimeMs / 1_000),
+    heapBytes: process.memoryUsage().heapUsed,
+    storage: 'leveldb',
+    storagePath: dataFolder,
+    walStorage: 'files',
+    walPath: dataFolder,
+    version,
+  };
+}
+
+function pageOf(summary: Summary): string {
+  const asText = (value: unknown): string =>
+    String(value).replace(/[&<>]/g, (sign) => `&#${sign.charCodeAt(0)};`);
+  const rows = Object.entries(summary).map(
+    ([name, value]) => `<tr><th scope="row">${name}<td>${asText(value)}`,
+  );
+  return `<!doctype html><html lang="en"><title>Wavetank</title>
+<meta name="viewport" content="width=device-width"><meta http-equiv="refresh" content="${REFRESH_SECONDS}">
+<style>:root { color-scheme: light dark; font-family: system-ui } th { text-align: left; padding-right: 2em }</style>
+<h1>Wavetank</h1><table>${rows.join('')}</table>
+<p><a href="metrics">Metrics</a>. <code>wavetank serve --page</code> also shows leaders, lag and hot keys.`;
+}

@@ -1,0 +1,120 @@
+/** The routes under `/v1/retention`. They answer like those of the cluster's members (`api/cluster.ts`). */
+
+import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
+
+import type { AdminAnswer } from '../../../core/messages/admin.js';
+import { RESERVED_KEY_PREFIX } from '../../../core/operations/key-value-command.js';
+import { statusOf, type ChangeAnswer } from '../service/cluster.js';
+import { BadRequest } from '../../http/problem.js';
+import { bodyOf, readId } from '../service/requests/members.js';
+import { HostStopped } from '../../host/host.js';
+import { answerOf } from '../../protocol/retention-answers.js';
+import { compactNode } from '../retention/compact.js';
+import { eraseKey } from '../retention/erase.js';
+import type { RetentionNode } from '../retention/node.js';
+import { changePolicy, listPolicies } from '../retention/policies.js';
+
+export const RETENTION_METHODS: Readonly<Record<string, string>> = {
+  '/v1/retention': 'GET',
+  '/v1/retention/set': 'POST',
+  '/v1/retention/remove': 'POST',
+  '/v1/retention/compact': 'POST',
+  '/v1/retention/erase': 'POST',
+};
+
+const MAX_PREFIX_LENGTH = 1_024;
+
+type Body = Readonly<Record<string, unknown>>;
+type Send = (reply: FastifyReply, json: string) => FastifyReply;
+
+/** @param nodeOf gives undefined while the node starts. */
+export function addRetentionRoutes(
+  app: FastifyInstance,
+  nodeOf: () => RetentionNode | undefined,
+  send: Send,
+): void {
+  const stopping = new AbortController();
+  let isCompacting = false;
+  app.addHook('preClose', (done) => {
+    stopping.abort();
+    done();
+  });
+
+  function route(work: (node: RetentionNode, request: FastifyRequest) => Promise<ChangeAnswer>) {
+    return async (request: FastifyRequest, reply: FastifyReply): Promise<FastifyReply> => {
+      const node = nodeOf();
+      const answer =
+        node === undefined
+          ? answerOf('Unavailable', 'this node is starting')
+          : await work(node, request).catch((error: unknown) => {
+              if (error instanceof HostStopped) return answerOf('Unknown', error.message);
+              throw error;
+            });
+      return send(reply.code(statusOf(answer as unknown as AdminAnswer)), JSON.stringify(answer));
+    };
+  }
+
+  app.get('/v1/retention', route(listPolicies));
+  app.post(
+    '/v1/retention/set',
+    route(async (node, request) => {
+      const body = bodyWith(request, ['prefix', 'keepRevisions', 'keepMs', 'removeAfterMs']);
+      const prefix = prefixIn(body);
+      const number = (name: string): number => readId(body, name, 0, 0);
+      const policy = {
+        prefix,
+        keepRevisions: number('keepRevisions'),
+        keepMs: number('keepMs'),
+        removeAfterMs: number('removeAfterMs'),
+      };
+      return changePolicy(node, prefix, policy);
+    }),
+  );
+  app.post(
+    '/v1/retention/remove',
+    route(async (node, request) => changePolicy(node, prefixIn(bodyWith(request, ['prefix'])))),
+  );
+  app.post(
+    '/v1/retention/erase',
+    route(async (node, request) => {
+      const { key } = bodyWith(request, ['key']);
+      if (typeof key !== 'string') throw new BadRequest('key must be a text');
+      if (key.startsWith(RESERVED_KEY_PREFIX))
+        throw new BadRequest(`keys that begin with "${RESERVED_KEY_PREFIX}" are reserved`);
+      return eraseKey(node, key);
+    }),
+  );
+  app.post(
+    '/v1/retention/compact',
+    route(async (node, request) => {
+      const { rewritesFiles = true } = bodyWith(request, ['rewritesFiles']);
+      if (typeof rewritesFiles !== 'boolean') throw new BadRequest('rewritesFiles must be true or false');
+      if (isCompacting)
+        return answerOf(
+          'Unavailable',
+          'this node is compacting already: ask again when its log says "compacted"',
+        );
+      isCompacting = true;
+      return compactNode(node, rewritesFiles, stopping.signal).finally(() => (isCompacting = false));
+    }),
+  );
+}
+
+/** A field with a wrong name must not set another policy than the one that was meant. */
+function bodyWith(request: FastifyRequest, fields: readonly string[]): Body {
+  const body = bodyOf(request);
+  const unknown = Object.keys(body).find((name) => !fields.includes(name));
+  if (unknown !== undefined)
+    throw new BadRequest(
+      `the field ${JSON.stringify(unknown.slice(0, 100))} is unknown: this route takes ${fields.join(', ')}`,
+    );
+  return body;
+}
+
+function prefixIn({ prefix }: Body): string {
+  if (typeof prefix !== 'string' || prefix.length > MAX_PREFIX_LENGTH || !prefix.isWellFormed())
+    throw new BadRequest(
+      `prefix must be a text of at most ${MAX_PREFIX_LENGTH} characters; the empty one matches all names`,
+    );
+  return prefix;
+}

@@ -1,0 +1,146 @@
+/** `/v1/kv/watch`: one watch as server-sent events. Frames are taken no faster than the client reads. */
+
+import type { ServerResponse } from 'node:http';
+import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
+
+import { bytesOfChange } from '../../../core/watches/change.js';
+import { isTerminal, type WatchFrame } from '../../../core/watches/frames.js';
+import { paced } from '../../http/pacer.js';
+import type { Transfer, Transfers } from '../../http/transfers.js';
+import { eventPieces, frameEvent, hasLargeValue } from './answers/watch.js';
+import type { ApiBackend } from '../service/backend.js';
+import type { Bodies } from '../../http/body.js';
+import { callWatch } from '../service/calls/watch.js';
+import { bodyOfQuery, numbered, positionsIn, type NumberedWatch, type Positions } from './event-source.js';
+import { readBody } from './fields.js';
+import type { RequestReader } from '../service/request-reader.js';
+import { jsonOf } from '../service/requests/members.js';
+
+export const WATCH_PATH = '/v1/kv/watch';
+
+/** A comment is sent after so much silence, so that clients can tell an idle watch from a dead node. */
+const KEEP_ALIVE_MS = 3_000;
+/** Watchers that keep up share their values. One that needs longer for a batch may be alone with it, and is charged for it. */
+const SHARED_MS = 1_000;
+const HEADERS = {
+  'content-type': 'text/event-stream',
+  'cache-control': 'no-store',
+  'x-accel-buffering': 'no',
+  connection: 'close',
+};
+
+export function addWatchRoute(
+  app: FastifyInstance,
+  backendOf: (request: FastifyRequest) => ApiBackend,
+  bodies: Bodies,
+  sending: Transfers,
+): void {
+  const open = new Set<ServerResponse>();
+  app.post(WATCH_PATH, (request, reply) =>
+    serve(request, reply, readBody(jsonOf(request), bodies.largeStringsOf(request.raw))),
+  );
+  app.get(WATCH_PATH, { exposeHeadRoute: false }, (request, reply) => {
+    const query = new URL(request.url, 'http://node').searchParams;
+    const positions = positionsIn(
+      request.headers['last-event-id']?.toString() ?? query.get('lastEventId') ?? undefined,
+    );
+    serve(request, reply, readBody(bodyOfQuery(query, positions)), positions);
+  });
+
+  /** @param positions if given, the events have ids. */
+  function serve(
+    request: FastifyRequest,
+    reply: FastifyReply,
+    body: RequestReader,
+    positions?: Positions,
+  ): void {
+    const response = reply.raw;
+    const watch = callWatch(backendOf(request), body, { wake: () => send(), connection: response });
+    reply.hijack();
+    bodies.answered(request.raw);
+    // The stream ends with its connection. Chunks would make four writes of each one.
+    response.removeHeader('transfer-encoding');
+    response.writeHead(200, HEADERS);
+    if (watch.type === 'Refused') return void response.end(frameEvent(watch));
+    if (response.destroyed) return watch.close();
+    const send = streamTo(response, positions ? numbered(watch, positions) : watch, sending);
+    open.add(response);
+    response.once('close', () => open.delete(response));
+  }
+
+  // A client that does not read would hold up the stop of the node.
+  app.addHook('preClose', (done) => {
+    for (const response of open)
+      if (!response.writableEnded || response.writableLength > 0) response.destroy();
+    done();
+  });
+}
+
+/** @returns what sends the next batch of frames. */
+function streamTo(response: ServerResponse, watch: NumberedWatch, sending: Transfers): () => void {
+  /** While the socket is full, or a batch with large values is being sent. */
+  let unread: Transfer | undefined;
+  let large: LargeBatch | undefined;
+  let isSilent = true;
+  const keepAlive = setInterval(() => {
+    if (isSilent && unread === undefined && !response.writableEnded) response.write(':\n\n');
+    isSilent = true;
+  }, KEEP_ALIVE_MS);
+  const beginUnread = (): Transfer => (unread = sending.begin(() => response.destroy(), { mayPause: true }));
+
+  function send(): void {
+    if (unread !== undefined) return;
+    const frames = watch.take();
+    if (frames.length === 0) return;
+    isSilent = false;
+    if (frames.some(hasLargeValue)) return beginLarge(frames);
+    let text = '';
+    for (const frame of frames) text += (watch.idLineOf?.(frame) ?? '') + frameEvent(frame);
+    if (isTerminal(frames.at(-1))) response.end(text);
+    else if (!response.write(text)) beginUnread().hold(text.length);
+  }
+
+  function beginLarge(frames: readonly WatchFrame[]): void {
+    const transfer = beginUnread();
+    const bytes = frames.reduce(
+      (sum, frame) => sum + (frame.type === 'Change' ? bytesOfChange(frame) : 0),
+      0,
+    );
+    const slow = setTimeout(() => transfer.hold(bytes), SHARED_MS);
+    large = { pieces: eventPieces(frames, watch.idLineOf), isLast: isTerminal(frames.at(-1)), slow };
+    paced(sendPiece);
+  }
+
+  function sendPiece(): void {
+    if (large === undefined) return;
+    const { value: piece } = large.pieces.next();
+    if (piece === undefined) return large.isLast ? void response.end() : sendMore();
+    unread?.move(piece.length);
+    if (response.write(piece)) paced(sendPiece);
+  }
+
+  function endBatch(): void {
+    clearTimeout(large?.slow);
+    unread?.end();
+    large = unread = undefined;
+  }
+
+  function sendMore(): void {
+    endBatch();
+    send();
+  }
+
+  response.on('drain', () => (large === undefined ? sendMore() : paced(sendPiece)));
+  response.once('close', () => {
+    clearInterval(keepAlive);
+    endBatch();
+    watch.close();
+  });
+  return send;
+}
+
+interface LargeBatch {
+  readonly pieces: Iterator<string, undefined>;
+  readonly isLast: boolean;
+  readonly slow: NodeJS.Timeout;
+}

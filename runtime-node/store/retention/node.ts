@@ -1,0 +1,25 @@
+/** What the retention routes need of their node. */
+
+import type { NodeOptions } from '../../../core/settings/options.js';
+import type { NodeId } from '../../../core/machine/units.js';
+import type { NodeAnswer, NodeRequest } from '../../../core/messages/admin.js';
+import type { NodeState } from '../../../core/node/state.js';
+import type { ClientAnswer, ClientCall } from '../../../core/operations/command.js';
+import type { Host } from '../../host/host.js';
+import type { Log } from '../../support/log.js';
+import type { Storage } from '../../storage/open.js';
+
+export interface RetentionNode {
+  readonly options: NodeOptions;
+  readonly host: Pick<Host<NodeState, NodeRequest, NodeAnswer>, 'request' | 'state'>;
+  readonly storage: Pick<Storage<unknown>, 'folder' | 'compact'>;
+  readonly clientUrlOf: (node: NodeId) => string | undefined;
+  /** Absent on a node with one thread. */
+  readonly onMainThread?: (<T>(work: () => Promise<T>) => Promise<T>) | undefined;
+  readonly log: Log;
+}
+
+/** @throws HostStopped */
+export function ask({ host }: RetentionNode, operation: ClientCall['operation']): Promise<ClientAnswer> {
+  return host.request({ operation, isInternal: true }) as Promise<ClientAnswer>;
+}

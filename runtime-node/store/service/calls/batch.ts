@@ -1,0 +1,131 @@
+/** Doing the rows of a batch: each on its own, in no order, in turns with other batches. */
+
+import { KeyValueCode } from '../../../../core/operations/key-value-command.js';
+import { refusal } from '../../../../core/operations/operation.js';
+import { excessOfBatch, excessOfOperation } from '../request-limits.js';
+import { CLIENT_LIMITS } from '../../../http/limits.js';
+import { createTurns, type Turns } from '../../../http/turns.js';
+import { checkRows } from '../guarded-backend.js';
+import { askAnyway, limitsOf, type Answered, type ApiBackend, type RouteHint } from '../backend.js';
+import { operationIn, type Asked } from '../requests/request.js';
+import { refuseAll, type BatchAsked, type RowAsked } from '../requests/batch.js';
+import type { SessionedAnswer } from './session.js';
+
+export interface BatchDone {
+  readonly rows: readonly RowDone[];
+  /** Set when nothing of it was done because of what it says. */
+  readonly isRefused: boolean;
+  /** The distinct hints of the rows. */
+  readonly routes: readonly RouteHint[];
+}
+
+export interface RowDone {
+  readonly key: string;
+  readonly durability: number;
+  readonly answer: SessionedAnswer;
+  /** The place of its hint in `routes`, counted from 1; 0 for none. */
+  readonly routeIndex: number;
+}
+
+/** Whether somebody still waits for an answer. */
+export type IsWanted = () => boolean;
+
+/** A row that reads a value counts as one of this size until the first values have come. */
+const ASSUMED_VALUE_BYTES = 1 << 20;
+const LEAST_ROW_BYTES = 256;
+
+/** @param isWanted where nobody waits any more, the rows that have not begun are not done. */
+export async function doBatch(
+  backend: ApiBackend,
+  batch: BatchAsked,
+  isWanted: IsWanted = () => true,
+): Promise<BatchDone> {
+  const { rows, reason } = withinLimits(backend, batch);
+  checkRows(backend, rows);
+  const answered = await answersTo(backend, rows, isWanted);
+  const routes: RouteHint[] = [];
+  const done = rows.map(({ key, durability }, index): RowDone => {
+    const { answer = refusal(KeyValueCode.errored), route = undefined } = answered[index] ?? {};
+    if (answer.family !== undefined) throw new Error(`a row of a batch was answered as a ${answer.family}`);
+    return { key, durability, answer, routeIndex: route === undefined ? 0 : placeIn(routes, route) };
+  });
+  return { rows: done, isRefused: reason !== undefined, routes };
+}
+
+/** One row beyond a limit refuses the whole batch. */
+function withinLimits(backend: ApiBackend, batch: BatchAsked): BatchAsked {
+  const limits = limitsOf(backend);
+  let excess = excessOfBatch(limits, batch.rows.length);
+  for (const { asked } of batch.rows) excess ??= excessOfOperation(limits, operationIn(asked));
+  return excess === undefined ? batch : refuseAll(batch.rows, excess);
+}
+
+function answersTo(
+  backend: ApiBackend,
+  rows: readonly RowAsked[],
+  isWanted: IsWanted,
+): Promise<readonly Answered[]> {
+  const { admission } = backend;
+  const turns = admission?.turns ?? createDefaultTurns();
+  const crowd = turns.refusal(rows.length);
+  if (crowd !== undefined) return Promise.resolve(rows.map(() => retryLater(crowd)));
+  const most = admission?.maxResponseBytes ?? CLIENT_LIMITS.maxResponseBytes.default;
+  const isFull = `the answer would have more than ${most} bytes (maxResponseBytes): ask for this key again, by itself`;
+  let answeredBytes = 0;
+  let largest: number | undefined;
+
+  async function work({ asked }: RowAsked): Promise<Answered> {
+    const given = await askAnyway(backend, asked);
+    const value = given.answer.family === undefined ? given.answer.value : null;
+    const bytes = value?.length ?? 0;
+    largest = Math.max(largest ?? LEAST_ROW_BYTES, bytes);
+    if (answeredBytes > 0 && answeredBytes + bytes > most) return retryLater(isFull);
+    answeredBytes += bytes;
+    return given;
+  }
+  return turns.run({
+    items: rows,
+    sizeOf: ({ asked }) => sentBytes(asked) ?? largest ?? ASSUMED_VALUE_BYTES,
+    work,
+    rest: {
+      isWanted: () => isWanted() && answeredBytes < most,
+      skip: () => retryLater(answeredBytes < most ? 'nobody waits for the answer any more' : isFull),
+    },
+  });
+}
+
+/** For those who call without an API around them. */
+function createDefaultTurns(): Turns {
+  return createTurns({
+    maxRows: CLIENT_LIMITS.maxBatchRowsUnderWay.default,
+    maxWaiting: CLIENT_LIMITS.maxBatchRowsWaiting.default,
+  });
+}
+
+function retryLater(reason: string): Answered {
+  return { answer: { ...refusal(KeyValueCode.mustRetry), reason }, route: undefined };
+}
+
+/** What a row brings with it; undefined where its size is that of the answer. */
+function sentBytes(asked: Asked): number | undefined {
+  const operation = operationIn(asked);
+  switch (operation.type) {
+    case 'Get':
+      return undefined;
+    case 'Set':
+      return LEAST_ROW_BYTES + (operation.value?.length ?? 0) + (operation.compareValue?.length ?? 0);
+    default:
+      return LEAST_ROW_BYTES;
+  }
+}
+
+/** Partitions are few: a search is faster than a map. */
+function placeIn(routes: RouteHint[], route: RouteHint): number {
+  const known = routes.indexOf(route);
+  return known < 0 ? routes.push(route) : known + 1;
+}
+
+/** Whether not one row has a definite outcome. */
+export function knowsNothing({ rows }: BatchDone): boolean {
+  return rows.length > 0 && rows.every(({ answer }) => answer.code === KeyValueCode.mustRetry);
+}

@@ -1,0 +1,211 @@
+/** Reading many keys by their prefix: one partition page by page, or all partitions at once. */
+
+import { setTimeout as sleep } from 'node:timers/promises';
+
+import { ZERO_TIMESTAMP, type Timestamp } from '../../../../core/clock/hybrid-clock.js';
+import type { ClientAnswer } from '../../../../core/operations/command.js';
+import {
+  KeyValueCode,
+  type PageItem,
+  type ScanOperation,
+} from '../../../../core/operations/key-value-command.js';
+import { headOf, partitionsOf, type PartitionMap } from '../../../../core/placement/partition-map.js';
+import { CLIENT_LIMITS } from '../../../http/limits.js';
+import { mapOf } from '../../ranges/service.js';
+import { limitsOf, requestOf, type ApiBackend } from '../backend.js';
+import { EPHEMERAL, PERSISTENT } from '../requests/request.js';
+import { encodeCursor } from '../requests/cursor.js';
+import type { Range, RangeAsked } from '../requests/range.js';
+import { pagesOf, type KeyCode, type SessionedPage } from './session.js';
+
+export interface RowsDone {
+  readonly code: KeyCode;
+  /** Refused because one answer does not hold so much. */
+  readonly isTooLarge?: true;
+  readonly reason?: string;
+  readonly items: readonly PageItem[];
+  readonly hasMore: boolean;
+  /** Where the rest begins; null where there is none. */
+  readonly nextCursor: string | null;
+  /** Where the next page of the same snapshot begins. */
+  readonly next: Range | undefined;
+}
+
+/** Keys looked for at a time: a node forwards a page in one message. */
+const PAGE_ROWS = 512;
+
+/** What an answer may hold, in bytes of keys and values. Reads that are merged into one answer share it. */
+export interface AnswerSpace {
+  readonly most: number;
+  used: number;
+}
+
+export function answerSpace(most: number = CLIENT_LIMITS.maxResponseBytes.default): AnswerSpace {
+  return { most, used: 0 };
+}
+
+/** Beside the key and the value, a row has its revision and times. */
+const ROW_BYTES = 64;
+
+/** Asks a node for one page of a scan. */
+export type AskPage = (operation: ScanOperation) => Promise<ClientAnswer | SessionedPage>;
+
+/**
+ * One page, in as many steps as the core makes of it: all of the same moment, but for those of a transaction, which are of the present
+ * and still so when it commits. It ends where the answer is full; a read that must be whole is refused then.
+ */
+export async function readRows(
+  ask: AskPage,
+  range: Range,
+  space: AnswerSpace = answerSpace(),
+  place: Pick<ScanOperation, 'group' | 'afterMove'> = {},
+): Promise<RowsDone> {
+  const items: PageItem[] = [];
+  const { prefix, to, ephemeral, mode, statement, session } = range;
+  const kind = {
+    ...place,
+    ...(to === undefined ? {} : { to }),
+    ...(ephemeral === undefined ? {} : { ephemeral }),
+    ...(mode === undefined ? {} : { mode }),
+    ...(statement === undefined ? {} : { statement }),
+  };
+  let { from, at } = range;
+  for (;;) {
+    const limit = Math.min(range.limit - items.length, PAGE_ROWS);
+    const answer = await ask({
+      type: 'Scan',
+      prefix,
+      limit,
+      ...kind,
+      ...(from === undefined ? {} : { from }),
+      ...timeOf(at),
+    });
+    if (answer.family !== 'page') throw new Error('a scan was not answered with a page');
+    if (answer.code !== KeyValueCode.got) return noRows(answer.code, answer.reason);
+    const isFull = !takeRows(items, answer.items, space);
+    if (isFull && range.isWhole === true)
+      return { ...noRows(KeyValueCode.invalidInput, tooManyBytes(space)), isTooLarge: true };
+    if (session === undefined) at ??= answer.at;
+    if (!answer.hasMore && !isFull)
+      return { code: KeyValueCode.got, items, hasMore: false, nextCursor: null, next: undefined };
+    const lastKey = isFull ? (items.at(-1)?.key ?? answer.lastKey) : answer.lastKey;
+    from = { key: lastKey, inclusive: false };
+    if (!isFull && items.length < range.limit) continue;
+    const nextCursor = cursorOf(range, lastKey, at);
+    return {
+      code: KeyValueCode.got,
+      items,
+      hasMore: true,
+      nextCursor,
+      next: { ...range, from, ...timeOf(at) },
+    };
+  }
+}
+
+/** Adds the rows for which there is space, and the first one in any case. False when some are left over. */
+function takeRows(items: PageItem[], more: readonly PageItem[], space: AnswerSpace): boolean {
+  for (const item of more) {
+    const bytes = ROW_BYTES + Buffer.byteLength(item.key) + (item.value?.length ?? 0);
+    if (space.used > 0 && space.used + bytes > space.most) return false;
+    space.used += bytes;
+    items.push(item);
+  }
+  return true;
+}
+
+function tooManyBytes({ most }: AnswerSpace): string {
+  return (
+    `the keys with this prefix have more than ${most} bytes, and one answer holds no more (maxResponseBytes): ` +
+    'read them in pages, as a range (get-by-range, `wavetank range`)'
+  );
+}
+
+/**
+ * The same prefix in every partition, each read at its own moment, merged in the order of the keys. Either all
+ * partitions answer or none counts: half of the keys would look like all of them.
+ *
+ * All are read by one version of the map. If keys move meanwhile, a partition refuses, and the read begins again.
+ */
+export async function readAllRows(
+  ask: AskPage,
+  range: Range,
+  map: () => PartitionMap,
+  space: AnswerSpace = answerSpace(),
+): Promise<RowsDone> {
+  let deadline: number | undefined;
+  for (;;) {
+    const pinned = map();
+    const done = await readPartitions(ask, range, pinned, { ...space });
+    deadline ??= performance.now() + MOVE_PATIENCE_MS;
+    if (done.code !== KeyValueCode.mustRetry || performance.now() > deadline) return done;
+    const { version, move } = headOf(map());
+    if (move === undefined && version === headOf(pinned).version) return done;
+    await sleep(MOVE_PAUSE_MS);
+  }
+}
+
+/** A read of all partitions is repeated for so long while ranges move: clients repeat it only for milliseconds. */
+const MOVE_PATIENCE_MS = 2_000;
+const MOVE_PAUSE_MS = 10;
+
+async function readPartitions(
+  ask: AskPage,
+  range: Range,
+  map: PartitionMap,
+  space: AnswerSpace,
+): Promise<RowsDone> {
+  const { lastMove } = headOf(map);
+  const pin = lastMove === 0 ? {} : { afterMove: lastMove };
+  const parts = await Promise.all(
+    partitionsOf(map).map((group) => readRows(ask, { ...range, isWhole: true }, space, { group, ...pin })),
+  );
+  const failed = parts.find(({ code }) => code !== KeyValueCode.got);
+  if (failed !== undefined) return failed;
+  const items = parts.flatMap((part) => part.items).sort((a, b) => (a.key < b.key ? -1 : 1));
+  const hasMore = parts.some((part) => part.hasMore);
+  return { code: KeyValueCode.got, items, hasMore, nextCursor: null, next: undefined };
+}
+
+export async function doRange(backend: ApiBackend, asked: RangeAsked): Promise<RowsDone> {
+  if (asked.type === 'RangeRefused') return noRows(KeyValueCode.invalidInput, asked.reason);
+  const { maxPageRows } = limitsOf(backend);
+  let { range } = asked;
+  if (maxPageRows > 0 && range.isWhole !== true) {
+    if (range.isNegative)
+      return noRows(KeyValueCode.invalidInput, 'limit is negative: send 0 for a full page');
+    range = { ...range, limit: Math.min(range.limit, maxPageRows) };
+  }
+  const space = answerSpace(backend.admission?.maxResponseBytes);
+  if (range.session !== undefined) return readRows(pagesOf(backend, range.session), range, space);
+  return readRows((operation) => requestOf(backend, { operation }), range, space);
+}
+
+/** At most 4,096 rows; a bucket without any does not exist. */
+export async function doBucket(backend: ApiBackend, asked: RangeAsked): Promise<RowsDone> {
+  return orNoBucket(await doRange(backend, asked));
+}
+
+export function orNoBucket(done: RowsDone): RowsDone {
+  const isEmpty = done.code === KeyValueCode.got && done.items.length === 0;
+  return isEmpty ? noRows(KeyValueCode.doesNotExist) : done;
+}
+
+export async function doScanAll(backend: ApiBackend, asked: RangeAsked): Promise<RowsDone> {
+  if (asked.type === 'RangeRefused') return noRows(KeyValueCode.invalidInput, asked.reason);
+  const ask: AskPage = (operation) => requestOf(backend, { operation });
+  const space = answerSpace(backend.admission?.maxResponseBytes);
+  return readAllRows(ask, asked.range, () => mapOf(backend), space);
+}
+
+function timeOf(at: Timestamp | undefined): { readonly at?: Timestamp } {
+  return at === undefined ? {} : { at };
+}
+
+function cursorOf({ prefix, ephemeral }: Range, lastKey: string, at: Timestamp = ZERO_TIMESTAMP): string {
+  return encodeCursor({ lastKey, prefix, durability: ephemeral ? EPHEMERAL : PERSISTENT, at });
+}
+
+export function noRows(code: KeyCode, reason?: string): RowsDone {
+  const why = reason === undefined ? {} : { reason };
+  return { code, ...why, items: [], hasMore: false, nextCursor: null, next: undefined };
+}

@@ -1,0 +1,82 @@
+/**
+ * The node as one caller may use it. Every route and method for data ends in these few functions, so batches, frames and streams need no
+ * rules of their own.
+ */
+
+import type { ClientCall, RequestId } from '../../../core/operations/command.js';
+import { OF_ANOTHER_USER } from '../../../core/transactions/owner.js';
+import { watchRefused } from '../../../core/watches/frames.js';
+import type { ApiBackend } from './backend.js';
+import { operationIn } from './requests/request.js';
+import type { RowAsked } from './requests/batch.js';
+import type { WatchService } from '../watches/service.js';
+import type { Caller } from '../../security/gate.js';
+import { checkCall, checkOperation, checkWatch } from './operation-needs.js';
+import { refusalBy } from '../../protocol/refusal.js';
+
+export type GuardedBackend = ApiBackend & { readonly caller: Caller };
+
+export function guardBackend(backend: ApiBackend, caller: Caller): GuardedBackend {
+  const { watches } = backend;
+  return {
+    ...backend,
+    caller,
+    // Permissions are checked on decoded operations.
+    direct: undefined,
+    request: async (call) => backend.request(checkRequest(caller, call)),
+    async transact(call) {
+      const answer = await backend.transact(checkCall(caller, call));
+      if (answer.family === 'session' && answer.reason === OF_ANOTHER_USER)
+        throw caller.deny(OF_ANOTHER_USER);
+      return answer;
+    },
+    ...(watches && { watches: guardWatches(watches, caller) }),
+  };
+}
+
+/** One row that is not allowed refuses a whole batch, before any row has run. @throws AccessRefused */
+export function checkRows(backend: ApiBackend | GuardedBackend, rows: readonly RowAsked[]): void {
+  if (!('caller' in backend)) return;
+  for (const { asked } of rows)
+    if (asked.type !== 'Refused') checkOperation(backend.caller, operationIn(asked));
+}
+
+/** A repeated request gets the stored answer of its id. So each user has ids of their own. */
+function checkRequest(caller: Caller, { requestId, operation: asked }: ClientCall): ClientCall {
+  const operation = checkOperation(caller, asked);
+  if (requestId === undefined) return { operation };
+  return { requestId: `${requestId}@${caller.user().name}` as RequestId, operation };
+}
+
+function guardWatches(watches: WatchService, caller: Caller): WatchService {
+  return {
+    ...watches,
+    async holds(request) {
+      caller.require(request.type === 'List' ? 'holds:read' : 'holds:write');
+      return watches.holds(request);
+    },
+    open(request, reader) {
+      const scope = checkWatch(caller, request.scope);
+      const watch = watches.open({ ...request, scope }, reader);
+      if (watch.type === 'Refused') return watch;
+      let ended: string | undefined;
+      const unfollow = caller.follow(() => {
+        ended = refusalBy(() => {
+          if (checkWatch(caller, scope) !== scope)
+            throw caller.deny('the permission for this watch has changed');
+        })?.message;
+        if (ended === undefined) return;
+        unfollow();
+        reader.wake();
+      });
+      return {
+        type: 'Open',
+        take: () => (ended === undefined ? watch.take() : [watchRefused('invalidInput', ended)]),
+        close() {
+          unfollow();
+          watch.close();
+        },
+      };
+    },
+  };
+}

@@ -1,0 +1,76 @@
+/**
+ * Writes of large values take turns. All partitions of a node share one log and one disk, so a small write waits for every large one
+ * that has begun before it. With turns that is one value, and not all that came together.
+ */
+
+import type { ClientAnswer, ClientCall } from '../../../core/operations/command.js';
+import { valueBytesIn } from '../../../core/operations/operation.js';
+
+type Request = (call: ClientCall) => Promise<ClientAnswer>;
+
+export interface LargeWrites {
+  readonly request: Request;
+  /** Writes that wait for their turn. */
+  waiting(): number;
+}
+
+const LARGE_BYTES = 1 << 20;
+/** Of large values that are written at a time, unless a single one has more. */
+const MOST_BYTES = 4 << 20;
+/** The disks write a value once more after its answer. So its turn lasts twice as long as the write took, but at most this much longer. */
+const LONGEST_PAUSE_MS = 500;
+/** A write then begins anyway, so that a partition without a leader does not hold up the others. */
+const LONGEST_WAIT_MS = 5_000;
+
+interface Waiting {
+  readonly bytes: number;
+  readonly begin: () => void;
+}
+
+export function takingTurns(request: Request): LargeWrites {
+  const line = new Set<Waiting>();
+  let underWay = 0;
+
+  function beginMore(): void {
+    for (const next of line) {
+      if (underWay > 0 && underWay + next.bytes > MOST_BYTES) return;
+      next.begin();
+    }
+  }
+
+  async function write(call: ClientCall, bytes: number): Promise<ClientAnswer> {
+    const startedAt = performance.now();
+    const end = (): void => {
+      underWay -= bytes;
+      beginMore();
+    };
+    underWay += bytes;
+    try {
+      return await request(call);
+    } finally {
+      if (line.size === 0 || bytes < MOST_BYTES) end();
+      else setTimeout(end, Math.min(LONGEST_PAUSE_MS, performance.now() - startedAt));
+    }
+  }
+
+  return {
+    waiting: () => line.size,
+    request(call) {
+      const bytes = valueBytesIn(call.operation);
+      if (bytes < LARGE_BYTES) return request(call);
+      return new Promise((resolve) => {
+        const waiting: Waiting = {
+          bytes,
+          begin() {
+            clearTimeout(timeout);
+            line.delete(waiting);
+            resolve(write(call, bytes));
+          },
+        };
+        const timeout = setTimeout(waiting.begin, LONGEST_WAIT_MS);
+        line.add(waiting);
+        beginMore();
+      });
+    },
+  };
+}

@@ -1,0 +1,150 @@
+/** Checks the operations of a caller by their names. Each function throws `AccessRefused`, or returns what is to be executed. */
+
+import type { Operation } from '../../../core/operations/command.js';
+import { isEntityKey, parseEntityKey } from '../../../core/operations/entity-command.js';
+import { SetFlag } from '../../../core/operations/key-value-command.js';
+import type { LockNeed } from '../../../core/operations/transaction-command.js';
+import { bucketNamed } from '../../../core/keys/partition-of-key.js';
+import type { SessionOperation, TransactionCall } from '../../../core/transactions/calls.js';
+import { coordinatorKeyOfUser } from '../../../core/transactions/owner.js';
+import type { WatchScope } from '../../../core/watches/frames.js';
+import type { Caller } from '../../security/gate.js';
+import { allows, type Action } from '../../security/permissions.js';
+import { needsOfScript } from './script-needs.js';
+
+export function checkOperation<Asked extends Operation>(caller: Caller, asked: Asked): Asked {
+  const operation: Operation = asked;
+  switch (operation.type) {
+    case 'Scan':
+      if (operation.group === undefined)
+        return { ...asked, prefix: checkBucket(caller, 'keys:read', operation.prefix) };
+      caller.require('keys:read', operation.prefix);
+      break;
+    case 'Get':
+    case 'Exists':
+      if (isEntityKey(operation.key)) caller.require('entities:read', nameOfEntity(operation.key));
+      else caller.require('keys:read', operation.key);
+      break;
+    case 'Set':
+      caller.require('keys:write', operation.key);
+      // The outcome tells whether the value was guessed.
+      if ((operation.flags & SetFlag.ifEqualToValue) !== 0) caller.require('keys:read', operation.key);
+      break;
+    case 'Delete':
+    case 'Extend':
+      caller.require('keys:write', operation.key);
+      break;
+    case 'AskEntity':
+      caller.require('entities:write', nameOfEntity(operation.key));
+      break;
+    case 'GetLock':
+      caller.require('locks:read', operation.resource);
+      break;
+    case 'AcquireLock':
+    case 'ExtendLock':
+    case 'ReleaseLock':
+      caller.require('locks:write', operation.resource);
+      break;
+    case 'GetSequence':
+      caller.require('sequences:read', operation.name);
+      break;
+    case 'ReserveSequence':
+      caller.require('sequences:write', operation.name);
+      break;
+    case 'CreateSequence':
+    case 'UpdateSequence':
+    case 'DeleteSequence':
+      caller.require('sequences:manage', operation.name);
+      break;
+    case 'GetFloor':
+      caller.require('holds:read');
+      break;
+    case 'AcquireHold':
+    case 'RenewHold':
+    case 'ReleaseHold':
+      caller.require('holds:write');
+      break;
+    default:
+      throw caller.deny(`no permission allows the operation ${operation.type}`);
+  }
+  return asked;
+}
+
+/** The call gets the coordinator key of its user, by which the session refuses everybody else. */
+export function checkCall(caller: Caller, call: TransactionCall): TransactionCall {
+  const { name, grants } = caller.user();
+  const coordinatorKey = coordinatorKeyOfUser(name);
+  switch (call.type) {
+    case 'RunScript':
+      caller.require('scripts:run');
+      for (const [action, key] of needsOfScript(call))
+        if (!allows(grants, action, key)) caller.require(action, key);
+      return call;
+    case 'StartTransaction':
+      caller.require(readOrWrite(caller));
+      return { ...call, coordinatorKey };
+    case 'OperateInTransaction':
+      return {
+        ...call,
+        handle: { ...call.handle, coordinatorKey },
+        operation: checkInSession(caller, call.operation),
+      };
+    case 'CommitTransaction':
+    case 'RollbackTransaction':
+      caller.require(readOrWrite(caller));
+      return { ...call, handle: { ...call.handle, coordinatorKey } };
+  }
+}
+
+export function checkWatch(caller: Caller, scope: WatchScope): WatchScope {
+  if (!('keySpace' in scope)) {
+    caller.require('keys:watch', 'key' in scope ? scope.key : scope.prefix);
+    return scope;
+  }
+  const { start = '', keySpace } = scope;
+  const prefix = checkBucket(caller, 'keys:watch', bucketNamed(keySpace));
+  // The key space `app` also holds the key `app`.
+  return prefix !== bucketNamed(keySpace) && start < prefix ? { ...scope, start: prefix } : scope;
+}
+
+function checkInSession(caller: Caller, operation: SessionOperation): SessionOperation {
+  if (operation.type !== 'LockInTransaction' && operation.type !== 'UnlockInTransaction')
+    return checkOperation(caller, operation);
+  const need = checkNeed(caller, operation.need);
+  return 'also' in operation
+    ? { ...operation, need, also: operation.also.map((other) => checkNeed(caller, other)) }
+    : { ...operation, need };
+}
+
+/** Readers may lock too: clients lock what a pessimistic transaction reads. */
+function checkNeed(caller: Caller, need: LockNeed): LockNeed {
+  if (need.type !== 'KeyLock')
+    return {
+      ...need,
+      prefix: checkBucket(caller, readOrWrite(caller, `${bucketNamed(need.prefix)}/`), need.prefix),
+    };
+  caller.require(readOrWrite(caller, need.key), need.key);
+  return need;
+}
+
+function readOrWrite(caller: Caller, name?: string): Action {
+  return allows(caller.user().grants, 'keys:write', name) ? 'keys:write' : 'keys:read';
+}
+
+/**
+ * Clients name the bucket `app/` as `app`, which as a prefix also matches `apple`. For somebody who may use only `app/`, it means `app/`. Both
+ * are in the same partition.
+ */
+function checkBucket(caller: Caller, action: Action, prefix: string): string {
+  const { grants } = caller.user();
+  if (allows(grants, action, prefix)) return prefix;
+  const bucket = `${bucketNamed(prefix)}/`;
+  if (!allows(grants, action, bucket)) caller.require(action, prefix);
+  return bucket;
+}
+
+/** As in the path of its route: `NAME/ID`. */
+function nameOfEntity(key: string): string {
+  const { name, id } = parseEntityKey(key);
+  return `${name}/${id}`;
+}

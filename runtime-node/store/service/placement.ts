@@ -1,0 +1,102 @@
+/** Which node has which partition, in Kahuna's form (REST specification, section 10). */
+
+import { setTimeout as sleep } from 'node:timers/promises';
+
+import type { GroupId } from '../../../core/machine/units.js';
+import type { AdminAnswer } from '../../../core/messages/admin.js';
+import { nodeOfMember } from '../../../core/placement/member-id.js';
+import type {
+  PartitionPlacement as Reported,
+  ReplicaPlacement,
+} from '../../../core/messages/placement-admin.js';
+import { headOf, mapVersion, partitionRecord, partitionsOf } from '../../../core/placement/partition-map.js';
+import type {
+  PartitionPlacement,
+  PartitionState,
+  Placement,
+  ReplicaRole,
+} from '../../protocol/range-answers.js';
+import { mapOf } from '../ranges/service.js';
+import { askAdmin } from './admin-request.js';
+import type { ClusterBackend } from './cluster.js';
+import type { HealthStatus, ServerStatus } from './server-status.js';
+
+/** What a server and an embedded node both have. */
+export interface PlacementBackend extends Pick<ClusterBackend, 'admin' | 'partitions' | 'ranges'> {
+  health(): Pick<HealthStatus, 'initialized'>;
+  status(): Pick<ServerStatus, 'peerAddress' | 'groups'>;
+}
+
+export const REPLICA_ROLES: Readonly<Record<ReplicaPlacement['role'], ReplicaRole>> = {
+  voter: 'Voter',
+  learner: 'Learner',
+  removing: 'Removing',
+};
+
+/** Clients see 1 for a partition without a record in the map, and 0 only in a refusal. */
+export function placementGeneration(recordGeneration: number): number {
+  return recordGeneration + 1;
+}
+
+export function stateOf({ isRetiring, isMoving }: Pick<Reported, 'isRetiring' | 'isMoving'>): PartitionState {
+  if (isRetiring) return 'Draining';
+  return isMoving ? 'Moving' : 'Active';
+}
+
+/** Without a leader of partition 0 a node would wait for the report as long as for any request. */
+const REPORT_PATIENCE_MS = 2_000;
+
+function reportInTime(backend: PlacementBackend): Promise<AdminAnswer | undefined> {
+  const report = askAdmin(backend, { type: 'ReportPlacement', isDryRun: false });
+  return Promise.race([report, sleep(REPORT_PATIENCE_MS, undefined, { ref: false })]);
+}
+
+/** The replicas are those that the leaders report. Without a report they are those that this node's map and roster want. */
+export async function describePlacement(backend: PlacementBackend): Promise<Placement> {
+  const hasMap = mapVersion(mapOf(backend)) > 0;
+  const [{ report }, asked] = await Promise.all([
+    askAdmin(backend, { type: 'ListMembers' }),
+    hasMap ? reportInTime(backend) : undefined,
+  ]);
+  const map = mapOf(backend);
+  const { retiring } = headOf(map);
+  const { groups, peerAddress } = backend.status();
+  const { replicationFactor = 0, rebalancerEnabled = false } = backend.ranges ?? {};
+  const members = (report?.roster.members ?? []).map((member) => ({
+    ...member,
+    node: nodeOfMember(member.node),
+  }));
+  const addresses = new Map(members.map(({ node, address }) => [node, address]));
+  const reported = new Map(asked?.placement?.partitions.map((one) => [one.partition, one]));
+  const hosted = new Set(groups.map(({ group }) => group));
+  const unsettled = new Set(report?.unsettled);
+
+  function describe(id: GroupId): PartitionPlacement {
+    const record = partitionRecord(map, id);
+    const wanted =
+      record?.replicas.map((member) => ({ node: nodeOfMember(member), role: 'voter' as const })) ?? [];
+    const known = reported.get(id);
+    const replicas: readonly ReplicaPlacement[] = known?.replicas ?? (wanted.length > 0 ? wanted : members);
+    return {
+      partitionId: id,
+      state: stateOf(known ?? { isRetiring: retiring.includes(id), isMoving: unsettled.has(id) }),
+      generation: placementGeneration(record?.generation ?? 0),
+      effectiveReplicationFactor: record?.replicationFactor || replicationFactor,
+      hostedLocally: hosted.has(id),
+      replicas: replicas.map(({ node, role }) => ({
+        endpoint: addresses.get(node) ?? '',
+        role: REPLICA_ROLES[role],
+      })),
+    };
+  }
+
+  const partitions = partitionsOf(map).map(describe);
+  return {
+    replicationFactor,
+    rebalancerEnabled,
+    initialized: backend.health().initialized,
+    localEndpoint: peerAddress,
+    hostedPartitionCount: partitions.filter(({ hostedLocally }) => hostedLocally).length,
+    partitions,
+  };
+}

@@ -1,0 +1,52 @@
+/** The replication factor of one partition (REST specification, section 10). */
+
+import type { GroupId } from '../../../core/machine/units.js';
+import { mapVersion, partitionsOf } from '../../../core/placement/partition-map.js';
+import type { ReplicationFactorAnswer } from '../../protocol/range-answers.js';
+import { mapOf } from '../ranges/service.js';
+import { askAdmin } from './admin-request.js';
+import { placementGeneration, type PlacementBackend } from './placement.js';
+import { INT32, type RequestReader } from './request-reader.js';
+
+/** @throws BadRequest for what cannot be read. */
+export async function setReplicationFactor(
+  backend: PlacementBackend,
+  reader: RequestReader,
+): Promise<ReplicationFactorAnswer> {
+  const partition = reader.integer('partitionId', INT32, 0) as GroupId;
+  const factor = reader.integer('replicationFactor', INT32, 0);
+  if (partition <= 0) return refused('InvalidInput', `partitionId must be 1 or more, but is ${partition}`);
+  if (factor < 0) return refused('InvalidInput', `replicationFactor must not be negative, but is ${factor}`);
+  const map = mapOf(backend);
+  // Any node says that there is nothing to clear, as in release 0.1.0, also while an upgrade is pending.
+  if (factor === 0 && partition <= map.pool && mapVersion(map) === 0) return succeeded(0);
+  const leader = backend.ranges?.otherLeader();
+  if (leader !== undefined) {
+    const who = leader.node === null ? 'no leader is known: try again' : `ask node ${leader.node}`;
+    return { ...refused('Refused', `this node does not lead partition 0; ${who}`), leaderUrl: leader.url };
+  }
+  if (!partitionsOf(map).includes(partition))
+    return refused('Refused', `there is no partition ${partition}: \`wavetank placement\` lists them`);
+  const answer = await askAdmin(backend, {
+    type: 'SetReplicationFactor',
+    partition,
+    replicationFactor: factor,
+  });
+  if (answer.outcome === 'Done' || answer.outcome === 'Unchanged') return succeeded(answer.generation ?? 0);
+  const refusal = refused(answer.refusal === 'InvalidInput' ? 'InvalidInput' : 'Refused', answer.reason);
+  // The leadership is lost, or in doubt. The call may be repeated.
+  return answer.outcome === 'Refused' ? refusal : { ...refusal, leaderUrl: null };
+}
+
+function succeeded(recordGeneration: number): ReplicationFactorAnswer {
+  return {
+    success: true,
+    status: 'Success',
+    generation: placementGeneration(recordGeneration),
+    reason: null,
+  };
+}
+
+function refused(status: 'InvalidInput' | 'Refused', reason: string): ReplicationFactorAnswer {
+  return { success: false, status, generation: 0, reason };
+}

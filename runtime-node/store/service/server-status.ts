@@ -1,0 +1,45 @@
+/** What a node says of itself under `/v1/status`; `wavetank status` reads it. */
+
+import type { IdentityStatus } from '../../../core/actors/identity/status.js';
+import type { ClockStatus } from '../../../core/clock/cluster-time.js';
+import type { GroupStatus } from '../../../core/node/status.js';
+
+export interface ServerStatus {
+  readonly node: number;
+  readonly pid: number;
+  readonly uptimeMs: number;
+  readonly cluster: string;
+  readonly version: string;
+  readonly dataFolder: string;
+  readonly clientAddress: string;
+  readonly peerAddress: string;
+  /** That may have partitions. Absent from release 0.1.0. */
+  readonly threads?: number;
+  readonly voters: readonly number[];
+  /** Which cluster the data folder belongs to, and what the node waits for; absent from nodes that do not check it. */
+  readonly identity?: IdentityStatus;
+  /** Those of which it has a replica. */
+  readonly groups: readonly GroupStatus[];
+  /** Absent while the node starts. */
+  readonly clock?: ClockStatus;
+  /** Which formats it uses. Absent while the node starts, and from the first release. */
+  readonly clusterVersion?: number;
+  /** Of its partition map; 0 without range spaces and placed replicas. Absent from release 0.1.0. */
+  readonly mapVersion?: number;
+  /** Why it takes no requests now; absent when it does. */
+  readonly notReady?: string;
+  /** About open ports, certificates that expire, and refused files; absent for none. */
+  readonly warnings?: readonly string[];
+}
+
+/** `/v1/cluster/health`, as Kahuna has it. */
+export interface HealthStatus {
+  readonly ready: boolean;
+  readonly initialized: boolean;
+  readonly localRole: LocalRole;
+  readonly hostedPartitions: number;
+  /** Why the disk counts as stalled; absent while it does not. */
+  readonly storageFault?: string;
+}
+
+export type LocalRole = 'Voter' | 'Learner' | 'Leaving' | 'NotMember';

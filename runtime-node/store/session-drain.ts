@@ -1,0 +1,23 @@
+/** A session ends with its node, and a commit that comes too late has an unknown outcome. So a node that is about to stop lets its sessions end first. */
+
+import { setTimeout as sleep } from 'node:timers/promises';
+
+import type { NodeState } from '../../core/node/state.js';
+import { SessionCode, type TransactionAnswer } from '../../core/transactions/calls.js';
+
+/** What such a node answers to the start of a session. */
+export const STOPPING: TransactionAnswer = {
+  family: 'session',
+  code: SessionCode.mustRetry,
+  reason: 'this node is about to stop: begin the transaction on another one',
+};
+
+const DRAIN_MS = 2_000;
+const LOOK_EVERY_MS = 20;
+
+/** Resolves when the node has no sessions, or after a bounded time. */
+export async function untilSessionsEnd(state: () => NodeState): Promise<void> {
+  const deadline = performance.now() + DRAIN_MS;
+  while ((state().coordination?.sessionCount ?? 0) > 0 && performance.now() < deadline)
+    await sleep(LOOK_EVERY_MS);
+}

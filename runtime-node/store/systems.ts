@@ -1,0 +1,30 @@
+/** Systems for the simulator, with the defaults that `wavetank serve` has too. */
+
+import { dataCodec } from '../../core/data/codec.js';
+import type { AnyEntity } from '../../core/entities/define.js';
+import {
+  entitySystem as pureEntitySystem,
+  type EntitySystem,
+  type EntitySystemOptions,
+} from '../../sim/store/entities/system.js';
+import { defineSystem as defineForAnyHost, type Definition } from '../../sim/system/define.js';
+import type { System } from '../../sim/system/system.js';
+import { timeLimitOf } from '../host/time-limit.js';
+
+/** Far above what a correct handler takes, so that a busy machine changes no verdict. */
+const SIMULATED_LIMIT_MS = 1_000;
+
+/** Entities on a simulated cluster, with all checks. A handler that does not return is interrupted, and fails the run. */
+export function entitySystem(
+  entities: readonly AnyEntity[],
+  options: EntitySystemOptions = {},
+): EntitySystem {
+  return pureEntitySystem(entities, { timeLimit: timeLimitOf(SIMULATED_LIMIT_MS), ...options });
+}
+
+/** A machine of your own with its clients and properties. Messages and records go through `dataCodec()`, unless it names other codecs. */
+export function defineSystem<Settings, State, Message, Request, Answer, Stored, Input = Request>(
+  definition: Definition<Settings, State, Message, Request, Answer, Stored, Input>,
+): System<Settings, State, Message, Request, Answer, Stored> {
+  return defineForAnyHost({ messageCodec: dataCodec(), storedCodec: dataCodec(), ...definition });
+}

@@ -1,0 +1,109 @@
+/**
+ * Which groups should move to which thread, by the load of the last moments.
+ *
+ * Every message between threads costs time. So groups stay on the main thread while it has room, go to workers that are running before
+ * another one starts, and come back when the load has gone.
+ */
+
+import type { GroupId } from '../../../core/machine/units.js';
+import { MAIN_THREAD } from '../../../core/messages/thread-post.js';
+
+export interface Load {
+  /** By thread: the part of the time in which it did not wait, from 0 to 1. */
+  readonly busy: readonly number[];
+  /** The groups that have worked, and all that are on workers. */
+  readonly groups: readonly GroupLoad[];
+  /** Whether the node usually has several requests at a time. If not, more threads only make each of them slower. */
+  readonly hasQueue: boolean;
+}
+
+export interface GroupLoad {
+  readonly group: GroupId;
+  readonly thread: number;
+  /** Operations and applied entries; only its ratio to that of others counts. */
+  readonly work: number;
+}
+
+export interface ThreadMove {
+  readonly group: GroupId;
+  readonly thread: number;
+}
+
+/** A thread gives groups away when it is busier than this. */
+const BUSY = 0.75;
+/** A worker that has groups gets more while it is less busy than this. */
+const HAS_ROOM = 0.55;
+/** Two threads are even when they differ by less. */
+const EVEN = 0.08;
+/** A worker's groups come back when both threads together are less busy than this. */
+const CALM = 0.5;
+/** What the main thread does for work on a worker, relative to the same work of its own. */
+const MAIN_PART = 0.25;
+
+/** Moves from busy threads to others. */
+export function planSpreading({ busy: measured, groups, hasQueue }: Load): readonly ThreadMove[] {
+  const busy = [...measured];
+  const inUse = new Set([MAIN_THREAD, ...groups.map(({ thread }) => thread)]);
+  const moves: ThreadMove[] = [];
+  const overloaded = busy
+    .map((_, thread) => thread)
+    .filter((thread) => (busy[thread] ?? 0) > BUSY && (thread !== MAIN_THREAD || hasQueue))
+    .sort((a, b) => (busy[b] ?? 0) - (busy[a] ?? 0));
+  for (const source of overloaded) {
+    const own = groups.filter(({ thread, work }) => thread === source && work > 0);
+    const all = sumOf(own) + (source === MAIN_THREAD ? MAIN_PART * (sumOf(groups) - sumOf(own)) : 0);
+    for (const { group, work } of own.sort((a, b) => b.work - a.work)) {
+      const cost = ((measured[source] ?? 0) * work) / all;
+      const thread = targetFor(source, busy, inUse);
+      if (thread === undefined) break;
+      const gap = (busy[source] ?? 0) - (busy[thread] ?? 0);
+      // The main thread keeps the connections, so even its only busy group is better off on an idle worker.
+      const taken = source === MAIN_THREAD ? (1 - MAIN_PART) * cost : cost;
+      if (gap < EVEN || taken > gap - EVEN / 2) continue;
+      moves.push({ group, thread });
+      inUse.add(thread);
+      busy[source] = (busy[source] ?? 0) - taken;
+      busy[thread] = (busy[thread] ?? 0) + taken;
+    }
+  }
+  return moves;
+}
+
+function sumOf(groups: readonly GroupLoad[]): number {
+  return groups.reduce((sum, { work }) => sum + work, 0);
+}
+
+function targetFor(source: number, busy: readonly number[], inUse: ReadonlySet<number>): number | undefined {
+  const others = busy
+    .map((_, thread) => thread)
+    .filter((thread) => thread !== source)
+    .sort((a, b) => (busy[a] ?? 0) - (busy[b] ?? 0));
+  return others.find((thread) => inUse.has(thread) && (busy[thread] ?? 0) < HAS_ROOM) ?? others[0];
+}
+
+/** The groups that the main thread could have again: those without work, and those of workers that are not needed. */
+export function couldReturn({ busy, groups, hasQueue }: Load): readonly GroupId[] {
+  let main = busy[MAIN_THREAD] ?? 0;
+  const spare = new Set<number>();
+  const workers = [...new Set(groups.map(({ thread }) => thread))].filter((thread) => thread !== MAIN_THREAD);
+  for (const thread of workers.sort((a, b) => (busy[a] ?? 0) - (busy[b] ?? 0))) {
+    main += busy[thread] ?? 0;
+    if (main < CALM || (!hasQueue && main < 1)) spare.add(thread);
+  }
+  return groups
+    .filter(({ thread, work }) => thread !== MAIN_THREAD && (work === 0 || spare.has(thread)))
+    .map(({ group }) => group);
+}
+
+/** Each working group of the main thread goes to the worker that has the fewest. */
+export function planForWorkers({ busy, groups }: Load): readonly ThreadMove[] {
+  const counts = busy.map((_, thread) => groups.filter((one) => one.thread === thread).length);
+  counts[MAIN_THREAD] = Infinity;
+  return groups
+    .filter(({ thread }) => thread === MAIN_THREAD)
+    .map(({ group }) => {
+      const thread = counts.indexOf(Math.min(...counts));
+      counts[thread] = (counts[thread] ?? 0) + 1;
+      return { group, thread };
+    });
+}

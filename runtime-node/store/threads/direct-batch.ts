@@ -1,0 +1,74 @@
+/** The direct requests for one worker. They go in batches, in their order, at the latest when the turn of the event loop ends. */
+
+import type { GroupId } from '../../../core/machine/units.js';
+import type { ClientCall } from '../../../core/operations/command.js';
+import { takeBuffer } from '../../http/large-values.js';
+import type { RawItem } from '../grpc/raw-items.js';
+import { writeVarint } from '../grpc/varint.js';
+import { buffersToGive, DECODED, type DirectLink, type DirectRequests } from './direct-link.js';
+
+export interface DirectBatch {
+  addItem(ticket: number, item: RawItem): void;
+  addCall(ticket: number, group: GroupId, call: ClientCall): void;
+  /** Forgets what has not been sent. */
+  clear(): void;
+}
+
+/** A batch of this size leaves at once. The buffer has room for one more item, which is never large. */
+const FULL_BYTES = 192 << 10;
+const BUFFER_BYTES = 256 << 10;
+
+/** So many leave when the current callback ends: the worker then works while the main thread reads on, and takes its own turn. */
+const EARLY_COUNT = 16;
+
+export function createDirectBatch(link: DirectLink): DirectBatch {
+  let buffer: Uint8Array | undefined;
+  let length = 0;
+  let count = 0;
+  let calls: ClientCall[] = [];
+  let give: ArrayBuffer[] = [];
+
+  function begin(ticket: number, group: GroupId, kind: number): Uint8Array {
+    if (length >= FULL_BYTES) send();
+    if (length === 0) setImmediate(send);
+    count += 1;
+    if (count === EARLY_COUNT) process.nextTick(send);
+    buffer ??= new Uint8Array(BUFFER_BYTES);
+    length = writeVarint(buffer, writeVarint(buffer, writeVarint(buffer, length, ticket), group), kind);
+    return buffer;
+  }
+
+  function send(): void {
+    if (buffer === undefined || length === 0) return;
+    const requests: DirectRequests = { items: buffer.slice(0, length), calls };
+    const given = [...give, ...buffersToGive(requests.items)];
+    clear();
+    link.send(requests, given);
+  }
+
+  function clear(): void {
+    length = 0;
+    count = 0;
+    calls = [];
+    give = [];
+  }
+
+  return {
+    addItem(ticket, { kind, group, bytes, start, end }) {
+      const into = begin(ticket, group, kind.index);
+      length = writeVarint(into, length, end - start);
+      into.set(new Uint8Array(bytes.buffer, bytes.byteOffset + start, end - start), length);
+      length += end - start;
+    },
+    addCall(ticket, group, call) {
+      begin(ticket, group, DECODED);
+      calls.push(call);
+      if (call.operation.type !== 'Set') return;
+      for (const value of [call.operation.value, call.operation.compareValue]) {
+        const own = takeBuffer(value);
+        if (own !== undefined) give.push(own);
+      }
+    },
+    clear,
+  };
+}

@@ -1,0 +1,30 @@
+/** What the main thread and a worker thread say to each other. */
+
+import type { NodeOptions } from '../../../core/settings/options.js';
+import type { GroupId } from '../../../core/machine/units.js';
+import type { ThreadPost } from '../../../core/messages/thread-post.js';
+import type { ClientLimits } from '../../http/limits.js';
+
+export interface WorkerData {
+  readonly thread: number;
+  readonly options: NodeOptions;
+  readonly limits: Partial<ClientLimits>;
+  /** `monotonicOrigin` of the main thread. */
+  readonly origin: number;
+}
+
+/** Of the machines, or about direct requests. */
+type Carried = ThreadPost | { readonly type: 'Direct'; readonly message: unknown };
+
+export type ToWorker =
+  | Carried
+  /** Copy a group ahead, because it is about to be recalled. */
+  | { readonly type: 'Copy'; readonly group: GroupId }
+  | { readonly type: 'Ping' };
+
+export type FromWorker =
+  | Carried
+  | { readonly type: 'Copied'; readonly group: GroupId }
+  | { readonly type: 'Pong' }
+  /** Its machine has failed or halted. */
+  | { readonly type: 'Fatal'; readonly reason: string; readonly stack: unknown };

@@ -1,0 +1,82 @@
+/** Moves groups between threads, one after the other: first it copies a group ahead, and then it lets the machines move it. */
+
+import { radixGet } from '../../../core/collections/radix-array.js';
+import type { GroupId } from '../../../core/machine/units.js';
+import { MAIN_THREAD } from '../../../core/messages/thread-post.js';
+import type { NodeState } from '../../../core/node/state.js';
+import { threadOfGroup } from '../../../core/node/threads/main-thread.js';
+import { parcelOf } from '../../../core/node/threads/parcel.js';
+import type { WorkerLink } from './worker-link.js';
+
+export interface Mover {
+  /** Resolves when the group is there, or when the machine has refused. Not at all when the node stops before. */
+  move(group: GroupId, thread: number): Promise<void>;
+  /** Resolves when the moves have ended that were asked for so far. */
+  settled(): Promise<void>;
+  /** The worker has copied the group ahead. */
+  copied(group: GroupId): void;
+  /** Called after each turn of the main thread's machine. */
+  stepped(): void;
+  /** Groups that have changed their thread. */
+  count(): number;
+}
+
+export interface MoverOptions {
+  /** That of thread 1 comes first. */
+  readonly links: readonly Pick<WorkerLink, 'start' | 'send' | 'copyAhead'>[];
+  state(): NodeState;
+  /** Gives `moveEvent` to the machine. */
+  order(group: GroupId, thread: number): void;
+}
+
+export function createMover({ links, state, order }: MoverOptions): Mover {
+  let queue: Promise<void> = Promise.resolve();
+  let afterStep: (() => void) | undefined;
+  let moves = 0;
+
+  const linkOf = (thread: number): MoverOptions['links'][number] => links[thread - 1] as WorkerLink;
+
+  /** Resolves after the effects of a turn are performed. */
+  async function until(isDone: () => boolean): Promise<void> {
+    do await new Promise<void>((resolve) => (afterStep = resolve));
+    while (!isDone());
+  }
+
+  async function toWorker(group: GroupId, thread: number): Promise<void> {
+    const link = linkOf(thread);
+    await link.start();
+    // The group may be purged meanwhile.
+    const copied = await link.copyAhead(() => radixGet(state().groups, group) && parcelOf(state(), group));
+    order(group, thread);
+    await until(() => true);
+    copied.release();
+    if (threadOfGroup(state(), group) === thread) moves += 1;
+  }
+
+  async function toMain(group: GroupId, thread: number): Promise<void> {
+    // The machine has recalled it already, if it is to be purged.
+    const returning = state().threads?.returning;
+    if (returning === undefined || radixGet(returning, group) === undefined)
+      linkOf(thread).send({ type: 'Copy', group });
+    await until(() => threadOfGroup(state(), group) === MAIN_THREAD);
+    moves += 1;
+  }
+
+  async function move(group: GroupId, thread: number): Promise<void> {
+    const from = threadOfGroup(state(), group);
+    if (from === thread) return;
+    if (from !== MAIN_THREAD) await toMain(group, from);
+    if (thread !== MAIN_THREAD) await toWorker(group, thread);
+  }
+
+  return {
+    move: (group, thread) => (queue = queue.then(() => move(group, thread))),
+    settled: () => queue,
+    copied: (group) => order(group, MAIN_THREAD),
+    stepped() {
+      afterStep?.();
+      afterStep = undefined;
+    },
+    count: () => moves,
+  };
+}

@@ -1,0 +1,166 @@
+/** The worker threads of a node, as its main thread sees them. Everything here is wiring. */
+
+import type { NodeOptions } from '../../../core/settings/options.js';
+import { radixForEach, radixGet } from '../../../core/collections/radix-array.js';
+import type { MessageReceived } from '../../../core/machine/machine.js';
+import { groupId, type GroupId } from '../../../core/machine/units.js';
+import type { NodeMessage } from '../../../core/messages/node-message.js';
+import {
+  MAIN_THREAD,
+  threadAddress,
+  threadOfAddress,
+  type ThreadPost,
+} from '../../../core/messages/thread-post.js';
+import type { NodeState } from '../../../core/node/state.js';
+import { moveEvent } from '../../../core/node/threads/posts.js';
+import { HostStopped, type TransportPort } from '../../host/host.js';
+import { monotonicOrigin } from '../../host/environment.js';
+import type { ClientLimits } from '../../http/limits.js';
+import type { MetricFamily } from '../../support/exposition.js';
+import type { Log } from '../../support/log.js';
+import { balance } from './balancer.js';
+import { createDirect, type Direct } from './direct.js';
+import { threadFamilies } from './metrics.js';
+import { createMover } from './mover.js';
+import type { ThreadOptions } from './options.js';
+import { createWorkerLink } from './worker-link.js';
+
+export interface NodeThreads {
+  readonly direct: Direct;
+  /** The same network, with the workers in it. */
+  around(transport: TransportPort<NodeMessage>): TransportPort<NodeMessage>;
+  /** Sees the state after the start and after every turn. */
+  follow(state: NodeState): void;
+  /** Brings all groups to the main thread, and keeps them there until the work has ended. */
+  onMainThread<T>(work: () => Promise<T>): Promise<T>;
+  families(): readonly MetricFamily[];
+  /** Harmless when repeated. */
+  close(): Promise<void>;
+}
+
+export interface ThreadsOptions extends ThreadOptions {
+  readonly node: NodeOptions;
+  readonly limits: Partial<ClientLimits>;
+  readonly savesMemory: boolean;
+  readonly log: Log;
+  /** A worker has failed, so the node must stop. Called at most once. */
+  readonly onFatal: (reason: string) => void;
+}
+
+/** As that of the main thread (`cli/engine.ts`). */
+const YOUNG_MEGABYTES = 192;
+const PING_EVERY_MS = 1_000;
+/** Counted in pings and not in time, because the whole process may have been paused. */
+const MOST_UNANSWERED_PINGS = 60;
+
+export function createThreads(options: ThreadsOptions): NodeThreads {
+  const { count, log } = options;
+  const stopping = new AbortController();
+  const stopped = new Promise<void>((resolve) => stopping.signal.addEventListener('abort', () => resolve()));
+  let state: NodeState;
+  let receive: Parameters<TransportPort<NodeMessage>['start']>[0];
+  let turns = 0;
+  let pins = 0;
+
+  function failed(thread: number, why: string, stack: unknown): void {
+    if (stopping.signal.aborted) return;
+    const reason = `thread ${thread} has failed: ${why}`;
+    log.fatal(
+      { event: 'thread-failed', thread, stack },
+      `${reason}. This node stops; started again, it goes on from what is durable`,
+    );
+    void close();
+    options.onFatal(reason);
+  }
+
+  const links = Array.from({ length: count - 1 }, (_, i) => {
+    const thread = i + 1;
+    const data = { thread, options: options.node, limits: options.limits, origin: monotonicOrigin() };
+    return createWorkerLink(data, options.savesMemory ? undefined : YOUNG_MEGABYTES, {
+      posted: (post) => receive(threadAddress(thread), [post]),
+      copied: (group) => mover.copied(group),
+      failed: (why, stack) => failed(thread, why, stack),
+    });
+  });
+  const mover = createMover({
+    links,
+    state: () => state,
+    order(group, thread) {
+      const { from, message } = moveEvent(group, thread) as MessageReceived<NodeMessage>;
+      receive(from, [message]);
+    },
+  });
+  const direct = createDirect({
+    links: links.map((link) => link.direct),
+    isAnyAway: () => state.threads?.shared !== undefined,
+    threadFor(group) {
+      const known = radixGet(state.groups, group);
+      return known?.away !== undefined && known.raft.role === 'leader' ? known.away.thread : MAIN_THREAD;
+    },
+  });
+  const busyMs = (): readonly number[] => [
+    performance.eventLoopUtilization().active,
+    ...links.map((link) => link.busyMs()),
+  ];
+  const pinging = setInterval(() => {
+    links.forEach((link, i) => {
+      if (link.ping() >= MOST_UNANSWERED_PINGS)
+        failed(i + 1, `it has not answered for ${MOST_UNANSWERED_PINGS} seconds`, undefined);
+    });
+  }, PING_EVERY_MS).unref();
+
+  function move(group: GroupId, thread: number): Promise<void> {
+    if (pins > 0) return Promise.resolve();
+    log.debug({ event: 'thread-move', group, thread }, `partition ${group} moves to thread ${thread}`);
+    return mover.move(group, thread);
+  }
+
+  async function recallAll(): Promise<void> {
+    await mover.settled();
+    const away: GroupId[] = [];
+    radixForEach(state.groups, (group, id) => void (group.away && away.push(groupId(id))));
+    await Promise.all(away.map((group) => mover.move(group, MAIN_THREAD)));
+  }
+
+  async function close(): Promise<void> {
+    stopping.abort();
+    clearInterval(pinging);
+    direct.stop();
+    await Promise.all(links.map((link) => link.stop()));
+  }
+
+  return {
+    direct,
+    around: (transport) => ({
+      start(received) {
+        receive = received;
+        transport.start(received);
+        const node = { state: () => state, busyMs, turns: () => turns, move };
+        // After the host's start, which gives the first state.
+        void Promise.resolve().then(() => balance(node, options.balancing ?? 'load', stopping.signal));
+      },
+      send(to, messages) {
+        const thread = threadOfAddress(to);
+        if (thread === undefined) return transport.send(to, messages);
+        for (const post of messages as readonly ThreadPost[]) links[thread - 1]?.send(post);
+      },
+    }),
+    follow(next) {
+      state = next;
+      turns += 1;
+      mover.stepped();
+    },
+    async onMainThread(work) {
+      pins += 1;
+      try {
+        await Promise.race([recallAll(), stopped]);
+        if (stopping.signal.aborted) throw new HostStopped('this node is stopping');
+        return await work();
+      } finally {
+        pins -= 1;
+      }
+    },
+    families: () => threadFamilies(state, busyMs(), mover.count()),
+    close,
+  };
+}

@@ -1,0 +1,91 @@
+/** The program of a worker thread: the host drives the worker's machine, and the channel to the main thread is its network. */
+
+import { parentPort, workerData, type MessagePort } from 'node:worker_threads';
+
+import { MAIN_THREAD, threadAddress, type ThreadPost } from '../../../core/messages/thread-post.js';
+import type { PostToMain, PostToWorker } from '../../../core/node/threads/posts.js';
+import { createWorkerThread } from '../../../core/node/threads/worker-thread.js';
+import type { ClientAnswer } from '../../../core/operations/command.js';
+import { startHost, type StoragePort } from '../../host/host.js';
+import { machineSenses } from '../../host/environment.js';
+import type { Log } from '../../support/log.js';
+import type { NodeHost } from '../node-service.js';
+import { openChannel } from './channel.js';
+import { serveDirect } from './direct-worker.js';
+import { withEncodedRecords } from './encoded-records.js';
+import type { FromWorker, ToWorker, WorkerData } from './messages.js';
+import { createReturns } from './returns.js';
+import '../../host/digests.js';
+
+const { thread, options, limits, origin } = workerData as WorkerData;
+const channel = openChannel<FromWorker, ToWorker>(parentPort as MessagePort, receive);
+let deliver: (body: PostToWorker) => void;
+let receiveDirect: (message: unknown) => void;
+let stack: unknown;
+
+const ignore = (): void => undefined;
+/** The main thread logs why the node stops. */
+const log: Log = {
+  debug: ignore,
+  info: ignore,
+  warn: ignore,
+  error: ignore,
+  fatal: (fields) => void ({ stack } = fields),
+};
+
+function lacksStorage(): never {
+  throw new Error('the machine of a worker thread has no storage of its own');
+}
+
+const storage: StoragePort<never> = { start: ignore, write: lacksStorage, read: lacksStorage };
+const returns = createReturns({
+  channel,
+  state: () => host.state(),
+  deliver: (body) => deliver(body),
+});
+const host = startWorkerHost();
+
+function startWorkerHost(): NodeHost {
+  return startHost({
+    machine: createWorkerThread(options, thread),
+    stored: [],
+    storage,
+    transport: {
+      start(received) {
+        deliver = (body) => received(threadAddress(MAIN_THREAD), [{ type: 'ThreadPost', body }]);
+      },
+      send(_main, posts) {
+        for (const { body } of posts as readonly ThreadPost[]) {
+          const give: ArrayBuffer[] = [];
+          channel.send({ type: 'ThreadPost', body: withEncodedRecords(body as PostToMain, give) }, give);
+          returns.sent(body as PostToMain);
+        }
+      },
+    },
+    log,
+    onFatal: (reason) => channel.send({ type: 'Fatal', reason, stack }),
+    senses: machineSenses(origin),
+  });
+}
+
+serveDirect({
+  link: {
+    send: (message, give) => channel.send({ type: 'Direct', message }, give),
+    onMessage: (received) => void (receiveDirect = received),
+  },
+  request: (direct, group) => host.request({ direct, group }) as Promise<ClientAnswer>,
+  limits,
+});
+
+function receive(message: ToWorker): void {
+  switch (message.type) {
+    case 'ThreadPost':
+      return returns.received(message.body as PostToWorker);
+    case 'Direct':
+      return receiveDirect(message.message);
+    case 'Copy':
+      return returns.copy(message.group);
+    case 'Ping':
+      return channel.send({ type: 'Pong' });
+  }
+}

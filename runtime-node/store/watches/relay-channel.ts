@@ -1,0 +1,77 @@
+/** Carries the relay of watches over the connections between nodes, beside the messages of their machines. */
+
+import { nodeId } from '../../../core/machine/units.js';
+import type { NodeMessage } from '../../../core/messages/node-message.js';
+import { bytesOfItem } from '../../../core/watches/history.js';
+import type { RelayMessage } from '../../../core/watches/relay-messages.js';
+import { decodeRelayFrame, encodeRelayFrame, isRelayFrame } from '../../../core/wire/messages/relay.js';
+import type { Codec } from '../../host/codec.js';
+import { openTransport, type Transport, type TransportOptions } from '../../transport/transport.js';
+
+export interface RelayChannel {
+  /** Messages may be lost. */
+  send(to: number, messages: readonly RelayMessage[]): void;
+  listen(receive: (from: number, message: RelayMessage) => void): void;
+}
+
+export interface SharedTransport extends Transport<NodeMessage> {
+  readonly relay: RelayChannel;
+}
+
+type PeerMessage = NodeMessage | RelayMessage;
+
+/** Beyond this size an answer would hold up heartbeats. */
+const LARGE_BYTES = 64 << 10;
+
+/** As `openTransport`. A frame has messages of one kind only. */
+export async function openSharedTransport(options: TransportOptions<NodeMessage>): Promise<SharedTransport> {
+  const { codec, order } = options;
+  const transport = await openTransport<PeerMessage>({
+    ...options,
+    codec: sharedCodec(codec),
+    order: {
+      seriesOf: (message) => (isRelayed(message) ? undefined : order?.seriesOf(message)),
+      isLarge: (message) => (isRelayed(message) ? isLarge(message) : order?.isLarge(message) === true),
+    },
+  });
+  let relayed: Parameters<RelayChannel['listen']>[0] | undefined;
+  return {
+    ...transport,
+    start: (receive) =>
+      transport.start((from, messages) => {
+        if (!areRelayed(messages)) return receive(from, messages as readonly NodeMessage[]);
+        for (const message of messages) relayed?.(from, message);
+      }),
+    relay: {
+      send: (to, messages) => transport.send(nodeId(to), messages),
+      listen: (receive) => void (relayed = receive),
+    },
+  };
+}
+
+function sharedCodec(codec: Codec<readonly NodeMessage[]>): Codec<readonly PeerMessage[]> {
+  const encode = (messages: readonly PeerMessage[]): Uint8Array =>
+    areRelayed(messages) ? encodeRelayFrame(messages) : codec.encode(messages as readonly NodeMessage[]);
+  return {
+    encode,
+    encodePieces: (messages) =>
+      (areRelayed(messages) ? undefined : codec.encodePieces?.(messages as readonly NodeMessage[])) ?? [
+        encode(messages),
+      ],
+    decode: (bytes) => (isRelayFrame(bytes) ? decodeRelayFrame(bytes) : codec.decode(bytes)),
+  };
+}
+
+function areRelayed(messages: readonly PeerMessage[]): messages is readonly RelayMessage[] {
+  return messages[0] !== undefined && isRelayed(messages[0]);
+}
+
+function isRelayed(message: PeerMessage): message is RelayMessage {
+  const { type } = message;
+  return type === 'HistoryAsk' || type === 'HistoryAnswer' || type === 'HistoryRefusal';
+}
+
+function isLarge(message: RelayMessage): boolean {
+  if (message.type !== 'HistoryAnswer') return false;
+  return message.items.reduce((sum, item) => sum + bytesOfItem(item), 0) > LARGE_BYTES;
+}

@@ -1,0 +1,220 @@
+/**
+ * The watches of a running node: drives the core's feed with real time, and wakes the readers.
+ *
+ * A write to a socket costs a good part of what a write of a key does. So the more connections were served, the longer changes are gathered
+ * before the next round. A watch whose queue fills up is served at once.
+ */
+
+import type { NodeOptions } from '../../../core/settings/options.js';
+import { groupId, wallMs } from '../../../core/machine/units.js';
+import type { NodeMachine } from '../../../core/node/host.js';
+import type { ClientAnswer, ClientCall } from '../../../core/operations/command.js';
+import {
+  closeWatch,
+  endAll,
+  followStep,
+  openWatch,
+  partitionIn,
+  sourcesOf,
+  startFeed,
+  takeFrames,
+  tickFeed,
+  type Feed,
+} from '../../../core/feed/feed.js';
+import {
+  LagReason,
+  watchRefused,
+  type WatchFrame,
+  type WatchRefused,
+  type WatchRequest,
+} from '../../../core/watches/frames.js';
+import type { HistoryHoldAnswer, HistoryHoldRequest } from '../../../core/watches/hold-plan.js';
+import { reachedBy } from '../../../core/feed/source.js';
+import type { Watcher } from '../../../core/feed/watcher.js';
+import { renderMetrics } from '../../support/exposition.js';
+import { createHoldKeeper } from './hold-keeper.js';
+import type { RelayChannel } from './relay-channel.js';
+import { driveRelay, type RelayDriver } from './relay-driver.js';
+import type { WatchSettings } from './settings.js';
+
+export interface WatchService {
+  readonly settings: WatchSettings;
+  /** The same machine, followed by the feed. */
+  around(machine: NodeMachine): NodeMachine;
+  open(request: WatchRequest, reader: WatchReader): OpenWatch | WatchRefused;
+  holds(request: HistoryHoldRequest): Promise<HistoryHoldAnswer>;
+  metrics(): string;
+  /** Ends all watches, and opens no more. */
+  close(): void;
+}
+
+export interface WatchReader {
+  /** There may be frames to take. A reader that cannot take them now does so later by itself. Never called during `open`. */
+  wake(): void;
+  /** The same for watches whose frames are sent together. */
+  readonly connection: object;
+}
+
+export interface OpenWatch {
+  readonly type: 'Open';
+  /** A batch; if there is more, the reader is woken again. */
+  take(): readonly WatchFrame[];
+  close(): void;
+}
+
+export interface WatchedNode {
+  /** Rejects with `HostStopped` when there will be no answer. */
+  request(call: ClientCall): Promise<ClientAnswer>;
+  whyNotReady(): string | undefined;
+}
+
+const GATHER_MS_PER_CONNECTION = 1;
+
+/** @param channel to the other nodes; absent for a node without any. */
+export function createWatchService(
+  node: WatchedNode,
+  options: NodeOptions,
+  settings: WatchSettings,
+  channel?: RelayChannel,
+): WatchService {
+  const readers = new WeakMap<Watcher, WatchReader>();
+  /** Partitions whose tick is under way. */
+  const ticking = new Set<number>();
+  let feed: Feed | undefined;
+  let relay: RelayDriver | undefined;
+  let isClosed = false;
+  let isDue = false;
+  let gathering: NodeJS.Timeout | undefined;
+  let ticker: NodeJS.Timeout | undefined;
+  let served = new Set<object>();
+  let lagged = 0;
+
+  function schedule(own: Feed): void {
+    relay?.attend();
+    if (isDue || (own.urgent.size === 0 && (own.ready.size === 0 || gathering !== undefined))) return;
+    isDue = true;
+    setImmediate(serve, own);
+  }
+
+  function serve(own: Feed): void {
+    isDue = false;
+    wake(own.urgent);
+    if (gathering !== undefined) return;
+    served = new Set();
+    wake(own.ready);
+    const delayMs = Math.min(served.size * GATHER_MS_PER_CONNECTION, settings.watchMaxDelayMs);
+    if (delayMs === 0) return;
+    gathering = setTimeout(() => {
+      gathering = undefined;
+      schedule(own);
+    }, delayMs);
+  }
+
+  function wake(watchers: Set<Watcher>): void {
+    const woken = [...watchers];
+    watchers.clear();
+    for (const watcher of woken) readers.get(watcher)?.wake();
+  }
+
+  function tick(own: Feed): void {
+    // A replica that is cut off would stay silent while the others go on.
+    if (own.watchers.size > 0 && node.whyNotReady() !== undefined) endAll(own, LagReason.shutdown);
+    tickFeed(own);
+    schedule(own);
+    if (settings.watchIdleTicks === 1) advanceIdle(own);
+  }
+
+  /** A read at a time that a partition has not reached goes through its log, and moves its time there. */
+  function advanceIdle(own: Feed): void {
+    const at = { node: options.node, wall: wallMs(Date.now() - settings.watchProgressMs), counter: 0 };
+    const places = [...own.watchers].flatMap((watcher) => [...watcher.places.values()]);
+    for (const source of new Set(places.filter(({ isOwner }) => isOwner).map((place) => place.source))) {
+      const { partition } = source;
+      if (ticking.has(partition) || reachedBy(own.state, source).timestamp.wall >= at.wall) continue;
+      ticking.add(partition);
+      const done = (): void => void ticking.delete(partition);
+      node
+        .request({ operation: { type: 'Scan', prefix: '\0', group: groupId(partition), limit: 1, at } })
+        .then(done, done);
+    }
+  }
+
+  function open(request: WatchRequest, reader: WatchReader): OpenWatch | WatchRefused {
+    const own = feed;
+    const why = isClosed ? 'it is stopping' : node.whyNotReady();
+    if (own === undefined || why !== undefined)
+      return watchRefused(
+        'mustRetry',
+        `this node is not ready: ${why ?? 'it is starting'}; retry, or use another node`,
+      );
+    const watcher = openWatch(own, request);
+    if ('type' in watcher) return watcher;
+    readers.set(watcher, reader);
+    schedule(own);
+    return {
+      type: 'Open',
+      take() {
+        const frames = takeFrames(own, watcher);
+        if (frames.length > 0) served.add(reader.connection);
+        if (frames.at(-1)?.type === 'Lagged') lagged += 1;
+        schedule(own);
+        return frames;
+      },
+      close: () => closeWatch(own, watcher),
+    };
+  }
+
+  return {
+    settings,
+    around: (machine) => ({
+      start(boot) {
+        const step = machine.start(boot);
+        const own = startFeed(step, options, settings);
+        feed = own;
+        relay = driveRelay(
+          own,
+          channel,
+          () => node.whyNotReady() === undefined,
+          () => schedule(own),
+        );
+        ticker = setInterval(tick, settings.watchProgressMs, feed).unref();
+        return step;
+      },
+      step(state, turn) {
+        const step = machine.step(state, turn);
+        followStep(feed as Feed, step);
+        schedule(feed as Feed);
+        return step;
+      },
+    }),
+    open,
+    holds: createHoldKeeper(node, (group) => partitionIn(feed as Feed, group), options, settings),
+    metrics: () => watchMetrics(feed, lagged),
+    close() {
+      isClosed = true;
+      relay?.close();
+      clearInterval(ticker);
+      clearTimeout(gathering);
+      if (feed === undefined) return;
+      endAll(feed, LagReason.shutdown);
+      wake(feed.urgent);
+    },
+  };
+}
+
+function watchMetrics(feed: Feed | undefined, lagged: number): string {
+  const bytes = (feed ? sourcesOf(feed) : []).reduce((sum, { history }) => sum + history.bytes, 0);
+  const relayed = feed?.mirrors.byPartition.size ?? 0;
+  const rows = [
+    ['wavetank_watches', 'gauge', 'Open watches.', feed?.watchers.size ?? 0],
+    ['wavetank_watches_lagged_total', 'counter', 'Watches that ended with "lagged".', lagged],
+    ['wavetank_watch_history_bytes', 'gauge', 'Memory of the changes from which watches can resume.', bytes],
+    [
+      'wavetank_watch_relayed_partitions',
+      'gauge',
+      'Partitions whose changes come from another node.',
+      relayed,
+    ],
+  ] as const;
+  return renderMetrics(rows.map(([name, type, help, value]) => ({ name, type, help, samples: [{ value }] })));
+}

@@ -1,0 +1,102 @@
+/**
+ * A cluster that a lesson steers, with the actions that users have. Lessons wait for conditions and name no times or nodes, so they stay
+ * right when the code changes.
+ */
+
+import { radixGet } from '../../../core/collections/radix-array.js';
+import { present } from '../../../core/machine/assert.js';
+import type { GroupState, NodeState } from '../../../core/node/state.js';
+import type { KeyRequest } from '../../faults/intervention.js';
+import type { Scenario } from '../../faults/scenario.js';
+import { effectiveUs, withAction, type Action, type Intent } from '../actions.js';
+import { activeFaults } from '../active-faults.js';
+import { countWhile, type ManualAnswer, type RunRecord } from '../run.js';
+import { simulatedRun } from '../simulated-run.js';
+import type { AnySystem } from '../../system/system.js';
+import { stateAt } from '../../trace/timeline.js';
+
+/** The cluster after one event. */
+export interface Cluster {
+  readonly up: readonly number[];
+  /** The nodes that believe that they lead group 1. */
+  readonly leaders: readonly number[];
+  /** Undefined while the node is down. */
+  replica(node: number, group?: number): GroupState | undefined;
+  readonly answers: readonly ManualAnswer[];
+}
+
+export type Condition = (cluster: Cluster) => boolean;
+
+export interface Stage {
+  readonly actions: readonly Action[];
+  nowUs(): number;
+  act(intent: Intent): void;
+  /** Sends a new request, and gives its id. */
+  ask(node: number, request: KeyRequest): number;
+  /** Ends the faults of a node. */
+  heal(node: number): void;
+  /** Goes to the next event after which the condition holds. */
+  until(condition: Condition): Cluster;
+}
+
+const PATIENCE_US = 60_000_000;
+
+export function clusterAt({ timeline, answers }: RunRecord, n: number): Cluster {
+  const atUs = timeline.trace.lines[n - 1]?.at ?? 0;
+  const replica = (node: number, group = 1): GroupState | undefined => {
+    const state = stateAt(timeline, node, n) as NodeState | undefined;
+    return state && radixGet(state.groups, group);
+  };
+  const up = timeline.nodes.filter((node) => stateAt(timeline, node, n) !== undefined);
+  return {
+    up,
+    replica,
+    leaders: up.filter((node) => replica(node)?.raft.role === 'leader'),
+    answers: answers.filter((one) => one.atUs <= atUs),
+  };
+}
+
+export function createStage(system: AnySystem, first: Scenario, startUs: number): Stage {
+  const actions: Action[] = [];
+  let scenario = first;
+  let run = simulatedRun(system, scenario, false);
+  let atUs = startUs;
+  const act = (intent: Intent): void => {
+    const action = { ...intent, atUs };
+    actions.push(action);
+    scenario = withAction(scenario, action);
+    run = simulatedRun(system, scenario, false);
+    atUs = effectiveUs(action);
+  };
+  return {
+    actions,
+    act,
+    nowUs: () => atUs,
+    ask(node, request) {
+      const id = (scenario.interventions?.length ?? 0) + 1;
+      act({ type: 'Ask', node, id, request });
+      return id;
+    },
+    heal(node) {
+      for (const one of activeFaults(run.record.timeline, atUs))
+        if (one.node === node) act({ type: 'End', fault: one.fault });
+    },
+    until(condition) {
+      const { lines } = run.record.timeline.trace;
+      const endUs = atUs + PATIENCE_US;
+      while (run.approach({ atUs }));
+      for (let n = countWhile(lines, ({ at }) => at <= atUs); ; n += 1) {
+        while (lines.length < n && run.approach({ atUs: endUs }));
+        const { at } = present(
+          lines[n - 1],
+          () =>
+            `the cluster of a lesson never got to ${String(condition)}: ${run.record.failure?.detail ?? 'it took too long'}`,
+        );
+        const cluster = clusterAt(run.record, n);
+        if (!condition(cluster)) continue;
+        atUs = Math.max(atUs, at);
+        return cluster;
+      }
+    },
+  };
+}

@@ -1,0 +1,99 @@
+/** A recorded run. Its events can be shown at once. States follow, first those that the user waits for, and are verified last. */
+
+import type { Scenario } from '../faults/scenario.js';
+import { nodeSubject } from '../store/trace/node-subject.js';
+import type { TraceLine } from '../trace/record.js';
+import { createReplayer, createVerifier, type Parting, type Trace } from '../trace/replay.js';
+import type { TraceSubject } from '../trace/subject.js';
+import { reasonOf } from './problems.js';
+import { createRecord, locate, type Run } from './run.js';
+
+const SLICE = 100;
+/** So many events after a position are replayed with it: they say when its messages arrive. */
+const LOOKAHEAD = 300;
+
+/**
+ * @param subject undefined where the code of the system is missing. Then there are events, but no states.
+ * @param isVerifiable false for a redacted recording, which has nothing to compare with.
+ */
+export function replayedRun(
+  trace: Trace<Scenario>,
+  subject: TraceSubject | undefined,
+  isVerifiable = true,
+): Run {
+  const { header, lines } = trace;
+  const record = createRecord(trace, subject ?? nodeSubject);
+  const failure = header.failure ?? undefined;
+  Object.assign(record, {
+    isOver: true,
+    endUs: Math.max(lines.at(-1)?.at ?? 0, failure?.atUs ?? 0),
+    failure,
+    verdict: failure && 'invalid',
+  });
+  if (subject === undefined) return { record, approach: () => false, work: () => undefined };
+
+  const { moments } = record.timeline;
+  const surround = subject.surround ?? ((run) => run());
+  const replay = createReplayer(subject, header);
+  const verify = createVerifier(subject, header);
+  let parted: Parting | undefined;
+  let verified = 0;
+  let isDone = false;
+
+  const replayMore = (): boolean => {
+    const next = parted === undefined ? lines.slice(moments.length, moments.length + SLICE) : [];
+    for (const line of next) {
+      const moment = orParting(line, () => replay(line));
+      if ('how' in moment) parted = moment;
+      else record.add(moment);
+      if (parted !== undefined) break;
+    }
+    return next.length > 0;
+  };
+  const verifyMore = (): boolean => {
+    for (const moment of moments.slice(verified, verified + SLICE)) {
+      verified += 1;
+      const difference = orParting(moment.line, () => verify(moment));
+      if (difference === undefined) continue;
+      parted = difference;
+      record.cutAfter(difference.n - 1);
+      break;
+    }
+    return verified < moments.length;
+  };
+  const percent = (done: number): string => `${Math.floor((100 * done) / lines.length)} %`;
+  return {
+    record,
+    approach(position) {
+      const wanted = locate(lines, record.endUs, position).n + LOOKAHEAD;
+      return (
+        (moments.length < wanted && surround(replayMore)) ||
+        (record.causes.ofEvents.length < wanted && record.index(SLICE))
+      );
+    },
+    work() {
+      if (isDone) return undefined;
+      if (surround(replayMore)) return `Replaying: ${percent(moments.length)}`;
+      if (record.index(SLICE)) return `Finding causes: ${percent(record.causes.ofEvents.length)}`;
+      if (!isVerifiable) return undefined;
+      if (verifyMore()) return `Comparing the states with the record: ${percent(verified)}`;
+      isDone = true;
+      record.notes.push(
+        parted === undefined
+          ? `The replay matches the record in all ${lines.length} events.`
+          : `The replay differs from the record at event ${parted.n}, on node ${parted.node}: ${parted.how}. From there on the page shows no states. ` +
+              'The file was changed, or the code has changed since. Open it with the version that recorded it.',
+      );
+      return undefined;
+    },
+  };
+}
+
+/** With the inputs of a changed file, anything may throw. */
+function orParting<Result>({ n, node }: TraceLine, run: () => Result): Result | Parting {
+  try {
+    return run();
+  } catch (error) {
+    return { n, node, how: reasonOf(error) };
+  }
+}

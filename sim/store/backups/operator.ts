@@ -1,0 +1,269 @@
+/**
+ * An operator who takes full and incremental backups on any node, with the real cut and capture, into a store that sometimes fails. A
+ * backup ends when its node crashes. After the faults one more backup must succeed.
+ *
+ * While a cut is open, the operator also overwrites and extends keys of their own: such writes destroy what a key was at the timestamp.
+ */
+
+import { captureBackup } from '../../../core/backup/capture.js';
+import { chooseParent } from '../../../core/backup/catalog.js';
+import {
+  answerCut,
+  followCut,
+  isBehind,
+  lacksReplicas,
+  needsLease,
+  requestsOfCut,
+  startCut,
+  type Cut,
+  type Images,
+} from '../../../core/backup/cut.js';
+import { encodeManifest, manifestName, type Manifest } from '../../../core/backup/manifest.js';
+import { hexadecimal } from '../../../core/collections/hexadecimal.js';
+import { radixForEach, radixGet } from '../../../core/collections/radix-array.js';
+import type { Clocks } from '../../../core/machine/machine.js';
+import { revision, type NodeId } from '../../../core/machine/units.js';
+import { META_GROUP } from '../../../core/placement/roster.js';
+import type { NodeState } from '../../../core/node/state.js';
+import type { ClientAnswer, Operation } from '../../../core/operations/command.js';
+import { SetFlag } from '../../../core/operations/key-value-command.js';
+import { backupLearnerWrite } from '../../../core/placement/backup-learners.js';
+import { headOf, mapIn, partitionsOf, rangesOf } from '../../../core/placement/partition-map.js';
+import type { NodeObserver } from '../check/node-rules.js';
+import type { Reference } from '../check/reference.js';
+import type { NodeWorld } from '../replicas.js';
+import type { KeyValueScenario } from '../settings.js';
+import type { Desk } from '../../system/system.js';
+import { mainStateOf } from '../threads/machine.js';
+import type { ThreadTrial } from '../threads/run-hooks.js';
+import { drawBelow, streamOf } from '../../world/chance.js';
+import { ask, callAt, nodeOf, nodesInUse, PropertyBroken } from '../../world/world.js';
+import { answerNeed, catalogOf, memoryHost, type MemoryHost } from './memory-host.js';
+import { asProperty, checkBackups, type TakenBackup } from './rules.js';
+import { OPERATOR_SPACE } from './scenarios.js';
+
+export interface BackupOperator {
+  /** The observer, which also drives the cuts. */
+  around(observer: NodeObserver): NodeObserver;
+  start(world: NodeWorld): void;
+  /** 1 until a backup has succeeded after the faults. */
+  unfinished(): number;
+  /** Restores the backups, and compares them with the committed logs. @throws PropertyBroken */
+  check(): void;
+}
+
+/** A backup under way. */
+interface Attempt {
+  readonly node: NodeId;
+  readonly cut: Cut;
+  readonly host: MemoryHost;
+  readonly committed: readonly number[];
+  /** By group. */
+  readonly askAgainUs: Map<number, number>;
+  readonly giveUpUs: number;
+  readonly isLast: boolean;
+  /** When the lease is renewed; 0 while it was not taken. */
+  renewUs: number;
+}
+
+const MS = 1_000;
+const ASK_AGAIN_MS = 500;
+const CUT_TIMEOUT_MS = 8_000;
+const RECALL_MS = 7;
+const LEASE_MS = 4_000;
+const BACKUPS_PER_RUN = 20;
+const OWN_KEYS = 4;
+const CLUSTER = 'simulated';
+
+export function createBackupOperator(
+  scenario: KeyValueScenario,
+  references: readonly (Reference | undefined)[],
+  desk: Desk,
+  threads?: Pick<ThreadTrial, 'recall' | 'keepHome'>,
+): BackupOperator {
+  const { partitions, ranges } = scenario.settings;
+  const random = streamOf(scenario.seed, 'backups');
+  let draws = 0;
+  const below = (bound: number): number => drawBelow(random, bound, (draws += 1));
+  const files = new Map<string, Uint8Array>();
+  const taken: TakenBackup[] = [];
+  const clocks = new Map<NodeId, Clocks>();
+  let world: NodeWorld;
+  let attempt: Attempt | undefined;
+  let begun = 0;
+  let isDone = false;
+
+  const later = (ms: number, call: () => void): void => callAt(world, world.nowUs + ms * MS, call);
+
+  function rest(): void {
+    attempt = undefined;
+    threads?.keepHome(undefined);
+    if (!isDone)
+      later(1 + below(world.calm ? 200 : Math.ceil((2 * scenario.calm.atMs) / BACKUPS_PER_RUN)), begin);
+  }
+
+  function begin(): void {
+    const nodes = world.calm ? world.nodes.filter(({ calm }) => calm) : nodesInUse(world);
+    beginOn(nodes[below(Math.max(1, nodes.length))], 0);
+  }
+
+  /** A cut needs all groups on the main thread. */
+  function beginOn(node: NodeWorld['nodes'][number] | undefined, waitedMs: number): void {
+    const now = node && clocks.get(node.id);
+    if (node?.state === undefined || now === undefined || waitedMs > CUT_TIMEOUT_MS) return rest();
+    threads?.keepHome(node.id);
+    // An order to move may still wait in its inbox.
+    if (threads !== undefined && (!threads.recall(node.id) || node.inbox.length > 0))
+      return later(RECALL_MS, () => beginOn(node, waitedMs + RECALL_MS));
+    const host = memoryHost(files);
+    const cut = startCut(
+      mainStateOf(node.state),
+      now,
+      { partitions, readsMap: ranges !== undefined },
+      (image) => {
+        host.pins[image] = new Map(nodeOf(world, node.id).disk.durable);
+      },
+    );
+    const committed = Array.from(references, (reference) => (reference?.effects.length ?? 1) - 1);
+    // Slow disks and links stay slow after the faults.
+    const giveUpUs = world.nowUs + (world.calm ? 4 : 1) * CUT_TIMEOUT_MS * MS;
+    attempt = {
+      node: node.id,
+      cut,
+      host,
+      committed,
+      askAgainUs: new Map(),
+      giveUpUs,
+      isLast: world.calm,
+      renewUs: 0,
+    };
+    poll(attempt, 0);
+  }
+
+  /** Ever more seldom, so that a cut that takes long does not fill the logs. */
+  function poll(own: Attempt, round: number): void {
+    const { node, cut, askAgainUs } = own;
+    if (attempt !== own || (cut.images === undefined && world.nowUs > own.giveUpUs)) return rest();
+    if (cut.images !== undefined) return capture(own, cut.images);
+    for (const request of requestsOfCut(cut)) {
+      if (world.nowUs < (askAgainUs.get(request.group) ?? 0)) continue;
+      askAgainUs.set(request.group, world.nowUs + ASK_AGAIN_MS * MS);
+      ask(world, node, request.call, (answer) => {
+        if (answer.reason === undefined) askAgainUs.delete(request.group);
+        if (attempt === own) answerCut(cut, request, answer as ClientAnswer);
+      });
+    }
+    if (lacksReplicas(cut)) desk.reach('backup by a node that lacks partitions');
+    if (needsLease(cut) && world.nowUs >= own.renewUs) {
+      own.renewUs = world.nowUs + (LEASE_MS / 4) * MS;
+      writeLease(own, LEASE_MS);
+    }
+    if (!world.calm) ask(world, node, { operation: drawWrite() }, () => undefined);
+    later(1 + below(2 + ((round * round) >>> 2)), () => poll(own, round + 1));
+  }
+
+  function writeLease({ node, cut }: Attempt, leaseMs?: number): void {
+    const operation = backupLearnerWrite(cut.state.identity?.member ?? node, leaseMs);
+    ask(world, node, { operation, isInternal: true }, () => undefined);
+  }
+
+  function drawWrite(): Operation {
+    const key = `${OPERATOR_SPACE}${ranges === undefined ? '-' : '/'}${below(OWN_KEYS)}`;
+    const expiresMs = 200 + below(20_000);
+    const kind = below(8);
+    if (kind < 2) return { type: 'Extend', key, expiresMs };
+    if (kind === 2) return { type: 'Delete', key };
+    const value = new Uint8Array(below(4) === 0 ? 600 : 2).fill(below(256));
+    // Half of the keys keep their history.
+    const flags = /[02]$/.test(key) && scenario.seed % 3 !== 0 ? SetFlag.noRevision : SetFlag.set;
+    const set = { type: 'Set', key, value, flags, compareValue: null, compareRevision: revision(0) } as const;
+    return kind < 6 ? { ...set, expiresMs } : set;
+  }
+
+  function capture(own: Attempt, images: Images): void {
+    threads?.keepHome(undefined);
+    if (own.renewUs > 0) writeLease(own);
+    const identity = { cluster: CLUSTER, clusterId: images.after.identity?.cluster ?? '' };
+    const choice = below(4) === 0 ? undefined : chooseParent(catalogOf(files), identity, undefined);
+    if (choice?.parent !== undefined && isBehind(images, choice.parent.timeMs))
+      throw new PropertyBroken(
+        'backups have all earlier commits',
+        `node ${own.node} is behind the last backup`,
+      );
+    const task = captureBackup(images, {
+      id: `00000000-0000-4000-8000-${hexadecimal((begun += 1), 12)}`,
+      requested: choice === undefined ? 'Full' : 'Incremental',
+      parent: choice?.parent,
+      substitution: null,
+      cluster: CLUSTER,
+      node: own.node,
+      createdMs: begun,
+      partBytes: [100, 2_000, 1 << 20][below(3)] as number,
+    });
+    const failsAt = !own.isLast && below(8) === 0 ? below(4) : Infinity;
+    let puts = 0;
+    let next = asProperty(() => task.next());
+    const proceed = (): void => {
+      if (attempt !== own) return rest();
+      for (let count = 0; next.done !== true; count += 1) {
+        if (count === 50) return later(1 + below(20), proceed);
+        if (next.value.type === 'Put' && (puts += 1) > failsAt) return rest();
+        const given = answerNeed(own.host, next.value);
+        next = asProperty(() => task.next(given));
+      }
+      publish(own, images, next.value);
+    };
+    proceed();
+  }
+
+  function publish({ committed, isLast }: Attempt, images: Images, manifest: Manifest): void {
+    files.set(manifestName(manifest.id), encodeManifest(manifest, undefined));
+    const { before, after } = images;
+    const map = mapIn(partitions, radixGet(after.groups, META_GROUP)?.partition);
+    taken.push({
+      manifest,
+      committed,
+      before: indexesOf(before),
+      after: indexesOf(after),
+      ranges: rangesOf(map),
+    });
+    if (headOf(map).move !== undefined) desk.reach('backup during a move');
+    if (partitionsOf(map).length > partitions) desk.reach('backup of split ranges');
+    desk.reach(manifest.parent === null ? 'full backup' : 'incremental backup');
+    if (images.late.size > 0) desk.reach('key changed during a cut');
+    isDone = isLast;
+    rest();
+  }
+
+  return {
+    around: (observer) => ({
+      started(node, boot, step, version) {
+        observer.started(node, boot, step, version);
+        clocks.set(node, boot.now);
+      },
+      stepped(node, before, turn, step, bent) {
+        observer.stepped(node, before, turn, step, bent);
+        clocks.set(node, turn.now);
+        if (attempt?.node === node) followCut(attempt.cut, step, turn.now);
+      },
+      synced: (node, writes) => observer.synced(node, writes),
+      crashed(node) {
+        observer.crashed(node);
+        if (attempt?.node === node) attempt = undefined;
+      },
+    }),
+    start(opened) {
+      world = opened;
+      rest();
+    },
+    unfinished: () => Number(!isDone),
+    check: () => checkBackups({ files, taken, references, below, reach: (feature) => desk.reach(feature) }),
+  };
+}
+
+/** By group: what the node has applied. */
+function indexesOf({ groups }: NodeState): readonly number[] {
+  const indexes: number[] = [];
+  radixForEach(groups, ({ partition }, group) => void (indexes[group] = partition.applied));
+  return indexes;
+}

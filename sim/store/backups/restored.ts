@@ -1,0 +1,85 @@
+/** A node that has started on what a restore wrote, and what its partitions hold. */
+
+import { valueKey } from '../../../core/actors/background-writer/value-records.js';
+import { DEFAULT_NODE_OPTIONS } from '../../../core/settings/options.js';
+import { partitionOf } from '../../../core/backup/cut.js';
+import { foundingIdentity } from '../../../core/backup/founding.js';
+import { restoreChain, type RestorePlan } from '../../../core/backup/restore.js';
+import { mapForEach } from '../../../core/collections/ordered-map.js';
+import { monotonicMs, wallMs, writeNumber, type GroupId, type NodeId } from '../../../core/machine/units.js';
+import { META_GROUP } from '../../../core/placement/roster.js';
+import { createNode } from '../../../core/node/node.js';
+import type { Value } from '../../../core/operations/key-value-command.js';
+import type { KeyEntry, KeyVersion } from '../../../core/partition/key-entry.js';
+import { forEachPageOf } from '../../../core/partition/mvcc/archived-revisions.js';
+import type { PartitionState } from '../../../core/partition/partition.js';
+import { isReference, isValueOf, type ValueReference } from '../../../core/partition/value-reference.js';
+import { mapIn, partitionsOf, type PartitionMap } from '../../../core/placement/partition-map.js';
+import { decodeVersions } from '../../../core/wire/records/archived-revisions.js';
+import { createKeyPages } from '../check/key-pages.js';
+import { applyWrite, bootRecords } from '../../world/disk.js';
+import { PropertyBroken } from '../../world/world.js';
+import { finishTask, memoryHost, type MemoryHost } from './memory-host.js';
+
+export interface RestoredPartition {
+  readonly state: PartitionState;
+  readonly keys: ReadonlyMap<string, RestoredKey>;
+}
+
+export interface RestoredKey {
+  readonly entry: KeyEntry;
+  /** All of them with their values, newest first. */
+  readonly versions: readonly (KeyVersion & { readonly value: Value })[];
+}
+
+export interface RestoredCluster {
+  readonly map: PartitionMap;
+  /** The data partitions of the map. */
+  readonly partitions: ReadonlyMap<GroupId, RestoredPartition>;
+}
+
+/** @throws BackupError */
+export function restoreAndStart(files: MemoryHost['files'], plan: RestorePlan): RestoredCluster {
+  const { voters, chain } = plan;
+  const { partitions } = chain[0];
+  const node = voters.at(-1) as NodeId;
+  const host = memoryHost(files);
+  finishTask(host, restoreChain(plan));
+  applyWrite(host.disk, [foundingIdentity('seed', voters, node)]);
+  const machine = createNode({ ...DEFAULT_NODE_OPTIONS, checksIdentity: true, node, voters, partitions });
+  const now = { monotonic: monotonicMs(0), wall: wallMs(plan.timeMs) };
+  const { state } = machine.start({
+    now,
+    entropy: 1,
+    incarnation: 'restored',
+    stored: bootRecords(host.disk),
+  });
+  const pages = createKeyPages();
+  const changes = [...host.disk.durable].map(([key, value]) => ({ type: 'Put', key, value }) as const);
+  pages.note([{ type: 'Persist', write: writeNumber(1), changes }]);
+
+  const read = (group: GroupId): RestoredPartition => {
+    const whole = pages.whole(partitionOf(state, group));
+    const bytesOf = (reference: ValueReference): Uint8Array => {
+      const record = host.disk.durable.get(valueKey(group, 0, reference.index));
+      if (record?.type === 'Value' && isValueOf(reference, record.bytes)) return record.bytes;
+      throw new PropertyBroken('restores are whole', `group ${group} lacks the record ${reference.index}`);
+    };
+    const keys = new Map<string, RestoredKey>();
+    mapForEach(whole.keys, (key, entry) => {
+      const archived: KeyVersion[] = [];
+      forEachPageOf(whole.past, key, (page) => {
+        const decoded = decodeVersions(bytesOf(page.versions));
+        if (decoded.ok) archived.unshift(...decoded.value);
+      });
+      const versions = [entry, ...entry.history, ...archived].map((version) => ({
+        ...version,
+        value: isReference(version.value) ? bytesOf(version.value) : version.value,
+      }));
+      keys.set(key, { entry, versions });
+    });
+    return { state: whole, keys };
+  };
+  const map = mapIn(partitions, partitionOf(state, META_GROUP));
+  return { map, partitions: new Map(partitionsOf(map).map((group) => [group, read(group)])) };
+}

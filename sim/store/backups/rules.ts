@@ -1,0 +1,322 @@
+/**
+ * Every backup is restored, at its own time and at one between it and its parent, and compared with the reference model of the committed
+ * logs. The model has each transaction under one timestamp, so a part of one shows as a wrong key.
+ */
+
+import { chainOf } from '../../../core/backup/catalog.js';
+import { endOfMillisecond } from '../../../core/backup/cut.js';
+import type { Manifest } from '../../../core/backup/manifest.js';
+import { BackupError } from '../../../core/backup/outcome.js';
+import { compareTimestamps, ZERO_TIMESTAMP, type Timestamp } from '../../../core/clock/hybrid-clock.js';
+import { mapGet } from '../../../core/collections/ordered-map.js';
+import { groupId, nodeId, wallMs } from '../../../core/machine/units.js';
+import { MAX_EARLIER_EXPIRIES } from '../../../core/partition/earlier-expiries.js';
+import { ownsKey } from '../../../core/partition/ranges/ownership.js';
+import { describeSpan, type KeySpan } from '../../../core/keys/key-span.js';
+import { rangesOf, type PartitionMap } from '../../../core/placement/partition-map.js';
+import { partitionOfKey } from '../../../core/keys/partition-of-key.js';
+import { routeKey } from '../../../core/placement/routing.js';
+import type { Reference } from '../check/reference.js';
+import type { KeyFact } from '../check/reference/keys.js';
+import { sameBytes, stateAt } from '../check/reference/timeline.js';
+import { PropertyBroken } from '../../world/world.js';
+import { historiesOf, lastWithin, type History, type KeyMoment } from './key-histories.js';
+import { catalogOf, type MemoryHost } from './memory-host.js';
+import {
+  restoreAndStart,
+  type RestoredCluster,
+  type RestoredKey,
+  type RestoredPartition,
+} from './restored.js';
+
+export interface TakenBackup {
+  readonly manifest: Manifest;
+  /** By group: what was committed when the backup began, and the indexes of its two images. */
+  readonly committed: readonly number[];
+  readonly before: readonly number[];
+  readonly after: readonly number[];
+  /** Those of the node's partition map at the second image. */
+  readonly ranges: readonly KeySpan[];
+}
+
+export interface BackupRun {
+  readonly files: MemoryHost['files'];
+  readonly taken: readonly TakenBackup[];
+  readonly references: readonly (Reference | undefined)[];
+  below(bound: number): number;
+  reach(feature: string): void;
+}
+
+/** One restore. */
+interface Case {
+  readonly backup: TakenBackup;
+  readonly at: Timestamp;
+  /** The time is that of no backup. */
+  readonly isBetween: boolean;
+  readonly fail: (property: string, what: string) => never;
+}
+
+const FENCING_GAP = 1_000;
+
+/** @throws PropertyBroken */
+export function checkBackups(run: BackupRun): void {
+  const catalog = catalogOf(run.files);
+  const references = run.references.slice(1).flatMap((reference) => reference ?? []);
+  const histories = historiesOf(references);
+  for (const backup of run.taken) {
+    const { id, timeMs: end } = backup.manifest;
+    const chain = asProperty(() => chainOf(catalog, id));
+    const start = chain.at(-2)?.timeMs ?? end;
+    for (const timeMs of new Set([end, drawTime(run, references, start, end), start])) {
+      const at = endOfMillisecond(timeMs);
+      const voters = Array.from({ length: 1 + run.below(5) }, (_, i) => nodeId(i + 1));
+      const mayBeUnknown = timeMs > start && timeMs < end && losesHistory(histories, at);
+      const restored = asProperty(() => {
+        try {
+          return restoreAndStart(run.files, { chain, timeMs, voters, fencingGap: FENCING_GAP });
+        } catch (error) {
+          if (mayBeUnknown && (error as BackupError).outcome === 'ExactCheckpointUnavailable')
+            return undefined;
+          throw error;
+        }
+      });
+      if (timeMs > start && timeMs < end)
+        run.reach(`restore to a time${restored === undefined ? ' refused' : ''}`);
+      if (restored === undefined) continue;
+      const fail = (property: string, what: string): never => {
+        const which = `the backup ${id} of node ${backup.manifest.node}, restored at ${timeMs} ms`;
+        throw new PropertyBroken(property, `${which}: ${what}`);
+      };
+      const given = { backup, at, fail, isBetween: timeMs > start && timeMs < end };
+      checkRanges(given, restored);
+      checkKeys(given, histories, restored);
+      for (const reference of references) {
+        const partition =
+          reference.group <= restored.map.pool && restored.partitions.get(groupId(reference.group));
+        if (partition) checkCounters(given, reference, partition);
+      }
+    }
+  }
+}
+
+/** No backup or restore fails for a reason of its own. */
+export function asProperty<T>(work: () => T): T {
+  try {
+    return work();
+  } catch (error) {
+    if (!(error instanceof BackupError)) throw error;
+    throw new PropertyBroken('restores are whole', `${error.outcome}: ${error.message}`);
+  }
+}
+
+/** The millisecond of a write, or the one before it. */
+function drawTime(
+  { below }: BackupRun,
+  references: readonly Reference[],
+  start: number,
+  end: number,
+): number {
+  const times = references
+    .flatMap(({ keys }) => [...keys.values()].flat())
+    .map(({ state }) => state.lastModified.wall)
+    .filter((ms) => ms > start && ms <= end);
+  return (times[below(Math.max(1, times.length))] ?? end + 1) - (times.length === 0 ? 1 : below(2));
+}
+
+/** Whether a version is lost that was written after the time, or was the newest then. */
+function losesHistory(histories: ReadonlyMap<string, History>, at: Timestamp): boolean {
+  return [...histories.values()].some((history) =>
+    history.some(({ state }) => {
+      const isDead = state.isRemoved ?? state.isStripped ?? false;
+      if (isDead && (isAfter(state.lastModified, at) || isAfter(state.lapsedAt, at))) return true;
+      const superseded = state.before?.fact;
+      if (superseded === undefined || !isAfter(state.lastModified, at)) return false;
+      return mayBeLost(history, superseded.revision);
+    }),
+  );
+}
+
+function mayBeLost(history: History, revision: number): boolean {
+  const { state: last } = history.at(-1) as KeyMoment;
+  if (revision === last.revision) return false;
+  return revision <= last.mayBeGone || !last.kept.some((kept) => kept.revision === revision);
+}
+
+/** The new cluster has the same borders, and each key in exactly the partition that serves it. */
+function checkRanges({ backup, at, fail }: Case, { map, partitions }: RestoredCluster): void {
+  const [found, wanted] = [rangesOf(map), backup.ranges].map((ranges) => ranges.map(describeSpan).join(', '));
+  if (at.wall === backup.manifest.timeMs && found !== wanted)
+    fail('restores keep the ranges', `it has the ranges ${found || 'none'}, not ${wanted || 'none'}`);
+  for (const [group, { state, keys }] of partitions) {
+    if (isAfter(at, state.lastModified))
+      fail('restores equal the store', `new writes of group ${group} may be dated before old ones`);
+    for (const key of keys.keys()) {
+      if (routeKey(map, key) !== group || !ownsKey(state, key))
+        fail('restores keep the ranges', `group ${group} has the key "${key}", but does not serve it`);
+      const other = [...partitions].find(([id, each]) => id !== group && isRival(map, id, each, key));
+      if (other !== undefined)
+        fail('restores keep the ranges', `groups ${group} and ${other[0]} serve the key "${key}"`);
+    }
+  }
+}
+
+/** A hashed partition is asked only for the keys that hash to it. */
+function isRival({ pool }: PartitionMap, group: number, { state }: RestoredPartition, key: string): boolean {
+  return (group > pool || group === partitionOfKey(key, pool)) && ownsKey(state, key);
+}
+
+function checkKeys(
+  given: Case,
+  histories: ReadonlyMap<string, History>,
+  { partitions }: RestoredCluster,
+): void {
+  const { backup, fail } = given;
+  const restored = new Map([...partitions.values()].flatMap(({ keys }) => [...keys]));
+  const firstRevision = Math.min(
+    ...[...partitions].map(([group, { state }]) =>
+      group === 0 ? Infinity : (state.removed?.firstRevision ?? 0),
+    ),
+  );
+  for (const key of new Set([...histories.keys(), ...restored.keys()])) {
+    const history = histories.get(key) ?? [];
+    const last = history[lastWithin(history, backup.committed)]?.state;
+    if (last !== undefined && last.lastModified.wall > backup.manifest.timeMs)
+      fail(
+        'backups have all earlier commits',
+        `revision ${last.revision} of "${key}" is later than the backup`,
+      );
+    const wrong = wrongKey(given, history, restored.get(key), firstRevision);
+    if (wrong !== undefined) fail('restores equal the store', `the key "${key}" ${wrong}`);
+  }
+}
+
+function checkCounters(given: Case, reference: Reference, restored: RestoredPartition): void {
+  const { backup, fail } = given;
+  const { group } = reference;
+  if (restored.state.removed?.needsLeastToken !== true)
+    fail('tokens grow through restores', `group ${group} may give the tokens of an earlier restore again`);
+  for (const name of reference.locks.keys()) {
+    const token = stateAt(reference.locks, name, backup.before[group] ?? 0)?.token;
+    const lock = mapGet(restored.state.locks, name);
+    if (lock?.owner) fail('restores hold no locks', `the lock "${name}" is held`);
+    const last = lock?.fencingToken ?? (restored.state.removed?.firstToken ?? 0) - 1;
+    if (token !== undefined && last < token + FENCING_GAP)
+      fail('tokens grow through restores', `the lock "${name}" had token ${token}, and has ${last}`);
+  }
+  for (const name of reference.sequences.facts.keys()) {
+    const wrong = wrongSequence(given, reference, restored, name);
+    if (wrong !== undefined) fail('restored sequences repeat nothing', `the sequence "${name}" ${wrong}`);
+  }
+}
+
+function wrongKey(
+  given: Case,
+  history: History,
+  found: RestoredKey | undefined,
+  firstRevision: number,
+): string | undefined {
+  const { at } = given;
+  const fact = history.findLast(({ state }) => !isAfter(state.lastModified, at))?.state;
+  if (fact !== undefined && found === undefined && isRemovedBy(history, fact, at))
+    return firstRevision > fact.revision
+      ? undefined
+      : `was removed at revision ${fact.revision}, but new keys begin at ${firstRevision}`;
+  if (fact?.revision !== found?.entry.revision)
+    return `has revision ${found?.entry.revision ?? 'none'}, but had ${fact?.revision ?? 'none'}`;
+  if (fact === undefined || found === undefined) return undefined;
+  const { entry, versions } = found;
+  // An earlier backup may still have what was reclaimed.
+  const reclaimed = history.flatMap(({ state }) => (state.revision <= fact.mayBeGone ? state : []));
+  const expected = [fact, ...fact.kept, ...reclaimed];
+  if (entry.isStripped && entry.lapsedAt.node === 0) return 'lives without its value';
+  for (const version of versions) {
+    const truth = expected.find(({ revision }) => revision === version.revision);
+    if (truth === undefined) return `has revision ${version.revision}, which was not kept`;
+    const wasStripped = history.some(({ state }) => state.revision === version.revision && state.isStripped);
+    const isSame =
+      truth.deleted === version.deleted &&
+      (version.isStripped ? wasStripped : sameBytes(truth.value, version.value));
+    if (!isSame || compareTimestamps(truth.lastModified, version.lastModified) !== 0)
+      return `differs in revision ${version.revision}`;
+  }
+  const lost = fact.kept.find(
+    ({ revision }) => !mayBeLost(history, revision) && !versions.some((each) => each.revision === revision),
+  );
+  if (lost !== undefined) return `lacks revision ${lost.revision}`;
+  const lapsedAt = isAfter(fact.lapsedAt, at) ? ZERO_TIMESTAMP : fact.lapsedAt;
+  // The expiry of a version is lost with the version.
+  const mayLive = entry.lapsedAt.node === 0 && mayBeLost(history, fact.revision);
+  if (!mayLive && compareTimestamps(entry.lapsedAt, lapsedAt) !== 0)
+    return `expired at ${entry.lapsedAt.wall} ms, but should at ${lapsedAt.wall} ms (0 is never)`;
+  if (!expiriesOf(given, history, fact).some((expires) => compareTimestamps(expires, entry.expires) === 0))
+    return `expires at ${entry.expires.wall} ms, which it did not at that time`;
+  const isTimed = entry.expires.node !== 0 && entry.lapsedAt.node === 0;
+  const leftMs = isTimed ? Math.max(1, entry.expires.wall - at.wall) : 0;
+  return entry.expiresMs === leftMs ? undefined : `has ${entry.expiresMs} ms to live, but had ${leftMs}`;
+}
+
+/** Whether the version was dead at that time, and its entry was removed. */
+function isRemovedBy(history: History, { revision, lapsedAt }: KeyFact, at: Timestamp): boolean {
+  return (
+    !isAfter(lapsedAt, at) && history.some(({ state }) => state.revision === revision && state.isRemoved)
+  );
+}
+
+/** The expiries that a version may have. */
+function expiriesOf(
+  { backup, at, isBetween }: Case,
+  history: History,
+  { revision }: KeyFact,
+): readonly Timestamp[] {
+  const all = history.filter(({ state }) => state.revision === revision);
+  const armed = all.filter(({ index, state }, i) => i === 0 || state.armedAt === index);
+  const mayBeEarly = ({ index, state, reference }: KeyMoment): boolean =>
+    state.expires.wall - state.expiresMs <= at.wall || reference.effects[index]?.settled !== undefined;
+  const seen = lastWithin(history, backup.before);
+  if (at.wall !== backup.manifest.timeMs) {
+    // An extension that the backup has seen is taken back if it is later than the time.
+    const isTakenBack = (moment: KeyMoment, i: number): boolean =>
+      i > 0 &&
+      isBetween &&
+      history.indexOf(moment) <= seen &&
+      !mayBeLost(history, revision) &&
+      !mayBeEarly(moment);
+    const known = armed.filter((moment, i) => !isTakenBack(moment, i)).map(({ state }) => state.expires);
+    const estimated = armed.map(({ state }) => ({
+      ...state.expires,
+      wall: wallMs(at.wall + state.expiresMs),
+    }));
+    return armed.length > MAX_EARLIER_EXPIRIES ? [...known, ...estimated] : known;
+  }
+  const certain = Math.max(
+    0,
+    armed.findLastIndex((moment) => history.indexOf(moment) <= seen),
+  );
+  return armed
+    .filter((moment, i) => i === certain || (i > certain && mayBeEarly(moment)))
+    .map(({ state }) => state.expires);
+}
+
+/** Of a sequence that was neither updated nor deleted between the time and the end of the cut. */
+function wrongSequence(
+  { backup, at }: Case,
+  reference: Reference,
+  restored: RestoredPartition,
+  name: string,
+): string | undefined {
+  const { facts } = reference.sequences;
+  const then = facts
+    .get(name)
+    ?.findLast(({ state }) => state.record && !isAfter(state.record.updatedAt, at))?.state;
+  const last = stateAt(facts, name, backup.after[reference.group] ?? 0);
+  if (then?.record === undefined || last?.record === undefined || then.life !== last.life) return undefined;
+  const value = mapGet(restored.state.sequences, name)?.record.currentValue;
+  const { currentValue } = then.record;
+  return (value ?? -Infinity) >= currentValue
+    ? undefined
+    : `is at ${value ?? 'nothing'}, but had given ${currentValue}`;
+}
+
+function isAfter(a: Timestamp, b: Timestamp): boolean {
+  return compareTimestamps(a, b) > 0;
+}

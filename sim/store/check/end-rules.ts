@@ -1,0 +1,208 @@
+/**
+ * Nothing is shown after it has expired: a leader shows no key and no lock whose time to live has run out by its own clock. That holds for
+ * reads of the present, for the later pages of a listing, and for reads of a time after the expiry.
+ *
+ * By that clock alone, so it holds whatever the clocks do. A time to live runs since the leader applied what armed it. Of one from an
+ * earlier term, no more is left than the ticks in the log say. It may last as much longer as two clocks may drift apart.
+ */
+
+import { compareTimestamps, type Timestamp } from '../../../core/clock/hybrid-clock.js';
+import { radixGet } from '../../../core/collections/radix-array.js';
+import type { GroupState } from '../../../core/node/state.js';
+import type { Operation, Outcome } from '../../../core/operations/command.js';
+import { KeyValueCode, type ScanOperation } from '../../../core/operations/key-value-command.js';
+import { LockCode } from '../../../core/operations/lock-command.js';
+import { decodeCommand } from '../../../core/wire/operations/command.js';
+import { PropertyBroken } from '../../world/world.js';
+import type { Reference } from './reference.js';
+import { isThere } from './reference/keys.js';
+import { mostLeft, type Lease } from './reference/lease-clock.js';
+import { isFrozenAt } from './reference/ownership.js';
+import { stateAt } from './reference/timeline.js';
+import { intentOf } from './reference/transactions.js';
+
+export interface EndRules {
+  /** A group as a turn has left it, by the node's clock. `sweeps`: the node ends what has expired, and says when it did. */
+  noted(before: GroupState | undefined, after: GroupState, nowMs: number, sweeps: boolean): void;
+  /** A leader tells what it has read in the state at `index`. */
+  checkShown(node: number, reference: Reference, operation: Operation, read: Shown): void;
+  crashed(node: number): void;
+}
+
+export interface Shown {
+  readonly index: number;
+  readonly told: Outcome;
+  readonly nowMs: number;
+  /** The read is the entry at that index. */
+  readonly isLogged: boolean;
+}
+
+/** A leadership as its clock saw it. */
+interface Leadership {
+  readonly term: number;
+  /** Its first entry. */
+  readonly start: number;
+  /** When each of its entries was applied, and when it was proposed. */
+  readonly appliedAtMs: number[];
+  readonly proposed: Proposal[];
+  /** Until then it may not have known all leases, or have been unable to sweep one. */
+  unsureUntilMs: number;
+}
+
+interface Proposal {
+  readonly atMs: number;
+  readonly payload: Uint8Array | undefined;
+}
+
+/** @param driftPercent what the nodes are told of their clocks. */
+export function createEndRules(driftPercent: number, reach: (feature: string) => void): EndRules {
+  const leaderships = new Map<number, Map<number, Leadership>>();
+  const ofNode = (node: number): Map<number, Leadership> => {
+    let known = leaderships.get(node);
+    if (known === undefined) leaderships.set(node, (known = new Map()));
+    return known;
+  };
+
+  const lastMomentOf = ({ start, appliedAtMs }: Leadership, { ticks }: Reference, lease: Lease): number => {
+    const { armedAt, expiresMs } = lease;
+    const leftMs = armedAt < start ? mostLeft(ticks, lease, start) : expiresMs;
+    if (leftMs < expiresMs) reach('lease continued by the next leader');
+    const startMs = appliedAtMs[Math.max(0, armedAt - start)] ?? Number.POSITIVE_INFINITY;
+    return startMs + Math.ceil((leftMs * (100 + driftPercent)) / (100 - driftPercent));
+  };
+
+  return {
+    noted(before, { raft, partition, keyValues }, nowMs, sweeps) {
+      const mine = ofNode(raft.self);
+      if (raft.role !== 'leader') {
+        if (before?.raft.role === 'leader') mine.delete(raft.group);
+        return;
+      }
+      let leadership = mine.get(raft.group);
+      if (leadership?.term !== raft.term) {
+        leadership = {
+          term: raft.term,
+          start: raft.termStart,
+          appliedAtMs: [],
+          proposed: [],
+          unsureUntilMs: nowMs,
+        };
+        mine.set(raft.group, leadership);
+      }
+      const { start, appliedAtMs, proposed } = leadership;
+      while (start + appliedAtMs.length <= partition.applied) appliedAtMs.push(nowMs);
+      for (let index = start + proposed.length; index <= raft.log.lastIndex; index += 1)
+        proposed.push({ atMs: nowMs, payload: radixGet(raft.log.entries, index)?.payload });
+      if (!sweeps || !sweepsAll(keyValues) || !sweepsAll(before?.keyValues)) leadership.unsureUntilMs = nowMs;
+    },
+    checkShown(node, reference, operation, { index, told, nowMs: answeredMs, isLogged }) {
+      const leadership = leaderships.get(node)?.get(reference.group);
+      if (leadership === undefined) return;
+      const proposal = isLogged ? leadership.proposed[index - leadership.start] : undefined;
+      // A move may have frozen the keys when the read was proposed.
+      if (isLogged && (proposal === undefined || reference.stages.length > 0)) return;
+      const nowMs = proposal?.atMs ?? answeredMs;
+      const check = (name: string, lease: Lease | undefined, atMs: number, what: string): void => {
+        if (lease === undefined || lease.expiresMs === 0) return;
+        const lateMs = atMs - lastMomentOf(leadership, reference, lease);
+        if (lateMs <= 0) return;
+        throw new PropertyBroken(
+          'what is over is not shown',
+          `group ${reference.group}, node ${node}: ${what} ${name}, armed at index ${lease.armedAt} for ${lease.expiresMs} ms, ${lateMs} ms after its end`,
+        );
+      };
+      // A frozen key does not expire in this partition.
+      const leaseOf = (key: string): Lease | undefined =>
+        isFrozenAt(reference, key, index) ? undefined : stateAt(reference.keys, key, index);
+      if (operation.type === 'GetLock' && told.family === 'lock' && told.code === LockCode.got)
+        return check(
+          operation.resource,
+          stateAt(reference.locks, operation.resource, index),
+          nowMs,
+          'it shows',
+        );
+      const at = 'at' in operation ? operation.at : undefined;
+      if (at === undefined) {
+        for (const key of keysShown(operation, told)) check(key, leaseOf(key), nowMs, 'it shows');
+        if (operation.type !== 'Scan' || told.family !== 'page' || !told.hasMore) return;
+        if (leadership.unsureUntilMs >= nowMs || reference.stages.length > 0) return;
+        for (const key of keysAfter(reference, operation, told.lastKey, index))
+          check(key, leaseOf(key), nowMs, 'the time of its page is one at which later pages show');
+        return;
+      }
+      // A read at the time of a write shows no key that had expired when the write was proposed.
+      const wrote = reference.stages.length > 0 ? undefined : writeAt(reference, leadership.start, at);
+      const wroteMs = wrote === undefined ? undefined : leadership.proposed[wrote - leadership.start]?.atMs;
+      if (wrote !== undefined && wroteMs !== undefined && leadership.unsureUntilMs < wroteMs) {
+        for (const key of keysShown(operation, told))
+          check(
+            key,
+            stateAt(reference.keys, key, wrote),
+            wroteMs,
+            'a read at the time of a later write shows',
+          );
+      }
+      const stampedAt = stampOf(proposal);
+      if (stampedAt === undefined || leadership.unsureUntilMs >= nowMs) return;
+      const thenMs = nowMs - Math.max(0, stampedAt.wall - at.wall) - 2;
+      for (const key of keysShown(operation, told)) {
+        // A key that has expired since has lost its lease.
+        const { revision, lapsedAt } = stateAt(reference.keys, key, index) ?? {};
+        if (lapsedAt === undefined || lapsedAt.node === 0) continue;
+        const fact = reference.keys
+          .get(key)
+          ?.findLast(({ state }) => state.revision === revision && state.expiresMs > 0)?.state;
+        if (fact === undefined || fact.lastModified.wall >= at.wall || leadership.unsureUntilMs >= thenMs)
+          continue;
+        check(key, fact, thenMs, 'a read of a time shows');
+      }
+    },
+    crashed(node) {
+      leaderships.delete(node);
+    },
+  };
+}
+
+function sweepsAll(keyValues: GroupState['keyValues']): boolean {
+  return keyValues !== undefined && keyValues.unseen === undefined && keyValues.leases.postponed === 0;
+}
+
+/** The index of the plain write with this time, if it is at `from` or later. */
+function writeAt({ effects }: Reference, from: number, at: Timestamp): number | undefined {
+  const index = effects.findIndex(
+    ({ outcome }) =>
+      outcome !== undefined &&
+      outcome.family === undefined &&
+      outcome.code === KeyValueCode.set &&
+      compareTimestamps(outcome.lastModified, at) === 0,
+  );
+  return index >= from ? index : undefined;
+}
+
+function stampOf(proposal: Proposal | undefined): Timestamp | undefined {
+  const command = proposal?.payload && decodeCommand(proposal.payload);
+  return command?.ok === true ? command.value.stampedAt : undefined;
+}
+
+function keysShown(operation: Operation, told: Outcome): readonly string[] {
+  if (told.family === 'page') return told.items.map(({ key }) => key);
+  if ((operation.type !== 'Get' && operation.type !== 'Exists') || operation.revision !== undefined)
+    return [];
+  return told.code === KeyValueCode.got || told.code === KeyValueCode.exists ? [operation.key] : [];
+}
+
+/** The keys with the prefix after a page. One with a write intent cannot expire. */
+function keysAfter(
+  reference: Reference,
+  { prefix }: ScanOperation,
+  last: string,
+  index: number,
+): readonly string[] {
+  return [...reference.keys.keys()].filter(
+    (key) =>
+      key > last &&
+      key.startsWith(prefix) &&
+      isThere(stateAt(reference.keys, key, index)) &&
+      intentOf(reference, key, index) === undefined,
+  );
+}

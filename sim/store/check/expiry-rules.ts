@@ -1,0 +1,79 @@
+/**
+ * Nothing ends before its time: a leader that says in a command that a key or a lock has come to its end says so of a time to
+ * live that the log gave it, and not before that is over in true time, which only a simulator knows.
+ *
+ * True time is judged only in runs whose clocks keep to what the nodes are told of them. A time to live begins for a leader when
+ * it applies the entry that arms it, so not before that entry is committed: from there on the rule counts. What a leader takes
+ * longer, it may.
+ */
+
+import { radixGet } from '../../../core/collections/radix-array.js';
+import { decodeCommand } from '../../../core/wire/operations/command.js';
+import { PropertyBroken } from '../../world/world.js';
+import type { Raft } from './raft/group-history.js';
+import { armedBy, type Reference } from './reference.js';
+
+export interface ExpiryRules {
+  /** The reference has executed all up to here: so much was committed by now. */
+  executed(reference: Reference): void;
+  /** A group after a turn: what its leader has proposed in it. */
+  checkProposed(reference: Reference, before: Raft | undefined, after: Raft): void;
+}
+
+/** Clocks that are slowed down or sped up lose fractions of a millisecond. */
+const ROUNDING_US = 2_000;
+
+/** @param trustsClocks whether clocks keep to what the nodes are told of their drift. */
+export function createExpiryRules(
+  trustsClocks: boolean,
+  driftPercent: number,
+  nowUs: () => number,
+  reach: (feature: string) => void,
+): ExpiryRules {
+  /** By group: when each index was first known to be committed. */
+  const committedAtUs: number[][] = [];
+  const timesOf = (group: number): number[] => (committedAtUs[group] ??= [0]);
+  return {
+    executed({ group, effects, receiving }) {
+      const times = timesOf(group);
+      while (times.length < effects.length) times.push(nowUs());
+      for (const { key, source, had, has } of receiving.carried.splice(0)) {
+        const livedUs = (times[has.armedAt] ?? 0) - (timesOf(source)[had.armedAt] ?? 0);
+        const lostMs = had.expiresMs - has.expiresMs;
+        if (lostMs > 0) reach('time to live continued by the target of a move');
+        if (lostMs >= 0 && (!trustsClocks || lostMs * 1_000 <= livedUs + ROUNDING_US)) continue;
+        throw new PropertyBroken(
+          'nothing ends before its time',
+          `group ${group}: the key ${key} arrives with ${has.expiresMs} ms to live, ${Math.floor(livedUs / 1_000)} ms after it got ${had.expiresMs} ms in group ${source}`,
+        );
+      }
+    },
+    checkProposed(reference, before, after) {
+      if (after.role !== 'leader' || before?.log === after.log) return;
+      const first = (before?.log.lastIndex ?? after.log.baseIndex) + 1;
+      for (let index = first; index <= after.log.lastIndex; index += 1) {
+        const entry = radixGet(after.log.entries, index);
+        // What others proposed was judged when they did.
+        if (entry === undefined || entry.payload.length === 0 || entry.term !== after.term) continue;
+        const decoded = decodeCommand(entry.payload);
+        for (const lapse of (decoded.ok ? decoded.value.lapsed : undefined) ?? []) {
+          const { space, name, armedAt, agoMs = 0 } = lapse;
+          const say = (what: string): never => {
+            throw new PropertyBroken(
+              'nothing ends before its time',
+              `group ${after.group}, node ${after.self}: at index ${index} it ends the ${space} ${name} armed at ${armedAt}, ${what}`,
+            );
+          };
+          const expiresMs = armedBy(reference, lapse);
+          if (expiresMs === undefined) return say('where nothing gave it a time to live');
+          reach(`${space} came to its end`);
+          // The leader's clock has measured how long ago the key expired, and it may be fast.
+          const agoUs = (agoMs * 100_000) / (100 + driftPercent);
+          const livedUs = nowUs() - agoUs - (timesOf(after.group)[armedAt] ?? nowUs());
+          if (!trustsClocks || livedUs >= expiresMs * 1_000 - ROUNDING_US) continue;
+          say(`${Math.floor(livedUs / 1_000)} ms after that, but it was to live for ${expiresMs} ms`);
+        }
+      }
+    },
+  };
+}

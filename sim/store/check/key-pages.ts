@@ -1,0 +1,72 @@
+/** The pages of keys that the nodes of a run have written, so that checkers see all keys of a state, also those on the disk. */
+
+import { forEachLoaded } from '../../../core/collections/paged-map.js';
+import { radixForEach, radixSet } from '../../../core/collections/radix-array.js';
+import { sha256 } from '../../../core/collections/sha256.js';
+import type { Page } from '../../../core/collections/tree-node.js';
+import type { NodeEffect } from '../../../core/node/host.js';
+import type { NodeState } from '../../../core/node/state.js';
+import type { PartitionState } from '../../../core/partition/partition.js';
+import { withPageLoaded } from '../../../core/wire/records/leaf-pages.js';
+import { PropertyBroken } from '../../world/world.js';
+
+export interface KeyPages {
+  /** Takes note of what a step writes. */
+  note(effects: readonly NodeEffect[]): void;
+  /** The state with all its pages loaded. */
+  whole(partition: PartitionState): PartitionState;
+  wholeNodes<Node extends { readonly state: NodeState | undefined }>(nodes: readonly Node[]): readonly Node[];
+}
+
+export function createKeyPages(): KeyPages {
+  const byDigest = new Map<string, Uint8Array>();
+  /** Most runs have no pages, so digests are made only when one is looked for. */
+  const unread: Uint8Array[] = [];
+
+  const bytesOf = ({ digest, first }: Page): Uint8Array => {
+    for (const bytes of unread.splice(0)) byDigest.set(sha256(bytes), bytes);
+    const bytes = byDigest.get(digest);
+    if (bytes !== undefined) return bytes;
+    throw new PropertyBroken(
+      'values are where they should be',
+      `a state refers to a page with the key ${first}, which no node has written`,
+    );
+  };
+
+  const whole = (partition: PartitionState): PartitionState => {
+    return partition.paged === undefined ? partition : withAllPages(partition);
+  };
+
+  const withAllPages = (partition: PartitionState): PartitionState => {
+    let loaded = partition;
+    const load = (page: Page): boolean => {
+      loaded = withPageLoaded(loaded, { page, bytes: bytesOf(page) }, 0).contents;
+      return true;
+    };
+    for (const map of [partition.keys, partition.locks, partition.sequences])
+      forEachLoaded<unknown>(map, '', () => true, load);
+    if (partition.past !== undefined) forEachLoaded(partition.past.pages, '', () => true, load);
+    return loaded;
+  };
+
+  return {
+    note(effects) {
+      for (const effect of effects) {
+        if (effect.type !== 'Persist') continue;
+        for (const change of effect.changes)
+          if (change.type === 'Put' && change.value.type === 'Value') unread.push(change.value.bytes);
+      }
+    },
+    whole,
+    wholeNodes: (nodes) =>
+      nodes.map((node) => {
+        const { state } = node;
+        if (state === undefined) return node;
+        let { groups } = state;
+        radixForEach(state.groups, (group, id) => {
+          groups = radixSet(groups, id, { ...group, partition: whole(group.partition) });
+        });
+        return { ...node, state: { ...state, groups } };
+      }),
+  };
+}

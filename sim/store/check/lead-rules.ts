@@ -1,0 +1,106 @@
+/**
+ * What a leader keeps in its memory alone: nobody else has any, a fencing token of an ephemeral lock never goes back within one
+ * leadership, nothing ephemeral ends before its time, and who waits in line waits for something. Beyond the leadership nothing is promised.
+ */
+
+import { mapForEach, mapGet } from '../../../core/collections/ordered-map.js';
+import type { GroupState } from '../../../core/node/state.js';
+import type { KeyEntry } from '../../../core/partition/key-entry.js';
+import type { LockEntry } from '../../../core/partition/lock-entry.js';
+import type { PartitionState } from '../../../core/partition/partition.js';
+import { broken } from './raft/broken.js';
+import type { Raft } from './raft/group-history.js';
+
+export interface LeadRules {
+  /** A group as a turn has left it. */
+  check(before: GroupState | undefined, after: GroupState): void;
+}
+
+/** Clocks that are slowed down or sped up lose fractions of a millisecond. */
+const ROUNDING_US = 2_000;
+
+/** @param trustsClocks whether clocks keep to what the nodes are told of their drift. */
+export function createLeadRules(trustsClocks: boolean, nowUs: () => number): LeadRules {
+  /** By leadership, space, name and the change that armed it: when it was first seen armed. */
+  const armedAtUs = new Map<string, number>();
+  const checkState = (raft: Raft, was: GroupState['locks'], lead: GroupState['locks']): void => {
+    if (lead === undefined) return;
+    if (raft.role !== 'leader' || raft.term !== lead.term) {
+      broken(
+        'only leaders keep things to themselves',
+        raft,
+        `it keeps what it had as the leader of term ${lead.term}`,
+      );
+    }
+    const known = was?.term === lead.term ? was.ephemeral.state : undefined;
+    const { state } = lead.ephemeral;
+    if (known === state) return;
+    const placeOf = (space: string, name: string, armedAt: number): string =>
+      `${raft.self}/${raft.group}/${raft.term}/${space}/${armedAt}/${name}`;
+    const look = (space: string, name: string, now: Armed, old: Armed | undefined, isOver: boolean): void => {
+      if (now.armedAt !== 0 && now.armedAt !== old?.armedAt) {
+        armedAtUs.set(placeOf(space, name, now.armedAt), nowUs());
+      }
+      if (!isOver || old === undefined || old.armedAt === 0 || !trustsClocks) return;
+      const livedUs = nowUs() - (armedAtUs.get(placeOf(space, name, old.armedAt)) ?? 0);
+      if (livedUs >= old.expiresMs * 1_000 - ROUNDING_US) return;
+      const detail = `the ephemeral ${space} ${name} ended ${livedUs} µs after it was given ${old.expiresMs} ms`;
+      broken('nothing ends before its time', raft, detail);
+    };
+    mapForEach(state.locks, (name, lock) => {
+      const old = known && mapGet(known.locks, name);
+      if (old !== undefined && lock.fencingToken < old.fencingToken) {
+        const detail = `the token of the ephemeral lock ${name} went from ${old.fencingToken} to ${lock.fencingToken}`;
+        broken('tokens never go back', raft, detail);
+      }
+      look('lock', name, lock, old, lock.lapsed && lock.fencingToken === old?.fencingToken);
+    });
+    if (known !== undefined) checkRemoved(raft, known, state);
+    mapForEach(state.keys, (name, key) => {
+      const old = known && mapGet(known.keys, name);
+      look('key', name, key, old, key.lapsedAt.node !== 0 && key.revision === old?.revision);
+    });
+  };
+  return {
+    check(before, { raft, keyValues, locks, sequences }) {
+      if (sequences !== undefined && sequences !== before?.sequences) checkLine(raft, sequences);
+      checkState(raft, before?.keyValues, keyValues);
+      checkState(raft, before?.locks, locks);
+    },
+  };
+}
+
+/** The name of a removed entry continues above it. */
+function checkRemoved(raft: Raft, before: PartitionState, after: PartitionState): void {
+  const { firstToken = 0, firstRevision = 0 } = after.removed ?? {};
+  mapForEach(before.locks, (name, { fencingToken }) => {
+    if (mapGet(after.locks, name) === undefined && firstToken <= fencingToken)
+      broken(
+        'tokens never go back',
+        raft,
+        `the ephemeral lock ${name} is removed at token ${fencingToken}, and begins at ${firstToken}`,
+      );
+  });
+  mapForEach(before.keys, (name, { revision }) => {
+    if ((mapGet(after.keys, name)?.revision ?? firstRevision - 1) < revision)
+      broken(
+        'revisions never repeat',
+        raft,
+        `the ephemeral key ${name} has gone back from revision ${revision}`,
+      );
+  });
+}
+
+/** Reservations wait for a command that is on its way, and for nothing else. */
+function checkLine(raft: Raft, blocks: NonNullable<GroupState['sequences']>): void {
+  mapForEach(blocks, (name, { queued, inFlight }) => {
+    if (queued === 0 || inFlight > 0) return;
+    broken(
+      'nobody waits for nothing',
+      raft,
+      `${queued} reservations of ${name} wait, and no block is on its way`,
+    );
+  });
+}
+
+type Armed = Pick<KeyEntry | LockEntry, 'armedAt' | 'expiresMs'>;

@@ -1,0 +1,120 @@
+/** Follows splits and merges through the committed logs: checks each version of the partition map, and names each step that is done. */
+
+import { META_GROUP } from '../../../core/placement/roster.js';
+import type { Command } from '../../../core/operations/command.js';
+import { MAP_HEAD_KEY, type MovePhase } from '../../../core/operations/range-command.js';
+import type { Desk } from '../../system/system.js';
+import { checkMap, readMap, type KnownMap } from './map-rules.js';
+import type { Cluster, Reference } from './reference.js';
+import { latest } from './reference/timeline.js';
+
+export interface RangeRules {
+  readonly cluster: Cluster;
+  /** The key spaces that were ever registered. */
+  readonly spaces: ReadonlySet<string>;
+  map(): KnownMap;
+  /** By version. */
+  readonly versions: readonly KnownMap[];
+  /** The hashed partitions, and those that own a range. */
+  serving(): readonly number[];
+  replicaStep(step: ReplicaStep): void;
+  /** The reference of a group has executed the command at an index. */
+  executed(reference: Reference, index: number, command: Command): void;
+}
+
+/** What the leader of a group has just committed. `ended` follows the purge or the undoing. */
+export const RANGE_STEPS = [
+  'planned',
+  'sending',
+  'receiving',
+  'imported',
+  'frozen',
+  'ceded',
+  'active',
+  'cut over',
+  'purged',
+  'cancelled',
+  'ended',
+] as const satisfies readonly (MovePhase | 'planned' | 'imported' | 'cut over' | 'purged' | 'ended')[];
+export type RangeStep = (typeof RANGE_STEPS)[number];
+
+/** What the leader of a group has just committed, or a node has just done, in the move of a replica. */
+export const REPLICA_STEPS = [
+  'replicas planned',
+  'replica created',
+  'learner added',
+  'voters changed',
+  'replica dropped',
+] as const;
+export type ReplicaStep = (typeof REPLICA_STEPS)[number];
+
+export function createRangeRules(
+  cluster: Cluster,
+  desk: Pick<Desk, 'reach'>,
+  onStep?: (name: string, step: RangeStep | ReplicaStep) => void,
+): RangeRules {
+  const spaces = new Set<string>();
+  let map = readMap(cluster, undefined);
+  const versions = [map];
+
+  const did = (step: RangeStep, { head }: KnownMap): void => {
+    if (head.move === undefined) return;
+    desk.reach(`${head.move.kind} ${step}`);
+    onStep?.(`${head.move.kind} ${step}`, step);
+  };
+
+  const replicaStep = (step: ReplicaStep): void => {
+    desk.reach(step);
+    onStep?.(step, step);
+  };
+
+  const mapChanged = (meta: Reference): void => {
+    const before = map;
+    map = readMap(cluster, meta);
+    versions.push(map);
+    checkMap(cluster, before, map);
+    for (const { keySpace } of map.ranges) spaces.add(keySpace);
+    const [was, is] = [before.head.move, map.head.move];
+    if (map.head.lastMove !== before.head.lastMove) did('cut over', before);
+    if (was !== undefined && was.number !== is?.number) did('ended', before);
+    if (is !== undefined && was?.number !== is.number) did('planned', map);
+    const replicasIn = ({ partitions }: KnownMap, id: number): string =>
+      partitions.find((one) => one.id === id)?.replicas.join() ?? '';
+    if (map.partitions.some(({ id }) => replicasIn(map, id) !== replicasIn(before, id)))
+      replicaStep('replicas planned');
+    if (map.partitions.length < before.partitions.length) desk.reach('partition removed');
+    const isGone = (keySpace: string): boolean => !map.ranges.some((range) => range.keySpace === keySpace);
+    if (before.ranges.some(({ keySpace }) => isGone(keySpace))) desk.reach('key space unregistered');
+  };
+
+  return {
+    cluster,
+    spaces,
+    map: () => map,
+    versions,
+    replicaStep,
+    serving: () =>
+      cluster.references.flatMap((_, group) =>
+        group !== META_GROUP && (group <= cluster.pool || ownsRange(cluster.references[group], map))
+          ? [group]
+          : [],
+      ),
+    executed(reference, index, { operation }) {
+      if (operation.type === 'ChangeMap') {
+        if ((latest(reference.map, MAP_HEAD_KEY)?.revision ?? 0) !== map.head.version) mapChanged(reference);
+        return;
+      }
+      const stage = reference.stages.at(-1);
+      if (!('move' in operation) || stage?.move !== operation.move || stage.move !== map.head.move?.number)
+        return;
+      if (stage.index === index && stage.phase !== 'none') did(stage.phase, map);
+      else if (operation.type === 'ImportRange') did('imported', map);
+      else if (operation.type === 'PurgeRange') did('purged', map);
+    },
+  };
+}
+
+function ownsRange(reference: Reference | undefined, { ranges }: KnownMap): boolean {
+  const newest = reference?.moves.at(-1);
+  return newest?.type === 'arrived' || ranges.some(({ partition }) => partition === reference?.group);
+}

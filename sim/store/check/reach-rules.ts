@@ -1,0 +1,45 @@
+/** A node that has heard no other node for long keeps no request waiting for a leader: its client could ask elsewhere. */
+
+import { radixForEach, radixGet } from '../../../core/collections/radix-array.js';
+import type { Turn } from '../../../core/machine/machine.js';
+import { NO_NODE } from '../../../core/machine/units.js';
+import type { NodeEvent } from '../../../core/node/host.js';
+import type { NodeState } from '../../../core/node/state.js';
+import { PropertyBroken } from '../../world/world.js';
+
+export interface ReachRules {
+  started(node: number, nowMs: number): void;
+  stepped(node: number, turn: Turn<NodeEvent>, after: NodeState, electionTimeoutMs: number): void;
+}
+
+/** To miss a leader under whom a group slept, to let others begin, and to ask for votes in vain. */
+const ELECTION_TIMEOUTS = 8;
+
+/** @param reach notes that a client was told to ask elsewhere, or could have been. */
+export function createReachRules(reach: (feature: string) => void): ReachRules {
+  /** By node: when it last did something, and for how long it has been awake and heard nobody. */
+  const silences = new Map<number, { atMs: number; silentMs: number }>();
+  return {
+    started: (node, nowMs) => void silences.set(node, { atMs: nowMs, silentMs: 0 }),
+    stepped(node, { now, events }, after, electionTimeoutMs) {
+      const silence = silences.get(node);
+      if (silence === undefined) return;
+      // A node that was stopped for a while had no chance to hear anybody.
+      const passedMs = Math.min(now.monotonic - silence.atMs, electionTimeoutMs);
+      const isHeard = events.some((event) => event.type === 'MessageReceived');
+      silence.atMs = now.monotonic;
+      silence.silentMs = isHeard ? 0 : silence.silentMs + passedMs;
+      if (after.halted || silence.silentMs <= ELECTION_TIMEOUTS * electionTimeoutMs) return;
+      reach('a node heard nobody for long');
+      radixForEach(after.requests, ({ group, requestId, sentTo, retryAt }) => {
+        // The leader of a group alone needs nobody; one that knows no voters has not begun.
+        const voters = radixGet(after.groups, group)?.raft.config.voters.length ?? 0;
+        if (sentTo !== NO_NODE || voters < 2 || retryAt <= now.monotonic) return;
+        throw new PropertyBroken(
+          'who is cut off says so',
+          `node ${node} has heard nobody for ${silence.silentMs} ms, and request ${requestId} still waits there for a leader`,
+        );
+      });
+    },
+  };
+}

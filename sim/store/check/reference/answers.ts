@@ -1,0 +1,236 @@
+/** Answers held against the reference: each is what the entry, or the state, that it names led to. */
+
+import { ZERO_TIMESTAMP, type Timestamp } from '../../../../core/clock/hybrid-clock.js';
+import type { Operation, Outcome, ReadOperation } from '../../../../core/operations/command.js';
+import type { SetFloorOperation } from '../../../../core/operations/hold-command.js';
+import { KeyValueCode, type KeyValueRead } from '../../../../core/operations/key-value-command.js';
+import { describeOperation, isRead, nameIn } from '../../../../core/operations/operation.js';
+import {
+  SequenceCode,
+  type ReserveSequenceOperation,
+  type SequenceOutcome,
+  type SequenceRecord,
+} from '../../../../core/operations/sequence-command.js';
+import { bucketNamed } from '../../../../core/keys/partition-of-key.js';
+import { floorsAt } from './floors.js';
+import { hasFloorFrom, wrongFloorRead } from './holds.js';
+import { wrongRead } from './keys.js';
+import { wrongLockRead } from './locks.js';
+import { ownsAllAt, ownsAt } from './ownership.js';
+import { broken, NO_EFFECT, type Reference } from './reference.js';
+import { tellSequence, wrongGift } from './sequences.js';
+import { stateAt } from './timeline.js';
+import { blockedRead, wrongTransactionRead } from './transactions.js';
+
+/** What is wrong with what the command at an index is said to have led to; undefined for nothing. */
+export function wrongOutcome(reference: Reference, index: number, told: Outcome): string | undefined {
+  const { outcome, read, first } = reference.effects[index] ?? NO_EFFECT;
+  if (read !== undefined) return wrongAnswer(reference, first, read, told);
+  const expected = outcome === undefined ? 'nothing' : tell(outcome);
+  return tell(told) === expected ? undefined : `there it had ${expected}, not ${tell(told)}`;
+}
+
+function wrongAnswer(
+  reference: Reference,
+  index: number,
+  operation: ReadOperation,
+  told: Outcome,
+): string | undefined {
+  const { keys, locks, sequences } = reference;
+  switch (operation.type) {
+    case 'Get':
+    case 'Exists':
+    case 'Scan':
+      return (
+        notOwned(reference, index, operation) ??
+        blockedRead(reference, index, operation, told) ??
+        wrongRead(
+          keys,
+          index,
+          operation,
+          told,
+          (key) => ownsAt(reference, key, index),
+          floorsAt(reference.floors, index),
+        )
+      );
+    case 'ExportRange':
+    case 'MeasureRange':
+      // What is exported is judged when the target activates it.
+      return undefined;
+    case 'Validate':
+    case 'GetDecision':
+      return told.family === 'transaction'
+        ? wrongTransactionRead(reference, index, operation, told)
+        : 'no answer to that';
+    case 'GetLock':
+      return wrongLockRead(locks, index, operation, told);
+    case 'GetSequence': {
+      const fact = stateAt(sequences.facts, operation.name, index);
+      const record = told.family === 'sequence' ? told.record : null;
+      const seen = record === null ? undefined : tellSequence(record, []);
+      const expected = fact?.record && tellSequence(fact.record, []);
+      return seen === expected ? undefined : `it was ${expected ?? 'not there'}`;
+    }
+    case 'GetFloor':
+      return wrongFloorRead(reference.pasts, index, told);
+  }
+}
+
+/** Why the partition must not answer the read; undefined if it may. A scan that names a partition asks for the keys which that has. */
+function notOwned(reference: Reference, index: number, operation: KeyValueRead): string | undefined {
+  if (operation.type !== 'Scan')
+    return ownsAt(reference, operation.key, index) ? undefined : 'the partition did not own the key';
+  const isOfRange = operation.group === undefined || operation.inRange === true;
+  if (!isOfRange || ownsAllAt(reference, bucketNamed(operation.prefix), operation, index)) return undefined;
+  return 'the partition did not own all of the range';
+}
+
+/** All of an outcome that its family promises, as a text. */
+function tell(outcome: Outcome): string {
+  const stamp = ({ wall, counter, node }: Timestamp): string => `${wall}.${counter}.${node}`;
+  switch (outcome.family) {
+    case undefined: {
+      const { code, revision, value, lastModified, expires = ZERO_TIMESTAMP } = outcome;
+      const held = value === null ? 'no value' : `[${value.join(' ')}]`;
+      return `code ${code}, revision ${revision}, ${held}, of ${stamp(lastModified)} until ${stamp(expires)}`;
+    }
+    case 'page':
+      return `code ${outcome.code}, ${outcome.items.length} keys`;
+    case 'lock': {
+      const { code, fencingToken, owner, expires } = outcome;
+      return `code ${code}, token ${fencingToken}, ${owner?.join(' ') ?? 'no owner'} until ${stamp(expires)}`;
+    }
+    case 'transaction': {
+      const { code, at = ZERO_TIMESTAMP } = outcome;
+      return `code ${code} of ${stamp(at)}`;
+    }
+    case 'sequence': {
+      const { code, record, allocation } = outcome;
+      const values = allocation && [allocation.start, allocation.end, allocation.count, allocation.revision];
+      return `code ${code}, ${values?.join(' ') ?? 'no values'}, ${tellRecord(record)}`;
+    }
+    case 'range':
+      return `code ${outcome.code}, ${outcome.phase}`;
+    case 'hold':
+      return `code ${outcome.code}, hold ${outcome.hold} until ${stamp(outcome.expires)}, ${outcome.live} from ${stamp(outcome.floor)}`;
+  }
+}
+
+function tellRecord(record: SequenceRecord | null): string {
+  return record === null ? 'no record' : tellSequence(record, []);
+}
+
+/** A write's answer, as told from an index, is what the entry there led to, and the entry is of that request. */
+export function checkWritten(
+  reference: Reference,
+  node: number,
+  requestId: string | undefined,
+  index: number,
+  told: Outcome,
+): void {
+  const effect = reference.effects[index];
+  if (effect === undefined || isPutOff(told)) return;
+  const first = reference.cluster.writes.get(requestId ?? '');
+  // A partition answers from a retry record that came with a range.
+  if (first !== undefined && first.reference !== reference && effect.requestId !== requestId)
+    return checkWritten(first.reference, node, requestId, first.index, told);
+  const isOther = requestId !== undefined && effect.requestId !== requestId;
+  const wrong = isOther
+    ? `there stands request ${effect.requestId ?? 'none'}`
+    : wrongOutcome(reference, index, told);
+  if (wrong === undefined) return;
+  broken(
+    'answers are true',
+    reference,
+    `node ${node} answers request ${requestId ?? 'without id'} with ${tell(told)} from index ${index}; ${wrong}`,
+  );
+}
+
+/** Whether the outcome only says that the client must ask again. */
+export function isPutOff(told: Outcome): boolean {
+  return told.code === refusalCode(told, 'mustRetry');
+}
+
+/** Whether the outcome only says that nothing of the kind may be asked. */
+export function isInvalid(told: Outcome): boolean {
+  return told.code === refusalCode(told, 'invalidInput');
+}
+
+/** Whether the outcome says that the operation failed, for a reason of its own. */
+export function isErrored(told: Outcome): boolean {
+  return told.code === KeyValueCode.errored;
+}
+
+function refusalCode(told: Outcome, why: 'mustRetry' | 'invalidInput'): number {
+  if (told.family !== 'sequence') return KeyValueCode[why];
+  return SequenceCode[why];
+}
+
+/** A read's answer is what there was at the index that it was told from. */
+export function checkRead(
+  reference: Reference,
+  node: number,
+  operation: ReadOperation,
+  index: number,
+  told: Outcome,
+): void {
+  if (index >= reference.effects.length || isPutOff(told)) return;
+  const wrong = wrongAnswer(reference, index, operation, told);
+  if (wrong === undefined) return;
+  broken(
+    'answers are true',
+    reference,
+    `node ${node} answers a read of ${nameIn(operation)} with ${tell(told)}, from index ${index}; there ${wrong}`,
+  );
+}
+
+/** Whether the entry at an index is this request's; a read has one only where its answer had to be agreed on. */
+export function isOfRequest(
+  { effects }: Reference,
+  index: number,
+  requestId: string | undefined,
+  operation: Operation,
+): boolean {
+  const effect = effects[index];
+  // A node reads under an id of its own, whatever its client calls the request.
+  if (isRead(operation)) {
+    return effect?.read !== undefined && describeRead(effect.read) === describeRead(operation);
+  }
+  return requestId !== undefined && effect?.requestId === requestId && effect.read === undefined;
+}
+
+/** Reads of one name at different times are different requests. */
+function describeRead(operation: Operation): string {
+  const at = 'at' in operation ? operation.at : undefined;
+  return `${describeOperation(operation)} at ${at?.wall}.${at?.counter}.${at?.node}`;
+}
+
+/** A floor that is taken without a command is one that the partition has already, or a newer one. */
+export function checkKnownFloor(
+  reference: Reference,
+  node: number,
+  { position }: SetFloorOperation,
+  index: number,
+): void {
+  if (index >= reference.effects.length || hasFloorFrom(reference.pasts, position, index)) return;
+  broken(
+    'answers are true',
+    reference,
+    `node ${node} answers from index ${index} that it has a floor from position ${position}; there it has none so new`,
+  );
+}
+
+/** Values that were given from memory are of a block that the log holds, and nobody else's. */
+export function checkGift(
+  reference: Reference,
+  node: number,
+  requestId: string | undefined,
+  operation: ReserveSequenceOperation,
+  index: number,
+  told: SequenceOutcome,
+): void {
+  if (index >= reference.effects.length || isPutOff(told)) return;
+  const wrong = wrongGift(reference.sequences, index, requestId, operation, told);
+  if (wrong === undefined) return;
+  broken('values are given once', reference, `node ${node}: ${wrong}`);
+}

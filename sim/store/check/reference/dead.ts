@@ -1,0 +1,99 @@
+/** What the reclaiming of dead keys and locks does, and the floors that follow from it. */
+
+import { compareTimestamps, type Timestamp } from '../../../../core/clock/hybrid-clock.js';
+import { NO_NODE } from '../../../../core/machine/units.js';
+import type { Command, Outcome } from '../../../../core/operations/command.js';
+import type { DeleteOperation } from '../../../../core/operations/key-value-command.js';
+import { refusalOf } from '../../../../core/operations/operation.js';
+import type { PartitionState } from '../../../../core/partition/partition.js';
+import { floorsAt, NO_FLOORS, type Floors } from './floors.js';
+import { unlessRemoved, type KeyFact, type Moment } from './keys.js';
+import { liesIn, ownsAt } from './ownership.js';
+import type { Place, Reference } from './reference.js';
+import { latest, put } from './timeline.js';
+import { intentOf } from './transactions.js';
+
+/** Gives all that it has changed. */
+export function reclaimDead(
+  reference: Reference,
+  moment: Moment,
+  { keys, locks, stripBeforeMs, removeBeforeMs }: NonNullable<Command['reclaim']>,
+): readonly Place[] {
+  const { index } = moment;
+  for (const key of keys) {
+    const now = latest(reference.keys, key);
+    const death = now === undefined || now.isRemoved ? undefined : deathOf(now);
+    if (now === undefined || death === undefined || isProtected(reference, moment, key, death)) continue;
+    const bare = { ...now, kept: [], mayBeGone: now.revision - 1 };
+    if (death.wall < removeBeforeMs) {
+      put(reference.keys, key, index, { ...bare, mayBeGone: now.revision, isRemoved: true });
+      raiseFloors(reference, index, { ...NO_FLOORS, firstRevision: now.revision + 1, until: death });
+    } else if (death.wall < stripBeforeMs) {
+      put(reference.keys, key, index, now.value === null ? bare : { ...bare, isStripped: true });
+    }
+  }
+  for (const name of locks) {
+    const now = latest(reference.locks, name);
+    if (now?.freedAtMs === undefined || now.isRemoved || now.freedAtMs >= removeBeforeMs) continue;
+    put(reference.locks, name, index, { ...now, owner: null, isRemoved: true });
+    raiseFloors(reference, index, { ...NO_FLOORS, firstToken: now.token + 1 });
+  }
+  return [
+    ...keys.map((name): Place => ({ space: 'key', name })),
+    ...locks.map((name): Place => ({ space: 'lock', name })),
+    { space: 'removed', name: '' },
+  ];
+}
+
+/** The outcome of one step of an erasure; undefined where it is an ordinary delete. */
+export function eraseDead(
+  reference: Reference,
+  moment: Moment,
+  operation: DeleteOperation,
+): Outcome | undefined {
+  const { key } = operation;
+  const { floor } = moment;
+  const now = unlessRemoved(latest(reference.keys, key));
+  if (operation.erases !== true) return undefined;
+  reference.cluster.erased.add(key);
+  if (now === undefined) return undefined;
+  const death = deathOf(now);
+  if (floor !== undefined && (death === undefined || compareTimestamps(death, floor) > 0))
+    return refusalOf(operation, 'errored');
+  if (death === undefined) return undefined;
+  const hasRemains = now.kept.length > 0 || (now.value !== null && now.isStripped !== true);
+  if (hasRemains && isProtected(reference, moment, key, death)) return refusalOf(operation, 'mustRetry');
+  reclaimDead(reference, moment, { keys: [key], locks: [], stripBeforeMs: Infinity, removeBeforeMs: 0 });
+  return undefined;
+}
+
+function deathOf({ deleted, lastModified, lapsedAt }: KeyFact): Timestamp | undefined {
+  if (deleted) return lastModified;
+  return lapsedAt.node === NO_NODE ? undefined : lapsedAt;
+}
+
+/** By a hold, a write intent or a move. */
+function isProtected(reference: Reference, { index, floor }: Moment, key: string, death: Timestamp): boolean {
+  if (floor !== undefined && compareTimestamps(death, floor) > 0) return true;
+  if (intentOf(reference, key, index) !== undefined || !ownsAt(reference, key, index)) return true;
+  const stage = reference.stages.at(-1);
+  return (stage?.phase === 'sending' || stage?.phase === 'frozen') && liesIn(stage.span, key);
+}
+
+export function raiseFloors({ floors }: Reference, index: number, to: Floors): void {
+  const { firstRevision, firstToken, until } = floorsAt(floors, index);
+  put(floors, '', index, {
+    firstRevision: Math.max(firstRevision, to.firstRevision),
+    firstToken: Math.max(firstToken, to.firstToken),
+    until: compareTimestamps(until, to.until) > 0 ? until : to.until,
+  });
+}
+
+/** How the floors of a replica depart from what they must be; undefined when they do not. */
+export function wrongFloors({ floors }: Reference, { removed, applied }: PartitionState): string | undefined {
+  const [found, right] = [removed ?? NO_FLOORS, floorsAt(floors, applied)].map(
+    ({ firstRevision, firstToken, until }) =>
+      `revision ${firstRevision}, token ${firstToken} and time ${until.wall}.${until.counter}`,
+  );
+  return found === right ? undefined : `the floors ${found}, but they must be ${right}`;
+}

@@ -1,0 +1,63 @@
+/** A page of a registered key space, which may come from several partitions: it shows all its keys as they were at one time. */
+
+import { compareTimestamps } from '../../../../core/clock/hybrid-clock.js';
+import {
+  KeyValueCode,
+  type PageOutcome,
+  type ScanOperation,
+} from '../../../../core/operations/key-value-command.js';
+import { floorsAt, NO_FLOORS, type Floors } from './floors.js';
+import { wrongRead, type Keys } from './keys.js';
+import { arrivalOf } from './ownership.js';
+import type { Cluster } from './reference.js';
+import { latest, put, stateAt } from './timeline.js';
+
+/** The keys with the prefix, each from the partition that owns it or has last owned it. */
+function newestKeys({ references }: Cluster, prefix: string): Keys {
+  const keys: Keys = new Map();
+  const moveOf = new Map<string, number>();
+  for (const reference of references) {
+    for (const key of reference?.keys.keys() ?? []) {
+      const fact = reference && key.startsWith(prefix) ? latest(reference.keys, key) : undefined;
+      const move = reference === undefined ? 0 : arrivalOf(reference, key);
+      if (fact === undefined || move < (moveOf.get(key) ?? 0)) continue;
+      moveOf.set(key, move);
+      put(keys, key, 0, fact);
+    }
+  }
+  return keys;
+}
+
+/** Those of the partition that has removed the latest death. */
+function newestFloors({ references }: Cluster): Floors {
+  return references
+    .map((reference) => (reference === undefined ? NO_FLOORS : floorsAt(reference.floors, Infinity)))
+    .reduce((a, b) => (compareTimestamps(a.until, b.until) > 0 ? a : b), NO_FLOORS);
+}
+
+/**
+ * What is wrong with the page; undefined for nothing.
+ *
+ * @param floors by group: what was committed when the scan was asked for. Undefined if the page may be older.
+ */
+export function wrongRangePage(
+  cluster: Cluster,
+  operation: ScanOperation,
+  page: PageOutcome,
+  floors: readonly (number | undefined)[] | undefined,
+): string | undefined {
+  const keys = newestKeys(cluster, operation.prefix);
+  const at = operation.at ?? page.at;
+  const wrong = wrongRead(keys, 0, { ...operation, at }, page, undefined, newestFloors(cluster));
+  if (wrong !== undefined || operation.at !== undefined || page.code !== KeyValueCode.got) return wrong;
+  for (const key of keys.keys()) {
+    if (key <= (operation.from?.key ?? '') || (page.hasMore && key > page.lastKey)) continue;
+    for (const [group, floor = 0] of floors?.entries() ?? []) {
+      const reference = cluster.references[group];
+      const fact = reference && stateAt(reference.keys, key, floor);
+      if (fact !== undefined && compareTimestamps(fact.lastModified, at) > 0)
+        return `revision ${fact.revision} of ${key} was committed before it was asked for, with a later time`;
+    }
+  }
+  return undefined;
+}

@@ -1,0 +1,441 @@
+/**
+ * A second opinion on the state machine: what the committed commands of one partition must have led to.
+ *
+ * Written from the contracts of keys, locks and sequences, without the code that it judges, and kept for every
+ * index, so that replicas and answers of any age can be held against it. Commands are executed once, when they are first known
+ * to be committed.
+ */
+
+import {
+  compareTimestamps,
+  nextTimestamp,
+  ZERO_TIMESTAMP,
+  type Timestamp,
+} from '../../../../core/clock/hybrid-clock.js';
+import {
+  OWN_REQUEST_ID_PREFIX,
+  type Command,
+  type Lapse,
+  type Operation,
+  type Outcome,
+  type ReadOperation,
+} from '../../../../core/operations/command.js';
+import {
+  KeyValueCode,
+  type KeyValueRead,
+  type KeyValueWrite,
+  type Value,
+} from '../../../../core/operations/key-value-command.js';
+import { isRead, nameIn, refusalOf } from '../../../../core/operations/operation.js';
+import {
+  isRangeOperation,
+  MAP_HEAD_KEY,
+  type ChangeMapOperation,
+} from '../../../../core/operations/range-command.js';
+import type { ValidateOperation } from '../../../../core/operations/transaction-command.js';
+import { mayMatch } from '../../../../core/keys/key-span.js';
+import { bucketNamed, partitionOfKey } from '../../../../core/keys/partition-of-key.js';
+import { PropertyBroken } from '../../../world/world.js';
+import { eraseDead, reclaimDead } from './dead.js';
+import { floorsAt, type Floors } from './floors.js';
+import { createPasts, endHold, floorNow, idOfHold, writeFloor, writeHold, type Pasts } from './holds.js';
+import { endKey, trimKeys, writeKey, type Keys, type Moment } from './keys.js';
+import type { Ticks } from './lease-clock.js';
+import { endLock, writeLock, type Locks } from './locks.js';
+import { writeMove, type Receiving } from './moves.js';
+import {
+  canValidate,
+  isOlderThanRange,
+  isWritable,
+  ownsAllAt,
+  ownsAt,
+  type Handover,
+  type MoveStage,
+  type Owner,
+} from './ownership.js';
+import { createSequences, writeSequence, type Sequences } from './sequences.js';
+import { latest, put, stateAt, type Timeline } from './timeline.js';
+import {
+  createTransactionFacts,
+  intentOf,
+  writeTransaction,
+  type Course,
+  type PreparedFact,
+  type TransactionFacts,
+} from './transactions.js';
+
+/** What the command at an index does. */
+export interface Effect {
+  readonly requestId: string | undefined;
+  /** All that it may have changed. */
+  readonly touched: readonly Place[];
+  /** Of a write; undefined where there is no command, or it is refused as a whole, or it is a read. */
+  readonly outcome: Outcome | undefined;
+  /** Of a read whose answer stands in the log. */
+  readonly read: ReadOperation | undefined;
+  /** Where the same request took effect before, or here. */
+  readonly first: number;
+  /** The part of a transaction that it made into versions, or dropped. */
+  readonly settled?: PreparedFact;
+}
+
+export interface Place {
+  readonly space: 'key' | 'lock' | 'sequence' | 'transaction' | 'hold' | 'floor' | 'map' | 'move' | 'removed';
+  readonly name: string;
+}
+
+/** What the references of one cluster share. */
+export interface Cluster {
+  /** Keys whose values a watch may lack. */
+  readonly erased: Set<string>;
+  /** The number of hashed partitions; 0 for a partition on its own, which has all keys. */
+  readonly pool: number;
+  /** By group. */
+  readonly references: readonly (Reference | undefined)[];
+  /** By request id: the partition and the entry in which a write of a key took effect. */
+  readonly writes: Map<string, { readonly reference: Reference; readonly index: number }>;
+}
+
+export function createCluster(pool = 0, references: Cluster['references'] = []): Cluster {
+  return { erased: new Set(), pool, references, writes: new Map() };
+}
+
+/** A record of the partition map; without a value when it is removed. */
+export interface MapFact {
+  readonly value: Value;
+  readonly revision: number;
+}
+
+export interface Reference extends Owner {
+  readonly group: number;
+  readonly cluster: Cluster;
+  readonly moves: Handover[];
+  readonly stages: MoveStage[];
+  readonly receiving: Receiving;
+  /** In group 0. */
+  readonly map: Timeline<MapFact>;
+  /** Whether what keys have no room for goes into pages of the past, and is not forgotten. */
+  readonly paged: boolean;
+  /** By index, from 1; place 0 is not used. */
+  readonly effects: Effect[];
+  readonly keys: Keys;
+  readonly locks: Locks;
+  readonly sequences: Sequences;
+  readonly transactions: TransactionFacts;
+  readonly pasts: Pasts;
+  readonly floors: Timeline<Floors>;
+  /** By request id: where it took effect. */
+  readonly firstOf: Map<string, { readonly index: number; readonly operation: string }>;
+  /** The ticks of the lease clock, in their order. */
+  readonly ticks: Ticks;
+  /** The time of the newest change. */
+  lastModified: Timestamp;
+}
+
+export const NO_EFFECT: Effect = {
+  requestId: undefined,
+  touched: [],
+  outcome: undefined,
+  read: undefined,
+  first: 0,
+};
+
+export function createReference(group: number, paged = false, cluster: Cluster = createCluster()): Reference {
+  const { pool } = cluster;
+  const homes = new Map<string, boolean>();
+  return {
+    group,
+    cluster,
+    isHome(key) {
+      let isHome = homes.get(key);
+      if (isHome === undefined)
+        homes.set(key, (isHome = pool === 0 || group === 0 || partitionOfKey(key, pool) === group));
+      return isHome;
+    },
+    moves: [],
+    stages: [],
+    receiving: { sourceIndex: 0, imports: new Map(), carried: [], trims: [] },
+    map: new Map(),
+    paged,
+    effects: [NO_EFFECT],
+    keys: new Map(),
+    locks: new Map(),
+    sequences: createSequences(),
+    transactions: createTransactionFacts(),
+    pasts: createPasts(),
+    floors: new Map(),
+    firstOf: new Map(),
+    ticks: [],
+    lastModified: ZERO_TIMESTAMP,
+  };
+}
+
+/** Executes the next committed command; undefined for an entry without one. */
+export function execute(reference: Reference, command: Command | undefined, window: number): void {
+  const { effects, firstOf } = reference;
+  const index = effects.length;
+  if (command === undefined || index - command.basis > window) {
+    effects.push(NO_EFFECT);
+    return;
+  }
+  const { requestId, operation } = command;
+  const meaning = `${operation.type} ${nameIn(operation)}`;
+  // A read may be executed as often as it is asked; nobody remembers it.
+  const earlier = isRead(operation) ? undefined : firstOf.get(requestId);
+  if (earlier !== undefined && earlier.index > index - window) {
+    const isSame = earlier.operation === meaning;
+    const { outcome, read } = (isSame ? effects[earlier.index] : undefined) ?? {
+      outcome: refusalOf(operation, 'invalidInput'),
+      read: undefined,
+    };
+    effects.push({ requestId, touched: [], outcome, read, first: earlier.index });
+    return;
+  }
+  const elsewhere = isKeyWrite(operation) ? doneElsewhere(reference, command, operation) : undefined;
+  if (elsewhere !== undefined) {
+    effects.push({ requestId, touched: [], outcome: elsewhere, read: undefined, first: 0 });
+    return;
+  }
+  const { lapsed = [] } = command;
+  const touched: Place[] = lapsed.map(({ space, name }) => ({ space, name }));
+  const moment = momentOf(reference, index, command);
+  if (command.tick !== undefined) reference.ticks.push({ ...command.tick, index });
+  for (const { space, name, armedAt, agoMs } of lapsed) {
+    if (space === 'lock') endLock(reference.locks, moment, name, armedAt);
+    else if (space === 'hold') endHold(reference.pasts, moment, name, armedAt);
+    // Who waits for an intent to be settled sees to the end of the key afterwards.
+    else if (intentOf(reference, name, index) === undefined && isWritable(reference, name))
+      endKey(
+        reference.keys,
+        agoMs === undefined ? moment : momentOf(reference, index, before(command, agoMs)),
+        name,
+        armedAt,
+      );
+  }
+  if (command.trim !== undefined) {
+    if (reference.stages.at(-1)?.phase === 'receiving')
+      reference.receiving.trims.push({ trim: command.trim, floor: moment.floor });
+    for (const name of trimKeys(reference.keys, moment, command.trim)) touched.push({ space: 'key', name });
+  }
+  if (command.reclaim !== undefined) touched.push(...reclaimDead(reference, moment, command.reclaim));
+  const { outcome, wrote, settled } = write(reference, { ...moment, window }, command);
+  for (const name of wrote) touched.push({ space: 'key', name });
+  if (operation.type === 'ChangeMap')
+    for (const { key } of operation.records) touched.push({ space: 'map', name: key });
+  else if (!isRead(operation)) touched.push(placeOf(operation));
+  // What was only put off is not done under its name.
+  const isKept = outcome !== undefined && !isMustRetry(outcome);
+  if (!isRead(operation) && isKept) firstOf.set(requestId, { index, operation: meaning });
+  if (isKept && isKeyWrite(operation)) reference.cluster.writes.set(requestId, { reference, index });
+  // What a read was told is judged where its answer is.
+  effects.push({
+    requestId,
+    touched,
+    outcome,
+    read: isRead(operation) ? operation : undefined,
+    first: index,
+    ...(settled === undefined ? {} : { settled }),
+  });
+}
+
+function isKeyWrite(operation: Operation): operation is KeyValueWrite {
+  return operation.type === 'Set' || operation.type === 'Delete' || operation.type === 'Extend';
+}
+
+/** Whether a write may change its key: the partition owns it, and did when the request was made. */
+function isAdmitted(reference: Reference, { key }: KeyValueWrite, basis: number): boolean {
+  return isWritable(reference, key) && !isOlderThanRange(reference, key, basis);
+}
+
+/** The outcome that the request had in another partition, from which its key has moved here. */
+function doneElsewhere(
+  reference: Reference,
+  { requestId, basis }: Command,
+  operation: KeyValueWrite,
+): Outcome | undefined {
+  const first = reference.cluster.writes.get(requestId);
+  if (first === undefined || first.reference === reference) return undefined;
+  if (first.reference.firstOf.get(requestId)?.operation !== `${operation.type} ${operation.key}`)
+    return undefined;
+  if (!isAdmitted(reference, operation, basis)) return undefined;
+  // Their records do not move, so the gateway must not send them on.
+  if (requestId.startsWith(OWN_REQUEST_ID_PREFIX))
+    broken(
+      'writes are applied once',
+      reference,
+      `${requestId} took effect in group ${first.reference.group} before`,
+    );
+  return first.reference.effects[first.index]?.outcome;
+}
+
+function changeMap({ map }: Reference, moment: Moment, { version, records }: ChangeMapOperation): void {
+  if ((latest(map, MAP_HEAD_KEY)?.revision ?? 0) !== version) return;
+  moment.stamp();
+  for (const { key, value } of records) put(map, key, moment.index, { value, revision: version + 1 });
+}
+
+function isMustRetry({ family, code }: Outcome): boolean {
+  return (family === undefined || family === 'transaction') && code === KeyValueCode.mustRetry;
+}
+
+function placeOf(operation: Operation): Place {
+  if (isRangeOperation(operation)) return { space: 'move', name: '' };
+  switch (operation.type) {
+    case 'AcquireHold':
+    case 'RenewHold':
+    case 'ReleaseHold':
+      return { space: 'hold', name: idOfHold(operation) };
+    case 'SetFloor':
+      return { space: 'floor', name: '' };
+    default:
+      return { space: spaceOf(operation), name: nameIn(operation) };
+  }
+}
+
+function spaceOf(operation: Operation): Place['space'] {
+  if ('transaction' in operation) return 'transaction';
+  if ('resource' in operation) return 'lock';
+  return 'name' in operation ? 'sequence' : 'key';
+}
+
+/** Each change has a time of its own, later than all before. */
+/** An expiry counts from when it was due. */
+function before({ stampedAt }: Command, agoMs: number): Pick<Command, 'stampedAt'> {
+  return {
+    stampedAt: { ...stampedAt, wall: Math.max(1, stampedAt.wall - agoMs) as Timestamp['wall'], counter: 0 },
+  };
+}
+
+function momentOf(reference: Reference, index: number, { stampedAt }: Pick<Command, 'stampedAt'>): Moment {
+  const next = (): Timestamp => {
+    const { lastModified } = reference;
+    return compareTimestamps(stampedAt, lastModified) > 0
+      ? stampedAt
+      : nextTimestamp(lastModified, stampedAt.node, stampedAt.wall);
+  };
+  const floor = floorNow(reference.pasts);
+  const { paged } = reference;
+  const floors = floorsAt(reference.floors, index);
+  return { index, stampedAt, next, stamp: () => (reference.lastModified = next()), floor, paged, floors };
+}
+
+/** What a command led to, and the keys that it wrote as a transaction's. */
+interface Written extends Pick<Effect, 'outcome' | 'settled'> {
+  readonly wrote: readonly string[];
+}
+
+function write(
+  reference: Reference,
+  moment: Moment & { readonly window: number },
+  { operation, requestId, take, basis }: Command,
+): Written {
+  const course = (): Course => ({ ...moment, comeTo: (at) => comeTo(reference, at) });
+  switch (operation.type) {
+    case 'Set':
+    case 'Delete':
+    case 'Extend':
+      return only(
+        intentOf(reference, operation.key, moment.index) === undefined &&
+          isAdmitted(reference, operation, basis)
+          ? ((operation.type === 'Delete' ? eraseDead(reference, moment, operation) : undefined) ??
+              writeKey(reference.keys, moment, operation))
+          : refusalOf(operation, 'mustRetry'),
+      );
+    case 'AcquireLock':
+    case 'ExtendLock':
+    case 'ReleaseLock':
+      return only(writeLock(reference.locks, moment, operation));
+    case 'CreateSequence':
+    case 'UpdateSequence':
+    case 'ReserveSequence':
+    case 'DeleteSequence': {
+      const { outcome, problem } = writeSequence(reference.sequences, moment, requestId, operation, take);
+      if (problem !== undefined)
+        broken('values are given once', reference, `index ${moment.index}: ${problem}`);
+      return only(outcome);
+    }
+    case 'Prepare':
+    case 'CommitAtOnce':
+    case 'Decide':
+    case 'Settle':
+    case 'Finish':
+      return writeTransaction(reference, course(), operation);
+    case 'BeginSending':
+    case 'BeginReceiving':
+    case 'ImportRange':
+    case 'FreezeRange':
+    case 'CedeRange':
+    case 'ActivateRange':
+    case 'CancelMove':
+    case 'PurgeRange':
+      return { outcome: undefined, wrote: writeMove(reference, course(), operation) };
+    case 'ChangeMap':
+      changeMap(reference, moment, operation);
+      return only(undefined);
+    case 'ExportRange':
+    case 'MeasureRange':
+      return only(undefined);
+    case 'Get':
+    case 'Exists':
+    case 'Scan':
+    case 'Validate':
+      // After that nothing is written at the time that it shows, or before.
+      if (operation.at !== undefined && isServed(reference, operation, moment.index))
+        comeTo(reference, operation.at);
+      return only(undefined);
+    case 'GetLock':
+    case 'GetSequence':
+    case 'GetDecision':
+      return only(undefined);
+    case 'AskEntity':
+    case 'AcquireTransactionLocks':
+    case 'ReleaseTransactionLocks':
+      return broken('locks of transactions stay in memory', reference, `index ${moment.index} holds some`);
+    case 'AcquireHold':
+    case 'RenewHold':
+    case 'ReleaseHold':
+      return only(writeHold(reference.pasts, moment, operation));
+    case 'SetFloor':
+      return only(writeFloor(reference.pasts, moment, operation));
+    case 'GetFloor':
+      return only(undefined);
+  }
+}
+
+function isServed(reference: Reference, operation: KeyValueRead | ValidateOperation, index: number): boolean {
+  if (operation.type === 'Validate')
+    return operation.reads.every((read) => canValidate(reference, read, index));
+  if (operation.type !== 'Scan') return ownsAt(reference, operation.key, index);
+  const { group, inRange, prefix, afterMove = 0 } = operation;
+  if (group === undefined || inRange === true)
+    return ownsAllAt(reference, bucketNamed(prefix), operation, index);
+  return reference.moves.every(({ move, keySpace }) => move <= afterMove || !mayMatch(keySpace, prefix));
+}
+
+function only(outcome: Outcome | undefined): Written {
+  return { outcome, wrote: [] };
+}
+
+function comeTo(reference: Reference, at: Timestamp): void {
+  if (compareTimestamps(at, reference.lastModified) > 0) reference.lastModified = at;
+}
+
+export function broken(property: string, { group }: Reference, detail: string): never {
+  throw new PropertyBroken(property, `group ${group}: ${detail}`);
+}
+
+/** The time to live in milliseconds that the entry at an index gave a key or a lock; undefined where it gave none. */
+export function armedBy(
+  { keys, locks, pasts, receiving }: Reference,
+  { space, name, armedAt }: Lapse,
+): number | undefined {
+  const imported =
+    space === 'key' ? receiving.imports.get(name)?.find(({ index }) => index === armedAt) : undefined;
+  if (imported !== undefined) return imported.expiresMs > 0 ? imported.expiresMs : undefined;
+  const fact = stateAt<{ readonly armedAt: number; readonly expiresMs: number } | null>(
+    space === 'key' ? keys : space === 'lock' ? locks : pasts.holds,
+    name,
+    armedAt,
+  );
+  return fact?.armedAt === armedAt && fact.expiresMs > 0 ? fact.expiresMs : undefined;
+}

@@ -1,0 +1,307 @@
+/**
+ * What must hold between the threads of a node. The rules of nodes hold for each thread besides (`threads/view.ts`).
+ *
+ * The witness for what is durable is the disk, and for a summary the group itself.
+ */
+
+import { isMuted } from '../../../core/actors/identity/state.js';
+import { fifoToArray } from '../../../core/collections/fifo.js';
+import { radixForEach, radixGet } from '../../../core/collections/radix-array.js';
+import type { Persist } from '../../../core/machine/machine.js';
+import type { Stored } from '../../../core/messages/disk.js';
+import { META_GROUP } from '../../../core/placement/roster.js';
+import { MAIN_THREAD } from '../../../core/messages/thread-post.js';
+import type { NodeEvent } from '../../../core/node/host.js';
+import { restoredProgress } from '../../../core/node/restore.js';
+import type { GroupState, NodeState } from '../../../core/node/state.js';
+import { tokenOnMain } from '../../../core/node/threads/direct.js';
+import type { Parcel } from '../../../core/node/threads/parcel.js';
+import type { PostToMain } from '../../../core/node/threads/posts.js';
+import { parcelsIn, type ThreadedState, type ThreadStep } from '../threads/machine.js';
+import { PropertyBroken } from '../../world/world.js';
+
+export interface ThreadRules {
+  started(node: number): void;
+  stepped(
+    node: number,
+    before: ThreadedState,
+    events: readonly NodeEvent[],
+    after: ThreadedState,
+    taken: ThreadStep,
+  ): void;
+  synced(node: number, writes: readonly Persist<Stored>[]): void;
+  /** How many direct requests the node has not answered yet. */
+  unanswered(node: number): number;
+}
+
+/** One run of a node. */
+interface Run {
+  /** The newest write of the main thread that the disk has made durable. */
+  synced: number;
+  /** By worker and its write, from 1: the write of the main thread that holds it. */
+  readonly within: number[][];
+  /** The tokens of direct requests. */
+  readonly open: Set<number>;
+}
+
+type Broken = (property: string, detail: string) => never;
+
+export function createThreadRules(): ThreadRules {
+  const runs: Run[] = [];
+  return {
+    started: (node) => void (runs[node] = { synced: 0, within: [], open: new Set() }),
+    synced(node, writes) {
+      const run = runs[node] as Run;
+      for (const { write } of writes) run.synced = Math.max(run.synced, write);
+    },
+    unanswered: (node) => runs[node]?.open.size ?? 0,
+    stepped(node, before, events, after, taken) {
+      if (after.halted) return;
+      const { thread, received, sent, step } = taken;
+      const broken: Broken = (property, detail) => {
+        throw new PropertyBroken(property, `node ${node}, thread ${thread}: ${detail}`);
+      };
+      const run = runs[node] as Run;
+      if (thread === MAIN_THREAD) {
+        checkJoined(run, taken, broken);
+        checkSummaries(after, broken);
+        if (received.length > 0) checkProgress(taken.before, step.state, broken);
+      } else {
+        checkDurable(run, taken, broken);
+        checkDirect(run, events, taken, broken);
+        checkAwake(step.state, broken);
+        checkMail(taken, broken);
+        if (sent.length === 0) checkSummaries(after, broken);
+      }
+      const [arrived, left] = [parcelsIn(received), parcelsIn(sent)];
+      if (arrived.length + left.length === 0 && (before.groups === after.groups || !hasLost(before, after)))
+        return;
+      checkPlaces(after, broken);
+      checkCounts(step.state, broken);
+      for (const parcel of arrived) checkRenumbered(parcel, taken, broken);
+      for (const parcel of left)
+        checkLeft(radixGet(before.groups, parcel.group.raft.group), parcel, taken, broken);
+      for (const parcel of arrived)
+        checkKept(parcel.group, radixGet(after.groups, parcel.group.raft.group), broken);
+    },
+  };
+}
+
+function hasLost(before: NodeState, after: NodeState): boolean {
+  let isLost = false;
+  radixForEach(before.groups, (_, id) => void (isLost ||= radixGet(after.groups, id) === undefined));
+  return isLost;
+}
+
+/** The main thread writes all that a worker has asked for, in the turn in which it hears of it. */
+function checkJoined({ within }: Run, { received, step }: ThreadStep, broken: Broken): void {
+  for (const { worker, post } of received) {
+    const { write } = post as PostToMain;
+    if (write === undefined) continue;
+    const own = step.effects.find((effect) => effect.type === 'Persist');
+    const first = own?.changes.indexOf(write.changes[0] as never) ?? -1;
+    if (own === undefined || write.changes.some((change, i) => own.changes[first + i] !== change))
+      broken(
+        'writes of workers reach the disk',
+        `write ${write.write} of thread ${worker} is not written whole`,
+      );
+    (within[worker] ??= [])[write.write] = own.write;
+  }
+}
+
+function checkDurable({ within, synced }: Run, { thread, before, step }: ThreadStep, broken: Broken): void {
+  const { durableWrite } = step.state;
+  if (durableWrite === before.durableWrite || (within[thread]?.[durableWrite] ?? Infinity) <= synced) return;
+  broken(
+    'workers are told only what is durable',
+    `it takes its write ${durableWrite} for durable, but the disk has not synced it`,
+  );
+}
+
+function checkDirect(
+  { open }: Run,
+  events: readonly NodeEvent[],
+  { thread, step }: ThreadStep,
+  broken: Broken,
+): void {
+  for (const event of events)
+    if (event.type === 'RequestReceived' && 'direct' in event.request) open.add(event.token);
+  for (const effect of step.effects) {
+    if (effect.type === 'Reply' && !open.delete(tokenOnMain(thread, effect.token)))
+      broken('answers are given once', `it answers request ${effect.token}, which nobody waits for`);
+  }
+}
+
+/** Raft would repeat a message that is dropped here, so nothing else would show it. */
+function checkMail({ before, received }: ThreadStep, broken: Broken): void {
+  for (const { post } of received) {
+    for (const message of post.mail) {
+      if (message.type !== 'RaftReceived' || radixGet(before.groups, message.group) !== undefined) continue;
+      if (!parcelsIn(received).some(({ group }) => group.raft.group === message.group))
+        broken('messages reach their group', `it gets a message for group ${message.group}, which has left`);
+    }
+  }
+}
+
+/** One heartbeat of the main thread speaks for all quiescent groups. */
+function checkAwake({ groups }: NodeState, broken: Broken): void {
+  radixForEach(groups, ({ raft }) => {
+    if (raft.rest.asleep)
+      broken('quiescent groups are on the main thread', `group ${raft.group} is quiescent`);
+  });
+}
+
+/** What the main thread decides by. Each only grows. */
+const GROWING = {
+  term: ({ raft }: GroupState) => raft.term,
+  commit: ({ raft }: GroupState) => raft.commit,
+  applied: ({ partition }: GroupState) => partition.applied,
+} as const;
+
+const FACTS = Object.entries({
+  ...GROWING,
+  vote: ({ raft }: GroupState) => raft.vote,
+  role: ({ raft }: GroupState) => raft.role,
+  leader: ({ raft }: GroupState) => raft.leader,
+  'last index': ({ raft }: GroupState) => raft.log.lastIndex,
+  snapshot: ({ raft }: GroupState) => raft.snapshot?.index ?? 0,
+  'next segment': ({ journal }: GroupState) => journal.nextSegment,
+  digest: ({ partition }: GroupState) => partition.digest,
+  'newest configuration': ({ raft }: GroupState) => raft.configs.at(-1)?.index ?? 0,
+});
+
+/** A summary is never ahead of its group, and is level with it when no post is on its way. */
+function checkSummaries({ machines, groups, toMain }: ThreadedState, broken: Broken): void {
+  const main = machines[MAIN_THREAD] as NodeState;
+  if (main.groups === groups) return;
+  radixForEach(main.groups, (summary, id) => {
+    const group = summary.away && radixGet(groups, id);
+    if (summary.away === undefined || group === undefined) return;
+    const isLevel = toMain[summary.away.thread]?.length === 0;
+    for (const [name, of] of FACTS) {
+      const [told, real] = [of(summary), of(group)];
+      if (told !== real && (isLevel || (name in GROWING && told > real)))
+        broken('summaries are true', `the summary of group ${id} has ${name} ${told}, the group has ${real}`);
+    }
+  });
+}
+
+/** What the node tells others of its storage counts the writes of workers, too. */
+function checkProgress(before: NodeState, after: NodeState, broken: Broken): void {
+  if (before.identity === undefined || after.identity === undefined) return;
+  const counted = after.identity.progress - before.identity.progress;
+  const written = restoredProgress(after) - restoredProgress(before);
+  if (counted !== written)
+    broken(
+      'progress is what is written',
+      `its progress grows by ${counted}, but that of its records by ${written}`,
+    );
+}
+
+/** Every group is on exactly one thread or in one channel, and the main thread knows which. */
+function checkPlaces({ machines, toWorkers, toMain, groups }: ThreadedState, broken: Broken): void {
+  const places = new Map<number, number[]>();
+  const note = (group: number, thread: number): void =>
+    void places.set(group, [...(places.get(group) ?? []), thread]);
+  machines.forEach((machine, thread) => {
+    radixForEach(machine.groups, ({ away }, id) => void (away === undefined && note(id, thread)));
+    for (const { parcels } of [...(toWorkers[thread] ?? []), ...(toMain[thread] ?? [])])
+      for (const { group } of parcels) note(group.raft.group, thread);
+  });
+  radixForEach(groups, (_, id) => void (places.has(id) || places.set(id, [])));
+  for (const [id, threads] of places) {
+    const known = radixGet((machines[MAIN_THREAD] as NodeState).groups, id);
+    const told = known === undefined ? 'none' : (known.away?.thread ?? MAIN_THREAD);
+    if (threads.length !== 1 || threads[0] !== told)
+      broken(
+        'a group is on one thread',
+        `group ${id} is with threads [${threads.join(', ')}]; the main thread says ${told}`,
+      );
+  }
+}
+
+/** A thread counts for its limits what its own groups hold, no more and no less. */
+function checkCounts({ groups, keyBytes, openReads, reads, values }: NodeState, broken: Broken): void {
+  const real = { keyBytes: 0, openReads: 0, heldBytes: 0, unwrittenBytes: 0, waitingReads: 0 };
+  radixForEach(reads, () => void (real.openReads += 1));
+  radixForEach(groups, (group) => {
+    real.keyBytes += group.keyBytes;
+    real.openReads += group.paging?.waits.filter(({ work }) => work.type !== 'Search').length ?? 0;
+  });
+  if (values !== undefined) {
+    radixForEach(values.waits, ({ type }) => void (real.waitingReads += Number(type === 'Read')));
+    radixForEach(values.groups, ({ held }) =>
+      radixForEach(held, ({ type, bytes }) => {
+        real.heldBytes += bytes.length;
+        if (type === 'Unwritten') real.unwrittenBytes += bytes.length;
+      }),
+    );
+  }
+  const { heldBytes = 0, unwrittenBytes = 0, waitingReads = 0 } = values ?? {};
+  for (const [name, counted] of Object.entries({
+    keyBytes,
+    openReads,
+    heldBytes,
+    unwrittenBytes,
+    waitingReads,
+  })) {
+    const held = real[name as keyof typeof real];
+    if (counted !== held)
+      broken('threads count what they hold', `it counts ${counted} as ${name}, but has ${held}`);
+  }
+}
+
+function checkLeft(
+  known: GroupState | undefined,
+  { group, reads }: Parcel,
+  { before }: ThreadStep,
+  broken: Broken,
+): void {
+  const { raft } = group;
+  if (raft.group === META_GROUP || raft.rest.asleep || isMuted(before))
+    broken('only active partitions move', `group ${raft.group} leaves it`);
+  const confirming = fifoToArray(raft.readRounds).reduce(
+    (sum, { tokens }) => sum + tokens.length,
+    raft.earlyReads.length,
+  );
+  if (reads.length < confirming)
+    broken(LOSES_NOTHING, `group ${raft.group} leaves with ${reads.length} of its ${confirming} open reads`);
+  if (known !== undefined) checkKept(known, group, broken);
+}
+
+/** The numbers of another thread's writes mean nothing here. The group's writes are durable only with one that comes after them. */
+function checkRenumbered({ group }: Parcel, { before, step }: ThreadStep, broken: Broken): void {
+  const { raft } = radixGet(step.state.groups, group.raft.group) ?? {};
+  for (const { write } of raft === undefined ? [] : fifoToArray(raft.unsynced)) {
+    if (write <= before.lastWrite || write !== step.state.lastWrite)
+      broken(
+        'groups wait for writes of their thread',
+        `group ${group.raft.group} arrives with write ${step.state.lastWrite}, and waits for write ${write}`,
+      );
+  }
+}
+
+const LOSES_NOTHING = 'a move loses nothing';
+
+/** What a leader has in its memory alone, before and after a turn in which its group leaves or arrives. */
+function checkKept(before: GroupState, after: GroupState | undefined, broken: Broken): void {
+  if (after === undefined || before.ledIn === undefined || after.raft.role !== 'leader') return;
+  if (after.raft.term !== before.ledIn) return;
+  const lost = (what: string): never => broken(LOSES_NOTHING, `group ${after.raft.group} has lost ${what}`);
+  for (const actor of ['keyValues', 'locks'] as const) {
+    const [old, now] = [
+      before[actor]?.ephemeral.state.applied ?? 0,
+      after[actor]?.ephemeral.state.applied ?? 0,
+    ];
+    if (now < old) lost(actor === 'locks' ? 'ephemeral locks' : 'ephemeral keys');
+  }
+  if (
+    after.raft.lease.until < before.raft.lease.until &&
+    after.raft.askedToCampaign === before.raft.askedToCampaign
+  )
+    lost('its lease');
+  radixForEach(before.waiting, ({ requestId }, index) => {
+    if (index > after.partition.applied && radixGet(after.waiting, index) === undefined)
+      lost(`request ${requestId}`);
+  });
+}

@@ -1,0 +1,36 @@
+/** What the rules of nodes must know of a turn that only one of a node's threads has taken (`threads/view.ts`). */
+
+import type { GroupId } from '../../../core/machine/units.js';
+import type { ForwardResult } from '../../../core/messages/node-message.js';
+import type { NodeState } from '../../../core/node/state.js';
+import type { Parcel } from '../../../core/node/threads/parcel.js';
+
+export interface ThreadTurn {
+  readonly thread: number;
+  /** The thread's own state, as the turn found it. */
+  readonly before: NodeState;
+  /** Whether the thread has the group when the turn ends. */
+  has(group: number): boolean;
+  readonly arrived: readonly Parcel[];
+  readonly left: readonly Parcel[];
+  /** Results for clients that wait on another thread. */
+  readonly passed: readonly PassedAnswer[];
+}
+
+export interface PassedAnswer {
+  /** As the main thread would have it. */
+  readonly token: number;
+  readonly group: GroupId;
+  readonly result: ForwardResult;
+}
+
+/** How much of something a thread had, or got with groups. That may be more than a limit allows, but then it must begin nothing new. */
+export function inherited(
+  turn: ThreadTurn,
+  countOf: (holder: NodeState) => number,
+  brought: (parcel: Parcel) => number,
+): number {
+  let count = countOf(turn.before);
+  for (const parcel of turn.arrived) count += brought(parcel);
+  return count;
+}

@@ -1,0 +1,255 @@
+/**
+ * What watchers received, compared with the reference model of the committed logs: no change is invented, lost or reordered, also across
+ * resumes, splits and merges. A change may come twice only after a resume, and only if it is later than the watermark.
+ */
+
+import { compareTimestamps, type Timestamp } from '../../../core/clock/hybrid-clock.js';
+import { RESERVED_KEY_PREFIX } from '../../../core/operations/key-value-command.js';
+import type { ChangeKind, KeyChange } from '../../../core/watches/change.js';
+import type { WatchCursor } from '../../../core/watches/cursor.js';
+import { WatchCode, type WatchFrame, type WatchScope } from '../../../core/watches/frames.js';
+import { PropertyBroken } from '../../world/world.js';
+import type { Reference } from './reference.js';
+import type { KeyFact } from './reference/keys.js';
+import { sameBytes } from './reference/timeline.js';
+
+/** One watch, through all its streams. */
+export interface WatchHistory {
+  readonly scope: WatchScope;
+  readonly keysOnly: boolean;
+  /** It resumes as our client does, and must give out each change once. Otherwise by watermarks alone, as Kahuna's clients do. */
+  readonly knowsIndexes: boolean;
+  readonly received: { readonly node: number; readonly frame: WatchFrame; readonly isGivenOut: boolean }[];
+  /** By partition: the newest change that any node had applied when the watch first opened. */
+  readonly committedBefore: (number | undefined)[];
+  /** What its node had applied when the watch had read everything; empty if it was not open at the end. */
+  readonly owed: Omit<WatchCursor, 'timestamp'>[];
+}
+
+interface Committed {
+  readonly partition: number;
+  /** The newest move that had brought keys to the partition. A key's changes are in the order of this, then of the index. */
+  readonly move: number;
+  readonly key: string;
+  readonly index: number;
+  readonly kind: ChangeKind;
+  readonly fact: KeyFact;
+  /** The key was extended here or before, so the change may be later than its version. */
+  readonly wasExtended: boolean;
+  readonly mayBeErased: boolean;
+}
+
+/** @throws PropertyBroken */
+export function checkWatches(
+  histories: readonly WatchHistory[],
+  references: readonly (Reference | undefined)[],
+): void {
+  const partitions = references.slice(1).filter((reference) => reference !== undefined);
+  const logs = partitions.map(committedIn);
+  for (const history of histories) {
+    const watched = logs.map((log) => log.filter(({ key }) => isWatched(history.scope, key)));
+    partitions.forEach((reference, i) => checkPartition(history, reference, watched[i] ?? []));
+    const hasReadAll =
+      history.owed.length > 0 &&
+      history.owed.every(({ partition, index }) => index >= (references[partition]?.effects.length ?? 0) - 1);
+    checkKeys(history, watched.flat(), hasReadAll);
+  }
+}
+
+/** What holds across partitions, whichever of them the watch reads. */
+function checkKeys(history: WatchHistory, committed: readonly Committed[], hasReadAll: boolean): void {
+  const byPlace = new Map<string, Committed>();
+  const previous = new Map<Committed, Committed | undefined>();
+  const last = new Map<string, Committed>();
+  for (const change of committed.toSorted((a, b) => a.move - b.move || a.index - b.index)) {
+    byPlace.set(`${change.partition} ${change.index} ${change.key}`, change);
+    previous.set(change, last.get(change.key));
+    last.set(change.key, change);
+  }
+  const isOwed = ({ partition, index }: Committed): boolean =>
+    index > (history.committedBefore[partition] ?? 0);
+  const missing = new Set(committed.filter(isOwed));
+  const seen = new Set<Committed>();
+  const newest = new Map<string, Committed>();
+
+  function broken(property: string, { key, index, partition }: Committed, what: string): never {
+    throw new PropertyBroken(
+      property,
+      `the watch of ${JSON.stringify(history.scope)}: the change of "${key}" at index ${index} of partition ${partition} ${what}`,
+    );
+  }
+
+  for (const { frame } of history.received) {
+    if (frame.type === 'Lagged') {
+      for (const change of missing)
+        if (isBy(change, frame.watermark))
+          broken('watermarks hold', change, 'had not come when the watch lagged behind it');
+    }
+    if (frame.type !== 'Change') continue;
+    const change = byPlace.get(`${frame.partition} ${frame.index} ${frame.key}`);
+    if (change === undefined || seen.has(change)) continue;
+    // A watermark can be far behind the index, so a resume from it may bring changes from before the watch.
+    if (!history.knowsIndexes && !isOwed(change)) continue;
+    const before = previous.get(change);
+    const known = newest.get(change.key);
+    if (known === undefined ? before !== undefined && isOwed(before) : known !== before)
+      broken('watches keep the order', change, 'does not follow the previous change of its key');
+    newest.set(change.key, change);
+    seen.add(change);
+    missing.delete(change);
+  }
+  const [lost] = missing;
+  if (hasReadAll && lost !== undefined) broken('watches lose nothing', lost, 'never came');
+}
+
+function checkPartition(
+  history: WatchHistory,
+  { group: partition, moves }: Reference,
+  committed: readonly Committed[],
+): void {
+  const byPlace = new Map(committed.map((change) => [`${change.index} ${change.key}`, change]));
+  const seen = new Set<Committed>();
+  /** The newest change of each key in the present stream. */
+  const newest = new Map<string, KeyChange>();
+  let watermark: Timestamp | undefined;
+  /** The first committed change that may still be missing. */
+  let next = 0;
+  let at = 0;
+
+  function broken(property: string, { key, index }: Pick<Committed, 'key' | 'index'>, what: string): never {
+    const who = `the watch of ${JSON.stringify(history.scope)} on node ${at}`;
+    throw new PropertyBroken(
+      property,
+      `${who}: the change of "${key}" at index ${index} of partition ${partition} ${what}`,
+    );
+  }
+
+  function hasAllThrough(index: number): void {
+    for (
+      let change = committed[next];
+      change !== undefined && change.index <= index;
+      change = committed[next]
+    ) {
+      if (!seen.has(change))
+        broken('watches lose nothing', change, `is missing, although the watch has passed index ${index}`);
+      next += 1;
+    }
+  }
+
+  function checkChange(change: KeyChange, isGivenOut: boolean): void {
+    const truth = byPlace.get(`${change.index} ${change.key}`);
+    if (truth === undefined)
+      broken('watches show what is committed', change, 'never happened, or is outside the scope');
+    if (!isFaithful(change, truth, history.keysOnly))
+      broken('watches show what is committed', change, 'differs from the log');
+    if (watermark === undefined || compareTimestamps(change.commitTimestamp, watermark) <= 0)
+      broken('watermarks hold', change, 'is not later than a watermark that came before it');
+    const previous = newest.get(change.key);
+    if (
+      previous !== undefined &&
+      (previous.index >= change.index ||
+        compareTimestamps(previous.commitTimestamp, change.commitTimestamp) >= 0)
+    )
+      broken(
+        'watches keep the order',
+        change,
+        `is not later than that of index ${previous.index}, which came before it`,
+      );
+    if (history.knowsIndexes && isGivenOut === seen.has(truth))
+      broken(
+        'watches deliver once',
+        change,
+        isGivenOut ? 'was given out twice' : 'was dropped as a repetition',
+      );
+    hasAllThrough(change.index - 1);
+    newest.set(change.key, change);
+    seen.add(truth);
+  }
+
+  for (const { node, frame, isGivenOut } of history.received) {
+    at = node;
+    if (frame.type === 'Refused' && frame.code !== WatchCode.mustRetry)
+      throw new PropertyBroken('answers make sense', `node ${node} refused a watch: ${frame.reason}`);
+    if (frame.type === 'Change' && frame.partition === partition) checkChange(frame, isGivenOut);
+    else if (frame.type === 'Progress' && frame.cursor.partition === partition) {
+      hasAllThrough(frame.cursor.index);
+      if (watermark !== undefined && compareTimestamps(frame.cursor.timestamp, watermark) < 0)
+        throw new PropertyBroken(
+          'watermarks hold',
+          `node ${node} moved the watermark of partition ${partition} back`,
+        );
+      watermark = frame.cursor.timestamp;
+    } else if (frame.type === 'Opened') {
+      newest.clear();
+      const start = frame.cursors.find((cursor) => cursor.partition === partition);
+      // A partition that has ceded the keys leaves the watch. It may join again, after the time at which it gets keys.
+      if (start === undefined) watermark = undefined;
+      if (watermark !== undefined || start === undefined) continue;
+      watermark = start.timestamp;
+      // The time of a change after an extension is not known, but it is before that of a later handover.
+      const handover = moves.findLast(({ at: time }) => compareTimestamps(time, start.timestamp) <= 0);
+      const passed = Math.max(start.index, handover?.index ?? 0);
+      next = committed.findLastIndex((change) => change.index <= passed || isBy(change, start.timestamp)) + 1;
+    }
+  }
+  hasAllThrough(history.owed.find((owed) => owed.partition === partition)?.index ?? 0);
+}
+
+/** The time of an extension is not in the model. */
+function isBy({ fact, wasExtended }: Committed, time: Timestamp): boolean {
+  return !wasExtended && compareTimestamps(fact.lastModified, time) <= 0;
+}
+
+function isFaithful(
+  change: KeyChange,
+  { kind, fact, wasExtended, mayBeErased }: Committed,
+  keysOnly: boolean,
+): boolean {
+  const order = compareTimestamps(change.commitTimestamp, fact.lastModified);
+  return (
+    change.kind === kind &&
+    change.revision === fact.revision &&
+    (sameBytes(change.value, kind === 'set' && !keysOnly ? fact.value : null) ||
+      (mayBeErased && change.value === null)) &&
+    compareTimestamps(change.expires, fact.expires) === 0 &&
+    (wasExtended ? order >= 0 : order === 0)
+  );
+}
+
+/** In log order. */
+function committedIn({ group: partition, keys, moves, cluster }: Reference): readonly Committed[] {
+  const committed: Committed[] = [];
+  for (const [key, moments] of keys) {
+    if (key.startsWith(RESERVED_KEY_PREFIX)) continue;
+    let revision = -1;
+    let wasExtended = false;
+    for (const { index, state: fact } of moments) {
+      const arrival = moves.findLast((one) => one.type === 'arrived' && one.index <= index);
+      const place = { partition, move: arrival?.move ?? 0, key, index, fact };
+      // The key may have been extended in the partition that it comes from.
+      if (arrival?.index === index) wasExtended ||= fact.expiresMs > 0;
+      else if (fact.revision !== revision)
+        committed.push({
+          mayBeErased: cluster.erased.has(key),
+          ...place,
+          kind: fact.deleted ? 'deleted' : 'set',
+          wasExtended,
+        });
+      else if (fact.armedAt === index) {
+        wasExtended = true;
+        committed.push({ mayBeErased: cluster.erased.has(key), ...place, kind: 'extended', wasExtended });
+      }
+      ({ revision } = fact);
+    }
+  }
+  return committed.sort((a, b) => a.index - b.index);
+}
+
+function isWatched(scope: WatchScope, key: string): boolean {
+  if ('key' in scope) return key === scope.key;
+  if ('prefix' in scope) return key.startsWith(scope.prefix);
+  const { keySpace, start, end } = scope;
+  return (
+    key.replace(/\/[^/]*$/, '') === keySpace && !(key < (start ?? key)) && (end === undefined || key < end)
+  );
+}

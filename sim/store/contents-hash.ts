@@ -1,0 +1,27 @@
+/** By what replicas are told apart that should hold the same. */
+
+import { mixNumber, mixWord } from '../../core/data/digest.js';
+import { emptyOrderedMap, mapForEach } from '../../core/collections/ordered-map.js';
+import type { Contents } from '../../core/partition/contents.js';
+import type { HoldEntry } from '../../core/partition/mvcc/retention.js';
+import { hashValue } from '../trace/state-hash.js';
+
+/** All that a partition holds but its retry table, without the shape of its trees. */
+export function hashContents({
+  keys,
+  locks,
+  sequences,
+  transactions,
+  retention,
+}: Omit<Contents, 'lastModified'>): number {
+  let hash = 0;
+  const { prepared, intents, open, closed } = transactions;
+  const holds = retention?.type === 'Holds' ? retention.live : emptyOrderedMap<HoldEntry>();
+  for (const map of [keys, locks, sequences, prepared, intents, open, closed, holds] as const) {
+    mapForEach<unknown>(map, (name, entry) => {
+      hash = mixWord(mixWord(hash, hashValue(name)), hashValue(entry));
+    });
+  }
+  if (retention?.type === 'Holds') return mixNumber(hash, retention.changedAt);
+  return retention === undefined ? hash : mixWord(hash, hashValue(retention));
+}

@@ -1,0 +1,191 @@
+/**
+ * An entity without the cluster, for exhaustive exploration. The cluster gives an entity its messages one at a time, so what is left to
+ * explore is their order: all sequences of a few sample messages, with timers that fire anywhere between them.
+ *
+ * One machine keeps every sample and every timer on its way to itself, and the explorer chooses the one that arrives. Each request allows
+ * one more message.
+ */
+
+import { fromBase64, toBase64 } from '../../../core/data/base64.js';
+import type { Entity, TimeLimit } from '../../../core/entities/define.js';
+import { NO_ENTITY_RECORD, type EntityRecord, type EntityTimer } from '../../../core/entities/record.js';
+import type { HostEffect, Machine } from '../../../core/machine/machine.js';
+import { nodeId } from '../../../core/machine/units.js';
+import { valuesEqual } from '../../../core/partition/value-reference.js';
+import { AUTHORED } from '../../system/authored.js';
+import { defineSystem } from '../../system/define.js';
+import type { System } from '../../system/system.js';
+import { EPOCH_MS } from '../../world/clock.js';
+import { failureBy, PropertyBroken, type Failure } from '../../world/world.js';
+import {
+  checkInvariants,
+  drawMessage,
+  handleChecked,
+  isolated,
+  PURE,
+  showEncoded,
+  SUCCEEDS,
+  TERMINATES,
+  typeOfMessage,
+} from './handlers.js';
+
+interface Settings {
+  /** The place of the entity in the list. */
+  readonly entity: number;
+  /** In base64. */
+  readonly samples: readonly string[];
+}
+
+interface Handled {
+  readonly record: EntityRecord;
+  readonly broken: Failure | undefined;
+}
+
+interface Alone extends Handled {
+  readonly entity: number;
+  readonly allowed: number;
+}
+
+interface Mail {
+  readonly message: Uint8Array;
+  /** 0 for a sample. */
+  readonly timer: number;
+  readonly text: string;
+}
+
+interface Options {
+  readonly mayFail?: boolean;
+  readonly timeLimit?: TimeLimit;
+}
+
+const DRAWS = 200;
+const SAMPLES_OF_A_TYPE = 2;
+const SAMPLES_WITHOUT_TYPE = 5;
+
+/** The seed chooses the entity, and the samples of its messages. */
+export function entityAbstraction(
+  name: string,
+  entities: readonly Entity[],
+  options: Options,
+): System<Settings, Alone, Mail, null, never, never> {
+  const names = new Set([
+    PURE,
+    TERMINATES,
+    SUCCEEDS,
+    AUTHORED,
+    ...entities.flatMap(({ invariants = {} }) => Object.keys(invariants)),
+  ]);
+  return defineSystem({
+    name: `${name} without a cluster`,
+    nodes: [1],
+    settings(below): Settings {
+      const entity = below('entity', entities.length);
+      const seeds = Array.from({ length: DRAWS }, (_, i) => below(`sample ${i}`, 0x4000_0000));
+      return { entity, samples: chooseSamples(entities[entity] as Entity, seeds, options) };
+    },
+    paceMs: () => 100,
+    machine: ({ settings }) => alone(entities[settings.entity] as Entity, settings, options),
+    clients: { ask: () => null },
+    properties: ({ always }) =>
+      [...names].map((property) =>
+        always(
+          property,
+          ({ up }) =>
+            up.find(({ state }) => state.broken?.property === property)?.state.broken?.detail ?? true,
+        ),
+      ),
+    describe: {
+      request: () => 'to take one more message',
+      message: ({ text }) => text,
+      state: ({ entity, record }) => showEncoded(entities[entity] as Entity, record.state, 600),
+    },
+  });
+}
+
+/** Messages that change the state when they come one after the other, so that they fit together; and one of every other type. */
+function chooseSamples(entity: Entity, seeds: readonly number[], options: Options): readonly string[] {
+  const changing = new Map<string | undefined, Set<string>>();
+  const first = new Map<string | undefined, string>();
+  let record: EntityRecord = {
+    ...NO_ENTITY_RECORD,
+    version: entity.version,
+    state: entity.codec.encode(entity.initial),
+  };
+  for (const seed of seeds) {
+    const message = drawMessage(entity, record, seed);
+    const type = typeOfMessage(entity, message);
+    const chosen = changing.get(type) ?? new Set();
+    if (chosen.size === (type === undefined ? SAMPLES_WITHOUT_TYPE : SAMPLES_OF_A_TYPE)) continue;
+    if (!first.has(type)) first.set(type, toBase64(message));
+    const next = handle(entity, record, message, undefined, options);
+    if (next.broken === undefined && valuesEqual(next.record.state, record.state)) continue;
+    changing.set(type, chosen.add(toBase64(message)));
+    if (next.broken?.property === TERMINATES) break;
+    ({ record } = next);
+  }
+  return [...first].flatMap(([type, sample]) => [...(changing.get(type) ?? [sample])]);
+}
+
+function handle(
+  entity: Entity,
+  before: EntityRecord,
+  message: Uint8Array,
+  timer: EntityTimer | undefined,
+  { mayFail = false, timeLimit }: Options,
+): Handled {
+  let record = before;
+  const broken = failureBy(() => {
+    const input = { id: 'id-0', message, timer, wallMs: EPOCH_MS };
+    if (!isolated(timeLimit)(() => void (record = handleChecked(entity, before, input)))) {
+      throw new PropertyBroken(TERMINATES, 'the handler does not return');
+    }
+    if (record.error === '') checkInvariants(entity, before, record, record.now);
+    else if (!mayFail) throw new PropertyBroken(SUCCEEDS, record.error);
+  }, 0);
+  // Without what led to it, so that equal states are explored once.
+  const { version, state, timers, timersSet, now } = record;
+  return { record: { ...NO_ENTITY_RECORD, version, state, timers, timersSet, now }, broken };
+}
+
+function alone(
+  entity: Entity,
+  settings: Settings,
+  options: Options,
+): Machine<Alone, Mail, null, never, never> {
+  const send = (mail: Mail): HostEffect<Mail, never, never> => ({
+    type: 'Send',
+    to: nodeId(1),
+    messages: [mail],
+  });
+  const mailOf = (message: Uint8Array, timer: number): Mail => ({
+    message,
+    timer,
+    text: `${timer === 0 ? '' : 'timer '}${showEncoded(entity, message)}`,
+  });
+  return {
+    start: () => ({
+      state: { entity: settings.entity, allowed: 0, record: NO_ENTITY_RECORD, broken: undefined },
+      effects: settings.samples.map((sample) => send(mailOf(fromBase64(sample) ?? new Uint8Array(0), 0))),
+    }),
+    step(before, { events }) {
+      let state = before;
+      const effects: HostEffect<Mail, never, never>[] = [];
+      for (const event of events) {
+        if (event.type === 'RequestReceived') state = { ...state, allowed: state.allowed + 1 };
+        if (event.type !== 'MessageReceived') continue;
+        const { message: mail } = event;
+        const timer = state.record.timers.find(({ number }) => number === mail.timer);
+        if (mail.timer === 0 || state.allowed === 0) effects.push(send(mail));
+        if (state.allowed === 0 || (mail.timer !== 0 && timer === undefined)) continue;
+        state = {
+          ...state,
+          allowed: state.allowed - 1,
+          ...handle(entity, state.record, mail.message, timer, options),
+        };
+      }
+      for (const { number, message } of state.record.timers)
+        if (number > before.record.timersSet) effects.push(send(mailOf(message, number)));
+      return { state, effects };
+    },
+  };
+}

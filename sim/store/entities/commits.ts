@@ -1,0 +1,90 @@
+/** Finds the records of entities in the logs of the nodes, each at the moment at which it is first applied. */
+
+import { radixForEach, radixGet } from '../../../core/collections/radix-array.js';
+import type { EntityRecord } from '../../../core/entities/record.js';
+import { logIndex } from '../../../core/machine/units.js';
+import type { GroupState, NodeState } from '../../../core/node/state.js';
+import type { RequestId } from '../../../core/operations/command.js';
+import { isEntityKey } from '../../../core/operations/entity-command.js';
+import { KeyValueCode } from '../../../core/operations/key-value-command.js';
+import { entryAt } from '../../../core/raft/log.js';
+import type { Decoded } from '../../../core/data/decoded.js';
+import { decodeCommand } from '../../../core/wire/operations/command.js';
+import { decodeEntityRecord } from '../../../core/wire/records/entity-record.js';
+import { findStoredRetry as findRetry } from '../../../core/wire/records/retry-blocks.js';
+import { PropertyBroken } from '../../world/world.js';
+
+export interface Commit {
+  readonly key: string;
+  readonly requestId: RequestId;
+  readonly revision: number;
+  readonly record: EntityRecord;
+  readonly value: Uint8Array;
+  /** When it was first in a log. */
+  readonly proposedAtUs: number;
+}
+
+export interface CommitWatch {
+  stepped(node: number, before: NodeState, after: NodeState): void;
+  /** The highest index that any node has applied, by group. */
+  readonly applied: ReadonlyMap<number, number>;
+}
+
+export function watchCommits(onCommit: (commit: Commit) => void, nowUs: () => number): CommitWatch {
+  const applied = new Map<number, number>();
+  const digests = new Map<string, number>();
+  const proposedAtUs = new Map<string, number>();
+  return {
+    applied,
+    stepped(node, before, after) {
+      radixForEach(after.groups, (now, group) => {
+        const earlier = radixGet(before.groups, group) ?? now;
+        const { partition, raft } = now;
+        for (
+          let index = earlier.raft.log.lastIndex + 1;
+          raft.role === 'leader' && index <= raft.log.lastIndex;
+          index += 1
+        )
+          proposedAtUs.set(`${group}/${index}`, nowUs());
+        if (partition === earlier.partition) return;
+        const place = `index ${partition.applied} of group ${group}`;
+        if ((digests.get(place) ?? partition.digest) !== partition.digest) {
+          throw new PropertyBroken('replicas converge', `node ${node} differs from another node at ${place}`);
+        }
+        digests.set(place, partition.digest);
+        for (let index = (applied.get(group) ?? 0) + 1; index <= partition.applied; index += 1) {
+          applied.set(group, index);
+          const commit = commitAt(earlier, now, index);
+          if (commit !== undefined)
+            onCommit({ ...commit, proposedAtUs: proposedAtUs.get(`${group}/${index}`) ?? nowUs() });
+        }
+      });
+    },
+  };
+}
+
+function commitAt(
+  earlier: GroupState,
+  now: GroupState,
+  index: number,
+): Omit<Commit, 'proposedAtUs'> | undefined {
+  // A checkpoint may have cut the log in the same step.
+  const { log } = (index > now.raft.log.baseIndex ? now : earlier).raft;
+  if (index > log.lastIndex) return undefined;
+  const { payload } = entryAt(log, logIndex(index));
+  if (payload.length === 0) return undefined;
+  const { operation, requestId } = valueOf(decodeCommand(payload));
+  const retry = findRetry(now.partition.retries, requestId);
+  const outcome = retry?.index === index ? retry.outcome : undefined;
+  if (outcome === undefined || outcome.family !== undefined || outcome.code !== KeyValueCode.set)
+    return undefined;
+
+  if (operation.type !== 'Set' || operation.value === null || !isEntityKey(operation.key)) return undefined;
+  const { key, value } = operation;
+  return { key, requestId, revision: outcome.revision, value, record: valueOf(decodeEntityRecord(value)) };
+}
+
+function valueOf<Value>(decoded: Decoded<Value>): Value {
+  if (!decoded.ok) throw new PropertyBroken('committed entries can be read', decoded.reason);
+  return decoded.value;
+}

@@ -1,0 +1,128 @@
+/** A user's entity as the simulator runs it: its messages, its time, and what is checked of every step. */
+
+import { sample } from 'fast-check';
+import { decodeOrThrow } from '../../../core/data/codec.js';
+import type { Entity, TimeLimit } from '../../../core/entities/define.js';
+import { handleMessage, stateInRecord, type EntityInput } from '../../../core/entities/handle.js';
+import type { EntityRecord } from '../../../core/entities/record.js';
+import { MAX_EXPIRES_MS, type Value } from '../../../core/operations/key-value-command.js';
+import { callAuthored } from '../../system/authored.js';
+import { ImpureCall, withoutOutside } from '../../system/impurity.js';
+import { showData } from '../../trace/plain-subject.js';
+import { EPOCH_MS } from '../../world/clock.js';
+import { PropertyBroken } from '../../world/world.js';
+
+export const PURE: string = 'handlers are pure';
+export const TERMINATES: string = 'handlers terminate';
+export const SUCCEEDS: string = 'handlers do not fail';
+
+/** A timer may be late. Without this minimum, one that sets itself again would fill a run. */
+const SHORTEST_DELAY_MS = 100;
+
+/** The time that an entity sees when the cluster's clock shows `now`. */
+export function fasterTime(now: number, speedUp: number): number {
+  return EPOCH_MS + (now - EPOCH_MS) * speedUp;
+}
+
+/** The same entity with a faster clock. To the handler it looks like a slow cluster. */
+export function spedUp(entity: Entity, speedUp: number): Entity {
+  const shorter = (ms: number): number =>
+    ms > 0 && ms <= MAX_EXPIRES_MS ? Math.max(SHORTEST_DELAY_MS, ms / speedUp) : ms;
+  return {
+    ...entity,
+    receive: (state, message, { id, now, reply, after }) =>
+      entity.receive(state, message, {
+        id,
+        now: fasterTime(now, speedUp),
+        reply,
+        after: (ms, later) => after(shorter(ms), later),
+      }),
+  };
+}
+
+/** Handlers run without clocks and random numbers. One that asks for them fails, and `handleChecked` reports it when that is committed. */
+export function isolated(timeLimit: TimeLimit | undefined): TimeLimit {
+  return (work) => {
+    let isComplete = true;
+    try {
+      withoutOutside(() => (timeLimit === undefined ? work() : void (isComplete = timeLimit(work))));
+    } catch (error) {
+      if (!(error instanceof ImpureCall)) throw error;
+    }
+    return isComplete;
+  };
+}
+
+/** @throws PropertyBroken when the handler reads a clock, draws a random number or starts a timer. */
+export function handleChecked(entity: Entity, before: EntityRecord, input: EntityInput): EntityRecord {
+  try {
+    return withoutOutside(() => handleMessage(entity, before, input));
+  } catch (error) {
+    if (!(error instanceof ImpureCall)) throw error;
+    const [call] = error.message.split(';');
+    throw new PropertyBroken(
+      PURE,
+      `${call}. The context has \`now\` and \`after\`; let the caller put random values into the message`,
+    );
+  }
+}
+
+/** @throws PropertyBroken with the name of the invariant. */
+export function checkInvariants(
+  entity: Entity,
+  before: EntityRecord,
+  record: EntityRecord,
+  now: number,
+): void {
+  const { invariants, codec } = entity;
+  if (invariants === undefined) return;
+  const [state, step] = callAuthored(
+    'the codec',
+    () =>
+      [
+        stateInRecord(entity, record),
+        {
+          before: stateInRecord(entity, before),
+          message: decodeOrThrow(codec, record.message, 'the message'),
+          reply: record.reply === null ? undefined : decodeOrThrow(codec, record.reply, 'the reply'),
+          now,
+        },
+      ] as const,
+  );
+  for (const [name, holds] of Object.entries(invariants)) {
+    const verdict = callAuthored('the invariant', () => holds(state, step), name);
+    if (verdict !== true)
+      throw new PropertyBroken(name, typeof verdict === 'string' ? verdict : 'the invariant does not hold');
+  }
+}
+
+/** One encoded sample of the entity's messages. */
+export function drawMessage(entity: Entity, record: EntityRecord, seed: number): Uint8Array {
+  return callAuthored(`\`messages\` of "${entity.name}"`, () => {
+    const { messages } = entity;
+    const arbitrary = typeof messages === 'function' ? messages(stateInRecord(entity, record)) : messages;
+    if (typeof arbitrary?.generate !== 'function') throw new Error('it must give an arbitrary of fast-check');
+    return entity.codec.encode(sample(arbitrary, { seed, numRuns: 1 })[0]);
+  });
+}
+
+/** The field `type` of a message, where it is a text. */
+export function typeOfMessage({ codec }: Entity, message: Uint8Array): string | undefined {
+  const decoded = codec.decode(message);
+  const type = decoded.ok
+    ? (decoded.value as { readonly type?: unknown } | null | undefined)?.type
+    : undefined;
+  return typeof type === 'string' ? type : undefined;
+}
+
+export function showEncoded({ codec }: Entity, bytes: Value, room: number = 160): string {
+  if (bytes === null) return 'nothing';
+  const decoded = codec.decode(bytes);
+  return decoded.ok ? showData(decoded.value, room) : `${bytes.length} bytes (${decoded.reason})`;
+}
+
+/** A message and its result, in one line. */
+export function showStep(entity: Entity, { timer, message, reply, error }: EntityRecord): string {
+  const result = error !== '' ? ' -> fails' : reply === null ? '' : ` -> ${showEncoded(entity, reply)}`;
+  return `${timer === 0 ? '' : 'timer '}${showEncoded(entity, message)}${result}`;
+}

@@ -1,0 +1,177 @@
+/** Scenarios for entities: a cluster of our own nodes, and many clients that use few entities. */
+
+import { DEFAULT_TUNING } from '../../../core/settings/tuning.js';
+import { count } from '../../faults/fault-shapes.js';
+import type { Fault, Scenario } from '../../faults/scenario.js';
+import type { SystemRules } from '../../faults/schema.js';
+import type { Shape } from '../../faults/shape.js';
+import { STORM_KINDS, type StormKind } from '../../faults/storm-kinds.js';
+import { drawConditions, drawFaults, sizesOf } from '../../faults/storm.js';
+import { takeTurns } from '../../faults/turns.js';
+import { WEATHERS, type Weather } from '../../faults/generic-profiles.js';
+import { withTrueDrift } from '../leases.js';
+import { keyValueRules } from '../schema.js';
+import type { KeyValueSettings } from '../settings.js';
+import { smallerKeyValue } from '../smaller.js';
+import { underStorm } from '../storm-kinds.js';
+import { drawLogarithmic, streamOf } from '../../world/chance.js';
+
+/** `keys` is the number of ids of each entity, and `readPercent` the share of operations that read a state. */
+export interface EntitySettings extends KeyValueSettings {
+  readonly variety: number;
+  readonly speedUp: number;
+}
+
+export type EntityScenario = Scenario<EntitySettings>;
+
+const STORM_PACES = { least: 10, most: 40 };
+/** `speedUp` multiplies a jump of the wall clock too. */
+const LONGEST_JUMP_MS = 60_000;
+/** About so many are made in a storm that lets the cluster answer. */
+const OPERATIONS = 200;
+
+const ours = keyValueRules.settings as Extract<Shape, { readonly type: 'record' }>;
+
+export const entityRules: SystemRules = {
+  ...keyValueRules,
+  settings: {
+    ...ours,
+    about: 'What the nodes that host entities, and their clients, are told.',
+    fields: {
+      ...ours.fields,
+      variety: count(
+        'Clients choose among so many samples of the messages. With few, messages often name the same thing.',
+        1,
+      ),
+      speedUp: count(
+        'Time passes so many times faster for entities, so that long timers fire between messages.',
+        1,
+        10_000,
+      ),
+    },
+  },
+};
+
+interface EntityProfile extends Weather {
+  /** The faults of this kind of storm replace all others. */
+  readonly storm?: StormKind;
+}
+
+export const ENTITY_PROFILES: Readonly<Record<keyof typeof WEATHERS | StormKind, EntityProfile>> = {
+  ...WEATHERS,
+  rounds: { about: STORM_KINDS.rounds, storm: 'rounds' },
+  'slow-network': { about: STORM_KINDS['slow-network'], storm: 'slow-network' },
+  steps: { about: STORM_KINDS.steps, storm: 'steps' },
+};
+
+const defaultProfile = takeTurns('profiles of entities', [
+  'storm',
+  'steps',
+  'storm',
+  'rounds',
+  'storm',
+  'slow-network',
+] as const);
+
+/** @param upgrades whether every node is upgraded once during the storm. */
+export function entityStorm(
+  system: string,
+  seed: number,
+  upgrades: boolean,
+  { kinds, change = (storm) => storm, storm: kind }: EntityProfile = ENTITY_PROFILES[defaultProfile(seed)],
+): EntityScenario {
+  const pick = sizesOf(seed);
+  const nodes = pick('nodes', [3, 3, 3, 5]);
+  const partitions = pick('partitions', [1, 1, 2]);
+  const clients = pick('clients', [4, 8, 20]);
+  const electionTimeoutMs = pick('election', [300, 600]);
+  const { least, most } = STORM_PACES;
+  const stormMs = electionTimeoutMs * drawLogarithmic(streamOf(seed, 'size', 'paces'), least, most, 0);
+  const shore = {
+    seed,
+    nodes,
+    takesOrders: true,
+    groups: partitions,
+    versions: 1,
+    paceMs: electionTimeoutMs,
+    gapUnitMs: electionTimeoutMs,
+  };
+  const conditions = drawConditions(shore);
+  const { faults, expect } = drawFaults(shore, stormMs, kinds);
+  const storm = change<EntitySettings>({
+    system,
+    seed,
+    draws: 'by time',
+    nodes,
+    settings: {
+      partitions,
+      keys: pick('keys', [1, 1, 2, 3]),
+      readPercent: 10,
+      specialReadPercent: 0,
+      variety: pick('variety', [8, 30, 1_000, 1_000]),
+      speedUp: pick('speed-up', [1, 10, 100, 100, 1_000, 10_000]),
+      node: {
+        ...DEFAULT_TUNING,
+        meta: false,
+        electionTimeoutMs,
+        leaseMs: electionTimeoutMs,
+        quiesceAfterMs: pick('quiesce', [50, 1_500]),
+        snapshotEveryEntries: pick('snapshot', [20, 10_000]),
+        keepEntries: pick('keep', [0, 20]),
+        maxKeepEntries: pick('keep for followers', [0, 1_000]),
+        maxUncommittedBytes: pick('uncommitted', [1_500, 1 << 26, 1 << 26]),
+        separateValuesFrom: pick('values apart from', [64, 512, 1 << 20]),
+        maxValueBytesInMemory: pick('value bytes', [0, 1 << 26]),
+        forwardTimeoutMs: pick('forward timeout', [100, 700]),
+        maxEntityMessages: pick('entity messages', [4, 4_096, 4_096]),
+      },
+    },
+    ...conditions,
+    // The size of a state is the user's choice: a slow link must not make it a failure.
+    network: { ...conditions.network, bytesPerSecond: 0 },
+    calm: { ...conditions.calm, atMs: stormMs, limitMs: 180_000 },
+    workload: {
+      clients,
+      operationsPerClient: (2 * OPERATIONS) / clients,
+      thinkMs: Math.ceil((clients * stormMs) / OPERATIONS),
+      clientTimeoutMs: pick('client timeout', [150, 600]),
+      giveUpChance: pick('give up', [0, 20_000]),
+      skip: [],
+      untilCalm: true,
+    },
+    faults,
+    expect,
+    minimumMs: stormMs,
+    budgets: { maxEvents: 2_000_000, maxCheckSteps: 4_000_000 },
+  });
+  const struck = kind === undefined ? storm : underStorm(kind, storm);
+  return withTrueDrift({
+    ...struck,
+    workload: {
+      ...struck.workload,
+      ...(struck.expect === 'service' && { finalRequests: 'answers and reads' }),
+    },
+    faults: (upgrades ? withUpgrade(struck) : struck.faults).map(withShortJump),
+  }) as EntityScenario;
+}
+
+function withShortJump(fault: Fault): Fault {
+  if (fault.type !== 'ClockJump') return fault;
+  return { ...fault, wallMs: Math.max(-LONGEST_JUMP_MS, Math.min(fault.wallMs, LONGEST_JUMP_MS)) };
+}
+
+/** One node after the other gets version 1, and none goes back. */
+function withUpgrade({ faults, nodes, calm }: Scenario): readonly Fault[] {
+  const rolling = Array.from({ length: nodes }, (_, i): Fault => ({
+    type: 'Upgrade',
+    atMs: Math.floor((calm.atMs * (i + 1)) / (nodes + 2)),
+    downMs: 200,
+    node: i + 1,
+    version: 1,
+  }));
+  return [...faults.filter(({ type }) => type !== 'Upgrade'), ...rolling].sort((a, b) => a.atMs - b.atMs);
+}
+
+export function smallerEntities(scenario: EntityScenario): readonly EntityScenario[] {
+  return smallerKeyValue(scenario) as readonly EntityScenario[];
+}

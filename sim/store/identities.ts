@@ -1,0 +1,169 @@
+/**
+ * Nodes and the members that they are.
+ *
+ * A node that lost its disk comes back as a new member. The rules about Raft hold for members, so they are shown members, and
+ * these only while they take part; for them a node that comes back is one that nobody has seen before.
+ */
+
+import { isMuted } from '../../core/actors/identity/state.js';
+import type { Boot, Step, Turn } from '../../core/machine/machine.js';
+import type { NodeId } from '../../core/machine/units.js';
+import type { Stored } from '../../core/messages/disk.js';
+import { nodeOfMember } from '../../core/placement/member-id.js';
+import type { NodeMessage } from '../../core/messages/node-message.js';
+import type { NodeEffect, NodeEvent } from '../../core/node/host.js';
+import { delivered, isIdentityMessage } from '../../core/node/member-mail.js';
+import type { NodeState } from '../../core/node/state.js';
+import type { NodeObserver } from './check/node-rules.js';
+import type { Desk } from '../system/system.js';
+
+/** The member that a node is; 0 while it is none, or does not know. */
+export function memberOn(id: NodeId, state: NodeState | undefined): number {
+  const { identity } = state ?? {};
+  if (identity === undefined) return id;
+  return identity.phase === 'running' ? identity.member : 0;
+}
+
+/** Disks whose contents are gone, and what that means for the members that they belonged to. */
+export interface Forgetting {
+  /** To be called for every state that a node comes to: it may name folders. */
+  saw(before: NodeState | undefined, after: NodeState): void;
+  /** What is on this disk is gone, or an older copy takes its place: the folder never speaks for its member again. */
+  lose(records: ReadonlyMap<string, unknown>): void;
+  /** The nodes that hold the data of these members; 0 for each of which it is gone. */
+  holders(members: readonly number[]): readonly number[];
+  /**
+   * Whether a majority of the founders has ever taken part. Before that each of them is needed: nobody can know whether one that
+   * is silent holds the cluster's data.
+   */
+  isFounded(founders: readonly number[]): boolean;
+}
+
+export function createForgetting(): Forgetting {
+  const lost = new Set<string>();
+  /** By member. Groups may need members whom the newest roster names no more. */
+  const folders = new Map<number, string>();
+  const tookPart = new Set<number>();
+  return {
+    saw(before, { identity, membership }) {
+      const { roster } = membership;
+      if (identity?.phase === 'running') tookPart.add(identity.node);
+      const isKnown =
+        before?.membership.roster === roster && before?.identity?.founders === identity?.founders;
+      if (isKnown) return;
+      for (const { node, storage } of [...(identity?.founders ?? []), ...(roster?.members ?? [])]) {
+        if (storage !== undefined && storage !== '') folders.set(node, storage);
+      }
+    },
+    lose(records) {
+      const record = records.get('identity') as Stored | undefined;
+      if (record?.type === 'Identity') lost.add(record.storage);
+    },
+    isFounded: (founders) => 2 * founders.filter((node) => tookPart.has(node)).length > founders.length,
+    holders: (members) =>
+      members.map((member) => (lost.has(folders.get(member) ?? '') ? 0 : nodeOfMember(member as NodeId))),
+  };
+}
+
+/** The rules name only the plain requests and answers, and are shown all. */
+type Seen = Parameters<NodeObserver['started']>[2];
+
+/** The same rules, which see members. */
+export function showMembers(rules: NodeObserver, desk: Desk, { saw }: Forgetting): NodeObserver {
+  const running = new Map<NodeId, NodeId>();
+  const versions = new Map<NodeId, number>();
+  /** The timer that a node has set before it took part, if that has not fired. */
+  const timers = new Map<NodeId, NodeEffect>();
+
+  const begin = (node: NodeId, boot: Boot<Stored>, step: Step<NodeState, NodeEffect>): void => {
+    const { identity } = step.state;
+    const earlier = timers.get(node);
+    for (const effect of step.effects) if (effect.type === 'SetTimer') timers.set(node, effect);
+    if (identity === undefined || isMuted(step.state)) return;
+    const { member } = identity;
+    if (member !== node) desk.reach('node without its data taken in as a new member');
+    running.set(node, member);
+    const effects = effectsOfMember(step.effects).filter(({ type }) => type !== 'Reply');
+    if (earlier !== undefined) effects.unshift(earlier);
+    rules.started(member, boot, { state: step.state, effects } as Seen, versions.get(node) ?? 0);
+  };
+
+  return {
+    started(node, boot, step, version) {
+      versions.set(node, version);
+      timers.delete(node);
+      saw(undefined, step.state);
+      begin(node, boot, step);
+    },
+    stepped(node, before, turn, step, bent) {
+      saw(before, step.state);
+      const member = running.get(node);
+      if (member === undefined) {
+        if (turn.events.some(({ type }) => type === 'TimerFired')) timers.delete(node);
+        noteWaiting(before, step.state, desk);
+        const { incarnation } = step.state;
+        return begin(node, { now: turn.now, entropy: turn.entropy, incarnation, stored: [] }, step);
+      }
+      const seen = turnOfMember(member, turn) as Parameters<NodeObserver['stepped']>[2];
+      const effects = effectsOfMember(step.effects);
+      rules.stepped(member, before, seen, { state: step.state, effects } as Seen, bent);
+    },
+    synced(node, writes) {
+      const member = running.get(node);
+      if (member !== undefined) rules.synced(member, writes);
+    },
+    crashed(node) {
+      const member = running.get(node);
+      running.delete(node);
+      if (member !== undefined) rules.crashed(member);
+    },
+  };
+}
+
+function noteWaiting(before: NodeState, { identity }: NodeState, desk: Desk): void {
+  if (identity === undefined || before.identity === identity) return;
+  if (identity.isStale && before.identity?.isStale === false) desk.reach('older copy of a disk noticed');
+}
+
+function turnOfMember(member: NodeId, turn: Turn<NodeEvent>): Turn<NodeEvent> {
+  const isPlain = (event: NodeEvent): boolean =>
+    event.type !== 'MessageReceived' ||
+    delivered(member, event.from, event.message)?.message === event.message;
+  if (turn.events.every(isPlain)) return turn;
+  const { now, entropy, events } = turn;
+  return { now, entropy, events: events.flatMap((event) => eventOfMember(member, event)) };
+}
+
+function eventOfMember(member: NodeId, event: NodeEvent): readonly NodeEvent[] {
+  if (event.type !== 'MessageReceived') return [event];
+  // Rules that look at whole turns must know that there was something else.
+  if (isIdentityMessage(event.message)) return [event];
+  const given = delivered(member, event.from, event.message);
+  if (given === undefined) return [];
+  return [given.message === event.message ? event : { type: 'MessageReceived', ...given }];
+}
+
+function needsSorting(effect: NodeEffect): boolean {
+  return (
+    effect.type === 'Send' &&
+    effect.messages.some((message) => message.type === 'MemberMessage' || isIdentityMessage(message))
+  );
+}
+
+/** What is sent, by the members that it is for. */
+function effectsOfMember(effects: readonly NodeEffect[]): readonly NodeEffect[] {
+  if (!effects.some(needsSorting)) return effects;
+  return effects.flatMap((effect): readonly NodeEffect[] => {
+    if (effect.type !== 'Send') return [effect];
+    const frames = new Map<NodeId, NodeMessage[]>();
+    for (const message of effect.messages) {
+      if (isIdentityMessage(message)) continue;
+      const isNamed = message.type === 'MemberMessage';
+      const to = isNamed ? message.to : effect.to;
+      const frame = frames.get(to) ?? [];
+      frame.push(isNamed ? message.message : message);
+      frames.set(to, frame);
+    }
+    return [...frames].map(([to, messages]) => ({ type: 'Send', to, messages }));
+  });
+}

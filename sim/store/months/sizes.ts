@@ -1,0 +1,76 @@
+/**
+ * The sizes of all parts of a state or a disk. The walk knows no table by name, so a new one is measured too.
+ *
+ * A part is a collection, named by the fields that lead to it. Its size is the number of values in it. Sixteen bytes or characters count as one.
+ */
+
+import { radixForEach, type RadixArray } from '../../../core/collections/radix-array.js';
+
+/** By part. */
+export type Sizes = Map<string, number>;
+
+/** These collections have a record for each group. A part is the sum over all groups. */
+const BY_GROUP = new Set(['groups', 'partitions']);
+
+export function addParts(sizes: Sizes, path: string, value: unknown, seen: Set<object> = new Set()): void {
+  if (typeof value !== 'object' || value === null) return;
+  if (!isRecord(value)) return addPart(sizes, path, value, seen);
+  for (const [name, field] of Object.entries(value) as [string, unknown][]) {
+    const inner = `${path}.${name}`;
+    if (BY_GROUP.has(name) && typeof field === 'object' && field !== null && 'root' in field)
+      radixForEach(field as RadixArray<unknown>, (one) => addParts(sizes, inner, one, seen));
+    else addParts(sizes, inner, field, seen);
+  }
+}
+
+export function addPart(sizes: Sizes, path: string, value: unknown, seen: Set<object> = new Set()): void {
+  sizes.set(path, (sizes.get(path) ?? 0) + sizeOf(value, seen));
+}
+
+/** Trees have a `root`, heaps a `rank`, and linked lists a `rest` or a `next`. */
+function isRecord(value: object): boolean {
+  if (Symbol.iterator in value || 'root' in value || 'rank' in value) return false;
+  const { rest, next } = value as { readonly rest?: unknown; readonly next?: unknown };
+  const fields = Object.keys(value).join();
+  return ![rest, next].some(
+    (link) => typeof link === 'object' && link !== null && Object.keys(link).join() === fields,
+  );
+}
+
+/** @param within the objects that lead here, because the state of a feed has cycles. */
+function sizeOf(value: unknown, within: Set<object>): number {
+  if (typeof value === 'string' || value instanceof Uint8Array) return 1 + (value.length >> 4);
+  if (value === undefined) return 0;
+  if (typeof value !== 'object' || value === null || within.has(value)) return 1;
+  within.add(value);
+  let size = 1;
+  for (const inner of Symbol.iterator in value ? (value as Iterable<unknown>) : Object.values(value))
+    size += sizeOf(inner, within);
+  within.delete(value);
+  return size;
+}
+
+/** These have a fixed bound that the churn does not reach: the newest 2,048 transactions that a leader has seen end. */
+const BOUNDED = ['state.groups.keyValues.ended.newer', 'state.groups.keyValues.ended.older'];
+
+/** Sizes vary by so much without a leak: by this factor, and by so many values on each node. */
+const FACTOR = 1.3;
+const SLACK = 40;
+
+/** The parts that are clearly larger in every later sample than in any earlier one, in words; the worst first. */
+export function grownParts(
+  earlier: readonly Sizes[],
+  later: readonly Sizes[],
+  nodes: number,
+): readonly string[] {
+  return [...(later[0]?.keys() ?? [])]
+    .filter((part) => !BOUNDED.includes(part))
+    .map((part) => ({
+      part,
+      most: Math.max(...earlier.map((sizes) => sizes.get(part) ?? 0)),
+      least: Math.min(...later.map((sizes) => sizes.get(part) ?? 0)),
+    }))
+    .filter(({ most, least }) => least > FACTOR * most + SLACK * nodes)
+    .sort((a, b) => b.least - b.most - (a.least - a.most))
+    .map(({ part, most, least }) => `${part} from ${most} to ${least}`);
+}

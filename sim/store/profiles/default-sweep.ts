@@ -1,0 +1,57 @@
+/**
+ * The default sweep of the store: which profile a seed has, and how long its storm is.
+ *
+ * Both take turns. Threads and the other options are drawn for each seed.
+ */
+
+import { sizesOf } from '../../faults/storm.js';
+import { spread, takeTurns } from '../../faults/turns.js';
+import { withThreads } from '../threads/scenarios.js';
+import { profileNames, profileScenario, withOptions, type ProfileName } from './services.js';
+import { pacesOfSeed } from '../run-length.js';
+import type { KeyValueScenario } from '../settings.js';
+
+/**
+ * How many seeds a profile gets in each round; 1 when it is not listed, so that a new one is in the sweep at once. More go to those that
+ * find more mistakes of the bug bank in a CPU second, or that find what no other does.
+ */
+const SHARES: Readonly<Partial<Record<ProfileName, number>>> = {
+  mixed: 20,
+  storm: 5,
+  steps: 4,
+  rounds: 3,
+  'slow-network': 3,
+  membership: 6,
+  'held-pasts': 4,
+  'cold-values': 3,
+  transactions: 3,
+  'cold-transactions': 2,
+  'commit-steps': 2,
+  'hot-sequences': 2,
+  snapshots: 2,
+  expiries: 2,
+  yielding: 2,
+  backups: 4,
+  ranges: 4,
+  'range-transactions': 2,
+  placement: 2,
+  threads: 2,
+  'dead-entries': 5,
+};
+
+const profileTurns = takeTurns(
+  'profiles',
+  spread(profileNames.map((name) => [name, SHARES[name] ?? 1] as const)),
+);
+
+/** The profile of a seed in the default sweep. */
+export function profileOfSeed(seed: number): ProfileName {
+  return profileTurns(seed);
+}
+
+/** The scenario of a seed in the default sweep. */
+export function sweepScenario(seed: number): KeyValueScenario {
+  const scenario = withOptions(profileScenario(profileOfSeed(seed), seed, pacesOfSeed(seed)));
+  const addsThreads = sizesOf(seed)('with threads', [false, false, false, true]);
+  return addsThreads && scenario.settings.months !== true ? withThreads(scenario) : scenario;
+}

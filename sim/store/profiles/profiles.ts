@@ -1,0 +1,57 @@
+/** The scenario of the store for a seed: under a named profile, or in the default sweep. */
+
+import { sweepScenario } from './default-sweep.js';
+import { profileNames, profileScenario, type ProfileName } from './services.js';
+import type { KeyValueScenario } from '../settings.js';
+import { suggest } from '../../faults/shape.js';
+
+export { profileOfSeed } from './default-sweep.js';
+export { describeProfile, profileNames, type ProfileName } from './services.js';
+
+/** What a sweep runs by default: its seeds take turns at all profiles. */
+export const ALL_PROFILES = 'all';
+
+/**
+ * The scenario of a seed under a profile; under `all`, that of the profile whose turn it is, most often much shorter.
+ *
+ * @throws Error that names the profiles, when there is none of this name.
+ * @example scenarioOf('partitions', 7)
+ */
+export function scenarioOf(name: string, seed: number): KeyValueScenario {
+  if (name === ALL_PROFILES) return sweepScenario(seed);
+  const profile = profileNames.find((known) => known === name);
+  if (profile !== undefined) return profileScenario(profile, seed);
+  throw new Error(
+    `there is no profile "${name}". ${suggest(name, [...profileNames, ALL_PROFILES])} All: ${profileNames.join(', ')}; ` +
+      `${ALL_PROFILES} takes them in turn`,
+  );
+}
+
+/** Those that lay stress on something which the default storms have little of. */
+export const FLAVOURS: readonly ProfileName[] = profileNames.filter(
+  (name) =>
+    ![
+      'calm',
+      'months',
+      'rounds',
+      'slow-network',
+      'steps',
+      'storm',
+      'idle',
+      'commit-steps',
+      'knots',
+      'hasty-scripts',
+      'line',
+      'big',
+      'cold-keys',
+      'short-commits',
+      'yielding',
+      'backups',
+      'ranges',
+      'range-transactions',
+      'placement',
+      'range-backups',
+      'threads',
+      'dead-entries',
+    ].includes(name),
+);

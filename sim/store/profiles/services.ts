@@ -1,0 +1,355 @@
+/**
+ * The profiles of the store: scenarios that stress one thing, by name.
+ *
+ * Each is the storm of a seed (`storm.ts`) with only some kinds of fault, or with settings and clients of its own.
+ */
+
+import { takeBackups, takeRangeBackups } from '../backups/scenarios.js';
+import { sizesOf, type FaultKind } from '../../faults/storm.js';
+import { STORM_KINDS, type StormKind } from '../../faults/storm-kinds.js';
+import { WEATHERS } from '../../faults/generic-profiles.js';
+import { monthsScenario } from '../months/scenario.js';
+import { placeReplicas, splitAndMerge, splitUnderTransactions } from '../ranges/scenarios.js';
+import { withThreads } from '../threads/scenarios.js';
+import { withTrueDrift } from '../leases.js';
+import { mixFeatures } from './mixed.js';
+import { cutTo } from '../run-length.js';
+import type { KeyValueScenario } from '../settings.js';
+import { underStorm } from '../storm-kinds.js';
+import { membershipStorm, stormScenario } from '../storm.js';
+import {
+  addYielding,
+  contend,
+  delay,
+  hurry,
+  shortenCommits,
+  strikeAtCommits,
+  tangle,
+  transact,
+  yieldingGround,
+} from '../transactions/scenarios.js';
+import {
+  crowd,
+  holdPasts,
+  keepFewKeys,
+  keepNoValues,
+  letExpire,
+  ofKinds,
+  reclaimSoon,
+  withErasures,
+  redraw,
+  slowLeaders,
+  takeSnapshots,
+  UNSEATING,
+} from './variations.js';
+
+interface Profile {
+  readonly about: string;
+  /** The kinds of fault that are drawn; those of the storm when absent. */
+  readonly kinds?: readonly FaultKind[];
+  readonly change?: (storm: KeyValueScenario) => KeyValueScenario;
+  /** Its faults follow a plan, so a short run does not move them closer together. */
+  readonly isPlanned?: true;
+  /** The faults of this kind of storm replace all others. */
+  readonly storm?: StormKind;
+}
+
+const PROFILES = {
+  calm: WEATHERS.calm,
+  storm: WEATHERS.storm,
+  rounds: { about: STORM_KINDS.rounds, change: anyFeature, storm: 'rounds' },
+  'slow-network': { about: STORM_KINDS['slow-network'], change: anyFeature, storm: 'slow-network' },
+  steps: { about: STORM_KINDS.steps, change: anyFeature, storm: 'steps' },
+  mixed: {
+    about:
+      'One fault after another, and most features at once: services, transactions, snapshots and changes of members.',
+    change: mixFeatures,
+    isPlanned: true,
+  },
+  partitions: WEATHERS.partitions,
+  crashes: WEATHERS.crashes,
+  'slow-disks': WEATHERS['slow-disks'],
+  clocks: WEATHERS.clocks,
+  leases: {
+    about: 'Leaders whose clocks run slow are cut off, and most reads are by lease, at followers or stale.',
+    change: slowLeaders,
+    isPlanned: true,
+  },
+  churn: WEATHERS.churn,
+  'lossy-network': WEATHERS['lossy-network'],
+  membership: {
+    about: 'A storm over a cluster whose members come and go.',
+    change: ({ seed }) => membershipStorm(seed),
+  },
+  blackouts: WEATHERS.blackouts,
+  losses: WEATHERS.losses,
+  idle: WEATHERS.idle,
+  'five-nodes': { about: 'A storm over five nodes.', change: (storm) => redraw(storm, 5) },
+  snapshots: {
+    about: 'Snapshots all the time and in small parts, for nodes that are often away.',
+    kinds: ['Pause', 'Isolate', 'Mute', 'Deafen', 'Crash', 'SlowLink', 'Lag', 'Depose'],
+    change: takeSnapshots,
+  },
+  'cold-values': {
+    about:
+      'All values lie on the disk alone, from where they are read and where they are dropped all the time.',
+    kinds: ['Pause', 'Isolate', 'Crash', 'SlowDisk', 'Depose'],
+    change: keepNoValues,
+  },
+  'cold-keys': {
+    about: 'Other profiles in turn, with little or no memory for keys.',
+    change: ({ seed }): KeyValueScenario => keepFewKeys(shortenCommits(oneOf(COLD_GROUNDS, seed))),
+  },
+  'hot-locks': {
+    about: 'Many clients take and give back a few locks, and those who lead change often.',
+    kinds: UNSEATING,
+    change: (storm) => crowd(storm, 'locks'),
+  },
+  'hot-sequences': {
+    about: 'Many clients take values of a few sequences, which change, and so do those who lead.',
+    kinds: UNSEATING,
+    change: (storm) => crowd(storm, 'sequences'),
+  },
+  'hot-keys': {
+    about: 'Many clients write and read a few keys with short lives, and those who lead change often.',
+    kinds: UNSEATING,
+    change: (storm) => crowd(storm, 'timed keys'),
+  },
+  expiries: {
+    about: 'Leases that outlast their leaders, listings in small pages, and reads at recent times.',
+    kinds: UNSEATING,
+    change: letExpire,
+  },
+  'held-pasts': {
+    about:
+      'Clients hold the past of a few keys and read it, while it is written over, and those who lead change often.',
+    kinds: UNSEATING,
+    change: holdPasts,
+  },
+  transactions: {
+    about: 'Clients run transactions over several partitions, and nodes crash all the time.',
+    change: transact,
+  },
+  'short-commits': {
+    about:
+      'Transactions whose last prepare carries the decision, and scripts without locks, with crashes, late messages or contention.',
+    change: (storm) =>
+      shortenCommits(storm.seed % 2 === 0 ? transact(storm) : delay(contend(ofKinds(storm, UNSEATING)))),
+  },
+  yielding: {
+    about:
+      'Yielding and normal transactions on a few keys, with changes of leader, late messages or crashes.',
+    change: (storm) => addYielding(yieldingGround(storm)),
+  },
+  'cold-transactions': {
+    about: 'Transactions on keys whose values lie on the disk alone, and nodes crash all the time.',
+    change: (storm) => keepNoValues(transact(storm)),
+  },
+  'hot-transactions': {
+    about: 'Many clients run transactions on a few keys until they commit, and those who lead change often.',
+    kinds: UNSEATING,
+    change: contend,
+  },
+  'late-transactions': {
+    about:
+      'Many clients run transactions on a few keys, over a network that repeats messages and is often late.',
+    kinds: ['Lag', 'SlowLink', 'Squall', 'Pause'],
+    change: (storm) => delay(contend(storm)),
+  },
+  'commit-steps': {
+    about:
+      'A few transactions over three partitions in fair weather, and some blows that fall between any two steps of them.',
+    kinds: [],
+    change: strikeAtCommits,
+    isPlanned: true,
+  },
+  knots: {
+    about:
+      'No faults, and clients that lock a few keys in any order: deadlocks end at once, and nobody is overtaken.',
+    kinds: [],
+    change: (storm) => tangle(storm, 3),
+  },
+  'hasty-scripts': {
+    about:
+      'No faults, and many scripts with hardly enough time that lock the same keys: what they have locked is free when they have failed.',
+    kinds: [],
+    change: hurry,
+  },
+  line: {
+    about: 'No faults, and many clients that wait for one lock: whoever comes first is served first.',
+    kinds: [],
+    change: (storm) => tangle(storm, 1),
+  },
+  backups: {
+    about:
+      'Other profiles in turn, with an operator who takes backups. Each is restored and compared with the logs.',
+    change: ({ seed }): KeyValueScenario => takeBackups(withOptions(oneOf(BACKUP_GROUNDS, seed))),
+  },
+  ranges: {
+    about:
+      'Ranges are split and merged under writes, expiries, held pasts and scans, with crashes between the steps.',
+    change: splitAndMerge,
+  },
+  'range-transactions': {
+    about: 'Ranges are split and merged under sessions, scripts and range locks that cross their borders.',
+    change: splitUnderTransactions,
+  },
+  placement: {
+    about:
+      'Partitions have replicas on some nodes. Replicas move, ranges split, and nodes join, leave and die.',
+    change: placeReplicas,
+  },
+  'range-backups': {
+    about: 'The three profiles of ranges and placement in turn, with an operator who takes backups.',
+    change: takeRangeBackups,
+  },
+  threads: {
+    about:
+      'Other profiles in turn, on nodes with several threads that stall, and between which partitions move.',
+    change: ({ seed }): KeyValueScenario => withThreads(withOptions(oneOf(THREAD_GROUNDS, seed))),
+  },
+  'dead-entries': {
+    about: 'Other profiles in turn, whose dead keys and locks are stripped, removed or erased at once.',
+    change: ({ seed }): KeyValueScenario => withErasures(reclaimSoon(withOptions(oneOf(DEAD_GROUNDS, seed)))),
+  },
+  months: {
+    about:
+      'Two months of churn with restarts. Every part of the state and the disk must level off, and shrink again.',
+    change: monthsScenario,
+  },
+  big: {
+    about: 'A storm with many clients on many keys.',
+    change: (storm) => ({
+      ...storm,
+      settings: { ...storm.settings, keys: 20 },
+      workload: { ...storm.workload, clients: 60, operationsPerClient: 30 },
+    }),
+  },
+} as const satisfies Readonly<Record<string, Profile>>;
+
+export type ProfileName = keyof typeof PROFILES;
+
+/** All profiles, in the order of their documentation. */
+export const profileNames = Object.keys(PROFILES) as readonly ProfileName[];
+
+/** What a profile is, in a sentence. */
+export function describeProfile(name: ProfileName): string {
+  return PROFILES[name].about;
+}
+
+/** The scenario of a seed under a profile: with a storm of so many paces, or at its full length. */
+export function profileScenario(name: ProfileName, seed: number, paces?: number): KeyValueScenario {
+  const { kinds, change, isPlanned, storm: kind }: Profile = PROFILES[name];
+  const storm = stormScenario(seed);
+  const flavoured = kinds === undefined ? storm : ofKinds(storm, kinds);
+  const whole = change === undefined ? flavoured : change(flavoured);
+  if (whole.settings.months === true) return whole;
+  const cut = paces === undefined ? whole : cutTo(paces, whole, isPlanned);
+  return withTrueDrift(kind === undefined ? cut : underStorm(kind, cut));
+}
+
+/** Adds options that fit any profile, each by a draw of its own: short commits, yielding transactions and little memory for keys. */
+export function withOptions(scenario: KeyValueScenario): KeyValueScenario {
+  // The profiles of ranges and of months draw these themselves.
+  if (scenario.settings.ranges !== undefined || scenario.settings.months === true) return scenario;
+  const pick = sizesOf(scenario.seed);
+  return [
+    pick('with short commits', [undefined, shortenCommits]),
+    pick('with yielding', [undefined, undefined, undefined, addYielding]),
+    pick('with cold keys', [undefined, undefined, undefined, undefined, keepFewKeys]),
+  ].reduce((changed, option) => option?.(changed) ?? changed, scenario);
+}
+
+/** What the cluster does under the kinds of storm that know no feature. */
+const FEATURES: readonly ProfileName[] = [
+  'mixed',
+  'storm',
+  'transactions',
+  'snapshots',
+  'membership',
+  'ranges',
+  'hot-locks',
+  'held-pasts',
+  'range-transactions',
+  'cold-values',
+  'hot-sequences',
+  'placement',
+  'hot-transactions',
+  'backups',
+  'hot-keys',
+  'cold-transactions',
+  'yielding',
+];
+
+/** What is hardest for a backup: open transactions, snapshots, cold data, expiries, trimmed history, wrong clocks, new members. */
+const BACKUP_GROUNDS: readonly ProfileName[] = [
+  'transactions',
+  'snapshots',
+  'hot-keys',
+  'cold-transactions',
+  'held-pasts',
+  'clocks',
+  'membership',
+  'hot-sequences',
+  'cold-values',
+  'hot-locks',
+  'storm',
+];
+
+/** Profiles whose keys have histories, intents, expiries or snapshots to be paged in and out. */
+const COLD_GROUNDS: readonly ProfileName[] = [
+  'storm',
+  'cold-values',
+  'transactions',
+  'held-pasts',
+  'snapshots',
+  'hot-keys',
+  'membership',
+  'hot-transactions',
+  'hot-locks',
+  'hot-sequences',
+];
+
+/** Profiles with deletes, expiries or locks, and with something that must outlast their removal. */
+const DEAD_GROUNDS: readonly ProfileName[] = [
+  'mixed',
+  'ranges',
+  'backups',
+  'hot-locks',
+  'held-pasts',
+  'transactions',
+  'range-backups',
+  'hot-keys',
+  'cold-keys',
+  'range-transactions',
+  'storm',
+  'snapshots',
+  'cold-values',
+];
+
+/** A partition that moves between threads has most to carry in these. */
+const THREAD_GROUNDS: readonly ProfileName[] = [
+  'storm',
+  'hot-locks',
+  'ranges',
+  'cold-values',
+  'transactions',
+  'membership',
+  'backups',
+  'placement',
+  'held-pasts',
+  'snapshots',
+  'hot-sequences',
+  'range-transactions',
+  'cold-keys',
+  'range-backups',
+];
+
+function anyFeature({ seed }: KeyValueScenario): KeyValueScenario {
+  return oneOf(FEATURES, seed);
+}
+
+/** The seeds take turns at these profiles. */
+function oneOf(names: readonly ProfileName[], seed: number): KeyValueScenario {
+  return profileScenario(names[(seed + names.length - 1) % names.length] ?? 'storm', seed);
+}

@@ -1,0 +1,173 @@
+/** Changes of a storm of the store that stress one feature: other faults, settings or clients. `profiles.ts` names and combines them. */
+
+import type { Fault } from '../../faults/fault.js';
+import { drawConditions, drawFaults, type FaultKind, type Shore } from '../../faults/storm.js';
+import { drawBetween, drawOne, streamOf } from '../../world/chance.js';
+import type { KeyValueScenario, ServiceKind } from '../settings.js';
+
+/** The faults that cause a change of leader. */
+export const UNSEATING: readonly FaultKind[] = ['Depose', 'Isolate', 'Deafen', 'Pause', 'Crash', 'HandOver'];
+
+/** The storm with these kinds of fault alone: nobody joins, and nobody leaves. */
+export function ofKinds(storm: KeyValueScenario, kinds: readonly FaultKind[]): KeyValueScenario {
+  const settled = { ...storm, spares: 0 };
+  return { ...settled, ...drawFaults(shoreOf(settled), storm.calm.atMs, kinds) };
+}
+
+export function shoreOf({ seed, nodes, spares = 0, settings }: KeyValueScenario): Shore {
+  const { partitions, node } = settings;
+  return {
+    seed,
+    nodes,
+    spares,
+    takesOrders: true,
+    groups: partitions,
+    versions: 2,
+    paceMs: node.electionTimeoutMs,
+  };
+}
+
+/** The same storm over so many nodes. */
+export function redraw(storm: KeyValueScenario, nodes: number): KeyValueScenario {
+  const shore = { ...shoreOf(storm), nodes };
+  const conditions = drawConditions(shore);
+  return { ...storm, nodes, ...conditions, ...drawFaults(shore, conditions.calm.atMs) };
+}
+
+/**
+ * Again and again a leader's clock runs at less than half its rate, and the leader is cut off: its lease lasts for long in
+ * true time, while the others elect another leader, and clients go on to ask both.
+ */
+export function slowLeaders(storm: KeyValueScenario): KeyValueScenario {
+  const { seed, settings, workload, calm } = storm;
+  const electionTimeoutMs = 10 * settings.node.heartbeatIntervalMs;
+  const stream = streamOf(seed, 'fault', 'slow leaders');
+  const faults: Fault[] = [];
+  let atMs = 2 * electionTimeoutMs;
+  for (let strike = 1; atMs < calm.atMs - 10 * electionTimeoutMs; strike += 1) {
+    const target = { leaderOf: drawBetween(stream, 1, settings.partitions, strike, 1) };
+    const untilMs = atMs + 8 * electionTimeoutMs;
+    const cutMs = atMs + drawBetween(stream, 1, electionTimeoutMs, strike, 2);
+    faults.push({ type: 'ClockDrift', atMs, untilMs, target, driftPpm: -600_000 });
+    faults.push({ type: 'Isolate', atMs: cutMs, untilMs, target });
+    atMs += drawBetween(stream, 10, 16, strike, 3) * electionTimeoutMs;
+  }
+  return {
+    ...storm,
+    settings: {
+      ...settings,
+      keys: 2,
+      readPercent: 60,
+      specialReadPercent: 90,
+      node: { ...settings.node, electionTimeoutMs, leaseMs: electionTimeoutMs },
+    },
+    workload: { ...workload, thinkMs: Math.min(workload.thinkMs, 120) },
+    faults,
+    expect: 'service',
+  };
+}
+
+/** Nothing is kept for a follower that missed it, and what it is sent instead takes many small messages. */
+export function takeSnapshots(storm: KeyValueScenario): KeyValueScenario {
+  const { settings, workload } = storm;
+  const often = { snapshotEveryEntries: 1, snapshotPercentOfRecords: 0, keepEntries: 0, maxKeepEntries: 0 };
+  const inParts = { snapshotChunkBytes: 40, maxInflightChunks: 1 };
+  return {
+    ...storm,
+    settings: { ...settings, node: { ...settings.node, ...often, ...inParts } },
+    workload: { ...workload, thinkMs: Math.max(workload.thinkMs, 120) },
+  };
+}
+
+/** No value stays in memory, and what is written down of them is soon of no use. */
+export function keepNoValues(storm: KeyValueScenario): KeyValueScenario {
+  const { settings } = storm;
+  const apart = { separateValuesFrom: 1, maxValueBytesInMemory: 0, maxValueReads: 1_000 };
+  const often = { snapshotEveryEntries: 3, snapshotPercentOfRecords: 0, snapshotEveryValueBytes: 40 };
+  return { ...storm, settings: { ...settings, node: { ...settings.node, ...apart, ...often } } };
+}
+
+/** Keys are evicted, written back and loaded all the time. */
+export function keepFewKeys(scenario: KeyValueScenario): KeyValueScenario {
+  const { settings, seed, calm } = scenario;
+  const stream = streamOf(seed, 'fault', 'cold keys');
+  const few = {
+    maxKeyBytesInMemory: drawOne(stream, [0, 0, 3_000, 10_000, 100_000], 0),
+    hotRevisions: drawOne(stream, [1, 1, 3], 1),
+  };
+  // An entry may take a read and a write of the disk before the next one is applied.
+  return {
+    ...scenario,
+    settings: { ...settings, node: { ...settings.node, ...few } },
+    calm: { ...calm, limitMs: 3 * calm.limitMs },
+  };
+}
+
+/** Dead keys lose their history, or dead keys and locks their entries, a moment after they die. */
+export function reclaimSoon(scenario: KeyValueScenario): KeyValueScenario {
+  const { settings, seed } = scenario;
+  const stream = streamOf(seed, 'fault', 'dead entries');
+  const removeDeadEntriesAfterMs = drawOne(stream, [0, 1, 1, 400], 0);
+  const soon = {
+    removeDeadEntriesAfterMs,
+    persistentRevisionRetentionCount:
+      removeDeadEntriesAfterMs === 1 ? settings.node.persistentRevisionRetentionCount : 18,
+    persistentRevisionRetentionAgeMs: 0,
+    persistentRevisionCleanupMs: drawOne(stream, [30, 100], 1),
+  };
+  return { ...scenario, settings: { ...settings, node: { ...settings.node, ...soon } } };
+}
+
+/** In every second scenario, keys are erased and nodes compacted. */
+export function withErasures(scenario: KeyValueScenario): KeyValueScenario {
+  const erases = drawOne(streamOf(scenario.seed, 'fault', 'erasures'), [false, true], 0);
+  return erases ? { ...scenario, settings: { ...scenario.settings, erases } } : scenario;
+}
+
+/** So many clients on so few things of one kind that they meet all the time. */
+export function crowd(storm: KeyValueScenario, serviceKind: ServiceKind): KeyValueScenario {
+  const { settings, workload } = storm;
+  return {
+    ...storm,
+    settings: { ...settings, services: 100, serviceKind },
+    workload: { ...workload, clients: 12, operationsPerClient: 100, thinkMs: 120 },
+  };
+}
+
+/** Leases outlast their leaders. Clients read at the true time, so the clocks nearly agree. */
+export function letExpire(storm: KeyValueScenario): KeyValueScenario {
+  const { settings, workload } = storm;
+  return {
+    ...storm,
+    settings: {
+      ...settings,
+      services: 100,
+      serviceKind: 'lasting leases',
+      node: { ...settings.node, expirySweepMs: 1_000 },
+    },
+    clocks: { maxDriftPpm: Math.min(storm.clocks.maxDriftPpm, 200), maxWallOffsetMs: 0 },
+    workload: { ...workload, clients: 4, operationsPerClient: 150, thinkMs: 250 },
+  };
+}
+
+/** Group 0 has the holds. Who reads the past means to do so for longer than it would be kept, and it lies on the disk. */
+export function holdPasts(storm: KeyValueScenario): KeyValueScenario {
+  const crowded = crowd(storm, 'held pasts');
+  const { settings, workload, seed, calm } = crowded;
+  const stream = streamOf(seed, 'fault', 'retention');
+  const past = {
+    separateValuesFrom: drawOne(stream, [1, 4_096], 4),
+    maxValueBytesInMemory: drawOne(stream, [0, 0, 2_000, 1_000_000], 0),
+    persistentRevisionRetentionCount: drawOne(stream, [0, 18, 40], 1),
+    persistentRevisionRetentionAgeMs: drawOne(stream, [0, 2_000, 10_000], 2),
+    persistentRevisionCleanupMs: drawOne(stream, [300, 2_000], 3),
+  };
+  return {
+    ...crowded,
+    settings: { ...settings, node: { ...settings.node, meta: true, ...past } },
+    // All the past has to be sent to a replica that lost touch, on slow disks page by page (seeds 33 and 52); and it is much that is
+    // still to be done where the log takes one entry at a time (seed 198).
+    calm: { ...calm, limitMs: 6 * calm.limitMs },
+    workload: { ...workload, clients: 6, operationsPerClient: 250, thinkMs: 60 },
+  };
+}

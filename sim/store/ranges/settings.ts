@@ -1,0 +1,92 @@
+/** What a scenario says about key ranges and replica placement, and the same as shapes. */
+
+import { RANGE_STEPS, REPLICA_STEPS } from '../check/range-rules.js';
+import { count, milliseconds } from '../../faults/fault-shapes.js';
+import type { RecordShape, Shape } from '../../faults/shape.js';
+
+export interface RangeSettings {
+  /** In the order of time. None is given after the faults have ended. */
+  readonly commands: readonly OperatorCommand[];
+  readonly strikes: readonly StepStrike[];
+}
+
+export type OperatorCommand = { readonly atMs: number } & (
+  | { readonly type: 'RegisterKeySpace' | 'UnregisterKeySpace'; readonly keySpace: string }
+  | { readonly type: 'SplitRange'; readonly keySpace: string; readonly splitKey: string }
+  | { readonly type: 'MergeRanges' }
+  /** `pick` chooses among the partitions and nodes that there are at that time. */
+  | { readonly type: 'SetReplicationFactor'; readonly pick: number; readonly replicationFactor: number }
+  | { readonly type: 'MoveReplica'; readonly pick: number }
+);
+
+export const STEPS = [...RANGE_STEPS, ...REPLICA_STEPS] as const;
+export type StepName = (typeof STEPS)[number];
+
+export const VICTIMS = ['actor', 'driver', 'all'] as const;
+
+/** A fault that waits for a step of a move. */
+export interface StepStrike {
+  /** It strikes at the first such step from this time on. */
+  readonly atMs: number;
+  readonly after: StepName;
+  readonly how: 'crash' | 'pause';
+  /** The node that did the step, the leader of group 0, or every node. */
+  readonly victim: (typeof VICTIMS)[number];
+  readonly downMs: number;
+}
+
+const atMs = milliseconds('When the operator first asks, in milliseconds of virtual time.');
+const keySpace: Shape = { type: 'text', about: 'The text before the last "/" of its keys.' };
+const pick = count('Chooses among the partitions and nodes that there are at that time.');
+
+function command(name: string, about: string, fields: RecordShape['fields']): RecordShape {
+  return {
+    type: 'record',
+    about,
+    fields: { type: { type: 'choice', about: 'The kind of command.', of: [name] }, atMs, ...fields },
+  };
+}
+
+const COMMANDS: Readonly<Record<OperatorCommand['type'], RecordShape>> = {
+  RegisterKeySpace: command('RegisterKeySpace', 'The key space gets ranges.', { keySpace }),
+  UnregisterKeySpace: command('UnregisterKeySpace', 'The key space returns to hashing.', { keySpace }),
+  SplitRange: command('SplitRange', 'A range is split.', {
+    keySpace,
+    splitKey: { type: 'text', about: 'The first key of the upper half.' },
+  }),
+  MergeRanges: command('MergeRanges', 'Small ranges are merged.', {}),
+  SetReplicationFactor: command('SetReplicationFactor', 'A partition gets a replication factor of its own.', {
+    pick,
+    replicationFactor: count('The number of its voters; 0 for that of the cluster.'),
+  }),
+  MoveReplica: command('MoveReplica', 'A replica moves to another node.', { pick }),
+};
+
+const STRIKE: Readonly<Record<keyof StepStrike, Shape>> = {
+  atMs: milliseconds('It strikes at the first such step from this time on.'),
+  after: { type: 'choice', about: 'A step of a split, a merge or the move of a replica.', of: STEPS },
+  how: { type: 'choice', about: 'What happens to the victim.', of: ['crash', 'pause'] },
+  victim: {
+    type: 'choice',
+    about: 'The node that did the step, the leader of group 0, or every node.',
+    of: VICTIMS,
+  },
+  downMs: milliseconds('How long the victim stays away.'),
+};
+
+export const RANGES_SHAPE: Shape = {
+  type: 'record',
+  about: 'An operator changes ranges and replicas, and clients use key spaces with more keys. Needs meta.',
+  fields: {
+    commands: {
+      type: 'list',
+      about: 'What the operator asks for.',
+      of: { type: 'tagged', about: 'A command.', by: 'type', of: COMMANDS },
+    },
+    strikes: {
+      type: 'list',
+      about: 'Faults between two steps of a move.',
+      of: { type: 'record', about: 'A fault that waits for a step.', fields: STRIKE },
+    },
+  },
+};

@@ -1,0 +1,49 @@
+/** Crashes and pauses that fall between two steps of a split, a merge or the move of a replica. */
+
+import { radixGet } from '../../../core/collections/radix-array.js';
+import type { NodeId } from '../../../core/machine/units.js';
+import { META_GROUP } from '../../../core/placement/roster.js';
+import type { NodeWorld } from '../replicas.js';
+import type { Desk } from '../../system/system.js';
+import { feel } from '../../world/fault-effects.js';
+import { callAt, crashNode, pauseNode, startNode } from '../../world/world.js';
+import type { StepName, StepStrike } from './settings.js';
+
+const MS = 1_000;
+
+/** Gives the function that is told of each step. It strikes when the node's turn is over. */
+export function armStrikes(
+  world: NodeWorld,
+  strikes: readonly StepStrike[],
+  desk: Desk,
+): (actor: NodeId, name: string, step: StepName) => void {
+  const waiting = [...strikes];
+  return (actor, name, step) => {
+    const place = waiting.findIndex(({ after, atMs }) => after === step && atMs * MS <= world.nowUs);
+    const [strike] = place < 0 || world.calm ? [] : waiting.splice(place, 1);
+    if (strike === undefined) return;
+    callAt(world, world.nowUs, () => {
+      const victims = world.calm ? [] : victimsOf(world, strike, actor);
+      if (victims.length === 0) return;
+      feel(world.felt, `${strike.how} between steps`);
+      desk.reach(`${strike.how} after: ${name}`);
+      const untilUs = world.nowUs + strike.downMs * MS;
+      for (const node of victims) {
+        if (strike.how === 'pause') pauseNode(world, node, untilUs);
+        else {
+          crashNode(world, node);
+          callAt(world, untilUs, () => startNode(world, node));
+        }
+      }
+    });
+  };
+}
+
+function victimsOf({ nodes }: NodeWorld, { victim }: StepStrike, actor: NodeId): readonly NodeId[] {
+  if (victim === 'actor') return [actor];
+  return nodes.flatMap(({ id, state }) =>
+    state !== undefined && (victim === 'all' || radixGet(state.groups, META_GROUP)?.raft.role === 'leader')
+      ? [id]
+      : [],
+  );
+}

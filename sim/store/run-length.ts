@@ -1,0 +1,121 @@
+/**
+ * Short runs: a scenario cut to a number of paces (election timeouts), with its faults moved closer together, and with clients that work
+ * from the start until the calm. The run ends as soon as all is answered and level.
+ */
+
+import type { Fault } from '../faults/fault.js';
+import type { Scenario, WorkloadSettings } from '../faults/scenario.js';
+import { takeTurns } from '../faults/turns.js';
+import type { RangeSettings } from './ranges/settings.js';
+import { drawLogarithmic, streamOf } from '../world/chance.js';
+import type { KeyValueScenario } from './settings.js';
+
+/** Classes of length in paces, and their seeds in a round. Twice as long is a third as often. The short ones come first. */
+const LENGTHS = [
+  { least: 12, most: 23, seeds: 27 },
+  { least: 24, most: 47, seeds: 9 },
+  { least: 48, most: 95, seeds: 3 },
+  { least: 96, most: 383, seeds: 1 },
+];
+
+const lengthTurns = takeTurns(
+  'lengths',
+  LENGTHS.flatMap((length) => Array.from({ length: length.seeds }, () => length)),
+);
+
+/** The length of a seed's storm in the default sweep. */
+export function pacesOfSeed(seed: number): number {
+  const { least, most } = lengthTurns(seed);
+  return drawLogarithmic(streamOf(seed, 'size', 'paces'), least, most, 0);
+}
+
+const FAULTS_IN_TEN_PACES = { least: 4, most: 16 };
+const OPERATIONS_IN_A_PACE = { least: 6, most: 24 };
+
+/**
+ * The scenario with a storm of so many paces, unless its own is shorter.
+ *
+ * @param keepsTimes the faults follow a plan, so they stay where they are.
+ */
+export function cutTo(paces: number, whole: KeyValueScenario, keepsTimes: boolean = false): KeyValueScenario {
+  const { seed, settings, calm } = whole;
+  const { ranges, node } = settings;
+  const atMs = Math.min(calm.atMs, paces * node.electionTimeoutMs);
+  const { least, most } = FAULTS_IN_TEN_PACES;
+  const density = drawLogarithmic(streamOf(seed, 'size', 'density of faults'), least, most, 0);
+  // The faults of a run with ranges leave its moves time to end.
+  const count =
+    keepsTimes || ranges !== undefined ? 0 : Math.ceil((density * atMs) / (10 * node.electionTimeoutMs));
+  return {
+    ...whole,
+    draws: 'by time',
+    settings: ranges === undefined ? settings : { ...settings, ranges: cutRanges(ranges, calm.atMs, atMs) },
+    workload: busyUntil(atMs, whole),
+    faults: cutFaults(whole, atMs, count),
+    calm: { ...calm, atMs },
+    minimumMs: atMs,
+  };
+}
+
+/** The first faults, `count` of them if there are so many, spread over the shorter storm. With a count of 0 they keep their times. */
+function cutFaults({ faults, calm }: Scenario, toMs: number, count: number): readonly Fault[] {
+  const others = faults.filter((fault) => !destroys(fault));
+  const takenMs = count === 0 ? toMs : Math.max(toMs, others[count]?.atMs ?? calm.atMs);
+  // One long fault would leave a short storm no time for anything else.
+  const longestMs = count === 0 ? toMs : Math.ceil(toMs / 8);
+  const moved = (fault: Fault, fromMs: number): Fault => {
+    const atMs = Math.floor((fault.atMs * toMs) / fromMs);
+    return movedTo(fault, atMs, Math.min(toMs, atMs + longestMs));
+  };
+  return [
+    ...others.filter(({ atMs }) => atMs < takenMs).map((fault) => moved(fault, takenMs)),
+    // What the scenario expects depends on these, so all of them stay.
+    ...faults.filter(destroys).map((fault) => moved(fault, calm.atMs)),
+  ].sort((a, b) => a.atMs - b.atMs);
+}
+
+export function destroys({ type }: Fault): boolean {
+  return type === 'LoseDisk' || type === 'BitRot';
+}
+
+/** The fault with another start. It lasts as long as before, but ends by `endMs`. */
+export function movedTo(fault: Fault, atMs: number, endMs: number): Fault {
+  if ('untilMs' in fault)
+    return { ...fault, atMs, untilMs: Math.min(endMs, atMs + fault.untilMs - fault.atMs) };
+  return 'downMs' in fault
+    ? { ...fault, atMs, downMs: Math.min(fault.downMs, endMs - atMs) }
+    : { ...fault, atMs };
+}
+
+function cutRanges({ commands, strikes }: RangeSettings, fromMs: number, toMs: number): RangeSettings {
+  return {
+    commands: commands.filter(({ atMs }) => atMs < toMs),
+    strikes: strikes.map((strike) => ({ ...strike, atMs: Math.floor((strike.atMs * toMs) / fromMs) })),
+  };
+}
+
+/** Clients that work until this time, and make no more operations on average than in the whole scenario. */
+function busyUntil(atMs: number, whole: KeyValueScenario): WorkloadSettings {
+  const { seed, settings, workload } = whole;
+  const { clients, operationsPerClient } = workload;
+  // These clients must meet in the lines for locks, so they keep their own speed.
+  if (settings.transactions?.orderly === true) return { ...workload, untilCalm: true };
+  const paceMs = settings.node.electionTimeoutMs;
+  const { least, most } = OPERATIONS_IN_A_PACE;
+  const rate = drawLogarithmic(streamOf(seed, 'size', 'rate of operations'), least, most, 0);
+  const thinkMs = Math.ceil(
+    Math.max(Math.min((clients * paceMs) / rate, 2 * paceMs), atMs / Math.max(1, operationsPerClient)),
+  );
+  return {
+    ...workload,
+    thinkMs,
+    operationsPerClient: 10 + Math.ceil((2 * atMs) / thinkMs),
+    untilCalm: true,
+    ...finalRequestsOf(whole),
+  };
+}
+
+/** A node that has left the cluster, or has not been taken in, need not answer. No node need where too much was destroyed. */
+function finalRequestsOf({ spares = 0, expect }: KeyValueScenario): Pick<WorkloadSettings, 'finalRequests'> {
+  return spares === 0 && expect === 'service' ? { finalRequests: 'answers and reads' } : {};
+}

@@ -1,0 +1,88 @@
+/** What the nodes of our system and their clients are told in a run. */
+
+import type { NodeOptions } from '../../core/settings/options.js';
+import type { Scenario } from '../faults/scenario.js';
+import type { RangeSettings } from './ranges/settings.js';
+import type { ThreadSettings } from './threads/settings.js';
+
+export interface KeyValueSettings {
+  readonly partitions: number;
+  /** What every node is told; the core documents the fields. */
+  readonly node: NodeSettings;
+  readonly keys: number;
+  /** Of every hundred operations, so many are reads. */
+  readonly readPercent: number;
+  /** Of every hundred reads, so many are by lease, at a follower or stale, in about equal parts. */
+  readonly specialReadPercent: number;
+  /** Of every hundred operations, so many are on locks, sequences and keys with a time to live; absent for none. */
+  readonly services?: number;
+  /** Those operations are all of this kind; absent for a mix. */
+  readonly serviceKind?: ServiceKind;
+  /** Clients run whole transactions, too; absent for none. */
+  readonly transactions?: TransactionSettings;
+  /** An operator takes backups, which are restored and checked at the end; absent for none. */
+  readonly backups?: boolean;
+  /** Clients erase the keys of services in place of deleting them, and an operator compacts nodes; absent for neither. */
+  readonly erases?: boolean;
+  /** An operator changes ranges and replicas; absent for none. */
+  readonly ranges?: RangeSettings;
+  /** Rounds of churn over months replace the clients and their checks (`months/trial.ts`); absent for an ordinary run. */
+  readonly months?: boolean;
+  /** Absent for one thread on every node. */
+  readonly threads?: ThreadSettings;
+}
+
+export interface TransactionSettings {
+  /** Of every hundred things that a client does, so many are transactions or plain operations on their keys. */
+  readonly percent: number;
+  /** All of them are of this kind; absent for a mix. */
+  readonly kind?: TransactionKind;
+  /** How many lists and registers there are. */
+  readonly keys: number;
+  /** A transaction that is aborted is tried again until it commits, so that nobody may starve; otherwise at most twice more. */
+  readonly insists: boolean;
+  /**
+   * There is no fault that could excuse it: a deadlock that lasts, whom others overtake on the way to a lock, or a lock that outlives its
+   * transaction is a failure.
+   */
+  readonly orderly?: true;
+  /** Every second session yields at its first try, and a commit after a lost lock is a failure. Needs `detectLostLocks`. */
+  readonly yielding?: boolean;
+}
+
+/** Those that a mix is of. */
+export const TRANSACTION_KINDS = ['lists', 'registers', 'bank', 'rooms', 'token'] as const;
+/**
+ * Of `knots` each transaction locks several lists in any order, and waits for as long as it takes. `scripts` lock two lists, have little
+ * time, and fail often.
+ */
+export const ALL_TRANSACTION_KINDS = [...TRANSACTION_KINDS, 'knots', 'scripts'] as const;
+export type TransactionKind = (typeof ALL_TRANSACTION_KINDS)[number];
+/** Those that clients run in sessions, operation by operation. */
+export type SessionKind = Exclude<TransactionKind, 'scripts'>;
+
+/** Those that a mix is of. */
+export const SERVICE_KINDS = ['locks', 'sequences', 'timed keys'] as const;
+/** Of `held pasts` clients hold the past of a few keys, and read it; only where the cluster has a group 0. */
+export const ALL_SERVICE_KINDS = [
+  ...SERVICE_KINDS,
+  'held pasts',
+  'mix and held pasts',
+  'lasting leases',
+] as const;
+export type ServiceKind = (typeof ALL_SERVICE_KINDS)[number];
+
+export type NodeSettings = Omit<
+  NodeOptions,
+  | 'node'
+  | 'voters'
+  | 'addresses'
+  | 'zone'
+  | 'storages'
+  | 'bootstrapWithout'
+  | 'partitions'
+  | 'entities'
+  | 'clusterVersion'
+>;
+
+export type KeyValueScenario = Scenario<KeyValueSettings>;

@@ -1,0 +1,115 @@
+/** The part of a run that is about threads: their host, their troubles, their rules, and what the other checks see of them. */
+
+import { radixForEach } from '../../../core/collections/radix-array.js';
+import type { NodeId } from '../../../core/machine/units.js';
+import { MAIN_THREAD } from '../../../core/messages/thread-post.js';
+import type { NodeObserver } from '../check/node-rules.js';
+import { createThreadRules } from '../check/thread-rules.js';
+import type { ThreadTurn } from '../check/thread-turn.js';
+import type { NodeWorld } from '../replicas.js';
+import type { KeyValueScenario } from '../settings.js';
+import type { Desk } from '../../system/system.js';
+import { callAt, nodeOf } from '../../world/world.js';
+import { createThreadHost, type ThreadHost } from './host.js';
+import { noteLandmarks } from './coverage-points.js';
+import { mainStateOf, type ThreadedState, type ThreadedStep, type ThreadStep } from './machine.js';
+import type { ThreadSettings } from './settings.js';
+import { startTroubles, type Troubles } from './troubles.js';
+import { showThreads, threadTurnOf } from './view.js';
+
+export interface ThreadTrial extends Pick<Troubles, 'recall' | 'keepHome'> {
+  /** What the thread has done whose turn the observers see just now. */
+  taken(): ThreadStep;
+  turn(): ThreadTurn;
+  /** The rules of nodes, which are shown the turns of single threads. */
+  show(rules: NodeObserver): NodeObserver;
+  /**
+   * The observer of the whole run.
+   *
+   * @param ofNodes sees every turn, with the groups themselves in the state.
+   * @param ofMain sees only the main thread, as the parts of a real host do that follow its steps.
+   */
+  around(ofNodes: NodeObserver, ofMain: NodeObserver): NodeObserver;
+  /** @param isOver whether all else is done and level. Only then do the groups come home, so they must get there on their workers. */
+  start(world: NodeWorld, isOver: (healed: readonly NodeId[]) => boolean): void;
+  /** What is still under way, in words; undefined for nothing. */
+  unsettled(healed: readonly NodeId[]): string | undefined;
+}
+
+const LOOK_EVERY_US = 200_000;
+
+export function createThreadTrial(
+  scenario: KeyValueScenario,
+  settings: ThreadSettings,
+  desk: Desk,
+): ThreadTrial {
+  const rules = createThreadRules();
+  const reach = (feature: string): void => desk.reach(feature);
+  /** By node: how many threads it had at its last start. */
+  const counts: number[] = [];
+  let world: NodeWorld;
+  let host: ThreadHost;
+  let troubles: Troubles;
+  let taken: ThreadStep;
+  let turn: ThreadTurn;
+
+  const unsettledOn = (node: NodeId): string | undefined => {
+    const state = nodeOf(world, node).state as ThreadedState | undefined;
+    if (state === undefined) return undefined;
+    if (rules.unanswered(node) > 0)
+      return `node ${node} has not answered ${rules.unanswered(node)} direct requests`;
+    let away = 0;
+    radixForEach(mainStateOf(state).groups, (group) => void (away += Number(group.away !== undefined)));
+    return away === 0 ? undefined : `node ${node} has ${away} groups on worker threads`;
+  };
+
+  return {
+    taken: () => taken,
+    turn: () => turn,
+    show: (shown) => showThreads(shown, () => taken),
+    recall: (node) => troubles.recall(node),
+    keepHome: (node) => troubles.keepHome(node),
+    unsettled: (healed) => healed.map(unsettledOn).find((why) => why !== undefined),
+    around: (ofNodes, ofMain) => ({
+      started(node, boot, step, version) {
+        const { length } = (step.state as ThreadedState).machines;
+        if ((counts[node] ?? length) !== length) reach('node restarted with another number of threads');
+        counts[node] = length;
+        rules.started(node);
+        ofNodes.started(node, boot, step, version);
+        ofMain.started(node, boot, { ...step, state: mainStateOf(step.state) }, version);
+      },
+      stepped(node, before, input, step, bent) {
+        ({ taken } = step as unknown as ThreadedStep);
+        turn = threadTurnOf(taken);
+        rules.stepped(node, before as ThreadedState, input.events, step.state as ThreadedState, taken);
+        ofNodes.stepped(node, before, input, step, bent);
+        if (taken.thread === MAIN_THREAD)
+          ofMain.stepped(node, taken.before, input, taken.step as typeof step, bent);
+        noteLandmarks(taken, reach);
+        host.stepped(node, taken);
+        troubles.stepped(node, before, step.state, taken);
+      },
+      synced(node, writes) {
+        rules.synced(node, writes);
+        ofNodes.synced(node, writes);
+        ofMain.synced(node, writes);
+      },
+      crashed(node) {
+        ofNodes.crashed(node);
+        ofMain.crashed(node);
+      },
+    }),
+    start(opened, isOver) {
+      world = opened;
+      host = createThreadHost(world, settings, scenario.settings.partitions);
+      troubles = startTroubles(world, host, scenario, settings);
+      const look = (): void => {
+        const healed = world.nodes.flatMap(({ id, calm }) => (calm ? [id] : []));
+        if (isOver(healed) && healed.map((node) => troubles.recall(node)).every(Boolean)) return;
+        callAt(world, world.nowUs + LOOK_EVERY_US, look);
+      };
+      callAt(world, scenario.calm.atMs * 1_000, look);
+    },
+  };
+}

@@ -1,0 +1,40 @@
+/** Threads for the nodes of any scenario. They are drawn apart, so everything else in the scenario stays as it is. */
+
+import type { KeyValueScenario } from '../settings.js';
+import { drawOne, streamOf } from '../../world/chance.js';
+import type { ThreadSettings } from './settings.js';
+
+/** The scenario with 2 to `most` threads on each node. Without `most` that is drawn, and some starts have one thread. */
+export function withThreads(scenario: KeyValueScenario, most?: number): KeyValueScenario {
+  const { seed, settings, faults } = scenario;
+  const stream = streamOf(seed, 'fault', 'threads');
+  const { electionTimeoutMs } = settings.node;
+  // Some checks of such runs accept no delay.
+  const isFaultless = faults.length === 0 || settings.transactions?.orderly === true;
+  const threads: ThreadSettings = {
+    least: most === undefined ? drawOne(stream, [1, 2, 2], 0) : 2,
+    most: most ?? drawOne(stream, [2, 3, 4], 1),
+    maxDelayUs: drawOne(stream, isFaultless ? [20, 300] : [20, 300, 2_000, 8_000], 2),
+    directPercent: drawOne(stream, [0, 30, 60, 95], 3),
+    moveChance: drawOne(stream, [2_000, 6_000, 15_000, 40_000], 4),
+    copiesParcels: drawOne(stream, [false, false, true], 8),
+    stallEveryMs: isFaultless ? 0 : drawOne(stream, [0, 1_000, 5_000], 5),
+    crashEveryMs: isFaultless ? 0 : drawOne(stream, [0, 0, 15_000], 6),
+    maxStallMs: drawOne(stream, [20, electionTimeoutMs >>> 1, 3 * electionTimeoutMs], 7),
+  };
+  return { ...scenario, settings: { ...settings, threads } };
+}
+
+/** Plainer threads, the most promising first, for shrinking. */
+export function plainerThreads(threads: ThreadSettings): readonly ThreadSettings[] {
+  const { most, maxDelayUs, directPercent, moveChance, stallEveryMs, crashEveryMs } = threads;
+  return [
+    ...(crashEveryMs > 0 ? [{ crashEveryMs: 0 }] : []),
+    ...(stallEveryMs > 0 ? [{ stallEveryMs: 0 }] : []),
+    ...(directPercent > 0 ? [{ directPercent: 0 }] : []),
+    ...(most > 2 ? [{ least: 2, most: 2 }] : []),
+    ...(maxDelayUs > 20 ? [{ maxDelayUs: 20 }] : []),
+    ...(threads.copiesParcels ? [{ copiesParcels: false }] : []),
+    ...(moveChance > 2_000 ? [{ moveChance: moveChance >>> 2 }] : []),
+  ].map((changed) => ({ ...threads, ...changed }));
+}

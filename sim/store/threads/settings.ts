@@ -1,0 +1,57 @@
+/** What a scenario says about the threads of its nodes. */
+
+import { count, microseconds, milliseconds, perMillion } from '../../faults/fault-shapes.js';
+import type { SystemRules } from '../../faults/schema.js';
+import type { Shape } from '../../faults/shape.js';
+
+export interface ThreadSettings {
+  /** At each start a node draws its number of threads from this range, the main thread included. */
+  readonly least: number;
+  readonly most: number;
+  /** The longest time between a post and its arrival, unless a thread stalls. */
+  readonly maxDelayUs: number;
+  /** Of every hundred requests of clients, so many go directly to a worker. */
+  readonly directPercent: number;
+  /** Of a million turns that change a group, so many are followed by its move; more while something rare is under way. */
+  readonly moveChance: number;
+  /** A group arrives as a copy that shares no object with the original, as between real threads. */
+  readonly copiesParcels: boolean;
+  /** The mean times between two such events on one node, until the calm; 0 for none. */
+  readonly stallEveryMs: number;
+  readonly crashEveryMs: number;
+  readonly maxStallMs: number;
+}
+
+export const MOST_THREADS = 64;
+
+const FIELDS: Readonly<Record<keyof ThreadSettings, Shape>> = {
+  least: count('At each start a node draws its number of threads: at least so many.', 1, MOST_THREADS),
+  most: count('The most threads of a node, the main thread included.', 2, MOST_THREADS),
+  maxDelayUs: microseconds('The longest delay of a message between two threads.'),
+  directPercent: count('Of every hundred requests of clients, so many go directly to a worker.', 0, 100),
+  moveChance: perMillion('How often a partition moves to another thread after a turn that changed it.'),
+  copiesParcels: { type: 'truth', about: 'A partition arrives as a copy, as between real threads.' },
+  stallEveryMs: milliseconds('The mean time between two stalls of a thread on one node; 0 for no stalls.'),
+  crashEveryMs: milliseconds('The mean time until a worker crashes its node; 0 for never.'),
+  maxStallMs: milliseconds('The longest stall.'),
+};
+
+export const THREADS_SHAPE: Shape = {
+  type: 'record',
+  about: 'Nodes have several threads, between which partitions move.',
+  fields: FIELDS,
+};
+
+/** What the shape cannot say. */
+export function checkThreads(threads: ThreadSettings | undefined): ReturnType<SystemRules['check']> {
+  if (threads === undefined || threads.least <= threads.most) return [];
+  const { least, most } = threads;
+  return [
+    {
+      path: 'settings.threads.least',
+      seen: String(least),
+      expected: `at most settings.threads.most, which is ${most}`,
+      advice: 'Lower it, or raise the other.',
+    },
+  ];
+}

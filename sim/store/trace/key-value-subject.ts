@@ -1,0 +1,14 @@
+/** Our own system, as the recorder and the tools for traces see it. */
+
+import { nodeId } from '../../../core/machine/units.js';
+import type { NodeState } from '../../../core/node/state.js';
+import { describeNode } from '../../../core/node/status.js';
+import { nodeNotation } from './node-notation.js';
+import { nodeSubject } from './node-subject.js';
+import type { SystemSubject } from '../../trace/subject.js';
+
+export const keyValueSubject: SystemSubject = {
+  ...nodeSubject,
+  ...nodeNotation,
+  summarize: (node: number, state: NodeState) => describeNode({ node: nodeId(node) }, state),
+};

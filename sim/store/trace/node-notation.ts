@@ -1,0 +1,98 @@
+/** How traces hold what our nodes say, are asked and store: in their wire encoding. */
+
+import { fromBase64, toBase64 } from '../../../core/data/base64.js';
+import { groupId } from '../../../core/machine/units.js';
+import type { NodeRequest } from '../../../core/messages/admin.js';
+import type { Stored } from '../../../core/messages/disk.js';
+import type { NodeMessage } from '../../../core/messages/node-message.js';
+import type { NodeMachine } from '../../../core/node/host.js';
+import type { Operation, RequestId } from '../../../core/operations/command.js';
+import type { Decoded } from '../../../core/data/decoded.js';
+import { decodeNodeMessage, encodeNodeMessage } from '../../../core/wire/messages/node-message.js';
+import { decodeTransactionCall, encodeTransactionCall } from '../../../core/wire/messages/session.js';
+import { decodeStored, encodeStored } from '../../../core/wire/records/stored.js';
+import { hashOfStep } from '../threads/hash.js';
+import { asRequest, orderOfRequest, readOrder } from '../threads/orders.js';
+import { describeEffect, describeEvent } from './describe.js';
+import { createNotation, type Notation, type RequestEvent } from '../../trace/notation.js';
+import type { StartLine, TraceOperation, TurnLine } from '../../trace/record.js';
+import type { TraceWriter } from '../../trace/recorder.js';
+
+/** The fields of operations that hold bytes. */
+const BYTE_FIELDS: readonly string[] = ['value', 'compareValue', 'owner', 'message'];
+
+export const nodeNotation: Notation & TraceWriter = {
+  ...createNotation({
+    writeMessage: (message: NodeMessage) => toBase64(encodeNodeMessage(message)),
+    readMessage: (text) => valueOf(decodeNodeMessage(bytesOf(text))),
+    writeRecord: (value: Stored) => toBase64(encodeStored(value)),
+    readRecord: (text) => valueOf(decodeStored(bytesOf(text))),
+    writeRequest,
+    readRequest,
+  }),
+  describeEvent,
+  describeEffect,
+  hashOf: hashOfStep,
+};
+
+/** What the machine of a node was started with. @throws Error when a record cannot be read. */
+export const decodeBoot = nodeNotation.bootOf as (line: StartLine) => Parameters<NodeMachine['start']>[0];
+
+/** What a node was handed in a turn. @throws Error when a message cannot be read. */
+export const decodeTurn = nodeNotation.turnOf as (line: TurnLine) => Parameters<NodeMachine['step']>[1];
+
+function writeRequest(token: number, request: NodeRequest): RequestEvent {
+  const order = orderOfRequest(request);
+  if (order !== undefined) return { token, order };
+  if ('admin' in request) return { token, admin: request.admin };
+  if ('ranges' in request) return { token, ranges: request.ranges };
+  if ('transaction' in request) {
+    return { token, transaction: toBase64(encodeTransactionCall(request.transaction)) };
+  }
+  const { requestId, operation, isInternal } = 'direct' in request ? request.direct : request;
+  const event = { token, requestId: requestId ?? null, operation: writeOperation(operation) };
+  const call = isInternal === true ? { ...event, isInternal } : event;
+  return 'direct' in request ? { ...call, group: request.group } : call;
+}
+
+function readRequest(event: RequestEvent): NodeRequest {
+  if ('order' in event) return asRequest(readOrder(event.order));
+  if ('admin' in event) return { admin: event.admin };
+  if ('ranges' in event) return { ranges: event.ranges };
+  if ('transaction' in event) {
+    return { transaction: valueOf(decodeTransactionCall(bytesOf(event.transaction))) };
+  }
+  if ('request' in event) throw new Error('it is one to another system than ours');
+  const operation = readOperation(event.operation);
+  const { requestId, isInternal, group } = event;
+  const call = requestId === null ? { operation } : { requestId: requestId as RequestId, operation };
+  const request = isInternal === true ? { ...call, isInternal } : call;
+  return group === undefined ? request : { direct: request, group: groupId(group) };
+}
+
+function writeOperation(operation: Operation): TraceOperation {
+  const fields = Object.entries(operation).map(([name, value]: [string, unknown]) => [
+    name,
+    value instanceof Uint8Array ? toBase64(value) : value,
+  ]);
+  return Object.fromEntries(fields) as TraceOperation;
+}
+
+function readOperation(operation: TraceOperation): Operation {
+  const fields = Object.entries(operation).map(([name, value]: [string, unknown]) => [
+    name,
+    typeof value === 'string' && BYTE_FIELDS.includes(name) ? bytesOf(value) : value,
+  ]);
+  return Object.fromEntries(fields) as Operation;
+}
+
+function bytesOf(text: string): Uint8Array {
+  const bytes = fromBase64(text);
+  if (bytes === undefined) throw new Error('it holds bytes that are not base64');
+  return bytes;
+}
+
+function valueOf<Value>(decoded: Decoded<Value>): Value {
+  if (!decoded.ok) throw new Error(decoded.reason);
+  return decoded.value;
+}

@@ -1,0 +1,125 @@
+/**
+ * Watches that locks of transactions end with their transactions, where nothing excuses a delay: in the calm, and in runs without faults.
+ *
+ * A lock is stray when the node that coordinates its transaction no longer has a session for it; where all transactions are scripts, also
+ * when the session has no script any more. The release is then on its way, so a stray lock may be held for a moment, and no longer.
+ */
+
+import { mapForEach, mapGet } from '../../../core/collections/ordered-map.js';
+import { radixForEach, radixGet } from '../../../core/collections/radix-array.js';
+import type { NodeId } from '../../../core/machine/units.js';
+import { memberOf } from '../../../core/placement/roster.js';
+import type { NodeState } from '../../../core/node/state.js';
+import { transactionIdOf, type TransactionId } from '../../../core/operations/transaction-command.js';
+import { timestampOf } from '../../../core/transactions/names.js';
+import type { NodeObserver } from '../check/node-rules.js';
+import { readClocks, type NodeClock } from '../../world/clock.js';
+import { PropertyBroken } from '../../world/world.js';
+
+interface Known {
+  readonly id: NodeId;
+  readonly state: NodeState | undefined;
+  readonly clock: NodeClock;
+  readonly calm: boolean;
+}
+
+export interface LockOwnerWatch {
+  readonly nowUs: () => number;
+  /** Those that are in use. */
+  readonly nodes: () => readonly Known[];
+  /** No node and no link has ever had a fault. */
+  readonly orderly: boolean;
+  readonly onlyScripts: boolean;
+}
+
+/** How long a stray lock may be held: a few messages, and a request that is sent once more. */
+export const MOST_STRAY_US = 3_000_000;
+const LOOK_EVERY_US = 100_000;
+
+/** The observer, which also looks for stray locks from time to time. */
+export function watchLockOwners(observer: NodeObserver, watch: LockOwnerWatch): NodeObserver {
+  let since = new Map<string, number>();
+  let lookAtUs = 0;
+  const look = (): void => {
+    const nowUs = watch.nowUs();
+    if (nowUs < lookAtUs) return;
+    lookAtUs = nowUs + LOOK_EVERY_US;
+    const found = new Map<string, number>();
+    for (const { place, detail } of strayLocks(watch, nowUs)) {
+      const sinceUs = since.get(place) ?? nowUs;
+      found.set(place, sinceUs);
+      if (nowUs - sinceUs <= MOST_STRAY_US) continue;
+      const ms = Math.floor((nowUs - sinceUs) / 1_000);
+      throw new PropertyBroken('locks end with their transactions', `${detail}, for ${ms} ms by now`);
+    }
+    since = found;
+  };
+  return {
+    ...observer,
+    stepped(node, before, turn, step, bent) {
+      look();
+      observer.stepped(node, before, turn, step, bent);
+    },
+  };
+}
+
+interface Stray {
+  readonly place: string;
+  readonly detail: string;
+}
+
+function strayLocks({ nodes, orderly, onlyScripts }: LockOwnerWatch, nowUs: number): readonly Stray[] {
+  const strays: Stray[] = [];
+  const well = nodes().filter(({ calm }) => calm || orderly);
+  const scripted = new Set<TransactionId>();
+  for (const { state } of onlyScripts ? well : []) {
+    if (state?.scripts === undefined) continue;
+    radixForEach(state.scripts.runs, ({ handle }) => {
+      if (handle !== undefined) scripted.add(transactionIdOf(handle.id, state.incarnation));
+    });
+  }
+  for (const { id, state, clock } of well) {
+    if (state === undefined) continue;
+    const { monotonic } = readClocks(clock, nowUs);
+    radixForEach(state.groups, ({ raft, keyValues: lead }, group) => {
+      for (const table of [lead?.locks?.persistent, lead?.locks?.ephemeral]) {
+        if (table === undefined) continue;
+        mapForEach(table.locks, (name, { transaction, endsAt }) => {
+          if (endsAt <= monotonic) return;
+          const why = whyStray(well, transaction, onlyScripts ? scripted : undefined);
+          if (why === undefined) return;
+          strays.push({
+            place: `${id}/${group}/${raft.term}/${name}`,
+            detail: `node ${id} keeps a lock of transaction ${transaction} in group ${group}, but ${why}`,
+          });
+        });
+      }
+    });
+  }
+  return strays;
+}
+
+/** Why nobody needs the locks of a transaction; undefined where somebody may. */
+function whyStray(
+  well: readonly Known[],
+  transaction: TransactionId,
+  scripted: ReadonlySet<TransactionId> | undefined,
+): string | undefined {
+  const stamp = timestampOf(transaction);
+  const state = well.find(({ id }) => id === stamp?.node)?.state;
+  // The locks of a coordinator that crashed or was removed end when their time is over.
+  if (stamp === undefined || state === undefined || isRemoved(state, stamp.node)) return undefined;
+  if (transactionIdOf(stamp, state.incarnation) !== transaction) return undefined;
+  const { coordination } = state;
+  if (coordination === undefined) return undefined;
+  const number = mapGet(coordination.numbers, transaction);
+  const session = number === undefined ? undefined : radixGet(coordination.sessions, number);
+  if (session === undefined) return 'its coordinator knows of no such transaction any more';
+  const isOpen = session.phase.type === 'Open' || session.phase.type === 'Draining';
+  return isOpen && scripted?.has(transaction) === false ? 'its script is over' : undefined;
+}
+
+/** A node that has left the cluster learns of no leaders any more, so it cannot send a release. */
+function isRemoved({ membership: { roster } }: NodeState, node: NodeId): boolean {
+  return roster !== undefined && memberOf(roster, node) === undefined;
+}

@@ -1,0 +1,176 @@
+/** Changes of a storm of the store that stress transactions. */
+
+import type { Fault } from '../../faults/fault.js';
+import { smooth } from '../../faults/generic-profiles.js';
+import { drawBelow, drawBetween, drawOne, streamOf } from '../../world/chance.js';
+import type { KeyValueScenario } from '../settings.js';
+import { ofKinds, UNSEATING } from '../profiles/variations.js';
+
+/** Transactions alone, and besides the storm crashes so often that they come between any two steps of a commit. */
+export function transact(storm: KeyValueScenario): KeyValueScenario {
+  const { seed, settings, workload, calm, nodes } = storm;
+  const partitions = Math.max(3, settings.partitions);
+  const stream = streamOf(seed, 'fault', 'crashes among transactions');
+  const everyMs = drawOne(stream, [700, 1_500, 4_000], 0);
+  const crashes: Fault[] = [];
+  for (let strike = 1, atMs = everyMs; atMs < calm.atMs; strike += 1) {
+    const downMs = drawBetween(stream, 20, 500, strike, 1);
+    const target =
+      drawBelow(stream, 2, strike, 2) === 0
+        ? { leaderOf: drawBetween(stream, 1, partitions, strike, 3) }
+        : { node: drawBetween(stream, 1, nodes, strike, 4) };
+    const untilMs = Math.min(calm.atMs, atMs + downMs);
+    crashes.push(
+      drawBelow(stream, 2, strike, 5) === 0
+        ? { type: 'CrashAtWrite', atMs, downMs: untilMs - atMs, target }
+        : { type: 'Crash', atMs, untilMs, target },
+    );
+    atMs += drawBetween(stream, everyMs >>> 2, 2 * everyMs, strike, 6);
+  }
+  return {
+    ...storm,
+    settings: { ...settings, partitions, transactions: { percent: 100, keys: 6, insists: false } },
+    workload: { ...workload, clients: 8, operationsPerClient: 30, thinkMs: 300 },
+    calm: withReaping(calm),
+    faults: [...storm.faults, ...crashes].sort((a, b) => a.atMs - b.atMs),
+  };
+}
+
+/** The session of a client that is gone is taken away 15 seconds after its time, which may be 20 seconds. */
+function withReaping(calm: KeyValueScenario['calm']): KeyValueScenario['calm'] {
+  return { ...calm, limitMs: calm.limitMs + 40_000 };
+}
+
+/** Nobody is turned away for ever, however many want the same keys. */
+export function contend(storm: KeyValueScenario): KeyValueScenario {
+  const { settings, workload, calm } = storm;
+  return {
+    ...storm,
+    settings: {
+      ...settings,
+      partitions: Math.max(2, settings.partitions),
+      transactions: { percent: 100, keys: 2, insists: true },
+    },
+    workload: { ...workload, clients: 10, operationsPerClient: 15, thinkMs: 120 },
+    calm: withReaping(calm),
+  };
+}
+
+/** Runs so short that a thousand of them cost what a few storms of transactions do: the blows fall where transactions are. */
+export function strikeAtCommits(storm: KeyValueScenario): KeyValueScenario {
+  const fair = smooth(storm);
+  const { seed, settings, workload, calm } = fair;
+  const [nodes, partitions] = [3, 3];
+  const stream = streamOf(seed, 'fault', 'blows at commits');
+  const blows = Array.from({ length: drawBetween(stream, 2, 6, 0) }, (_, i): Fault => {
+    const atMs = drawBetween(stream, 300, 2_200, i, 1);
+    const downMs = drawBetween(stream, 20, 800, i, 2);
+    const untilMs = atMs + downMs;
+    const target =
+      drawBelow(stream, 2, i, 3) === 0
+        ? { leaderOf: drawBetween(stream, 1, partitions, i, 4) }
+        : { node: drawBetween(stream, 1, nodes, i, 5) };
+    const type = drawOne(stream, ['Crash', 'CrashAtWrite', 'Pause', 'Isolate', 'Mute'] as const, i, 6);
+    return type === 'CrashAtWrite' ? { type, atMs, downMs, target } : { type, atMs, untilMs, target };
+  });
+  return {
+    ...fair,
+    nodes,
+    spares: 0,
+    settings: {
+      ...settings,
+      partitions,
+      transactions: { percent: 100, keys: drawOne(stream, [2, 4, 6], 7), insists: false },
+    },
+    workload: {
+      ...workload,
+      clients: drawBetween(stream, 1, 4, 8),
+      operationsPerClient: 8,
+      thinkMs: drawOne(stream, [1, 20, 100], 9),
+    },
+    faults: blows.sort((a, b) => a.atMs - b.atMs),
+    calm: withReaping({ ...calm, atMs: 6_000 }),
+    minimumMs: 6_500,
+  };
+}
+
+/** What was taken for lost may still come, when others have been and gone. */
+export function delay(storm: KeyValueScenario): KeyValueScenario {
+  const late = { inOrder: false, slowChance: 100_000, slowMaxDelayUs: 1_500_000, duplicateChance: 200_000 };
+  return { ...storm, network: { ...storm.network, ...late } };
+}
+
+/** Everybody waits for locks, and whoever leads stays: with him the locks would go, and the line. */
+export function tangle(storm: KeyValueScenario, keys: number): KeyValueScenario {
+  const calm = smooth(storm);
+  const { settings, workload } = calm;
+  return {
+    ...calm,
+    settings: {
+      ...settings,
+      transactions: { percent: 100, kind: 'knots', keys, insists: true, orderly: true },
+      node: {
+        ...settings.node,
+        meta: false,
+        checksIdentity: false,
+        maxConcurrentSessions: 0,
+        diskStallMs: 10_000,
+      },
+    },
+    workload: { ...workload, clients: 8, operationsPerClient: 4, thinkMs: 20 },
+  };
+}
+
+/** More scripts than can be served, over several partitions. */
+export function hurry(storm: KeyValueScenario): KeyValueScenario {
+  const { settings, workload, ...fair } = tangle(storm, 6);
+  // Over fewer all the lists of these clients are in one of them.
+  const partitions = Math.max(3, settings.partitions);
+  return {
+    ...fair,
+    settings: {
+      ...settings,
+      partitions,
+      transactions: { percent: 100, kind: 'scripts', keys: 6, insists: false, orderly: true },
+    },
+    workload: { ...workload, clients: 24, operationsPerClient: 20, thinkMs: 20 },
+  };
+}
+
+export function shortenCommits(scenario: KeyValueScenario): KeyValueScenario {
+  const { settings } = scenario;
+  return { ...scenario, settings: { ...settings, node: { ...settings.node, shortCommits: 1 } } };
+}
+
+/** Where there are transactions, some yield, and all detect lost locks. */
+export function addYielding(scenario: KeyValueScenario): KeyValueScenario {
+  const { settings } = scenario;
+  if (settings.transactions === undefined) return scenario;
+  const transactions = { ...settings.transactions, yielding: true };
+  return {
+    ...scenario,
+    settings: { ...settings, transactions, node: { ...settings.node, detectLostLocks: 1 } },
+  };
+}
+
+/** Contention, in turn with crashes between the steps of commits, with changes of leader, and with crashes and late copies of messages. */
+export function yieldingGround(storm: KeyValueScenario): KeyValueScenario {
+  const { seed } = storm;
+  const contended = contend(seed % 3 === 1 ? ofKinds(storm, UNSEATING) : strikeAtCommits(ofKinds(storm, [])));
+  const { settings, network } = contended;
+  // Registers are written without being read, so only the locks protect them.
+  const transactions = {
+    percent: 100,
+    keys: 3,
+    insists: false,
+    ...(seed % 4 < 2 && { kind: 'registers' as const }),
+  };
+  // Late by about the time that a transaction takes.
+  const late = { inOrder: false, slowChance: 300_000, slowMaxDelayUs: 150_000, duplicateChance: 500_000 };
+  const ground = {
+    ...contended,
+    network: seed % 3 === 2 ? { ...network, ...late } : network,
+    settings: { ...settings, transactions },
+  };
+  return seed % 2 === 0 ? shortenCommits(ground) : ground;
+}

@@ -1,0 +1,146 @@
+/** Scenarios of an upgrade: those of other profiles, in which nodes also change their program, and an operator finalizes. */
+
+import type { ClusterVersion } from '../../../core/versions/cluster-version.js';
+import type { Fault } from '../../../sim/faults/fault.js';
+import { scenarioOf, type ProfileName } from '../../../sim/store/profiles/profiles.js';
+import type { Scenario } from '../../../sim/faults/scenario.js';
+import { sizesOf } from '../../../sim/faults/storm.js';
+import type { KeyValueScenario, KeyValueSettings } from '../../../sim/store/settings.js';
+import { reclaimSoon } from '../../../sim/store/profiles/variations.js';
+import { drawBelow, drawBetween, streamOf } from '../../../sim/world/chance.js';
+
+export interface UpgradeSettings extends KeyValueSettings {
+  /** From then on the operator tries to finalize, until it is done. Absent for never. */
+  readonly finalizeAtMs?: number;
+  /** The version at which the cluster begins; 1 when absent. */
+  readonly beginsAt?: ClusterVersion;
+  /** Until this time, the operator asks nodes of the release to finalize the release's own version. Absent for never. */
+  readonly finalizesReleaseUntilMs?: number;
+}
+
+export type UpgradeScenario = Scenario<UpgradeSettings>;
+
+/** The versions of `Upgrade` faults. */
+export const Program = { release: 0, current: 1 } as const;
+
+const PROFILES: readonly ProfileName[] = [
+  'storm',
+  'transactions',
+  'snapshots',
+  'membership',
+  'held-pasts',
+  'cold-values',
+  'hot-locks',
+  'hot-sequences',
+  'cold-transactions',
+  'crashes',
+  'idle',
+];
+
+/** Their features are off at the first cluster version. */
+const LATER_PROFILES: readonly ProfileName[] = [
+  'cold-keys',
+  'short-commits',
+  'yielding',
+  'hot-keys',
+  'losses',
+  'mixed',
+];
+
+/** The first release does not survive lost or damaged disks and clocks that jump, and knows nothing of free space. */
+const LEFT_OUT: readonly Fault['type'][] = [
+  'Upgrade',
+  'LoseDisk',
+  'SwapDisk',
+  'BitRot',
+  'LowDisk',
+  'ClockJump',
+  'ClockFreeze',
+];
+
+/** @param release the newest cluster version that the release knows. */
+export function upgradeScenario(seed: number, release: ClusterVersion): UpgradeScenario {
+  // Of four clusters, two begin at the version of the release, one is upgraded to it, and one stays at the first.
+  const beginsAt = seed % 4 < 2 ? release : 1;
+  const profiles = beginsAt === 1 ? PROFILES : [...PROFILES, ...LATER_PROFILES];
+  const ground = shortened(scenarioOf(profiles[seed % profiles.length] as ProfileName, seed));
+  const base = release > 1 && seed % 3 === 0 ? withDeadEntries(ground) : ground;
+  const pick = sizesOf(seed);
+  const { settings, calm } = base;
+  const finalizeAtMs = pick('finalize', [undefined, 0, calm.atMs >>> 2, calm.atMs >>> 1]);
+  const node = {
+    ...settings.node,
+    meta: true,
+    checksIdentity: true,
+    // All that a node must leave out until the upgrade is finalized.
+    shortCommits: 1,
+    detectLostLocks: 1,
+    hotRevisions: 1,
+    maxKeyBytesInMemory: pick('key memory after the upgrade', [0, 3_000, 1 << 20]),
+  };
+  const faults = base.faults.filter(
+    ({ type }) => !LEFT_OUT.includes(type) || (type === 'LoseDisk' && beginsAt > 1),
+  );
+  const changes = changesOfProgram(base, finalizeAtMs !== undefined);
+  return {
+    ...base,
+    system: 'upgrades',
+    settings: {
+      ...settings,
+      node,
+      beginsAt,
+      ...(finalizeAtMs !== undefined && { finalizeAtMs }),
+      ...(beginsAt < release && seed % 4 === 2 && { finalizesReleaseUntilMs: calm.atMs }),
+    },
+    faults: [...faults, ...changes].sort((a, b) => a.atMs - b.atMs),
+    calm: { ...calm, heal: 'all', limitMs: 3 * calm.limitMs },
+    expect: 'service',
+  };
+}
+
+/** Keys expire and are deleted, locks are released, and the settings ask to reclaim them at once. */
+function withDeadEntries(scenario: KeyValueScenario): KeyValueScenario {
+  const { services = 40 } = scenario.settings;
+  return reclaimSoon({ ...scenario, settings: { ...scenario.settings, services } });
+}
+
+/** A third as long: many short runs meet more orders of upgrades and faults than few long ones. */
+function shortened(scenario: KeyValueScenario): KeyValueScenario {
+  const { calm, faults, workload } = scenario;
+  const atMs = Math.floor(calm.atMs / 3);
+  return {
+    ...scenario,
+    faults: faults
+      .filter((fault) => fault.atMs < atMs)
+      .map((fault) => ('untilMs' in fault ? { ...fault, untilMs: Math.min(fault.untilMs, atMs) } : fault)),
+    workload: { ...workload, operationsPerClient: Math.ceil(workload.operationsPerClient / 3) },
+    calm: { ...calm, atMs },
+    minimumMs: atMs,
+  };
+}
+
+/** Each node goes up and down at times of its own, also while the operator finalizes. */
+function changesOfProgram(
+  { seed, nodes, spares = 0, calm }: Scenario,
+  endsUpgraded: boolean,
+): readonly Fault[] {
+  const faults: Fault[] = [];
+  for (let node = 1; node <= nodes + spares; node += 1) {
+    const stream = streamOf(seed, 'program', node);
+    const drawn = drawBetween(stream, 1, 5, 0, 2);
+    const count = endsUpgraded ? drawn | 1 : drawn;
+    const gapMs = Math.floor((calm.atMs * 2) / 3 / count);
+    for (let change = 0; change < count; change += 1) {
+      const atMs = change * gapMs + drawBelow(stream, gapMs, change + 1, 1);
+      const downMs = drawBetween(stream, 10, 1_500, change + 1, 2);
+      faults.push({
+        type: 'Upgrade',
+        atMs,
+        downMs,
+        node,
+        version: change % 2 === 0 ? Program.current : Program.release,
+      });
+    }
+  }
+  return faults;
+}
