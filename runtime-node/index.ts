@@ -1,17 +1,18 @@
-/** The public face of the Node runtime: a node as a whole, its parts to drive machines of your own, and a client. */
+/** `wavetank/runtime-node`: starts a node, and has the parts that run a machine of your own on real sockets and disks. */
 
-export * from './client/index.js';
-export * from './host/index.js';
-export * from './store/kahuna-limits.js';
-export * from './machines/server.js';
-export * from './store/observe/index.js';
-export type { TracingOptions } from './store/observe/tracing.js';
-export type { BackupOptions, S3Options } from './store/backups/options.js';
-export { readRecording, recordingFiles } from './recorder/files.js';
-export type { RecordOptions } from './recorder/options.js';
+export type { Codec } from './host/codec.js';
+export type { HostEnvironment } from './host/environment.js';
+export { HostStopped, startHost, type Host, type HostOptions } from './host/host.js';
+export { startMachineServer, type MachineServer, type MachineServerOptions } from './machines/server.js';
+export { readRecording } from './recorder/files.js';
 export type { SecurityFiles } from './security/security.js';
-export * from './store/server.js';
-export * from './storage/index.js';
-export * from './transport/index.js';
-export type { PageOptions } from './page/live-server.js';
-export type { HealthStatus, ServerStatus } from './store/service/index.js';
+export { openStorage, type StorageOptions } from './storage/open.js';
+export type { BackupOptions } from './store/backups/options.js';
+export { KAHUNA_LIMITS } from './store/kahuna-limits.js';
+export { startServer, type Server, type ServerOptions } from './store/server.js';
+export type { Address } from './support/address.js';
+export { createLog, type Log } from './support/log.js';
+export { StartRefused } from './support/start-refused.js';
+export { openTransport, type TransportOptions } from './transport/transport.js';
+export * from './client/index.js';
+export * from './deprecated.js';

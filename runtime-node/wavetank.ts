@@ -1,17 +1,17 @@
-/** What programs import as `wavetank`: enough to write a service, test it and call it. The subpaths have the rest. */
+/** `wavetank`: all that is needed to write a service, test it and call it. It loads the simulator; `wavetank/client` does not. */
 
-export { createMachine, dataCodec, defineEntity } from '../core/index.js';
-export type {
-  Actor,
-  ActorContext,
-  DataCodec,
-  Entity,
-  EntityContext,
-  Machine,
-  ProtocolContext,
-} from '../core/index.js';
-export { storm } from '../sim/arbitraries/index.js';
-export { linearizable, replicatedLog, runSystem, workloads } from '../sim/index.js';
-export { createClient, createMachineClient, WavetankError } from './client/index.js';
-export { startEmbedded } from './embedded/index.js';
+export { dataCodec, type DataCodec } from '../core/data/codec.js';
+export { defineEntity, type Entity, type EntityContext } from '../core/entities/define.js';
+export { createMachine } from '../core/machine/actor-machine.js';
+export type { Actor, ActorContext, ProtocolContext } from '../core/machine/actor.js';
+export type { Machine } from '../core/machine/machine.js';
+export { createClient } from './client/client.js';
+export { WavetankError } from './client/error.js';
+export { createMachineClient } from './client/machine-client.js';
+export { startEmbedded } from './store/embedded/embedded.js';
 export { defineSystem, entitySystem } from './store/systems.js';
+export { storm } from '../sim/arbitraries/storm.js';
+export { linearizable } from '../sim/system/linearizable.js';
+export { replicatedLog } from '../sim/system/replicated-log.js';
+export { runSystem } from '../sim/system/run.js';
+export { workloads } from '../sim/workload/ready/index.js';

@@ -17,7 +17,7 @@ export const KEPT_DEAD_EPHEMERAL = 1_000;
 const KEPT_BYTES = 4 << 20;
 
 /** Even of more, each stays so long, for the scans and transactions that are under way. */
-const LEAST_KEPT_MS = 1_000;
+const MIN_KEPT_MS = 1_000;
 
 export function reclaimEphemeralIfDue(turn: Turn, own: LeaderActor): void {
   const { now } = turn;
@@ -53,7 +53,7 @@ function keptFor(turn: Turn, isSurplus: boolean): number | undefined {
   if (!isEnabled(turn, 'deadEntries')) return undefined;
   const { removeDeadEntriesAfterMs: afterMs, persistentRevisionCleanupMs: cleanupMs } = turn.options;
   const bySetting = afterMs > 0 ? Math.max(afterMs, cleanupMs) : undefined;
-  return isSurplus ? Math.min(LEAST_KEPT_MS, bySetting ?? LEAST_KEPT_MS) : bySetting;
+  return isSurplus ? Math.min(MIN_KEPT_MS, bySetting ?? MIN_KEPT_MS) : bySetting;
 }
 
 /** The time until the next entry is due; undefined for none. */

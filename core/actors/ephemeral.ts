@@ -8,7 +8,7 @@
 
 import { logIndex, monotonicMs } from '../machine/units.js';
 import { isAhead } from '../partition/transactions/blocking.js';
-import type { Lapse, Operation, RequestId } from '../operations/command.js';
+import type { Expiry, Operation, RequestId } from '../operations/command.js';
 import type { Answer } from '../partition/contents.js';
 import { isRead } from '../operations/operation.js';
 import { answerRead, applyCommand } from '../partition/partition.js';
@@ -38,7 +38,7 @@ export function changeEphemeral(
   own: LeaderActor,
   requestId: RequestId,
   operation: Operation,
-  lapsed: readonly Lapse[] | undefined,
+  lapsed: readonly Expiry[] | undefined,
 ): Answer {
   const known = presentState(own);
   const { state, leases, bytes = 0, checkAt } = known.ephemeral;

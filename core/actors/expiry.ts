@@ -26,10 +26,10 @@ import { assert } from '../machine/assert.js';
 import { endOfInherited, leadOf } from '../leases/timing.js';
 import { isEnabled } from '../versions/cluster-version.js';
 import { monotonicMs, type LogIndex, type MonotonicMs } from '../machine/units.js';
-import type { Command, Lapse, Operation } from '../operations/command.js';
+import type { Command, Expiry, Operation } from '../operations/command.js';
 import type { Contents } from '../partition/contents.js';
 import { holdIdOf } from '../partition/mvcc/holds.js';
-import { lapsesIn, type HasEnded } from '../partition/expired.js';
+import { expiriesIn, type HasEnded } from '../partition/expired.js';
 import type { GroupView, Turn } from './turn.js';
 import { writtenBy } from './written-keys.js';
 import type { LeaderState } from './leader-state.js';
@@ -41,7 +41,7 @@ export function expiriesFor(
   { leases, unseen }: LeaderState,
   group: GroupView,
   operation: Operation,
-): readonly Lapse[] | undefined {
+): readonly Expiry[] | undefined {
   const now = turn.now.monotonic;
   if (unseen === undefined && !isAnyOver(leases, now)) return undefined;
   const lead = leadOf(group);
@@ -64,7 +64,7 @@ export function ephemeralExpiriesFor(
   turn: Turn,
   { ephemeral: { state, leases } }: LeaderState,
   operation: Operation,
-): readonly Lapse[] | undefined {
+): readonly Expiry[] | undefined {
   if (!isAnyOver(leases, turn.now.monotonic)) return undefined;
   return endedIn(turn, state, operation, (space, name) => armedLease(leases, space, name)?.endsAt);
 }
@@ -74,9 +74,9 @@ function endedIn(
   contents: Contents,
   operation: Operation,
   endOf: (...lease: Parameters<HasEnded>) => MonotonicMs | undefined,
-): readonly Lapse[] | undefined {
+): readonly Expiry[] | undefined {
   const ended: ArmedLease[] = [];
-  lapsesIn(contents, operation, (space, name, lease) => {
+  expiriesIn(contents, operation, (space, name, lease) => {
     const endsAt = endOf(space, name, lease);
     const isOver = endsAt !== undefined && turn.now.monotonic > endsAt;
     if (isOver) ended.push({ space, name, armedAt: lease.armedAt, endsAt });
@@ -84,11 +84,11 @@ function endedIn(
   });
   return ended.length === 0
     ? undefined
-    : ended.sort((a, b) => a.endsAt - b.endsAt).map((one) => lapseOf(turn, one));
+    : ended.sort((a, b) => a.endsAt - b.endsAt).map((one) => expiryOfLease(turn, one));
 }
 
 /** The expiry of a lease that has ended. That of a key says when it was due, so that a read of a later time does not show the key. */
-export function lapseOf(turn: Turn, { space, name, armedAt, endsAt }: ArmedLease): Lapse {
+export function expiryOfLease(turn: Turn, { space, name, armedAt, endsAt }: ArmedLease): Expiry {
   const agoMs = turn.now.monotonic - endsAt - 1;
   return space === 'key' && agoMs > 0 && isEnabled(turn, 'leaseClock')
     ? { space, name, armedAt, agoMs }
@@ -107,11 +107,11 @@ export function leasesAfter(
   let next = leases;
   if (lapsed !== undefined) {
     const retryAt = monotonicMs(turn.now.monotonic + turn.options.expirySweepMs);
-    for (const lapse of lapsed) {
-      const { space, name, armedAt } = lapse;
+    for (const expiry of lapsed) {
+      const { space, name, armedAt } = expiry;
       next =
         leaseIn(contents, space, name)?.armedAt === armedAt
-          ? withRetry(next, lapse, retryAt)
+          ? withRetry(next, expiry, retryAt)
           : noted(turn, next, contents, space, name, index);
     }
   }

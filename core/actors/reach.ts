@@ -82,11 +82,11 @@ export function whyNotServing(
   return leaderless.length === 0 ? undefined : `${describeGroups(leaderless)} have had no leader for long`;
 }
 
-const MOST_NAMED = 8;
+const MAX_NAMED = 8;
 
 function describeGroups(groups: readonly GroupId[]): string {
-  const more = groups.length - MOST_NAMED;
-  return `partitions ${groups.slice(0, MOST_NAMED).join(', ')}${more > 0 ? ` and ${more} more` : ''}`;
+  const more = groups.length - MAX_NAMED;
+  return `partitions ${groups.slice(0, MAX_NAMED).join(', ')}${more > 0 ? ` and ${more} more` : ''}`;
 }
 
 function describeSilent(silent: readonly NodeId[]): string {

@@ -22,12 +22,12 @@ import { endOfInherited, leadOf } from '../leases/timing.js';
 import { present } from '../machine/assert.js';
 import { monotonicMs, type LogIndex, type MonotonicMs } from '../machine/units.js';
 import type { Addition, LeaseOwner } from '../messages/to-consensus.js';
-import { OWN_REQUEST_ID_PREFIX, type Lapse, type Operation, type RequestId } from '../operations/command.js';
+import { OWN_REQUEST_ID_PREFIX, type Expiry, type Operation, type RequestId } from '../operations/command.js';
 import { mayExpire } from '../partition/expired.js';
 import { liveHolds } from '../partition/mvcc/holds.js';
 import { send, type Turn } from './turn.js';
 import { changeEphemeral } from './ephemeral.js';
-import { lapseOf } from './expiry.js';
+import { expiryOfLease } from './expiry.js';
 import {
   isSweepDue,
   leadingState,
@@ -45,7 +45,7 @@ import type { Page } from '../collections/tree-node.js';
 const LOOKED_AT_ONCE = 1_024;
 
 /** No more expiries are proposed while so many wait to be applied. */
-const MOST_ENDING = 8_192;
+const MAX_ENDING = 8_192;
 
 /** Ends what has expired, when it is time, and sets the time for the next sweep. */
 export function sweepIfDue(turn: Turn, own: LeaderActor, actor: LeaseOwner): void {
@@ -77,7 +77,7 @@ export function catchUp(turn: Turn, own: LeaderActor, actor: LeaseOwner): void {
   if (known === undefined || !hasDue(known, now) || known.behindAt === now) return;
   const { expirySweepMs, heartbeatIntervalMs } = turn.options;
   if (expirySweepMs === 0 || own.group.raft.rest.asleep) return;
-  const isLogBehind = known.leases.armed.size - known.leases.byEnd.size >= MOST_ENDING;
+  const isLogBehind = known.leases.armed.size - known.leases.byEnd.size >= MAX_ENDING;
   if (isAnyDue(known.ephemeral.leases, now)) sweepEphemeral(turn, own);
   if (isAnyDue(known.leases, now) && !isLogBehind) sweepPersistent(turn, own, actor);
   const state = presentState(own);
@@ -103,7 +103,10 @@ export function sweepProposed(
   const state = leadingState(own);
   if (state === undefined || index !== undefined) return;
   const retryAt = monotonicMs(turn.now.monotonic + turn.options.heartbeatIntervalMs);
-  const leases = (addition.lapsed ?? []).reduce((all, lapse) => withRetry(all, lapse, retryAt), state.leases);
+  const leases = (addition.lapsed ?? []).reduce(
+    (all, expiry) => withRetry(all, expiry, retryAt),
+    state.leases,
+  );
   own.state = withSweepTime(turn, { ...state, leases });
 }
 
@@ -113,9 +116,9 @@ function sweepPersistent(turn: Turn, own: LeaderActor, actor: LeaseOwner): void 
   const now = turn.now.monotonic;
   const ended = endedLeases(state.leases, now);
   let leases = withEnding(state.leases, ended);
-  const lapsed: Lapse[] = [];
+  const lapsed: Expiry[] = [];
   for (const lease of ended) {
-    if (lease.space !== 'key' || mayExpire(partition, lease.name)) lapsed.push(lapseOf(turn, lease));
+    if (lease.space !== 'key' || mayExpire(partition, lease.name)) lapsed.push(expiryOfLease(turn, lease));
     else leases = withRetry(leases, lease, monotonicMs(now + turn.options.expirySweepMs));
   }
   own.state = { ...state, leases };
@@ -135,7 +138,7 @@ function sweepPersistent(turn: Turn, own: LeaderActor, actor: LeaseOwner): void 
 /** Only this leader knows the ephemeral part, so nobody has to agree. */
 function sweepEphemeral(turn: Turn, own: LeaderActor): void {
   const { state, leases } = presentState(own).ephemeral;
-  const lapsed = endedLeases(leases, turn.now.monotonic).map((lease) => lapseOf(turn, lease));
+  const lapsed = endedLeases(leases, turn.now.monotonic).map((lease) => expiryOfLease(turn, lease));
   const [first] = lapsed;
   if (first === undefined) return;
   const requestId = `${OWN_REQUEST_ID_PREFIX}sweep-${state.applied}` as RequestId;
@@ -143,7 +146,7 @@ function sweepEphemeral(turn: Turn, own: LeaderActor): void {
 }
 
 /** Every command has an operation; the result of this one goes to nobody. */
-function harmlessRead({ space, name }: Lapse): Operation {
+function harmlessRead({ space, name }: Expiry): Operation {
   switch (space) {
     case 'key':
       return { type: 'Exists', key: name };

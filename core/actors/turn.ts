@@ -9,7 +9,7 @@ import { added } from '../collections/list.js';
 import type { RadixArray } from '../collections/radix-array.js';
 import type { Leases } from '../leases/leases.js';
 import type { Timing } from '../leases/timing.js';
-import type { Bend } from '../machine/bend.js';
+import type { Buggifier } from '../machine/bend.js';
 import type { Clocks } from '../machine/machine.js';
 import type { GroupId, LogIndex, MonotonicMs, NodeId, Term, WriteNumber } from '../machine/units.js';
 import type { ActorMessage } from '../messages/actor-message.js';
@@ -42,7 +42,7 @@ export interface Turn {
   readonly write: WriteNumber;
   /** The newest write that is durable. */
   readonly durableWrite: WriteNumber;
-  readonly bend: Bend | undefined;
+  readonly bend: Buggifier | undefined;
   /** This thread's part of the memory that the options allow. */
   readonly memory: MemoryLimits;
   /** On a worker thread that has had a group; undefined on the main thread. */

@@ -8,12 +8,12 @@ import type { Leaf, Page } from '../collections/tree-node.js';
 import type { GroupId } from '../machine/units.js';
 import type { NodeState } from '../node/state.js';
 import type { KeyEntry, KeyVersion } from '../partition/key-entry.js';
-import { pageName, type PastPage } from '../partition/mvcc/archived-revisions.js';
+import { pageName, type HistoryPage } from '../partition/mvcc/archived-revisions.js';
 import type { PartitionState } from '../partition/partition.js';
 import { isValueOf, type ValueReference } from '../partition/value-reference.js';
 import type { Decoded } from '../data/decoded.js';
 import { decodeVersions } from '../wire/records/archived-revisions.js';
-import { decodeLeaf, STORED_KEYS, STORED_PAST, type StoredMap } from '../wire/records/leaf-pages.js';
+import { decodeLeaf, STORED_KEYS, STORED_HISTORY, type StoredMap } from '../wire/records/leaf-pages.js';
 import { partitionOf } from './cut.js';
 import { BackupError } from './outcome.js';
 import type { ImageName, Task } from './task.js';
@@ -82,10 +82,10 @@ export function* entryOf(image: Image, key: string): Task<KeyEntry | undefined> 
 export function* forEachArchived(
   image: Image,
   key: string,
-  isWanted: (page: PastPage) => boolean,
+  isWanted: (page: HistoryPage) => boolean,
   visit: (version: KeyVersion) => Task<void>,
 ): Task<void> {
-  const pages = openCursor(image, STORED_PAST, pageName(key, 0));
+  const pages = openCursor(image, STORED_HISTORY, pageName(key, 0));
   while ((yield* nextEntry(pages)) && pages.value?.key === key) {
     if (!isWanted(pages.value)) continue;
     const versions = intact(image, decodeVersions(yield* bytesOf(image, pages.value.versions)));

@@ -16,7 +16,7 @@ import { MAX_EXPIRES_MS } from '../operations/key-value-command.js';
 import type { KeyEntry, KeyVersion } from '../partition/key-entry.js';
 import { pageOf } from '../partition/keys.js';
 import type { LockEntry } from '../partition/lock-entry.js';
-import { pageName, type PastPage } from '../partition/mvcc/archived-revisions.js';
+import { pageName, type HistoryPage } from '../partition/mvcc/archived-revisions.js';
 import { isLive, pagedAfter } from '../partition/mvcc/key-history.js';
 import { EMPTY_PARTITION, type PartitionState } from '../partition/partition.js';
 import type { Ownership } from '../partition/ranges/ownership.js';
@@ -27,7 +27,7 @@ import {
   encodeLeaf,
   STORED_KEYS,
   STORED_LOCKS,
-  STORED_PAST,
+  STORED_HISTORY,
   STORED_SEQUENCES,
   type StoredMap,
 } from '../wire/records/leaf-pages.js';
@@ -36,7 +36,7 @@ import type { Task } from './task.js';
 import type { Removed } from '../partition/dead/removed.js';
 
 /** The same on every machine: replicas that are restored one by one must be equal. */
-const APART = { separateFrom: 512, hotRevisions: 1, encodeVersions };
+const SEPARATION = { separateFrom: 512, hotRevisions: 1, encodeVersions };
 const PAGE_BYTES = 64 << 10;
 const WRITE_BYTES = 4 << 20;
 
@@ -48,7 +48,7 @@ export interface PartitionBuilder {
   entry: KeyEntry | undefined;
   readonly keys: Run<KeyEntry>;
   /** By the length of the key, which comes first in the name of a page. */
-  readonly past: Map<number, Run<PastPage>>;
+  readonly past: Map<number, Run<HistoryPage>>;
   readonly locks: Run<LockEntry>;
   readonly sequences: Run<SequenceEntry>;
   /** How many separated values, pages of revisions and pages of leaves were written. */
@@ -97,22 +97,22 @@ export function* addVersion(builder: PartitionBuilder, key: string, version: Key
   let { value } = version;
   if (value instanceof Uint8Array) {
     const bytes = value;
-    value = keptValue(bytes, logIndex(written.values + 1), APART.separateFrom);
+    value = keptValue(bytes, logIndex(written.values + 1), SEPARATION.separateFrom);
     if (isReference(value)) {
       written.values += 1;
       yield* store(builder, value.index, bytes);
     }
   }
-  const { history = [], paged } = current === undefined ? {} : pagedAfter(current, APART.hotRevisions);
+  const { history = [], paged } = current === undefined ? {} : pagedAfter(current, SEPARATION.hotRevisions);
   builder.entry = { ...version, value, expiresMs: 0, armedAt: logIndex(0), history };
   if (paged === undefined) return;
-  const past = { pages: emptyOrderedMap<PastPage>(), written: written.past };
-  const { page, bytes } = pageOf(past, key, builder.entry, paged, APART);
+  const past = { pages: emptyOrderedMap<HistoryPage>(), written: written.past };
+  const { page, bytes } = pageOf(past, key, builder.entry, paged, SEPARATION);
   written.past += 1;
   yield* store(builder, page.versions.index, bytes);
   const run = builder.past.get(key.length) ?? emptyRun();
   builder.past.set(key.length, run);
-  yield* append(builder, STORED_PAST, run, pageName(key, page.oldest), page);
+  yield* append(builder, STORED_HISTORY, run, pageName(key, page.oldest), page);
 }
 
 /** A key gets the time to live that it had left. It counts from when the new cluster has a leader. */

@@ -85,7 +85,7 @@ export interface Feed {
   replicas: Map<number, Source>;
   readonly mirrors: Mirrors;
   /** By partition: the questions of other nodes' mirrors that wait for a change. */
-  readonly waiting: Map<number, readonly WaitingQuestion[]>;
+  readonly waiting: Map<number, readonly WaitingRequest[]>;
   /** The partitions whose waiting questions are to be answered. */
   readonly grown: Set<number>;
   bytesSinceTrim: number;
@@ -101,7 +101,7 @@ export interface Feed {
   readonly urgent: Set<Watcher>;
 }
 
-interface WaitingQuestion {
+interface WaitingRequest {
   readonly node: number;
   readonly ask: HistoryAsk;
   ticksLeft: number;

@@ -149,13 +149,13 @@ function turned(nodes: readonly number[], by: number): readonly number[] {
 }
 
 /** A later answer to the open question is ignored. */
-export function endQuestion({ byQuestion }: Mirrors, mirror: Mirror): void {
+export function endRequest({ byQuestion }: Mirrors, mirror: Mirror): void {
   if (mirror.asked !== undefined) byQuestion.delete(mirror.asked.id);
   mirror.asked = undefined;
 }
 
 export function removeMirror(mirrors: Mirrors, mirror: Mirror): void {
-  endQuestion(mirrors, mirror);
+  endRequest(mirrors, mirror);
   const rest = mirrors.byPartition.get(mirror.partition)?.filter((other) => other !== mirror) ?? [];
   if (rest.length > 0) mirrors.byPartition.set(mirror.partition, rest);
   else mirrors.byPartition.delete(mirror.partition);

@@ -10,7 +10,7 @@ import { append, endReaders, ownSource, retryOpenings, tidy, type Feed } from '.
 import { LagReason } from '../watches/frames.js';
 import { historyFrom } from '../watches/history.js';
 import { clusterOf, nodesOf } from './layout.js';
-import { allMirrors, askNext, endQuestion, removeMirror, WAIT_TICKS, type Mirror } from './mirrors.js';
+import { allMirrors, askNext, endRequest, removeMirror, WAIT_TICKS, type Mirror } from './mirrors.js';
 import type { HistoryAnswer, HistoryAsk, RelayMail, RelayMessage } from '../watches/relay-messages.js';
 import { ownedBy, reachedBy } from './source.js';
 
@@ -89,7 +89,7 @@ function refuse({ mirrors }: Feed, node: number, { id }: HistoryAsk): void {
 
 function answered(feed: Feed, mirror: Mirror, node: number, message: HistoryAnswer): void {
   const { lost, items, reached, hasMore, owned } = message;
-  endQuestion(feed.mirrors, mirror);
+  endRequest(feed.mirrors, mirror);
   if (lost !== undefined) mirror.history = { ...historyFrom(mirror.partition, EMPTY_PARTITION), lost };
   mirror.standing = { reached, owned: owned ?? mirror.standing?.owned ?? [] };
   mirror.isUpToDate = !hasMore && (mirror.isUpToDate || owned !== undefined);
@@ -106,7 +106,7 @@ function answered(feed: Feed, mirror: Mirror, node: number, message: HistoryAnsw
 }
 
 function turnAway(feed: Feed, mirror: Mirror, node: number): void {
-  endQuestion(feed.mirrors, mirror);
+  endRequest(feed.mirrors, mirror);
   mirror.tried.add(node);
   askAgain(feed, mirror);
 }

@@ -14,7 +14,7 @@ import {
   type OrderedMap,
 } from '../collections/ordered-map.js';
 import { monotonicMs, type LogIndex, type MonotonicMs } from '../machine/units.js';
-import type { Lapse } from '../operations/command.js';
+import type { Expiry } from '../operations/command.js';
 import type { Contents } from '../partition/contents.js';
 import { liveHolds } from '../partition/mvcc/holds.js';
 
@@ -32,7 +32,7 @@ export interface Leases {
   readonly lastEnd: number;
 }
 
-export interface ArmedLease extends Omit<Lapse, 'agoMs'> {
+export interface ArmedLease extends Omit<Expiry, 'agoMs'> {
   /** The last millisecond of it. */
   readonly endsAt: MonotonicMs;
   /** It has ended, but its expiry could not be applied. It is swept again after this time. */
@@ -48,7 +48,7 @@ export const NO_LEASES: Leases = {
   lastEnd: 0,
 };
 
-export type Space = Lapse['space'];
+export type Space = Expiry['space'];
 
 /**
  * The last millisecond, by a leader's clock, of a lease that began at `start`. The clocks of the leader and of the holder run between 1 - d
@@ -108,7 +108,7 @@ export function withoutLease(leases: Leases, space: Space, name: string): Leases
 }
 
 /** The expiry of this lease could not be applied, or not be proposed. */
-export function withRetry(leases: Leases, { space, name, armedAt }: Lapse, retryAt: MonotonicMs): Leases {
+export function withRetry(leases: Leases, { space, name, armedAt }: Expiry, retryAt: MonotonicMs): Leases {
   const known = armedLease(leases, space, name);
   return known?.armedAt === armedAt ? withLease(leases, { ...known, retryAt }) : leases;
 }

@@ -82,7 +82,7 @@ interface Member {
   readonly front: string | undefined;
 }
 
-const MOST_DELIVERIES = 100_000;
+const MAX_DELIVERIES = 100_000;
 const RANDOM_VALUES = 0x1_0000_0000;
 
 /** @throws TypeError when several actors take requests, or `durableFields` does not fit an actor. */
@@ -245,7 +245,7 @@ function deliver(
   };
   const unsettled = new Set<string>();
   for (const [place, delivery] of mail.entries()) {
-    if (place === MOST_DELIVERIES)
+    if (place === MAX_DELIVERIES)
       throw new Error(
         `actors sent each other ${place} messages in one turn, the last one to "${delivery.to}"`,
       );

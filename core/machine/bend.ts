@@ -6,9 +6,9 @@
  * message, an earlier timeout, a refusal that every client must handle anyway.
  */
 
-export type Bend = (point: string) => boolean;
+export type Buggifier = (point: string) => boolean;
 
 /** Whether to force the unusual behaviour at this point. Always false in production, where there is no `bend`. */
-export function isBent(bend: Bend | undefined, point: string): boolean {
+export function buggify(bend: Buggifier | undefined, point: string): boolean {
   return bend !== undefined && bend(point);
 }

@@ -12,7 +12,7 @@
  * one turn makes at most one durable write and at most one frame per destination, however many events it has.
  */
 
-import type { Bend } from './bend.js';
+import type { Buggifier } from './bend.js';
 import type { MonotonicMs, NodeId, WallMs, WriteNumber } from './units.js';
 
 /** One reading of both clocks of a machine. */
@@ -33,7 +33,7 @@ export interface Turn<Event> {
    * to send one entry where many would fit, or to time out at once. A pure function of the name. The behaviour must
    * be legal: the machine keeps every guarantee either way. Absent in production, where it costs one comparison.
    */
-  readonly bend?: Bend;
+  readonly bend?: Buggifier;
   /** Only in a debugger: the step also gives the messages between the parts of the machine. Changes nothing else. */
   readonly isTraced?: true;
 }

@@ -3,7 +3,7 @@
 import type { GroupId, LogIndex, NodeId, WriteNumber } from '../machine/units.js';
 import type { Operation, ReadOperation } from '../operations/command.js';
 import type { PartitionState } from '../partition/partition.js';
-import type { PastChange } from '../partition/mvcc/archived-revisions.js';
+import type { HistoryChange } from '../partition/mvcc/archived-revisions.js';
 import type { NewPage, Stored } from './disk.js';
 import type { ReplyAddress } from './execution.js';
 import type { SnapshotAnswer, SnapshotChunk } from './node-message.js';
@@ -28,7 +28,7 @@ export type ToBackgroundWriter =
       readonly before: PartitionState;
       readonly after: PartitionState;
       readonly index: LogIndex;
-      readonly pages: PastChange | undefined;
+      readonly pages: HistoryChange | undefined;
     }
   /** Consensus gets `PageLoaded` for each of these pages of keys. It asks again while it lacks them. */
   | {

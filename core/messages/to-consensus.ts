@@ -1,7 +1,7 @@
 /** Messages to consensus, which has the Raft state and the replicated state of every partition of this node. */
 
 import type { GroupId, LogIndex, NodeId, Term, WriteNumber } from '../machine/units.js';
-import type { Command, Lapse, Operation } from '../operations/command.js';
+import type { Command, Expiry, Operation } from '../operations/command.js';
 import type { PartitionState } from '../partition/partition.js';
 import type { Snapshot } from '../raft/messages.js';
 import type { Execution } from './execution.js';
@@ -74,14 +74,14 @@ type Proposals =
       readonly to: 'consensus';
       readonly type: 'Propose';
       readonly execution: Execution;
-      readonly lapsed: readonly Lapse[] | undefined;
+      readonly lapsed: readonly Expiry[] | undefined;
     }
   /** Append a read to the log, because something that it looks at has expired, or its time has not come yet. */
   | {
       readonly to: 'consensus';
       readonly type: 'ProposeRead';
       readonly execution: Execution;
-      readonly lapsed: readonly Lapse[] | undefined;
+      readonly lapsed: readonly Expiry[] | undefined;
     }
   /** Append a reservation to the log. The sequences actor gets `Proposed`. */
   | {

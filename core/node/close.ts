@@ -100,7 +100,7 @@ export function close(
 }
 
 /** A snapshot may advance a partition by any number of entries. */
-const MOST_WORK = 10_000;
+const MAX_WORK = 10_000;
 
 function closeGroup(closing: Closing, opened: OpenGroup): void {
   const { turn } = closing;
@@ -147,7 +147,7 @@ function closeGroup(closing: Closing, opened: OpenGroup): void {
     countWork(
       turn.threads,
       group,
-      opened.submitted + Math.min(MOST_WORK, opened.partition.applied - before.partition.applied),
+      opened.submitted + Math.min(MAX_WORK, opened.partition.applied - before.partition.applied),
     );
   if (raft.commit > before.raft.commit) closing.committed = added(closing.committed, group);
   closing.groups = radixSet<GroupState>(closing.groups, group, {

@@ -30,7 +30,7 @@ import { passOn } from './threads/mail.js';
 import { moveAsked } from './threads/main-thread.js';
 
 /** More messages than this in one turn mean that actors answer each other for ever. */
-const MOST_MESSAGES = 1_000_000;
+const MAX_MESSAGES = 1_000_000;
 
 /**
  * Delivers all messages in the order in which they were sent. When none waits, actors settle: they do once what is better done for many
@@ -42,7 +42,7 @@ export function deliverAll(turn: NodeTurn, senders?: Sender[]): void {
   let delivered = 0;
   do {
     for (; delivered < turn.mail.length; delivered += 1) {
-      if (delivered === MOST_MESSAGES) throw new ImpossibleState(endless(turn.mail));
+      if (delivered === MAX_MESSAGES) throw new ImpossibleState(endless(turn.mail));
       const message = turn.mail[delivered] as ActorMessage;
       if (turn.threads !== undefined && passOn(turn, turn.threads, message)) continue;
       deliver(turn, message);

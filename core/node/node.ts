@@ -33,7 +33,7 @@ import type { NodeEffect, NodeEvent, NodeMachine } from './host.js';
 import { noticeDiskStall } from './disk-stall.js';
 import { openNode } from './open.js';
 import { inFixedOrder } from './option-order.js';
-import { patienceOf, restoredProgress, restoreNode } from './restore.js';
+import { drawnTimeoutOf, restoredProgress, restoreNode } from './restore.js';
 import type { NodeState } from './state.js';
 import type { NodeTurn } from './turn.js';
 import { finishPurges } from './replicas.js';
@@ -147,7 +147,7 @@ function enter(
   let groups = fresh.groups;
   let groupAlarms: NodeState['groupAlarms'];
   radixForEach(fresh.groups, (group, id) => {
-    const raft = restartRaft(group.raft, now.monotonic, patienceOf(options, entropy, groupId(id)));
+    const raft = restartRaft(group.raft, now.monotonic, drawnTimeoutOf(options, entropy, groupId(id)));
     const alarmAt = nextDeadline(raft);
     if (alarmAt !== undefined) groupAlarms = addDeadline(groupAlarms, alarmAt, id);
     groups = radixSet(groups, id, withFields(group, { raft, alarmAt }));

@@ -2,7 +2,7 @@
 
 import { compareOwnClock } from '../clock/cluster-time.js';
 import { EMPTY_LIST } from '../collections/list.js';
-import type { Bend } from '../machine/bend.js';
+import type { Buggifier } from '../machine/bend.js';
 import type { Clocks } from '../machine/machine.js';
 import { monotonicMs, writeNumber, type MonotonicMs } from '../machine/units.js';
 import type { BackgroundWriter } from '../actors/background-writer/state.js';
@@ -31,7 +31,7 @@ export function openNode(
   state: NodeState,
   now: Clocks,
   entropy: number,
-  bend?: Bend,
+  bend?: Buggifier,
 ): NodeTurn {
   const write = writeNumber(state.lastWrite + 1);
   const time = compareOwnClock(state.time, now, options.maxClockErrorMs);

@@ -19,7 +19,7 @@ import type { ReplicaView } from '../actors/turn.js';
 import type { StoredReplica } from '../messages/disk.js';
 import { isBehind } from '../raft/purged-log.js';
 import { restoreRaft } from '../raft/state.js';
-import { patienceOf, startingGroup } from './restore.js';
+import { drawnTimeoutOf, startingGroup } from './restore.js';
 import type { GroupState, NodeState } from './state.js';
 import type { NodeTurn } from './turn.js';
 
@@ -53,7 +53,7 @@ export function createReplica(
     { group, self: options.node, voters: founders },
     { term: purge?.term ?? term(0), vote: purge?.vote ?? NO_NODE, snapshot: undefined, entries: [] },
     now.monotonic,
-    patienceOf(options, turn.entropy, group),
+    drawnTimeoutOf(options, turn.entropy, group),
   );
   // By then the other founders have heard of the map too.
   const soon = monotonicMs(now.monotonic + 2 * options.heartbeatIntervalMs);

@@ -32,19 +32,19 @@ import { META_GROUP } from '../placement/roster.js';
 import { EMPTY_PARTITION } from '../partition/partition.js';
 import type { Entry } from '../raft/messages.js';
 import { nextDeadline, restoreRaft } from '../raft/state.js';
-import { drawPatience } from '../raft/turn.js';
+import { drawElectionTimeout } from '../raft/turn.js';
 import type { GroupState, NodeState } from './state.js';
 import { bytesInMemory, measure } from '../partition/paging/paged-maps.js';
 import { NO_HOSTING, type Hosting } from '../actors/hosting/state.js';
 import { progressOf } from '../actors/identity/state.js';
 import { mapIn, mapVersion, partitionRecord } from '../placement/partition-map.js';
 
-export function patienceOf(
+export function drawnTimeoutOf(
   { electionTimeoutMs, node }: NodeOptions,
   entropy: number,
   group: GroupId,
 ): number {
-  return drawPatience(electionTimeoutMs, mixNumber(mixNumber(entropy, group), node));
+  return drawElectionTimeout(electionTimeoutMs, mixNumber(mixNumber(entropy, group), node));
 }
 
 /** The state of a node before it has done anything. */
@@ -62,7 +62,7 @@ export function restoreNode(options: NodeOptions, boot: Boot<Stored>): NodeState
       { group: id, self: options.node, voters },
       image,
       boot.now.monotonic,
-      patienceOf(options, boot.entropy, id),
+      drawnTimeoutOf(options, boot.entropy, id),
     );
     const alarmAt = nextDeadline(raft);
     if (alarmAt !== undefined) groupAlarms = addDeadline(groupAlarms, alarmAt, id);

@@ -77,7 +77,7 @@ export interface Command {
    */
   readonly operation: Operation;
   /** What had expired by the clock of the leader that proposed this; applied before the operation. Absent for nothing. */
-  readonly lapsed?: readonly Lapse[];
+  readonly lapsed?: readonly Expiry[];
   /** Only with a reservation: the values that the leader has planned to take. */
   readonly take?: SequenceTake;
   /** Only with a read that the node itself makes; applied before it. */
@@ -133,7 +133,7 @@ export interface Reclaim {
  * time to live: an entry that was extended since has not expired. Replicas read no clock: an expiry is an event in
  * the log.
  */
-export interface Lapse {
+export interface Expiry {
   readonly space: 'key' | 'lock' | 'hold';
   readonly name: string;
   readonly armedAt: LogIndex;

@@ -163,7 +163,7 @@ export interface MovedKey {
   readonly pages: readonly MovedPage[];
 }
 
-/** See `PastPage`. */
+/** See `HistoryPage`. */
 export interface MovedPage {
   readonly versions: readonly KeyVersion[];
   readonly before: number;

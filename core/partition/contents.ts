@@ -7,7 +7,7 @@ import type { Outcome } from '../operations/command.js';
 import type { KeyEntry } from './key-entry.js';
 import type { LeaseClock } from './lease-clock.js';
 import type { LockEntry } from './lock-entry.js';
-import type { EncodeVersions, Past, PastChange } from './mvcc/archived-revisions.js';
+import type { EncodeVersions, ArchivedHistory, HistoryChange } from './mvcc/archived-revisions.js';
 import type { Transactions } from './transactions/write-intents.js';
 import type { Retention } from './mvcc/retention.js';
 import type { SequenceEntry } from './sequence-entry.js';
@@ -28,7 +28,7 @@ export interface Contents {
    * Archived revisions: superseded versions that no longer fit into the entries of their keys. Absent until there are
    * some.
    */
-  readonly past?: Past;
+  readonly past?: ArchivedHistory;
   /** Absent until a leaf of this replica becomes a page (`paging/paged-maps.ts`). */
   readonly paged?: Paged;
   /** Absent until the partition takes part in the move of a range. */
@@ -47,7 +47,7 @@ export interface Paged {
 }
 
 /** What a partition stores separately from its state. */
-export interface KeptApart {
+export interface Separated {
   /** Values of at least this many bytes are separated (`value-reference.ts`). */
   readonly separateFrom: number;
   /** Encodes pages of archived revisions (`partition/mvcc/archived-revisions.ts`). If absent, versions that do not fit into an entry are dropped. */
@@ -60,7 +60,7 @@ export interface KeptApart {
   readonly isPreviousRelease?: boolean;
 }
 
-export const NOTHING_KEPT_APART: KeptApart = { separateFrom: Number.POSITIVE_INFINITY };
+export const NOTHING_SEPARATED: Separated = { separateFrom: Number.POSITIVE_INFINITY };
 
 /** The result of an operation. */
 export interface Answer {
@@ -76,7 +76,7 @@ export interface Answer {
 export interface Change extends Answer {
   readonly contents: Contents;
   /** Pages of archived revisions that the change writes or removes; absent for none. */
-  readonly pages?: PastChange;
+  readonly pages?: HistoryChange;
 }
 
 /** The timestamp of the next change: that of its command, unless an earlier change has a later one. */
@@ -115,7 +115,7 @@ export function withRetention<T extends object>(
 
 interface OptionalContents {
   retention?: Retention;
-  past?: Past;
+  past?: ArchivedHistory;
   paged?: Paged;
   ownership?: Ownership;
   removed?: Removed;

@@ -3,7 +3,7 @@
 import { compareTimestamps, type Timestamp } from '../clock/hybrid-clock.js';
 import { mapForEach, mapGet } from '../collections/ordered-map.js';
 import { wallMs } from '../machine/units.js';
-import type { Lapse, Operation } from '../operations/command.js';
+import type { Expiry, Operation } from '../operations/command.js';
 import type { ScanOperation } from '../operations/key-value-command.js';
 import { isAboutHolds } from '../operations/operation.js';
 import type { Contents } from './contents.js';
@@ -17,14 +17,14 @@ import { MAX_PAGE_BYTES, walkPage } from './scan.js';
 import { sizeOf } from './value-reference.js';
 import { mayChange } from './ranges/ownership.js';
 
-export type HasEnded = (space: Lapse['space'], name: string, entry: Expiring) => boolean;
+export type HasEnded = (space: Expiry['space'], name: string, entry: Expiring) => boolean;
 type Expiring = KeyEntry | LockEntry | HoldEntry;
 
 /**
  * The expired keys, locks and holds that the operation uses. `hasEnded` is called only for live entries with a time
  * to live. For a scan these include the keys that the page reaches because expired keys before them are skipped.
  */
-export function lapsesIn(contents: Contents, operation: Operation, hasEnded: HasEnded): readonly Lapse[] {
+export function expiriesIn(contents: Contents, operation: Operation, hasEnded: HasEnded): readonly Expiry[] {
   if ('key' in operation) {
     if ((operation.type === 'Get' || operation.type === 'Exists') && isHistorical(contents, operation))
       return NONE;
@@ -38,12 +38,12 @@ export function lapsesIn(contents: Contents, operation: Operation, hasEnded: Has
 }
 
 /** When a key expired whose expiry is in a command of that time. */
-export function timeOfLapse(stampedAt: Timestamp, { agoMs }: Lapse): Timestamp {
+export function timeOfExpiry(stampedAt: Timestamp, { agoMs }: Expiry): Timestamp {
   if (agoMs === undefined) return stampedAt;
   return { node: stampedAt.node, wall: wallMs(Math.max(1, stampedAt.wall - agoMs)), counter: 0 };
 }
 
-const NONE: readonly Lapse[] = [];
+const NONE: readonly Expiry[] = [];
 
 /** A read of a past time or of a revision does not depend on later expiries. */
 function isHistorical(
@@ -63,23 +63,23 @@ function expiryOfKey(
   key: string,
   entry: KeyEntry | undefined,
   hasEnded: HasEnded,
-): readonly Lapse[] {
+): readonly Expiry[] {
   return mayExpire(contents, key) ? expiryOf('key', key, entry, hasEnded) : NONE;
 }
 
 function expiryOf(
-  space: Lapse['space'],
+  space: Expiry['space'],
   name: string,
   entry: Expiring | undefined,
   hasEnded: HasEnded,
-): readonly Lapse[] {
+): readonly Expiry[] {
   if (entry === undefined || entry.expiresMs === 0 || !hasEnded(space, name, entry)) return NONE;
   return [{ space, name, armedAt: entry.armedAt }];
 }
 
 /** Every hold affects the floor and the number of holds. */
-function expiredHolds(contents: Contents, hasEnded: HasEnded): readonly Lapse[] {
-  const expired: Lapse[] = [];
+function expiredHolds(contents: Contents, hasEnded: HasEnded): readonly Expiry[] {
+  const expired: Expiry[] = [];
   mapForEach(liveHolds(contents), (id, entry) => {
     expired.push(...expiryOf('hold', id, entry, hasEnded));
     return true;
@@ -87,9 +87,9 @@ function expiredHolds(contents: Contents, hasEnded: HasEnded): readonly Lapse[] 
   return expired;
 }
 
-function expiriesInPage(contents: Contents, operation: ScanOperation, hasEnded: HasEnded): readonly Lapse[] {
+function expiriesInPage(contents: Contents, operation: ScanOperation, hasEnded: HasEnded): readonly Expiry[] {
   if (isHistorical(contents, operation)) return NONE;
-  const expired: Lapse[] = [];
+  const expired: Expiry[] = [];
   walkPage(contents, operation, (key, entry) => {
     const expiry = expiryOfKey(contents, key, entry, hasEnded);
     expired.push(...expiry);

@@ -9,7 +9,7 @@ import { ZERO_TIMESTAMP, type Timestamp } from '../clock/hybrid-clock.js';
 import { mapGet, mapSet } from '../collections/ordered-map.js';
 import { assert } from '../machine/assert.js';
 import { logIndex, revision, type LogIndex } from '../machine/units.js';
-import type { Command, Lapse } from '../operations/command.js';
+import type { Command, Expiry } from '../operations/command.js';
 import {
   KeyValueCode,
   SetFlag,
@@ -30,7 +30,7 @@ import {
   type Answer,
   type Change,
   type Contents,
-  type KeptApart,
+  type Separated,
 } from './contents.js';
 import { beforeExtension } from './earlier-expiries.js';
 import { NEVER_WRITTEN, type KeyEntry, type KeyVersion } from './key-entry.js';
@@ -47,7 +47,13 @@ import {
   type Kept,
 } from './mvcc/key-history.js';
 import { refusal } from '../operations/operation.js';
-import { newPage, withPage, type AtHand, type Past, type WrittenPage } from './mvcc/archived-revisions.js';
+import {
+  newPage,
+  withPage,
+  type AtHand,
+  type ArchivedHistory,
+  type WrittenPage,
+} from './mvcc/archived-revisions.js';
 import { intentOn } from './transactions/write-intents.js';
 import { withRetention } from './contents.js';
 import { readPage } from './scan.js';
@@ -60,7 +66,7 @@ export function writeKey(
   index: LogIndex,
   command: Command,
   operation: KeyValueWrite,
-  apart: KeptApart,
+  apart: Separated,
 ): Change {
   switch (operation.type) {
     case 'Set':
@@ -77,7 +83,7 @@ function setKey(
   index: LogIndex,
   command: Command,
   operation: SetOperation,
-  apart: KeptApart,
+  apart: Separated,
 ): Change {
   const current = mapGet(contents.keys, operation.key);
   if (!conditionsHold(operation, foundAs(current))) {
@@ -105,7 +111,7 @@ function deleteKey(
   contents: Contents,
   { stampedAt }: Command,
   { key }: DeleteOperation,
-  apart: KeptApart,
+  apart: Separated,
 ): Change {
   const current = mapGet(contents.keys, key);
   if (current === undefined || !isLive(current)) {
@@ -169,7 +175,7 @@ export function superseding(
   keepsHistory: boolean,
   { value, lastModified, deleted = false, revisions = 1 }: Fresh,
   { expires, expiresMs, armedAt }: Lifetime,
-  apart: KeptApart,
+  apart: Separated,
 ): NewVersion {
   const { history, forgotten, paged } = keptVersions(current, keepsHistory, apart);
   const next = revision((current?.revision ?? NEVER_WRITTEN) + revisions);
@@ -214,7 +220,7 @@ export function firstVersion(
   key: string,
   fresh: Fresh,
   life: Lifetime,
-  apart: KeptApart,
+  apart: Separated,
 ): NewVersion {
   const first = firstRevisionOf(contents, key);
   if (first === 0) return superseding(undefined, false, fresh, life, apart);
@@ -223,7 +229,7 @@ export function firstVersion(
   return { entry: { ...entry, forgotten: revision(first - 1) }, paged: undefined };
 }
 
-function keptVersions(current: KeyEntry | undefined, keepsHistory: boolean, apart: KeptApart): Kept {
+function keptVersions(current: KeyEntry | undefined, keepsHistory: boolean, apart: Separated): Kept {
   if (current === undefined) return NOTHING_KEPT;
   if (!keepsHistory) return historyWithout(current);
   if (hasPages(apart) && apart.isPreviousRelease === true) return pagedAsPreviousRelease(current);
@@ -233,17 +239,17 @@ function keptVersions(current: KeyEntry | undefined, keepsHistory: boolean, apar
 const NOTHING_KEPT: Kept = { history: [], forgotten: undefined };
 
 /** Whether versions that do not fit into an entry are archived in pages; otherwise they are dropped. */
-function hasPages({ encodeVersions }: KeptApart): boolean {
+function hasPages({ encodeVersions }: Separated): boolean {
   return encodeVersions !== undefined;
 }
 
 /** A page of versions that do not fit into the key's entry. */
 export function pageOf(
-  past: Past | undefined,
+  past: ArchivedHistory | undefined,
   key: string,
   { history, lastModified }: KeyEntry,
   versions: readonly KeyVersion[],
-  { encodeVersions }: KeptApart,
+  { encodeVersions }: Separated,
 ): WrittenPage {
   const oldest = versions[versions.length - 1];
   assert(
@@ -259,7 +265,7 @@ function withVersion(
   key: string,
   code: KeyValueCode,
   { entry, paged }: NewVersion,
-  apart: KeptApart,
+  apart: Separated,
 ): Change {
   const { locks, sequences, transactions } = contents;
   const keys = mapSet(contents.keys, key, entry);
@@ -351,7 +357,7 @@ function noLongerKnown({ key, revision: wanted, at }: GetOperation | ExistsOpera
  * Applies the expiry of a key, if it still has the same time to live. A key with a write intent does not expire:
  * reads wait until the intent is settled, and the key can expire after that.
  */
-export function endKey(contents: Contents, { name, armedAt }: Lapse, at: Timestamp): Contents {
+export function endKey(contents: Contents, { name, armedAt }: Expiry, at: Timestamp): Contents {
   const entry = mapGet(contents.keys, name);
   if (entry === undefined || entry.expiresMs === 0 || entry.armedAt !== armedAt) return contents;
   if (intentOn(contents, name) !== undefined) return contents;

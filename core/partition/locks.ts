@@ -8,7 +8,7 @@
 import { ZERO_TIMESTAMP, type Timestamp } from '../clock/hybrid-clock.js';
 import { mapGet, mapSet } from '../collections/ordered-map.js';
 import { logIndex, type LogIndex } from '../machine/units.js';
-import type { Command, Lapse } from '../operations/command.js';
+import type { Command, Expiry } from '../operations/command.js';
 import { endOfLease, nextStamp, type Answer, type Change, type Contents } from './contents.js';
 import { valuesEqual } from './value-reference.js';
 import {
@@ -109,7 +109,7 @@ export function readLock(contents: Contents, { resource }: GetLockOperation): An
 }
 
 /** Applies the expiry of a lock, if it still has the same lease. */
-export function endLock(contents: Contents, { name, armedAt }: Lapse, at: Timestamp): Contents {
+export function endLock(contents: Contents, { name, armedAt }: Expiry, at: Timestamp): Contents {
   const current = mapGet(contents.locks, name);
   if (!isHeld(current) || current.armedAt !== armedAt) return contents;
   const { owner, fencingToken } = current;

@@ -16,10 +16,10 @@ import { comeTo, intentsIn } from './transactions/blocking.js';
 import type { Command, Operation, Outcome, ReadOperation } from '../operations/command.js';
 import { KeyValueCode } from '../operations/key-value-command.js';
 import { mixCommand } from './command-digest.js';
-import { NOTHING_KEPT_APART, type Answer, type Change, type Contents, type KeptApart } from './contents.js';
+import { NOTHING_SEPARATED, type Answer, type Change, type Contents, type Separated } from './contents.js';
 import { endHold, readFloor, setFloor, writeHold } from './mvcc/holds.js';
 import { endKey, readKeys, writeKey } from './keys.js';
-import { timeOfLapse } from './expired.js';
+import { timeOfExpiry } from './expired.js';
 import { afterTick } from './lease-clock.js';
 import { endLock, readLock, writeLock } from './locks.js';
 import { describeOperation, isRead, nameIn, refusalOf } from '../operations/operation.js';
@@ -27,8 +27,8 @@ import {
   bytesOfPage,
   NOTHING_AT_HAND,
   type AtHand,
-  type PastChange,
-  type PastPage,
+  type HistoryChange,
+  type HistoryPage,
 } from './mvcc/archived-revisions.js';
 import { NO_TRANSACTIONS } from './transactions/write-intents.js';
 import { withRetention } from './contents.js';
@@ -42,7 +42,7 @@ import {
 } from './retry-table.js';
 import { readSequence, writeSequence } from './sequences.js';
 import { forgetRecords } from './transactions/transaction-records.js';
-import { trimPast } from './mvcc/trim.js';
+import { trimArchive } from './mvcc/trim.js';
 import { readTransaction, writeTransaction, type Moment } from './transactions/two-phase-commit.js';
 import { ownershipAfter } from './ranges/changes.js';
 import { exportRange, type Source } from './ranges/export.js';
@@ -76,7 +76,7 @@ export const EMPTY_PARTITION: PartitionState = {
 export interface Applied extends Answer {
   readonly state: PartitionState;
   /** Pages of archived revisions that the command writes or removes; absent for none. */
-  readonly pages?: PastChange;
+  readonly pages?: HistoryChange;
 }
 
 /** Advances past an entry without a command, such as a new leader's first one. */
@@ -109,7 +109,7 @@ export function applyCommand(
   index: LogIndex,
   command: Command,
   window: number,
-  apart: KeptApart = NOTHING_KEPT_APART,
+  apart: Separated = NOTHING_SEPARATED,
 ): Applied {
   const { operation, requestId } = command;
   const retries = forgetOldRequests(state.retries, index, window);
@@ -130,7 +130,7 @@ export function applyCommand(
     return { state: next, outcome: refusalOf(operation, 'invalidInput'), reason };
   }
 
-  const { contents: trimmed, removed } = trimPast(
+  const { contents: trimmed, removed } = trimArchive(
     applyExpiries(state, index, command),
     command.trim,
     apart.isPreviousRelease,
@@ -176,9 +176,9 @@ export function applyCommand(
 /** A command that trims or reclaims has a read as its operation, which changes no pages. */
 function pagesOf(
   { pages }: Change,
-  trimmed: readonly PastPage[],
+  trimmed: readonly HistoryPage[],
   reclaimed: Reclaimed | undefined,
-): PastChange | undefined {
+): HistoryChange | undefined {
   if (reclaimed === undefined)
     return trimmed.length === 0
       ? pages
@@ -331,16 +331,16 @@ function applyExpiries(
   { lapsed = [], stampedAt, tick }: Command,
 ): Contents {
   let ended = tick === undefined ? contents : { ...contents, clock: afterTick(contents.clock, tick) };
-  for (const lapse of lapsed) {
-    switch (lapse.space) {
+  for (const expiry of lapsed) {
+    switch (expiry.space) {
       case 'key':
-        ended = endKey(ended, lapse, timeOfLapse(stampedAt, lapse));
+        ended = endKey(ended, expiry, timeOfExpiry(stampedAt, expiry));
         break;
       case 'lock':
-        ended = endLock(ended, lapse, stampedAt);
+        ended = endLock(ended, expiry, stampedAt);
         break;
       case 'hold':
-        ended = endHold(ended, lapse, index);
+        ended = endHold(ended, expiry, index);
         break;
     }
   }

@@ -2,7 +2,7 @@
 
 import { EMPTY_LIST } from '../collections/list.js';
 import { assert } from '../machine/assert.js';
-import { isBent } from '../machine/bend.js';
+import { buggify } from '../machine/bend.js';
 import { logIndex, type NodeId } from '../machine/units.js';
 import { sendHeartbeats } from './heartbeat-round.js';
 import { openLeaseRound } from './lease.js';
@@ -43,7 +43,7 @@ function recoverLost<Image>(turn: RaftTurn<Image>, progress: Progress): Progress
   if (mode === 'snapshot') {
     return !silent && snapshotTimedOut(turn, progress) ? inMode(noted, 'probe', logIndex(match + 1)) : noted;
   }
-  if (mode === 'replicate' && isBent(context.bend, 'a follower probed anew')) {
+  if (mode === 'replicate' && buggify(context.bend, 'a follower probed anew')) {
     return inMode(noted, 'probe', logIndex(match + 1));
   }
   if (silent || !stuck) return noted;

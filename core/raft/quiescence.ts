@@ -16,7 +16,7 @@
 import { withFields } from '../collections/with-fields.js';
 import { EMPTY_LIST, listWith } from '../collections/list.js';
 import { fifoPeek } from '../collections/fifo.js';
-import { isBent } from '../machine/bend.js';
+import { buggify } from '../machine/bend.js';
 import { monotonicMs, type MonotonicMs, type NodeId } from '../machine/units.js';
 import { hasQuorum, isJoint } from './configuration.js';
 import { checkQuorum } from './election.js';
@@ -58,7 +58,7 @@ function mayQuiesce<Image>(turn: RaftTurn<Image>): boolean {
   const { raft, context } = turn;
   const { quiesceAfterMs } = context.options;
   if (quiesceAfterMs === 0) return false;
-  const atOnce = isBent(context.bend, 'a group sleeps as soon as it may');
+  const atOnce = buggify(context.bend, 'a group sleeps as soon as it may');
   if (context.now - raft.busyAt < quiesceAfterMs && !atOnce) return false;
   const { lastIndex } = raft.log;
   if (raft.commit !== lastIndex || raft.commit < raft.termStart || !isDurable(raft)) return false;
@@ -212,7 +212,7 @@ export function sleepWithout<Image>(turn: RaftTurn<Image>, silent: NodeId): bool
 }
 
 /** Takes over what the node heard while the group was quiescent: `heardAt` gives the time for each node. */
-export function heardAsleep<Image>(turn: RaftTurn<Image>, heardAt: (node: NodeId) => MonotonicMs): void {
+export function heardQuiescent<Image>(turn: RaftTurn<Image>, heardAt: (node: NodeId) => MonotonicMs): void {
   const { raft } = turn;
   if (raft.role === 'leader') {
     const { agreed } = raft.rest;

@@ -8,7 +8,7 @@
 
 import { EMPTY_LIST, listWith } from '../collections/list.js';
 import { assert } from '../machine/assert.js';
-import { isBent } from '../machine/bend.js';
+import { buggify } from '../machine/bend.js';
 import { logIndex, type LogIndex, type NodeId, type Term } from '../machine/units.js';
 import { radixGet } from '../collections/radix-array.js';
 import { appendEntry, entriesFrom, entryAt, lastNotAbove, payloadBytes, termAt } from './log.js';
@@ -59,7 +59,8 @@ export function propose<Image>(turn: RaftTurn<Image>, payload: Uint8Array): Prop
   const bytes = raft.uncommittedBytes + payload.length;
   // A single payload above the limit is accepted when nothing else is uncommitted; otherwise it could never be
   // proposed.
-  const full = bytes > context.options.maxUncommittedBytes || isBent(context.bend, 'too much is uncommitted');
+  const full =
+    bytes > context.options.maxUncommittedBytes || buggify(context.bend, 'too much is uncommitted');
   if (raft.uncommittedBytes > 0 && full) {
     return { type: 'Refused', why: 'overloaded', leader: raft.self };
   }
@@ -113,7 +114,7 @@ function sendAppend<Image>(turn: RaftTurn<Image>, progress: Progress): Progress 
 
   const { maxAppendBytes, maxInflightBytes } = context.options;
   const room = Math.min(maxAppendBytes, maxInflightBytes - bytesInFlight(progress));
-  const maxBytes = isBent(context.bend, 'one entry in an append') ? 0 : room;
+  const maxBytes = buggify(context.bend, 'one entry in an append') ? 0 : room;
   const entries = isEmptyProbe(turn, progress) ? EMPTY_LIST : entriesFrom(raft.log, progress.next, maxBytes);
   const { term, commit } = raft;
   send(turn, progress.peer, { type: 'Append', term, previousIndex, previousTerm, entries, commit }, AT_ONCE);

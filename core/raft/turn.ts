@@ -9,7 +9,7 @@
 import { finish, mixNumber } from '../data/digest.js';
 import { fifoFrom, fifoToArray } from '../collections/fifo.js';
 import { added, EMPTY_LIST } from '../collections/list.js';
-import { isBent, type Bend } from '../machine/bend.js';
+import { buggify, type Buggifier } from '../machine/bend.js';
 import {
   logIndex,
   monotonicMs,
@@ -40,7 +40,7 @@ export interface TurnContext {
   /** This node prefers other leaders: it gives them time to be elected before it campaigns. */
   readonly reluctant?: boolean;
   /** Only in a simulator. */
-  readonly bend?: Bend | undefined;
+  readonly bend?: Buggifier | undefined;
 }
 
 /** A message, and the number of the write that must be durable before it is sent; 0: send at once. */
@@ -217,15 +217,15 @@ function dropMessagesBeyond<Image>(turn: RaftTurn<Image>, kept: LogIndex): void 
 export function restartElectionTimer<Image>(turn: RaftTurn<Image>): void {
   const { context, raft } = turn;
   turn.draws += 1;
-  raft.electionPatienceMs = isBent(context.bend, 'the shortest election timeout')
+  raft.electionPatienceMs = buggify(context.bend, 'the shortest election timeout')
     ? context.options.electionTimeoutMs
-    : drawPatience(
+    : drawElectionTimeout(
         context.options.electionTimeoutMs,
         mixNumber(mixNumber(mixNumber(context.entropy, raft.group), raft.self), turn.draws),
       );
   raft.electionDeadline = monotonicMs(context.now + raft.electionPatienceMs);
 }
 
-export function drawPatience(electionTimeoutMs: number, chance: number): number {
+export function drawElectionTimeout(electionTimeoutMs: number, chance: number): number {
   return electionTimeoutMs + (finish(chance) % electionTimeoutMs);
 }

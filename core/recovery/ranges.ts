@@ -11,7 +11,7 @@ import { groupId, logIndex, type GroupId } from '../machine/units.js';
 import type { Outcome } from '../operations/command.js';
 import { FIRST_CURSOR, type Cursor } from '../operations/range-command.js';
 import type { KeyEntry } from '../partition/key-entry.js';
-import { forEachPageOf, pageName, type PastPage } from '../partition/mvcc/archived-revisions.js';
+import { forEachPageOf, pageName, type HistoryPage } from '../partition/mvcc/archived-revisions.js';
 import { EMPTY_PARTITION, type PartitionState } from '../partition/partition.js';
 import type { Ownership } from '../partition/ranges/ownership.js';
 import { walkSpan } from '../partition/ranges/span-keys.js';
@@ -104,7 +104,7 @@ function damageOf({ span, claim }: Piece): readonly DamagedRange[] {
 function* copyOfSpan({ partition, state = partition.state }: Claim, span: KeySpan): Reading<PartitionState> {
   const source = { ...partition, state };
   let keys = emptyOrderedMap<KeyEntry>();
-  let pages = emptyOrderedMap<PastPage>();
+  let pages = emptyOrderedMap<HistoryPage>();
   let reached = '';
   // Imports do not advance the time of a partition.
   let { lastModified } = state;

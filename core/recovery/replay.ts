@@ -16,7 +16,7 @@ import {
   type RequestId,
 } from '../operations/command.js';
 import type { Decision, TransactionId } from '../operations/transaction-command.js';
-import { NOTHING_KEPT_APART, type KeptApart } from '../partition/contents.js';
+import { NOTHING_SEPARATED, type Separated } from '../partition/contents.js';
 import { missingForCommand } from '../partition/paging/footprint.js';
 import { takeStalePages } from '../partition/paging/paged-maps.js';
 import { applyCommand, applyNothing, EMPTY_PARTITION, type PartitionState } from '../partition/partition.js';
@@ -156,8 +156,8 @@ function tryToApply(partition: Replayed, command: Command): Outcome {
   return applied.outcome;
 }
 
-function keptApart({ log, tuning: { separateValuesFrom, hotRevisions } }: Replayed): KeptApart {
-  if (log.raft.group === META_GROUP) return NOTHING_KEPT_APART;
+function keptApart({ log, tuning: { separateValuesFrom, hotRevisions } }: Replayed): Separated {
+  if (log.raft.group === META_GROUP) return NOTHING_SEPARATED;
   return { separateFrom: separateValuesFrom, encodeVersions, hotRevisions, retryCodec: RETRY_CODEC };
 }
 

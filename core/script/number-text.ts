@@ -63,7 +63,7 @@ function isBlank(unit: number): boolean {
 }
 
 /** Decimal exponents above this one, and below the second, are written without an exponent. */
-const LEAST_EXPONENT = -5;
+const MIN_EXPONENT = -5;
 const USUAL_DIGITS = 15;
 
 /** The shortest text that reads back as the same double: `7.5`, `12`, `1E+15`, `1E-05`, `-0`. */
@@ -77,7 +77,7 @@ export function formatFloat(value: number): string {
 }
 
 function isPlain(exponent: number, digits: number): boolean {
-  return exponent > LEAST_EXPONENT && exponent < Math.max(USUAL_DIGITS, digits);
+  return exponent > MIN_EXPONENT && exponent < Math.max(USUAL_DIGITS, digits);
 }
 
 function plain(digits: string, exponent: number): string {

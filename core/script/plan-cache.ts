@@ -89,7 +89,7 @@ export function findPlan(
   const swept = due ? sweep(cache, now) : { ...cache, sweptAt: cache.sweptAt ?? now };
   const digest = digestOf(source);
   const found = mapGet(swept.plans, digest);
-  if (found?.source === source && !isLapsed(swept, found, now)) {
+  if (found?.source === source && !isExpired(swept, found, now)) {
     const plans = mapSet(swept.plans, digest, { ...found, usedAt: now });
     return { cache: { ...swept, plans }, prepared: { type: 'Prepared', plan: found.plan }, hit: true };
   }
@@ -119,7 +119,7 @@ function hasRoom({ plans, limits, sourceLength }: PlanCache, { source }: CachedP
   return plans.size < limits.maxPlans && sourceLength + source.length <= limits.maxSourceLength;
 }
 
-function isLapsed({ limits }: PlanCache, { usedAt }: CachedPlan, now: MonotonicMs): boolean {
+function isExpired({ limits }: PlanCache, { usedAt }: CachedPlan, now: MonotonicMs): boolean {
   return now - usedAt >= limits.lifetimeMs;
 }
 
@@ -134,7 +134,7 @@ function without(cache: PlanCache, digest: string): PlanCache {
 function sweep(cache: PlanCache, now: MonotonicMs): PlanCache {
   const lapsed: string[] = [];
   mapForEach(cache.plans, (digest, entry) => {
-    if (isLapsed(cache, entry, now)) lapsed.push(digest);
+    if (isExpired(cache, entry, now)) lapsed.push(digest);
   });
   return { ...lapsed.reduce(without, cache), sweptAt: now };
 }

@@ -27,13 +27,13 @@ export function power(x: number, y: number): number {
     return negative ? -result : result;
   }
   if (x < 0 && !Number.isInteger(y)) return NaN;
-  const whole = Number.isSafeInteger(size) && Number.isInteger(y) && y > 0 && y <= MOST_FACTORS;
+  const whole = Number.isSafeInteger(size) && Number.isInteger(y) && y > 0 && y <= MAX_FACTORS;
   const result = whole ? multiplied(size, y) : positivePower(size, y);
   return negative ? -result : result;
 }
 
 /** Products of more factors other than 2 have more bits than a double and the one that makes a tie. */
-const MOST_FACTORS = 64;
+const MAX_FACTORS = 64;
 
 function multiplied(x: number, y: number): number {
   const factor = BigInt(x);

@@ -259,7 +259,7 @@ function read(turn: SessionTurn, id: string, operation: PointRead): void {
   if (readTimestamp !== undefined || operation.at !== undefined) {
     const rest = withoutMode(operation);
     const past = operation.revision === undefined ? { at: operation.at ?? (readTimestamp as never) } : {};
-    return readPast(turn, id, operation, { ...rest, ...past });
+    return readArchive(turn, id, operation, { ...rest, ...past });
   }
   const view = viewOf(turn, operation.key, operation);
   if (operation.revision !== undefined && operation.revision < 0) {
@@ -287,7 +287,7 @@ function withoutMode({ mode: _, ...read }: PointRead): PointRead {
 }
 
 /** Reads at a past time. The result cannot change, so only a statement snapshot records it as an observation. */
-function readPast(
+function readArchive(
   turn: SessionTurn,
   operationId: string,
   operation: PointRead | ScanOperation,
@@ -365,7 +365,7 @@ function readRevision(
   view: KeyView,
 ): void {
   if (revision <= view.base.revision) {
-    return readPast(turn, id, operation, withoutMode(operation));
+    return readArchive(turn, id, operation, withoutMode(operation));
   }
   saveView(turn, { ...view, observed: true });
   conclude(turn, id, operated(refusal(KeyValueCode.doesNotExist)), 'read');
@@ -388,7 +388,7 @@ function scan(turn: SessionTurn, operationId: string, operation: ScanOperation):
   const { readTimestamp } = turn.session.options;
   const wanted = at ?? readTimestamp;
   if (wanted !== undefined && (readTimestamp !== undefined || !isNextPage(turn, operation))) {
-    return readPast(turn, operationId, operation, { ...present, at: wanted });
+    return readArchive(turn, operationId, operation, { ...present, at: wanted });
   }
   const asked = mode === undefined || mode === 'stale' ? present : { ...present, mode };
   askPage(turn, { type: 'ForOperation', operationId, operation, step: 'Read' }, asked);

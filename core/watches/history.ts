@@ -27,7 +27,7 @@ export interface ChangeHistory {
   cleanAt: number;
 }
 
-const LEAST_CLEAN_AT = 4;
+const MIN_CLEAN_AT = 4;
 /** About what a handover takes in memory, without its borders. */
 const HANDOVER_BYTES = 200;
 
@@ -45,7 +45,7 @@ export function historyFrom(
     bytes: 0,
     lost,
     ahead: new Map(),
-    cleanAt: LEAST_CLEAN_AT,
+    cleanAt: MIN_CLEAN_AT,
   };
 }
 
@@ -115,7 +115,7 @@ export function lostWith({ partition, timestamp, index }: WatchCursor, item: His
 export function cleanAhead(history: ChangeHistory, watermark: Timestamp): void {
   const { ahead } = history;
   for (const [key, at] of ahead) if (compareTimestamps(at, watermark) <= 0) ahead.delete(key);
-  history.cleanAt = Math.max(LEAST_CLEAN_AT, 2 * ahead.size);
+  history.cleanAt = Math.max(MIN_CLEAN_AT, 2 * ahead.size);
 }
 
 export interface HistoryLimits {

@@ -71,7 +71,7 @@ export function readValue(reader: Reader, what: string): Uint8Array {
 }
 
 /** The same for what a state keeps apart: a value, or a page of the past, which may be larger. */
-export function readKeptApart(reader: Reader, what: string): Uint8Array {
+export function readSeparated(reader: Reader, what: string): Uint8Array {
   return readBytesUpTo(reader, what, MAX_VERSIONS_BYTES);
 }
 

@@ -7,7 +7,7 @@ import { messageIn, parseObject } from './rest-fields.js';
 import { tellTroubles } from './troubles.js';
 import { urlAt } from './base-url.js';
 
-export interface ClusterAsk {
+export interface ClusterRequest {
   /** Nodes to ask, in this order, until one gives a final answer. */
   readonly endpoints: readonly string[];
   /** How long to try, repetitions included. */
@@ -44,18 +44,18 @@ const PAUSE_MS = 200;
 /** A node itself tries for up to ten seconds; a little longer, so that it is the one to say what is wrong. */
 const ATTEMPT_TIMEOUT_MS = 12_000;
 
-export function listMembers(ask: ClusterAsk): Promise<ClusterResult<MembersAnswer>> {
+export function listMembers(ask: ClusterRequest): Promise<ClusterResult<MembersAnswer>> {
   return operate<MembersAnswer>(ask, 'GET', '/v1/cluster/members', undefined);
 }
 
 /** A change is repeated until its outcome is known; that is harmless, since it names what shall be. */
-export function changeMembers(ask: ClusterAsk, change: MembersChange): Promise<ClusterResult> {
+export function changeMembers(ask: ClusterRequest, change: MembersChange): Promise<ClusterResult> {
   return operate(ask, 'POST', '/v1/cluster/change', change);
 }
 
 /** @param nodeId 0 for whoever is best placed. */
 export function transferLeader(
-  ask: ClusterAsk,
+  ask: ClusterRequest,
   transfer: { readonly partitionId: number; readonly nodeId: number },
 ): Promise<ClusterResult> {
   return operate(ask, 'POST', '/v1/cluster/transfer', transfer);
@@ -63,7 +63,7 @@ export function transferLeader(
 
 /** @param attemptMs how long one request may take, also beyond the timeout. */
 export async function operate<Answer extends ChangeAnswer>(
-  ask: ClusterAsk,
+  ask: ClusterRequest,
   method: 'GET' | 'POST',
   path: string,
   body: unknown,
@@ -83,7 +83,7 @@ export async function operate<Answer extends ChangeAnswer>(
 }
 
 async function askAll<Answer extends ChangeAnswer>(
-  { endpoints, timeoutMs, adminApiKey }: ClusterAsk,
+  { endpoints, timeoutMs, adminApiKey }: ClusterRequest,
   connections: Connections,
   method: 'GET' | 'POST',
   path: string,

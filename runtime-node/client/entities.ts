@@ -8,7 +8,7 @@ import { KeyValueCode } from '../../core/operations/key-value-command.js';
 import { describeAsk, unexpectedAnswer } from './request.js';
 import type { EntityRevision } from '../protocol/entity-revision.js';
 import { WavetankError } from './error.js';
-import { persist, signalOf, type CallOptions, type Patience } from './retry-policy.js';
+import { persist, signalOf, type CallOptions, type RetryPolicy } from './retry-policy.js';
 import type { ClientPort } from './port.js';
 import { atOf, type Moment } from './values.js';
 
@@ -37,7 +37,7 @@ export interface EntityReadOptions extends CallOptions {
 }
 
 export function createEntities(port: ClientPort, defaultMs: number): Entities {
-  const patienceOf = ({ timeoutMs = defaultMs, signal }: CallOptions): Patience => ({
+  const retryPolicyOf = ({ timeoutMs = defaultMs, signal }: CallOptions): RetryPolicy => ({
     timeoutMs,
     ...signalOf(signal),
   });
@@ -52,7 +52,7 @@ export function createEntities(port: ClientPort, defaultMs: number): Entities {
       return {
         async ask(message, options = {}) {
           const ask = { type: 'AskEntity', key, message: encodeMessage(type, key, message) } as const;
-          const settled = await persist(port, ask, patienceOf(options));
+          const settled = await persist(port, ask, retryPolicyOf(options));
           const {
             answer: { code, value, reason = '' },
             attempts,
@@ -77,7 +77,7 @@ export function createEntities(port: ClientPort, defaultMs: number): Entities {
             ...(revision === undefined ? {} : { revision: revision as Revision }),
             ...atOf(at),
           } as const;
-          const settled = await persist(port, ask, patienceOf(options));
+          const settled = await persist(port, ask, retryPolicyOf(options));
           if (settled.answer.code === KeyValueCode.doesNotExist) return undefined;
           if (settled.answer.code !== KeyValueCode.got) throw unexpectedAnswer(ask, settled);
           // Loaded here, so that other uses of the client start without immer and protobufjs.

@@ -4,7 +4,7 @@ import type { Timestamp } from '../../core/clock/hybrid-clock.js';
 import { HoldCode } from '../../core/operations/hold-command.js';
 import { unexpectedAnswer } from './request.js';
 import { persist, type CallOptions } from './retry-policy.js';
-import type { ClientPort, PointAsk, Settled } from './port.js';
+import type { ClientPort, PointRequest, Settled } from './port.js';
 import { timestampOf, type Moment } from './values.js';
 
 export interface HoldOptions extends CallOptions {
@@ -58,7 +58,10 @@ export interface Holds {
 }
 
 export function createHolds(port: ClientPort, timeoutMs: number): Holds {
-  function point<A extends PointAsk>(ask: A, { signal, timeoutMs: asked }: CallOptions): Promise<Settled<A>> {
+  function point<A extends PointRequest>(
+    ask: A,
+    { signal, timeoutMs: asked }: CallOptions,
+  ): Promise<Settled<A>> {
     return persist(port, ask, { timeoutMs: asked ?? timeoutMs, ...(signal === undefined ? {} : { signal }) });
   }
   return {

@@ -78,7 +78,8 @@ export function createHttpAdminPort({
           attempts += 1;
           const got = await exchange({
             ...requestOf(call, endpoint),
-            timeoutMs: kind === 'move' ? Math.max(leftMs, moveTimeoutMs) : patienceOf(leftMs, round.length),
+            timeoutMs:
+              kind === 'move' ? Math.max(leftMs, moveTimeoutMs) : attemptTimeoutOf(leftMs, round.length),
             ...signalOf(signal),
           });
           if (got.type !== 'Answered') {
@@ -113,7 +114,7 @@ export function createHttpAdminPort({
   };
 }
 
-function patienceOf(leftMs: number, nodes: number): number {
+function attemptTimeoutOf(leftMs: number, nodes: number): number {
   return nodes === 1 ? leftMs : Math.min(leftMs, ATTEMPT_TIMEOUT_MS);
 }
 

@@ -8,7 +8,15 @@ import { randomFillSync } from 'node:crypto';
 
 import { isDoneOnce, isMustRetry } from './request.js';
 import { exchange, openConnections, type ConnectionOptions, type Exchange } from './http.js';
-import type { AnswerTo, Ask, Attempt, AttemptLimits, BeginAsk, ClientPort, Prepared } from './port.js';
+import type {
+  AnswerTo,
+  ClientRequest,
+  Attempt,
+  AttemptLimits,
+  BeginRequest,
+  ClientPort,
+  Prepared,
+} from './port.js';
 import { parseObject, type Fields } from './rest-fields.js';
 import { routeOf } from './rest.js';
 import { createRoutes } from './routes.js';
@@ -61,7 +69,7 @@ export function createHttpPort({ endpoints, tls, routed = true, adminApiKey }: H
     return got.type === 'Answered' && got.status === 200 ? parseObject(got.body) : undefined;
   }
 
-  function prepare<A extends Ask>(ask: A, near?: string): Prepared<A> {
+  function prepare<A extends ClientRequest>(ask: A, near?: string): Prepared<A> {
     const { path, body: fields, read } = routeOf(ask);
     const body =
       fields === undefined
@@ -122,9 +130,9 @@ export function createHttpPort({ endpoints, tls, routed = true, adminApiKey }: H
 const ADMISSION_WAIT_MS = 5_000;
 
 /** How long the node itself may wait before it answers. */
-function waitMsOf(ask: Ask): number {
+function waitMsOf(ask: ClientRequest): number {
   if (ask.type !== 'Begin') return 0;
-  const { admissionWaitMs } = (ask as BeginAsk).options;
+  const { admissionWaitMs } = (ask as BeginRequest).options;
   return admissionWaitMs > 0 ? admissionWaitMs : ADMISSION_WAIT_MS;
 }
 
@@ -157,7 +165,7 @@ function operationId(): { readonly operationIdHigh: number; readonly operationId
   return { operationIdHigh: half(), operationIdLow: half() };
 }
 
-function understand<A extends Ask>(
+function understand<A extends ClientRequest>(
   got: Exchange,
   endpoint: string,
   read: (fields: Readonly<Record<string, unknown>>) => AnswerTo<A>,

@@ -15,7 +15,7 @@ import {
 } from './key-options.js';
 import { createManyKeys, type ManyKeys } from './many-keys.js';
 import { persist, type CallOptions } from './retry-policy.js';
-import type { ClientPort, PointAsk, Settled } from './port.js';
+import type { ClientPort, PointRequest, Settled } from './port.js';
 import { createRanges, type Ranges } from './ranges.js';
 import { jsonOf, textOf, type ValueInput } from './values.js';
 import { startWatch, type Watch, type WatchOptions } from './watch.js';
@@ -94,7 +94,7 @@ export interface Keys extends ManyKeys, Ranges {
 }
 
 export function createKeys(port: ClientPort, timeoutMs: number): Keys {
-  const point = <A extends PointAsk>(
+  const point = <A extends PointRequest>(
     ask: A,
     { signal, timeoutMs: asked }: CallOptions,
   ): Promise<Settled<A>> =>
@@ -127,7 +127,7 @@ export function createKeys(port: ClientPort, timeoutMs: number): Keys {
   }
 
   /** Of a write that succeeds or finds no key. */
-  async function change(ask: PointAsk, done: number, options: SpaceOptions): Promise<Changed> {
+  async function change(ask: PointRequest, done: number, options: SpaceOptions): Promise<Changed> {
     const settled = await point(ask, options);
     const { code, revision, lastModified } = settled.answer as KeyValueOutcome;
     if (code !== done && code !== KeyValueCode.doesNotExist) throw unexpectedAnswer(ask, settled);

@@ -9,7 +9,7 @@ import { WavetankError, type WavetankErrorCode } from './error.js';
 import { spaceOf } from './key-options.js';
 import { acquiredLock, refusedLock, type Lock } from './lock.js';
 import { persist, signalOf, sleepUnlessAborted, type CallOptions } from './retry-policy.js';
-import type { AnswerTo, ClientPort, PointAsk, Settled } from './port.js';
+import type { AnswerTo, ClientPort, PointRequest, Settled } from './port.js';
 import { suspendedMs } from './suspension.js';
 
 /** Who holds a lock: bytes, or text as UTF-8. */
@@ -83,7 +83,7 @@ const PAUSES = { firstPauseMs: 1, longestPauseMs: 200 } as const;
 /** No attempt to acquire waits longer for one node than this part of the lease. */
 const PART_OF_LEASE = 1 / 4;
 const DEFAULT_RETRY_MS = 250;
-const LEAST_RETRY_MS = 100;
+const MIN_RETRY_MS = 100;
 const JITTER_MS = 50;
 /** For giving back what may have been acquired when nobody wants it any more. */
 const GIVE_BACK_MS = 2_000;
@@ -111,7 +111,7 @@ export function createLocks({ port, timeoutMs, onBackgroundError }: LocksContext
         expiresMs,
         ...spaceOf(options),
       } as const;
-      const patience = {
+      const policy = {
         isPatient: true,
         timeoutMs: options.timeoutMs ?? timeoutMs,
         // The lease counts from the first attempt: one that waits for long leaves little of it.
@@ -123,7 +123,7 @@ export function createLocks({ port, timeoutMs, onBackgroundError }: LocksContext
       let isLast = waitMs <= 0;
       for (;;) {
         const suspendedBefore = suspendedMs();
-        const settled = await persist(port, ask, { ...patience, ...signalOf(signal) }).catch(
+        const settled = await persist(port, ask, { ...policy, ...signalOf(signal) }).catch(
           (error: unknown) => {
             giveBack(error, resource, options, owner);
             throw error;
@@ -177,7 +177,7 @@ export function createLocks({ port, timeoutMs, onBackgroundError }: LocksContext
     },
   };
 
-  function point<A extends PointAsk>(ask: A, options: LockOptions): Promise<Settled<A>> {
+  function point<A extends PointRequest>(ask: A, options: LockOptions): Promise<Settled<A>> {
     return persist(port, ask, { timeoutMs: LOCK_TIMEOUT_MS, ...PAUSES, ...options });
   }
 
@@ -200,7 +200,7 @@ export function ownerBytes(owner: Owner): Uint8Array {
 }
 
 function retryPause(retryMs: number): number {
-  return Math.max(LEAST_RETRY_MS, retryMs - JITTER_MS + 2 * JITTER_MS * Math.random());
+  return Math.max(MIN_RETRY_MS, retryMs - JITTER_MS + 2 * JITTER_MS * Math.random());
 }
 
 const REFUSALS: Readonly<Record<number, readonly [WavetankErrorCode, string]>> = {
@@ -208,9 +208,9 @@ const REFUSALS: Readonly<Record<number, readonly [WavetankErrorCode, string]>> =
   [LockCode.invalidOwner]: ['invalidOwner', 'somebody else holds it'],
 };
 
-function refusal(ask: PointAsk, settled: Settled<PointAsk>): WavetankError {
+function refusal(ask: PointRequest, settled: Settled<PointRequest>): WavetankError {
   const { answer, attempts, endpoint } = settled;
-  const known = REFUSALS[(answer as AnswerTo<PointAsk>).code];
+  const known = REFUSALS[(answer as AnswerTo<PointRequest>).code];
   if (known === undefined) return unexpectedAnswer(ask, settled);
   const [code, reason] = known;
   const operation = 'resource' in ask ? `${ask.type} ${ask.resource}` : ask.type;

@@ -7,7 +7,7 @@ import { unexpectedAnswer } from './request.js';
 import { isWavetankError } from './error.js';
 import { setOperation, spaceOf, type SpaceOptions, type WriteOptions } from './key-options.js';
 import { persist, type CallOptions } from './retry-policy.js';
-import type { AnswerTo, BatchAsk, BatchOutcome, ClientPort } from './port.js';
+import type { AnswerTo, BatchRequest, BatchOutcome, ClientPort } from './port.js';
 import { atOf, type Moment, type ValueInput } from './values.js';
 
 export interface SetItem extends WriteOptions {
@@ -80,7 +80,7 @@ export interface ManyKeys {
 }
 
 export function createManyKeys(port: ClientPort, timeoutMs: number): ManyKeys {
-  async function batch<A extends BatchAsk>(ask: A, options: CallOptions): Promise<AnswerTo<A>> {
+  async function batch<A extends BatchRequest>(ask: A, options: CallOptions): Promise<AnswerTo<A>> {
     const mayRepeat = ask.type === 'GetMany' || ask.type === 'ExistsMany';
     const settled = await persist(port, ask, { timeoutMs, ...options, mayRepeat });
     // A batch as a whole is refused, or every item has its own outcome.
@@ -95,7 +95,7 @@ export function createManyKeys(port: ClientPort, timeoutMs: number): ManyKeys {
    * One answer holds so many bytes: for the other rows it says "try again", as for those of a partition without a leader. They are
    * asked for again as long as there is time, and keep that outcome afterwards.
    */
-  async function readAll<A extends ReadManyAsk>(ask: A, options: CallOptions): Promise<BatchOutcome> {
+  async function readAll<A extends ReadManyRequest>(ask: A, options: CallOptions): Promise<BatchOutcome> {
     const deadline = performance.now() + (options.timeoutMs ?? timeoutMs);
     const answer: BatchOutcome = await batch(ask, options);
     const rows = [...answer.rows];
@@ -144,7 +144,7 @@ export function createManyKeys(port: ClientPort, timeoutMs: number): ManyKeys {
   };
 }
 
-type ReadManyAsk = Extract<BatchAsk, { readonly type: 'GetMany' | 'ExistsMany' }>;
+type ReadManyRequest = Extract<BatchRequest, { readonly type: 'GetMany' | 'ExistsMany' }>;
 
 /** The rows that are known already count for more than those that did not come in time. */
 function unlessOutOfTime(error: unknown): undefined {
@@ -180,7 +180,7 @@ const OUTCOMES: Readonly<Record<number, ItemOutcome>> = {
   [KeyValueCode.mustRetry]: 'mustRetry',
 };
 
-function rowsOf({ items }: BatchAsk, { rows }: BatchOutcome): readonly ItemResult[] {
+function rowsOf({ items }: BatchRequest, { rows }: BatchOutcome): readonly ItemResult[] {
   return items.map(({ key }, i) => {
     const { code, revision, lastModified } = rows[i] as BatchOutcome['rows'][number];
     return { key, outcome: OUTCOMES[code] ?? 'errored', revision, lastModified };

@@ -42,23 +42,23 @@ import type { AdminPort } from './admin-port.js';
 import type { WatchPort } from './watch-port.js';
 
 /** What a client asks. */
-export type Ask = PointAsk | BatchAsk | RowsAsk | RangeAsk | SessionAsk;
+export type ClientRequest = PointRequest | BatchRequest | RowsRequest | RangeReadRequest | SessionRequest;
 
 /** Of one key, lock or sequence, or about holds. */
-export type PointAsk = Exclude<
+export type PointRequest = Exclude<
   Operation,
   RangeOperation | ScanOperation | SetFloorOperation | TransactionOperation
 >;
 
 /** The same of several keys: each by itself, in no order, and not all or nothing. */
-export type BatchAsk =
+export type BatchRequest =
   | { readonly type: 'SetMany'; readonly items: readonly SetOperation[] }
   | { readonly type: 'DeleteMany'; readonly items: readonly DeleteOperation[] }
   | { readonly type: 'GetMany'; readonly items: readonly GetOperation[]; readonly at?: Timestamp }
   | { readonly type: 'ExistsMany'; readonly items: readonly ExistsOperation[]; readonly at?: Timestamp };
 
 /** All keys that begin with a prefix: those of one bucket, or those of the whole cluster. */
-export interface RowsAsk {
+export interface RowsRequest {
   readonly type: 'Bucket' | 'ScanAll';
   readonly prefix: string;
   readonly at?: Timestamp;
@@ -68,7 +68,7 @@ export interface RowsAsk {
 }
 
 /** One page of the keys between two bounds. */
-export interface RangeAsk {
+export interface RangeReadRequest {
   readonly type: 'Range';
   readonly prefix: string;
   readonly from?: KeyBound;
@@ -83,16 +83,17 @@ export interface RangeAsk {
 }
 
 /** Of sessions, and of scripts. */
-export type SessionAsk = BeginAsk | InSessionAsk | LockAsk | EndAsk | ScriptAsk;
+export type SessionRequest =
+  BeginRequest | InSessionRequest | SessionLockRequest | EndRequest | RunScriptRequest;
 
-export interface BeginAsk {
+export interface BeginRequest {
   readonly type: 'Begin';
   readonly coordinatorKey: string;
   readonly options: SessionOptions;
 }
 
 /** Something else, as part of a transaction. */
-export interface InSessionAsk {
+export interface InSessionRequest {
   readonly type: 'InSession';
   readonly handle: TransactionHandle;
   readonly ask: AskInSession;
@@ -100,21 +101,21 @@ export interface InSessionAsk {
 
 export type AskInSession =
   SetOperation | DeleteOperation | ExtendOperation | GetOperation | ExistsOperation | ManyInSession;
-type ManyInSession = DeleteManyAsk | BucketAsk | RangeAsk | LockAsk;
-type BucketAsk = RowsAsk & { readonly type: 'Bucket' };
-type DeleteManyAsk = Extract<BatchAsk, { readonly type: 'DeleteMany' }>;
+type ManyInSession = DeleteManyRequest | BucketRequest | RangeReadRequest | SessionLockRequest;
+type BucketRequest = RowsRequest & { readonly type: 'Bucket' };
+type DeleteManyRequest = Extract<BatchRequest, { readonly type: 'DeleteMany' }>;
 
 /** Of a session's locks; only in one. What is locked by its key alone is given back when the session ends. */
-export type LockAsk =
+export type SessionLockRequest =
   LockInTransaction | (Omit<UnlockInTransaction, 'need'> & { readonly need: PrefixLock | RangeLock });
 
-export interface EndAsk {
+export interface EndRequest {
   readonly type: 'Commit' | 'Rollback';
   readonly handle: TransactionHandle;
   readonly anchorKey?: string;
 }
 
-export type ScriptAsk = RunScript;
+export type RunScriptRequest = RunScript;
 
 /** The codes are those of `SessionCode`. */
 export interface SessionOutcome {
@@ -160,27 +161,27 @@ export interface RangeOutcome extends RowsOutcome {
 }
 
 /** The answer to a question, with a reason for people where it is a refusal. */
-export type AnswerTo<A extends Ask> = OutcomeOf<A> & { readonly reason?: string };
+export type AnswerTo<A extends ClientRequest> = OutcomeOf<A> & { readonly reason?: string };
 
-type OutcomeOf<A extends Ask> = A extends InSessionAsk
+type OutcomeOf<A extends ClientRequest> = A extends InSessionRequest
   ? InSessionOutcome
-  : A extends ScriptAsk
+  : A extends RunScriptRequest
     ? ScriptOutcome
-    : A extends SessionAsk
+    : A extends SessionRequest
       ? SessionOutcome
       : OutcomeOutside<A>;
 
-type OutcomeOutside<A extends Ask> = A extends LockOperation
+type OutcomeOutside<A extends ClientRequest> = A extends LockOperation
   ? LockOutcome
   : A extends SequenceOperation
     ? SequenceOutcome
     : A extends HoldOperation
       ? HoldOutcome
-      : A extends BatchAsk
+      : A extends BatchRequest
         ? BatchOutcome
-        : A extends RangeAsk
+        : A extends RangeReadRequest
           ? RangeOutcome
-          : A extends RowsAsk
+          : A extends RowsRequest
             ? RowsOutcome
             : KeyValueOutcome;
 
@@ -194,7 +195,7 @@ export interface ClientPort {
    *
    * @param near the endpoint to ask first.
    */
-  prepare<A extends Ask>(ask: A, near?: string): Prepared<A>;
+  prepare<A extends ClientRequest>(ask: A, near?: string): Prepared<A>;
   /** Absent in a session. */
   readonly watches?: WatchPort;
   readonly admin?: AdminPort;
@@ -202,7 +203,7 @@ export interface ClientPort {
   close(): Promise<void>;
 }
 
-export interface Prepared<A extends Ask> {
+export interface Prepared<A extends ClientRequest> {
   /** Asks once: the node that answered last, and then one after the other. */
   attempt(limits: AttemptLimits): Promise<Attempt<A>>;
 }
@@ -216,7 +217,7 @@ export interface AttemptLimits {
   readonly signal?: AbortSignal;
 }
 
-export type Attempt<A extends Ask> =
+export type Attempt<A extends ClientRequest> =
   /** Executed, refused by a rule, or to be tried again: the code says which. */
   | { readonly type: 'Answered'; readonly answer: AnswerTo<A>; readonly endpoint: string }
   /** No answer. `sent` when it may have been executed all the same. */
@@ -232,7 +233,7 @@ export type Attempt<A extends Ask> =
   | { readonly type: 'Refused'; readonly reason: string; readonly endpoint: string };
 
 /** A final answer, after as many attempts as it took. */
-export interface Settled<A extends Ask> {
+export interface Settled<A extends ClientRequest> {
   readonly answer: AnswerTo<A>;
   readonly endpoint: string;
   readonly attempts: number;

@@ -5,7 +5,7 @@ import { KeyValueCode, type PageItem, type ReadMode, type Value } from '../../co
 import { unexpectedAnswer } from './request.js';
 import { modeOf, spaceOf, type KeyInfo, type SpaceOptions } from './key-options.js';
 import { persist } from './retry-policy.js';
-import type { ClientPort, RangeAsk, RowsAsk } from './port.js';
+import type { ClientPort, RangeReadRequest, RowsRequest } from './port.js';
 import { atOf, type Moment } from './values.js';
 
 export interface Row extends KeyInfo {
@@ -75,8 +75,12 @@ export interface Ranges {
 const DEFAULT_LIMIT = 100;
 
 export function createRanges(port: ClientPort, timeoutMs: number): Ranges {
-  async function rows(type: RowsAsk['type'], prefix: string, options: RowsOptions): Promise<readonly Row[]> {
-    const ask: RowsAsk = { type, prefix, ...atOf(options.at), ...modeOf(options), ...spaceOf(options) };
+  async function rows(
+    type: RowsRequest['type'],
+    prefix: string,
+    options: RowsOptions,
+  ): Promise<readonly Row[]> {
+    const ask: RowsRequest = { type, prefix, ...atOf(options.at), ...modeOf(options), ...spaceOf(options) };
     const settled = await persist(port, ask, { timeoutMs, ...options });
     const { code, items } = settled.answer;
     if (code === KeyValueCode.doesNotExist) return [];
@@ -108,7 +112,7 @@ export function createRanges(port: ClientPort, timeoutMs: number): Ranges {
   };
 }
 
-function rangeAsk(prefix: string, options: RangeOptions): RangeAsk {
+function rangeAsk(prefix: string, options: RangeOptions): RangeReadRequest {
   const { start, startInclusive = true, end, endInclusive = false, limit = DEFAULT_LIMIT, cursor } = options;
   return {
     type: 'Range',

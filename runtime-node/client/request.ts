@@ -8,10 +8,10 @@ import { SequenceCode } from '../../core/operations/sequence-command.js';
 import type { LockNeed } from '../../core/operations/transaction-command.js';
 import { SessionCode } from '../../core/transactions/calls.js';
 import { WavetankError } from './error.js';
-import type { Ask, SessionAsk, Settled } from './port.js';
+import type { ClientRequest, SessionRequest, Settled } from './port.js';
 
 /** What is asked, for people: `Set users/17`. */
-export function describeAsk(ask: Ask): string {
+export function describeAsk(ask: ClientRequest): string {
   switch (ask.type) {
     case 'InSession':
       return describeAsk(ask.ask);
@@ -48,7 +48,7 @@ function beginningOf(script: Uint8Array): string {
   return text.length > SHOWN_CHARACTERS ? `${text.slice(0, SHOWN_CHARACTERS)}…` : text;
 }
 
-function describeOther(ask: Exclude<Ask, SessionAsk>): string {
+function describeOther(ask: Exclude<ClientRequest, SessionRequest>): string {
   if ('key' in ask) return `${ask.type} ${ask.key}`;
   if ('resource' in ask) return `${ask.type} ${ask.resource}`;
   if ('name' in ask) return `${ask.type} ${ask.name}`;
@@ -60,8 +60,8 @@ function describeOther(ask: Exclude<Ask, SessionAsk>): string {
 
 /** An answer with a code that says that the operation itself went wrong. */
 export function unexpectedAnswer(
-  ask: Ask,
-  { answer, endpoint, attempts, wasUncertain }: Settled<Ask>,
+  ask: ClientRequest,
+  { answer, endpoint, attempts, wasUncertain }: Settled<ClientRequest>,
 ): WavetankError {
   const code = failureOf(ask, answer.code);
   const reason = answer.reason ?? (code === 'unexpected' ? `unexpected outcome ${answer.code}` : WORDS[code]);
@@ -84,7 +84,7 @@ const WORDS = {
   aborted: 'it was given up inside the cluster',
 } as const;
 
-function failureOf(ask: Ask, code: number): keyof typeof WORDS | 'unexpected' {
+function failureOf(ask: ClientRequest, code: number): keyof typeof WORDS | 'unexpected' {
   if (isOfSequence(ask)) {
     if (code === SequenceCode.invalidInput) return 'invalidInput';
     if (code === SequenceCode.error) return 'errored';
@@ -105,17 +105,17 @@ function failureOf(ask: Ask, code: number): keyof typeof WORDS | 'unexpected' {
   }
 }
 
-export function isMustRetry(ask: Ask, { code }: { readonly code: number }): boolean {
+export function isMustRetry(ask: ClientRequest, { code }: { readonly code: number }): boolean {
   // It must be asked in other words, with the anchor that came with the answer.
   if (ask.type === 'Commit') return false;
   return code === (isOfSequence(ask) ? SequenceCode.mustRetry : KeyValueCode.mustRetry);
 }
 
-function isOfSequence({ type }: Ask): boolean {
+function isOfSequence({ type }: ClientRequest): boolean {
   return type.endsWith('Sequence');
 }
 
-export function changesSomething({ type }: Ask): boolean {
+export function changesSomething({ type }: ClientRequest): boolean {
   switch (type) {
     case 'Get':
     case 'Exists':
@@ -144,10 +144,10 @@ export function changesSomething({ type }: Ask): boolean {
  * ids. An owner who asks for a lease again wants to know how things are now: what an earlier attempt was given may be over. A session has
  * one commit, and a script has no id. In a session everything has one, reads too.
  */
-export function isDoneOnce(ask: Ask): boolean {
+export function isDoneOnce(ask: ClientRequest): boolean {
   if (ask.type === 'InSession') return true;
   if (ask.type === 'Commit' || ask.type === 'RunScript') return false;
   return changesSomething(ask) && !LEASES.includes(ask.type) && !('items' in ask);
 }
 
-const LEASES: readonly Ask['type'][] = ['AcquireLock', 'ExtendLock', 'AcquireHold', 'RenewHold'];
+const LEASES: readonly ClientRequest['type'][] = ['AcquireLock', 'ExtendLock', 'AcquireHold', 'RenewHold'];

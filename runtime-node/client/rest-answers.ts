@@ -10,7 +10,7 @@ import type {
   SequenceOutcome,
   SequenceRecord,
 } from '../../core/operations/sequence-command.js';
-import type { BatchAsk, BatchOutcome, RangeOutcome } from './port.js';
+import type { BatchRequest, BatchOutcome, RangeOutcome } from './port.js';
 import {
   asObject,
   asObjects,
@@ -59,7 +59,7 @@ function readItem(fields: Fields): PageItem {
 }
 
 /** Rows come in any order, and a key may be asked for more than once: its rows are taken as they come. */
-export function batchReader(items: BatchAsk['items']): (fields: Fields) => Explained<BatchOutcome> {
+export function batchReader(items: BatchRequest['items']): (fields: Fields) => Explained<BatchOutcome> {
   return (fields) => {
     const found = new Map<string, KeyValueOutcome[]>();
     for (const row of asObjects(fields['items'])) {

@@ -10,7 +10,13 @@ import {
   type SessionOptions,
   type TransactionHandle,
 } from '../../core/transactions/calls.js';
-import type { AskInSession, LockAsk, ScriptOutcome, SessionAsk, SessionOutcome } from './port.js';
+import type {
+  AskInSession,
+  SessionLockRequest,
+  ScriptOutcome,
+  SessionRequest,
+  SessionOutcome,
+} from './port.js';
 import {
   asObjects,
   base64,
@@ -25,7 +31,7 @@ import {
 } from './rest-fields.js';
 import { anyRoute, spaceBody, type AnyRoute } from './rest.js';
 
-export function sessionRoute(ask: SessionAsk): AnyRoute {
+export function sessionRoute(ask: SessionRequest): AnyRoute {
   switch (ask.type) {
     case 'Begin':
       return {
@@ -93,7 +99,7 @@ function scriptBody({ script, hash, parameters, priority }: RunScript): Fields {
   };
 }
 
-function lockRoute(ask: LockAsk): AnyRoute {
+function lockRoute(ask: SessionLockRequest): AnyRoute {
   const { need } = ask;
   const verb = ask.type === 'LockInTransaction' ? 'acquire' : 'release';
   const lease = ask.type === 'LockInTransaction' ? { expiresMs: ask.leaseMs } : {};

@@ -2,19 +2,19 @@
 
 import type { ReadMode } from '../../core/operations/command.js';
 import type { Timestamp } from '../../core/clock/hybrid-clock.js';
-import type { AnswerTo, Ask, BatchAsk, RangeAsk, RowsAsk } from './port.js';
+import type { AnswerTo, ClientRequest, BatchRequest, RangeReadRequest, RowsRequest } from './port.js';
 import { base64, timestampJson, type Fields } from './rest-fields.js';
 import { batchReader, readHold, readKeyValue, readLock, readPage, readSequence } from './rest-answers.js';
 import { sessionRoute } from './rest-session.js';
 
-export interface Route<A extends Ask> {
+export interface Route<A extends ClientRequest> {
   readonly path: string;
   /** Undefined for what is only looked at, with a GET. */
   readonly body: Fields | undefined;
   readonly read: (fields: Fields) => AnswerTo<A>;
 }
 
-export function routeOf<A extends Ask>(ask: A): Route<A> {
+export function routeOf<A extends ClientRequest>(ask: A): Route<A> {
   // Each branch reads the answer of its own kind; the compiler cannot follow that through the parameter.
   return anyRoute(ask) as unknown as Route<A>;
 }
@@ -25,7 +25,7 @@ export interface AnyRoute {
   readonly read: (fields: Fields) => unknown;
 }
 
-export function anyRoute(ask: Ask): AnyRoute {
+export function anyRoute(ask: ClientRequest): AnyRoute {
   switch (ask.type) {
     case 'Begin':
     case 'InSession':
@@ -130,7 +130,7 @@ const LOCK_PATHS = {
   GetLock: '/v1/locks/get-info',
 } as const;
 
-function batchRoute(ask: BatchAsk): AnyRoute {
+function batchRoute(ask: BatchRequest): AnyRoute {
   const read = batchReader(ask.items);
   switch (ask.type) {
     case 'SetMany':
@@ -157,7 +157,7 @@ const EPHEMERAL = 0;
 const STATEMENT_SNAPSHOT = 1;
 const NEWEST = -1;
 
-function setBody(ask: Extract<Ask, { readonly type: 'Set' }>): Fields {
+function setBody(ask: Extract<ClientRequest, { readonly type: 'Set' }>): Fields {
   const { key, flags, compareRevision, expiresMs = 0 } = ask;
   return {
     key,
@@ -170,7 +170,7 @@ function setBody(ask: Extract<Ask, { readonly type: 'Set' }>): Fields {
   };
 }
 
-function readBody(ask: Extract<Ask, { readonly type: 'Get' | 'Exists' }>): Fields {
+function readBody(ask: Extract<ClientRequest, { readonly type: 'Get' | 'Exists' }>): Fields {
   return {
     key: ask.key,
     revision: ask.revision ?? NEWEST,
@@ -180,11 +180,11 @@ function readBody(ask: Extract<Ask, { readonly type: 'Get' | 'Exists' }>): Field
   };
 }
 
-function rowsBody(ask: RowsAsk): Fields {
+function rowsBody(ask: RowsRequest): Fields {
   return { prefixKey: ask.prefix, ...atBody(ask), ...modeBody(ask), ...spaceBody(ask) };
 }
 
-function rangeBody(ask: RangeAsk): Fields {
+function rangeBody(ask: RangeReadRequest): Fields {
   const { prefix, from, to, limit, cursor } = ask;
   return {
     prefix,

@@ -9,7 +9,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { codeOfRefusal } from '../protocol/refusal.js';
 import { changesSomething, describeAsk, isMustRetry } from './request.js';
 import { WavetankError, type WavetankErrorCode } from './error.js';
-import type { Ask, Attempt, ClientPort, Settled } from './port.js';
+import type { ClientRequest, Attempt, ClientPort, Settled } from './port.js';
 import { tellTroubles } from './troubles.js';
 
 /** What every method of a client takes. */
@@ -20,7 +20,7 @@ export interface CallOptions {
   readonly signal?: AbortSignal;
 }
 
-export interface Patience extends CallOptions {
+export interface RetryPolicy extends CallOptions {
   readonly timeoutMs: number;
   /** Each "try again" of a node starts the time anew: such an operation ends only when nobody answers, or by its signal. */
   readonly isPatient?: boolean;
@@ -38,27 +38,27 @@ export interface Patience extends CallOptions {
 const FIRST_PAUSE_MS = 20;
 const LONGEST_PAUSE_MS = 500;
 /** A node that is well answers sooner than this, even when it is busy. */
-const LEAST_PATIENCE_MS = 200;
+const MIN_TIMEOUT_MS = 200;
 
 /** The answer, whatever its code, but never "try again". @throws WavetankError */
-export async function persist<A extends Ask>(
+export async function persist<A extends ClientRequest>(
   port: ClientPort,
   ask: A,
-  patience: Patience,
+  policy: RetryPolicy,
 ): Promise<Settled<A>> {
-  const { timeoutMs, signal, isPatient = false, mayRepeat = true } = patience;
+  const { timeoutMs, signal, isPatient = false, mayRepeat = true } = policy;
   const operation = describeAsk(ask);
   const startedAt = performance.now();
   const isWrite = changesSomething(ask) && port.isTentative !== true;
-  const prepared = port.prepare(ask, patience.near);
+  const prepared = port.prepare(ask, policy.near);
   const troubles = new Map<string, string>();
   let deadline = startedAt + timeoutMs;
   let attempts = 0;
   let mayHaveHappened = false;
   let code: WavetankErrorCode = 'unavailable';
-  let pauseMs = patience.firstPauseMs ?? FIRST_PAUSE_MS;
+  let pauseMs = policy.firstPauseMs ?? FIRST_PAUSE_MS;
   // A pause is a small part of the time too.
-  const longestPauseMs = Math.min(patience.longestPauseMs ?? LONGEST_PAUSE_MS, timeoutMs / 4);
+  const longestPauseMs = Math.min(policy.longestPauseMs ?? LONGEST_PAUSE_MS, timeoutMs / 4);
 
   const isEnded = (): boolean => port.isClosed() || isAborted(signal);
   const failed = (why: WavetankErrorCode, reason: string, cause?: unknown): WavetankError =>
@@ -88,7 +88,7 @@ export async function persist<A extends Ask>(
       attempts += 1;
       const got: Attempt<A> = await prepared.attempt({
         timeoutMs: leftMs,
-        patienceMs: patienceOf(leftMs, tried, port.breadth, patience.attemptMs),
+        patienceMs: attemptTimeoutOf(leftMs, tried, port.breadth, policy.attemptMs),
         mayRepeat,
         ...signalOf(signal),
       });
@@ -140,9 +140,9 @@ export async function persist<A extends Ask>(
  * How long one node is waited for: an equal share of what is left for it, for each of the others in this round, and for one more
  * try. So a silent node costs a part of the time, however short that is. A node that is alone has all of it.
  */
-function patienceOf(leftMs: number, tried: number, breadth: number, attemptMs = Infinity): number {
+function attemptTimeoutOf(leftMs: number, tried: number, breadth: number, attemptMs = Infinity): number {
   if (breadth === 1) return leftMs;
-  return Math.max(LEAST_PATIENCE_MS, Math.min(attemptMs, leftMs / (breadth - tried + 1)));
+  return Math.max(MIN_TIMEOUT_MS, Math.min(attemptMs, leftMs / (breadth - tried + 1)));
 }
 
 function isAborted(signal: AbortSignal | undefined): boolean {

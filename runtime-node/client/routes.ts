@@ -11,15 +11,15 @@ import {
   keySpaceOf,
   partitionOfKeySpace,
 } from '../../core/keys/partition-of-key.js';
-import type { Ask } from './port.js';
+import type { ClientRequest } from './port.js';
 import { rangeOfKey, readRangeRoutes, type RangeRoutes, type RoutedRange } from './range-routes.js';
 import { asObject, asObjects, numberIn, textIn, type Fields } from './rest-fields.js';
 
 export interface Routes {
   /** The place of the node that is best asked, among the endpoints; undefined where nobody has said. */
-  placeOf(ask: Ask): number | undefined;
+  placeOf(ask: ClientRequest): number | undefined;
   /** Takes the hints out of an answer to that question. */
-  learn(answer: Fields, ask?: Ask): void;
+  learn(answer: Fields, ask?: ClientRequest): void;
   /** The node at that place does not answer: others are asked for a while. */
   avoid(place: number): void;
   /** It does. */
@@ -72,7 +72,7 @@ export function createRoutes(
   }
 
   /** Undefined where one node is as good as another, and where the map has a gap. */
-  function ownerOf(ask: Ask): Owner | undefined {
+  function ownerOf(ask: ClientRequest): Owner | undefined {
     const partition = partitions === undefined ? undefined : hashedPartitionOf(ask, partitions);
     if (partition === undefined) return undefined;
     const name = spaces.size === 0 ? undefined : rangedNameOf(ask);
@@ -80,7 +80,7 @@ export function createRoutes(
     return name && ranges ? rangeOfKey(ranges, name.key) : { partition, generation: 0 };
   }
 
-  function contradicts(hint: Fields | undefined, ask: Ask | undefined): boolean {
+  function contradicts(hint: Fields | undefined, ask: ClientRequest | undefined): boolean {
     const owner = ask && ownerOf(ask);
     if (owner === undefined || !isHint(hint)) return false;
     return owner.partition !== hint['partitionId'] || owner.generation !== numberIn(hint, 'generation');
@@ -127,7 +127,7 @@ function isHint(hint: Fields | undefined): hint is Fields {
 }
 
 /** Undefined where one node is as good as another: for several partitions, and for reads that are to spare the leader. */
-function hashedPartitionOf(ask: Ask, partitions: number): number | undefined {
+function hashedPartitionOf(ask: ClientRequest, partitions: number): number | undefined {
   if ('mode' in ask && (ask.mode === 'follower' || ask.mode === 'stale')) return undefined;
   switch (ask.type) {
     case 'SetMany':
@@ -153,7 +153,7 @@ function hashedPartitionOf(ask: Ask, partitions: number): number | undefined {
 }
 
 /** The key by which a range space places a question; of many keys, the first. Only persistent keys are placed by ranges. */
-function rangedNameOf(ask: Ask): { readonly keySpace: string; readonly key: string } | undefined {
+function rangedNameOf(ask: ClientRequest): { readonly keySpace: string; readonly key: string } | undefined {
   if ('ephemeral' in ask && ask.ephemeral === true) return undefined;
   if (ask.type === 'Bucket') return { keySpace: bucketNamed(ask.prefix), key: ask.prefix };
   if (ask.type === 'Range') return { keySpace: bucketNamed(ask.prefix), key: ask.from?.key ?? ask.prefix };

@@ -9,7 +9,7 @@ import type { TransactionPriority } from '../../core/transactions/calls.js';
 import { describeAsk, unexpectedAnswer } from './request.js';
 import { WavetankError, type WavetankErrorCode } from './error.js';
 import { persist, type CallOptions } from './retry-policy.js';
-import type { ClientPort, ScriptAsk, Settled } from './port.js';
+import type { ClientPort, RunScriptRequest, Settled } from './port.js';
 import { textOf } from './values.js';
 
 /** Values by name, with or without the `@`. In the script they are text. */
@@ -88,7 +88,7 @@ export function createScripts(port: ClientPort, timeoutMs: number): Scripts {
         hash,
         async run(parameters = {}, options = {}) {
           const { priority = 'normal' } = options;
-          const ask: ScriptAsk = {
+          const ask: RunScriptRequest = {
             type: 'RunScript',
             script: bytes,
             hash,
@@ -122,7 +122,7 @@ const FAILURES: Readonly<Record<number, readonly [WavetankErrorCode, string]>> =
   [ScriptCode.admissionRefused]: ['admissionRefused', 'too many are under way'],
 };
 
-function resultOf(ask: ScriptAsk, settled: Settled<ScriptAsk>): ScriptResult {
+function resultOf(ask: RunScriptRequest, settled: Settled<RunScriptRequest>): ScriptResult {
   const { code, entries: told, reason } = settled.answer;
   const outcome = OUTCOMES[code];
   if (outcome === undefined) {

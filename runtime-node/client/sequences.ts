@@ -8,7 +8,7 @@ import {
 import { describeAsk, unexpectedAnswer } from './request.js';
 import { WavetankError, type WavetankErrorCode } from './error.js';
 import { persist, type CallOptions } from './retry-policy.js';
-import type { ClientPort, PointAsk, Settled } from './port.js';
+import type { ClientPort, PointRequest, Settled } from './port.js';
 
 export interface CreateSequenceOptions extends CallOptions {
   /** The first value is the one after it. Default 0. */
@@ -73,7 +73,10 @@ export interface Sequences {
 }
 
 export function createSequences(port: ClientPort, timeoutMs: number): Sequences {
-  function point<A extends PointAsk>(ask: A, { signal, timeoutMs: asked }: CallOptions): Promise<Settled<A>> {
+  function point<A extends PointRequest>(
+    ask: A,
+    { signal, timeoutMs: asked }: CallOptions,
+  ): Promise<Settled<A>> {
     return persist(port, ask, { timeoutMs: asked ?? timeoutMs, ...(signal === undefined ? {} : { signal }) });
   }
 
@@ -167,7 +170,7 @@ const REFUSALS: Readonly<Record<number, readonly [WavetankErrorCode, string]>> =
   [SequenceCode.maxValueExceeded]: ['maxValueExceeded', 'fewer values are left than were asked for'],
 };
 
-function refusal(ask: PointAsk, settled: Settled<PointAsk>): WavetankError {
+function refusal(ask: PointRequest, settled: Settled<PointRequest>): WavetankError {
   const known = REFUSALS[settled.answer.code];
   if (known === undefined) return unexpectedAnswer(ask, settled);
   const { attempts, endpoint, wasUncertain } = settled;

@@ -11,7 +11,7 @@ import { WavetankError, type WavetankErrorCode } from './error.js';
 import { sleepUnlessAborted } from './retry-policy.js';
 import type {
   AnswerTo,
-  Ask,
+  ClientRequest,
   AskInSession,
   Attempt,
   AttemptLimits,
@@ -64,7 +64,7 @@ const TELLING = [
 export function createSessionPort(port: ClientPort, options: SessionPortOptions): ClientPort {
   const { handle, near, lockWaitMs, lockFor, over, onAborted } = options;
 
-  function prepare<A extends Ask>(ask: A): Prepared<A> {
+  function prepare<A extends ClientRequest>(ask: A): Prepared<A> {
     const inner = ask as AskInSession;
     const prepared = port.prepare({ type: 'InSession', handle, ask: inner }, near);
     let waitUntil: number | undefined;

@@ -14,7 +14,7 @@ import { spaceOf, type SpaceOptions } from './key-options.js';
 import { createKeys, type Keys } from './keys.js';
 import type { SetItem } from './many-keys.js';
 import { persist, sleepUnlessAborted, type CallOptions } from './retry-policy.js';
-import type { AskInSession, AttemptLimits, ClientPort, EndAsk, LockAsk } from './port.js';
+import type { AskInSession, AttemptLimits, ClientPort, EndRequest, SessionLockRequest } from './port.js';
 import { setAll, type SetAllResult } from './session-batch.js';
 import { keysOf, needOf, rangeNeed } from './session-needs.js';
 import { createSessionPort } from './session-port.js';
@@ -176,7 +176,7 @@ export function createSession(context: SessionContext): Session {
     need: LockNeed & { readonly prefix: string },
     options: SessionLockOptions,
   ): Promise<void> {
-    const ask: LockAsk = { type: 'LockInTransaction', need, leaseMs: 0, ...spaceOf(options) };
+    const ask: SessionLockRequest = { type: 'LockInTransaction', need, leaseMs: 0, ...spaceOf(options) };
     const settled = await persist(sessionPort, ask, callOptions(options));
     if (settled.answer.code === SessionCode.prefixLockUnsupported)
       return lock(rangeNeed(need.prefix, {}), options);
@@ -192,13 +192,13 @@ export function createSession(context: SessionContext): Session {
     );
   }
 
-  async function unlock(ask: LockAsk, options: CallOptions | undefined): Promise<void> {
+  async function unlock(ask: SessionLockRequest, options: CallOptions | undefined): Promise<void> {
     locks.delete(JSON.stringify([ask.need, ask.ephemeral === true]));
     await changeLock(ask, SessionCode.unlocked, options);
   }
 
   async function changeLock(
-    ask: LockAsk,
+    ask: SessionLockRequest,
     done: SessionCode,
     options: CallOptions | undefined,
   ): Promise<void> {
@@ -207,7 +207,7 @@ export function createSession(context: SessionContext): Session {
   }
 
   async function commit(options?: CallOptions): Promise<void> {
-    let ask: EndAsk = { type: 'Commit', handle };
+    let ask: EndRequest = { type: 'Commit', handle };
     if (state !== 'open') throw failure(ask, 'aborted', OVER[state]);
     const { timeoutMs, signal } = callOptions(options);
     const deadline = performance.now() + timeoutMs;
@@ -217,8 +217,8 @@ export function createSession(context: SessionContext): Session {
     state = 'unknown';
     for (let pauseMs = FIRST_PAUSE_MS; ; pauseMs = Math.min(2 * pauseMs, LONGEST_PAUSE_MS)) {
       const leftMs = Math.max(1, deadline - performance.now());
-      const patience = { timeoutMs: leftMs, near, ...(signal === undefined ? {} : { signal }) };
-      const settled = await persist(port, ask, patience).catch((error: unknown) => {
+      const policy = { timeoutMs: leftMs, near, ...(signal === undefined ? {} : { signal }) };
+      const settled = await persist(port, ask, policy).catch((error: unknown) => {
         // The last attempt was cut short by the deadline: what was said before says more.
         if (undecided === undefined || performance.now() < deadline) throw error;
         throw failure(ask, 'mustRetry', undecided, 'unresolved');
@@ -250,7 +250,7 @@ export function createSession(context: SessionContext): Session {
     if (state === 'rolledBack' || state === 'aborted') return true;
     if (state === 'committed') return false;
     const wasOpen = state === 'open';
-    const ask: EndAsk = { type: 'Rollback', handle };
+    const ask: EndRequest = { type: 'Rollback', handle };
     if (wasOpen) state = 'rolledBack';
     const settled = await persist(port, ask, { ...callOptions(options), near });
     switch (settled.answer.code) {
@@ -299,7 +299,7 @@ export function createSession(context: SessionContext): Session {
 }
 
 function failure(
-  ask: EndAsk,
+  ask: EndRequest,
   code: 'aborted' | 'mustRetry',
   reason: string,
   refusal?: CommitRefusal,

@@ -5,7 +5,7 @@ import { uptime } from 'node:os';
 /** The wall clock only says when to look: it may also have been set. The uptime counts a suspension, and costs a system call. */
 const JUMP_MS = 200;
 /** Some systems give the uptime in whole seconds. */
-const LEAST_SUSPENSION_MS = 1_100;
+const MIN_SUSPENSION_MS = 1_100;
 
 let known: { wallAhead: number; uptimeAhead: number; suspendedMs: number } | undefined;
 
@@ -17,6 +17,6 @@ export function suspendedMs(): number {
   const uptimeAhead = uptime() * 1_000 - performance.now();
   const gained = uptimeAhead - (known?.uptimeAhead ?? uptimeAhead);
   const before = known?.suspendedMs ?? 0;
-  known = { wallAhead, uptimeAhead, suspendedMs: before + (gained >= LEAST_SUSPENSION_MS ? gained : 0) };
+  known = { wallAhead, uptimeAhead, suspendedMs: before + (gained >= MIN_SUSPENSION_MS ? gained : 0) };
   return known.suspendedMs;
 }

@@ -6,7 +6,7 @@ import { SessionCode, type ConflictPolicy, type TransactionPriority } from '../.
 import { unexpectedAnswer } from './request.js';
 import { isWavetankError, WavetankError } from './error.js';
 import { persist, sleepUnlessAborted, type CallOptions } from './retry-policy.js';
-import type { BeginAsk, ClientPort } from './port.js';
+import type { BeginRequest, ClientPort } from './port.js';
 import { createSession, type Session } from './session.js';
 import { timestampOf, type Moment } from './values.js';
 
@@ -148,7 +148,7 @@ export function createTransactions({
   return { begin, transaction };
 }
 
-function beginAsk(options: BeginOptions): BeginAsk {
+function beginAsk(options: BeginOptions): BeginRequest {
   const { locking = 'pessimistic', lifetimeMs = LIFETIME_MS, admissionWaitMs = 0, at } = options;
   const { durable = false, asyncRelease = false, priority = 'normal', conflictPolicy, origin } = options;
   if (![undefined, 'normal', 'yield'].includes(conflictPolicy)) {

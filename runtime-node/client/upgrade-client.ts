@@ -3,7 +3,7 @@
 import { CLUSTER_VERSION, FIRST_CLUSTER_VERSION, releaseOf } from '../../core/versions/cluster-version.js';
 import { ADMIN_KEY_HEADER } from '../security/admin-keys.js';
 import type { ChangeAnswer } from '../store/service/cluster.js';
-import type { ClusterAsk, ClusterResult } from './cluster-client.js';
+import type { ClusterRequest, ClusterResult } from './cluster-client.js';
 import { exchange, openConnections } from './http.js';
 import { messageIn, parseObject } from './rest-fields.js';
 import { tellTroubles } from './troubles.js';
@@ -16,12 +16,12 @@ const PAUSE_MS = 200;
 /** A little more than a node itself tries. */
 const ATTEMPT_TIMEOUT_MS = 12_000;
 
-export function upgradeStatus(ask: ClusterAsk): Promise<ClusterResult<UpgradeAnswer>> {
+export function upgradeStatus(ask: ClusterRequest): Promise<ClusterResult<UpgradeAnswer>> {
   return askCurrentNode(ask, 'GET', '/v1/cluster/upgrade');
 }
 
 /** Repeated until its outcome is known, which is harmless. */
-export async function finalizeUpgrade(ask: ClusterAsk): Promise<ClusterResult> {
+export async function finalizeUpgrade(ask: ClusterRequest): Promise<ClusterResult> {
   // A node of an earlier release would finalize its own version, or say that there is nothing to do.
   const status = await upgradeStatus(ask);
   if (status.type !== 'Answered' || status.answer.refusal === 'NotUpgraded') return status;
@@ -33,7 +33,7 @@ export async function finalizeUpgrade(ask: ClusterAsk): Promise<ClusterResult> {
 }
 
 async function askCurrentNode<Answer extends ChangeAnswer>(
-  { endpoints, timeoutMs, tls, token, adminApiKey }: ClusterAsk,
+  { endpoints, timeoutMs, tls, token, adminApiKey }: ClusterRequest,
   method: 'GET' | 'POST',
   path: string,
 ): Promise<ClusterResult<Answer>> {

@@ -1,6 +1,7 @@
-/** A node in this process: what programs import as `wavetank/embedded`. */
+/** `wavetank/embedded`: a node in your own process. */
 
-export * from '../store/embedded/embedded.js';
-export { isWavetankError, WavetankError, type WavetankErrorCode } from '../client/error.js';
 export type { WavetankClient } from '../client/client.js';
+export { isWavetankError, WavetankError, type WavetankErrorCode } from '../client/error.js';
+export { startEmbedded, type EmbeddedNode } from '../store/embedded/embedded.js';
+export type { EmbeddedOptions } from '../store/embedded/start-node.js';
 export { StartRefused } from '../support/start-refused.js';

@@ -5,7 +5,7 @@ import { getRandomValues, randomBytes } from 'node:crypto';
 import type { Clocks } from '../../core/machine/machine.js';
 import { monotonicMs, wallMs } from '../../core/machine/units.js';
 
-export interface Senses {
+export interface HostEnvironment {
   clocks(): Clocks;
   /** 32 fresh random bits, as an unsigned integer. */
   entropy(): number;
@@ -29,7 +29,7 @@ export function monotonicOrigin(): number {
 }
 
 /** @param origin `monotonicOrigin` of another thread, to get the same monotonic clock as that one. */
-export function machineSenses(origin?: number): Senses {
+export function realEnvironment(origin?: number): HostEnvironment {
   const ahead = origin === undefined ? 0 : monotonicOrigin() - origin;
   const words = new Uint32Array(WORDS);
   let next = WORDS;

@@ -20,7 +20,7 @@ import type {
 } from '../../core/machine/machine.js';
 import type { MonotonicMs, NodeId, WriteNumber } from '../../core/machine/units.js';
 import type { Log } from '../support/log.js';
-import { machineSenses, type Senses } from './environment.js';
+import { realEnvironment, type HostEnvironment } from './environment.js';
 import { TokenTable } from './token-table.js';
 
 /** Where a machine's `Persist` goes. */
@@ -55,7 +55,7 @@ export interface HostOptions<State, Message, Request, Answer, Stored> {
   readonly log: Log;
   /** Ends the process. Called at most once, with everything already stopped. */
   readonly onFatal: (reason: string) => void;
-  readonly senses?: Senses;
+  readonly senses?: HostEnvironment;
   /** Sees the state after the start and after every turn; for what follows it outside. It must be quick. */
   readonly watch?: (state: State) => void;
 }
@@ -96,7 +96,7 @@ export function startHost<State, Message, Request, Answer, Stored>(
 ): Host<State, Request, Answer> {
   // No closure may refer to the options or the first state: they would keep all that was read from the disk in memory.
   const { machine, storage, transport, log, watch, onFatal } = options;
-  const senses = options.senses ?? machineSenses();
+  const senses = options.senses ?? realEnvironment();
   const waiting = new TokenTable<Waiting<Answer>>();
   let events: HostEvent<Message, Request, Stored>[] = [];
   let turnIsDue = false;

@@ -19,7 +19,7 @@ const SLOT = Symbol.for('wavetank.work');
 const CALL = "globalThis[Symbol.for('wavetank.work')]()";
 
 /** Code that blocks without computing is given up after so many tries. */
-const MOST_TRIES = 3;
+const MAX_TRIES = 3;
 
 let fastest: Evaluate | undefined;
 
@@ -28,7 +28,7 @@ export function timeLimitOf(limitMs: number, given?: Evaluate): TimeLimit {
   return (work) => {
     const evaluate = given ?? (fastest ??= byInspector() ?? byVm());
     const before = process.cpuUsage();
-    for (let tries = 0; tries < MOST_TRIES; tries += 1) {
+    for (let tries = 0; tries < MAX_TRIES; tries += 1) {
       if (completes(work, evaluate, limitMs)) return true;
       const { user, system } = process.cpuUsage(before);
       if ((user + system) / 1_000 >= limitMs / 2) break;

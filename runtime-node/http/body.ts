@@ -11,7 +11,7 @@ import type { FastifyInstance } from 'fastify';
 import type { PortLimits } from './client-port.js';
 import { OBJECT_BYTES, ROW_BYTES, type Room } from './parsing.js';
 import type { ClientLimitName, ClientLimits } from './limits.js';
-import { LEAST_MOVED_BYTES, type AbortReason, type Transfer } from './transfers.js';
+import { MIN_MOVED_BYTES, type AbortReason, type Transfer } from './transfers.js';
 import { parsedJsonBytes } from './json-size.js';
 import { createLifter, NO_LARGE_STRINGS, type LargeStrings, type Lifter } from './large-strings.js';
 import { createPieces } from './pieces.js';
@@ -143,7 +143,7 @@ export function tooLarge({ bytes, setting }: BodyLimit, declared?: number): BadR
 function givenUp(reason: AbortReason, { transferTimeoutMs, maxReceivingBytes }: ClientLimits): BadRequest {
   return reason === 'slow'
     ? new BadRequest(
-        `less than ${LEAST_MOVED_BYTES} bytes of the body came within ${transferTimeoutMs} ms (transferTimeoutMs)`,
+        `less than ${MIN_MOVED_BYTES} bytes of the body came within ${transferTimeoutMs} ms (transferTimeoutMs)`,
         408,
       )
     : new BadRequest(

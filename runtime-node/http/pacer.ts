@@ -1,8 +1,8 @@
 /** Spreads the sending of large values to many watchers over turns of the event loop, so that requests are served in between. */
 
 /** Paced work gets as much time as everything else had since its last turn, within these bounds. */
-const LEAST_MS = 2;
-const MOST_MS = 50;
+const MIN_MS = 2;
+const MAX_MS = 50;
 
 /** One for the thread, like its event loop. Each connection has at most one piece of work here. */
 const waiting = new Set<() => void>();
@@ -21,7 +21,7 @@ function yieldTurn(): void {
 
 function takeTurn(since: number): void {
   const now = performance.now();
-  const until = now + Math.min(MOST_MS, Math.max(LEAST_MS, now - since));
+  const until = now + Math.min(MAX_MS, Math.max(MIN_MS, now - since));
   for (const work of waiting) {
     waiting.delete(work);
     work();

@@ -17,7 +17,7 @@ import { connectionName } from './connections.js';
 import { contextOptionsOf, renewOn, type PortTls } from '../tls/port-tls.js';
 import { problemJson } from './problem.js';
 
-export interface Door {
+export interface SharedPort {
   /** A server that serves HTTP/1.1 by itself. */
   readonly createServer: (handler: RequestListener) => Server;
   /** Lets go of connections on which nothing was said yet. */
@@ -48,12 +48,12 @@ const SILENCE_MS = 60_000;
 const KEEP_ALIVE_MS = 130_000;
 
 /** @param takeHttp2 serves a connection on which HTTP/2 is spoken, and decrypted where it was encrypted. */
-export function createDoor(
+export function createSharedPort(
   tls: PortTls | undefined,
   takeHttp2: (connection: Duplex) => void,
   { connections, settings }: PortLimits,
   prefersHttp2 = false,
-): Door {
+): SharedPort {
   const silent = new Set<Socket>();
 
   /** Serves a connection for which there is room, as soon as something is said on it. */

@@ -50,7 +50,7 @@ interface Entry {
 }
 
 /** What has to move within the timeout, unless the transfer completes. */
-export const LEAST_MOVED_BYTES = 64 << 10;
+export const MIN_MOVED_BYTES = 64 << 10;
 /** A transfer that has just begun counts as one of this speed, until it shows its own. */
 const ASSUMED_BYTES = 1 << 20;
 const ASSUMED_MS = 100;
@@ -71,7 +71,7 @@ export function createTransfers({
     const at = now();
     for (const entry of entries) {
       if (!entry.isMoving || entry.mayPause || at - entry.seenAt < timeoutMs) continue;
-      if (entry.moved - entry.seenMoved < LEAST_MOVED_BYTES) giveUp(entry, 'slow');
+      if (entry.moved - entry.seenMoved < MIN_MOVED_BYTES) giveUp(entry, 'slow');
       entry.seenMoved = entry.moved;
       entry.seenAt = at;
     }

@@ -6,7 +6,7 @@ import { RequestFailed } from '../../core/machine/bad-requests.js';
 import { listenForClients, type Api, type ApiOptions } from '../store/rest/api.js';
 import { acceptJsonBodies, DATA_ROUTE } from '../http/body.js';
 import { dataIn } from '../http/data-body.js';
-import { createDoor } from '../http/shared-port.js';
+import { createSharedPort } from '../http/shared-port.js';
 import { answerError, answerNotFound } from '../http/errors.js';
 import { BadRequest } from '../http/problem.js';
 import { createSend } from '../http/send.js';
@@ -40,8 +40,8 @@ export async function createMachineApi(options: MachineApiOptions): Promise<Api>
   const { host, log, requestTimeoutMs, security } = options;
   const limits = openLimits(options.limits ?? {}, log);
   const { settings } = limits;
-  const door = createDoor(security.tls, (connection) => connection.destroy(), limits);
-  const app = fastify({ logger: false, forceCloseConnections: true, serverFactory: door.createServer });
+  const sharedPort = createSharedPort(security.tls, (connection) => connection.destroy(), limits);
+  const app = fastify({ logger: false, forceCloseConnections: true, serverFactory: sharedPort.createServer });
   addAccessRoutes(app, security, guardRoutes(app, security));
   const bodies = acceptJsonBodies(app, limits);
   const send = createSend(limits.sending, settings.maxSendingBytes);
@@ -115,7 +115,7 @@ export async function createMachineApi(options: MachineApiOptions): Promise<Api>
   return {
     listen: (address) => listenForClients(app, address),
     async close() {
-      door.close();
+      sharedPort.close();
       await app.close();
       limits.close();
     },

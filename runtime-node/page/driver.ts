@@ -7,7 +7,7 @@ import type { Command, Frame, Position, View } from '../../sim/page/protocol.js'
 import { openSession, type Session } from '../../sim/page/session.js';
 import { decodeText } from '../support/decode-text.js';
 
-export interface Question {
+export interface PageRequest {
   readonly command?: Command | { readonly type: 'Save' } | undefined;
   readonly view: View;
   /** Nobody waits for this frame, so there is time for other work. */
@@ -27,10 +27,10 @@ const WORK_MS = 120;
 export function createDriver(
   own?: AnySystem,
   gallery?: readonly GalleryBug[],
-): (question: Question) => Reply {
+): (question: PageRequest) => Reply {
   let session: Session | undefined;
   let progress: string | undefined;
-  const answer = ({ command, view, isIdle }: Question): Reply => {
+  const answer = ({ command, view, isIdle }: PageRequest): Reply => {
     if (command?.type === 'Open') session = openSession(command, decodeText, own, gallery);
     if (session === undefined) throw new Error('Nothing is open. Load the page again.');
     if (command?.type === 'Save') return { saved: `${JSON.stringify(session.scenario(), null, 2)}\n` };

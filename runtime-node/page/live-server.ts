@@ -3,7 +3,7 @@
 import type { IncomingMessage } from 'node:http';
 
 import type { LiveReport } from '../../sim/page/live-report.js';
-import { createDoor } from '../http/shared-port.js';
+import { createSharedPort } from '../http/shared-port.js';
 import { problemJson } from '../http/problem.js';
 import { formatAddress, type Address } from '../support/address.js';
 import { listen } from '../support/listen.js';
@@ -71,8 +71,8 @@ export async function serveLivePage(
   }
 
   const limits = openLimits({ ...asked, maxConnections: MAX_CONNECTIONS }, SILENT_LOG);
-  const door = createDoor(tls, (http2) => http2.destroy(), limits);
-  const server = door.createServer((request, response) => {
+  const sharedPort = createSharedPort(tls, (http2) => http2.destroy(), limits);
+  const server = sharedPort.createServer((request, response) => {
     const [status, type, body] = answer(request);
     response.setTimeout(limits.settings.transferTimeoutMs);
     if (status === 401) response.setHeader('www-authenticate', CHALLENGES);
@@ -81,7 +81,7 @@ export async function serveLivePage(
   const close = async (): Promise<void> => {
     server.close();
     server.closeAllConnections();
-    door.close();
+    sharedPort.close();
     limits.close();
   };
   try {

@@ -10,7 +10,7 @@ const ASK_EVERY_MS = 900;
 /** An older report is not shown. */
 const REPORT_LIFE_MS = 5_000;
 /** The page keeps half an hour of reports. */
-const MOST_ROWS = 200;
+const MAX_ROWS = 200;
 
 /** @returns gives the newest tables, and asks for the next ones. */
 export function followPlacement(backend: PlacementBackend): () => readonly LiveTable[] {
@@ -49,7 +49,7 @@ function tablesOf(report: PlacementReport): readonly LiveTable[] {
     .map(([title, { head, rows }]) => ({
       title,
       head,
-      rows: rows.slice(0, MOST_ROWS),
-      omitted: Math.max(0, rows.length - MOST_ROWS),
+      rows: rows.slice(0, MAX_ROWS),
+      omitted: Math.max(0, rows.length - MAX_ROWS),
     }));
 }

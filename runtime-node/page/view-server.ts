@@ -9,13 +9,13 @@ import { text } from 'node:stream/consumers';
 import { readValue } from '../../core/data/tagged-json.js';
 import type { GivenFile } from '../../sim/page/protocol.js';
 import type { AnySystem } from '../../sim/system/system.js';
-import { createDriver, type Question } from './driver.js';
+import { createDriver, type PageRequest } from './driver.js';
 import { MAX_FILE_BYTES } from './limits.js';
 import { readPage } from './page-file.js';
 import { whyForeign } from './same-origin.js';
 
 /** Each tab has a session. Beyond this number, the one that was unused for the longest time is dropped. */
-const MOST_SESSIONS = 8;
+const MAX_SESSIONS = 8;
 
 type Answer = readonly [status: number, type: string, body: string | Uint8Array];
 
@@ -37,11 +37,11 @@ export function createViewServer(files: readonly GivenFile[], system: AnySystem 
 
     if (!(Number(request.headers['content-length']) <= 1.5 * MAX_FILE_BYTES))
       return [413, 'text/plain', 'The request is too large, or has no length.'];
-    const question = readValue(await text(request)) as Question;
+    const question = readValue(await text(request)) as PageRequest;
     const driver = drivers.get(path) ?? createDriver(system);
     drivers.delete(path);
     drivers.set(path, driver);
-    for (const old of [...drivers.keys()].slice(0, -MOST_SESSIONS)) drivers.delete(old);
+    for (const old of [...drivers.keys()].slice(0, -MAX_SESSIONS)) drivers.delete(old);
     return [200, 'application/json', JSON.stringify(driver(question))];
   };
 

@@ -45,7 +45,7 @@ const BLOCK_BYTES = 512 << 10;
 const VALUES_PER_LOOK = 2_000;
 /** Short segments open quickly, and long ones spread the cost of their starting state. */
 const TURN_BYTES_PER_STATE_BYTE = 16;
-const LEAST_TURN_BYTES = 16 << 20;
+const MIN_TURN_BYTES = 16 << 20;
 const MAX_FILE_BYTES = 1 << 30;
 
 export function beginSegment({ header, start, maxBytes, originMs, append }: SegmentPlan): SegmentWriter {
@@ -108,7 +108,7 @@ export function beginSegment({ header, start, maxBytes, originMs, append }: Segm
       turnBytes >=
       Math.min(
         fileBytes - stateBytes - 2 * blockBytes,
-        Math.max(LEAST_TURN_BYTES, TURN_BYTES_PER_STATE_BYTE * stateBytes),
+        Math.max(MIN_TURN_BYTES, TURN_BYTES_PER_STATE_BYTE * stateBytes),
       ),
     end: (failure) => append(encodeBlock(BlockKind.end, [valueBytes(failure)], crc32)),
   };

@@ -6,13 +6,13 @@ import { StartRefused } from '../support/start-refused.js';
 /** In HTTP and in the metadata of gRPC. */
 export const ADMIN_KEY_HEADER = 'x-kahuna-admin-key';
 
-const LEAST_LENGTH = 32;
+const MIN_LENGTH = 32;
 const REMEDY = 'make one with `openssl rand -hex 32`';
 
 /** What is wrong with a key; undefined for a valid one. */
 export function problemWithAdminKey(key: string): string | undefined {
-  if (key.length < LEAST_LENGTH)
-    return `an admin key needs ${LEAST_LENGTH} characters, but this one has ${key.length}: ${REMEDY}`;
+  if (key.length < MIN_LENGTH)
+    return `an admin key needs ${MIN_LENGTH} characters, but this one has ${key.length}: ${REMEDY}`;
   return /^[!-~][ -~]*[!-~]$/.test(key)
     ? undefined
     : `an admin key is printable ASCII without blanks around it: ${REMEDY}`;

@@ -32,9 +32,9 @@ interface Span {
   stride: number;
 }
 
-const LEAST_DEAD_BYTES = 8 << 20;
+const MIN_DEAD_BYTES = 8 << 20;
 const DEAD_PART = 1 / 4;
-const MOST_SAMPLES = 32;
+const MAX_SAMPLES = 32;
 /** Before and after every key that is in use. */
 const [FIRST_KEY, LAST_KEY] = ['\x00', '\x7f'];
 
@@ -55,7 +55,7 @@ export function createDeadSpace(database: Database, signal: AbortSignal): DeadSp
     const span = spanOf(`keys of ${key.slice(0, key.lastIndexOf('/'))}`, key, `${key}\x00`);
     if (span.count % span.stride === 0) span.samples.push(key);
     span.count += 1;
-    if (span.samples.length < MOST_SAMPLES) return;
+    if (span.samples.length < MAX_SAMPLES) return;
     span.samples = span.samples.filter((_, at) => at % 2 === 0);
     span.stride *= 2;
   }
@@ -88,8 +88,7 @@ export function createDeadSpace(database: Database, signal: AbortSignal): DeadSp
       for (const one of noted) if (!signal.aborted) one.deadBytes = await deadBytesIn(one.span);
       const deadBytes = noted.reduce((sum, one) => sum + one.deadBytes, 0);
       const isDue =
-        deadBytes >=
-        Math.max(LEAST_DEAD_BYTES, DEAD_PART * (await level.approximateSize(FIRST_KEY, LAST_KEY)));
+        deadBytes >= Math.max(MIN_DEAD_BYTES, DEAD_PART * (await level.approximateSize(FIRST_KEY, LAST_KEY)));
       for (const { name, span, deadBytes: bytes } of noted) {
         if (signal.aborted) return;
         const isWorth =

@@ -14,7 +14,7 @@ export interface VarintReader {
 }
 
 /** A 64-bit integer takes no more. */
-const MOST_BYTES = 10;
+const MAX_BYTES = 10;
 
 export function varintReader(buffer: Buffer): VarintReader {
   let at = 0;
@@ -25,7 +25,7 @@ export function varintReader(buffer: Buffer): VarintReader {
   };
   const number = (): number => {
     let value = 0;
-    for (let i = 0, factor = 1; i < MOST_BYTES; i += 1, factor *= 128) {
+    for (let i = 0, factor = 1; i < MAX_BYTES; i += 1, factor *= 128) {
       const next = byte();
       value += (next & 127) * factor;
       if (next < 128) break;

@@ -10,7 +10,7 @@ const BASE_BYTES = 256 << 20;
 
 /** Keys may be there three times: in the state, in the last checkpoint, and as garbage. Logs and retry tables need room too. */
 const SHARE = 1 / 10;
-const LEAST_BYTES = 8 << 20;
+const MIN_BYTES = 8 << 20;
 
 /** The lowest of the given limit, that of the container, and that of Node's heap. */
 export function memoryLimit(givenBytes: number = Infinity): number {
@@ -25,7 +25,7 @@ export function isLittleMemory(limitBytes: number): boolean {
 
 /** Defaults that fit into so much memory. */
 export function tuningWithin(limitBytes: number): Partial<FullTuning> {
-  const share = Math.max(LEAST_BYTES, Math.floor((limitBytes - BASE_BYTES) * SHARE));
+  const share = Math.max(MIN_BYTES, Math.floor((limitBytes - BASE_BYTES) * SHARE));
   return {
     maxKeyBytesInMemory: Math.min(DEFAULT_TUNING.maxKeyBytesInMemory, share),
     maxValueBytesInMemory: Math.min(DEFAULT_TUNING.maxValueBytesInMemory, share),

@@ -34,7 +34,7 @@ const LOOK_EVERY_MS = 50;
 
 export type NodeHost = Host<NodeState, NodeRequest, NodeAnswer>;
 
-export interface ServerFace extends ApiBackend {
+export interface NodeService extends ApiBackend {
   readonly ranges: RangeService;
   readonly requests: RequestMetrics;
   /** From here on there is a machine to ask. */
@@ -55,13 +55,13 @@ export type Surroundings = Omit<
  * @param surroundings is asked anew each time: ports are known only once they are listened on.
  * @param clientUrlOf where clients reach a node, this one included; undefined or empty where nobody has said.
  */
-export function createFace(
+export function createNodeService(
   options: NodeOptions,
   surroundings: () => Surroundings,
   clientUrlOf: (node: NodeId) => string | undefined,
   log: Log = SILENT_LOG,
   threads?: Pick<NodeThreads, 'direct' | 'families'>,
-): ServerFace {
+): NodeService {
   const startedAt = performance.now();
   const requests = createRequestMetrics();
   let host: NodeHost | undefined;

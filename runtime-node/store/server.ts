@@ -56,7 +56,7 @@ import type { RecordOptions } from '../recorder/options.js';
 import { openRecorder, recordingFolderOf } from '../recorder/recorder.js';
 import type { RetentionNode } from './retention/node.js';
 import { openSecurity, type SecurityFiles } from '../security/security.js';
-import { createFace, type NodeHost, type Surroundings } from './node-service.js';
+import { createNodeService, type NodeHost, type Surroundings } from './node-service.js';
 import { untilSessionsEnd } from './session-drain.js';
 import { openData } from '../storage/open-data.js';
 import { STORED_CODEC } from './threads/encoded-records.js';
@@ -244,15 +244,15 @@ export async function startServer(options: ServerOptions): Promise<Server> {
     });
     const clientUrlOf = (id: NodeId): string | undefined =>
       id === node ? ownClientUrl() : transport.clientUrlOf(id);
-    const face = createFace(nodeOptions, surroundings, clientUrlOf, log, threads);
+    const nodeService = createNodeService(nodeOptions, surroundings, clientUrlOf, log, threads);
     const watchSettings = watchSettingsOf(limits, memoryLimit(options.memoryBytes));
-    const feed = createWatchService(face, nodeOptions, watchSettings, transport.relay);
+    const feed = createWatchService(nodeService, nodeOptions, watchSettings, transport.relay);
     const backups =
       options.backups &&
       (await createBackupService(options.backups, {
         ...options,
         storage,
-        request: face.request,
+        request: nodeService.request,
         onMainThread: threads?.onMainThread,
         log,
       }));
@@ -260,7 +260,7 @@ export async function startServer(options: ServerOptions): Promise<Server> {
       options.tracing &&
       (await import('./observe/open-telemetry.js')).openTelemetry(options.tracing, { cluster, node, log });
     if (tracing !== undefined) opened.unshift(tracing);
-    const served = threads?.direct.serving(face) ?? face;
+    const served = threads?.direct.serving(nodeService) ?? nodeService;
     let retention: RetentionNode | undefined = undefined;
     const backend = {
       ...(monitor?.measuring(served) ?? served),
@@ -297,12 +297,12 @@ export async function startServer(options: ServerOptions): Promise<Server> {
         threads?.follow(state);
         upgrade.follow(state, transport);
         followPeers(state);
-        face.ranges.moves.follow(state);
+        nodeService.ranges.moves.follow(state);
       },
     });
     stopHost = host.stop;
     endWatches = feed.close;
-    face.attach(host);
+    nodeService.attach(host);
     retention = {
       options: nodeOptions,
       host,
@@ -312,8 +312,8 @@ export async function startServer(options: ServerOptions): Promise<Server> {
       log,
     };
     const disk = watchDisk(storage.folder, host, log);
-    face.setDisk(disk.space);
-    const placement = followPlacement(face);
+    nodeService.setDisk(disk.space);
+    const placement = followPlacement(nodeService);
     report = () => monitor && { ...monitor.report(nodeOptions, host, disk.space()), placement: placement() };
     const watches = [
       watchLeadership(host.state, log),
@@ -335,13 +335,13 @@ export async function startServer(options: ServerOptions): Promise<Server> {
 
     let stopped: Promise<void> | undefined;
     const handOver = async (): Promise<void> => {
-      face.leaving();
+      nodeService.leaving();
       await untilSessionsEnd(host.state);
       let timeout: NodeJS.Timeout | undefined;
       const patience = new Promise<undefined>((resolve) => {
         timeout = setTimeout(() => resolve(undefined), HAND_OVER_MS);
       });
-      const asked = face.admin({ type: 'HandOver' }).catch(() => undefined);
+      const asked = nodeService.admin({ type: 'HandOver' }).catch(() => undefined);
       const answer = await Promise.race([asked, patience]);
       clearTimeout(timeout);
       if (answer?.outcome === 'Done')
@@ -354,7 +354,7 @@ export async function startServer(options: ServerOptions): Promise<Server> {
       await new Promise((resolve) => setTimeout(resolve, AFTER_HAND_OVER_MS));
     };
     const stop = async (): Promise<void> => {
-      face.leaving();
+      nodeService.leaving();
       for (const unwatch of watches) unwatch();
       await page?.close();
       await backups?.close();
@@ -374,9 +374,9 @@ export async function startServer(options: ServerOptions): Promise<Server> {
       clientAddress: client,
       peerAddress: transport.address,
       ...(page === undefined ? {} : { pageUrl: page.url }),
-      status: face.status,
-      request: face.request,
-      admin: face.admin,
+      status: nodeService.status,
+      request: nodeService.request,
+      admin: nodeService.admin,
       handOver,
       stop: () => (stopped ??= stop()),
     };

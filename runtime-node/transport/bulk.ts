@@ -8,8 +8,8 @@
  */
 
 export const PART_BYTES = 256 << 10;
-const LEAST_WINDOW = 1;
-const MOST_WINDOW = 32;
+const MIN_WINDOW = 1;
+const MAX_WINDOW = 32;
 /** Parts that wait this much longer than the quickest queue up somewhere. */
 const QUEUING_MS = 60;
 
@@ -123,8 +123,8 @@ export function createBulkQueue(maxOpenBytes: number): BulkQueue {
       sentAt.splice(0, count);
       if (count === 0) return true;
       quickestMs = Math.min(quickestMs, tookMs);
-      if (tookMs - quickestMs > QUEUING_MS) window = Math.max(LEAST_WINDOW, window >> 1);
-      else window = Math.min(MOST_WINDOW, window + 1);
+      if (tookMs - quickestMs > QUEUING_MS) window = Math.max(MIN_WINDOW, window >> 1);
+      else window = Math.min(MAX_WINDOW, window + 1);
       return true;
     },
     waitingBytes: () => waitingBytes,

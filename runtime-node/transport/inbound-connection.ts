@@ -25,24 +25,24 @@ import type { Pulse } from './pulse.js';
 import { LOST_MS } from './sending.js';
 import { whyNotNode } from './sockets.js';
 
-export interface GuestOptions {
+export interface InboundOptions {
   readonly pulse: Pulse;
   /** Messages that were held up for longer than this are dropped. */
   readonly staleMs: number;
   readonly maxFrameBytes: number;
   /** Decides on who came, by `welcome` or `refuse`, now or soon. */
-  readonly greeted: (guest: Guest, theirs: Hello) => void;
+  readonly greeted: (inbound: InboundConnection, theirs: Hello) => void;
   /** The first packet behind the greeting: the other side has chosen this connection. */
-  readonly chosen: (guest: Guest) => void;
+  readonly chosen: (inbound: InboundConnection) => void;
   /** Messages; answers with why they cannot be read, which ends the connection. */
   readonly received: (peer: number, body: Uint8Array) => string | undefined;
   /** Messages came so late that they were dropped. */
   readonly late: (peer: number, lateMs: number) => void;
-  readonly refused: (guest: Guest, why: string) => void;
-  readonly closed: (guest: Guest) => void;
+  readonly refused: (inbound: InboundConnection, why: string) => void;
+  readonly closed: (inbound: InboundConnection) => void;
 }
 
-export interface Guest {
+export interface InboundConnection {
   /** Where the connection comes from. */
   readonly from: string;
   readonly host: string;
@@ -67,7 +67,7 @@ const GREETING_TIMEOUT_MS = 5_000;
 /** Whoever speaks another language may begin with anything. */
 const STRANGE = 'it does not speak the language of Wavetank nodes';
 
-export function receiveGuest(socket: Socket, options: GuestOptions): Guest {
+export function receiveInbound(socket: Socket, options: InboundOptions): InboundConnection {
   const { pulse, staleMs, maxFrameBytes } = options;
   const host = socket.remoteAddress ?? 'unknown';
   const reader = createFrameReader();
@@ -86,7 +86,7 @@ export function receiveGuest(socket: Socket, options: GuestOptions): Guest {
   let partsTold = 0;
   let probes: { readonly beat: number; readonly answered: () => void }[] = [];
   let unfollow = (): void => undefined;
-  const timeout = setTimeout(() => guest.refuse('it did not greet'), GREETING_TIMEOUT_MS);
+  const timeout = setTimeout(() => inbound.refuse('it did not greet'), GREETING_TIMEOUT_MS);
 
   function write(buffers: readonly Uint8Array[]): void {
     if (!socket.writableEnded && !hasPlainFrames) socket.write(Buffer.concat(buffers));
@@ -112,20 +112,20 @@ export function receiveGuest(socket: Socket, options: GuestOptions): Guest {
       const frame = reader.next(limit);
       if (frame.type === 'Incomplete') return;
       if (frame.type === 'TooLarge') {
-        return guest.refuse(
+        return inbound.refuse(
           theirs === undefined
             ? STRANGE
             : `it announced a frame of ${frame.length} bytes; at most ${limit} are allowed`,
         );
       }
       if (frame.type === 'Damaged') {
-        return guest.refuse(
+        return inbound.refuse(
           `a frame of ${frame.length} bytes was damaged on the way: its checksum does not match` +
             (theirs === undefined ? `, or ${STRANGE}` : ''),
         );
       }
       const why = theirs === undefined ? readGreeting(frame.body) : take(theirs.node, frame.body);
-      if (why !== undefined) return guest.refuse(why);
+      if (why !== undefined) return inbound.refuse(why);
     }
   }
 
@@ -135,7 +135,7 @@ export function receiveGuest(socket: Socket, options: GuestOptions): Guest {
     const impostor = whyNotNode(socket, hello.value.node);
     if (impostor !== undefined) return impostor;
     theirs = hello.value;
-    options.greeted(guest, theirs);
+    options.greeted(inbound, theirs);
     return undefined;
   }
 
@@ -147,7 +147,7 @@ export function receiveGuest(socket: Socket, options: GuestOptions): Guest {
     if (typeof packet === 'string') return malformed(packet);
     if (!isChosen) {
       isChosen = true;
-      options.chosen(guest);
+      options.chosen(inbound);
     }
     const lateMs = lateness.of(packet.sentAt, performance.now());
     const body = bodyOf(packet);
@@ -183,7 +183,7 @@ export function receiveGuest(socket: Socket, options: GuestOptions): Guest {
     }
   }
 
-  const guest: Guest = {
+  const inbound: InboundConnection = {
     from: `${host}:${socket.remotePort ?? 0}`,
     host,
     theirs: () => theirs,
@@ -202,7 +202,7 @@ export function receiveGuest(socket: Socket, options: GuestOptions): Guest {
       if (socket.writableEnded) return;
       if (mine !== undefined) greet(mine);
       else if (isWelcome) write(noticeFrame(performance.now(), { closing: why }));
-      options.refused(guest, why);
+      options.refused(inbound, why);
       // What was written is still delivered, so that the other side learns whom it has reached.
       socket.destroySoon();
     },
@@ -228,7 +228,7 @@ export function receiveGuest(socket: Socket, options: GuestOptions): Guest {
   socket.on('close', () => {
     clearTimeout(timeout);
     unfollow();
-    options.closed(guest);
+    options.closed(inbound);
   });
-  return guest;
+  return inbound;
 }

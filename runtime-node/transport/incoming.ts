@@ -10,13 +10,13 @@ import type { Server, Socket } from 'node:net';
 
 import type { Log } from '../support/log.js';
 import { saySeldom } from '../support/rate-limited-log.js';
-import { receiveGuest, type Guest, type GuestOptions } from './inbound-connection.js';
+import { receiveInbound, type InboundConnection, type InboundOptions } from './inbound-connection.js';
 import { disagreement, isPreviousProtocol, versionConflict, type Hello } from './hello.js';
 import type { Handshake } from './node-auth.js';
 import { createListener } from './sockets.js';
 
 export interface IncomingOptions extends Pick<
-  GuestOptions,
+  InboundOptions,
   'pulse' | 'staleMs' | 'maxFrameBytes' | 'received'
 > {
   /** What this node says of itself, by the time when somebody comes. */
@@ -46,44 +46,44 @@ export function createIncoming(options: IncomingOptions): {
 } {
   const { log } = options;
   const complaints = saySeldom(COMPLAINT_INTERVAL_MS);
-  const guests = new Set<Guest>();
+  const inbounds = new Set<InboundConnection>();
   /** The connection of each peer that counts. */
-  const current = new Map<number, Guest>();
+  const current = new Map<number, InboundConnection>();
 
-  function greeted(guest: Guest, theirs: Hello): void {
+  function greeted(inbound: InboundConnection, theirs: Hello): void {
     const mine = options.hello();
     const why = disagreement(mine, theirs, options.peers);
-    if (why !== undefined) return guest.refuse(why, mine);
+    if (why !== undefined) return inbound.refuse(why, mine);
     const known = current.get(theirs.node);
-    if (known === undefined || known.theirs()?.run === theirs.run) return welcome(guest, theirs);
+    if (known === undefined || known.theirs()?.run === theirs.run) return welcome(inbound, theirs);
     const { pulse } = options;
-    const patientUntil = pulse.awakeMs() + SIGN_OF_LIFE_MS;
+    const deadline = pulse.awakeMs() + SIGN_OF_LIFE_MS;
     const unfollow = pulse.follow(() => {
-      if (guests.has(known) && pulse.awakeMs() < patientUntil) return;
+      if (inbounds.has(known) && pulse.awakeMs() < deadline) return;
       unfollow();
       known.close();
-      welcome(guest, theirs);
+      welcome(inbound, theirs);
     });
     known.probe(() => {
       unfollow();
-      refuseTwin(guest, theirs, known);
+      refuseTwin(inbound, theirs, known);
     });
   }
 
-  function welcome(guest: Guest, theirs: Hello): void {
-    if (!guests.has(guest)) return;
-    if (!current.has(theirs.node)) current.set(theirs.node, guest);
+  function welcome(inbound: InboundConnection, theirs: Hello): void {
+    if (!inbounds.has(inbound)) return;
+    if (!current.has(theirs.node)) current.set(theirs.node, inbound);
     const mine = options.hello();
-    guest.welcome(mine, isPreviousProtocol(mine, theirs));
+    inbound.welcome(mine, isPreviousProtocol(mine, theirs));
     options.greeted(theirs);
   }
 
-  function refuseTwin(guest: Guest, theirs: Hello, known: Guest): void {
+  function refuseTwin(inbound: InboundConnection, theirs: Hello, known: InboundConnection): void {
     const first = known.theirs()?.address ?? known.from;
     // It may well say that it is reached where the first one is, and has a place for clients of its own.
     const place = theirs.client === '' ? theirs.address : theirs.client;
-    known.notify({ twin: `${place} (from ${guest.host})` });
-    guest.refuse(
+    known.notify({ twin: `${place} (from ${inbound.host})` });
+    inbound.refuse(
       `it says that it is node ${theirs.node}, which runs already at ${first}: two processes have the same --id`,
       { ...options.hello(), twin: first },
     );
@@ -91,10 +91,10 @@ export function createIncoming(options: IncomingOptions): {
 
   /** Makes room for another connection. */
   function closeOldestStranger(): void {
-    const strangers = [...guests].filter((guest) => !guest.isWelcome());
+    const strangers = [...inbounds].filter((inbound) => !inbound.isWelcome());
     const [oldest] = strangers;
     if (oldest === undefined || strangers.length < MAX_UNGREETED) return;
-    guests.delete(oldest);
+    inbounds.delete(oldest);
     oldest.close();
     complaints.about('strangers', (leftOut) =>
       log.warn(
@@ -107,15 +107,15 @@ export function createIncoming(options: IncomingOptions): {
 
   function accepted(socket: Socket): void {
     closeOldestStranger();
-    guests.add(
-      receiveGuest(socket, {
+    inbounds.add(
+      receiveInbound(socket, {
         ...options,
         greeted,
-        chosen(guest) {
-          const peer = guest.theirs()?.node;
+        chosen(inbound) {
+          const peer = inbound.theirs()?.node;
           const before = peer === undefined ? undefined : current.get(peer);
-          if (peer === undefined || before === guest) return;
-          current.set(peer, guest);
+          if (peer === undefined || before === inbound) return;
+          current.set(peer, inbound);
           before?.close();
         },
         late(peer, lateMs) {
@@ -126,22 +126,22 @@ export function createIncoming(options: IncomingOptions): {
             ),
           );
         },
-        refused(guest, why) {
-          const peer = guest.theirs()?.node;
-          const who = peer === undefined ? guest.host : `node ${peer}`;
+        refused(inbound, why) {
+          const peer = inbound.theirs()?.node;
+          const who = peer === undefined ? inbound.host : `node ${peer}`;
           complaints.about(`${who} ${why}`, (leftOut) =>
             log.warn(
-              { from: guest.from, peer, repeats: leftOut },
-              `closed a connection from ${who} (${guest.from}): ${why}`,
+              { from: inbound.from, peer, repeats: leftOut },
+              `closed a connection from ${who} (${inbound.from}): ${why}`,
             ),
           );
         },
-        closed(guest) {
-          guests.delete(guest);
-          const peer = guest.theirs()?.node;
-          if (peer === undefined || current.get(peer) !== guest) return;
+        closed(inbound) {
+          inbounds.delete(inbound);
+          const peer = inbound.theirs()?.node;
+          if (peer === undefined || current.get(peer) !== inbound) return;
           // Attempts that overlapped: one of them may be chosen yet.
-          const other = [...guests].find((each) => each.isWelcome() && each.theirs()?.node === peer);
+          const other = [...inbounds].find((each) => each.isWelcome() && each.theirs()?.node === peer);
           if (other !== undefined) return void current.set(peer, other);
           current.delete(peer);
           options.left(peer);
@@ -159,16 +159,16 @@ export function createIncoming(options: IncomingOptions): {
   return {
     server,
     closeOutdated() {
-      for (const guest of guests) {
-        const theirs = guest.theirs();
-        if (theirs !== undefined && versionConflict(options.hello(), theirs) !== undefined) guest.close();
+      for (const inbound of inbounds) {
+        const theirs = inbound.theirs();
+        if (theirs !== undefined && versionConflict(options.hello(), theirs) !== undefined) inbound.close();
       }
     },
     close: () =>
       new Promise((resolve) => {
         server.close(() => resolve());
         endHandshakes();
-        for (const guest of guests) guest.close();
+        for (const inbound of inbounds) inbound.close();
       }),
   };
 }

@@ -26,7 +26,7 @@ export interface Handshake {
   renew?(server: Server): void;
 }
 
-const LEAST_SECRET_LENGTH = 32;
+const MIN_SECRET_LENGTH = 32;
 /** With this cipher alone, no handshake succeeds without the secret. TLS 1.3 would fall back to certificates. */
 const PRE_SHARED = {
   ciphers: 'ECDHE-PSK-CHACHA20-POLY1305',
@@ -43,9 +43,9 @@ export function handshakeOf(auth: NodeAuth): Handshake {
 }
 
 function bySecret(secret: string): Handshake {
-  if (secret.length < LEAST_SECRET_LENGTH) {
+  if (secret.length < MIN_SECRET_LENGTH) {
     throw new StartRefused(
-      `the secret of the nodes needs ${LEAST_SECRET_LENGTH} characters, but has ${secret.length}: make one with \`openssl rand -hex 32\``,
+      `the secret of the nodes needs ${MIN_SECRET_LENGTH} characters, but has ${secret.length}: make one with \`openssl rand -hex 32\``,
     );
   }
   const psk = createHash('sha256').update(secret).digest();

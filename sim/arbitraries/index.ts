@@ -1,10 +1,7 @@
-/**
- * Arbitraries for fast-check: scenarios and their parts. An entry point of its own, so that the simulator itself does
- * not need fast-check.
- */
+/** `wavetank/fast-check`: scenarios as arbitraries of fast-check. The simulator itself does not load that library. */
 
-export { fault, faultSchedule, type Cluster } from './faults.js';
-export { decisions, networkConditions, scenario, workload, type Constraints } from './scenario.js';
-export { shrinking, storm } from './storm.js';
-export { entitySystem, type EntitySystem, type EntitySystemOptions } from '../store/entities/system.js';
-export type { EntityScenario, EntitySettings } from '../store/entities/scenario.js';
+export { fault, faultSchedule } from './faults.js';
+export { networkConditions, scenario, workload, type Constraints } from './scenario.js';
+export { storm } from './storm.js';
+export { entitySystem, type EntitySystemOptions } from '../store/entities/system.js';
+export * from './deprecated.js';

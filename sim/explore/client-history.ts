@@ -15,10 +15,10 @@ import type { Client, Drawn } from '../workload/load.js';
 import type { Workload } from '../workload/workload.js';
 import { streamOf } from '../world/chance.js';
 import { put, putValue, type Fingerprint } from './fingerprint.js';
-import type { Happened, PossibleAsk } from './machine-spec.js';
+import type { Happened, PossibleRequest } from './machine-spec.js';
 
 /** Nodes may redirect in a circle. After so many redirects the client gives up. */
-const MOST_REDIRECTS = 2;
+const MAX_REDIRECTS = 2;
 
 export interface ClientHistory<Answer> {
   readonly operations: readonly Operation<unknown, Answer>[];
@@ -38,7 +38,7 @@ interface OpenRequest {
 export const NO_HISTORY: ClientHistory<never> = { operations: [], open: [], ticks: 0 };
 
 export interface ExploredClients<Request, Answer> {
-  readonly asks: (history: ClientHistory<Answer>) => readonly PossibleAsk<Request>[];
+  readonly asks: (history: ClientHistory<Answer>) => readonly PossibleRequest<Request>[];
   readonly after: (
     history: ClientHistory<Answer>,
     happened: Happened<unknown, unknown, Request, Answer, unknown>,
@@ -74,7 +74,7 @@ export function exploredClients<Settings, Request, Answer>(
   /** What neither a judge nor the client will look at stays out of the state. */
   const matters = (id: number): boolean => workload.judge !== undefined || id + clients < requests;
 
-  const asks = (history: History): readonly PossibleAsk<Request>[] => {
+  const asks = (history: History): readonly PossibleRequest<Request>[] => {
     const { operations, open } = history;
     const redirected = operations.flatMap((operation, id) => {
       const where = open[id];
@@ -122,7 +122,7 @@ export function exploredClients<Settings, Request, Answer>(
     if (operation === undefined || where?.node !== node || !where.isSent) return history;
     if (token !== tokenOf(id, where.redirects)) return history;
     const other = load.redirect?.(answer);
-    if (other !== undefined && where.redirects < MOST_REDIRECTS)
+    if (other !== undefined && where.redirects < MAX_REDIRECTS)
       return {
         ...history,
         open: open.with(id, { node: other, redirects: where.redirects + 1, isSent: false }),

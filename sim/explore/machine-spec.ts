@@ -63,7 +63,7 @@ export interface Happened<State, Message, Request, Answer, Stored> {
   readonly effects: readonly HostEffect<Message, Answer, Stored>[];
 }
 
-export interface PossibleAsk<Request> {
+export interface PossibleRequest<Request> {
   readonly node: NodeId;
   readonly token: number;
   readonly request: Request;
@@ -80,7 +80,7 @@ export interface MachineSpec<State, Message, Request, Answer, Stored, History> {
   readonly requests?: readonly Request[];
   readonly accepts?: (state: State, request: Request) => boolean;
   /** Instead of `requests`: what can be asked after this history of the `watch`, which must note what was asked. */
-  readonly asks?: (history: History) => readonly PossibleAsk<Request>[];
+  readonly asks?: (history: History) => readonly PossibleRequest<Request>[];
   /** All nodes read one clock, which moves when any timer fires and goes on through crashes. Not with `passTo` or a projection. */
   readonly commonClock?: boolean;
   readonly timerKind?: (state: State) => string;

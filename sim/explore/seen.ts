@@ -18,7 +18,7 @@ export interface Seen {
 }
 
 const FIRST_CAPACITY = 1 << 12;
-const MOST_FULL = 0.6;
+const MAX_FULL = 0.6;
 
 export function createSeen(): Seen {
   return {
@@ -46,7 +46,7 @@ export function addSeen(seen: Seen, low: number, high: number, parent: number): 
   seen.lows[number] = low;
   seen.highs[number] = high;
   seen.parents[number] = parent;
-  if (seen.count > seen.slots.length * MOST_FULL) growSlots(seen);
+  if (seen.count > seen.slots.length * MAX_FULL) growSlots(seen);
   return number;
 }
 

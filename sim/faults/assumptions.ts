@@ -44,7 +44,7 @@ const FIELDS: Readonly<Record<keyof Assumptions, Shape>> = {
   linksKeepOrder: { type: 'truth', about: 'It says whether messages arrive in order.' },
 };
 
-const MOST_DRIFT_PERCENT = 90;
+const MAX_DRIFT_PERCENT = 90;
 
 /** What is wrong with assumptions; undefined when nothing is. */
 export function problemWithAssumptions(assumes: Assumptions): string | undefined {
@@ -57,8 +57,8 @@ export function problemWithAssumptions(assumes: Assumptions): string | undefined
   const [problem] = checkShape(shape, assumes, 'assumes');
   if (problem !== undefined) return describeProblem(problem);
   const { clockDriftPercent: drift = 1, maxDown = 0, maxClockErrorMs, clockJumps = 'none' } = assumes;
-  if (typeof drift !== 'number' || !(drift >= 0 && drift <= MOST_DRIFT_PERCENT))
-    return `assumes.clockDriftPercent is ${String(drift)}, but must be a number from 0 to ${MOST_DRIFT_PERCENT}.`;
+  if (typeof drift !== 'number' || !(drift >= 0 && drift <= MAX_DRIFT_PERCENT))
+    return `assumes.clockDriftPercent is ${String(drift)}, but must be a number from 0 to ${MAX_DRIFT_PERCENT}.`;
   if (maxDown !== 'minority' && !(Number.isSafeInteger(maxDown) && maxDown >= 0))
     return `assumes.maxDown is ${String(maxDown)}, but must be a whole number of 0 or more, or "minority".`;
   if (maxClockErrorMs !== undefined && clockJumps !== 'none')

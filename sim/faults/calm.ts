@@ -8,7 +8,7 @@
 import type { NodeId } from '../../core/machine/units.js';
 import { draw, drawOne, streamOf } from '../world/chance.js';
 import { changeClock } from '../world/clock.js';
-import { feel } from '../world/fault-effects.js';
+import { countEffect } from '../world/fault-effects.js';
 import { cutLink, healLink, linkOf, reconnect } from '../world/network.js';
 import {
   armTimer,
@@ -29,7 +29,7 @@ import type { CalmSettings } from './scenario.js';
  *
  * @param electorates the sets of nodes of each of which a majority must be healed; by default, that of all nodes.
  */
-export function becalm<S, M, Q, A, D>(
+export function endFaults<S, M, Q, A, D>(
   world: World<S, M, Q, A, D>,
   { heal, limitMs }: CalmSettings,
   electorates: readonly (readonly number[])[] = [world.nodes.map(({ id }) => id)],
@@ -45,7 +45,7 @@ export function becalm<S, M, Q, A, D>(
   }
   for (const node of nodesInUse(world)) {
     if (healed.includes(node)) healNode(world, node);
-    else ailForEver(world, node, world.nowUs + (limitMs + 3_600_000) * 1_000);
+    else leaveFaulty(world, node, world.nowUs + (limitMs + 3_600_000) * 1_000);
   }
   return healed.map(({ id }) => id);
 }
@@ -99,13 +99,13 @@ export function ailmentOf(seed: number, node: number): (typeof AILMENTS)[number]
   return drawOne(streamOf(seed, 'ailment'), AILMENTS, node);
 }
 
-function ailForEver<S, M, Q, A, D>(
+function leaveFaulty<S, M, Q, A, D>(
   world: World<S, M, Q, A, D>,
   node: SimNode<S, M, Q, A, D>,
   endUs: number,
 ): void {
   const ailment = ailmentOf(world.settings.seed, node.id);
-  feel(world.felt, `calm without one: ${ailment}`);
+  countEffect(world.felt, `calm without one: ${ailment}`);
   switch (ailment) {
     case 'down':
       crashNode(world, node.id);

@@ -7,14 +7,14 @@ import { AIMS } from './step-rule.js';
 
 const MOST = Number.MAX_SAFE_INTEGER;
 /** A year: more virtual time than any run has. */
-const MOST_MS = 31_536_000_000;
+const MAX_MS = 31_536_000_000;
 
 export function milliseconds(about: string, least = 0): Shape {
-  return { type: 'whole', about, least, most: MOST_MS };
+  return { type: 'whole', about, least, most: MAX_MS };
 }
 
 export function microseconds(about: string, least = 0): Shape {
-  return { type: 'whole', about, least, most: MOST_MS * 1_000 };
+  return { type: 'whole', about, least, most: MAX_MS * 1_000 };
 }
 
 export function perMillion(about: string): Shape {
@@ -157,7 +157,7 @@ const FAULTS: {
     {
       atMs,
       target,
-      wallMs: count('By how much the wall clock is moved; negative for back.', -MOST_MS, MOST_MS),
+      wallMs: count('By how much the wall clock is moved; negative for back.', -MAX_MS, MAX_MS),
       monotonicMs: milliseconds('By how much the monotonic clock is moved forward.'),
     },
   ],

@@ -13,7 +13,7 @@ interface Window {
   readonly untilMs: number;
 }
 
-interface Struck extends Window {
+interface TimedFault extends Window {
   readonly target: Target;
 }
 
@@ -31,11 +31,11 @@ export interface StepTrigger {
 
 export type NetworkFault =
   /** No message passes between the target and the others. */
-  | ({ readonly type: 'Isolate' } & Struck)
+  | ({ readonly type: 'Isolate' } & TimedFault)
   /** The target hears nobody, but is heard. */
-  | ({ readonly type: 'Deafen' } & Struck)
+  | ({ readonly type: 'Deafen' } & TimedFault)
   /** The target is heard by nobody, but hears. */
-  | ({ readonly type: 'Mute' } & Struck)
+  | ({ readonly type: 'Mute' } & TimedFault)
   /** No message passes between the nodes of `side` and the others. */
   | ({ readonly type: 'Split'; readonly side: readonly number[] } & Window)
   /** A partial partition: these pairs cannot talk, and everybody else can. */
@@ -43,7 +43,7 @@ export type NetworkFault =
   /** A split in which one node still talks to both sides. */
   | ({ readonly type: 'Bridge'; readonly side: readonly number[]; readonly bridge: number } & Window)
   /** The target's links go and come, `periodMs` each. */
-  | ({ readonly type: 'Flap'; readonly periodMs: number } & Struck)
+  | ({ readonly type: 'Flap'; readonly periodMs: number } & TimedFault)
   /** Messages are lost, repeated, damaged and late more often. */
   | ({
       readonly type: 'Squall';
@@ -55,7 +55,7 @@ export type NetworkFault =
       readonly stepRule?: StepRule;
     } & Window)
   /** Everything that is sent to the target is so much longer on its way. */
-  | ({ readonly type: 'Lag'; readonly delayMs: number } & Struck)
+  | ({ readonly type: 'Lag'; readonly delayMs: number } & TimedFault)
   /** One link is slow, in one direction. */
   | ({
       readonly type: 'SlowLink';
@@ -64,7 +64,7 @@ export type NetworkFault =
       readonly delayMs: number;
     } & Window)
   /** The links from the target carry only so much. */
-  | ({ readonly type: 'Throttle'; readonly bytesPerSecond: number } & Struck);
+  | ({ readonly type: 'Throttle'; readonly bytesPerSecond: number } & TimedFault);
 
 /** What becomes of the log files of a disk: a bit turns over, a write lands in a wrong place, a file is gone or has lost its end. */
 export const FILE_DAMAGES = ['flip', 'misdirect', 'remove', 'truncate'] as const;
@@ -72,13 +72,13 @@ export type FileDamage = (typeof FILE_DAMAGES)[number];
 
 export type DiskFault =
   /** Every sync takes so much longer. */
-  | ({ readonly type: 'SlowDisk'; readonly syncMs: number } & Struck)
+  | ({ readonly type: 'SlowDisk'; readonly syncMs: number } & TimedFault)
   /** No sync finishes. */
-  | ({ readonly type: 'StuckDisk' } & Struck)
+  | ({ readonly type: 'StuckDisk' } & TimedFault)
   /** Every write fails. */
-  | ({ readonly type: 'FullDisk' } & Struck)
+  | ({ readonly type: 'FullDisk' } & TimedFault)
   /** The disk has little free space left. Writes still succeed; the node is told. */
-  | ({ readonly type: 'LowDisk' } & Struck)
+  | ({ readonly type: 'LowDisk' } & TimedFault)
   /** The next sync fails; nobody knows how much of it is durable. */
   | { readonly type: 'FailSync'; readonly atMs: number; readonly target: Target }
   /** A crash in the middle of the next write, which is left half done. */
@@ -116,23 +116,23 @@ export type ClockFault =
       readonly monotonicMs: number;
     }
   /** The clocks stand still; timers wait for them. */
-  | ({ readonly type: 'ClockFreeze' } & Struck)
+  | ({ readonly type: 'ClockFreeze' } & TimedFault)
   /** The clocks run at another rate, in parts per million of difference from the right one. */
-  | ({ readonly type: 'ClockDrift'; readonly driftPpm: number } & Struck);
+  | ({ readonly type: 'ClockDrift'; readonly driftPpm: number } & TimedFault);
 
 export type ProcessFault =
   /** The target's process ends, and starts again from its disk. */
-  | ({ readonly type: 'Crash' } & Struck)
+  | ({ readonly type: 'Crash' } & TimedFault)
   /** The same, at the moment when the target next hands a write to its disk. */
   | { readonly type: 'CrashAtWrite'; readonly atMs: number; readonly downMs: number; readonly target: Target }
   /** The target crashes again and again: up for `upMs`, down for `downMs`. */
-  | ({ readonly type: 'CrashLoop'; readonly upMs: number; readonly downMs: number } & Struck)
+  | ({ readonly type: 'CrashLoop'; readonly upMs: number; readonly downMs: number } & TimedFault)
   /** All nodes crash at once, and start again one after another. */
   | ({ readonly type: 'Blackout' } & Window)
   /** The target's process stands still; what arrives waits. */
-  | ({ readonly type: 'Pause' } & Struck)
+  | ({ readonly type: 'Pause' } & TimedFault)
   /** Every turn of the target takes so long. */
-  | ({ readonly type: 'SlowNode'; readonly turnUs: number } & Struck);
+  | ({ readonly type: 'SlowNode'; readonly turnUs: number } & TimedFault);
 
 export type ClusterFault =
   /** The node stops, and starts again as another version of its machine. */

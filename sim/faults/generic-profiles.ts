@@ -4,14 +4,14 @@ import type { Fault } from './fault.js';
 import type { Scenario } from './scenario.js';
 import type { FaultKind } from './storm.js';
 
-export interface Weather {
+export interface GenericProfile {
   readonly about: string;
   /** The kinds of fault that are drawn; those of the storm when absent. */
   readonly kinds?: readonly FaultKind[];
   readonly change?: <Settings>(storm: Scenario<Settings>) => Scenario<Settings>;
 }
 
-export const WEATHERS = {
+export const GENERIC_PROFILES = {
   calm: { about: 'No faults and a network that loses nothing.', kinds: [], change: smooth },
   storm: { about: 'Every kind of fault, some left out in each run.' },
   partitions: {
@@ -50,7 +50,7 @@ export const WEATHERS = {
     about: 'A storm over a cluster that nobody asks for anything.',
     change: (storm) => ({ ...storm, workload: { ...storm.workload, clients: 0 } }),
   },
-} as const satisfies Readonly<Record<string, Weather>>;
+} as const satisfies Readonly<Record<string, GenericProfile>>;
 
 /** Nothing is lost, late or damaged by chance, and nobody is left behind. */
 export function smooth<Settings>(scenario: Scenario<Settings>): Scenario<Settings> {

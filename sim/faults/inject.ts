@@ -6,7 +6,7 @@
 
 import { nodeId, type NodeId } from '../../core/machine/units.js';
 import { changeClock } from '../world/clock.js';
-import { feel } from '../world/fault-effects.js';
+import { countEffect } from '../world/fault-effects.js';
 import { beginSquall, cutLink, endSquall, linkOf, mendLink } from '../world/network.js';
 import {
   armTimer,
@@ -47,7 +47,7 @@ export function scheduleFaults<S, M, Q, A, D>(
   for (const fault of withoutRules(faults)) {
     if (fault.atStep !== undefined) continue;
     callAt(world, fault.atMs * MS, () => {
-      if (!world.calm) strike(world, fault, leads, operator);
+      if (!world.calm) inject(world, fault, leads, operator);
     });
   }
 }
@@ -62,24 +62,24 @@ export function scheduleLosses<S, M, Q, A, D>(world: World<S, M, Q, A, D>): void
 }
 
 /** Carries out a fault now. One that cannot act on the system is counted as refused, and not as struck. */
-export function strike<S, M, Q, A, D>(
+export function inject<S, M, Q, A, D>(
   world: World<S, M, Q, A, D>,
   fault: Fault,
   leads: LeaderOf<S>,
   operator: Operator | undefined,
 ): void {
   if (isOrder(fault) ? operator === undefined : fault.type === 'LowDisk' && world.reportSpace === undefined)
-    return feel(world.felt, `${fault.type} refused`);
+    return countEffect(world.felt, `${fault.type} refused`);
   const isFatal = destroys(fault) && (operator?.canLose(fault.node) === false || isHidden(world, fault));
   if (isFatal || (fault.type === 'Blackout' && world.mayStop !== undefined))
-    return feel(world.felt, `${fault.type} held back`);
+    return countEffect(world.felt, `${fault.type} held back`);
   const stops = fault.type === 'BitRot' || fault.type === 'LoseDisk' || fault.type === 'Upgrade';
   if (stops && !mayStop(world, fault, fault.node)) return;
   if ('target' in fault) {
     const target = resolve(world, fault.target, leads);
     if (target === undefined || (fault.type === 'Crash' && !mayStop(world, fault, target))) return;
     begin(world, fault, target);
-    strikeNode(world, fault, nodeOf(world, target));
+    injectAtNode(world, fault, nodeOf(world, target));
     return;
   }
   begin(world, fault);
@@ -119,7 +119,7 @@ export function strike<S, M, Q, A, D>(
     case 'BitRot':
       return damageDisk(world, fault, operator);
     case 'LoseDisk':
-      feel(world.felt, 'LoseDisk');
+      countEffect(world.felt, 'LoseDisk');
       return destroyDisk(world, nodeId(fault.node), 'everything that was on its disk is gone');
     case 'SwapDisk':
       return exchangeDisk(world, fault, operator);
@@ -145,7 +145,7 @@ export function strike<S, M, Q, A, D>(
 /** Whether the system allows that this node is down now. */
 function mayStop<S, M, Q, A, D>(world: World<S, M, Q, A, D>, { type }: Fault, node: number): boolean {
   if (world.mayStop?.(nodeId(node)) !== false) return true;
-  feel(world.felt, `${type} held back`);
+  countEffect(world.felt, `${type} held back`);
   return false;
 }
 
@@ -162,7 +162,7 @@ function damageDisk<S, M, Q, A, D>(
   const wasDown = node.refuses !== undefined;
   rotDisk(world, node.id, fault.how);
   if (!wasDown && node.refuses !== undefined && operator?.mayForget(node.id, NO_RECORDS) === true) {
-    feel(world.felt, 'damaged data set aside');
+    countEffect(world.felt, 'damaged data set aside');
     node.refuses = undefined;
     swapDisk(world, node.id, NO_RECORDS);
   }
@@ -180,7 +180,7 @@ function exchangeDisk<S, M, Q, A, D>(
   const node = nodeOf(world, fault.node);
   const { durable } = node.disk;
   const exchange = (records: ReadonlyMap<string, D>): void => {
-    feel(world.felt, `disk swapped: ${fault.disk}`);
+    countEffect(world.felt, `disk swapped: ${fault.disk}`);
     swapDisk(world, node.id, records);
   };
   if (node.idle || node.refuses !== undefined || operator?.knowsDisks === false) return;
@@ -190,7 +190,8 @@ function exchangeDisk<S, M, Q, A, D>(
       const records = new Map(fault.disk === 'empty' ? [] : durable);
       callAt(world, world.nowUs + (fault.disk === 'empty' ? 0 : fault.ageMs * MS), () => {
         if (world.calm || node.refuses !== undefined || node.disk.isForeign) return;
-        if (operator?.mayForget(node.id, records) === false) return feel(world.felt, 'SwapDisk held back');
+        if (operator?.mayForget(node.id, records) === false)
+          return countEffect(world.felt, 'SwapDisk held back');
         if (!mayStop(world, fault, node.id)) return;
         exchange(records);
         startAfter(world, node, fault.downMs);
@@ -235,7 +236,7 @@ function order<S, M, Q, A, D>(
 ): void {
   if (operator === undefined) return;
   const start = (node: number): void => {
-    feel(world.felt, 'spare started');
+    countEffect(world.felt, 'spare started');
     startSpare(world, nodeId(node));
   };
   const stopLater = (nodes: readonly number[], afterMs: number): void => {
@@ -287,14 +288,14 @@ function order<S, M, Q, A, D>(
 
 function begin<S, M, Q, A, D>(world: World<S, M, Q, A, D>, fault: Fault, target?: number): void {
   const { underWay } = world;
-  world.onStrike?.(fault, target);
-  feel(world.felt, `${fault.type} struck`);
+  world.onInjected?.(fault, target);
+  countEffect(world.felt, `${fault.type} struck`);
   if (!('untilMs' in fault)) return;
   underWay.push(fault.type);
   callAt(world, fault.untilMs * MS, () => underWay.splice(underWay.indexOf(fault.type), 1));
 }
 
-function strikeNode<S, M, Q, A, D>(
+function injectAtNode<S, M, Q, A, D>(
   world: World<S, M, Q, A, D>,
   fault: Extract<Fault, { readonly target: Target }>,
   node: SimNode<S, M, Q, A, D>,
@@ -362,13 +363,13 @@ function strikeNode<S, M, Q, A, D>(
     case 'CrashAtWrite':
       node.crashAtWrite = () => {
         if (!mayStop(world, fault, target)) return resumeDisk(world, node);
-        feel(world.felt, fault.type);
+        countEffect(world.felt, fault.type);
         crashNode(world, target, fault.type === 'TornWrite');
         startAfter(world, node, fault.downMs);
       };
       return;
     case 'ClockJump':
-      feel(world.felt, fault.type);
+      countEffect(world.felt, fault.type);
       // A change of the clocks rounds the monotonic one, which would move every later timer of a machine that never reads the wall clock.
       if (fault.monotonicMs === 0 && world.settings.draws !== undefined) {
         node.clock = { ...node.clock, wallMs: node.clock.wallMs + fault.wallMs };
@@ -380,7 +381,7 @@ function strikeNode<S, M, Q, A, D>(
       });
       return armTimer(world, node);
     case 'ClockFreeze':
-      return bendClock(
+      return disturbClock(
         world,
         node,
         fault,
@@ -389,7 +390,7 @@ function strikeNode<S, M, Q, A, D>(
       );
     case 'ClockDrift':
       node.drifts.push(fault.driftPpm);
-      return bendClock(
+      return disturbClock(
         world,
         node,
         fault,
@@ -401,24 +402,24 @@ function strikeNode<S, M, Q, A, D>(
         },
       );
     case 'Crash':
-      feel(world.felt, fault.type);
+      countEffect(world.felt, fault.type);
       crashNode(world, target);
       return later(() => startNode(world, target));
     case 'CrashLoop':
       for (let atMs = fault.atMs; atMs < fault.untilMs; atMs += fault.upMs + fault.downMs) {
         callAt(world, atMs * MS, () => {
           if (node.calm || !mayStop(world, fault, target)) return;
-          feel(world.felt, fault.type);
+          countEffect(world.felt, fault.type);
           crashNode(world, target);
           startAfter(world, node, fault.downMs);
         });
       }
       return;
     case 'Pause':
-      feel(world.felt, fault.type);
+      countEffect(world.felt, fault.type);
       return pauseNode(world, target, fault.untilMs * MS);
     case 'SlowNode':
-      feel(world.felt, fault.type);
+      countEffect(world.felt, fault.type);
       node.turnUs += fault.turnUs;
       return later(() => {
         if (!node.calm) node.turnUs -= fault.turnUs;
@@ -426,14 +427,14 @@ function strikeNode<S, M, Q, A, D>(
   }
 }
 
-function bendClock<S, M, Q, A, D>(
+function disturbClock<S, M, Q, A, D>(
   world: World<S, M, Q, A, D>,
   node: SimNode<S, M, Q, A, D>,
   fault: { readonly type: string; readonly untilMs: number },
   change: () => Parameters<typeof changeClock>[2],
   back: () => Parameters<typeof changeClock>[2],
 ): void {
-  feel(world.felt, fault.type);
+  countEffect(world.felt, fault.type);
   node.clock = changeClock(node.clock, world.nowUs, change());
   armTimer(world, node);
   callAt(world, fault.untilMs * MS, () => {

@@ -7,7 +7,7 @@
  */
 
 import { drawOne, streamOf } from '../world/chance.js';
-import { feel } from '../world/fault-effects.js';
+import { countEffect } from '../world/fault-effects.js';
 import { ask, callAt, crashNode, nodeOf, nodesInUse, type SimNode, type World } from '../world/world.js';
 import type { Scenario } from './scenario.js';
 
@@ -59,9 +59,9 @@ export type Outcome = 'done' | 'refused' | 'given up';
 
 const MS = 1_000;
 /** An attempt without an answer counts as lost. */
-const PATIENCE_MS = 2_000;
+const TIMEOUT_MS = 2_000;
 const AGAIN_MS = 150;
-const MOST_ATTEMPTS = 40;
+const MAX_ATTEMPTS = 40;
 
 export function createOperator<S, M, Q, A, D>(
   world: World<S, M, Q, A, D>,
@@ -96,12 +96,12 @@ export function createOperator<S, M, Q, A, D>(
       const end = (outcome: Outcome): void => {
         isOver = true;
         if (outcome !== 'given up') open.delete(wish);
-        feel(world.felt, `${wish.type} ${outcome}`);
+        countEffect(world.felt, `${wish.type} ${outcome}`);
         then?.(outcome);
       };
       const attempt = (): void => {
         if (isOver) return;
-        if (world.calm || attempts >= MOST_ATTEMPTS) return end('given up');
+        if (world.calm || attempts >= MAX_ATTEMPTS) return end('given up');
         attempts += 1;
         const mine = attempts;
         const node = via === undefined ? anyNode(number * 64 + mine) : nodeOf(world, via);
@@ -111,7 +111,7 @@ export function createOperator<S, M, Q, A, D>(
           if (heard !== 'again') return end(heard);
           if (mine === attempts) callAt(world, world.nowUs + AGAIN_MS * MS, attempt);
         });
-        callAt(world, world.nowUs + PATIENCE_MS * MS, () => {
+        callAt(world, world.nowUs + TIMEOUT_MS * MS, () => {
           if (mine === attempts) attempt();
         });
       };
@@ -124,9 +124,9 @@ export function createOperator<S, M, Q, A, D>(
     stopForGood(node) {
       const stop = (): void => {
         if (world.calm) return;
-        if (!canLose(node)) return callAt(world, world.nowUs + PATIENCE_MS * MS, stop);
+        if (!canLose(node)) return callAt(world, world.nowUs + TIMEOUT_MS * MS, stop);
         const { id } = nodeOf(world, node);
-        feel(world.felt, 'machine stopped for good');
+        countEffect(world.felt, 'machine stopped for good');
         crashNode(world, id);
         nodeOf(world, node).refuses ??= 'it left the cluster, and its machine was stopped';
       };

@@ -36,7 +36,7 @@ export interface Scenario<Settings = unknown> {
   readonly clocks: ClockSettings;
   readonly host: HostSettings;
   readonly workload: WorkloadSettings;
-  readonly bends: BendSettings;
+  readonly bends: BuggifySettings;
   readonly faults: readonly Fault[];
   /** Single requests and lost messages, as the page adds them; none when absent. */
   readonly interventions?: readonly Intervention[];
@@ -165,7 +165,7 @@ export interface PlannedOperation {
  * Rare points that machines name in their own code (`Turn.bend`). Two-level chances: for each run a point is on or
  * off, and one that is on is bent at its own rate.
  */
-export interface BendSettings {
+export interface BuggifySettings {
   readonly onChance: number;
   readonly fireChance: number;
   /** Points that stay straight whatever the chances say. */

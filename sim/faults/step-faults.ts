@@ -10,7 +10,7 @@ import type { Fault } from './fault.js';
 import { createRaces, type Races } from './races.js';
 import type { Scenario } from './scenario.js';
 import { rulesIn } from './step-rule.js';
-import { createStepStrikes } from './step-injection.js';
+import { createStepInjector } from './step-injection.js';
 
 /** Hears the kinds of every step. What it returns is called after the effects of the step. */
 export type StepFaults = (
@@ -39,7 +39,7 @@ export function createStepFaults<S, M, Q, A, D>(
   const stepRules = rulesIn(faults);
   let waiting = faults.flatMap((fault) => (fault.atStep === undefined ? [] : [{ fault, ...fault.atStep }]));
   if (waiting.length === 0 && stepRules.length === 0) return undefined;
-  const draw = stepRules.length === 0 ? undefined : createStepStrikes(world, scenario, stepRules);
+  const draw = stepRules.length === 0 ? undefined : createStepInjector(world, scenario, stepRules);
   const races = stepRules.some(({ aim }) => aim === 'races') ? createRaces(world, messageType) : undefined;
   return (node, kinds, events, effects) => {
     const nowMs = Math.floor(world.nowUs / US_PER_MS);

@@ -8,7 +8,7 @@ import type { Scenario } from './scenario.js';
 import type { TimedRule } from './step-rule.js';
 
 /** Hears every step that has a kind, and gives the faults that strike at it. `rivalInUs` is as `races.ts` gives it. */
-export type StepStrikes = (
+export type StepInjector = (
   node: number,
   kinds: readonly string[],
   atMs: number,
@@ -40,18 +40,18 @@ interface Watched {
 }
 
 /** A rule strikes at most so often: a restart is itself a step. */
-const MOST_STRIKES = 40;
+const MAX_STRIKES = 40;
 /** For each node, so many of the latest steps decide which is the busiest. */
 const LATEST_STEPS = 6;
 /** Kinds count as rare at the start, as if so many paces had passed without them. */
 const HEAD_START_PACES = 4;
 const NONE: readonly Fault[] = [];
 
-export function createStepStrikes<S, M, Q, A, D>(
+export function createStepInjector<S, M, Q, A, D>(
   world: World<S, M, Q, A, D>,
   { seed, nodes }: Scenario,
   rules: readonly TimedRule[],
-): StepStrikes {
+): StepInjector {
   const applied = rules.map((rule, place): Applied => ({
     rule,
     stream: streamOf(seed, 'step rule', place),
@@ -93,9 +93,9 @@ export function createStepStrikes<S, M, Q, A, D>(
 
   return (node, names, atMs, rivalInUs) => {
     /** The longest fault with which a rule strikes this step; 0 when it does not. */
-    const strikesFor = (one: Applied, name: string, kind: Kind, salt: number): number => {
+    const faultsFor = (one: Applied, name: string, kind: Kind, salt: number): number => {
       const { aim, maxMs } = one.rule;
-      if (atMs < one.rule.atMs || atMs >= one.rule.untilMs || one.strikes >= MOST_STRIKES) return 0;
+      if (atMs < one.rule.atMs || atMs >= one.rule.untilMs || one.strikes >= MAX_STRIKES) return 0;
       if (aim === 'races') {
         const leftMs = name.startsWith('sends ') ? Math.floor((rivalInUs?.() ?? 0) / 1_000) : 0;
         if (leftMs === 0) return 0;
@@ -127,7 +127,7 @@ export function createStepStrikes<S, M, Q, A, D>(
       if (kind.steps < fewest) [name, fewest] = [names[place] as string, kind.steps];
       for (const by of kind.rules) {
         const mostMs =
-          own.due === undefined ? strikesFor(by, names[place] as string, kind, 100 + 64 * place + node) : 0;
+          own.due === undefined ? faultsFor(by, names[place] as string, kind, 100 + 64 * place + node) : 0;
         if (mostMs === 0) continue;
         by.strikes += 1;
         own.due = {

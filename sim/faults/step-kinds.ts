@@ -13,20 +13,20 @@ export type StepKinds = (
 ) => readonly string[];
 
 /** A run tells so many message types, keys or values of a field apart. Further ones are left out. */
-const MOST_NAMES = 64;
-const MOST_VALUES = 8;
+const MAX_NAMES = 64;
+const MAX_VALUES = 8;
 /** Fields are looked for so deep: the actors of `createMachine` have theirs at `actors.NAME.FIELD`. */
 const DEPTH = 3;
 /** An object with more fields is a table of data. */
-const MOST_FIELDS = 64;
+const MAX_FIELDS = 64;
 const WORDS = /^[A-Za-z][A-Za-z _-]{0,23}$/;
 const FIELD = /^[A-Za-z_]+$/;
 
 /** For one run. */
 export function createStepKinds(messageType: (message: unknown) => string): StepKinds {
-  const gets = namer(MOST_NAMES, (type) => `gets ${type}`);
-  const sends = namer(MOST_NAMES, (type) => `sends ${type}`);
-  const writes = namer(MOST_NAMES, (key) => `writes ${key}`);
+  const gets = namer(MAX_NAMES, (type) => `gets ${type}`);
+  const sends = namer(MAX_NAMES, (type) => `sends ${type}`);
+  const writes = namer(MAX_NAMES, (key) => `writes ${key}`);
   const fields = new Map<string, ReturnType<typeof namer>>();
   let kinds: string[] = [];
   const add = (kind: string | undefined): void => {
@@ -34,14 +34,14 @@ export function createStepKinds(messageType: (message: unknown) => string): Step
   };
   const changed = (field: string, value: string): void => {
     let becomes = fields.get(field);
-    if (becomes === undefined && fields.size < MOST_NAMES)
-      fields.set(field, (becomes = namer(MOST_VALUES, (word) => `sets ${field} to ${word}`)));
+    if (becomes === undefined && fields.size < MAX_NAMES)
+      fields.set(field, (becomes = namer(MAX_VALUES, (word) => `sets ${field} to ${word}`)));
     add(becomes?.(value));
   };
   const compare = (before: unknown, after: unknown, depth: number): void => {
     if (!isRecord(before) || !isRecord(after)) return;
     const names = Object.keys(after);
-    if (names.length > MOST_FIELDS) return;
+    if (names.length > MAX_FIELDS) return;
     for (const name of names) {
       const value = after[name];
       if (value === before[name] || typeof value === 'number' || !FIELD.test(name)) continue;

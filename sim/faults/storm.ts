@@ -12,7 +12,7 @@ import { drawMemberChanges, type MemberChange } from './member-plan.js';
 import { machinesOf, type Scenario } from './scenario.js';
 
 /** What a storm must know of the cluster that it strikes. */
-export interface Shore {
+export interface ClusterShape {
   readonly seed: number;
   readonly nodes: number;
   /** Machines that may join; none when absent. */
@@ -39,7 +39,7 @@ export function sizesOf(seed: number): <T>(name: string, choices: readonly T[]) 
 }
 
 /** The weather, disks and clocks of a seed. */
-export function drawConditions({ seed, paceMs }: Shore): Conditions {
+export function drawConditions({ seed, paceMs }: ClusterShape): Conditions {
   const pick = sizesOf(seed);
   return {
     network: {
@@ -133,36 +133,36 @@ const DESTROYS_TOO_MUCH = 200_000;
  * @param only these kinds, none of them left out, and no disk destroyed; all with their chances when absent.
  */
 export function drawFaults(
-  shore: Shore,
+  shape: ClusterShape,
   calmAtMs: number,
   only?: readonly FaultKind[],
 ): Pick<Scenario, 'faults' | 'expect'> {
   const faults: Fault[] = [];
   for (const kind of only ?? KINDS) {
-    if (shore.takesOrders !== true && (kind === 'Transfer' || kind === 'HandOver')) continue;
+    if (shape.takesOrders !== true && (kind === 'Transfer' || kind === 'HandOver')) continue;
     // A single node has no link.
-    if (kind === 'SlowLink' && machinesOf(shore) < 2) continue;
-    const stream = streamOf(shore.seed, 'fault', kind);
+    if (kind === 'SlowLink' && machinesOf(shape) < 2) continue;
+    const stream = streamOf(shape.seed, 'fault', kind);
     if (only === undefined && drawChance(stream, LEFT_OUT[kind], 0)) continue;
-    const gapMs = (shore.gapUnitMs ?? 500) * drawOne(stream, kind === 'Blackout' ? [24, 50] : [3, 8, 18], 1);
-    const lastMs = shore.paceMs * drawOne(stream, [1, 3, 8], 2);
+    const gapMs = (shape.gapUnitMs ?? 500) * drawOne(stream, kind === 'Blackout' ? [24, 50] : [3, 8, 18], 1);
+    const lastMs = shape.paceMs * drawOne(stream, [1, 3, 8], 2);
     let atMs = drawBelow(stream, gapMs, 3);
     for (let strike = 1; atMs < calmAtMs; strike += 1) {
       const untilMs = Math.min(calmAtMs, atMs + drawBetween(stream, Math.min(10, lastMs), lastMs, strike, 1));
-      if (kind === 'Depose') faults.push(...drawDeposition(stream, strike, atMs, calmAtMs, shore));
-      else if (kind === 'ClockJump') faults.push(...drawClockJump(stream, strike, atMs, calmAtMs, shore));
-      else faults.push(drawFault(kind, stream, strike, atMs, untilMs, shore));
+      if (kind === 'Depose') faults.push(...drawDeposition(stream, strike, atMs, calmAtMs, shape));
+      else if (kind === 'ClockJump') faults.push(...drawClockJump(stream, strike, atMs, calmAtMs, shape));
+      else faults.push(drawFault(kind, stream, strike, atMs, untilMs, shape));
       atMs += drawBetween(stream, gapMs >>> 2, gapMs * 2, strike, 2);
     }
   }
   if (only !== undefined) {
-    faults.push(...drawMemberChanges(shore, calmAtMs));
+    faults.push(...drawMemberChanges(shape, calmAtMs));
     return { faults: faults.sort((a, b) => a.atMs - b.atMs), expect: 'service' };
   }
-  const { losses, expect } = drawLosses(shore, calmAtMs);
-  const changes = drawMemberChanges(shore, calmAtMs);
-  const swaps = drawSwaps(shore, calmAtMs);
-  const damages = losses.length === 0 && expect === 'service' ? drawDamages(shore, calmAtMs) : [];
+  const { losses, expect } = drawLosses(shape, calmAtMs);
+  const changes = drawMemberChanges(shape, calmAtMs);
+  const swaps = drawSwaps(shape, calmAtMs);
+  const damages = losses.length === 0 && expect === 'service' ? drawDamages(shape, calmAtMs) : [];
   return {
     faults: [...faults, ...losses, ...changes, ...swaps, ...damages].sort((a, b) => a.atMs - b.atMs),
     expect,
@@ -170,7 +170,10 @@ export function drawFaults(
 }
 
 /** Disks that are emptied, set back or mixed up, and nodes that are not there or have little disk space when the others begin. */
-function drawSwaps({ seed, nodes, paceMs, knowsDisks = false }: Shore, calmAtMs: number): readonly Fault[] {
+function drawSwaps(
+  { seed, nodes, paceMs, knowsDisks = false }: ClusterShape,
+  calmAtMs: number,
+): readonly Fault[] {
   if (!knowsDisks) return [];
   const stream = streamOf(seed, 'fault', 'swaps');
   const gapMs = drawOne(stream, [4_000, 9_000, 20_000], 0, 1);
@@ -201,11 +204,11 @@ function drawSwaps({ seed, nodes, paceMs, knowsDisks = false }: Shore, calmAtMs:
 }
 
 /** Logs that are damaged where nodes come back from that: again and again, and always of the same minority. */
-function drawDamages(shore: Shore, calmAtMs: number): readonly Fault[] {
-  const machines = machinesOf(shore);
+function drawDamages(shape: ClusterShape, calmAtMs: number): readonly Fault[] {
+  const machines = machinesOf(shape);
   const minority = (machines - 1) >>> 1;
-  if (shore.knowsDisks !== true || minority === 0) return [];
-  const stream = streamOf(shore.seed, 'fault', 'damages');
+  if (shape.knowsDisks !== true || minority === 0) return [];
+  const stream = streamOf(shape.seed, 'fault', 'damages');
   const struck = drawNodes(stream, 0, machines, minority);
   return Array.from({ length: drawOne(stream, [0, 1, 2, 4], 0, 1) }, (_, i) => ({
     type: 'BitRot',
@@ -217,11 +220,11 @@ function drawDamages(shore: Shore, calmAtMs: number): readonly Fault[] {
 
 /** Which disks are lost for good: a minority at most, or so many that silence is all that may be asked. */
 function drawLosses(
-  shore: Shore,
+  shape: ClusterShape,
   calmAtMs: number,
 ): { readonly losses: readonly Fault[]; readonly expect: Scenario['expect'] } {
-  const { seed } = shore;
-  const nodes = machinesOf(shore);
+  const { seed } = shape;
+  const nodes = machinesOf(shape);
   const stream = streamOf(seed, 'fault', 'losses');
   if (!drawChance(stream, DESTROYS, 0)) return { losses: [], expect: 'service' };
   const minority = (nodes - 1) >>> 1;
@@ -244,10 +247,10 @@ function drawDeposition(
   strike: number,
   atMs: number,
   calmAtMs: number,
-  shore: Shore,
+  shape: ClusterShape,
 ): readonly Fault[] {
-  const { groups, paceMs } = shore;
-  const nodes = machinesOf(shore);
+  const { groups, paceMs } = shape;
+  const nodes = machinesOf(shape);
   const target: Target =
     groups === 0
       ? { node: drawBetween(stream, 1, nodes, strike, 7) }
@@ -269,10 +272,10 @@ function drawClockJump(
   strike: number,
   atMs: number,
   calmAtMs: number,
-  shore: Shore,
+  shape: ClusterShape,
 ): readonly Fault[] {
-  const { paceMs } = shore;
-  const nodes = machinesOf(shore);
+  const { paceMs } = shape;
+  const nodes = machinesOf(shape);
   const struck = drawNodes(stream, 0, nodes, Math.max(1, (nodes - 1) >>> 1));
   const target = { node: drawOne(stream, struck, strike, 8) };
   const sizeMs = drawOne(stream, [500, HOUR_MS, DAY_MS, YEAR_MS], strike, 21);
@@ -292,12 +295,12 @@ function drawFault(
   strike: number,
   atMs: number,
   untilMs: number,
-  shore: Shore,
+  shape: ClusterShape,
 ): Fault {
-  const { paceMs } = shore;
-  const nodes = machinesOf(shore);
+  const { paceMs } = shape;
+  const nodes = machinesOf(shape);
   const window = { atMs, untilMs: Math.max(untilMs, atMs + 1) };
-  const target = drawTarget(stream, strike, shore);
+  const target = drawTarget(stream, strike, shape);
   const downMs = untilMs - atMs;
   const oneNode = (salt: number): number => drawBetween(stream, 1, nodes, strike, salt);
   switch (kind) {
@@ -364,11 +367,11 @@ function drawFault(
         atMs,
         downMs,
         node: oneNode(27),
-        version: drawBelow(stream, shore.versions, strike, 28),
+        version: drawBelow(stream, shape.versions, strike, 28),
       };
     case 'Transfer': {
-      const least = (shore.spares ?? 0) > 0 ? 0 : 1;
-      const group = drawBetween(stream, least, shore.groups, strike, 30);
+      const least = (shape.spares ?? 0) > 0 ? 0 : 1;
+      const group = drawBetween(stream, least, shape.groups, strike, 30);
       return { type: kind, atMs, group, node: oneNode(31) };
     }
     case 'HandOver':
@@ -377,9 +380,9 @@ function drawFault(
 }
 
 /** Leaders are where the interesting state is, so they are struck as often as all others together. */
-function drawTarget(stream: Stream, strike: number, shore: Shore): Target {
-  const { groups } = shore;
-  const nodes = machinesOf(shore);
+function drawTarget(stream: Stream, strike: number, shape: ClusterShape): Target {
+  const { groups } = shape;
+  const nodes = machinesOf(shape);
   return groups > 0 && drawBelow(stream, 2, strike, 6) === 0
     ? { leaderOf: drawBetween(stream, 1, groups, strike, 7) }
     : { node: drawBetween(stream, 1, nodes, strike, 8) };

@@ -9,7 +9,7 @@ import { countWhile } from './run.js';
 export function activeFaults(timeline: Timeline, atUs: number): readonly ActiveFault[] {
   return timeline.trace.header.scenario.faults.flatMap((fault, place) => {
     if (!('untilMs' in fault) || atUs < fault.atMs * 1_000 || atUs >= fault.untilMs * 1_000) return [];
-    const node = 'target' in fault ? struckNode(timeline, fault.target, fault.atMs) : undefined;
+    const node = 'target' in fault ? targetNode(timeline, fault.target, fault.atMs) : undefined;
     if ('target' in fault && node === undefined) return [];
     return [{ fault: place, type: fault.type, node, text: tell(fault, node) }];
   });
@@ -28,7 +28,7 @@ export function cutsAt(timeline: Timeline, atUs: number): ClusterPicture['cuts']
   );
 }
 
-function struckNode(timeline: Timeline, target: Target, atMs: number): number | undefined {
+function targetNode(timeline: Timeline, target: Target, atMs: number): number | undefined {
   if ('node' in target) return target.node;
   const n = countWhile(timeline.trace.lines, ({ at }) => at < atMs * 1_000);
   return timeline.nodes.find((node) => {

@@ -11,8 +11,8 @@ import { reasonOf } from './problems.js';
 import type { ClusterPicture, Flight, NodePicture, Position } from './protocol.js';
 import { afterColon, countWhile, type RunRecord } from './run.js';
 
-const MOST_FACTS = 8;
-const MOST_FLIGHTS = 40;
+const MAX_FACTS = 8;
+const MAX_FLIGHTS = 40;
 /** How many messages and events before a moment are searched for what is still on its way. */
 const SEARCHED = 500;
 
@@ -28,7 +28,7 @@ export function clusterPicture(record: RunRecord, at: Required<Position>, group:
   }
   return {
     nodes: nodes.map((node) => nodePicture(timeline, node, at.n, group)),
-    flights: [...clientFlights(record, at), ...peerFlights(record, at)].slice(0, MOST_FLIGHTS),
+    flights: [...clientFlights(record, at), ...peerFlights(record, at)].slice(0, MAX_FLIGHTS),
     cuts: cutsAt(timeline, at.atUs),
   };
 }
@@ -51,7 +51,7 @@ function nodePicture(timeline: Timeline, node: number, n: number, group: number)
       role: isDown ? 'down' : clip(String(role)),
       facts: Object.fromEntries(
         Object.entries(facts)
-          .slice(0, MOST_FACTS)
+          .slice(0, MAX_FACTS)
           .map(([name, value]) => [name, clip(String(value))]),
       ),
       log: log.slice(-DRAWN_ENTRIES).map(({ index, term, isCommitted, about = '' }) => ({
@@ -71,7 +71,7 @@ function topFields({ unfold }: TraceSubject, state: unknown): Readonly<Record<st
   const hasActors =
     typeof state === 'object' && state !== null && 'actors' in state && 'durableWrite' in state;
   const parts = partsOf(hasActors ? state.actors : state, unfold);
-  const shown = parts.length === 0 ? [['state', state] as const] : parts.slice(0, MOST_FACTS);
+  const shown = parts.length === 0 ? [['state', state] as const] : parts.slice(0, MAX_FACTS);
   return Object.fromEntries(shown.map(([name, value]) => [name, show(value, unfold, 40)]));
 }
 
@@ -84,7 +84,7 @@ function peerFlights(
   const end = countWhile(sent, (message) => message.n <= n);
   for (
     let place = end - 1;
-    place >= Math.max(0, end - SEARCHED) && flights.length < MOST_FLIGHTS;
+    place >= Math.max(0, end - SEARCHED) && flights.length < MAX_FLIGHTS;
     place -= 1
   ) {
     const { from, to, message, receipts, n: sentIn } = sent[place] as Sent;
@@ -115,7 +115,7 @@ function clientFlights({ timeline, calls }: RunRecord, { n, atUs }: Required<Pos
   const delayUs = usualDelayUs(timeline);
   const flights: Flight[] = [];
   const next = countWhile(calls, (call) => call.n <= n);
-  for (const call of calls.slice(next, next + MOST_FLIGHTS)) {
+  for (const call of calls.slice(next, next + MAX_FLIGHTS)) {
     const sentUs = timeOf(timeline, call.n) - delayUs;
     if (sentUs > atUs) break;
     flights.push({
@@ -134,7 +134,7 @@ function clientFlights({ timeline, calls }: RunRecord, { n, atUs }: Required<Pos
     const { node: from, at: sentUs } = line;
     if (sentUs + delayUs <= atUs) continue;
     for (const effect of effects) {
-      if (effect.type !== 'Reply' || flights.length >= MOST_FLIGHTS) continue;
+      if (effect.type !== 'Reply' || flights.length >= MAX_FLIGHTS) continue;
       const nth = flights.filter((other) => other.from === from && other.sentUs === sentUs).length + 1;
       const isLost = interventions.some(
         (one) =>

@@ -9,9 +9,9 @@ import { chainTo } from '../trace/why.js';
 import type { StateDetails, StepDetails, View } from './protocol.js';
 import type { RunRecord } from './run.js';
 
-const MOST_ROWS = 40;
-const MOST_LINKS = 12;
-const MOST_CHARACTERS = 700;
+const MAX_ROWS = 40;
+const MAX_LINKS = 12;
+const MAX_CHARACTERS = 700;
 
 export function stepDetails({ timeline, causes }: RunRecord, n: number): StepDetails | undefined {
   const {
@@ -25,10 +25,10 @@ export function stepDetails({ timeline, causes }: RunRecord, n: number): StepDet
   return {
     node: line.node,
     input: clip(tellInput(line)),
-    effects: 'crash' in line ? [] : line.did.slice(0, MOST_ROWS).map(clip),
+    effects: 'crash' in line ? [] : line.did.slice(0, MAX_ROWS).map(clip),
     changes:
       after === undefined ? [] : changesBetween(stateBefore(timeline, line.node, n), after, subject.unfold),
-    chain: chainTo(causes, n, MOST_LINKS).links.map((link) => ({
+    chain: chainTo(causes, n, MAX_LINKS).links.map((link) => ({
       n: link.n,
       text: tellLine(lines[link.n - 1] as TraceLine),
     })),
@@ -42,18 +42,18 @@ export function stateDetails({ timeline }: RunRecord, n: number, { node, path }:
   if (state === undefined) return { summary: [`node ${node} is down`], fields: [], more: 0 };
   const parts = partsOf(valueAt(state, path, subject.unfold), subject.unfold);
   return {
-    summary: subject.describeState(node, state).slice(0, MOST_ROWS).map(clip),
-    fields: parts.slice(0, MOST_ROWS).map(([name, value]) => ({
+    summary: subject.describeState(node, state).slice(0, MAX_ROWS).map(clip),
+    fields: parts.slice(0, MAX_ROWS).map(([name, value]) => ({
       name,
       text: isCompound(value) ? '' : show(value, subject.unfold),
       hasParts: isCompound(value),
     })),
-    more: Math.max(0, parts.length - MOST_ROWS),
+    more: Math.max(0, parts.length - MAX_ROWS),
   };
 }
 
 export function changesBetween(before: unknown, after: unknown, unfold: Unfold): readonly string[] {
-  return tellDiff(diffStates(before, after, unfold, { maxChanges: MOST_ROWS })).map(clip);
+  return tellDiff(diffStates(before, after, unfold, { maxChanges: MAX_ROWS })).map(clip);
 }
 
 /** The fields of a record, or the items of a collection. */
@@ -74,5 +74,5 @@ export function tellLine(line: TraceLine): string {
 }
 
 export function clip(text: string): string {
-  return text.length <= MOST_CHARACTERS ? text : `${text.slice(0, MOST_CHARACTERS - 1)}…`;
+  return text.length <= MAX_CHARACTERS ? text : `${text.slice(0, MAX_CHARACTERS - 1)}…`;
 }

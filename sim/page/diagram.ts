@@ -6,7 +6,7 @@ import { countWhile, type RunRecord } from './run.js';
 
 const BEFORE = 48;
 const AFTER = 12;
-const MOST_ARROWS = 200;
+const MAX_ARROWS = 200;
 
 export function diagramAround({ timeline, causes }: RunRecord, n: number, group: number): Diagram {
   const { trace, moments, subject } = timeline;
@@ -15,7 +15,7 @@ export function diagramAround({ timeline, causes }: RunRecord, n: number, group:
   const arrows = new Map<string, Diagram['arrows'][number]>();
   const add = (sent: number | undefined, to: number, received: number | undefined): void => {
     const line = trace.lines[(sent ?? 0) - 1];
-    if (line !== undefined && arrows.size < MOST_ARROWS)
+    if (line !== undefined && arrows.size < MAX_ARROWS)
       arrows.set(`${sent} ${to} ${received}`, { from: line.node, to, sent: line.n, received });
   };
   for (const line of lines) {

@@ -7,7 +7,7 @@ import { locate } from './run.js';
 import type { Session } from './session.js';
 
 /** Half an hour. Of older reports only the times are kept. */
-const MOST_REPORTS = 1_800;
+const MAX_REPORTS = 1_800;
 
 export function liveSession(): Session {
   const events: { readonly at: number }[] = [];
@@ -26,7 +26,7 @@ export function liveSession(): Session {
       const atUs =
         last === undefined ? 0 : (events.at(-1)?.at ?? 0) + Math.max(1, report.atMs - last.atMs) * 1_000;
       const n = events.push({ at: atUs });
-      if (reports.push(report) > MOST_REPORTS) reports.shift();
+      if (reports.push(report) > MAX_REPORTS) reports.shift();
       if (last !== undefined)
         marks.push(...changesOf(last, report).map((change) => ({ ...change, n, atUs })));
       return undefined;

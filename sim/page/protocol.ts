@@ -3,7 +3,7 @@
  * all that it draws. The size of a frame does not depend on the length of the run.
  */
 
-import type { ManualAsk } from '../faults/intervention.js';
+import type { ManualRequest } from '../faults/intervention.js';
 import type { Drawing } from '../trace/drawing.js';
 import type { PathStep } from '../trace/show.js';
 import type { ProbabilityPoint } from '../why/probability.js';
@@ -165,7 +165,7 @@ export interface Controls {
   readonly requests: 'keys' | 'drawn' | 'none';
   readonly canChangeMembers: boolean;
   readonly faults: readonly ActiveFault[];
-  readonly asks: readonly (ManualAsk & { readonly answer: string | undefined })[];
+  readonly asks: readonly (ManualRequest & { readonly answer: string | undefined })[];
   readonly nextId: number;
 }
 

@@ -11,7 +11,7 @@ import type { Origin } from './open-file.js';
 import type { Comparison, Controls, Frame, LessonFrame, Mark, Position, View } from './protocol.js';
 import { afterColon, countWhile, locate, type RunRecord } from './run.js';
 
-const MOST_CALLS = 6;
+const MAX_CALLS = 6;
 const MARK_PLACES = 100;
 
 export type Picture = Omit<Frame, 'isReached' | 'progress'>;
@@ -53,7 +53,7 @@ export function runFrame(branches: Branches, view: View, lesson: LessonFrame | u
       diagram: diagramAround(record, n, group),
       step: stepDetails(record, n),
       state: stateDetails(record, n, view),
-      calls: calls.slice(Math.max(0, called - MOST_CALLS), called).map(({ answer, ...call }) => ({
+      calls: calls.slice(Math.max(0, called - MAX_CALLS), called).map(({ answer, ...call }) => ({
         ...call,
         text: clip(call.text),
         answer: answer !== undefined && answer.n <= n ? { n: answer.n, text: clip(answer.text) } : undefined,
@@ -104,7 +104,7 @@ function controlsAt(
     nextId: Math.max(0, ...asks.map(({ id }) => id)) + 1,
     asks: asks
       .filter((ask) => ask.atUs <= atUs)
-      .slice(-MOST_CALLS)
+      .slice(-MAX_CALLS)
       .map((ask) => {
         const heard = answers.find((one) => one.ask === ask && one.atUs <= atUs);
         return {

@@ -1,6 +1,6 @@
 /** A run as the page sees it: a timeline that grows in small steps, with indexes that grow behind it. */
 
-import type { ManualAsk } from '../faults/intervention.js';
+import type { ManualRequest } from '../faults/intervention.js';
 import { machinesOf, type Scenario } from '../faults/scenario.js';
 import { followCauses, type Causes } from '../trace/causes.js';
 import { TRACE_FORMAT, type TraceLine } from '../trace/record.js';
@@ -43,7 +43,7 @@ export interface RunRecord {
 }
 
 export interface ManualAnswer {
-  readonly ask: ManualAsk;
+  readonly ask: ManualRequest;
   readonly atUs: number;
   readonly answer: unknown;
 }

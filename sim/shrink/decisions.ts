@@ -25,7 +25,7 @@ export function nameFates<S>(fates: Fates<S>): Pass<S> {
       }
       const delayUs = commonest(list.flatMap(({ arriveUs }) => arriveUs)) ?? network.minDelayUs;
       const odd = list.filter(({ arriveUs }) => arriveUs.length !== 1 || arriveUs[0] !== delayUs);
-      if (odd.length > MOST_NAMED) return;
+      if (odd.length > MAX_NAMED) return;
       if (!(yield* attempt(hand, withDecisions(hand.best, { delayUs, list: odd }), NAMED))) return;
       yield* fewerOf(hand);
     },
@@ -35,7 +35,7 @@ export function nameFates<S>(fates: Fates<S>): Pass<S> {
 const NAMED = 'fates by name';
 
 /** A longer list would take thousands of runs, and still tell nobody anything. */
-const MOST_NAMED = 400;
+const MAX_NAMED = 400;
 
 /** Fewer decisions, and those that are left plainer. */
 export function fewerDecisions<S>(): Pass<S> {
@@ -44,14 +44,14 @@ export function fewerDecisions<S>(): Pass<S> {
     *steps(hand) {
       yield* fewerOf(hand);
       const count = hand.best.network.decisions?.list.length ?? 0;
-      if (count > MOST_SMOOTHED) return;
+      if (count > MAX_SMOOTHED) return;
       for (let place = 0; place < count; place += 1) yield* smooth(hand, place);
     },
   };
 }
 
 /** Where there are more decisions than this, making each plainer is not worth its runs. */
-const MOST_SMOOTHED = 40;
+const MAX_SMOOTHED = 40;
 
 function* fewerOf<S>(hand: Hand<S>): Steps<S> {
   const { decisions } = hand.best.network;

@@ -17,7 +17,7 @@ const PARTS = [2, 4, 7, 12];
 const SEEDS_FOR_PARTS = 8;
 const SEEDS_FOR_LESS = 12;
 /** Up to so many faults or operations, each is tried alone. */
-const MOST_SINGLE = 6;
+const MAX_SINGLE = 6;
 
 /**
  * The shortest beginning of the storm after which the run fails. Damage may stay hidden for long, and a later fault may repair it. So
@@ -117,7 +117,7 @@ export function lessUnderOtherSeeds<S>(sizes: readonly number[] | undefined): Pa
 }
 
 function withoutParts<T>(items: readonly T[]): readonly (readonly T[])[] {
-  const parts = Math.min(items.length, items.length > MOST_SINGLE ? 4 : MOST_SINGLE);
+  const parts = Math.min(items.length, items.length > MAX_SINGLE ? 4 : MAX_SINGLE);
   return Array.from({ length: parts }, (_p, part) =>
     items.filter((_, i) => Math.floor((i * parts) / items.length) !== part),
   );

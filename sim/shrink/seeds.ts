@@ -16,10 +16,10 @@ const SEEDS = 24;
 const LONG_SEEDS = 10;
 
 /** Above this, each fault in turn is not worth its runs. */
-const MOST_FAULTS = 8;
+const MAX_FAULTS = 8;
 
 /** Nothing fails much earlier than this: a cluster must come up first. */
-const LEAST_END_MS = 2_000;
+const MIN_END_MS = 2_000;
 
 /** The same storm, but half as long: under some seed it may strike earlier. A failure that comes early shrinks well. */
 export function earlierSeeds<S>(): Pass<S> {
@@ -29,7 +29,7 @@ export function earlierSeeds<S>(): Pass<S> {
       for (let goOn = true; goOn;) {
         goOn = false;
         const halfMs = hand.best.calm.atMs >>> 1;
-        if (halfMs < LEAST_END_MS) return;
+        if (halfMs < MIN_END_MS) return;
         const half = endAt(hand.best, halfMs);
         for (let seed = 1; seed <= LONG_SEEDS && !goOn; seed += 1) {
           goOn = yield* attempt(hand, { ...half, seed }, 'another seed');
@@ -74,7 +74,7 @@ function smallerThan<S>(best: Scenario<S>, sizes: readonly number[] | undefined)
           workload: { ...workload, clients, operationsPerClient, thinkMs, skip: [] },
         })),
       ),
-    ...(faults.length > MOST_FAULTS ? [] : faults).map((fault) => ({
+    ...(faults.length > MAX_FAULTS ? [] : faults).map((fault) => ({
       ...best,
       faults: faults.filter((each) => each !== fault),
     })),

@@ -11,7 +11,7 @@ import { KeyValueCode, SetFlag } from '../../core/operations/key-value-command.j
 import { toBytes } from './text.js';
 
 /** What a client remembers of the past. */
-export interface PastMemory {
+export interface HistoryMemory {
   /** When the newest version that it wrote was written, and which revision it was. */
   wroteAt: Timestamp | undefined;
   wrote: number;
@@ -28,11 +28,11 @@ const BUCKET = 'past';
 const LEASES_MS = [800, 3_000, 12_000];
 const MODES = [undefined, undefined, 'lease', 'follower'] as const;
 
-export function drawPast(
+export function drawHistoryRead(
   dice: Dice,
   client: number,
   name: string,
-  { wroteAt, wrote, hold }: PastMemory,
+  { wroteAt, wrote, hold }: HistoryMemory,
 ): Operation {
   const what = dice.below(100, 61);
   const key = `${BUCKET}/${dice.below(2, 62)}`;
@@ -60,7 +60,7 @@ export function drawPast(
 }
 
 /** What the client makes of an answer. */
-export function rememberPast(memory: PastMemory, operation: Operation, answer: ClientAnswer): void {
+export function rememberHistory(memory: HistoryMemory, operation: Operation, answer: ClientAnswer): void {
   if (answer.family === undefined) {
     const isDone = answer.code === KeyValueCode.set || answer.code === KeyValueCode.deleted;
     if (isDone && (operation.type === 'Set' || operation.type === 'Delete')) {

@@ -15,7 +15,7 @@ import type { NodeEffect, NodeEvent } from '../../core/node/host.js';
 import { delivered, isIdentityMessage } from '../../core/node/member-mail.js';
 import type { NodeState } from '../../core/node/state.js';
 import type { NodeObserver } from './check/node-rules.js';
-import type { Desk } from '../system/system.js';
+import type { RunContext } from '../system/system.js';
 
 /** The member that a node is; 0 while it is none, or does not know. */
 export function memberOn(id: NodeId, state: NodeState | undefined): number {
@@ -69,7 +69,7 @@ export function createForgetting(): Forgetting {
 type Seen = Parameters<NodeObserver['started']>[2];
 
 /** The same rules, which see members. */
-export function showMembers(rules: NodeObserver, desk: Desk, { saw }: Forgetting): NodeObserver {
+export function showMembers(rules: NodeObserver, context: RunContext, { saw }: Forgetting): NodeObserver {
   const running = new Map<NodeId, NodeId>();
   const versions = new Map<NodeId, number>();
   /** The timer that a node has set before it took part, if that has not fired. */
@@ -81,7 +81,7 @@ export function showMembers(rules: NodeObserver, desk: Desk, { saw }: Forgetting
     for (const effect of step.effects) if (effect.type === 'SetTimer') timers.set(node, effect);
     if (identity === undefined || isMuted(step.state)) return;
     const { member } = identity;
-    if (member !== node) desk.reach('node without its data taken in as a new member');
+    if (member !== node) context.reach('node without its data taken in as a new member');
     running.set(node, member);
     const effects = effectsOfMember(step.effects).filter(({ type }) => type !== 'Reply');
     if (earlier !== undefined) effects.unshift(earlier);
@@ -100,7 +100,7 @@ export function showMembers(rules: NodeObserver, desk: Desk, { saw }: Forgetting
       const member = running.get(node);
       if (member === undefined) {
         if (turn.events.some(({ type }) => type === 'TimerFired')) timers.delete(node);
-        noteWaiting(before, step.state, desk);
+        noteWaiting(before, step.state, context);
         const { incarnation } = step.state;
         return begin(node, { now: turn.now, entropy: turn.entropy, incarnation, stored: [] }, step);
       }
@@ -120,9 +120,9 @@ export function showMembers(rules: NodeObserver, desk: Desk, { saw }: Forgetting
   };
 }
 
-function noteWaiting(before: NodeState, { identity }: NodeState, desk: Desk): void {
+function noteWaiting(before: NodeState, { identity }: NodeState, context: RunContext): void {
   if (identity === undefined || before.identity === identity) return;
-  if (identity.isStale && before.identity?.isStale === false) desk.reach('older copy of a disk noticed');
+  if (identity.isStale && before.identity?.isStale === false) context.reach('older copy of a disk noticed');
 }
 
 function turnOfMember(member: NodeId, turn: Turn<NodeEvent>): Turn<NodeEvent> {

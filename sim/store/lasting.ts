@@ -14,7 +14,7 @@ const BUCKET = 'lasting';
 const KEYS = 8;
 const LEASES_MS = [300, 1_500, 4_000, 9_000];
 /** No node's clock is further behind. */
-const LEAST_AGO_MS = 20;
+const MIN_AGO_MS = 20;
 
 /** @param wroteAt the time of the client's newest write. */
 export function drawLasting(
@@ -35,6 +35,6 @@ export function drawLasting(
   if (what < 45) return { type: 'Get', key };
   if (what < 75 || wroteAt === undefined)
     return { type: 'Scan', prefix: BUCKET, limit: dice.one([1, 1, KEYS], 73) };
-  const at = dice.one([wroteAt, { ...wroteAt, wall: wallMs(nowMs - LEAST_AGO_MS) }], 74);
+  const at = dice.one([wroteAt, { ...wroteAt, wall: wallMs(nowMs - MIN_AGO_MS) }], 74);
   return { type: 'Scan', prefix: BUCKET, limit: KEYS, at };
 }

@@ -43,11 +43,11 @@ export function isLed(nodes: NodeWorld['nodes'], healed: readonly NodeId[], grou
 export function describeReplicas(nodes: NodeWorld['nodes'], healed: readonly NodeId[]): string {
   return nodes
     .map(({ id, state, refuses }) => {
-      const ailing = healed.includes(id) ? '' : ' (not healed)';
+      const faulty = healed.includes(id) ? '' : ' (not healed)';
       if (state === undefined)
-        return `node ${id}${ailing} is down${refuses === undefined ? '' : `: ${refuses}`}`;
+        return `node ${id}${faulty} is down${refuses === undefined ? '' : `: ${refuses}`}`;
       const { groups } = describeNode({ node: id }, state);
-      return `node ${id}${ailing}: ${groups.map((g) => `${g.group} ${g.role} t${g.term} ${g.applied}/${g.commit}/${g.lastIndex}`).join(', ')}`;
+      return `node ${id}${faulty}: ${groups.map((g) => `${g.group} ${g.role} t${g.term} ${g.applied}/${g.commit}/${g.lastIndex}`).join(', ')}`;
     })
     .join('; ');
 }

@@ -11,7 +11,7 @@ import { MAX_HISTORY } from '../../core/partition/key-entry.js';
 import { KEYED_ALLOCATION_MS } from '../../core/partition/sequence-block.js';
 import { checkLocks, explainLocks, type LockRule } from '../check/locks/check.js';
 import type { LockAnswer, LockOperation as LockEvent, LockRequest } from '../check/locks/history.js';
-import { checkPasts, type PastEvent, type Reclaims } from './check/histories.js';
+import { checkHistoryReads, type HistoryReadEvent, type Reclaims } from './check/histories.js';
 import { checkSequences, explainSequences } from '../check/sequences/check.js';
 import type {
   SequenceAnswer,
@@ -60,7 +60,7 @@ export function checkServices(
     rules: keepToDrift ? TIMED_RULES : TIMELESS_RULES,
   });
   if (locks.verdict === 'invalid') throw new PropertyBroken('locks', explainLocks(locks));
-  if (keepToDrift) checkPasts(events.map(pastEvent), MAX_HISTORY, ROUNDING_MS, reclaims);
+  if (keepToDrift) checkHistoryReads(events.map(historyReadEvent), MAX_HISTORY, ROUNDING_MS, reclaims);
   // What an update does to a sequence this checker does not know; the reference does.
   const updated = new Set(
     events.flatMap(({ operation }) => (operation.type === 'UpdateSequence' ? [operation.name] : [])),
@@ -72,7 +72,13 @@ export function checkServices(
   if (sequences.verdict === 'invalid') throw new PropertyBroken('sequences', explainSequences(sequences));
 }
 
-function pastEvent({ client, operation, answer, invokedAt, answeredAt }: ServiceEvent): PastEvent {
+function historyReadEvent({
+  client,
+  operation,
+  answer,
+  invokedAt,
+  answeredAt,
+}: ServiceEvent): HistoryReadEvent {
   return {
     client,
     operation,

@@ -10,7 +10,7 @@ import { KeyValueCode, SetFlag } from '../../core/operations/key-value-command.j
 import { LockCode } from '../../core/operations/lock-command.js';
 import { drawBelow, drawOne, type Stream } from '../world/chance.js';
 import { drawLasting } from './lasting.js';
-import { drawPast, rememberPast, type Dice, type PastMemory } from './history-reads.js';
+import { drawHistoryRead, rememberHistory, type Dice, type HistoryMemory } from './history-reads.js';
 import type { SERVICE_KINDS, ServiceKind } from './settings.js';
 import { toBytes } from './text.js';
 
@@ -20,7 +20,7 @@ export interface Held {
   readonly locks: Set<string>;
   /** By key: revisions and times that it has seen. */
   readonly seen: Map<string, { readonly revision: number; readonly at: Timestamp }>;
-  readonly past: PastMemory;
+  readonly past: HistoryMemory;
 }
 
 export function nothingHeld(): Held {
@@ -52,7 +52,7 @@ export function drawService(
   if (only === 'lasting leases') return drawLasting(dice, `${client}-${number}`, held.past.wroteAt, nowMs);
   const isMix = only === undefined || only === 'mix and held pasts';
   if (only === 'held pasts' || (only === 'mix and held pasts' && dice.below(4, 68) === 0))
-    return drawPast(dice, client, `${client}-${number}`, held.past);
+    return drawHistoryRead(dice, client, `${client}-${number}`, held.past);
   const [from, before] = isMix ? [0, 100] : SHARES[only];
   const kind = from + dice.below(before - from, 31);
   if (kind < 35) return drawLock(dice, client, held, false);
@@ -149,7 +149,7 @@ export function rememberService(held: Held, operation: Operation, answer: Client
     else if (type !== 'GetLock' && code !== LockCode.busy) held.locks.delete(resource);
     return;
   }
-  rememberPast(held.past, operation, answer);
+  rememberHistory(held.past, operation, answer);
   if (answer.family !== undefined || !('key' in operation)) return;
   const isOfNow = !('at' in operation) && !('revision' in operation);
   if (!isOfNow || !SHOWS.includes(answer.code)) return;

@@ -78,7 +78,7 @@ function stormOver(seed: number, nodes: number, spares = 0): KeyValueScenario {
   const clients = pick('clients', [4, 6, 8, 14, 24]);
   // Nodes that check who they are need a group 0, and take their time to come back.
   const checksIdentity = pick('identity', [false, false, false, false, true]);
-  const shore = {
+  const shape = {
     seed,
     knowsDisks: checksIdentity,
     nodes,
@@ -88,7 +88,7 @@ function stormOver(seed: number, nodes: number, spares = 0): KeyValueScenario {
     versions: 2,
     paceMs: electionTimeoutMs,
   };
-  const conditions = drawConditions(shore);
+  const conditions = drawConditions(shape);
   const chunkBytes = pick('chunk bytes', [1, 80, 400, 2_000, 65_536]);
   // Who joins is sent everything, over links and disks that may be slow, one group after the other; and a snapshot that is sent
   // record by record, each when the one before it is durable, takes its time (seed 1814: 458 records in 68 s). A transaction is a
@@ -185,7 +185,7 @@ function stormOver(seed: number, nodes: number, spares = 0): KeyValueScenario {
       giveUpChance: pick('give up', [0, 20_000]),
       skip: [],
     },
-    ...drawFaults(shore, conditions.calm.atMs),
+    ...drawFaults(shape, conditions.calm.atMs),
     minimumMs: MINUTE_MS,
     budgets: { maxEvents: 2_000_000, maxCheckSteps: 4_000_000 },
   });

@@ -29,14 +29,14 @@ import { watchStalls } from './check/stall-rules.js';
 import { checkStamps, createStamps } from './check/stamps.js';
 import { checkNothingLeft } from './check/value-rules.js';
 import { checkWatches } from './check/watch-rules.js';
-import { FLAVOURS, scenarioOf } from './profiles/profiles.js';
+import { FOCUSED_PROFILES, scenarioOf } from './profiles/profiles.js';
 import { ALARM } from './months/churn.js';
 import { beginMonths } from './months/run-hooks.js';
-import { createRangeTrial } from './ranges/run-hooks.js';
+import { createRangeHooks } from './ranges/run-hooks.js';
 import { runSystem, type Report } from '../system/run.js';
-import type { System, Trial } from '../system/system.js';
+import type { System, RunHooks } from '../system/system.js';
 import { createThreadedNode } from './threads/machine.js';
-import { createThreadTrial } from './threads/run-hooks.js';
+import { createThreadHooks } from './threads/run-hooks.js';
 import { createRecorder, type TraceLine } from '../trace/record.js';
 import { hashValue } from '../trace/state-hash.js';
 import { startClients, type Clients } from '../workload/clients.js';
@@ -61,7 +61,7 @@ import { checkTransactions } from './transactions/judge.js';
 import { leftBehind } from './transactions/left.js';
 import { createTransactionLoad, type TransactionLoad } from './transactions/load.js';
 import { watchLockOwners } from './transactions/lock-owners.js';
-import { shorefrontOf } from './transactions/client-environment.js';
+import { clientEnvironmentOf } from './transactions/client-environment.js';
 import { createWatchers } from './watchers.js';
 
 export type KeyValueSystem = System<
@@ -72,7 +72,7 @@ export type KeyValueSystem = System<
   NodeAnswer,
   Stored
 >;
-type NodeTrial = Trial<NodeState, NodeMessage, NodeRequest, NodeAnswer, Stored>;
+type NodeHooks = RunHooks<NodeState, NodeMessage, NodeRequest, NodeAnswer, Stored>;
 
 export interface KeyValueRunOptions {
   /** Sees everything that happens, in addition to the rules. */
@@ -85,7 +85,7 @@ const ignore = (): void => undefined;
 const NO_OBSERVER: NodeObserver = { started: ignore, stepped: ignore, synced: ignore, crashed: ignore };
 
 /** A leader refuses to read at a time that is so far ahead of its clock. */
-const MOST_AHEAD_MS = 10_000;
+const MAX_AHEAD_MS = 10_000;
 
 /** Runs a scenario of our own system. */
 export function run(scenario: KeyValueScenario, options: KeyValueRunOptions = {}): Report {
@@ -137,7 +137,7 @@ export function keyValueSystem(
   return {
     name: 'key-value',
     storm: stormScenario,
-    flavours: FLAVOURS.map((name) => (seed) => scenarioOf(name, seed)),
+    flavours: FOCUSED_PROFILES.map((name) => (seed) => scenarioOf(name, seed)),
     sometimes: MUST_REACH,
     parcels: { kindOf, bytesOf },
     isState: isStateKey,
@@ -148,17 +148,17 @@ export function keyValueSystem(
       const { threads } = scenario.settings;
       return threads === undefined ? makeMachine(options) : createThreadedNode(options, threads, makeMachine);
     },
-    begin(scenario, desk) {
+    begin(scenario, context) {
       const { settings } = scenario;
-      if (settings.months === true) return beginMonths(scenario, desk);
+      if (settings.months === true) return beginMonths(scenario, context);
       const stamps = createStamps();
       const pages = createKeyPages();
       const references: Reference[] = [];
       const watchers = createWatchers(scenario.seed, settings.partitions);
-      const ranges = createRangeTrial(scenario, references, desk);
-      const threads = settings.threads && createThreadTrial(scenario, settings.threads, desk);
+      const ranges = createRangeHooks(scenario, references, context);
+      const threads = settings.threads && createThreadHooks(scenario, settings.threads, context);
       const backups =
-        settings.backups === true ? createBackupOperator(scenario, references, desk, threads) : undefined;
+        settings.backups === true ? createBackupOperator(scenario, references, context, threads) : undefined;
       let world: NodeWorld | undefined;
       let clients: Clients<WorkInput, WorkOutput> | undefined;
       let ownWork: TransactionLoad | undefined;
@@ -185,7 +185,7 @@ export function keyValueSystem(
           leases: keepsToDrift(scenario) ? settings.node : undefined,
           versions: [0, 1].map((version) => ({ ...settings.node, ...changesOf(settings, version) })),
         },
-        desk,
+        context,
         pages,
         references,
         ranges.rules,
@@ -195,12 +195,12 @@ export function keyValueSystem(
       const isChecked = settings.node.checksIdentity === true;
       const forgetting = createForgetting();
       const watch = settings.node.meta ? watchMembers(founders, forgetting.holders) : undefined;
-      const shown = isChecked ? showMembers(rules, desk, forgetting) : rules;
+      const shown = isChecked ? showMembers(rules, context, forgetting) : rules;
       const ofDisks = watchStalls(watch === undefined ? shown : watched(shown, watch), settings.node);
       const members = ranges.around(space.watch(ofDisks));
       const { transactions: own } = settings;
       const owners = {
-        nowUs: desk.nowUs,
+        nowUs: context.nowUs,
         nodes,
         orderly: own?.orderly === true,
         onlyScripts: own?.kind === 'scripts',
@@ -224,8 +224,8 @@ export function keyValueSystem(
         (watch === undefined
           ? isSettled(nodes(), healed, settings.partitions)
           : ranges.unsettled(nodes(), healed) === undefined) &&
-        (ownWork === undefined || leftBehind(nodes(), healed, desk.nowUs()) === undefined);
-      const trial: NodeTrial = {
+        (ownWork === undefined || leftBehind(nodes(), healed, context.nowUs()) === undefined);
+      const hooks: NodeHooks = {
         observer: threads?.around(observer, withHostParts(NO_OBSERVER)) ?? withHostParts(observer),
         orders: {
           toRequest: (wish) => ({ admin: toCommand(wish) }),
@@ -245,13 +245,13 @@ export function keyValueSystem(
           const { transactions } = settings;
           if (transactions !== undefined) {
             ownWork = createTransactionLoad(
-              shorefrontOf(opened, scenario, desk),
+              clientEnvironmentOf(opened, scenario, context),
               transactions,
               settings.node.shortCommits === 1,
             );
           }
           const perform = ownWork?.perform;
-          const mayBeAhead = settings.ranges !== undefined && wallSpreadOf(scenario) > MOST_AHEAD_MS;
+          const mayBeAhead = settings.ranges !== undefined && wallSpreadOf(scenario) > MAX_AHEAD_MS;
           clients = startClients(
             opened,
             scenario.workload,
@@ -260,10 +260,10 @@ export function keyValueSystem(
               stamps,
               perform,
               mayBeAhead,
-              () => EPOCH_MS + Math.floor(desk.nowUs() / 1_000),
+              () => EPOCH_MS + Math.floor(context.nowUs() / 1_000),
             ),
           );
-          threads?.start(opened, (healed) => trial.unfinished() === 0 && isLevel(healed));
+          threads?.start(opened, (healed) => hooks.unfinished() === 0 && isLevel(healed));
           backups?.start(opened);
           if (settings.erases === true) compactInTurn(opened, scenario.calm.atMs);
           ranges.start(opened);
@@ -272,7 +272,7 @@ export function keyValueSystem(
         settled: (healed) => threads?.unsettled(healed) === undefined && isLevel(healed),
         describe: (healed) => {
           const why = watch === undefined ? undefined : ranges.unsettled(nodes(), healed);
-          const left = ownWork === undefined ? undefined : leftBehind(nodes(), healed, desk.nowUs());
+          const left = ownWork === undefined ? undefined : leftBehind(nodes(), healed, context.nowUs());
           return [why, left, threads?.unsettled(healed), describeReplicas(nodes(), healed)]
             .filter((words) => words !== undefined)
             .join('; ');
@@ -285,13 +285,16 @@ export function keyValueSystem(
           const final = scenario.expect === 'refusal' ? [] : finalKeys(whole, references);
           const reclaims = reclaimsOf(nodeOptionsOf(scenario, nodeId(1)));
           const failure =
-            failureBy(() => checkConvergence(whole), desk.nowUs()) ??
-            failureBy(() => checkRecords(whole), desk.nowUs()) ??
-            failureBy(() => ranges.checkPurged(whole), desk.nowUs()) ??
-            failureBy(() => checkStamps(stamps), desk.nowUs()) ??
-            failureBy(() => checkServices(serviceHistory(history), clocks, reclaims), desk.nowUs()) ??
-            failureBy(() => checkTransactions(ownWork?.attempts ?? [], final, desk.nowUs()), desk.nowUs()) ??
-            failureBy(() => backups?.check(), desk.nowUs());
+            failureBy(() => checkConvergence(whole), context.nowUs()) ??
+            failureBy(() => checkRecords(whole), context.nowUs()) ??
+            failureBy(() => ranges.checkPurged(whole), context.nowUs()) ??
+            failureBy(() => checkStamps(stamps), context.nowUs()) ??
+            failureBy(() => checkServices(serviceHistory(history), clocks, reclaims), context.nowUs()) ??
+            failureBy(
+              () => checkTransactions(ownWork?.attempts ?? [], final, context.nowUs()),
+              context.nowUs(),
+            ) ??
+            failureBy(() => backups?.check(), context.nowUs());
           if (failure !== undefined) return { verdict: 'invalid', failure };
           const complete = keyHistory(history).filter(({ key }) => !hasManualTransaction(scenario, key));
           const checked = checkLinearizable(
@@ -303,7 +306,7 @@ export function keyValueSystem(
           );
           const { verdict } = checked;
           if (verdict !== 'invalid') {
-            const ofWatches = failureBy(() => checkWatches(watchers.finish(), references), desk.nowUs());
+            const ofWatches = failureBy(() => checkWatches(watchers.finish(), references), context.nowUs());
             return { verdict: ofWatches === undefined ? verdict : 'invalid', failure: ofWatches };
           }
           const detail = explainCounterexample(checked);
@@ -312,7 +315,7 @@ export function keyValueSystem(
             failure: {
               property: 'linearizability',
               detail,
-              atUs: desk.nowUs(),
+              atUs: context.nowUs(),
               operations: conflictRows(checked),
             },
           };
@@ -336,7 +339,7 @@ export function keyValueSystem(
         }),
         finalHash: () => hashValue(pages.wholeNodes(nodes()).map(({ state }) => hashFinal(state))),
       };
-      return trial;
+      return hooks;
     },
   };
 }

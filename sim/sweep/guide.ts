@@ -31,7 +31,7 @@ const WARM_UP = 32;
 /** Of a million scenarios after them, so many are fresh storms. */
 const FRESH = 350_000;
 /** Where there are flavours, so many are of those, and of the others so many are fresh storms: a third each. */
-const FLAVOURED = 333_333;
+const FOCUSED_SHARE = 333_333;
 const FRESH_OF_THE_OTHERS = 500_000;
 /** What fewer than one of so many runs reached is rare. */
 const RARE = 10;
@@ -78,7 +78,7 @@ export function createGuide<Settings, S, M, Q, A, D>(
     paid: 0,
   }));
   const armOf = new WeakMap<Scenario<Settings>, Arm<Settings>>();
-  const flavoured = (number: number): Scenario<Settings> => {
+  const focused = (number: number): Scenario<Settings> => {
     const arm = drawArm(arms, stream, number);
     const scenario = arm.storm(seed + number - 1);
     armOf.set(scenario, arm);
@@ -91,8 +91,8 @@ export function createGuide<Settings, S, M, Q, A, D>(
     next(number) {
       const fresh = system.storm(seed + number - 1);
       const isWarm = runs >= WARM_UP;
-      if (arms.length > 0 && (isWarm ? drawChance(stream, FLAVOURED, number, 4) : number % 2 === 0)) {
-        return flavoured(number);
+      if (arms.length > 0 && (isWarm ? drawChance(stream, FOCUSED_SHARE, number, 4) : number % 2 === 0)) {
+        return focused(number);
       }
       if (!isWarm || drawChance(stream, arms.length > 0 ? FRESH_OF_THE_OTHERS : FRESH, number, 1))
         return fresh;

@@ -115,7 +115,7 @@ export interface SeedResult {
 }
 
 /** A sweep counts so many features. A machine whose fields hold arbitrary words would give new ones without end. */
-const MOST_REACHED = 50_000;
+const MAX_REACHED = 50_000;
 
 /** Adds one seed, in place: a sweep is long, and its report is nobody else's while it grows. */
 export function createTally(start: SweepReport): {
@@ -147,7 +147,7 @@ export function createTally(start: SweepReport): {
       };
       for (const name of Object.keys(report.felt)) felt.set(name, (felt.get(name) ?? 0) + 1);
       for (const name of Object.keys(report.reached)) {
-        if (reached.size < MOST_REACHED || reached.has(name) || start.sometimes.includes(name))
+        if (reached.size < MAX_REACHED || reached.has(name) || start.sometimes.includes(name))
           reached.set(name, (reached.get(name) ?? 0) + 1);
       }
       for (const [name, isDone] of Object.entries(report.checked ?? {}))

@@ -12,7 +12,7 @@ import { plainSubject, type Description } from '../trace/plain-subject.js';
 import { asWorkload, type ClientsOf } from '../workload/custom.js';
 import type { Workload } from '../workload/workload.js';
 import { streamOf } from '../world/chance.js';
-import type { Parcels } from '../world/network.js';
+import type { MessageInfo } from '../world/network.js';
 import type { MachineOf } from '../world/world.js';
 import { callAuthored } from './authored.js';
 import { carrierOf, type Carrier, type Codec } from './encoding.js';
@@ -30,7 +30,7 @@ import {
 import { rulesFor } from './rules.js';
 import { defaultStorm, profilesOf, type StormPlan } from './storms.js';
 import type { System, Variant } from './system.js';
-import { beginTrial, drawOperation } from './run-hooks.js';
+import { createRunHooks, drawOperation } from './run-hooks.js';
 import { createAnswerProbe } from './who-answers.js';
 
 export type { ClientsOf };
@@ -63,7 +63,7 @@ export interface Definition<Settings, State, Message, Request, Answer, Stored, I
   readonly workload?: Workload<NoInfer<Settings>, Request, Answer, Input>;
   /** Whether a node leads group 1, for faults that strike leaders; absent where nobody leads. */
   leads?(state: State): boolean;
-  readonly parcels?: Parcels;
+  readonly parcels?: MessageInfo;
   /**
    * The codecs that the host of this machine is given. Messages and stored records go through them, as on sockets and disks. Without
    * them both must be plain data.
@@ -163,8 +163,8 @@ export function defineSystem<Settings, State, Message, Request, Answer, Stored, 
     },
     uncheckedMachineOf,
     allows: losesMinority,
-    begin: (scenario, desk) =>
-      beginTrial(
+    begin: (scenario, context) =>
+      createRunHooks(
         {
           workload,
           assumes,
@@ -173,7 +173,7 @@ export function defineSystem<Settings, State, Message, Request, Answer, Stored, 
           guard: () => guards.get(scenario),
         },
         scenario,
-        desk,
+        context,
       ),
   };
   const subject = plainSubject(plain, definition);

@@ -49,7 +49,7 @@ interface Followed<State, Entry> {
 }
 
 /** While a disk is stuck, later views replace the last one. */
-const MOST_WAITING = 1_000;
+const MAX_WAITING = 1_000;
 
 /** A predicate with memory, which gives the rule every view that is backed by the disk. */
 export function follow<State, Entry>(
@@ -74,7 +74,7 @@ export function follow<State, Entry>(
         if (node.read === undefined || !isSameView(node.read, view)) {
           node.read = view;
           onRead?.(view);
-          waiting[Math.min(waiting.length, MOST_WAITING)] = { write: lastWrite, view };
+          waiting[Math.min(waiting.length, MAX_WAITING)] = { write: lastWrite, view };
         }
       }
       while (waiting[0] !== undefined && waiting[0].write <= durableWrite) {

@@ -11,7 +11,7 @@ import { readDisk } from '../world/disk.js';
 import { PropertyBroken, type SimNode, type World } from '../world/world.js';
 import { callAuthored } from './authored.js';
 import { inWords } from './effect-check.js';
-import type { System, Trial } from './system.js';
+import type { System, RunHooks } from './system.js';
 import { progressAfter, progressAtStart, type WriteProgress } from './write-progress.js';
 
 /** What a property may look at. */
@@ -106,12 +106,12 @@ export function withProperties<Settings, State, Message, Request, Answer, Stored
     ...system,
     sometimes: [...system.sometimes, ...goals.map(({ name }) => name)],
     properties: [...(system.properties ?? []), ...properties],
-    begin(scenario, desk) {
-      const trial = system.begin(scenario, desk);
+    begin(scenario, context) {
+      const hooks = system.begin(scenario, context);
       let world: World<State, Message, Request, Answer, Stored> | undefined;
       const reached = new Set<string>();
       const writes: WriteProgress[] = [];
-      const history = (): readonly never[] => (trial.history?.() ?? []) as readonly never[];
+      const history = (): readonly never[] => (hooks.history?.() ?? []) as readonly never[];
       const invariants = of('always').map((property) => ({
         ...property,
         holds: property.begin?.() ?? property.holds,
@@ -133,21 +133,21 @@ export function withProperties<Settings, State, Message, Request, Answer, Stored
           const { name } = property;
           if (reached.has(name) || judge(property, cluster) !== true) continue;
           reached.add(name);
-          desk.reach(name);
+          context.reach(name);
         }
       };
-      const opened: Trial<State, Message, Request, Answer, Stored> = {
-        ...trial,
+      const opened: RunHooks<State, Message, Request, Answer, Stored> = {
+        ...hooks,
         observer: {
-          ...trial.observer,
+          ...hooks.observer,
           started(...seen) {
-            trial.observer.started(...seen);
+            hooks.observer.started(...seen);
             const [node, , { effects }] = seen;
             writes[node] = progressAtStart(writes[node], effects);
             look();
           },
           stepped(...seen) {
-            trial.observer.stepped(...seen);
+            hooks.observer.stepped(...seen);
             const [node, , { events }, { effects }] = seen;
             writes[node] = progressAfter(writes[node], events, effects);
             look();
@@ -155,28 +155,28 @@ export function withProperties<Settings, State, Message, Request, Answer, Stored
         },
         startClients(begun) {
           world = begun;
-          trial.startClients(begun);
+          hooks.startClients(begun);
         },
         settled(nodes) {
-          if (!trial.settled(nodes)) return false;
+          if (!hooks.settled(nodes)) return false;
           if (world === undefined || ends.length === 0) return true;
           const cluster = clusterOf(world);
           return ends.every((property) => judgeCalmly(property, cluster) === true);
         },
         explainStall() {
-          const inner = trial.explainStall?.();
-          if (inner !== undefined || world === undefined || trial.unfinished() > 0) return inner;
+          const inner = hooks.explainStall?.();
+          if (inner !== undefined || world === undefined || hooks.unfinished() > 0) return inner;
           for (const property of ends) {
             const verdict = property.withHistory === undefined || judgeCalmly(property, clusterOf(world));
             if (verdict !== true)
-              return { property: property.name, detail: wordsOf(verdict, world), atUs: desk.nowUs() };
+              return { property: property.name, detail: wordsOf(verdict, world), atUs: context.nowUs() };
           }
           return undefined;
         },
         // Of a system that does not list its own checks, the list would be incomplete.
-        ...(trial.checked && {
+        ...(hooks.checked && {
           checked: () => ({
-            ...trial.checked?.(),
+            ...hooks.checked?.(),
             ...Object.fromEntries([...invariants, ...ends].map(({ name }) => [name, true])),
           }),
         }),
@@ -187,7 +187,7 @@ export function withProperties<Settings, State, Message, Request, Answer, Stored
             if (verdict === true) return [];
             return `not yet: ${property.name}${typeof verdict === 'string' ? ` (${verdict})` : ''}`;
           });
-          return [trial.describe(nodes), ...missing].filter((words) => words !== '').join('; ');
+          return [hooks.describe(nodes), ...missing].filter((words) => words !== '').join('; ');
         },
       };
       return opened;

@@ -13,10 +13,10 @@ import { AUTHORED, callAuthored } from './authored.js';
 import { inWords } from './effect-check.js';
 import { fingerprint } from './fingerprint.js';
 import type { Guard } from './guard.js';
-import type { Desk, Trial } from './system.js';
+import type { RunContext, RunHooks } from './system.js';
 import type { AnswerProbe, WhoAnswers } from './who-answers.js';
 
-export interface TrialPlan<Settings, Request, Answer> {
+export interface RunPlan<Settings, Request, Answer> {
   readonly workload: Workload<Settings, Request, Answer> | undefined;
   readonly assumes: Assumptions;
   readonly paceMs: number;
@@ -28,11 +28,11 @@ const ANSWERS = 'answers after the faults';
 const VALID: Judgement = { verdict: 'valid', failure: undefined };
 const ignore = (): void => undefined;
 
-export function beginTrial<Settings, S, M, Q, A, D>(
-  { workload, assumes, paceMs, whoAnswers, guard }: TrialPlan<Settings, Q, A>,
+export function createRunHooks<Settings, S, M, Q, A, D>(
+  { workload, assumes, paceMs, whoAnswers, guard }: RunPlan<Settings, Q, A>,
   scenario: Scenario<Settings>,
-  desk: Desk,
-): Trial<S, M, Q, A, D> {
+  context: RunContext,
+): RunHooks<S, M, Q, A, D> {
   let world: World<S, M, Q, A, D> | undefined;
   let clients: Clients<unknown, A> | undefined;
   let onStart: ((node: number) => void) | undefined;
@@ -47,7 +47,7 @@ export function beginTrial<Settings, S, M, Q, A, D>(
   const judgeHistory = (): Judgement => {
     const failure = failureBy(() => {
       judged = callAuthored('clients.judge', () => workload?.judge?.(history()));
-    }, desk.nowUs());
+    }, context.nowUs());
     if (failure !== undefined) return { verdict: 'invalid', failure };
     if (judged?.failure === undefined) return judged ?? VALID;
     return { ...judged, failure: withAnswer(judged.failure, clients, judged.wrongId) };
@@ -76,7 +76,7 @@ export function beginTrial<Settings, S, M, Q, A, D>(
     explainStall: () => (scenario.draws === undefined ? undefined : judgeHistory().failure),
     judge() {
       if (tellProbe !== undefined) return VALID;
-      const failure = failureBy(() => guard()?.repeatSteps(), desk.nowUs());
+      const failure = failureBy(() => guard()?.repeatSteps(), context.nowUs());
       const { verdict, ...judgement } =
         failure === undefined ? judgeHistory() : ({ verdict: 'invalid', failure } as const);
       return { verdict, failure: judgement.failure };
@@ -99,7 +99,7 @@ export function beginTrial<Settings, S, M, Q, A, D>(
       asked: history().length,
       answered: history().filter(({ answeredAt }) => answeredAt !== undefined).length,
     }),
-    finalHash: () => fingerprint(world?.nodes.map(({ state }) => state ?? null) ?? desk.nowUs()),
+    finalHash: () => fingerprint(world?.nodes.map(({ state }) => state ?? null) ?? context.nowUs()),
   };
 }
 

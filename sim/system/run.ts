@@ -6,13 +6,13 @@
  */
 
 import { mixNumber, mixWord } from '../../core/data/digest.js';
-import { becalm } from '../faults/calm.js';
-import type { ManualAsk } from '../faults/intervention.js';
+import { endFaults } from '../faults/calm.js';
+import type { ManualRequest } from '../faults/intervention.js';
 import { createOperator } from '../faults/operator.js';
 import type { Decision, Fault, PlannedOperation, Scenario } from '../faults/scenario.js';
 import { createStepFaults } from '../faults/step-faults.js';
 import { createStepKinds } from '../faults/step-kinds.js';
-import { scheduleFaults, scheduleLosses, strike } from '../faults/inject.js';
+import { scheduleFaults, scheduleLosses, inject } from '../faults/inject.js';
 import { hashText } from '../trace/state-hash.js';
 import { scheduleBranch, type Branch } from '../world/branch.js';
 import { nextTime } from '../world/event-queue.js';
@@ -26,7 +26,7 @@ import {
   type World,
 } from '../world/world.js';
 import { createStepCoverage } from './step-coverage.js';
-import type { System, Trial, Verdict } from './system.js';
+import type { System, RunHooks, Verdict } from './system.js';
 
 export interface Report {
   readonly verdict: Verdict;
@@ -63,7 +63,7 @@ export interface RunOptions<State, Message, Request, Answer, Stored> {
   /** From this moment on, the network, disks and nodes make other random choices. */
   readonly branch?: Branch;
   /** Hears the answers that reach the clients of interventions. */
-  readonly onAnswer?: (ask: ManualAsk, answer: Answer) => void;
+  readonly onAnswer?: (ask: ManualRequest, answer: Answer) => void;
 }
 
 const US_PER_MS = 1_000;
@@ -150,7 +150,7 @@ export function beginRun<Settings, State, Message, Request, Answer, Stored>(
   const nowUs = (): number => world.nowUs;
   const note = (feature: string): void => void reached.set(feature, (reached.get(feature) ?? 0) + 1);
   const coverage = createStepCoverage();
-  const trial = system.begin(scenario, {
+  const hooks = system.begin(scenario, {
     nowUs,
     reach(feature) {
       note(feature);
@@ -160,7 +160,7 @@ export function beginRun<Settings, State, Message, Request, Answer, Stored>(
   const world = createWorld(
     scenario,
     system.machineOf(scenario),
-    both(withTally(trial.observer, tally, nowUs), options.observer?.(nowUs)),
+    both(withTally(hooks.observer, tally, nowUs), options.observer?.(nowUs)),
     system.parcels,
     system.isState,
   );
@@ -169,9 +169,9 @@ export function beginRun<Settings, State, Message, Request, Answer, Stored>(
   world.onAnswer = options.onAnswer;
   world.network.onFate = options.onFate;
   world.onOperation = options.onOperation;
-  world.reportSpace = trial.reportSpace;
+  world.reportSpace = hooks.reportSpace;
   const operator =
-    trial.orders === undefined ? undefined : createOperator(world, trial.orders, scenario.expect);
+    hooks.orders === undefined ? undefined : createOperator(world, hooks.orders, scenario.expect);
   for (const { id } of world.nodes) callAt(world, 0, () => startNode(world, id));
   const leads = (state: State, group: number): boolean => system.leads(state, group);
   scheduleFaults(world, scenario.faults, leads, operator);
@@ -181,7 +181,7 @@ export function beginRun<Settings, State, Message, Request, Answer, Stored>(
     world,
     scenario,
     typeOf,
-    (fault) => strike(world, fault, leads, operator),
+    (fault) => inject(world, fault, leads, operator),
     options.onStepFault,
   );
   if (stepFaults !== undefined || messageType !== undefined) {
@@ -195,9 +195,9 @@ export function beginRun<Settings, State, Message, Request, Answer, Stored>(
   let healed = world.nodes.map(({ id }) => id);
   const { calm, budgets } = scenario;
   callAt(world, calm.atMs * US_PER_MS, () => {
-    healed = [...becalm(world, calm, operator?.electorates())];
+    healed = [...endFaults(world, calm, operator?.electorates())];
   });
-  trial.startClients(world);
+  hooks.startClients(world);
 
   const endUs = (calm.atMs + calm.limitMs) * US_PER_MS;
   const minimumUs = scenario.minimumMs * US_PER_MS;
@@ -205,7 +205,7 @@ export function beginRun<Settings, State, Message, Request, Answer, Stored>(
   callAt(world, minimumUs, () => undefined);
   const outOfBudget = (): boolean => world.events > budgets.maxEvents;
   const isComplete = (): boolean =>
-    world.nowUs >= minimumUs && trial.unfinished() === 0 && trial.settled(healed);
+    world.nowUs >= minimumUs && hooks.unfinished() === 0 && hooks.settled(healed);
   const { linger } = scenario;
   const lingerUs = linger === undefined ? 0 : Math.min(linger.untilMs * US_PER_MS, endUs);
   if (linger !== undefined) callAt(world, lingerUs, () => undefined);
@@ -217,7 +217,7 @@ export function beginRun<Settings, State, Message, Request, Answer, Stored>(
     return !isPaused;
   };
   const report = (): Report => {
-    const ended = stallOf(trial, scenario, world, isComplete, healed);
+    const ended = stallOf(hooks, scenario, world, isComplete, healed);
     const stalled = ended !== undefined && world.failure === undefined && !outOfBudget();
     const excuse = outOfBudget()
       ? `it needs more than ${budgets.maxEvents} events`
@@ -227,11 +227,11 @@ export function beginRun<Settings, State, Message, Request, Answer, Stored>(
     let failure =
       world.failure ??
       (stalled && excuse === undefined
-        ? (trial.explainStall?.() ?? { property: 'liveness', detail: ended, atUs: world.nowUs })
+        ? (hooks.explainStall?.() ?? { property: 'liveness', detail: ended, atUs: world.nowUs })
         : undefined);
     let verdict: Verdict = failure !== undefined ? 'invalid' : outOfBudget() ? 'unknown' : 'valid';
-    if (verdict === 'valid') ({ verdict, failure } = trial.judge());
-    const { asked, answered } = trial.operations();
+    if (verdict === 'valid') ({ verdict, failure } = hooks.judge());
+    const { asked, answered } = hooks.operations();
     return {
       verdict,
       seed: scenario.seed,
@@ -239,13 +239,13 @@ export function beginRun<Settings, State, Message, Request, Answer, Stored>(
       operations: asked,
       answered,
       virtualMs: Math.floor(world.nowUs / US_PER_MS),
-      hash: hashText([tally.hash, trial.finalHash()]),
+      hash: hashText([tally.hash, hooks.finalHash()]),
       failure,
       excuse:
         excuse ?? (verdict === 'unknown' ? 'the checker of the history ran out of its budget' : undefined),
       felt: inOrder(world.felt),
       reached: inOrder(new Map([...coverage.counts(), ...reached])),
-      ...(trial.checked && { checked: trial.checked() }),
+      ...(hooks.checked && { checked: hooks.checked() }),
     };
   };
   return { advance, report };
@@ -260,11 +260,11 @@ function inOrder(counts: ReadonlyMap<string, number>): Readonly<Record<string, n
  * a run that completed.
  */
 function stallOf<S, M, Q, A, D>(
-  trial: Trial<S, M, Q, A, D>,
+  hooks: RunHooks<S, M, Q, A, D>,
   { calm }: Scenario,
   world: World<S, M, Q, A, D>,
   isComplete: () => boolean,
-  healed: Parameters<Trial<S, M, Q, A, D>['settled']>[0],
+  healed: Parameters<RunHooks<S, M, Q, A, D>['settled']>[0],
 ): string | undefined {
   if (world.failure !== undefined) return undefined;
   const isLate = world.nowUs > (calm.atMs + calm.limitMs) * US_PER_MS;
@@ -273,10 +273,10 @@ function stallOf<S, M, Q, A, D>(
   const when = isStalled
     ? `at ${Math.floor(world.nowUs / US_PER_MS)} ms, when no event is left (no message, timer or write)`
     : `${calm.limitMs} ms after the faults ended`;
-  const unfinished = trial.unfinished();
+  const unfinished = hooks.unfinished();
   return unfinished > 0
-    ? `${unfinished === 1 ? '1 client still waits' : `${unfinished} clients still wait`} ${when}: ${trial.describe(healed)}`
-    : `the replicas are not level ${when}: ${trial.describe(healed)}`;
+    ? `${unfinished === 1 ? '1 client still waits' : `${unfinished} clients still wait`} ${when}: ${hooks.describe(healed)}`
+    : `the replicas are not level ${when}: ${hooks.describe(healed)}`;
 }
 
 /** Folds every step into a running hash: which node, when, how many events and effects. */

@@ -5,7 +5,7 @@ import type { Fault } from '../faults/fault.js';
 import type { Scenario, WorkloadSettings } from '../faults/scenario.js';
 import { asStorm, STORM_KINDS, withLostWrites, type StormKind } from '../faults/storm-kinds.js';
 import { drawConditions, drawFaults } from '../faults/storm.js';
-import { WEATHERS, type Weather } from '../faults/generic-profiles.js';
+import { GENERIC_PROFILES, type GenericProfile } from '../faults/generic-profiles.js';
 import { drawBelow, drawLogarithmic, drawOne, streamOf } from '../world/chance.js';
 import type { Profile } from './system.js';
 
@@ -24,7 +24,7 @@ export interface StormPlan<Settings> {
   readonly workload: Partial<WorkloadSettings> | undefined;
 }
 
-type ProfileName = StormKind | keyof typeof WEATHERS;
+type ProfileName = StormKind | keyof typeof GENERIC_PROFILES;
 
 /** The kinds take turns in the default sweep, each as often as it stands here. */
 const MIX: readonly ProfileName[] = [
@@ -49,7 +49,7 @@ export function defaultStorm<Settings>(plan: StormPlan<Settings>, seed: number):
 
 export function profilesOf<Settings>(plan: StormPlan<Settings>): readonly Profile<Settings>[] {
   const abouts = [
-    ...Object.entries<Weather>(WEATHERS).map(([name, { about }]) => [name, about] as const),
+    ...Object.entries<GenericProfile>(GENERIC_PROFILES).map(([name, { about }]) => [name, about] as const),
     ...Object.entries(STORM_KINDS),
   ];
   return abouts.map(([name, about]) => ({
@@ -63,10 +63,10 @@ export function profilesOf<Settings>(plan: StormPlan<Settings>): readonly Profil
 const STORM_PACES = { least: 24, most: 48 };
 const CALM_PACES = 120;
 /** A system may have slower timers than its pace says. So the calm is at least so long, and so is a dense storm that is asked for by name. */
-const LEAST_CALM_MS = 60_000;
+const MIN_CALM_MS = 60_000;
 const LONG_STORM_MS = 45_000;
 /** For the same reason, a run that was cheap so far goes on for as long. */
-const LEAST_EVENTS = 500;
+const MIN_EVENTS = 500;
 
 /** See `NetworkSettings.duplicateBelow`. */
 const DUPLICATE_BELOW = 16;
@@ -88,7 +88,7 @@ function stormOf<Settings>(
     0,
   );
   const { atMs, workload } = drawClients(plan.workload, seed, paceMs, Math.max(leastMs, drawnMs));
-  const shore = {
+  const shape = {
     seed,
     nodes,
     groups: plan.hasLeader ? 1 : 0,
@@ -96,7 +96,7 @@ function stormOf<Settings>(
     paceMs,
     gapUnitMs: Math.max(paceMs, Math.ceil(leastMs / 90)),
   };
-  const conditions = drawConditions(shore);
+  const conditions = drawConditions(shape);
   const base: Scenario<Settings> = {
     system: plan.name,
     seed,
@@ -110,10 +110,10 @@ function stormOf<Settings>(
     calm: {
       heal: plan.judgesMajority ? conditions.calm.heal : 'all',
       atMs,
-      limitMs: Math.max(LEAST_CALM_MS, CALM_PACES * paceMs, 60 * workload.clientTimeoutMs),
+      limitMs: Math.max(MIN_CALM_MS, CALM_PACES * paceMs, 60 * workload.clientTimeoutMs),
     },
     minimumMs: atMs,
-    linger: { events: LEAST_EVENTS, untilMs: LONG_STORM_MS },
+    linger: { events: MIN_EVENTS, untilMs: LONG_STORM_MS },
     expect: 'service',
     budgets: { maxEvents: 2_000_000, maxCheckSteps: 4_000_000 },
   };
@@ -124,10 +124,10 @@ function stormOf<Settings>(
       withDiskSwaps(assumes, withLostWrites(asStorm(profile, base, paceMs), paceMs), paceMs),
       paceMs,
     );
-  const { kinds, change = (storm) => storm }: Weather = WEATHERS[profile];
+  const { kinds, change = (storm) => storm }: GenericProfile = GENERIC_PROFILES[profile];
   const dense = {
     ...base,
-    faults: drawFaults(shore, atMs, kinds).faults.filter((fault) => mayBeDrawn(fault, nodes)),
+    faults: drawFaults(shape, atMs, kinds).faults.filter((fault) => mayBeDrawn(fault, nodes)),
   };
   return keepTo(assumes, change(kinds === undefined ? withDiskSwaps(assumes, dense, paceMs) : dense), paceMs);
 }
@@ -144,7 +144,7 @@ function mayBeDrawn(fault: Fault, nodes: number): boolean {
 }
 
 /** Clients of the usual kind make at most so many operations, so that values such as `1000 * client + number` stay apart. */
-const MOST_OPERATIONS = 800;
+const MAX_OPERATIONS = 800;
 
 /** Clients that work from the start until the calm. Where the author has fixed how long they work, the storm is as long. */
 function drawClients(
@@ -164,14 +164,14 @@ function drawClients(
   const thinkMs =
     count === undefined
       ? Math.max(
-          Math.ceil((2 * atMs) / MOST_OPERATIONS),
+          Math.ceil((2 * atMs) / MAX_OPERATIONS),
           drawLogarithmic(stream, Math.ceil(paceMs / 8), 2 * paceMs, 0, 1),
         )
       : Math.ceil(atMs / Math.max(1, count));
   const workload: WorkloadSettings = {
     clients: fixed === undefined ? 0 : drawOne(stream, [3, 4, 5], 0, 2),
     operationsPerClient: Math.min(
-      MOST_OPERATIONS,
+      MAX_OPERATIONS,
       10 + Math.ceil((2 * atMs) / Math.max(1, fixedThinkMs ?? thinkMs)),
     ),
     thinkMs,

@@ -13,7 +13,7 @@ import type { Scenario } from '../faults/scenario.js';
 import type { SystemRules } from '../faults/schema.js';
 import type { SystemSubject } from '../trace/subject.js';
 import type { Workload } from '../workload/workload.js';
-import type { Parcels } from '../world/network.js';
+import type { MessageInfo } from '../world/network.js';
 import type { Failure, MachineOf, Observer, World } from '../world/world.js';
 import type { Property } from './properties.js';
 
@@ -52,7 +52,7 @@ export interface System<Settings, State, Message, Request, Answer, Stored> {
   /** How the machines of a scenario are built; versions count from 0, the one that all nodes begin with. */
   machineOf(scenario: Scenario<Settings>): MachineOf<State, Message, Request, Answer, Stored>;
   /** How the network sees messages; by default all are of one kind and 100 bytes. */
-  readonly parcels?: Parcels;
+  readonly parcels?: MessageInfo;
   /** Whether a record lies in the state store, and not in the log; only cold ones when absent. */
   readonly isState?: (key: string) => boolean;
   /** Whether a node leads a group, for faults that strike leaders. */
@@ -73,7 +73,7 @@ export interface System<Settings, State, Message, Request, Answer, Stored> {
   readonly entities?: readonly AnyEntity[];
   readonly deployment?: Deployment<State, Message, Request, Answer, Stored>;
   /** Checks and clients of one run. */
-  begin(scenario: Scenario<Settings>, desk: Desk): Trial<State, Message, Request, Answer, Stored>;
+  begin(scenario: Scenario<Settings>, context: RunContext): RunHooks<State, Message, Request, Answer, Stored>;
 }
 
 /** A system whose types are not known: only the simulator handles its values. */
@@ -107,14 +107,14 @@ export interface Profile<Settings> {
 }
 
 /** What the checks of a run may use. */
-export interface Desk {
+export interface RunContext {
   nowUs(): number;
   /** Notes that a rule, a state or a combination was reached; also under which faults. */
   reach(feature: string): void;
 }
 
 /** One run of a system, as the tank drives it. */
-export interface Trial<State, Message, Request, Answer, Stored> {
+export interface RunHooks<State, Message, Request, Answer, Stored> {
   readonly observer: Observer<State, Message, Request, Answer, Stored>;
   /** How operators change members and leaders; absent where they cannot. */
   readonly orders?: Orders<Request, Answer>;

@@ -205,7 +205,7 @@ const TAKEN = new Set([
   'time',
 ]);
 /** A field with more texts than this is no word out of a few. */
-const MOST_WORDS = 50;
+const MAX_WORDS = 50;
 
 /** The numbers, texts and truth values that stand at the top of some state. */
 function fieldsIn(moments: readonly Moment[]): readonly StateField[] {
@@ -216,12 +216,12 @@ function fieldsIn(moments: readonly Moment[]): readonly StateField[] {
       if (!['number', 'string', 'boolean'].includes(typeof value) || !WORD.test(name)) continue;
       const values = seen.get(name) ?? new Set();
       seen.set(name, values);
-      if (values.size <= MOST_WORDS) values.add(typeof value === 'number' ? 0 : value);
+      if (values.size <= MAX_WORDS) values.add(typeof value === 'number' ? 0 : value);
     }
   }
   return [...seen].flatMap(([name, values]): readonly StateField[] => {
     const numbers = values.has(0);
-    if (TAKEN.has(name) || (numbers && values.size > 1) || values.size > MOST_WORDS) return [];
+    if (TAKEN.has(name) || (numbers && values.size > 1) || values.size > MAX_WORDS) return [];
     const field: StateField = {
       name,
       about: 'as in the state',

@@ -33,23 +33,23 @@ export function nameOfCode(family: Family | undefined, code: number): string {
     : found[0].replaceAll(/[A-Z]/g, (letter) => ` ${letter.toLowerCase()}`);
 }
 
-const MOST_CHARACTERS = 40;
+const MAX_CHARACTERS = 40;
 
 /** Bytes as the text that they are; where they are none, the first of them in hexadecimal. */
 export function tellBytes(bytes: Uint8Array | null): string {
   if (bytes === null) return 'null';
-  const shown = Array.from(bytes.subarray(0, MOST_CHARACTERS));
+  const shown = Array.from(bytes.subarray(0, MAX_CHARACTERS));
   const rest = bytes.length > shown.length ? `… (${bytes.length} bytes)` : '';
   return shown.every((byte) => byte >= 0x20 && byte < 0x7f)
     ? `${JSON.stringify(String.fromCharCode(...shown))}${rest}`
     : `0x${shown.map((byte) => byte.toString(16).padStart(2, '0')).join('')}${rest}`;
 }
 
-const MOST_OF_JSON = 120;
+const MAX_OF_JSON = 120;
 
 /** The same without quotes, for bytes that look like a JSON object. */
 export function tellJson(bytes: Uint8Array): string {
   const text = utf8Text(bytes) ?? '';
   if (!/^\{\P{Cc}*$/u.test(text)) return tellBytes(bytes);
-  return text.length > MOST_OF_JSON ? `${text.slice(0, MOST_OF_JSON)}…` : text;
+  return text.length > MAX_OF_JSON ? `${text.slice(0, MAX_OF_JSON)}…` : text;
 }

@@ -4,7 +4,7 @@ import type { Scenario } from '../faults/scenario.js';
 import type { System } from '../system/system.js';
 import { subjectOf } from '../trace/plain-subject.js';
 import { TRACE_FORMAT, type TraceLine } from '../trace/record.js';
-import { strikesOfRun } from '../trace/story/facts.js';
+import { faultsOfRun } from '../trace/story/facts.js';
 import { describeFault } from '../trace/story/fault-words.js';
 import { tellSpan } from '../trace/story/span.js';
 import { tellHead, tellInput, tellTime } from '../trace/tell.js';
@@ -56,7 +56,7 @@ export function describeProbability<Settings, S, M, Q, A, D>(
     failure,
   } as const;
   const timeline = buildTimeline({ header, lines }, subjectOf(system));
-  return [...table, head, ...tellSpan(timeline, strikesOfRun(system, scenario), from.atUs, to.atUs)].join(
+  return [...table, head, ...tellSpan(timeline, faultsOfRun(system, scenario), from.atUs, to.atUs)].join(
     '\n',
   );
 }

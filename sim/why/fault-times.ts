@@ -2,15 +2,15 @@
 
 import type { Scenario } from '../faults/scenario.js';
 import type { System } from '../system/system.js';
-import { strikesOfRun } from '../trace/story/facts.js';
+import { faultsOfRun } from '../trace/story/facts.js';
 
 /** In microseconds, in the order of `scenario.faults`. Infinity for a fault whose step never comes. */
-export function strikeTimes<Settings, S, M, Q, A, D>(
+export function faultTimes<Settings, S, M, Q, A, D>(
   system: System<Settings, S, M, Q, A, D>,
   scenario: Scenario<Settings>,
 ): readonly number[] {
   const { faults } = scenario;
-  const strikes = faults.some(({ atStep }) => atStep !== undefined) ? strikesOfRun(system, scenario) : [];
+  const strikes = faults.some(({ atStep }) => atStep !== undefined) ? faultsOfRun(system, scenario) : [];
   return faults.map(({ atMs, atStep }) =>
     atStep === undefined
       ? atMs * 1_000

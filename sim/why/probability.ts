@@ -9,7 +9,7 @@ import type { System } from '../system/system.js';
 import type { Branch } from '../world/branch.js';
 import { drawBelow, streamOf } from '../world/chance.js';
 import type { Failure } from '../world/world.js';
-import { strikeTimes } from './fault-times.js';
+import { faultTimes } from './fault-times.js';
 
 export interface ProbabilityOptions {
   /** Continuations from each moment. Default 30. */
@@ -34,8 +34,8 @@ export interface FailureProbability {
   readonly jump: readonly [ProbabilityPoint, ProbabilityPoint] | undefined;
 }
 
-const LEAST_JUMP = 0.2;
-const MOST_BISECTIONS = 24;
+const MIN_JUMP = 0.2;
+const MAX_BISECTIONS = 24;
 
 /** Undefined when the scenario does not fail. The same arguments give the same result. */
 export function failureProbability<Settings, S, M, Q, A, D>(
@@ -56,8 +56,8 @@ export function* searchProbability<Settings, S, M, Q, A, D>(
   scenario: Scenario<Settings>,
   { runs = 30, points: parts = 6, onPoint }: ProbabilityOptions,
 ): Generator<void, FailureProbability | undefined> {
-  const struckUs = strikeTimes(system, scenario);
-  const times = new Set([0, ...struckUs]);
+  const injectedUs = faultTimes(system, scenario);
+  const times = new Set([0, ...injectedUs]);
   const { failure } = runSystem(system, scenario, {
     observer(nowUs) {
       const note = (): void => void times.add(nowUs());
@@ -79,7 +79,7 @@ export function* searchProbability<Settings, S, M, Q, A, D>(
       yield;
       const branch = { atUs, number };
       if (
-        runSystem(system, withOtherFaults(scenario, struckUs, branch), { branch }).failure?.property ===
+        runSystem(system, withOtherFaults(scenario, injectedUs, branch), { branch }).failure?.property ===
         failure.property
       )
         failed += 1;
@@ -93,13 +93,13 @@ export function* searchProbability<Settings, S, M, Q, A, D>(
   const steepest = (): readonly [number, number] | undefined =>
     places()
       .map((place, i, all) => [all[i - 1] ?? place, place] as const)
-      .filter((pair) => rise(pair) >= LEAST_JUMP * runs)
+      .filter((pair) => rise(pair) >= MIN_JUMP * runs)
       .sort((a, b) => rise(b) - rise(a))[0];
 
   for (let part = 0; part <= parts; part += 1)
     yield* measure(Math.round((part * (moments.length - 1)) / parts));
   let pair = steepest();
-  for (let left = MOST_BISECTIONS; left > 0 && pair !== undefined && pair[1] - pair[0] > 1; left -= 1) {
+  for (let left = MAX_BISECTIONS; left > 0 && pair !== undefined && pair[1] - pair[0] > 1; left -= 1) {
     yield* measure((pair[0] + pair[1]) >>> 1);
     pair = steepest();
   }
@@ -109,13 +109,13 @@ export function* searchProbability<Settings, S, M, Q, A, D>(
 /** Faults are random choices too: each one that has not begun happens in half of the continuations. Upgrades are planned, and stay. */
 function withOtherFaults<Settings>(
   scenario: Scenario<Settings>,
-  struckUs: readonly number[],
+  injectedUs: readonly number[],
   { atUs, number }: Branch,
 ): Scenario<Settings> {
   const stream = streamOf(scenario.seed, 'branch', number);
   const faults = scenario.faults.filter(
     ({ type }, place) =>
-      (struckUs[place] as number) < atUs || type === 'Upgrade' || drawBelow(stream, 2, place) === 0,
+      (injectedUs[place] as number) < atUs || type === 'Upgrade' || drawBelow(stream, 2, place) === 0,
   );
   return { ...scenario, faults };
 }

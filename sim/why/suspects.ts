@@ -5,7 +5,7 @@ import { runSystem } from '../system/run.js';
 import type { System } from '../system/system.js';
 import { tellDecision } from '../trace/story/conditions.js';
 import { describeFault } from '../trace/story/fault-words.js';
-import { strikeTimes } from './fault-times.js';
+import { faultTimes } from './fault-times.js';
 
 /** A fault, or a message with a fate of its own. */
 export interface Suspect {
@@ -24,7 +24,7 @@ export interface Suspects {
 }
 
 /** Of each sort; each costs a run. */
-const MOST_TRIED = 20;
+const MAX_TRIED = 20;
 
 /** Runs the scenario without each of its last faults before `failureUs`, and without each of its first named messages. */
 export function findSuspects<Settings, S, M, Q, A, D>(
@@ -36,11 +36,11 @@ export function findSuspects<Settings, S, M, Q, A, D>(
   const { decisions } = network;
   const brokenIn = (other: Scenario<Settings>): string | null =>
     runSystem(system, other).failure?.property ?? null;
-  const struck = strikeTimes(system, scenario)
+  const struck = faultTimes(system, scenario)
     .map((atUs, place) => ({ atUs, place }))
     .filter(({ atUs }) => atUs <= failureUs)
     .sort((a, b) => a.atUs - b.atUs);
-  const ofFaults = struck.slice(-MOST_TRIED).map(({ atUs, place }) => ({
+  const ofFaults = struck.slice(-MAX_TRIED).map(({ atUs, place }) => ({
     text: faults
       .slice(place, place + 1)
       .map(describeFault)
@@ -49,7 +49,7 @@ export function findSuspects<Settings, S, M, Q, A, D>(
     without: brokenIn({ ...scenario, faults: faults.toSpliced(place, 1) }),
   }));
   const ofMessages =
-    decisions?.list.slice(0, MOST_TRIED).map((decision, place) => ({
+    decisions?.list.slice(0, MAX_TRIED).map((decision, place) => ({
       text: tellDecision(decision),
       without: brokenIn({
         ...scenario,

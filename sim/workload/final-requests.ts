@@ -15,7 +15,7 @@ const ANSWERS_WITHOUT_READS = 3;
 /** A node that need not answer is asked so often. */
 const POLITE_TRIES = 3;
 /** The timeout doubles with every try, so many times. */
-const MOST_DOUBLINGS = 5;
+const MAX_DOUBLINGS = 5;
 
 /** Begins at the calm, or now if that has come. Calls `done` when all nodes that must answer have. */
 export function makeFinalRequests<S, M, Q, A, D, I, O>(
@@ -34,7 +34,7 @@ export function makeFinalRequests<S, M, Q, A, D, I, O>(
 }
 
 function timeoutOf(clientTimeoutMs: number, tries: number): number {
-  return clientTimeoutMs * (1 << Math.min(tries, MOST_DOUBLINGS));
+  return clientTimeoutMs * (1 << Math.min(tries, MAX_DOUBLINGS));
 }
 
 /** Each client asks its share of the nodes in turn, with its next operations. */

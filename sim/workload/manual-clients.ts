@@ -2,7 +2,7 @@
 
 import { nodeId } from '../../core/machine/units.js';
 import type { Operation } from '../check/linearizability/history.js';
-import type { ManualAsk } from '../faults/intervention.js';
+import type { ManualRequest } from '../faults/intervention.js';
 import { streamOf } from '../world/chance.js';
 import { ask, callAt, type World } from '../world/world.js';
 import type { Client, Load } from './load.js';
@@ -14,7 +14,7 @@ export function startManualClients<S, M, Q, A, D, I, O>(
   load: Load<Q, A, I, O>,
   history: Operation<I, O>[],
 ): void {
-  const senders = new Map<number, (attempt: ManualAsk) => void>();
+  const senders = new Map<number, (attempt: ManualRequest) => void>();
   for (const attempt of world.settings.interventions ?? []) {
     if (attempt.type !== 'Ask') continue;
     callAt(world, attempt.atUs, () => {
@@ -24,7 +24,7 @@ export function startManualClients<S, M, Q, A, D, I, O>(
     });
   }
 
-  function begin(first: ManualAsk): (attempt: ManualAsk) => void {
+  function begin(first: ManualRequest): (attempt: ManualRequest) => void {
     const number = others + first.id;
     const client: Client = { number, stream: streamOf(world.settings.seed, 'client', number), alias: 0 };
     const drawn = (first.request && load.manual?.(first.request)) ?? load.draw(client, 1);

@@ -28,7 +28,7 @@ export interface Task<Input> {
 const MS = 1_000;
 const RETRY_MS = 20;
 /** Nodes may send a client round in a circle. */
-const MOST_REDIRECTS = 8;
+const MAX_REDIRECTS = 8;
 
 /** The node for an attempt. In the calm, a client has found out who is well. */
 export function drawNode<S, M, Q, A, D>(
@@ -76,7 +76,7 @@ export function performOperation<S, M, Q, A, D, I, O>(
     void ask(world, node, request, (answer, atUs) => {
       if (finished) return;
       const other = load.redirect?.(answer);
-      if (other !== undefined && redirects < MOST_REDIRECTS) return send(other, mine, redirects + 1);
+      if (other !== undefined && redirects < MAX_REDIRECTS) return send(other, mine, redirects + 1);
       const output = other === undefined ? load.hear(drawn, answer, node, client, attempts) : undefined;
       if (output === undefined) {
         // Nobody knows yet: ask again soon, in case this was the last attempt under way.

@@ -5,12 +5,12 @@
  * its own. A draw is a function of (seed, point, node, turn).
  */
 
-import type { BendSettings } from '../faults/scenario.js';
+import type { BuggifySettings } from '../faults/scenario.js';
 import { drawChance, drawOne, streamOf, type Stream } from './chance.js';
-import { feel, type Felt } from './fault-effects.js';
+import { countEffect, type FaultEffects } from './fault-effects.js';
 
 /** What a turn of a node is given; the points that it bends are added to `bent`. */
-export type Bends = (node: number, turn: number, bent: string[]) => (point: string) => boolean;
+export type Buggifiers = (node: number, turn: number, bent: string[]) => (point: string) => boolean;
 
 interface Point {
   readonly stream: Stream;
@@ -19,7 +19,11 @@ interface Point {
 }
 
 /** Undefined where nothing is ever bent. */
-export function createBends(seed: number, settings: BendSettings, felt: Felt): Bends | undefined {
+export function createBuggifiers(
+  seed: number,
+  settings: BuggifySettings,
+  felt: FaultEffects,
+): Buggifiers | undefined {
   if (settings.onChance === 0 || settings.fireChance === 0) return undefined;
   const points = new Map<string, Point>();
   const pointOf = (name: string): Point => {
@@ -32,13 +36,13 @@ export function createBends(seed: number, settings: BendSettings, felt: Felt): B
     if (rate === 0 || !drawChance(stream, rate, turn, node)) return false;
     if (!bent.includes(name)) {
       bent.push(name);
-      feel(felt, `bend: ${name}`);
+      countEffect(felt, `bend: ${name}`);
     }
     return true;
   };
 }
 
-function drawPoint(seed: number, { onChance, fireChance, off }: BendSettings, name: string): Point {
+function drawPoint(seed: number, { onChance, fireChance, off }: BuggifySettings, name: string): Point {
   const stream = streamOf(seed, 'bend', name);
   const isOn = !off.includes(name) && drawChance(stream, onChance, 0, -1);
   const rate = drawOne(

@@ -3,8 +3,8 @@
  * did nothing proves nothing.
  */
 
-export type Felt = Map<string, number>;
+export type FaultEffects = Map<string, number>;
 
-export function feel(felt: Felt, what: string): void {
+export function countEffect(felt: FaultEffects, what: string): void {
   felt.set(what, (felt.get(what) ?? 0) + 1);
 }

@@ -9,9 +9,9 @@
 
 import type { Decision, Decisions, NetworkSettings } from '../faults/scenario.js';
 import { drawBelow, drawBetween, drawChance, streamOf, type Stream } from './chance.js';
-import { feel, type Felt } from './fault-effects.js';
+import { countEffect, type FaultEffects } from './fault-effects.js';
 
-export interface Weather {
+export interface NetworkConditions {
   readonly lossChance: number;
   readonly duplicateChance: number;
   readonly corruptChance: number;
@@ -23,12 +23,12 @@ export interface Network {
   readonly settings: NetworkSettings;
   /** By sender and receiver, both counted from 1. */
   readonly links: readonly (readonly Link[])[];
-  readonly parcels: Parcels;
-  readonly felt: Felt;
+  readonly parcels: MessageInfo;
+  readonly felt: FaultEffects;
   /** Squalls under way. */
-  readonly squalls: Set<Weather>;
+  readonly squalls: Set<NetworkConditions>;
   /** The roughest of what the scenario says and the squalls under way. */
-  weather: Weather;
+  weather: NetworkConditions;
   decided: ReadonlyMap<string, readonly number[]> | undefined;
   /** Hears what became of every message, as a decision that would make it so again. */
   onFate: ((fate: Decision) => void) | undefined;
@@ -69,8 +69,8 @@ export function createNetwork(
   seed: number,
   nodes: number,
   settings: NetworkSettings,
-  parcels: Parcels,
-  felt: Felt,
+  parcels: MessageInfo,
+  felt: FaultEffects,
 ): Network {
   const { decisions } = settings;
   return {
@@ -159,18 +159,18 @@ export function reconnect({ settings }: Network, link: Link, nowUs: number): voi
   link.lastArrivalUs = nowUs;
 }
 
-export function beginSquall(network: Network, squall: Weather): void {
+export function beginSquall(network: Network, squall: NetworkConditions): void {
   network.squalls.add(squall);
   network.weather = roughest(network);
 }
 
-export function endSquall(network: Network, squall: Weather): void {
+export function endSquall(network: Network, squall: NetworkConditions): void {
   network.squalls.delete(squall);
   network.weather = roughest(network);
 }
 
-function roughest({ settings, squalls }: Pick<Network, 'settings' | 'squalls'>): Weather {
-  let { lossChance, duplicateChance, corruptChance, maxDelayUs }: Weather = settings;
+function roughest({ settings, squalls }: Pick<Network, 'settings' | 'squalls'>): NetworkConditions {
+  let { lossChance, duplicateChance, corruptChance, maxDelayUs }: NetworkConditions = settings;
   for (const squall of squalls) {
     lossChance = Math.max(lossChance, squall.lossChance);
     duplicateChance = Math.max(duplicateChance, squall.duplicateChance);
@@ -181,7 +181,7 @@ function roughest({ settings, squalls }: Pick<Network, 'settings' | 'squalls'>):
 }
 
 /** How the network sees messages: by their kind and size. */
-export interface Parcels {
+export interface MessageInfo {
   readonly kindOf: (message: unknown) => string;
   readonly bytesOf: (message: unknown) => number;
 }
@@ -207,7 +207,7 @@ export function arrivals(
   const { felt, decided, settings, onFate } = network;
   const cut = link.calm ? undefined : link.cuts[0];
   if (cut !== undefined) {
-    feel(felt, cut);
+    countEffect(felt, cut);
     return NEVER;
   }
   if (decided !== undefined) return decidedArrivals(network, link, decided, message, nowUs);
@@ -243,20 +243,20 @@ function drawnArrivals(network: Network, link: Link, message: unknown, nowUs: nu
     ];
   const { weather } = network;
   if (drawChance(link.stream, weather.lossChance, nowUs, salt)) {
-    feel(felt, 'message lost');
+    countEffect(felt, 'message lost');
     return NEVER;
   }
   const sentUs = departure(network, link, message, nowUs) + link.lagUs;
-  if (link.lagUs > 0) feel(felt, 'Lag');
+  if (link.lagUs > 0) countEffect(felt, 'Lag');
   const atUs = arrival(network, link, weather.maxDelayUs, nowUs, sentUs, salt + 1);
   const corrupt = drawChance(link.stream, weather.corruptChance, nowUs, salt + 6) ? nowUs + salt : undefined;
-  if (corrupt !== undefined) feel(felt, 'message damaged');
+  if (corrupt !== undefined) countEffect(felt, 'message damaged');
   if (
     isCrowded(network, link, nowUs, atUs) ||
     !drawChance(link.stream, weather.duplicateChance, nowUs, salt + 3)
   )
     return [{ atUs, corrupt }];
-  feel(felt, 'message repeated');
+  countEffect(felt, 'message repeated');
   const again = arrival(network, link, weather.maxDelayUs, nowUs, sentUs, salt + 4);
   return [
     { atUs, corrupt },
@@ -321,7 +321,7 @@ export function clientFate(
 /** When the last byte has left, behind what was sent before. */
 function departure(network: Network, link: Link, message: unknown, nowUs: number): number {
   if (link.bytesPerSecond === 0) return nowUs;
-  if (link.freeAtUs > nowUs) feel(network.felt, 'bandwidth');
+  if (link.freeAtUs > nowUs) countEffect(network.felt, 'bandwidth');
   const beginUs = Math.max(nowUs, link.freeAtUs);
   link.freeAtUs = beginUs + Math.ceil((network.parcels.bytesOf(message) * 1_000_000) / link.bytesPerSecond);
   return link.freeAtUs;
@@ -338,7 +338,7 @@ function arrival(
 ): number {
   const { settings } = network;
   const slow = !link.calm && !link.prompt && drawChance(link.stream, settings.slowChance, nowUs, salt);
-  if (slow) feel(network.felt, 'message slow');
+  if (slow) countEffect(network.felt, 'message slow');
   const delayUs = slow
     ? drawBelow(link.stream, settings.slowMaxDelayUs, nowUs, salt + 1)
     : drawBetween(link.stream, settings.minDelayUs, maxDelayUs, nowUs, salt + 1);
@@ -348,7 +348,7 @@ function arrival(
 /** Where links keep the order, nothing arrives before what was sent before it. */
 function inTurn(network: Network, link: Link, atUs: number): number {
   if (!network.settings.inOrder) {
-    if (atUs < link.lastArrivalUs) feel(network.felt, 'message overtaken');
+    if (atUs < link.lastArrivalUs) countEffect(network.felt, 'message overtaken');
     else link.lastArrivalUs = atUs;
     return atUs;
   }

@@ -22,9 +22,9 @@ import { nodeId, type MonotonicMs, type NodeId } from '../../core/machine/units.
 import { orderOf } from '../../core/wal/write-order.js';
 import type { ConflictRow } from '../check/linearizability/report.js';
 import type { Fault, FileDamage } from '../faults/fault.js';
-import type { ManualAsk } from '../faults/intervention.js';
+import type { ManualRequest } from '../faults/intervention.js';
 import { machinesOf, type PlannedOperation, type Scenario } from '../faults/scenario.js';
-import { createBends, type Bends } from './buggify.js';
+import { createBuggifiers, type Buggifiers } from './buggify.js';
 import { draw, drawBelow, drawBetween, drawChance, streamOf, type Stream } from './chance.js';
 import { changeClock, EPOCH_MS, readClocks, whenMonotonic, type NodeClock } from './clock.js';
 import { damageLog, isCold, tearWrite } from './disk-bytes.js';
@@ -41,7 +41,7 @@ import {
   type Disk,
 } from './disk.js';
 import { createEventQueue, nextTime, popEvent, pushEvent, type EventQueue } from './event-queue.js';
-import { feel, type Felt } from './fault-effects.js';
+import { countEffect, type FaultEffects } from './fault-effects.js';
 import { mangle } from './mangle.js';
 import {
   arrivals,
@@ -51,7 +51,7 @@ import {
   takeLoss,
   type Link,
   type Network,
-  type Parcels,
+  type MessageInfo,
 } from './network.js';
 
 export type WorldSettings = Pick<
@@ -74,21 +74,21 @@ export interface World<State, Message, Request, Answer, Stored> {
   readonly workloadStreams: Stream[];
   /** What else draws while the run goes on, apart from the clients. */
   readonly otherStreams: Stream[];
-  readonly bends: Bends | undefined;
+  readonly bends: Buggifiers | undefined;
   /** What the storm did, by name of the fault or effect. */
-  readonly felt: Felt;
+  readonly felt: FaultEffects;
   /** How a host tells its machine whether the disk has little free space; undefined where machines do not care. */
   reportSpace: ((isLow: boolean) => Request) | undefined;
   /** Takes a request to another thread of its node than the main one, and says whether it did. */
   divert?: ((node: NodeId, request: Request, answered: (answer: Answer) => void) => boolean) | undefined;
   /** Hears the answers that reach the clients of interventions. */
-  onAnswer?: ((ask: ManualAsk, answer: Answer) => void) | undefined;
+  onAnswer?: ((ask: ManualRequest, answer: Answer) => void) | undefined;
   /** Hears every operation that a client begins. */
   onOperation?: ((operation: PlannedOperation, isFinal: boolean) => void) | undefined;
   /** Sees a step or a start before its effects are performed. What it returns is called after them. */
   onStep?: StepListener<State, Message, Request, Answer, Stored> | undefined;
   /** Hears every fault that begins, and the node that its target is. */
-  onStrike?: ((fault: Fault, node: number | undefined) => void) | undefined;
+  onInjected?: ((fault: Fault, node: number | undefined) => void) | undefined;
   /** Asked before a fault stops a node. False holds the fault back. */
   mayStop?: ((node: NodeId) => boolean) | undefined;
   /** The kinds of the faults that last just now, one for each. */
@@ -240,18 +240,18 @@ export class PropertyBroken extends Error {
   }
 }
 
-const PLAIN_PARCELS: Parcels = { kindOf: () => 'message', bytesOf: () => 100 };
+const PLAIN_MESSAGE_INFO: MessageInfo = { kindOf: () => 'message', bytesOf: () => 100 };
 
 export function createWorld<State, Message, Request, Answer, Stored>(
   settings: WorldSettings,
   machineOf: MachineOf<State, Message, Request, Answer, Stored>,
   observer: Observer<State, Message, Request, Answer, Stored>,
-  parcels: Parcels = PLAIN_PARCELS,
+  parcels: MessageInfo = PLAIN_MESSAGE_INFO,
   isState: (key: string) => boolean = isCold,
 ): World<State, Message, Request, Answer, Stored> {
   const { seed } = settings;
   const ids = Array.from({ length: machinesOf(settings) }, (_, i) => nodeId(i + 1));
-  const felt: Felt = new Map();
+  const felt: FaultEffects = new Map();
   return {
     settings,
     nodes: ids.map((id) => ({
@@ -295,14 +295,14 @@ export function createWorld<State, Message, Request, Answer, Stored>(
     clientStream: streamOf(seed, 'client link'),
     workloadStreams: [],
     otherStreams: [],
-    bends: createBends(seed, settings.bends, felt),
+    bends: createBuggifiers(seed, settings.bends, felt),
     felt,
     reportSpace: undefined,
     divert: undefined,
     onAnswer: undefined,
     onOperation: undefined,
     onStep: undefined,
-    onStrike: undefined,
+    onInjected: undefined,
     mayStop: undefined,
     underWay: [],
     nowUs: 0,
@@ -396,7 +396,7 @@ function happen<S, M, Q, A, D>(world: AnyWorld<S, M, Q, A, D>, happening: Happen
 
 /** Never pushed to. */
 const NOTHING: never[] = [];
-const NOT_BENT: readonly string[] = [];
+const NOT_BUGGIFIED: readonly string[] = [];
 const TIMER_FIRED = { type: 'TimerFired' } as const;
 
 /** Hands an event to a node, which takes it when it is free. */
@@ -457,7 +457,7 @@ export function takeTurnWith<S, M, Q, A, D>(
   const now = readClocks(node.clock, world.nowUs);
   const entropy = draw(node.entropy, key);
   if (world.bends === undefined || node.calm) {
-    step(world, node, before, { now, entropy, events }, NOT_BENT);
+    step(world, node, before, { now, entropy, events }, NOT_BUGGIFIED);
     return;
   }
   const bent: string[] = [];
@@ -585,7 +585,7 @@ function halt<S, M, Q, A, D>(
 
 function startSync<S, M, Q, A, D>(world: AnyWorld<S, M, Q, A, D>, node: SimNode<S, M, Q, A, D>): void {
   if (node.disk.stuck > 0 && node.disk.syncing === 0 && node.disk.pending.length > 0) {
-    feel(world.felt, 'StuckDisk');
+    countEffect(world.felt, 'StuckDisk');
     return;
   }
   if (!beginSync(node.disk)) return;
@@ -593,8 +593,8 @@ function startSync<S, M, Q, A, D>(world: AnyWorld<S, M, Q, A, D>, node: SimNode<
   const { disk } = world.settings;
   const key = keyOf(world, node.syncs);
   const slow = !node.calm && drawChance(node.diskStream, disk.slowChance, key);
-  if (slow) feel(world.felt, 'sync slow');
-  if (node.disk.slowUs > 0) feel(world.felt, 'SlowDisk');
+  if (slow) countEffect(world.felt, 'sync slow');
+  if (node.disk.slowUs > 0) countEffect(world.felt, 'SlowDisk');
   const most = slow ? disk.slowMaxSyncUs : disk.maxSyncUs;
   const takesUs = drawBetween(node.diskStream, disk.minSyncUs, most, key, 1) + node.disk.slowUs;
   pushEvent(world.queue, world.nowUs + takesUs, { type: 'Synced', node: node.id, run: node.run });
@@ -629,7 +629,7 @@ function failSync<S, M, Q, A, D>(
   const { disk } = node;
   const first = disk.pending[0];
   if (first === undefined) return;
-  feel(world.felt, cause);
+  countEffect(world.felt, cause);
   disk.failNext = false;
   node.mayHalt = true;
   const kept = cause === 'FullDisk' ? 0 : drawBelow(node.diskStream, disk.pending.length + 1, node.syncs, 4);
@@ -678,11 +678,11 @@ function readFinished<S, M, Q, A, D>(
   }
   node.mayHalt = true;
   if (value === undefined || drawBelow(node.readStream, 2, read, node.run + 1) === 0) {
-    feel(world.felt, 'read failed');
+    countEffect(world.felt, 'read failed');
     arrive(world, node, { type: 'ReadFailed', read, reason: 'the disk gave nothing' });
     return;
   }
-  feel(world.felt, 'record rotten');
+  countEffect(world.felt, 'record rotten');
   const rotten = mangle(value, node.readStream, read);
   // Bytes that stand for no record cannot be handed on as one.
   if (kindOf(rotten) !== kindOf(value)) {
@@ -723,7 +723,7 @@ export function crashNode<S, M, Q, A, D>(world: AnyWorld<S, M, Q, A, D>, id: Nod
   node.waiting.clear();
   const { pending } = node.disk;
   const kept = drawBelow(node.diskStream, pending.length + (torn ? 0 : 1), node.run, 2);
-  if (kept < pending.length) feel(world.felt, torn ? 'write torn' : 'unsynced write lost');
+  if (kept < pending.length) countEffect(world.felt, torn ? 'write torn' : 'unsynced write lost');
   const { atomicWrites } = world.settings.disk;
   const next = pending[kept];
   const survivors = dropUnsynced(node.disk, kept, torn && !atomicWrites);
@@ -799,9 +799,9 @@ export function rotDisk<S, M, Q, A, D>(
   const node = nodeOf(world, id);
   const records = readDisk(node.disk);
   if (records.length === 0) return;
-  feel(world.felt, 'BitRot');
+  countEffect(world.felt, 'BitRot');
   if (world.settings.disk.checksums) {
-    feel(world.felt, `log damaged: ${how}`);
+    countEffect(world.felt, `log damaged: ${how}`);
     const below = (n: number, salt: number): number => drawBelow(node.diskStream, n, node.run, 32 + salt);
     node.refuses = damageLog(node.disk, how, world.isState, below);
     if (node.refuses === undefined) {
@@ -828,7 +828,7 @@ export function startNode<S, M, Q, A, D>(world: AnyWorld<S, M, Q, A, D>, id: Nod
   const node = nodeOf(world, id);
   if (node.state !== undefined || node.idle) return;
   if (node.refuses !== undefined) {
-    feel(world.felt, 'start refused');
+    countEffect(world.felt, 'start refused');
     return;
   }
   node.run += 1;
@@ -858,7 +858,7 @@ export function reportSpace<S, M, Q, A, D>(
 ): void {
   if (world.reportSpace === undefined || node.state === undefined) return;
   const isLow = node.disk.low > 0;
-  if (isLow) feel(world.felt, 'LowDisk');
+  if (isLow) countEffect(world.felt, 'LowDisk');
   receiveRequest(world, node, world.reportSpace(isLow), () => undefined);
 }
 
@@ -932,12 +932,12 @@ export function ask<S, M, Q, A, D>(
 function clientDelay<S, M, Q, A, D>(
   world: AnyWorld<S, M, Q, A, D>,
   question: number,
-  parcel: Parameters<typeof clientFate>[1],
+  transfer: Parameters<typeof clientFate>[1],
   salt: number,
 ): number | undefined {
   const { network } = world.settings;
   const stream = world.clientStream;
-  return clientFate(world.network, parcel, () =>
+  return clientFate(world.network, transfer, () =>
     !world.calm && drawChance(stream, network.lossChance, question, salt)
       ? undefined
       : drawBetween(stream, network.minDelayUs, network.maxDelayUs, question, salt + 1),

@@ -3,7 +3,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { RealCluster } from '../integration/real-cluster.js';
 import { describeBlow, type Blow } from '../nemesis/plan.js';
-import { strike } from '../nemesis/strike.js';
+import { inject } from '../nemesis/strike.js';
 
 const DOWN_MS = 1_000;
 /** Long enough for an election. */
@@ -34,7 +34,7 @@ export function startFaults(cluster: RealCluster): Faults {
   const running = (async (): Promise<void> => {
     while (!isStopping) {
       // Only faults of disks need the nodes and the draws.
-      await strike(cluster, [], CYCLE[count % CYCLE.length] as Blow, () => 0);
+      await inject(cluster, [], CYCLE[count % CYCLE.length] as Blow, () => 0);
       count += 1;
       await sleep(Math.max(0, startedAt + count * EVERY_MS - performance.now()));
     }

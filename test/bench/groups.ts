@@ -18,7 +18,7 @@ const GROUP_COUNTS = [10, 1_000, 5_000];
 const FIRST_PORT = 23_170;
 const IDLE_MS = 20_000;
 const POLL_MS = 200;
-const PATIENCE_MS = 120_000;
+const TIMEOUT_MS = 120_000;
 const NODES = [1, 2, 3];
 
 export async function benchGroups(): Promise<Section> {
@@ -161,8 +161,8 @@ async function allLed(nodes: readonly number[], dead: number, groups: number): P
 async function until(what: string, holds: () => Promise<boolean>): Promise<void> {
   const startedAt = performance.now();
   while (!(await holds())) {
-    if (performance.now() - startedAt > PATIENCE_MS) {
-      throw new Error(`after ${PATIENCE_MS / 1_000} s it is still not so that ${what}`);
+    if (performance.now() - startedAt > TIMEOUT_MS) {
+      throw new Error(`after ${TIMEOUT_MS / 1_000} s it is still not so that ${what}`);
     }
     await pause(POLL_MS);
   }

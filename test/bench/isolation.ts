@@ -1,6 +1,7 @@
 /** Transactions a second that the isolation checker judges on one core, and the memory that it takes. */
 
-import { checkIsolation, type MicroOperation, type Transaction } from '../../sim/check/isolation/index.js';
+import { checkIsolation } from '../../sim/check/isolation/check.js';
+import type { MicroOperation, Transaction } from '../../sim/check/isolation/history.js';
 import { drawBelow, streamOf } from '../../sim/world/chance.js';
 import type { Section } from './table.js';
 

@@ -3,7 +3,7 @@
 import { randomBytes } from 'node:crypto';
 import { mkdir } from 'node:fs/promises';
 import { isMainThread, parentPort, type MessagePort } from 'node:worker_threads';
-import type { LogChange } from '../../core/wal/index.js';
+import type { LogChange } from '../../core/wal/record.js';
 import { createLog, recoverLog, SEGMENT_BYTES } from '../../runtime-node/storage/log-folder.js';
 import { createLogWriter } from '../../runtime-node/storage/log-writer.js';
 import { openChannel } from '../../runtime-node/store/threads/channel.js';
@@ -75,7 +75,7 @@ export async function openGroupLog(folder: string): Promise<GroupLog> {
 }
 
 /** Each thread has this many writes on their way, as a busy partition has: its records are spread over them. */
-const MOST_WRITES = 4;
+const MAX_WRITES = 4;
 
 function serve(port: MessagePort): void {
   let log: GroupLog | undefined;
@@ -103,7 +103,7 @@ function serve(port: MessagePort): void {
   }
 
   async function run(outstanding: number, until: number): Promise<Report> {
-    const writers = Math.min(outstanding, MOST_WRITES);
+    const writers = Math.min(outstanding, MAX_WRITES);
     const recordsInWrite = outstanding / writers;
     const value = randomBytes(recordsInWrite * RECORD_BYTES);
     const latencies: number[] = [];

@@ -41,7 +41,7 @@ export async function startRangeCluster(
   try {
     for (let node = 1; node <= nodes; node += 1) processes.start(node);
     await until('each partition has three replicas', async () => {
-      const report = await client.getPlacementReport({ timeoutMs: PATIENCE_MS });
+      const report = await client.getPlacementReport({ timeoutMs: TIMEOUT_MS });
       const isPlaced = report.partitions.every(
         ({ replicas, leader }) => replicas.length === 3 && leader !== null,
       );
@@ -87,13 +87,12 @@ export function followLeaders({ client }: RangeCluster): Leaders {
   };
 }
 
-const PATIENCE_MS = 120_000;
+const TIMEOUT_MS = 120_000;
 
 export async function until(what: string, holds: () => Promise<boolean>, everyMs = 200): Promise<void> {
-  const deadline = performance.now() + PATIENCE_MS;
+  const deadline = performance.now() + TIMEOUT_MS;
   while (!(await holds())) {
-    if (performance.now() > deadline)
-      throw new Error(`waited ${PATIENCE_MS / 1_000} s in vain until ${what}`);
+    if (performance.now() > deadline) throw new Error(`waited ${TIMEOUT_MS / 1_000} s in vain until ${what}`);
     await sleep(everyMs);
   }
 }

@@ -11,9 +11,9 @@ import {
   type ClientCall,
   type NodeState,
 } from '../../core/index.js';
-import { startHost } from '../../runtime-node/host/index.js';
+import { startHost } from '../../runtime-node/host/host.js';
+import { openStorage } from '../../runtime-node/storage/open.js';
 import { SILENT_LOG } from '../../runtime-node/support/log.js';
-import { openStorage } from '../../runtime-node/storage/index.js';
 
 const PARTITIONS = 4;
 

@@ -7,7 +7,7 @@
 import { Client, credentials } from '@grpc/grpc-js';
 
 import { finish, KeyValueCode } from '../../core/index.js';
-import { FRAME_NUMBERS } from '../../core/watches/index.js';
+import { FRAME_NUMBERS } from '../../core/watches/frames.js';
 import { createClient, type Watch } from '../../runtime-node/client/index.js';
 import { loadSchema } from '../../runtime-node/store/grpc/schema.js';
 import { openKeyStream, type Message } from './grpc-wire.js';

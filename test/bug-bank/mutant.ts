@@ -27,7 +27,7 @@ export const ROOT = fileURLToPath(
 );
 const ENTITY_SYSTEM = 'test/bug-bank/entity-system';
 const RELEASES = JSON.stringify(pathToFileURL(join(ROOT, 'dist/test/upgrades/release.js')).href);
-export const PATIENCE_MS = 120_000;
+export const TIMEOUT_MS = 120_000;
 const ROOMS = ['core', 'sim'] as const;
 
 /** One replacement in one file. `find` must stand there exactly once, or the mutant is out of date. */
@@ -70,7 +70,7 @@ export interface Hunt {
 /** The first seed under which the mutant breaks something; undefined when it survives all of them. */
 export async function hunt(
   mutant: Mutant,
-  { seeds, guided = false, patienceMs = PATIENCE_MS }: Hunt,
+  { seeds, guided = false, patienceMs = TIMEOUT_MS }: Hunt,
 ): Promise<Found | undefined> {
   const folder = writeMutant(mutant.edits);
   try {
@@ -100,7 +100,7 @@ export async function timeSeeds(profile: string, seeds: readonly number[]): Prom
       folder,
       ['plain', profile, ...seeds.map(String)],
       seeds,
-      PATIENCE_MS,
+      TIMEOUT_MS,
     );
     if (found !== undefined) throw new Error(`seed ${found.seed} fails without a mistake: ${found.detail}`);
     return costs;
@@ -275,7 +275,7 @@ for (const seed of seeds.map(Number)) {
 
 /** Runs in the mutant's own process, too. */
 const EXPLORER = `
-import { DEFAULT_RAFT_BOUND, explore, raftModel, startAfter } from './sim/explore/index.js';
+import { DEFAULT_RAFT_BOUND, explore, raftModel, startAfter } from './sim/index.js';
 const { bound, after, maxStates } = JSON.parse(process.argv[2]);
 const whole = raftModel({ ...DEFAULT_RAFT_BOUND, ...bound });
 const model = after === undefined ? whole : startAfter(whole, after);

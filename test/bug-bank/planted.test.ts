@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { partedIn, planted, probe, takeStep } from './planted.js';
 
 /** Whether mistake 1 parts in a step that gives this, with the mistake in force and without. */
-function partsWith(outcome: (isPlanted: boolean, isBent: boolean) => unknown): boolean {
+function partsWith(outcome: (isPlanted: boolean, buggify: boolean) => unknown): boolean {
   const bend = (point: string): boolean => point === 'known';
   const step = (turn: { readonly bend?: typeof bend | undefined }): unknown => {
     // Only the text with probes has any.
@@ -16,7 +16,7 @@ describe('a step in which a probe notes something', () => {
   const old = { deep: [1] };
 
   it('is the same when it has the same outcome with the mistake', () => {
-    expect(partsWith((_, isBent) => ({ old, made: [isBent, { deep: [1] }] }))).toBe(false);
+    expect(partsWith((_, buggify) => ({ old, made: [buggify, { deep: [1] }] }))).toBe(false);
   });
 
   it('is another one when a value differs', () => {

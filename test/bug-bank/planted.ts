@@ -39,7 +39,7 @@ function note(mistake: number): void {
 }
 
 /** So many steps of a run are taken again with a mistake, to see whether their outcome is the same. */
-const MOST_STEPS = 300;
+const MAX_STEPS = 300;
 const stepsTaken = new Map<number, number>();
 
 /** Takes a step of a node. Mistakes of which a probe notes something part only if the step has another outcome with them. */
@@ -48,9 +48,9 @@ export function takeStep<Result>(turn: Bending, step: (turn: Bending) => Result)
   const known = new Map<string, boolean>();
   const { bend } = turn;
   const asked = (point: string): boolean => {
-    const isBent = bend?.(point) === true;
-    known.set(point, isBent);
-    return isBent;
+    const buggify = bend?.(point) === true;
+    known.set(point, buggify);
+    return buggify;
   };
   const here = new Set<number>();
   noted = here;
@@ -67,9 +67,9 @@ export function takeStep<Result>(turn: Bending, step: (turn: Bending) => Result)
   const open = [...here].filter((mistake) => !parted.has(mistake));
   if (open.length === 0) return result;
   const answered = (point: string): boolean => {
-    const isBent = known.get(point);
-    if (isBent === undefined) throw new Error(`another point: ${point}`);
-    return isBent;
+    const buggify = known.get(point);
+    if (buggify === undefined) throw new Error(`another point: ${point}`);
+    return buggify;
   };
   const take = (mistake: number): Result => {
     planted.number = mistake;
@@ -92,7 +92,7 @@ interface Bending {
 function isSpent(mistake: number): boolean {
   const taken = (stepsTaken.get(mistake) ?? 0) + 1;
   stepsTaken.set(mistake, taken);
-  return taken > MOST_STEPS;
+  return taken > MAX_STEPS;
 }
 
 function hasSameOutcome(ours: Twice, theirs: () => Twice): boolean {

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { build } from 'rolldown';
 import { SHORT_SWEEP_FLAGS } from '../../runtime-node/cli/sim/sim-engine.js';
 import { ALL_PROFILES } from '../../sim/index.js';
-import { hasOwnSystem, hunt, PATIENCE_MS, type Mutant } from './mutant.js';
+import { hasOwnSystem, hunt, TIMEOUT_MS, type Mutant } from './mutant.js';
 import type { SweepNews, SweepOrder } from './sweeper.js';
 import { writeTogether } from './together.js';
 
@@ -35,7 +35,7 @@ export interface Sweep<Kind extends Mutant> {
 const SWEEPER = 'sweeper.bundle.js';
 /** A mistake of entities or upgrades is hunted in the default sweep of their system, and all others in that of the store. Sweeps until every mistake is found or the seeds are used up. Gives what was found. */
 export async function sweep<Kind extends Mutant>(order: Sweep<Kind>): Promise<ReadonlyMap<Kind, SweepFound>> {
-  const { mutants, seeds, seedOf, onFound, patienceMs = PATIENCE_MS } = order;
+  const { mutants, seeds, seedOf, onFound, patienceMs = TIMEOUT_MS } = order;
   const found = new Map<Kind, SweepFound>();
   const note = (mutant: Kind, what: SweepFound): void => {
     found.set(mutant, what);
@@ -74,7 +74,7 @@ async function bundleSweeper(folder: string): Promise<void> {
 
 /** Gives those that need a process of their own. */
 async function sweepTogether<Kind extends Mutant>(
-  { mutants, seeds, seedOf, onFound, onSeed, patienceMs = PATIENCE_MS }: Sweep<Kind>,
+  { mutants, seeds, seedOf, onFound, onSeed, patienceMs = TIMEOUT_MS }: Sweep<Kind>,
   folder: string,
   alone: Set<number>,
 ): Promise<readonly Kind[]> {

@@ -20,7 +20,7 @@ const FOUNDERS = 3;
 const ROOM = 6;
 /** The bound, in microseconds. */
 const LONGEST_STANDSTILL_US = 3_000_000;
-const PATIENCE_MS = 30_000;
+const TIMEOUT_MS = 30_000;
 
 let cluster: RealCluster | undefined;
 
@@ -66,8 +66,8 @@ function joining(running: RealCluster, nodeId: number): NonNullable<MembersChang
 
 /** Asks for a change until it is accepted, and waits until every partition has made it. */
 async function change({ endpoints }: RealCluster, wanted: MembersChange): Promise<void> {
-  const ask = { endpoints, timeoutMs: PATIENCE_MS };
-  const deadline = performance.now() + PATIENCE_MS;
+  const ask = { endpoints, timeoutMs: TIMEOUT_MS };
+  const deadline = performance.now() + TIMEOUT_MS;
   for (;;) {
     const result = await changeMembers(ask, wanted);
     if (result.type === 'Answered' && result.answer.refusal === null) break;
@@ -86,7 +86,7 @@ async function change({ endpoints }: RealCluster, wanted: MembersChange): Promis
 }
 
 async function members({ endpoints }: RealCluster): Promise<readonly number[]> {
-  const listed = await listMembers({ endpoints, timeoutMs: PATIENCE_MS });
+  const listed = await listMembers({ endpoints, timeoutMs: TIMEOUT_MS });
   return listed.type === 'Answered' ? listed.answer.members.map(({ nodeId }) => nodeId) : [];
 }
 

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 
 import { afterEach, beforeEach, expect, test } from 'vitest';
 
-import type { Blow, Strike } from '../nemesis/plan.js';
+import type { Blow, InjectedFault } from '../nemesis/plan.js';
 import { runNemesis } from '../nemesis/run.js';
 
 let folder: string;
@@ -18,7 +18,7 @@ beforeEach(() => {
 afterEach(() => rmSync(folder, { recursive: true, force: true }));
 
 /** One of each kind; a node that is cut off, or whose clock is wrong, may lead meanwhile. */
-const STRIKES: readonly Strike[] = (
+const STRIKES: readonly InjectedFault[] = (
   [
     { type: 'Kill', nodes: [1], downMs: 300 },
     { type: 'Pause', node: 2, forMs: 1_500 },

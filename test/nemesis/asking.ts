@@ -31,7 +31,7 @@ export interface Asker {
 const ATTEMPT_MS = 2_000;
 const PAUSE_MS = 30;
 /** Every blow is over long before that, and an election after it too. */
-const PATIENCE_MS = 60_000;
+const TIMEOUT_MS = 60_000;
 
 /** @param first which of the nodes is asked first: clients begin at different ones. */
 export function createAsker(
@@ -54,12 +54,12 @@ export function createAsker(
     once,
     async untilAnswered(path, body) {
       const invokedAt = nowUs();
-      while (nowUs() - invokedAt < PATIENCE_MS * 1_000) {
+      while (nowUs() - invokedAt < TIMEOUT_MS * 1_000) {
         const { answer, answeredAt } = await once(path, body);
         if (answer !== undefined) return { invokedAt, answeredAt, answer };
         await new Promise((resolve) => setTimeout(resolve, PAUSE_MS));
       }
-      throw new Error(`${path} was not answered within ${PATIENCE_MS / 1_000} s: ${JSON.stringify(body)}`);
+      throw new Error(`${path} was not answered within ${TIMEOUT_MS / 1_000} s: ${JSON.stringify(body)}`);
     },
   };
 }

@@ -7,12 +7,12 @@ import { mkdtempSync, renameSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
-import { chainOf, manifestsIn, verifyChain, type Chain } from '../../core/backup/index.js';
+import { chainOf, manifestsIn, verifyChain, type Chain } from '../../core/backup/catalog.js';
+import { createClient, type Row, type WavetankClient } from '../../runtime-node/client/index.js';
 import type { BackupInfo } from '../../runtime-node/store/backups/info.js';
 import { restore } from '../../runtime-node/store/backups/restore.js';
 import { runTask } from '../../runtime-node/store/backups/run-task.js';
 import { openStore, type BackupStore } from '../../runtime-node/store/backups/store.js';
-import { createClient, type Row, type WavetankClient } from '../../runtime-node/client/index.js';
 import { createRealCluster } from '../integration/real-cluster.js';
 import { HASHED_NAMES, RANGE_NAMES } from './key-names.js';
 import { pause } from './strike.js';

@@ -40,7 +40,7 @@ export type DiskFault =
   /** One bit of it has changed. */
   | 'damaged';
 
-export interface Strike {
+export interface InjectedFault {
   /** How long all nodes run before it. */
   readonly restMs: number;
   readonly blow: Blow;
@@ -55,7 +55,7 @@ const LONGEST_WRONG_CLOCK_MS = 2_000;
 const WRONG_BY_MS = [86_400_000, 3_600_000, 5_000, -5_000, -3_600_000, -86_400_000 * 365] as const;
 
 /** The blows in their order, without end. */
-export function* strikesOf(seed: number, nodes: readonly number[]): Generator<Strike, never> {
+export function* strikesOf(seed: number, nodes: readonly number[]): Generator<InjectedFault, never> {
   const stream = streamOf(seed, 'nemesis');
   for (let number = 0; ; number += 1) {
     const blow = drawBlow(stream, number, nodes);

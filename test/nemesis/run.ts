@@ -17,11 +17,11 @@ import { wrongDate } from './dates.js';
 import { judge } from './judge.js';
 import { HASHED_NAMES, RANGE_NAMES } from './key-names.js';
 import { startMixedLoad, type Histories, type MixedLoad } from './load.js';
-import { describeBlow, killsIn, strikesOf, type Blow, type Strike } from './plan.js';
+import { describeBlow, killsIn, strikesOf, type Blow, type InjectedFault } from './plan.js';
 import { RANGE_FLAGS, startRangeWork, type RangeCounts, type RangeWork } from './range-work.js';
 import { judgeRecording, type RecordingVerdict } from './recording.js';
 import { differenceOf } from './replicas.js';
-import { pause, strike } from './strike.js';
+import { pause, inject } from './strike.js';
 import { countMoves, threadFlags } from './threads.js';
 import { startWatchCache, type WatchCache } from './watch-cache.js';
 
@@ -32,7 +32,7 @@ export interface NemesisOptions {
   /** … and so much time is over. */
   readonly forMs?: number;
   /** What happens; drawn from the seed unless given. */
-  readonly strikes?: Iterable<Strike>;
+  readonly strikes?: Iterable<InjectedFault>;
   /** Called after every blow. */
   readonly onBlow?: (progress: NemesisProgress) => void;
   /** Where the histories are written if anything is wrong. */
@@ -105,7 +105,7 @@ export async function runNemesis(options: NemesisOptions): Promise<NemesisResult
   });
   const endpoints = cluster.endpoints.slice(0, nodes.length);
   const moves = threads === undefined ? undefined : countMoves(cluster);
-  const blows = { Kill: 0, Pause: 0, KillBesidePause: 0, Restart: 0, Cut: 0, Clock: 0, Disk: 0 };
+  const faults = { Kill: 0, Pause: 0, KillBesidePause: 0, Restart: 0, Cut: 0, Clock: 0, Disk: 0 };
   const problems: string[] = [];
   const struck: string[] = [];
   let load: MixedLoad | undefined;
@@ -145,7 +145,7 @@ export async function runNemesis(options: NemesisOptions): Promise<NemesisResult
       slowestRecoveryMs = Math.max(slowestRecoveryMs, recoveryMs);
       await moves?.look(nodes);
       killed += killsIn(next.blow);
-      blows[next.blow.type] += 1;
+      faults[next.blow.type] += 1;
       const blow = describeBlow(next.blow);
       struck.push(`${blow}: recovered in ${Math.round(recoveryMs)} ms`);
       onBlow?.({ kills: killed, blows: struck.length, blow, operations: load.done() });
@@ -187,7 +187,7 @@ export async function runNemesis(options: NemesisOptions): Promise<NemesisResult
   return {
     seed,
     kills: killed,
-    blows,
+    blows: faults,
     keyOperations: keys.length,
     lockOperations: locks.length,
     sequenceOperations: sequences.length,
@@ -210,14 +210,14 @@ async function endure(
   cluster: RealCluster,
   nodes: readonly number[],
   load: MixedLoad,
-  { restMs, blow }: Strike,
+  { restMs, blow }: InjectedFault,
   seed: number,
   number: number,
 ): Promise<number> {
   load.nextEpoch();
   await pause(restMs);
   const stream = streamOf(seed, 'damage');
-  await strike(cluster, nodes, blow, (below, purpose) => drawBelow(stream, below, number, purpose));
+  await inject(cluster, nodes, blow, (below, purpose) => drawBelow(stream, below, number, purpose));
   const struckAt = performance.now();
   await load.progress(OPERATIONS_BETWEEN);
   return performance.now() - struckAt;

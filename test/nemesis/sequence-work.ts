@@ -27,9 +27,9 @@ const SEQUENCES = [
   { sequence: 'nemesis/small-blocks', increment: 2, blockSize: 5 },
   { sequence: 'nemesis/large-blocks', increment: 3, blockSize: 200 },
 ];
-const MOST_VALUES = 4;
+const MAX_VALUES = 4;
 /** With one key, before the client gives it up. */
-const MOST_ATTEMPTS = 20;
+const MAX_ATTEMPTS = 20;
 const PAUSE_MS = 50;
 
 export async function createSequences({ number, asker, history }: SequenceWorker): Promise<void> {
@@ -56,7 +56,7 @@ export async function createSequences({ number, asker, history }: SequenceWorker
 export async function workOnSequence(worker: SequenceWorker, count: number): Promise<boolean> {
   const { number, stream, asker, history } = worker;
   const { sequence } = SEQUENCES[drawBelow(stream, SEQUENCES.length, count)] as (typeof SEQUENCES)[number];
-  const values = drawBetween(stream, 1, MOST_VALUES, count, 1);
+  const values = drawBetween(stream, 1, MAX_VALUES, count, 1);
   const isKeyed = drawBelow(stream, 100, count, 2) < 40;
   const idempotencyKey = isKeyed ? `${number}-${count}` : undefined;
   const request: SequenceRequest = { type: 'reserve', count: values, idempotencyKey };
@@ -70,7 +70,7 @@ export async function workOnSequence(worker: SequenceWorker, count: number): Pro
     return attempt.answer !== undefined;
   };
   let isAnswered = await ask();
-  for (let more = 0; isKeyed && !isAnswered && more < MOST_ATTEMPTS; more += 1) {
+  for (let more = 0; isKeyed && !isAnswered && more < MAX_ATTEMPTS; more += 1) {
     await new Promise((resolve) => setTimeout(resolve, PAUSE_MS));
     isAnswered = await ask();
   }

@@ -12,7 +12,7 @@ const COMPLETE_WITHIN_MS = 120_000;
  *
  * @param draw a number below the one given, for a purpose.
  */
-export async function strike(
+export async function inject(
   cluster: RealCluster,
   nodes: readonly number[],
   blow: Blow,

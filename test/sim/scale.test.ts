@@ -1,5 +1,7 @@
 import { describe, expect, it } from 'vitest';
-import { DEFAULT_SCALE_SETTINGS, describeScale, runScale } from '../../sim/store/scale/index.js';
+import { describeScale } from '../../sim/store/scale/report.js';
+import { runScale } from '../../sim/store/scale/scale.js';
+import { DEFAULT_SCALE_SETTINGS } from '../../sim/store/scale/settings.js';
 
 const SMALL = { ...DEFAULT_SCALE_SETTINGS, nodes: 12, zones: 4, partitions: 1_200 };
 

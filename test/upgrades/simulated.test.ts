@@ -3,7 +3,7 @@
 import { expect, test } from 'vitest';
 
 import { logIndex, nodeId, type Command, type PartitionState } from '../../core/index.js';
-import type { KeptApart } from '../../core/partition/contents.js';
+import type { Separated } from '../../core/partition/contents.js';
 import { MAX_HISTORY_BYTES } from '../../core/partition/key-entry.js';
 import { applyCommand, EMPTY_PARTITION } from '../../core/partition/partition.js';
 import { encodeVersions } from '../../core/wire/records/archived-revisions.js';
@@ -36,7 +36,7 @@ test('revisions are archived and trimmed as the first release does it', async ()
     1,
     'core/partition/partition.js',
   );
-  const apart: KeptApart = {
+  const apart: Separated = {
     separateFrom: Infinity,
     encodeVersions,
     hotRevisions: 1,

@@ -10,7 +10,7 @@
 
 import { mixBytes } from '../../data/digest.js';
 import { EMPTY_LIST, listWith } from '../../collections/list.js';
-import { isBent } from '../../machine/bend.js';
+import { buggify } from '../../machine/bend.js';
 import {
   monotonicMs,
   writeNumber,
@@ -62,7 +62,7 @@ export function checkpointIfDue(
 function isDue(turn: Turn, own: BackgroundWriter, group: GroupId, freedBytes: number): boolean {
   const { partition, raft } = groupView(turn, group);
   const since = partition.applied - (raft.snapshot?.index ?? 0);
-  if (since > 0 && isBent(turn.bend, SNAPSHOT_NOW)) return true;
+  if (since > 0 && buggify(turn.bend, SNAPSHOT_NOW)) return true;
   if (isWorthCheckpoint(turn, groupView(turn, group))) return true;
   const { snapshotEveryEntries, snapshotEveryValueBytes } = turn.options;
   // The log has the separated values too: it is cut sooner, so that memory has room for others.
@@ -163,7 +163,7 @@ function writeChunk(turn: Turn, own: BackgroundWriter, writing: SnapshotWriting)
     const generation = knownValues(own, group)?.generation;
     const written = { number, chunks: chunks + 1, digest };
     setSnapshotRecords(own, group, state, generation === undefined ? written : { ...written, generation });
-    const keepEntries = isBent(turn.bend, 'nothing kept behind a snapshot') ? 0 : options.keepEntries;
+    const keepEntries = buggify(turn.bend, 'nothing kept behind a snapshot') ? 0 : options.keepEntries;
     return send(turn, {
       to: 'consensus',
       type: 'Compact',

@@ -254,11 +254,11 @@ export function valuesLoaded(turn: Turn, own: BackgroundWriter, { group, peer }:
 }
 
 /** So many chunks are cut again in a turn, at most: the follower is asked once more before the next ones. */
-const MOST_CUTS = 32;
+const MAX_CUTS = 32;
 
 /** Finds out where the chunks up to this one begin, without sending them; false if there is more to do, or no such chunk. */
 function cutUpTo(turn: Turn, sending: Mutable<SnapshotSending>, chunks: number): boolean {
-  for (let made = 0; made < MOST_CUTS && sending.lastCut < chunks; made += 1) {
+  for (let made = 0; made < MAX_CUTS && sending.lastCut < chunks; made += 1) {
     const cut = cutAt(sending, sending.lastCut);
     // A follower of another version may cut otherwise; what it has is of no use then, and it will be sent the whole.
     if (cut.place.in === 'end') return false;

@@ -31,7 +31,7 @@ import {
   FIRST_PAGE,
   forEachOfPage,
   mayReferTo,
-  type PastChange,
+  type HistoryChange,
 } from '../../partition/mvcc/archived-revisions.js';
 import { isReference, sizeOf, type ValueReference } from '../../partition/value-reference.js';
 import type { Outgoing } from '../../raft/turn.js';
@@ -105,7 +105,7 @@ function writeArchived(turn: Turn, own: BackgroundWriter, group: GroupId): void 
   });
 }
 
-const NO_PAGES: PastChange = { written: [], removed: [] };
+const NO_PAGES: HistoryChange = { written: [], removed: [] };
 
 /** The keys of which an operation may drop a version, instead of keeping it. What a transaction writes is not separated, but what it replaces may be. */
 function keysOf(before: PartitionState, operation: Operation): readonly string[] {
@@ -301,7 +301,7 @@ export function dropSuperseded(
   let { superseded } = values;
   for (
     let next = fifoPeek(superseded), count = 0;
-    next !== undefined && next.at <= oldest && count < MOST_DROPS;
+    next !== undefined && next.at <= oldest && count < MAX_DROPS;
     count += 1
   ) {
     const key = valueKey(group, values.generation, next.index);
@@ -317,7 +317,7 @@ export function dropSuperseded(
 }
 
 /** Records that one write removes, at most. */
-const MOST_DROPS = 1_024;
+const MAX_DROPS = 1_024;
 
 /** The records to which the snapshot does not refer, but which are not removed yet: to be looked for after a crash. */
 export function stillSuperseded(own: BackgroundWriter, { raft }: GroupView): readonly LogIndex[] {

@@ -19,7 +19,7 @@ import {
 } from '../../operations/command.js';
 import { isRead, nameIn, refusal } from '../../operations/operation.js';
 import type { StagedWrite } from '../../operations/transaction-command.js';
-import { NOTHING_KEPT_APART, type Answer as PartitionAnswer } from '../../partition/contents.js';
+import { NOTHING_SEPARATED, type Answer as PartitionAnswer } from '../../partition/contents.js';
 import { CHECKPOINT_NOW } from '../../partition/dead/erase.js';
 import { isLive } from '../../partition/mvcc/key-history.js';
 import { missingForCommand } from '../../partition/paging/footprint.js';
@@ -253,7 +253,7 @@ function applyEntry(turn: Turn, opened: OpenGroup, index: LogIndex, payload: Uin
   // Whatever reads the roster reads it at once.
   const apart =
     group === META_GROUP
-      ? NOTHING_KEPT_APART
+      ? NOTHING_SEPARATED
       : {
           separateFrom: turn.options.separateValuesFrom,
           encodeVersions,

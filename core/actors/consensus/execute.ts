@@ -9,11 +9,11 @@
 import { EMPTY_LIST } from '../../collections/list.js';
 import { radixDelete, radixGet, radixSet } from '../../collections/radix-array.js';
 import { isAnyDue, NO_LEASES } from '../../leases/leases.js';
-import { lapsesIn } from '../../partition/expired.js';
+import { expiriesIn } from '../../partition/expired.js';
 import { assert, present } from '../../machine/assert.js';
 import type { Execution } from '../../messages/execution.js';
 import { intentsIn, isAhead } from '../../partition/transactions/blocking.js';
-import type { Lapse, Outcome, ReadOperation } from '../../operations/command.js';
+import type { Expiry, Outcome, ReadOperation } from '../../operations/command.js';
 import { knowsFloor, setFloor } from '../../partition/mvcc/holds.js';
 import { describeOperation, isRead, refusalOf } from '../../operations/operation.js';
 import { requestRead } from '../../raft/read-index.js';
@@ -194,7 +194,7 @@ export function proposeRead(
   turn: Turn,
   opened: OpenGroup,
   execution: Execution,
-  lapsed: readonly Lapse[] | undefined,
+  lapsed: readonly Expiry[] | undefined,
 ): void {
   if (isRepetition(turn, opened, execution)) return;
   const { group, requestId, operation, replyTo } = execution;
@@ -279,7 +279,7 @@ function serveAsFollower(
   }
   // The wall clock only chooses who answers.
   if (
-    lapsesIn(partition, operation, (_space, _name, { expires }) => expires.wall < turn.now.wall).length > 0
+    expiriesIn(partition, operation, (_space, _name, { expires }) => expires.wall < turn.now.wall).length > 0
   ) {
     const reason = 'only the leader can say whether a time to live has ended';
     return answer(turn, execution, { ...tryAgain(opened, reason), atLeader: true });

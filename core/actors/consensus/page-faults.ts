@@ -24,7 +24,7 @@ import { noteDeaths } from './dead-leaves.js';
 import { addKeyBytes, changePaging, type Consensus, type OpenGroup, type PageWait } from './state.js';
 
 /** Pages that a group loads at a time, for the log and for other work each. A single operation may need more. */
-const MOST_LOADS = 128;
+const MAX_LOADS = 128;
 
 /** How far a group looks ahead in its log for pages that it will need. */
 const PREFETCHED_ENTRIES = 512;
@@ -74,7 +74,7 @@ export function takeReadyWork(turn: Turn, own: Consensus, opened: OpenGroup): re
     if (missing.length === 0 && !isEarly) {
       ready.push(work);
       if (work.type !== 'Search') own.openReads -= 1;
-    } else if (isEarly || wanted.size >= MOST_LOADS) waits.push(wait);
+    } else if (isEarly || wanted.size >= MAX_LOADS) waits.push(wait);
     else {
       for (const page of missing) wanted.add(page);
       waits.push(wait.since === undefined ? { work, since: turn.now.monotonic } : wait);
@@ -94,7 +94,7 @@ export function loadForLog(turn: Turn, opened: OpenGroup, missing: readonly Page
   if ((paging?.prefetch?.through ?? 0) <= partition.applied) {
     const last = Math.min(raft.commit, partition.applied + PREFETCHED_ENTRIES);
     let through = logIndex(partition.applied + 1);
-    while (through < last && wanted.size < MOST_LOADS) {
+    while (through < last && wanted.size < MAX_LOADS) {
       through = logIndex(through + 1);
       const command = decodeCommand(entryAt(raft.log, through).payload);
       if (command.ok) for (const page of missingForCommand(partition, command.value)) wanted.add(page);

@@ -11,7 +11,7 @@ import type { Execution, ReplyAddress } from '../../messages/execution.js';
 import type { GroupHeartbeat, GroupHeartbeatAnswer } from '../../messages/node-message.js';
 import type { Operation, RequestId } from '../../operations/command.js';
 import type { PartitionState } from '../../partition/partition.js';
-import { heardAsleep } from '../../raft/quiescence.js';
+import { heardQuiescent } from '../../raft/quiescence.js';
 import type { RaftState, Rest } from '../../raft/state.js';
 import { openTurn, type RaftTurn, type TurnContext } from '../../raft/turn.js';
 import { linkOf } from '../links.js';
@@ -221,7 +221,7 @@ function contextOf(
 /** A quiescent group learns when its members were last heard: their nodes have spoken for them. */
 function heardByLinks({ options }: Turn, { links }: Consensus, { raftTurn, counted }: OpenGroup): void {
   const follows = counted.leader !== options.node;
-  heardAsleep(raftTurn, (peer) => {
+  heardQuiescent(raftTurn, (peer) => {
     const { agreedAt, answeredAt } = linkOf(links, peer);
     return follows ? agreedAt : answeredAt;
   });

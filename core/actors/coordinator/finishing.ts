@@ -15,10 +15,10 @@ import type { Coordinator } from './state.js';
 export const FINISHING_ALARM = -1;
 
 const WAIT_MS = 250;
-const MOST_WAITING = 256;
+const MAX_WAITING = 256;
 
 export function finishLater(turn: Turn, own: Coordinator, operation: FinishOperation): void {
-  if (own.unfinished.length === MOST_WAITING) return finish(turn, operation);
+  if (own.unfinished.length === MAX_WAITING) return finish(turn, operation);
   own.unfinished = listWith(own.unfinished, operation);
   if (own.isFinishingDue) return;
   own.isFinishingDue = true;

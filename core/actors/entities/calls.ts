@@ -25,7 +25,7 @@ import {
 import { wakeAt } from './timers.js';
 
 /** Writes of one entity that may be on their way. */
-export const MOST_WRITES: number = 64;
+export const MAX_WRITES: number = 64;
 
 export function enqueue(turn: Turn, own: Entities, place: EntityPlace, call: Call): void {
   const { calls, queue } = activationOf(own, place);
@@ -45,7 +45,7 @@ export function advance(turn: Turn, own: Entities, place: EntityPlace): void {
     if (writing === 0) load(turn, own, place);
     return;
   }
-  if (writing >= MOST_WRITES) return;
+  if (writing >= MAX_WRITES) return;
   changeActivation(own, place, { waits: 'run' });
   own.ready = fifoPush(own.ready, place);
   if (own.nextRun !== undefined) return;

@@ -19,7 +19,7 @@ import { setAlarm } from '../alarms.js';
 import { executed } from '../answer.js';
 import type { Turn } from '../turn.js';
 import { groupView } from '../views.js';
-import { advance, finish, forget, MOST_WRITES, submit } from './calls.js';
+import { advance, finish, forget, MAX_WRITES, submit } from './calls.js';
 import {
   activationOf,
   callOf,
@@ -32,7 +32,7 @@ import {
 import { leaseClockOf, wakeAt } from './timers.js';
 import { findStoredRetry } from '../../wire/records/retry-blocks.js';
 
-const MOST_JOBS = 256;
+const MAX_JOBS = 256;
 /** An entity whose handler was interrupted pauses for so many time limits, so that it cannot take the node's time. */
 const PAUSE_IN_LIMITS = 10;
 
@@ -67,7 +67,7 @@ function takeReady({ now }: Turn, own: Entities): readonly EntityPlace[] {
   const places: EntityPlace[] = [];
   for (
     let place = fifoPeek(own.ready);
-    place !== undefined && places.length < MOST_JOBS;
+    place !== undefined && places.length < MAX_JOBS;
     place = fifoPeek(own.ready)
   ) {
     own.ready = fifoPop(own.ready);
@@ -96,11 +96,11 @@ function jobsOf(turn: Turn, own: Entities, places: readonly EntityPlace[]): read
   const jobs: Job[] = [];
   const lines = places.map((place): Line => {
     const { queue, head, writing } = activationOf(own, place);
-    return { place, queue, room: head === undefined ? 0 : MOST_WRITES - writing, previous: -1 };
+    return { place, queue, room: head === undefined ? 0 : MAX_WRITES - writing, previous: -1 };
   });
   for (const { place, queue, room, previous } of lines) {
     const requestId = fifoPeek(queue);
-    if (requestId === undefined || room === 0 || jobs.length === MOST_JOBS) continue;
+    if (requestId === undefined || room === 0 || jobs.length === MAX_JOBS) continue;
     const earlier = findStoredRetry(groupView(turn, place.group).partition.retries, requestId);
     lines.push({ place, queue: fifoPop(queue), room: room - 1, previous: jobs.length });
     jobs.push({ place, call: callOf(activationOf(own, place), requestId), previous, earlier });

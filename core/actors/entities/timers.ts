@@ -18,8 +18,8 @@ import { changePartition, ledPartition, type Entities, type EntityPlace, type Wa
 import { forEachLoaded } from '../../collections/paged-map.js';
 
 /** Limits on the work of one turn for one partition. */
-const MOST_WAKE_UPS = 64;
-const MOST_KEYS = 4_096;
+const MAX_WAKE_UPS = 64;
+const MAX_KEYS = 4_096;
 
 /** Text sorts as the number does when it has as many digits as the largest one. */
 const DIGITS = 16;
@@ -41,7 +41,7 @@ export function takeWakeUps({ now }: Turn, own: Entities, group: GroupId): reado
   let alarmAt: number | undefined;
   const due: WakeUp[] = [];
   mapForEach(wakeUps, (order, { at, wakeUp }) => {
-    if (at > now.monotonic || due.length === MOST_WAKE_UPS) {
+    if (at > now.monotonic || due.length === MAX_WAKE_UPS) {
       alarmAt = Math.max(at, now.monotonic + 1);
       return false;
     }
@@ -108,7 +108,7 @@ export function searchTimers(turn: Turn, own: Entities, group: GroupId, from: st
     from,
     (key, { value }) => {
       if (!isEntityKey(key)) return false;
-      if (seen === MOST_KEYS || found === MOST_WAKE_UPS) {
+      if (seen === MAX_KEYS || found === MAX_WAKE_UPS) {
         wakeAt(own, group, now + 1, { type: 'Search', from: key });
         return false;
       }
@@ -121,7 +121,7 @@ export function searchTimers(turn: Turn, own: Entities, group: GroupId, from: st
     ({ first, timed }) => {
       const next = first > from ? first : from;
       if (!isEntityKey(next)) return false;
-      if (seen === MOST_KEYS) wakeAt(own, group, now + 1, { type: 'Search', from: next });
+      if (seen === MAX_KEYS) wakeAt(own, group, now + 1, { type: 'Search', from: next });
       else if (timed) {
         const then = { to: 'entities', type: 'FindTimers', group, term: raft.term, from: next } as const;
         send(turn, {
@@ -132,7 +132,7 @@ export function searchTimers(turn: Turn, own: Entities, group: GroupId, from: st
         });
       }
       seen += 1;
-      return !timed && seen <= MOST_KEYS;
+      return !timed && seen <= MAX_KEYS;
     },
   );
 }

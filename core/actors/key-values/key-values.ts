@@ -162,7 +162,7 @@ function executeConfirmed(
 }
 
 /** A read of a time that is further ahead of the leader's is refused. */
-const MOST_AHEAD_MS = 10_000;
+const MAX_AHEAD_MS = 10_000;
 
 /** Answers a read from the state that is confirmed to be new enough, unless something must happen first. */
 function read(turn: Turn, own: KeyValues, execution: Execution, operation: ReadOperation): void {
@@ -225,9 +225,9 @@ function refusedAsFuture({ now }: Turn, own: KeyValues, operation: Operation): F
   if (operation.type === 'Validate' || !('at' in operation) || operation.at === undefined) return undefined;
   if (operation.type === 'Scan' && operation.isOwnTime === true) return undefined;
   const aheadMs = operation.at.wall - now.wall;
-  if (aheadMs <= MOST_AHEAD_MS) return undefined;
+  if (aheadMs <= MAX_AHEAD_MS) return undefined;
   const reason =
-    `the time to be shown is ${aheadMs} ms ahead of the partition's leader, and at most ${MOST_AHEAD_MS} ms are allowed: ` +
+    `the time to be shown is ${aheadMs} ms ahead of the partition's leader, and at most ${MAX_AHEAD_MS} ms are allowed: ` +
     'check the clock of the client';
   const outcome = refusalOf(operation, 'invalidInput');
   return executed({ outcome, reason }, own.group.partition.applied);

@@ -9,8 +9,8 @@ import { decodeCommand } from '../../wire/operations/command.js';
 import type { GroupView, Turn } from '../turn.js';
 
 /** At most so many entries and bytes are read, and so many keys reported. */
-const MOST_ENTRIES = 512;
-const MOST_BYTES = 4 << 20;
+const MAX_ENTRIES = 512;
+const MAX_BYTES = 4 << 20;
 
 export function loadOf(
   { options, now }: Turn,
@@ -24,8 +24,8 @@ export function loadOf(
   // The time runs until now, so the entries that wait count too. Else a range would seem less busy the longer its queue is.
   let index = log.lastIndex as number;
   for (
-    const first = Math.max(log.baseIndex, index - MOST_ENTRIES);
-    index > first && bytes < MOST_BYTES;
+    const first = Math.max(log.baseIndex, index - MAX_ENTRIES);
+    index > first && bytes < MAX_BYTES;
     index -= 1
   ) {
     const { payload } = entryAt(log, logIndex(index));
@@ -41,7 +41,7 @@ export function loadOf(
   return {
     writesPerSecond,
     queue: log.lastIndex - partition.applied,
-    written: written.slice(0, MOST_ENTRIES).reverse(),
+    written: written.slice(0, MAX_ENTRIES).reverse(),
   };
 }
 

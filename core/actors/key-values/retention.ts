@@ -10,7 +10,7 @@ import { mapForEach } from '../../collections/ordered-map.js';
 import { logIndex, monotonicMs, wallMs, type LogIndex, type MonotonicMs } from '../../machine/units.js';
 import type { Command } from '../../operations/command.js';
 import type { PartitionState } from '../../partition/partition.js';
-import type { PastPage } from '../../partition/mvcc/archived-revisions.js';
+import type { HistoryPage } from '../../partition/mvcc/archived-revisions.js';
 import { isTrimmed, type Retained } from '../../partition/mvcc/trim.js';
 import { leadingState } from '../leader-state.js';
 import { limitsHistory } from '../../settings/options.js';
@@ -131,7 +131,7 @@ function retainedNow({ options, now }: Turn, { keepRevisions: keep, keepMs }: Re
 /** One command has the rules of one policy. */
 interface LookedAt {
   /** The first page that is to be removed; undefined for none. */
-  readonly first: PastPage | undefined;
+  readonly first: HistoryPage | undefined;
   /** The rules of its policy, and the keys that lose pages by them. */
   readonly retained: Retained;
   readonly keys: ReadonlySet<string>;
@@ -144,12 +144,12 @@ interface LookedAt {
 function lookFrom(turn: Turn, partition: PartitionState, from: string): LookedAt {
   const [policies, fallback] = [policiesOf(turn), defaultPolicy(turn.options)];
   const keys = new Set<string>();
-  let first: PastPage | undefined;
+  let first: HistoryPage | undefined;
   let chosen = fallback;
   let next: string | undefined;
   let to = '';
   let count = 0;
-  const visit = (name: string, page: PastPage): boolean => {
+  const visit = (name: string, page: HistoryPage): boolean => {
     if (count === LOOKED_AT_ONCE) {
       to = name;
       return false;

@@ -51,13 +51,13 @@ export function nextRound({ number, began, keysSince, retriesSince, bytes }: Rou
   };
 }
 
-const MOST_ROUNDS = 8;
+const MAX_ROUNDS = 8;
 
 /** Whether to freeze the range after this round: little is left, or the writers are about as quick as the copy. */
 export function isCloseEnough(
   { number, copied, bytes, bytesBefore = Infinity }: Round,
   batchKeys: number,
 ): boolean {
-  if (number >= MOST_ROUNDS) return true;
+  if (number >= MAX_ROUNDS) return true;
   return bytes <= BATCH_BYTES ? copied <= batchKeys : 4 * bytes >= 3 * bytesBefore;
 }

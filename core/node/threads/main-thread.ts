@@ -62,7 +62,7 @@ export function withWorkersNews(state: NodeState, events: readonly NodeEvent[]):
       groups = radixSet(groups, one.group, summaryWith(known, thread, one));
     }
     if (groups !== next.groups) next = withFields(next, { groups });
-    for (const parcel of parcels) next = withArrived(next, parcel);
+    for (const transfer of parcels) next = withArrived(next, transfer);
   });
   return next;
 }
@@ -107,12 +107,12 @@ function workerHeard(turn: NodeTurn, own: OpenThreads, thread: number, post: Pos
       state.workers = radixSet(state.workers, thread, { ...known, usage: report.usage });
     for (const { group, amount } of report.work) countWork(own, group, amount);
   }
-  for (const parcel of post.parcels) {
-    const { group } = parcel.group.raft;
+  for (const transfer of post.parcels) {
+    const { group } = transfer.group.raft;
     const waiting = present(radixGet(state.returning, group), () => `group ${group} came back unasked`);
     state.returning = radixDelete(state.returning, group);
     countGroups(own, thread, -1);
-    unpack(turn, parcel);
+    unpack(turn, transfer);
     for (const message of fifoToArray(waiting)) send(turn, message);
   }
 }
@@ -165,10 +165,10 @@ export function closeMain(
   for (const { group, thread } of own.leaving) {
     // One heartbeat speaks for all quiescent groups of two nodes, so those must be on one thread.
     if (radixGet(groups, group)?.raft.rest.asleep !== false) continue;
-    const parcel = pack(turn, groups, group);
-    groups = radixSet(groups, group, summaryWith(undefined, thread, allNews(parcel.group)));
+    const transfer = pack(turn, groups, group);
+    groups = radixSet(groups, group, summaryWith(undefined, thread, allNews(transfer.group)));
     const post = postTo(own, thread);
-    post.parcels = added(post.parcels, parcel);
+    post.parcels = added(post.parcels, transfer);
     countGroups(own, thread, 1);
   }
   tellWorkers(turn, own, groups !== closed);

@@ -24,38 +24,38 @@ import { logIndex, writeNumber, type GroupId, type WriteNumber } from '../../mac
 import type { NodeState } from '../state.js';
 import type { NodeTurn } from '../turn.js';
 import { MAIN_THREAD } from '../../messages/thread-post.js';
-import { parcelOf, type PackedValues, type Parcel } from './parcel.js';
+import { groupTransferOf, type PackedValues, type GroupTransfer } from './parcel.js';
 
 /** Takes a closed group out of this thread's actors. The caller removes it from `groups`. */
-export function pack(turn: NodeTurn, groups: NodeState['groups'], id: GroupId): Parcel {
+export function pack(turn: NodeTurn, groups: NodeState['groups'], id: GroupId): GroupTransfer {
   const { consensus, writer, hosting, durableWrite } = turn;
   const { writing, sending, receiving, values } = writer;
   const { reads } = consensus;
   const source = { groups, durableWrite, reads, writing, sending, receiving, values, hosting: hosting.state };
-  const parcel = parcelOf(source, id);
-  consensus.keyBytes -= parcel.group.keyBytes;
-  forgetReads(consensus, id, parcel.group);
+  const transfer = groupTransferOf(source, id);
+  consensus.keyBytes -= transfer.group.keyBytes;
+  forgetReads(consensus, id, transfer.group);
   forgetRecords(turn, writer, id);
   if (turn.shared !== undefined && hosting.state !== undefined)
     hosting.state = { ...hosting.state, replicas: radixDelete(hosting.state.replicas, id) };
-  return parcel;
+  return transfer;
 }
 
 /** The number in the new thread of a write of the old one. */
-function renumbered({ durableWrite }: Parcel, old: WriteNumber, first: WriteNumber): WriteNumber {
+function renumbered({ durableWrite }: GroupTransfer, old: WriteNumber, first: WriteNumber): WriteNumber {
   return old > durableWrite ? first : writeNumber(0);
 }
 
 /** The state with the group in it. `unpack` must follow in the next turn, before anything else. */
-export function withArrived(state: NodeState, parcel: Parcel): NodeState {
-  const { group, replica } = parcel;
+export function withArrived(state: NodeState, transfer: GroupTransfer): NodeState {
+  const { group, replica } = transfer;
   const { raft: old, alarmAt, keyBytes } = group;
   const first = writeNumber(state.lastWrite + 1);
   const raft = withFields(old, {
     durable: withFields(old.durable, { write: writeNumber(0) }),
     unsynced: fifoFrom(fifoToArray(old.unsynced).map((one) => withFields(one, { write: first }))),
-    lastWrite: renumbered(parcel, old.lastWrite, first),
-    lastHardWrite: renumbered(parcel, old.lastHardWrite, first),
+    lastWrite: renumbered(transfer, old.lastWrite, first),
+    lastHardWrite: renumbered(transfer, old.lastHardWrite, first),
     readRounds: fifoFrom(fifoToArray(old.readRounds).map((one) => withFields(one, { tokens: EMPTY_LIST }))),
     earlyReads: EMPTY_LIST,
     followerReads: withFields(old.followerReads, { asked: emptyFifo<never>(), awaited: EMPTY_LIST }),
@@ -74,28 +74,32 @@ export function withArrived(state: NodeState, parcel: Parcel): NodeState {
 }
 
 /** Gives the rest of a parcel to this thread's actors. */
-export function unpack(turn: NodeTurn, parcel: Parcel): void {
+export function unpack(turn: NodeTurn, transfer: GroupTransfer): void {
   const { writer } = turn;
-  const { group, term, vote } = parcel.group.raft;
+  const { group, term, vote } = transfer.group.raft;
   // The turn must write something, because the group's earlier writes wait for this one. This changes no record.
   store(turn, putHardState(group, { term, vote }));
   openRecords(writer, group).writes = true;
   openGroup(turn, turn.consensus, group);
-  const numbers = parcel.values === undefined ? undefined : unpackValues(turn, parcel, parcel.values);
-  for (const one of parcel.writing)
-    writer.writing = [...writer.writing, { ...one, write: renumbered(parcel, one.write, turn.write) }];
-  for (const { wait: old, ...one } of parcel.sending) {
+  const numbers = transfer.values === undefined ? undefined : unpackValues(turn, transfer, transfer.values);
+  for (const one of transfer.writing)
+    writer.writing = [...writer.writing, { ...one, write: renumbered(transfer, one.write, turn.write) }];
+  for (const { wait: old, ...one } of transfer.sending) {
     const wait = old === undefined ? undefined : numbers?.get(old);
     writer.sending = [...writer.sending, wait === undefined ? one : { ...one, wait }];
   }
-  writer.receiving = [...writer.receiving, ...parcel.receiving];
-  for (const execution of parcel.reads) send(turn, { to: 'consensus', type: 'Submit', execution });
+  writer.receiving = [...writer.receiving, ...transfer.receiving];
+  for (const execution of transfer.reads) send(turn, { to: 'consensus', type: 'Submit', execution });
 }
 
 /** @returns the new number of each wait. */
-function unpackValues(turn: NodeTurn, parcel: Parcel, packed: PackedValues): ReadonlyMap<number, number> {
+function unpackValues(
+  turn: NodeTurn,
+  transfer: GroupTransfer,
+  packed: PackedValues,
+): ReadonlyMap<number, number> {
   const { writer } = turn;
-  const { group } = parcel.group.raft;
+  const { group } = transfer.group.raft;
   const { generation, held, unwritten, superseded, appliedBytes } = packed;
   const all = openStore(writer);
   radixForEach(held, ({ type, bytes }, index) => {
@@ -103,7 +107,7 @@ function unpackValues(turn: NodeTurn, parcel: Parcel, packed: PackedValues): Rea
     if (type === 'Unwritten') all.unwrittenBytes += bytes.length;
     else writer.valuesWritten = added(writer.valuesWritten, { group, generation, index: logIndex(index) });
   });
-  const readableFrom = renumbered(parcel, packed.readableFrom, turn.write);
+  const readableFrom = renumbered(transfer, packed.readableFrom, turn.write);
   changeValues(writer, group, (values) => {
     Object.assign(values, { generation, readableFrom, held, unwritten, superseded, appliedBytes });
   });

@@ -11,7 +11,7 @@ import type { GroupId, WriteNumber } from '../../machine/units.js';
 import type { Execution } from '../../messages/execution.js';
 import type { GroupState, NodeState } from '../state.js';
 
-export interface Parcel extends Pick<NodeState, 'writing' | 'sending' | 'receiving'> {
+export interface GroupTransfer extends Pick<NodeState, 'writing' | 'sending' | 'receiving'> {
   readonly group: GroupState;
   /** Of the thread that it leaves. */
   readonly durableWrite: WriteNumber;
@@ -36,7 +36,7 @@ type Source = Pick<
 > & { readonly hosting?: NodeState['hosting'] | undefined };
 
 /** What a move of the group would send now. Most of it is the same a moment later, so a host can copy it ahead. */
-export function parcelOf(source: Source, id: GroupId): Parcel {
+export function groupTransferOf(source: Source, id: GroupId): GroupTransfer {
   const { durableWrite, hosting } = source;
   const isOwn = ({ group }: { readonly group: GroupId }): boolean => group === id;
   const reads: Execution[] = [];

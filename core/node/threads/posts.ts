@@ -10,7 +10,7 @@ import type { Stored } from '../../messages/disk.js';
 import { MAIN_THREAD, threadAddress } from '../../messages/thread-post.js';
 import type { ChangeNotice } from '../../watches/change.js';
 import type { NodeEvent } from '../host.js';
-import type { Parcel } from './parcel.js';
+import type { GroupTransfer } from './parcel.js';
 import type { Usage } from './state.js';
 import type { GroupNews } from './summary.js';
 
@@ -18,7 +18,7 @@ interface Post {
   /** The newest timestamp that the sender gave. */
   readonly clock: Timestamp;
   readonly mail: readonly ActorMessage[];
-  readonly parcels: readonly Parcel[];
+  readonly parcels: readonly GroupTransfer[];
 }
 
 export interface PostToWorker extends Post {

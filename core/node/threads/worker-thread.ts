@@ -27,7 +27,7 @@ import { setClusterTime, type NodeTurn } from '../turn.js';
 import { hearClock } from './clock.js';
 import { directDue, directRequested } from './direct.js';
 import { pack, unpack, withArrived } from './moving.js';
-import type { Parcel } from './parcel.js';
+import type { GroupTransfer } from './parcel.js';
 import type { PostToMain, PostToWorker, WorkerReport } from './posts.js';
 import { usageOfTurn } from './shares.js';
 import { ONLY_MAIN, type Threads } from './state.js';
@@ -68,20 +68,20 @@ function stepWorker(
   { now, entropy, bend, events }: Turn<NodeEvent>,
 ): Step<NodeState, NodeEffect> {
   let state = before;
-  let arrived: readonly Parcel[] = EMPTY_LIST;
+  let arrived: readonly GroupTransfer[] = EMPTY_LIST;
   for (const event of events) {
     const { shared, parcels = EMPTY_LIST } = postIn(event) ?? {};
     if (shared !== undefined) state = withShared(state, shared);
-    for (const parcel of parcels) {
-      state = withArrived(state, parcel);
-      arrived = added(arrived, parcel);
+    for (const transfer of parcels) {
+      state = withArrived(state, transfer);
+      arrived = added(arrived, transfer);
     }
   }
   const turn = openNode(optionsOf(state), state, now, entropy, bend);
   const own = turn.threads as OpenThreads;
   if (turn.shared !== undefined && turn.shared !== before.threads?.shared)
     setClusterTime(turn, compareOwnClock(turn.shared.time, now, turn.options.maxClockErrorMs));
-  for (const parcel of arrived) unpack(turn, parcel);
+  for (const transfer of arrived) unpack(turn, transfer);
   for (const event of events) workerEvent(turn, own, event);
   deliverAll(turn);
   let told: Told = NOTHING_TOLD;

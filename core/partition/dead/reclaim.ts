@@ -17,7 +17,7 @@ import { isInSpan } from '../../keys/key-span.js';
 import type { Contents } from '../contents.js';
 import { NEVER_WRITTEN, type KeyEntry } from '../key-entry.js';
 import type { LockEntry } from '../lock-entry.js';
-import { bytesOfPage, forEachPageOf, withoutPage, type PastPage } from '../mvcc/archived-revisions.js';
+import { bytesOfPage, forEachPageOf, withoutPage, type HistoryPage } from '../mvcc/archived-revisions.js';
 import { forEachReference, revisionBefore } from '../mvcc/key-history.js';
 import { floorOf } from '../mvcc/retention.js';
 import { ownsKey } from '../ranges/ownership.js';
@@ -63,7 +63,7 @@ export function isLockRemoved(entry: LockEntry, { removeBeforeMs }: ReclaimRules
 export interface Reclaimed {
   readonly contents: Contents;
   /** What the state refers to no more: pages of archived revisions, and the separated values of entries. */
-  readonly pages: readonly PastPage[];
+  readonly pages: readonly HistoryPage[];
   readonly values: readonly ValueReference[];
   /** About how much smaller the stored state is. */
   readonly freedBytes: number;
@@ -75,7 +75,7 @@ const RECORD_BYTES = 32;
 export function reclaim(contents: Contents, command: Reclaim): Reclaimed {
   let { keys, locks, past } = contents;
   let { firstRevision, firstToken, until } = NOTHING_REMOVED;
-  const pages: PastPage[] = [];
+  const pages: HistoryPage[] = [];
   const values: ValueReference[] = [];
   let freedBytes = 0;
   for (const key of command.keys) {

@@ -26,8 +26,8 @@ export interface DeadEntries {
 }
 
 /** One search looks at so many leaves, and ends after the leaf with which the names have so many characters. */
-const MOST_LEAVES = 64;
-const MOST_CHARACTERS = 256 << 10;
+const MAX_LEAVES = 64;
+const MAX_CHARACTERS = 256 << 10;
 
 export function findDead(contents: Contents, search: DeadSearch): DeadEntries {
   if (search.space === 'lock') {
@@ -86,7 +86,7 @@ function findIn<V>(
   let characters = 0;
   forEachWantedLeaf(root, from, selection, (leaf) => {
     if (to !== undefined && smallestKey(leaf) >= to) return false;
-    if (leaves === MOST_LEAVES || characters >= MOST_CHARACTERS) {
+    if (leaves === MAX_LEAVES || characters >= MAX_CHARACTERS) {
       next = smallestKey(leaf);
       return false;
     }

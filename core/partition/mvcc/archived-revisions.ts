@@ -28,19 +28,19 @@ import type { KeyVersion } from '../key-entry.js';
 import { isReference, NOTHING_APART, type ValueOf, type ValueReference } from '../value-reference.js';
 import type { RetryCodec } from '../retry-blocks.js';
 
-export interface Past {
+export interface ArchivedHistory {
   /** By `pageName`: the pages of a key are adjacent, in the order of its revisions. */
-  readonly pages: OrderedMap<PastPage>;
+  readonly pages: OrderedMap<HistoryPage>;
   /** The number of pages that were ever written. */
   readonly written: number;
 }
 
 /** The part of a partition's contents that is needed here. */
-interface WithPast {
-  readonly past?: Past;
+interface WithHistory {
+  readonly past?: ArchivedHistory;
 }
 
-export interface PastPage {
+export interface HistoryPage {
   readonly key: string;
   /** The first and the last revision on the page; some between may be missing, as in a history. */
   readonly oldest: Revision;
@@ -57,14 +57,14 @@ export interface PastPage {
 }
 
 /** What a page and its separated values take on the disk. */
-export function bytesOfPage({ versions, values }: PastPage): number {
+export function bytesOfPage({ versions, values }: HistoryPage): number {
   return values.reduce((sum, { bytes }) => sum + bytes, versions.bytes);
 }
 
 /** The pages that a command writes and removes, for the node that stores the bytes. */
-export interface PastChange {
+export interface HistoryChange {
   readonly written: readonly WrittenPage[];
-  readonly removed: readonly PastPage[];
+  readonly removed: readonly HistoryPage[];
   /** The separated values of keys that are purged or reclaimed; absent for none. */
   readonly values?: readonly ValueReference[];
   /** About how much less the next checkpoint leaves on the disk, because of retention. */
@@ -72,7 +72,7 @@ export interface PastChange {
 }
 
 export interface WrittenPage {
-  readonly page: PastPage;
+  readonly page: HistoryPage;
   readonly bytes: Uint8Array;
 }
 
@@ -86,7 +86,7 @@ export const FIRST_LEAF_PAGE = 2 * FIRST_PAGE;
 export type EncodeVersions = (versions: readonly KeyVersion[]) => Uint8Array;
 
 /** Returns the versions of a page, newest first; undefined if they are not in memory. */
-export type VersionsOf = (page: PastPage) => readonly KeyVersion[] | undefined;
+export type VersionsOf = (page: HistoryPage) => readonly KeyVersion[] | undefined;
 
 /** Gives a read access to separated values and archived revisions. */
 export interface AtHand {
@@ -104,7 +104,7 @@ export const NOTHING_AT_HAND: AtHand = {
   },
 };
 
-const NO_PAST: Past = { pages: emptyOrderedMap(), written: 0 };
+const NO_HISTORY: ArchivedHistory = { pages: emptyOrderedMap(), written: 0 };
 
 /** The key of a page in the map; `revision` is its oldest one. */
 export function pageName(key: string, revision: number): string {
@@ -120,8 +120,8 @@ export function pageName(key: string, revision: number): string {
  * @param until when the newest of them was superseded by one that is kept.
  */
 export function newPage(
-  past: Past | undefined,
-  { key, versions, before, until }: Pick<PastPage, 'key' | 'before' | 'until'> & PageVersions,
+  past: ArchivedHistory | undefined,
+  { key, versions, before, until }: Pick<HistoryPage, 'key' | 'before' | 'until'> & PageVersions,
   encode: EncodeVersions,
 ): WrittenPage {
   const newest = versions[0] as KeyVersion;
@@ -145,11 +145,17 @@ interface PageVersions {
   readonly versions: readonly KeyVersion[];
 }
 
-export function withPage({ pages, written }: Past = NO_PAST, { page }: WrittenPage): Past {
+export function withPage(
+  { pages, written }: ArchivedHistory = NO_HISTORY,
+  { page }: WrittenPage,
+): ArchivedHistory {
   return { pages: mapSet(pages, pageName(page.key, page.oldest), page), written: written + 1 };
 }
 
-export function withoutPage({ pages, written }: Past, { key, oldest }: PastPage): Past {
+export function withoutPage(
+  { pages, written }: ArchivedHistory,
+  { key, oldest }: HistoryPage,
+): ArchivedHistory {
   return { pages: mapDelete(pages, pageName(key, oldest)), written };
 }
 
@@ -157,9 +163,9 @@ export function withoutPage({ pages, written }: Past, { key, oldest }: PastPage)
 export function mayReferTo(
   {
     applied,
-    past = NO_PAST,
+    past = NO_HISTORY,
     paged,
-  }: WithPast & { readonly applied: LogIndex; readonly paged?: { readonly written: number } },
+  }: WithHistory & { readonly applied: LogIndex; readonly paged?: { readonly written: number } },
   name: LogIndex,
 ): boolean {
   if (name >= FIRST_LEAF_PAGE) return (paged?.written ?? 0) > name - FIRST_LEAF_PAGE;
@@ -168,7 +174,7 @@ export function mayReferTo(
 
 /** Calls `visit` for the references of a page: first the page's own bytes, then its separated values. */
 export function forEachOfPage(
-  { versions, values }: PastPage,
+  { versions, values }: HistoryPage,
   visit: (reference: ValueReference) => void,
 ): void {
   visit(versions);
@@ -182,23 +188,23 @@ export function isPageName(name: number, written: number): boolean {
 
 /** Calls `visit` for the pages of a key, oldest first, until it returns false. */
 export function forEachPageOf(
-  past: Past | undefined,
+  past: ArchivedHistory | undefined,
   key: string,
-  visit: (page: PastPage) => boolean | void,
+  visit: (page: HistoryPage) => boolean | void,
 ): void {
-  mapForEach((past ?? NO_PAST).pages, (_, page) => page.key === key && visit(page), pageName(key, 0));
+  mapForEach((past ?? NO_HISTORY).pages, (_, page) => page.key === key && visit(page), pageName(key, 0));
 }
 
 // Searching for a version.
 
 /** The page that covers this revision of the key, if there is one. */
-export function pageWith({ past }: WithPast, key: string, revision: Revision): PastPage | undefined {
+export function pageWith({ past }: WithHistory, key: string, revision: Revision): HistoryPage | undefined {
   const page = past === undefined ? undefined : pageUpTo(past, key, revision);
   return page !== undefined && page.newest >= revision ? page : undefined;
 }
 
 /** The newest page of the key whose oldest revision is not above `revision`. */
-function pageUpTo({ pages }: Past, key: string, revision: number): PastPage | undefined {
+function pageUpTo({ pages }: ArchivedHistory, key: string, revision: number): HistoryPage | undefined {
   const page = mapFloor(pages, pageName(key, revision))?.value;
   return page?.key === key ? page : undefined;
 }
@@ -207,9 +213,9 @@ function pageUpTo({ pages }: Past, key: string, revision: number): PastPage | un
  * The newest page of the key that starts at that time or earlier. The search takes logarithmic time in the number of
  * revisions.
  */
-export function pageAt({ past }: WithPast, key: string, at: Timestamp): PastPage | undefined {
+export function pageAt({ past }: WithHistory, key: string, at: Timestamp): HistoryPage | undefined {
   if (past === undefined) return undefined;
-  let found: PastPage | undefined;
+  let found: HistoryPage | undefined;
   let low = 0;
   let high = pageUpTo(past, key, Number.MAX_SAFE_INTEGER)?.newest ?? -1;
   while (low <= high) {
@@ -226,14 +232,14 @@ export function pageAt({ past }: WithPast, key: string, at: Timestamp): PastPage
 
 /** The next page of the key after `before`; its first one if `before` is undefined. */
 export function pageAfter(
-  { past }: WithPast,
+  { past }: WithHistory,
   key: string,
-  before: PastPage | undefined,
-): PastPage | undefined {
-  let found: PastPage | undefined;
+  before: HistoryPage | undefined,
+): HistoryPage | undefined {
+  let found: HistoryPage | undefined;
   const from = pageName(key, before === undefined ? 0 : before.newest + 1);
   mapForEach(
-    (past ?? NO_PAST).pages,
+    (past ?? NO_HISTORY).pages,
     (_, page) => {
       if (page.key === key) found = page;
       return false;

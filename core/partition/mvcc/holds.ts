@@ -18,7 +18,7 @@ import {
 import { sha256 } from '../../collections/sha256.js';
 import { utf8Bytes } from '../../data/utf8.js';
 import type { LogIndex } from '../../machine/units.js';
-import type { Command, Lapse } from '../../operations/command.js';
+import type { Command, Expiry } from '../../operations/command.js';
 import { endOfLease, type Answer, type Change, type Contents } from '../contents.js';
 import {
   HoldCode,
@@ -117,7 +117,7 @@ export function readFloor(contents: Contents): Answer {
 }
 
 /** Removes an expired hold, if it still has the same lease. */
-export function endHold(contents: Contents, { name, armedAt }: Lapse, index: LogIndex): Contents {
+export function endHold(contents: Contents, { name, armedAt }: Expiry, index: LogIndex): Contents {
   const live = liveHolds(contents);
   return mapGet(live, name)?.armedAt === armedAt
     ? withHolds(contents, mapDelete(live, name), index)

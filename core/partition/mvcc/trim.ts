@@ -12,7 +12,7 @@ import { NO_NODE } from '../../machine/units.js';
 import type { Trim } from '../../operations/command.js';
 import type { Contents } from '../contents.js';
 import { MAX_HISTORY, NEVER_WRITTEN } from '../key-entry.js';
-import { pageAfter, withoutPage, type PastPage } from './archived-revisions.js';
+import { pageAfter, withoutPage, type HistoryPage } from './archived-revisions.js';
 import { floorOf } from './retention.js';
 
 /**
@@ -24,7 +24,7 @@ export type Retained = Pick<Trim, 'keep' | 'before'>;
 /** Whether a page would be removed by these rules in the present state. */
 export function isTrimmed(
   contents: Contents,
-  page: PastPage,
+  page: HistoryPage,
   { keep, before }: Retained,
   isPreviousRelease: boolean = false,
 ): boolean {
@@ -41,20 +41,20 @@ export function isTrimmed(
 
 export interface Trimmed {
   readonly contents: Contents;
-  readonly removed: readonly PastPage[];
+  readonly removed: readonly HistoryPage[];
 }
 
 /** Removes the pages that the rules select. The entries of their keys record the newest revision that was removed. */
-export function trimPast(
+export function trimArchive(
   contents: Contents,
   trim: Trim | undefined,
   isPreviousRelease: boolean = false,
 ): Trimmed {
   const { past } = contents;
   if (trim === undefined || past === undefined) return { contents, removed: [] };
-  const removed: PastPage[] = [];
+  const removed: HistoryPage[] = [];
   const named = trim.keys && new Set(trim.keys);
-  const visit = (name: string, page: PastPage): boolean => {
+  const visit = (name: string, page: HistoryPage): boolean => {
     if (trim.to !== '' && name >= trim.to) return false;
     if (named?.has(page.key) !== false && isTrimmed(contents, page, trim, isPreviousRelease))
       removed.push(page);

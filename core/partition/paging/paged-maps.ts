@@ -18,7 +18,7 @@ import {
 import type { Page } from '../../collections/tree-node.js';
 import type { Contents } from '../contents.js';
 import type { KeyEntry, KeyVersion } from '../key-entry.js';
-import { FIRST_LEAF_PAGE, forEachOfPage, type PastPage } from '../mvcc/archived-revisions.js';
+import { FIRST_LEAF_PAGE, forEachOfPage, type HistoryPage } from '../mvcc/archived-revisions.js';
 import { forEachReference } from '../mvcc/key-history.js';
 import type { ValueReference } from '../value-reference.js';
 import { censusOf, countPages, type Mortality } from '../../collections/census.js';
@@ -39,7 +39,7 @@ export interface PagedMap<V> {
 /** What the objects of a version take in V8 beside the bytes of its value, and those of a key beside its versions. */
 const VERSION_BYTES = 360;
 const KEY_BYTES = 80;
-const PAST_PAGE_BYTES = 480;
+const HISTORY_PAGE_BYTES = 480;
 const REFERENCE_BYTES = 140;
 const LOCK_BYTES = 400;
 const EARLIER_EXPIRY_BYTES = 120;
@@ -70,7 +70,7 @@ function addVersion(bytes: number, { value, earlierExpiries }: KeyVersion): numb
   );
 }
 
-export const PAST: PagedMap<PastPage> = {
+export const PAST: PagedMap<HistoryPage> = {
   number: 1,
   of: ({ past }) => past?.pages ?? emptyOrderedMap(),
   with(contents, pages) {
@@ -79,7 +79,7 @@ export const PAST: PagedMap<PastPage> = {
       ? contents
       : { ...contents, past: { pages, written: past.written } };
   },
-  weigh: (name, { values }) => PAST_PAGE_BYTES + 2 * name.length + values.length * REFERENCE_BYTES,
+  weigh: (name, { values }) => HISTORY_PAGE_BYTES + 2 * name.length + values.length * REFERENCE_BYTES,
   mortality: IMMORTAL,
   forEachReference: forEachOfPage,
 };

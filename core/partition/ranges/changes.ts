@@ -5,7 +5,7 @@ import type { LogIndex } from '../../machine/units.js';
 import type { Command } from '../../operations/command.js';
 import { isInSpan } from '../../keys/key-span.js';
 import type { Contents } from '../contents.js';
-import { pageName, type PastChange } from '../mvcc/archived-revisions.js';
+import { pageName, type HistoryChange } from '../mvcc/archived-revisions.js';
 import { preparedIn } from '../transactions/write-intents.js';
 import type { Ownership } from './ownership.js';
 
@@ -14,7 +14,7 @@ export interface Executed {
   readonly after: Contents;
   readonly index: LogIndex;
   readonly command: Command;
-  readonly pages: PastChange | undefined;
+  readonly pages: HistoryChange | undefined;
 }
 
 export function ownershipAfter(ownership: Ownership, executed: Executed): Ownership {

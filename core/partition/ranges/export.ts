@@ -16,7 +16,7 @@ import {
 import type { Answer, Contents } from '../contents.js';
 import type { KeyEntry, KeyVersion } from '../key-entry.js';
 import { leftOf } from '../lease-clock.js';
-import { pageName, type AtHand, type PastPage } from '../mvcc/archived-revisions.js';
+import { pageName, type AtHand, type HistoryPage } from '../mvcc/archived-revisions.js';
 import type { RetryTable } from '../retry-table.js';
 import { isReference, sizeOf } from '../value-reference.js';
 import { exportAdopted, exportRetries } from './export-retries.js';
@@ -68,7 +68,7 @@ export function exportRange(source: Source, operation: ExportRange, atHand: AtHa
 interface Picked {
   readonly key: string;
   readonly entry: KeyEntry;
-  readonly pages: PastPage[];
+  readonly pages: HistoryPage[];
 }
 
 interface Picking {
@@ -86,7 +86,7 @@ function isFull(picking: Picking, name: string, number: number): boolean {
 }
 
 /** A page comes with the entry of the same moment, so the target never has a page that is newer than its entry. */
-function pick(picking: Picking, key: string, entry: KeyEntry, page?: PastPage): void {
+function pick(picking: Picking, key: string, entry: KeyEntry, page?: HistoryPage): void {
   const { picked } = picking;
   if (picked.at(-1)?.key !== key) {
     picked.push({ key, entry, pages: [] });
@@ -109,7 +109,7 @@ function pickAll({ keys, past }: Contents, { transfer }: Ownership, cursor: Curs
     if (!isMember) picking.room -= 1;
     else if (number === 0) pick(picking, key, entry);
     if (!isMember || past === undefined) return true;
-    const visit = (_: string, page: PastPage): boolean => {
+    const visit = (_: string, page: HistoryPage): boolean => {
       if (page.key !== key || isFull(picking, key, page.oldest + 1)) return false;
       pick(picking, key, entry, page);
       return true;

@@ -4,7 +4,7 @@ import { mapDelete } from '../../collections/ordered-map.js';
 import type { PurgeRange } from '../../operations/range-command.js';
 import type { Change, Contents } from '../contents.js';
 import type { KeyEntry } from '../key-entry.js';
-import { forEachPageOf, withoutPage, type PastPage } from '../mvcc/archived-revisions.js';
+import { forEachPageOf, withoutPage, type HistoryPage } from '../mvcc/archived-revisions.js';
 import { forEachReference } from '../mvcc/key-history.js';
 import type { ValueReference } from '../value-reference.js';
 import { progressOf } from './outcome.js';
@@ -13,7 +13,7 @@ import { walkSpan } from './span-keys.js';
 
 interface Purged {
   readonly entries: readonly (readonly [string, KeyEntry])[];
-  readonly pages: readonly PastPage[];
+  readonly pages: readonly HistoryPage[];
   /** The key at which to continue. */
   readonly next: string | undefined;
 }
@@ -21,7 +21,7 @@ interface Purged {
 /** What a purge deletes. A key goes after the last of its pages. */
 export function purgedBy(contents: Contents, { cursor, limit }: PurgeRange): Purged {
   const entries: [string, KeyEntry][] = [];
-  const pages: PastPage[] = [];
+  const pages: HistoryPage[] = [];
   let next: string | undefined;
   let room = limit;
   const span = contents.ownership?.transfer.span;

@@ -5,12 +5,12 @@ import { mapGet, mapSet } from '../../collections/ordered-map.js';
 import { assert, present } from '../../machine/assert.js';
 import type { LogIndex, Revision } from '../../machine/units.js';
 import type { Command } from '../../operations/command.js';
-import type { Contents, KeptApart } from '../contents.js';
+import type { Contents, Separated } from '../contents.js';
 import { beforeExtension } from '../earlier-expiries.js';
 import type { KeyEntry } from '../key-entry.js';
 import { isLive } from '../mvcc/key-history.js';
 import { firstVersion, FOR_EVER, lifetime, pageOf, superseding, type NewVersion } from '../keys.js';
-import { withPage, type PastChange, type WrittenPage } from '../mvcc/archived-revisions.js';
+import { withPage, type HistoryChange, type WrittenPage } from '../mvcc/archived-revisions.js';
 import type { StagedWrite } from '../../operations/transaction-command.js';
 
 export interface Publication {
@@ -21,13 +21,13 @@ export interface Publication {
   readonly at: Timestamp;
   /** None of the keys was changed after this time, nor at it. */
   readonly unchangedSince: Timestamp;
-  readonly apart: KeptApart;
+  readonly apart: Separated;
 }
 
 export interface Published {
   readonly contents: Contents;
   /** The pages of archived revisions to write; absent for none. */
-  readonly pages?: PastChange;
+  readonly pages?: HistoryChange;
   /** The new revision of each written key, in the order of the writes. */
   readonly revisions: readonly Revision[];
 }

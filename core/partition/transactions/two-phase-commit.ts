@@ -11,7 +11,7 @@ import { mapGet } from '../../collections/ordered-map.js';
 import { assert } from '../../machine/assert.js';
 import type { LogIndex } from '../../machine/units.js';
 import type { Command } from '../../operations/command.js';
-import { nextStamp, type Answer, type Change, type Contents, type KeptApart } from '../contents.js';
+import { nextStamp, type Answer, type Change, type Contents, type Separated } from '../contents.js';
 import { isLive } from '../mvcc/key-history.js';
 import { checkObservations, foreignIntent, type Conflict } from './observations.js';
 import { preparedIn, withoutPrepared, withPrepared, type TransactionRecord } from './write-intents.js';
@@ -46,7 +46,7 @@ export interface Moment {
   readonly command: Command;
   /** The highest age of a request, in entries (`partition/retry-table.ts`). */
   readonly window: number;
-  readonly apart: KeptApart;
+  readonly apart: Separated;
 }
 
 export function writeTransaction(contents: Contents, moment: Moment, operation: TransactionWrite): Change {

@@ -8,11 +8,11 @@ import { message } from '../schema/message.js';
 import { optional } from '../schema/optional.js';
 import { part, repeated } from '../schema/parts.js';
 import { bytes } from '../schema/values.js';
-import { readKeptApart } from '../values.js';
+import { readSeparated } from '../values.js';
 
 const CARRIED_VALUE = message<CarriedValue>('CarriedValue', {
   index: unsigned(1, positive),
-  bytes: bytes(2, (reader, what) => keepable(readKeptApart(reader, what))),
+  bytes: bytes(2, (reader, what) => keepable(readSeparated(reader, what))),
 });
 
 /** Both lie in a `NodeMessage`, which has the group. */

@@ -4,7 +4,7 @@ import { ZERO_TIMESTAMP } from '../../clock/hybrid-clock.js';
 import type { LogIndex } from '../../machine/units.js';
 import type {
   Command,
-  Lapse,
+  Expiry,
   Operation,
   Reclaim,
   SequenceTake,
@@ -62,7 +62,7 @@ function writeCommand(writer: Writer, command: Command): void {
   writeUnsigned(writer, 16, command.basis);
   writeTimestamp(writer, 26, command.stampedAt);
   OPERATION.write(writer, command.operation);
-  for (const lapse of command.lapsed ?? []) writeNested(writer, 162, lapse, LAPSE.write);
+  for (const expiry of command.lapsed ?? []) writeNested(writer, 162, expiry, EXPIRY.write);
   if (command.take !== undefined) TAKE.write(writer, command.take);
   if (command.trim !== undefined) writeNested(writer, 442, command.trim, TRIM.write);
   writeBool(writer, 456, command.isUpgraded === true);
@@ -77,7 +77,7 @@ function readCommand(reader: Reader): Command {
   let basis = 0;
   let stampedAt = ZERO_TIMESTAMP;
   let operation: Operation | undefined;
-  const lapsed: Lapse[] = [];
+  const lapsed: Expiry[] = [];
   let take: SequenceTake | undefined;
   let trim: Trim | undefined;
   let reclaim: Reclaim | undefined;
@@ -98,7 +98,7 @@ function readCommand(reader: Reader): Command {
         stampedAt = readTimestamp(reader);
         break;
       case 162:
-        lapsed.push(readNested(reader, LAPSE.read));
+        lapsed.push(readNested(reader, EXPIRY.read));
         break;
       case 170:
       case 178:
@@ -176,7 +176,7 @@ function keepableOperation(operation: Operation): Operation {
 }
 
 /** Whether it is a lock or a hold that has come to its end; of neither, a key. */
-interface LapseFields {
+interface ExpiryFields {
   readonly name: string;
   readonly armedAt: LogIndex;
   readonly lock: boolean;
@@ -184,7 +184,7 @@ interface LapseFields {
   readonly agoMs: number;
 }
 
-const LAPSE_FIELDS = message<LapseFields>('Lapse', {
+const EXPIRY_FIELDS = message<ExpiryFields>('Lapse', {
   name: text(1, checkedKey),
   armedAt: unsigned(2, positive),
   lock: bool(3),
@@ -192,11 +192,11 @@ const LAPSE_FIELDS = message<LapseFields>('Lapse', {
   agoMs: unsigned(51),
 });
 
-const LAPSE: Codec<Lapse> = {
+const EXPIRY: Codec<Expiry> = {
   write: (writer, { space, name, armedAt, agoMs = 0 }) =>
-    LAPSE_FIELDS.write(writer, { name, armedAt, lock: space === 'lock', hold: space === 'hold', agoMs }),
+    EXPIRY_FIELDS.write(writer, { name, armedAt, lock: space === 'lock', hold: space === 'hold', agoMs }),
   read: (reader) => {
-    const { name, armedAt, lock, hold, agoMs } = LAPSE_FIELDS.read(reader);
+    const { name, armedAt, lock, hold, agoMs } = EXPIRY_FIELDS.read(reader);
     const space = hold ? 'hold' : lock ? 'lock' : 'key';
     return agoMs === 0 ? { space, name, armedAt } : { space, name, armedAt, agoMs };
   },

@@ -2,7 +2,7 @@
 
 import { compareTimestamps } from '../../clock/hybrid-clock.js';
 import { NEVER_WRITTEN, type KeyVersion } from '../../partition/key-entry.js';
-import type { PastPage } from '../../partition/mvcc/archived-revisions.js';
+import type { HistoryPage } from '../../partition/mvcc/archived-revisions.js';
 import type { Decoded } from '../../data/decoded.js';
 import { decoded, encoded, malformed } from '../fields.js';
 import { needed, text, unsigned } from '../schema/kinds.js';
@@ -40,7 +40,7 @@ export function decodeVersions(bytes: Uint8Array): Decoded<readonly KeyVersion[]
   return decoded(bytes, 'a page of the past', (reader) => PAGE_VERSIONS.read(reader).versions);
 }
 
-export const PAST_PAGE = message<PastPage>(
+export const HISTORY_PAGE = message<HistoryPage>(
   'PastPage',
   {
     key: text(1, checkedKey),

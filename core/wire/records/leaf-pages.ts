@@ -8,7 +8,7 @@ import { logIndex } from '../../machine/units.js';
 import { isEntityKey } from '../../operations/entity-command.js';
 import type { Contents } from '../../partition/contents.js';
 import type { KeyEntry } from '../../partition/key-entry.js';
-import { FIRST_LEAF_PAGE, pageName, type PastPage } from '../../partition/mvcc/archived-revisions.js';
+import { FIRST_LEAF_PAGE, pageName, type HistoryPage } from '../../partition/mvcc/archived-revisions.js';
 import { KEYS, LOCKS, PAST, SEQUENCES, type PagedMap } from '../../partition/paging/paged-maps.js';
 import { sizeOf, type ValueReference } from '../../partition/value-reference.js';
 import type { Decoded } from '../../data/decoded.js';
@@ -27,7 +27,7 @@ import { bool, text, unsigned } from '../schema/kinds.js';
 import { message } from '../schema/message.js';
 import { optionalPart, part } from '../schema/parts.js';
 import { checkedKey, readValue } from '../values.js';
-import { PAST_PAGE } from './archived-revisions.js';
+import { HISTORY_PAGE } from './archived-revisions.js';
 import { hasTimers } from './entity-record.js';
 import { readKeyEntry, writeKeyEntry } from './state-records.js';
 import { PAGE_REFERENCE } from './value-reference.js';
@@ -56,12 +56,12 @@ export const STORED_KEYS: StoredMap<KeyEntry> = {
   isTimed: (key, { expiresMs, value }) => expiresMs > 0 || (isEntityKey(key) && hasTimers(sizeOf(value))),
 };
 
-export const STORED_PAST: StoredMap<PastPage> = {
+export const STORED_HISTORY: StoredMap<HistoryPage> = {
   ...PAST,
   tag: 410,
-  write: (writer, _, page) => PAST_PAGE.write(writer, page),
+  write: (writer, _, page) => HISTORY_PAGE.write(writer, page),
   read(reader) {
-    const entry = PAST_PAGE.read(reader);
+    const entry = HISTORY_PAGE.read(reader);
     return { key: pageName(entry.key, entry.oldest), entry };
   },
   isTimed: () => false,
@@ -92,7 +92,7 @@ export const STORED_SEQUENCES: StoredMap<SequenceEntry> = {
 /** By their numbers, like `PAGED_MAPS`. */
 export const STORED_MAPS = [
   STORED_KEYS,
-  STORED_PAST,
+  STORED_HISTORY,
   STORED_LOCKS,
   STORED_SEQUENCES,
 ] as readonly unknown[] as readonly StoredMap<unknown>[];

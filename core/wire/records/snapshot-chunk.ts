@@ -25,7 +25,7 @@ import {
   forEachOfPage,
   isPageName,
   pageName,
-  type PastPage,
+  type HistoryPage,
 } from '../../partition/mvcc/archived-revisions.js';
 import {
   EMPTY_RETRY_TABLE,
@@ -50,7 +50,7 @@ import {
 } from '../fields.js';
 import { FLOOR, HOLD_ENTRY } from '../operations/hold-operations.js';
 import { LOCK_ENTRY } from '../operations/lock-operations.js';
-import { PAST_PAGE } from './archived-revisions.js';
+import { HISTORY_PAGE } from './archived-revisions.js';
 import type { Codec } from '../schema/field.js';
 import { digest, unsigned } from '../schema/kinds.js';
 import { message, type Named } from '../schema/message.js';
@@ -163,7 +163,7 @@ type WriteRecord<T> = (writer: Writer, name: string, record: T) => void;
 /** The kinds of records that have names, in their order. */
 const NAMED_RECORDS: readonly NamedRecords[] = [
   records('keys', 10, ({ keys }) => keys, writeKeyEntry, forEachReference),
-  records('past', 410, ({ past }) => past?.pages ?? emptyOrderedMap(), unnamed(PAST_PAGE), forEachOfPage),
+  records('past', 410, ({ past }) => past?.pages ?? emptyOrderedMap(), unnamed(HISTORY_PAGE), forEachOfPage),
   records('locks', 34, ({ locks }) => locks, named(LOCK_ENTRY)),
   records('sequences', 42, ({ sequences }) => sequences, unnamed(SEQUENCE_ENTRY)),
   records('prepared', 50, ({ transactions }) => transactions.prepared, named(PREPARED_TRANSACTION)),
@@ -283,7 +283,7 @@ export interface PartialState {
   readonly about: ReadTransactions;
   /** Absent until one is read. */
   readonly holds?: ReadHolds;
-  readonly past?: ReadPast;
+  readonly past?: ReadArchive;
   readonly owned?: OwnershipRecords;
   readonly retries: RetryTable;
   readonly firstRetry: number;
@@ -296,8 +296,8 @@ interface ReadHolds {
   readonly last: string;
 }
 
-interface ReadPast {
-  readonly pages: OrderedMap<PastPage>;
+interface ReadArchive {
+  readonly pages: OrderedMap<HistoryPage>;
   readonly last: string;
 }
 
@@ -385,7 +385,7 @@ function readChunk(
   const names: string[] = [];
   const entries: KeyEntry[] = [];
   const pageNames: string[] = [];
-  const pages: PastPage[] = [];
+  const pages: HistoryPage[] = [];
   const appendRead = (): void => {
     keys = appendEntries(keys, names.splice(0), entries.splice(0));
     const last = pageNames[pageNames.length - 1];
@@ -408,7 +408,7 @@ function readChunk(
         break;
       }
       case 410: {
-        const page = readNested(reader, PAST_PAGE.read);
+        const page = readNested(reader, HISTORY_PAGE.read);
         const name = pageName(page.key, page.oldest);
         if (name <= (pageNames[pageNames.length - 1] ?? past?.last ?? '')) {
           malformed(reader, 'the pages of a state are not in ascending order');
@@ -517,10 +517,10 @@ function readChunk(
 function checkPages(
   reader: Reader,
   keys: OrderedMap<KeyEntry>,
-  pages: OrderedMap<PastPage>,
+  pages: OrderedMap<HistoryPage>,
   written: number,
 ): void {
-  const check = (_: string, { key, newest, versions }: PastPage): void => {
+  const check = (_: string, { key, newest, versions }: HistoryPage): void => {
     if (!isPageName(versions.index, written)) {
       malformed(reader, `a page of the key "${key}" is named ${versions.index}, but ${written} were written`);
     }

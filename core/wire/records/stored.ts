@@ -36,7 +36,7 @@ import { oneOf } from '../schema/one-of.js';
 import { optional } from '../schema/optional.js';
 import { part } from '../schema/parts.js';
 import { bytes } from '../schema/values.js';
-import { readKeptApart } from '../values.js';
+import { readSeparated } from '../values.js';
 
 /** The bytes for the disk. Equal values give equal bytes. */
 export function encodeStored(stored: Stored): Uint8Array {
@@ -95,7 +95,7 @@ const CHUNK = message<StoredChunk>('StoredChunk', {
 
 const VALUE = message<StoredValue>('StoredValue', {
   type: 'Value',
-  bytes: bytes(1, (reader, what) => keepable(readKeptApart(reader, what))),
+  bytes: bytes(1, (reader, what) => keepable(readSeparated(reader, what))),
 });
 
 const COMMIT = message<StoredCommit>('StoredCommit', { type: 'Commit', index: unsigned(1) });

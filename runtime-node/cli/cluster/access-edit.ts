@@ -16,7 +16,7 @@ import { reasonOf, refuse, refuseArguments } from '../shared/refuse.js';
 import { replaceFile } from '../shared/replace-file.js';
 import { readTextFile } from '../../support/text-file.js';
 
-const LOCK_PATIENCE_MS = 3_000;
+const LOCK_TIMEOUT_MS = 3_000;
 const LOCK_PAUSE_MS = 20;
 
 export function readAccess(path: string): AccessFile {
@@ -50,7 +50,7 @@ export async function writeAccess(path: string, command: Command, next: () => Ac
 }
 
 async function takeLock(lock: string): Promise<string> {
-  const deadline = performance.now() + LOCK_PATIENCE_MS;
+  const deadline = performance.now() + LOCK_TIMEOUT_MS;
   for (;;) {
     try {
       closeSync(openSync(lock, 'wx'));

@@ -41,7 +41,7 @@ const FIRST_FILE: AccessFile = {
   users: new Map([['admin', { roles: ['admin'], tokens: [] }]]),
   revokedCertificates: [],
 };
-const MOST_DAYS = 36_500;
+const MAX_DAYS = 36_500;
 
 export function accessCommand(): Command {
   const access = new Command('access')
@@ -278,9 +278,9 @@ function without<T>(map: ReadonlyMap<string, T>, name: string): ReadonlyMap<stri
 
 function days(text: string): number {
   const count = wholeNumber('--days', 1)(text);
-  if (count > MOST_DAYS)
+  if (count > MAX_DAYS)
     throw new InvalidArgumentError(
-      `--days is at most ${MOST_DAYS}: leave it out for a token that never expires.`,
+      `--days is at most ${MAX_DAYS}: leave it out for a token that never expires.`,
     );
   return count;
 }

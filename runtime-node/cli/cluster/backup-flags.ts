@@ -33,7 +33,7 @@ export interface BackupFlags extends StoreFlags {
 
 const MEGABYTE = 1_000_000;
 const DAY_SECONDS = 86_400;
-const LEAST_KEY_LENGTH = 32;
+const MIN_KEY_LENGTH = 32;
 
 function storeOptions(): readonly Option[] {
   return [
@@ -200,8 +200,8 @@ function textOfKeyFile(file: string): string {
 }
 
 function checkedKey(text: string, file: string): Uint8Array {
-  if (text.length >= LEAST_KEY_LENGTH) return new TextEncoder().encode(text);
+  if (text.length >= MIN_KEY_LENGTH) return new TextEncoder().encode(text);
   throw new Error(
-    `a backup key needs ${LEAST_KEY_LENGTH} characters, but ${file} has ${text.length}: make one with \`openssl rand -hex 32\``,
+    `a backup key needs ${MIN_KEY_LENGTH} characters, but ${file} has ${text.length}: make one with \`openssl rand -hex 32\``,
   );
 }

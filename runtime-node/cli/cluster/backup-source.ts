@@ -37,7 +37,7 @@ export class BackupRefused extends Error {
 }
 
 /** Runs a command, and tells its refusal. */
-export async function tellingRefusals(json: boolean | undefined, work: () => Promise<void>): Promise<void> {
+export async function reportingRefusals(json: boolean | undefined, work: () => Promise<void>): Promise<void> {
   try {
     await work();
   } catch (error) {

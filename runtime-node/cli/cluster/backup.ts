@@ -15,7 +15,7 @@ import {
   BackupRefused,
   nodeSource,
   storeSource,
-  tellingRefusals,
+  reportingRefusals,
   type BackupSource,
   type NodeFlags,
 } from './backup-source.js';
@@ -54,19 +54,19 @@ Examples:
       "only what changed since this cluster's newest backup; a full one if there is none",
     )
     .option('--parent <id>', 'only what changed since this backup', backupId)
-    .action((flags: Flags) => tellingRefusals(flags.json, () => create(flags)));
+    .action((flags: Flags) => reportingRefusals(flags.json, () => create(flags)));
   addStoreOptions(subcommand(command, 'list', `list the backups${DIRECT}`)).action(
     (flags: Flags, own: Command) =>
-      tellingRefusals(flags.json, async () => list(await sourceOf(flags, own), flags)),
+      reportingRefusals(flags.json, async () => list(await sourceOf(flags, own), flags)),
   );
   addStoreOptions(subcommand(command, 'verify', `read backups completely, and name what is damaged${DIRECT}`))
     .argument('[id]', 'this backup and those on which it builds (default: all)', backupId)
     .action((id: string | undefined, flags: Flags, own: Command) =>
-      tellingRefusals(flags.json, async () => verify(await sourceOf(flags, own), id, flags)),
+      reportingRefusals(flags.json, async () => verify(await sourceOf(flags, own), id, flags)),
     );
   subcommand(command, 'gc', "delete what the node's retention does not keep, and left-overs")
     .option('--dry-run', 'only say what would be deleted')
-    .action((flags: Flags) => tellingRefusals(flags.json, () => collect(flags)));
+    .action((flags: Flags) => reportingRefusals(flags.json, () => collect(flags)));
   return command;
 }
 

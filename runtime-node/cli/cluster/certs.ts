@@ -27,7 +27,7 @@ interface CertsFlags {
 
 const LOOPBACK = ['localhost', '127.0.0.1', '::1'];
 const AUTHORITY_DAYS = 3_650;
-const MOST_NODES = 100;
+const MAX_NODES = 100;
 
 export function certsCommand(): Command {
   return new Command('certs')
@@ -66,7 +66,7 @@ Examples:
 
 async function certs(flags: CertsFlags, command: Command): Promise<void> {
   const { dir, days, renew = false } = flags;
-  if (flags.nodes > MOST_NODES) refuseArguments(command, `--nodes is at most ${MOST_NODES}.`);
+  if (flags.nodes > MAX_NODES) refuseArguments(command, `--nodes is at most ${MAX_NODES}.`);
   if (days > AUTHORITY_DAYS)
     refuseArguments(command, `--days is at most ${AUTHORITY_DAYS}: the authority lasts no longer.`);
   const { issueAuthority, issueForClient, issueForNode, validFor } = await import('../../tls/issue.js');

@@ -7,7 +7,7 @@ import {
   changeMembers,
   listMembers,
   transferLeader,
-  type ClusterAsk,
+  type ClusterRequest,
   type ClusterResult,
   type MembersChange,
 } from '../../client/cluster-client.js';
@@ -203,7 +203,7 @@ Example:
     });
 }
 
-export function askOf({ endpoints, timeout, ...flags }: AskFlags): ClusterAsk {
+export function askOf({ endpoints, timeout, ...flags }: AskFlags): ClusterRequest {
   return { endpoints, timeoutMs: timeout, tls: tlsOf(flags), adminApiKey: flags.adminApiKeyFile?.keys[0] };
 }
 
@@ -238,7 +238,7 @@ async function change(command: Command, wanted: MembersChange): Promise<void> {
 
 /** A node with placed replicas hands them over before it is removed. The cluster continues with that as long as it is asked. */
 async function changeAfterDrain(
-  ask: ClusterAsk,
+  ask: ClusterRequest,
   wanted: MembersChange,
   waitTimeoutMs: number,
 ): Promise<ClusterResult> {
@@ -265,7 +265,7 @@ function isMade({ members }: MembersAnswer, { add = [], remove = [] }: MembersCh
 
 /** Until every partition is where the roster wants it; undefined when that takes too long. */
 async function waitUntilSettled(
-  ask: ClusterAsk,
+  ask: ClusterRequest,
   showProgress: boolean,
   waitTimeoutMs: number,
 ): Promise<MembersAnswer | undefined> {

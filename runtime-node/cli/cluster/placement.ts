@@ -14,10 +14,10 @@ import {
   plannedRangeMoves,
   planTable,
 } from '../../protocol/placement-tables.js';
-import { addSubcommands, EXIT_CODES, runAdmin, tellingOf, withAdminOptions } from '../shared/admin-call.js';
+import { addSubcommands, EXIT_CODES, runAdmin, resultOf, withAdminOptions } from '../shared/admin-call.js';
 import { wholeNumber } from '../shared/arguments.js';
 import { reportIfAny } from './ranges.js';
-import { done, type Telling } from '../shared/service.js';
+import { done, type CommandResult } from '../shared/service.js';
 import { tables } from '../../support/table.js';
 
 interface MoveFlags {
@@ -57,16 +57,16 @@ Examples:
   return addSubcommands(command, [factorCommand(), moveCommand()]);
 }
 
-async function show(client: WavetankClient): Promise<Telling> {
+async function show(client: WavetankClient): Promise<CommandResult> {
   const report = await client.getPlacementReport();
   const text = tables(nodeTable(report), partitionTable(report), moveTable(report));
   return done(`${text}\n${settingsOf(report)}`, 'got', { ...report });
 }
 
-async function plan(client: WavetankClient): Promise<Telling> {
+async function plan(client: WavetankClient): Promise<CommandResult> {
   const report = await client.getPlacementReport({ dryRun: true });
   const measured = report.ranges.length === 0 ? undefined : await client.planRanges();
-  if (measured?.success === false) return tellingOf(measured, '');
+  if (measured?.success === false) return resultOf(measured, '');
   const plannedMoves = [...plannedRangeMoves(measured?.ranges ?? []), ...report.plannedMoves];
   const text = tables(moveTable({ ...report, recentMoves: [] }), planTable(plannedMoves));
   const none = plannedMoves.length === 0 ? 'no move is planned\n' : '';
@@ -95,7 +95,7 @@ function factorCommand(): Command {
         const goal = factor === 0 ? "the cluster's replication factor" : `the replication factor ${factor}`;
         const isIdle = answer.success && !(await client.getClusterPlacement()).rebalancerEnabled;
         const note = isIdle ? '; no replica moves while the rebalancer is off (serve --rebalance)' : '';
-        return tellingOf(answer, `partition ${partition} has ${goal}${note}`);
+        return resultOf(answer, `partition ${partition} has ${goal}${note}`);
       }),
     );
 }
@@ -119,22 +119,22 @@ async function move(
   client: WavetankClient,
   wanted: ReplicaMove,
   { wait, waitTimeout }: MoveFlags,
-): Promise<Telling> {
+): Promise<CommandResult> {
   const { outcome, refusal, reason } = await client.moveReplica(wanted);
   const success = outcome === 'Done' || outcome === 'Unchanged';
   const verdict = { success, status: refusal ?? outcome, reason };
-  if (!success || !wait) return tellingOf(verdict, reason);
+  if (!success || !wait) return resultOf(verdict, reason);
   const { partitionId, fromNodeId, toNodeId } = wanted;
   const deadline = performance.now() + waitTimeout;
   while (performance.now() < deadline) {
     const partition = (await reportIfAny(client))?.partitions.find((one) => one.partitionId === partitionId);
     if (partition?.state === 'Active') {
       if (partition.replicas.some(({ nodeId }) => nodeId === toNodeId))
-        return tellingOf(
+        return resultOf(
           verdict,
           `moved a replica of partition ${partitionId} from node ${fromNodeId} to node ${toNodeId}`,
         );
-      return tellingOf(
+      return resultOf(
         { success: false, status: 'CalledOff', reason: `a later move replaced it: ${partition.reason}` },
         '',
       );
@@ -142,5 +142,5 @@ async function move(
     await sleep(POLL_EVERY_MS);
   }
   const late = `the move is agreed, but the data has not followed within ${waitTimeout} ms; \`wavetank placement\` shows it`;
-  return tellingOf({ success: false, status: 'Unknown', reason: late }, '');
+  return resultOf({ success: false, status: 'Unknown', reason: late }, '');
 }

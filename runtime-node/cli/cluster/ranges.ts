@@ -8,8 +8,8 @@ import type { CallOptions } from '../../client/retry-policy.js';
 import type { PlacementReport } from '../../protocol/placement-report.js';
 import { measuredTable, plannedRangeMoves, planTable, rangeTable } from '../../protocol/placement-tables.js';
 import { keyText } from '../../protocol/range-words.js';
-import { addSubcommands, EXIT_CODES, runAdmin, tellingOf, withAdminOptions } from '../shared/admin-call.js';
-import { done, type Telling } from '../shared/service.js';
+import { addSubcommands, EXIT_CODES, runAdmin, resultOf, withAdminOptions } from '../shared/admin-call.js';
+import { done, type CommandResult } from '../shared/service.js';
 import { tables } from '../../support/table.js';
 
 const KEY_SPACE = 'the text before the last / of its keys';
@@ -41,7 +41,7 @@ Examples:
   return addSubcommands(command, [registerCommand(), unregisterCommand(), splitCommand(), mergeCommand()]);
 }
 
-async function list(client: WavetankClient, keySpace: string, options: CallOptions): Promise<Telling> {
+async function list(client: WavetankClient, keySpace: string, options: CallOptions): Promise<CommandResult> {
   const { keySpaces } = await client.getRanges(keySpace);
   const ranges = keySpaces.flatMap((space) =>
     space.descriptors.map((range) => ({ keySpace: space.keySpace, ...range })),
@@ -61,7 +61,7 @@ async function list(client: WavetankClient, keySpace: string, options: CallOptio
   return done(tables(rangeTable({ ranges, partitions })).trimEnd(), 'got', { keySpaces, partitions });
 }
 
-async function plan(client: WavetankClient, keySpace: string): Promise<Telling> {
+async function plan(client: WavetankClient, keySpace: string): Promise<CommandResult> {
   const answer = await client.planRanges();
   const ranges = answer.ranges.filter((range) => keySpace === '' || range.keySpace === keySpace);
   const moves = plannedRangeMoves(ranges);
@@ -69,7 +69,7 @@ async function plan(client: WavetankClient, keySpace: string): Promise<Telling> 
     tables(measuredTable(ranges), planTable(moves)) +
     (moves.length === 0 ? 'no split or merge is planned' : '');
   const shown = { ...answer, ranges };
-  return tellingOf(shown, text.trimEnd());
+  return resultOf(shown, text.trimEnd());
 }
 
 /** The report needs a leader of partition 0 and a permission, and the ranges need neither. */
@@ -91,7 +91,7 @@ function registerCommand(): Command {
       runAdmin(self, async (client) => {
         const answer = await client.registerKeyRange(keySpace);
         const name = keyText(keySpace);
-        return tellingOf(answer, answer.seeded ? `registered ${name}` : `unchanged: ${name} is registered`);
+        return resultOf(answer, answer.seeded ? `registered ${name}` : `unchanged: ${name} is registered`);
       }),
     );
 }
@@ -102,7 +102,7 @@ function unregisterCommand(): Command {
     .argument('<key-space>', KEY_SPACE)
     .action((keySpace: string, _flags: unknown, self: Command) =>
       runAdmin(self, async (client, options) =>
-        tellingOf(
+        resultOf(
           await client.removeKeyRange(keySpace, options),
           `${keyText(keySpace)} is placed by its hash`,
         ),
@@ -118,7 +118,7 @@ function splitCommand(): Command {
     .action((keySpace: string, key: string, _flags: unknown, self: Command) =>
       runAdmin(self, async (client, options) => {
         const answer = await client.splitRange(keySpace, key, options);
-        return tellingOf(
+        return resultOf(
           answer,
           `split at ${keyText(key)}: the upper part is in partition ${answer.newPartitionId}`,
         );
@@ -134,7 +134,7 @@ function mergeCommand(): Command {
         const answer = await client.mergeRanges(options);
         const { merges } = answer;
         const nothing = 'nothing to merge: no two neighbours are both small (rangeMergeMinSize) and quiet';
-        return tellingOf(
+        return resultOf(
           answer,
           merges === 0 ? nothing : `merged ${merges} pair${merges === 1 ? '' : 's'} of ranges`,
         );

@@ -8,7 +8,7 @@ import { MAX_MEMBERS } from '../../../core/placement/roster.js';
 import type { Restored, RestoreRequest } from '../../store/backups/restore.js';
 import { wholeNumber } from '../shared/arguments.js';
 import { addStoreOptions, storeOptionsOf, type StoreFlags } from './backup-flags.js';
-import { backupId, tellingRefusals } from './backup-source.js';
+import { backupId, reportingRefusals } from './backup-source.js';
 import { moment } from '../data/key-value.js';
 import { refuseArguments } from '../shared/refuse.js';
 import { DEFAULT_PARTITIONS } from './serve.js';
@@ -69,7 +69,7 @@ Examples:
   wavetank restore --backup-store s3://backups/wavetank --to restored --nodes 5 --at 2026-11-21T20:00:00Z`,
     )
     .action((id: string | undefined, flags: Flags, own: Command) =>
-      tellingRefusals(flags.json, () => run(id, flags, own)),
+      reportingRefusals(flags.json, () => run(id, flags, own)),
     );
   return addStoreOptions(command);
 }

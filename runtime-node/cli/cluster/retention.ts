@@ -3,7 +3,7 @@
 import { Command, InvalidArgumentError } from 'commander';
 
 import type { RetentionPolicy } from '../../../core/partition/mvcc/policies.js';
-import { operate, type ClusterAsk, type ClusterResult } from '../../client/cluster-client.js';
+import { operate, type ClusterRequest, type ClusterResult } from '../../client/cluster-client.js';
 import { answerOf, type CompactAnswer, type PoliciesAnswer } from '../../protocol/retention-answers.js';
 import { wholeNumber } from '../shared/arguments.js';
 import { askOf, EXIT_CODES, tell, withAskOptions, type AskFlags } from './members.js';
@@ -128,7 +128,7 @@ Example:
     });
 }
 
-function post(ask: ClusterAsk, route: string, body: object): Promise<ClusterResult> {
+function post(ask: ClusterRequest, route: string, body: object): Promise<ClusterResult> {
   return operate(ask, 'POST', `/v1/retention/${route}`, body);
 }
 
@@ -171,7 +171,7 @@ function withHint({ policies, defaults }: PoliciesAnswer): string {
 
 /** First all leaders apply the retention. Then one node after the other rewrites its files. */
 async function compactAll(
-  ask: ClusterAsk,
+  ask: ClusterRequest,
   summary: (listed: PoliciesAnswer) => string,
 ): Promise<ClusterResult> {
   const listed = await operate<PoliciesAnswer>(ask, 'GET', '/v1/retention', undefined);

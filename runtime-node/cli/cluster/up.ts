@@ -57,19 +57,19 @@ interface UpFlags
 }
 
 const DEFAULT_CLIENT_PORT = 2070;
-const MOST_NODES = 7;
+const MAX_NODES = 7;
 const ASK_EVERY_MS = 100;
 /** A start seldom takes longer; then a person wants to know what is missing. */
 const TELL_AFTER_MS = 5_000;
 /** Longer than a node gives itself to stop. */
-const STOP_PATIENCE_MS = 15_000;
+const STOP_TIMEOUT_MS = 15_000;
 /** This command has started them itself, on this machine: whose certificate they have is no question. */
 const OWN_NODES = { insecure: true };
 
 export function upCommand(): Command {
   const command = new Command('up')
     .description('run a cluster on this machine, each node a process of its own')
-    .option('--nodes <number>', `an odd number of nodes, up to ${MOST_NODES}`, wholeNumber('--nodes', 1), 3)
+    .option('--nodes <number>', `an odd number of nodes, up to ${MAX_NODES}`, wholeNumber('--nodes', 1), 3)
     .option(
       '--client-port <port>',
       "the first node's port for clients; the next ones are 10 further each, ports for peers 5 above",
@@ -116,14 +116,14 @@ Examples:
 
 async function up(flags: UpFlags, command: Command): Promise<void> {
   const service = await serviceOf(flags.system, command);
-  if ((flags.nodes % 2 === 0 && machineIn(service) === undefined) || flags.nodes > MOST_NODES) {
+  if ((flags.nodes % 2 === 0 && machineIn(service) === undefined) || flags.nodes > MAX_NODES) {
     const why =
-      flags.nodes > MOST_NODES
+      flags.nodes > MAX_NODES
         ? 'that is more than one machine should run'
         : 'an even number bears no more failures';
     refuseArguments(
       command,
-      `--nodes wants an odd number from 1 to ${MOST_NODES}, but is ${flags.nodes}: ${why}. For example --nodes 3.`,
+      `--nodes wants an odd number from 1 to ${MAX_NODES}, but is ${flags.nodes}: ${why}. For example --nodes 3.`,
     );
   }
   if (lastPort(flags) > 65_535) {
@@ -223,7 +223,7 @@ function startCluster(plan: readonly PlannedNode[], service: Service | undefined
     const patience = setTimeout(() => {
       say(`Nodes ${[...running].map(({ planned }) => planned.id).join(', ')} do not stop, and are killed.`);
       kill();
-    }, STOP_PATIENCE_MS);
+    }, STOP_TIMEOUT_MS);
     await Promise.all(children.map(({ ended }) => ended));
     clearTimeout(patience);
     say('Stopped.');

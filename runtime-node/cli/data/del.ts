@@ -3,9 +3,9 @@
 import { Command } from 'commander';
 
 import { infoJson, noKey, withKeyValueOptions } from './key-value.js';
-import { done, no, PROCESS_SEAT, runService, type Seat, type ServiceFlags } from '../shared/service.js';
+import { done, no, PROCESS_IO, runService, type CommandIo, type ServiceFlags } from '../shared/service.js';
 
-export function delCommand(seat: Seat = PROCESS_SEAT): Command {
+export function delCommand(io: CommandIo = PROCESS_IO): Command {
   return withKeyValueOptions(new Command('del').description('delete a key').argument('<key>'))
     .addHelpText(
       'after',
@@ -17,7 +17,7 @@ Example:
   wavetank del greeting`,
     )
     .action((key: string, flags: ServiceFlags) =>
-      runService(seat, flags, async ({ keys }) => {
+      runService(io, flags, async ({ keys }) => {
         const result = await keys.delete(key, { ephemeral: flags.ephemeral === true });
         if (!result.deleted) return no(noKey(key), 'doesNotExist');
         return done(

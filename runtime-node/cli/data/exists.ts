@@ -3,9 +3,9 @@
 import { Command } from 'commander';
 
 import { infoJson, noKey, readOptions, withReadOptions, type ReadFlags } from './key-value.js';
-import { done, no, PROCESS_SEAT, runService, type Seat } from '../shared/service.js';
+import { done, no, PROCESS_IO, runService, type CommandIo } from '../shared/service.js';
 
-export function existsCommand(seat: Seat = PROCESS_SEAT): Command {
+export function existsCommand(io: CommandIo = PROCESS_IO): Command {
   return withReadOptions(new Command('exists').description('say whether a key exists').argument('<key>'))
     .addHelpText(
       'after',
@@ -16,7 +16,7 @@ Example:
   wavetank exists greeting && echo hello`,
     )
     .action((key: string, flags: ReadFlags) =>
-      runService(seat, flags, async ({ keys }) => {
+      runService(io, flags, async ({ keys }) => {
         const found = await keys.stat(key, readOptions(flags));
         if (found === undefined) return no(noKey(key, flags), 'doesNotExist');
         return done(`${JSON.stringify(key)} exists, revision ${found.revision}`, 'exists', infoJson(found));

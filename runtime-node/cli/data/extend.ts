@@ -4,9 +4,9 @@ import { Command } from 'commander';
 
 import { wholeNumber } from '../shared/arguments.js';
 import { infoJson, noKey, withKeyValueOptions } from './key-value.js';
-import { done, no, PROCESS_SEAT, runService, type Seat, type ServiceFlags } from '../shared/service.js';
+import { done, no, PROCESS_IO, runService, type CommandIo, type ServiceFlags } from '../shared/service.js';
 
-export function extendCommand(seat: Seat = PROCESS_SEAT): Command {
+export function extendCommand(io: CommandIo = PROCESS_IO): Command {
   const command = new Command('extend')
     .description('give a key a new time to live, from now')
     .argument('<key>')
@@ -22,7 +22,7 @@ Example:
   wavetank extend sessions/17 60000`,
     )
     .action((key: string, ms: number, flags: ServiceFlags) =>
-      runService(seat, flags, async ({ keys }) => {
+      runService(io, flags, async ({ keys }) => {
         const result = await keys.extend(key, ms, { ephemeral: flags.ephemeral === true });
         if (!result.extended) return no(noKey(key), 'doesNotExist');
         return done(`${JSON.stringify(key)} lives for ${ms} ms from now`, 'extended', infoJson(result));

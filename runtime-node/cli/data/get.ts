@@ -5,7 +5,7 @@ import { Command } from 'commander';
 import type { KeyValue } from '../../client/keys.js';
 import { ExitCode } from '../shared/exit-codes.js';
 import { infoJson, noKey, readOptions, valueJson, withReadOptions, type ReadFlags } from './key-value.js';
-import { done, no, PROCESS_SEAT, runService, type Seat, type Telling } from '../shared/service.js';
+import { done, no, PROCESS_IO, runService, type CommandIo, type CommandResult } from '../shared/service.js';
 
 const END_OF_LINE = new Uint8Array([10]);
 
@@ -13,7 +13,7 @@ interface GetFlags extends ReadFlags {
   readonly raw?: boolean;
 }
 
-export function getCommand(seat: Seat = PROCESS_SEAT): Command {
+export function getCommand(io: CommandIo = PROCESS_IO): Command {
   return withReadOptions(new Command('get').description('print the value of a key').argument('<key>'))
     .option('--raw', "print the value's bytes and nothing else, not even an end of line")
     .addHelpText(
@@ -28,11 +28,11 @@ Examples:
   wavetank get photos/1 --raw > photo.jpg`,
     )
     .action((key: string, flags: GetFlags) =>
-      runService(seat, flags, async ({ keys }) => tell(key, await keys.get(key, readOptions(flags)), flags)),
+      runService(io, flags, async ({ keys }) => tell(key, await keys.get(key, readOptions(flags)), flags)),
     );
 }
 
-function tell(key: string, found: KeyValue | undefined, flags: GetFlags): Telling {
+function tell(key: string, found: KeyValue | undefined, flags: GetFlags): CommandResult {
   if (found === undefined) return no(noKey(key, flags), 'doesNotExist');
   const { value } = found;
   const json = { ...valueJson(value), ...infoJson(found) };

@@ -8,12 +8,12 @@ import { moment } from './key-value.js';
 import {
   done,
   no,
-  PROCESS_SEAT,
+  PROCESS_IO,
   runService,
   timeJson,
   timeText,
   withServiceOptions,
-  type Seat,
+  type CommandIo,
   type ServiceFlags,
 } from '../shared/service.js';
 
@@ -21,7 +21,7 @@ const EXIT_CODES = `
 Exit codes: 0 done, 1 there is no such hold, or no more; 2 bad arguments; 3 unknown whether it was done; 69 the cluster does
 not answer.`;
 
-export function holdCommand(seat: Seat = PROCESS_SEAT): Command {
+export function holdCommand(io: CommandIo = PROCESS_IO): Command {
   const command = new Command('hold').description('keep the past readable for a while').addHelpText(
     'after',
     `
@@ -35,7 +35,7 @@ Examples:
   wavetank hold floor`,
   );
   for (const make of [acquire, renew, release, floor]) {
-    command.addCommand(make(seat).showHelpAfterError('(add --help to see what is expected)').exitOverride());
+    command.addCommand(make(io).showHelpAfterError('(add --help to see what is expected)').exitOverride());
   }
   return command;
 }
@@ -49,13 +49,13 @@ function holdOf(name: string, description: string, example: string): Command {
 
 const LEASE = 'the lease; counts from now';
 
-function acquire(seat: Seat): Command {
+function acquire(io: CommandIo): Command {
   return holdOf('acquire', 'hold a time', 'acquire report 2026-11-21T20:00:00Z 60000')
     .argument('<holder>', 'in whose name; the same holder and time have one hold, whose lease begins anew')
     .argument('<time>', 'milliseconds since 1970, or an ISO date', (text) => moment(text, '<time>'))
     .argument('<ms>', LEASE, wholeNumber('<ms>', 1))
     .action((holder: string, time: Date, ms: number, flags: ServiceFlags) =>
-      runService(seat, flags, async ({ holds }) => {
+      runService(io, flags, async ({ holds }) => {
         const { id, expires } = await holds.acquire(holder, time, { leaseMs: ms });
         const text = `held ${time.toISOString()} for ${ms} ms, until ${timeText(expires)} at least, hold ${id}`;
         return done(text, 'acquired', { holdId: id, leaseExpiry: timeJson(expires) });
@@ -63,12 +63,12 @@ function acquire(seat: Seat): Command {
     );
 }
 
-function renew(seat: Seat): Command {
+function renew(io: CommandIo): Command {
   return holdOf('renew', 'give a hold a new lease', 'renew 3f2c9a1be07d45c8a1b2c3d4e5f60718 60000')
     .argument('<hold>', 'its id, as `acquire` printed it')
     .argument('<ms>', LEASE, wholeNumber('<ms>', 1))
     .action((hold: string, ms: number, flags: ServiceFlags) =>
-      runService(seat, flags, async ({ holds }) => {
+      runService(io, flags, async ({ holds }) => {
         const expires = await holds.renew(hold, { leaseMs: ms });
         if (expires === undefined) return noHold(hold);
         const text = `renewed for ${ms} ms, until ${timeText(expires)} at least`;
@@ -77,20 +77,20 @@ function renew(seat: Seat): Command {
     );
 }
 
-function release(seat: Seat): Command {
+function release(io: CommandIo): Command {
   return holdOf('release', 'give a hold back', 'release 3f2c9a1be07d45c8a1b2c3d4e5f60718')
     .argument('<hold>', 'its id, as `acquire` printed it')
     .action((hold: string, flags: ServiceFlags) =>
-      runService(seat, flags, async ({ holds }) =>
+      runService(io, flags, async ({ holds }) =>
         (await holds.release(hold)) ? done(`released the hold ${hold}`, 'released') : noHold(hold),
       ),
     );
 }
 
-function floor(seat: Seat): Command {
+function floor(io: CommandIo): Command {
   return holdOf('floor', 'say which time is the earliest that is held', 'floor').action(
     (flags: ServiceFlags) =>
-      runService(seat, flags, async ({ holds }) => {
+      runService(io, flags, async ({ holds }) => {
         const found = await holds.floor();
         const { timestamp, live } = found;
         return done(describe(found), 'got', {

@@ -9,13 +9,13 @@ import { refuseArguments } from '../shared/refuse.js';
 import {
   done,
   no,
-  PROCESS_SEAT,
+  PROCESS_IO,
   runService,
   timeJson,
   timeText,
   withEphemeralOption,
   withServiceOptions,
-  type Seat,
+  type CommandIo,
   type ServiceFlags,
 } from '../shared/service.js';
 import { nameText } from '../shared/terminal.js';
@@ -34,7 +34,7 @@ function lockCommandOf(name: string, description: string): Command {
   return withEphemeralOption(withServiceOptions(command));
 }
 
-export function lockCommand(seat: Seat = PROCESS_SEAT): Command {
+export function lockCommand(io: CommandIo = PROCESS_IO): Command {
   return lockCommandOf('lock', 'take a lock')
     .argument('<ms>', 'its lease', wholeNumber('<ms>', 1))
     .option('--owner <text>', 'in whose name; default: 32 random hex characters, which are printed')
@@ -53,10 +53,10 @@ Examples:
   wavetank lock jobs/nightly 60000 --wait 5000 --json`,
     )
     .action((resource: string, ms: number, flags: LockFlags) =>
-      runService(seat, flags, async ({ locks }) => {
+      runService(io, flags, async ({ locks }) => {
         const { owner, wait = 0, retry } = flags;
         const ephemeral = flags.ephemeral === true;
-        const named = owner ?? seat.held?.ownerOf({ resource, ephemeral });
+        const named = owner ?? io.held?.ownerOf({ resource, ephemeral });
         const lock = await locks.acquire(resource, {
           expiresMs: ms,
           waitMs: wait,
@@ -68,14 +68,14 @@ Examples:
         });
         if (!lock.isAcquired) return no(`${JSON.stringify(resource)} is held by somebody else`, 'busy');
         const holder = String(lock.owner);
-        seat.held?.took({ resource, ephemeral, owner: holder });
+        io.held?.took({ resource, ephemeral, owner: holder });
         const text = `locked ${JSON.stringify(resource)} for ${ms} ms, owner ${nameText(holder)}, fencing token ${lock.fencingToken}`;
         return done(text, 'locked', { owner: holder, fencingToken: lock.fencingToken });
       }),
     );
 }
 
-export function extendLockCommand(seat: Seat = PROCESS_SEAT): Command {
+export function extendLockCommand(io: CommandIo = PROCESS_IO): Command {
   return lockCommandOf('extend-lock', 'give a lock a new lease, from now')
     .argument('<ms>', 'the lease; may be less than what is left', wholeNumber('<ms>', 1))
     .option('--owner <text>', 'who holds it')
@@ -89,13 +89,13 @@ Example:
   wavetank extend-lock jobs/nightly 60000 --owner me`,
     )
     .action((resource: string, ms: number, flags: OwnerFlags, self: Command) => {
-      const owner = ownerOf(seat, resource, flags, self);
+      const owner = ownerOf(io, resource, flags, self);
       const ephemeral = flags.ephemeral === true;
-      return runService(seat, flags, async ({ locks }) => {
+      return runService(io, flags, async ({ locks }) => {
         const options = { ephemeral, timeoutMs: flags.timeout };
         const fencingToken = await locks.extend(resource, owner, ms, options).catch((error: unknown) => {
           const isLost = isWavetankError(error) && ['lockDoesNotExist', 'invalidOwner'].includes(error.code);
-          if (isLost) seat.held?.gave({ resource, ephemeral });
+          if (isLost) io.held?.gave({ resource, ephemeral });
           throw error;
         });
         const text = `${JSON.stringify(resource)} is locked for ${ms} ms from now, fencing token ${fencingToken}`;
@@ -104,7 +104,7 @@ Example:
     });
 }
 
-export function unlockCommand(seat: Seat = PROCESS_SEAT): Command {
+export function unlockCommand(io: CommandIo = PROCESS_IO): Command {
   return lockCommandOf('unlock', 'give a lock back')
     .option('--owner <text>', 'who holds it')
     .addHelpText(
@@ -117,11 +117,11 @@ Example:
   wavetank unlock jobs/nightly --owner me`,
     )
     .action((resource: string, flags: OwnerFlags, self: Command) => {
-      const owner = ownerOf(seat, resource, flags, self);
+      const owner = ownerOf(io, resource, flags, self);
       const ephemeral = flags.ephemeral === true;
-      return runService(seat, flags, async ({ locks }) => {
+      return runService(io, flags, async ({ locks }) => {
         const isReleased = await locks.release(resource, owner, { ephemeral, timeoutMs: flags.timeout });
-        seat.held?.gave({ resource, ephemeral });
+        io.held?.gave({ resource, ephemeral });
         const name = JSON.stringify(resource);
         return isReleased
           ? done(`unlocked ${name}`, 'unlocked')
@@ -130,7 +130,7 @@ Example:
     });
 }
 
-export function getLockCommand(seat: Seat = PROCESS_SEAT): Command {
+export function getLockCommand(io: CommandIo = PROCESS_IO): Command {
   return lockCommandOf('get-lock', 'say who holds a lock')
     .addHelpText(
       'after',
@@ -141,7 +141,7 @@ Example:
   wavetank get-lock jobs/nightly`,
     )
     .action((resource: string, flags: ServiceFlags) =>
-      runService(seat, flags, async ({ locks }) => {
+      runService(io, flags, async ({ locks }) => {
         const ephemeral = flags.ephemeral === true;
         const info = await locks.info(resource, { ephemeral, timeoutMs: flags.timeout });
         const name = JSON.stringify(resource);
@@ -155,9 +155,9 @@ Example:
     );
 }
 
-function ownerOf(seat: Seat, resource: string, flags: OwnerFlags, command: Command): string {
+function ownerOf(io: CommandIo, resource: string, flags: OwnerFlags, command: Command): string {
   const ephemeral = flags.ephemeral === true;
-  const owner = flags.owner ?? seat.held?.ownerOf({ resource, ephemeral });
+  const owner = flags.owner ?? io.held?.ownerOf({ resource, ephemeral });
   if (owner !== undefined) return owner;
   return refuseArguments(
     command,

@@ -13,7 +13,7 @@ import {
   withKeyValueOptions,
   type ReadFlags,
 } from './key-value.js';
-import { done, PROCESS_SEAT, runService, type Seat, type Telling } from '../shared/service.js';
+import { done, PROCESS_IO, runService, type CommandIo, type CommandResult } from '../shared/service.js';
 import { table } from '../../support/table.js';
 import { nameText } from '../shared/terminal.js';
 
@@ -35,29 +35,29 @@ function withRowsOptions(command: Command): Command {
   return withKeyValueOptions(command).addOption(readModeOption()).addOption(atOption());
 }
 
-export function getByBucketCommand(seat: Seat = PROCESS_SEAT): Command {
+export function getByBucketCommand(io: CommandIo = PROCESS_IO): Command {
   const command = new Command('get-by-bucket')
     .description('print the keys of a bucket, which is the text before the last / of a key')
     .argument('<prefix>');
   return withRowsOptions(command)
     .addHelpText('after', `\n${EXIT_CODES}\n\nExample:\n  wavetank get-by-bucket users`)
     .action((prefix: string, flags: ReadFlags) =>
-      runService(seat, flags, async ({ keys }) => tell(await keys.getByBucket(prefix, rowsOptions(flags)))),
+      runService(io, flags, async ({ keys }) => tell(await keys.getByBucket(prefix, rowsOptions(flags)))),
     );
 }
 
-export function scanCommand(seat: Seat = PROCESS_SEAT): Command {
+export function scanCommand(io: CommandIo = PROCESS_IO): Command {
   const command = new Command('scan')
     .description('print all keys that begin with a prefix, in the whole cluster')
     .argument('<prefix>');
   return withRowsOptions(command)
     .addHelpText('after', `\n${EXIT_CODES}\n\nExample:\n  wavetank scan user --json`)
     .action((prefix: string, flags: ReadFlags) =>
-      runService(seat, flags, async ({ keys }) => tell(await keys.scan(prefix, rowsOptions(flags)))),
+      runService(io, flags, async ({ keys }) => tell(await keys.scan(prefix, rowsOptions(flags)))),
     );
 }
 
-export function rangeCommand(seat: Seat = PROCESS_SEAT): Command {
+export function rangeCommand(io: CommandIo = PROCESS_IO): Command {
   const command = new Command('range')
     .description('print the keys of a bucket between two bounds, a page at a time')
     .argument('<prefix>');
@@ -79,7 +79,7 @@ Examples:
   wavetank range users --all --json`,
     )
     .action((prefix: string, flags: RangeFlags) =>
-      runService(seat, flags, async ({ keys }) => {
+      runService(io, flags, async ({ keys }) => {
         const options = rangeOptions(flags);
         if (flags.all === true) {
           const rows: Row[] = [];
@@ -110,7 +110,7 @@ function rangeOptions(flags: RangeFlags): RangeOptions {
 }
 
 /** @param cursor null after the last page, undefined where there are no pages. */
-function tell(items: readonly Row[], cursor?: string | null): Telling {
+function tell(items: readonly Row[], cursor?: string | null): CommandResult {
   const rows = items.map(({ key, value, revision }) => [nameText(key), `${revision}`, valueText(value)]);
   const list = rows.length === 0 ? 'no keys' : table(['key', 'revision', 'value'], rows).trimEnd();
   const text = typeof cursor === 'string' ? `${list}\nmore: --cursor ${cursor}` : list;

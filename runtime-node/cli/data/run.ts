@@ -15,13 +15,13 @@ import { reasonOf } from '../shared/refuse.js';
 import {
   done,
   no,
-  PROCESS_SEAT,
+  PROCESS_IO,
   runService,
   timeJson,
   withServiceOptions,
-  type Seat,
+  type CommandIo,
   type ServiceFlags,
-  type Telling,
+  type CommandResult,
 } from '../shared/service.js';
 import { table } from '../../support/table.js';
 import { nameText } from '../shared/terminal.js';
@@ -34,7 +34,7 @@ interface RunFlags extends ServiceFlags {
 
 const PRIORITIES: readonly TransactionPriority[] = ['background', 'low', 'normal', 'high', 'critical'];
 
-export function runCommand(seat: Seat = PROCESS_SEAT): Command {
+export function runCommand(io: CommandIo = PROCESS_IO): Command {
   const command = new Command('run')
     .description('run a script, as one transaction')
     .argument('<file>', 'the script; - for stdin');
@@ -56,7 +56,7 @@ Examples:
   wavetank run reserve.script --param stock=stock/42 --param quantity=2 --json`,
     )
     .action(async (file: string, flags: RunFlags) => {
-      await runService(seat, flags, async (client) => {
+      await runService(io, flags, async (client) => {
         const source = await textOf(file);
         return runScript(client, source, flags.param ?? {}, flags.priority, file === '-' ? 'stdin' : file);
       });
@@ -87,7 +87,7 @@ export async function runScript(
   parameters: ScriptParameters,
   priority: TransactionPriority,
   where: string,
-): Promise<Telling> {
+): Promise<CommandResult> {
   try {
     return tell(await client.script(source).run(parameters, { priority }));
   } catch (error) {
@@ -95,12 +95,12 @@ export async function runScript(
     const { code, reason } = error;
     if (code !== 'errored' && code !== 'aborted') throw error;
     const isSyntax = code === 'errored' && reason.startsWith('Syntax error');
-    const telling = no(`${where}: ${reason}`, isSyntax ? 'syntaxError' : code, { reason });
-    return isSyntax ? { ...telling, exitCode: ExitCode.badArguments } : telling;
+    const commandResult = no(`${where}: ${reason}`, isSyntax ? 'syntaxError' : code, { reason });
+    return isSyntax ? { ...commandResult, exitCode: ExitCode.badArguments } : commandResult;
   }
 }
 
-function tell(result: ScriptResult): Telling {
+function tell(result: ScriptResult): CommandResult {
   const { outcome, entries } = result;
   const json = { entries: entries.map(entryJson) };
   switch (outcome) {

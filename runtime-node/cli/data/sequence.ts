@@ -9,11 +9,11 @@ import { refuseArguments } from '../shared/refuse.js';
 import {
   done,
   no,
-  PROCESS_SEAT,
+  PROCESS_IO,
   runService,
   timeJson,
   withServiceOptions,
-  type Seat,
+  type CommandIo,
   type ServiceFlags,
 } from '../shared/service.js';
 
@@ -21,7 +21,7 @@ const EXIT_CODES = `
 Exit codes: 0 done, 1 there is none, or there is one already, or its end is reached; 2 bad arguments; 3 unknown whether it
 was done; 69 the cluster does not answer.`;
 
-export function sequenceCommand(seat: Seat = PROCESS_SEAT): Command {
+export function sequenceCommand(io: CommandIo = PROCESS_IO): Command {
   const command = new Command('sequence')
     .description('ascending numbers of which each is given once')
     .addHelpText(
@@ -34,7 +34,7 @@ Examples:
   wavetank sequence reserve invoice 10 --idempotency-key "order 17"`,
     );
   for (const make of [create, update, get, next, reserve, remove]) {
-    command.addCommand(make(seat).showHelpAfterError('(add --help to see what is expected)').exitOverride());
+    command.addCommand(make(io).showHelpAfterError('(add --help to see what is expected)').exitOverride());
   }
   return command;
 }
@@ -54,7 +54,7 @@ interface CreateFlags extends ServiceFlags {
   readonly blockSize?: number;
 }
 
-function create(seat: Seat): Command {
+function create(io: CommandIo): Command {
   return sequenceOf('create', 'make a sequence', 'create invoice --initial-value 100 --increment 5')
     .option('--initial-value <number>', 'the first value is the one after it', integer('--initial-value'), 0)
     .option('--increment <number>', 'from one value to the next', wholeNumber('--increment', 1), 1)
@@ -65,7 +65,7 @@ function create(seat: Seat): Command {
       wholeNumber('--block-size', 1),
     )
     .action((name: string, flags: CreateFlags) =>
-      runService(seat, flags, async ({ sequences }) => {
+      runService(io, flags, async ({ sequences }) => {
         const { initialValue, increment, maxValue, blockSize } = flags;
         const record = await sequences.create(name, {
           initialValue,
@@ -87,7 +87,7 @@ interface UpdateFlags extends ServiceFlags {
   readonly blockSize?: number | false;
 }
 
-function update(seat: Seat): Command {
+function update(io: CommandIo): Command {
   return sequenceOf('update', 'change a sequence', 'update invoice --current-value 5000 --no-max-value')
     .option('--current-value <number>', 'the next value is the one after it', integer('--current-value'))
     .option('--initial-value <number>', 'where it began', integer('--initial-value'))
@@ -102,7 +102,7 @@ function update(seat: Seat): Command {
     .option('--no-block-size', "as many as the nodes' setting says")
     .action((name: string, flags: UpdateFlags, self: Command) => {
       const changes = changesIn(flags, self);
-      return runService(seat, flags, async ({ sequences }) => {
+      return runService(io, flags, async ({ sequences }) => {
         const record = await sequences.update(name, changes);
         return done(`updated ${describe(record)}`, 'updated', recordJson(record));
       });
@@ -126,9 +126,9 @@ function changesIn(flags: UpdateFlags, command: Command): UpdateSequenceOptions 
   return refuseArguments(command, 'nothing to change: give at least one, for example --increment 10');
 }
 
-function get(seat: Seat): Command {
+function get(io: CommandIo): Command {
   return sequenceOf('get', 'show a sequence', 'get invoice').action((name: string, flags: ServiceFlags) =>
-    runService(seat, flags, async ({ sequences }) => {
+    runService(io, flags, async ({ sequences }) => {
       const record = await sequences.get(name);
       if (record === undefined) return no(`there is no sequence ${JSON.stringify(name)}`, 'notFound');
       return done(describe(record), 'got', recordJson(record));
@@ -142,33 +142,33 @@ interface ReserveFlags extends ServiceFlags {
 
 const KEY_HELP = 'the same key gives the same values again';
 
-function next(seat: Seat): Command {
+function next(io: CommandIo): Command {
   return sequenceOf('next', 'take the next value', 'next invoice')
     .option('--idempotency-key <text>', KEY_HELP)
     .action((name: string, flags: ReserveFlags) =>
-      runService(seat, flags, async ({ sequences }) => {
+      runService(io, flags, async ({ sequences }) => {
         const value = await sequences.next(name, keyOf(flags));
         return done(`${value}`, 'reserved', { value });
       }),
     );
 }
 
-function reserve(seat: Seat): Command {
+function reserve(io: CommandIo): Command {
   return sequenceOf('reserve', 'take several values, in one run', 'reserve invoice 10')
     .argument('<count>', 'how many', wholeNumber('<count>', 1))
     .option('--idempotency-key <text>', KEY_HELP)
     .action((name: string, count: number, flags: ReserveFlags) =>
-      runService(seat, flags, async ({ sequences }) => {
+      runService(io, flags, async ({ sequences }) => {
         const { start, end, revision } = await sequences.reserve(name, count, keyOf(flags));
         return done(`${start} … ${end} (${count} values)`, 'reserved', { start, end, count, revision });
       }),
     );
 }
 
-function remove(seat: Seat): Command {
+function remove(io: CommandIo): Command {
   return sequenceOf('delete', 'delete a sequence', 'delete invoice').action(
     (name: string, flags: ServiceFlags) =>
-      runService(seat, flags, async ({ sequences }) => {
+      runService(io, flags, async ({ sequences }) => {
         const isDeleted = await sequences.delete(name);
         const quoted = JSON.stringify(name);
         return isDeleted

@@ -11,10 +11,10 @@ import { extendLockCommand, getLockCommand, lockCommand, unlockCommand } from '.
 import { getByBucketCommand, rangeCommand, scanCommand } from './rows.js';
 import { runCommand } from './run.js';
 import { sequenceCommand } from './sequence.js';
-import type { Seat } from '../shared/service.js';
+import type { CommandIo } from '../shared/service.js';
 import { setCommand } from './set.js';
 
-export const SERVICE_COMMANDS: readonly ((seat?: Seat) => Command)[] = [
+export const SERVICE_COMMANDS: readonly ((io?: CommandIo) => Command)[] = [
   getCommand,
   setCommand,
   delCommand,

@@ -11,11 +11,11 @@ import { refuseArguments } from '../shared/refuse.js';
 import {
   done,
   no,
-  PROCESS_SEAT,
+  PROCESS_IO,
   runService,
-  type Seat,
+  type CommandIo,
   type ServiceFlags,
-  type Telling,
+  type CommandResult,
 } from '../shared/service.js';
 
 interface SetFlags extends ServiceFlags {
@@ -30,7 +30,7 @@ interface SetFlags extends ServiceFlags {
   readonly revision: boolean;
 }
 
-export function setCommand(seat: Seat = PROCESS_SEAT): Command {
+export function setCommand(io: CommandIo = PROCESS_IO): Command {
   const command = new Command('set')
     .description('write a key')
     .argument('<key>')
@@ -62,7 +62,7 @@ Examples:
     )
     .action(async (key: string, value: string | undefined, flags: SetFlags, self: Command) => {
       const input = await inputOf(value, flags, self);
-      await runService(seat, flags, async ({ keys }) =>
+      await runService(io, flags, async ({ keys }) =>
         tell(key, await keys.set(key, input, optionsOf(flags))),
       );
     });
@@ -95,7 +95,7 @@ function optionsOf(flags: SetFlags): SetOptions {
   };
 }
 
-function tell(key: string, result: SetResult): Telling {
+function tell(key: string, result: SetResult): CommandResult {
   const name = JSON.stringify(key);
   const { written, revision } = result;
   if (written) return done(`set ${name}, revision ${revision}`, 'set', infoJson(result));

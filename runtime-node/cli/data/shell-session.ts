@@ -11,7 +11,7 @@ import { ExitCode } from '../shared/exit-codes.js';
 import { createHeldLocks } from '../shared/held-locks.js';
 import { exitCodeOf } from '../shared/refuse.js';
 import { runScript } from './run.js';
-import { PROCESS_SEAT, runService, type Seat, type ServiceFlags } from '../shared/service.js';
+import { PROCESS_IO, runService, type CommandIo, type ServiceFlags } from '../shared/service.js';
 import { SERVICE_COMMANDS } from './services.js';
 import { createShellScripts, parametersOf } from './shell-scripts.js';
 import { createShellTransactions } from './shell-transactions.js';
@@ -20,8 +20,8 @@ import { wordsIn } from './words.js';
 
 export interface ShellOptions {
   readonly client: WavetankClient;
-  readonly out: Seat['out'];
-  readonly complain: Seat['complain'];
+  readonly out: CommandIo['out'];
+  readonly complain: CommandIo['complain'];
 }
 
 export interface Shell {
@@ -53,8 +53,8 @@ export function createShell({ client, out, complain }: ShellOptions): Shell {
   const scripts = createShellScripts();
   const transactions = createShellTransactions(client);
   let exitCode: number = ExitCode.ok;
-  const seat: Seat = {
-    ...PROCESS_SEAT,
+  const io: CommandIo = {
+    ...PROCESS_IO,
     with: (_flags, use) => use(transactions.client()),
     out,
     complain,
@@ -68,10 +68,10 @@ export function createShell({ client, out, complain }: ShellOptions): Shell {
   function program(): Command {
     const root = new Command().helpOption(false).configureHelp({ commandUsage: () => '<command>' });
     root.addCommand(locksCommand());
-    for (const make of transactions.commands) root.addCommand(make(seat));
+    for (const make of transactions.commands) root.addCommand(make(io));
     root.addCommand(scriptCommand());
     root.addCommand(paramCommand());
-    for (const make of SERVICE_COMMANDS) root.addCommand(make(seat));
+    for (const make of SERVICE_COMMANDS) root.addCommand(make(io));
     root.addHelpText('after', '\n`exit` leaves, and gives back the locks that were taken here.');
     for (const command of commandsIn(root)) {
       command
@@ -124,7 +124,7 @@ export function createShell({ client, out, complain }: ShellOptions): Shell {
 
   async function runText(source: string): Promise<void> {
     exitCode = ExitCode.ok;
-    await runService(seat, SCRIPT_FLAGS, () =>
+    await runService(io, SCRIPT_FLAGS, () =>
       runScript(client, source, parametersOf(scripts), 'normal', 'script'),
     );
   }

@@ -8,12 +8,19 @@ import { Command } from 'commander';
 import type { WavetankClient } from '../../client/client.js';
 import type { Session } from '../../client/session.js';
 import { wholeNumber } from '../shared/arguments.js';
-import { done, no, runService, type Seat, type ServiceFlags, type Telling } from '../shared/service.js';
+import {
+  done,
+  no,
+  runService,
+  type CommandIo,
+  type ServiceFlags,
+  type CommandResult,
+} from '../shared/service.js';
 
 export interface ShellTransactions {
   /** The client, or the same in the transaction that is open. */
   client(): WavetankClient;
-  readonly commands: readonly ((seat: Seat) => Command)[];
+  readonly commands: readonly ((io: CommandIo) => Command)[];
   /** Rolls back what is open. @returns whether there was anything. */
   end(): Promise<boolean>;
 }
@@ -32,9 +39,9 @@ export function createShellTransactions(client: WavetankClient): ShellTransactio
   /** The one that was begun and not ended yet. */
   let session: Session | undefined;
 
-  const none = (): Telling => no('no transaction is open: `begin` begins one', 'notFound');
+  const none = (): CommandResult => no('no transaction is open: `begin` begins one', 'notFound');
 
-  function beginCommand(seat: Seat): Command {
+  function beginCommand(io: CommandIo): Command {
     return new Command('begin')
       .description(
         'begin a transaction: get, set, del, exists, extend, get-by-bucket and range are part of it',
@@ -42,7 +49,7 @@ export function createShellTransactions(client: WavetankClient): ShellTransactio
       .option('--optimistic', 'lock nothing; be aborted at the end where others were faster')
       .option('--lifetime <ms>', 'how long it may take', wholeNumber('--lifetime', 1), LIFETIME_MS)
       .action(({ optimistic, lifetime }: BeginFlags) =>
-        runService(seat, NO_FLAGS, async () => {
+        runService(io, NO_FLAGS, async () => {
           if (session?.state === 'aborted')
             return no('the transaction was aborted: `rollback` ends it', 'alreadyExists');
           if (session !== undefined)
@@ -54,9 +61,9 @@ export function createShellTransactions(client: WavetankClient): ShellTransactio
       );
   }
 
-  function commitCommand(seat: Seat): Command {
+  function commitCommand(io: CommandIo): Command {
     return new Command('commit').description('commit the transaction').action(() =>
-      runService(seat, NO_FLAGS, async () => {
+      runService(io, NO_FLAGS, async () => {
         const ending = session;
         if (ending === undefined) return none();
         session = undefined;
@@ -66,9 +73,9 @@ export function createShellTransactions(client: WavetankClient): ShellTransactio
     );
   }
 
-  function rollbackCommand(seat: Seat): Command {
+  function rollbackCommand(io: CommandIo): Command {
     return new Command('rollback').description('leave nothing of the transaction behind').action(() =>
-      runService(seat, NO_FLAGS, async () => {
+      runService(io, NO_FLAGS, async () => {
         const ending = session;
         if (ending === undefined) return none();
         session = undefined;

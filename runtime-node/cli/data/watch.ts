@@ -10,7 +10,7 @@ import { wholeNumber } from '../shared/arguments.js';
 import { moment, valueJson } from './key-value.js';
 import {
   failure,
-  PROCESS_SEAT,
+  PROCESS_IO,
   timeJson,
   timeText,
   withConnectionOptions,
@@ -60,12 +60,12 @@ Examples:
     )
     .action(async (name: string, flags: WatchFlags) => {
       try {
-        await PROCESS_SEAT.with(flags, (client) => print(client, scopeOf(name, flags), flags));
+        await PROCESS_IO.with(flags, (client) => print(client, scopeOf(name, flags), flags));
       } catch (error) {
         const { text, json, exitCode } = failure(error);
-        if (flags.json === true) PROCESS_SEAT.out(JSON.stringify({ ...json, exitCode }));
-        else PROCESS_SEAT.complain(String(text));
-        PROCESS_SEAT.exit(exitCode);
+        if (flags.json === true) PROCESS_IO.out(JSON.stringify({ ...json, exitCode }));
+        else PROCESS_IO.complain(String(text));
+        PROCESS_IO.exit(exitCode);
       }
     });
 }

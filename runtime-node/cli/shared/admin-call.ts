@@ -9,12 +9,12 @@ import { adminKeyOption, type AdminKeyFlags } from './admin-key-flag.js';
 import { ExitCode } from './exit-codes.js';
 import { refuseArguments } from './refuse.js';
 import {
-  PROCESS_SEAT,
+  PROCESS_IO,
   runService,
   withServiceOptions,
-  type Seat,
+  type CommandIo,
   type ServiceFlags,
-  type Telling,
+  type CommandResult,
 } from './service.js';
 import { tlsOf } from './tls-options.js';
 
@@ -43,13 +43,13 @@ export function addSubcommands(parent: Command, commands: readonly Command[]): C
 
 export function runAdmin(
   command: Command,
-  call: (client: WavetankClient, options: CallOptions) => Promise<Telling>,
+  call: (client: WavetankClient, options: CallOptions) => Promise<CommandResult>,
 ): Promise<void> {
   // The parent has options of the same names, and commander gives it those that follow the subcommand.
   const flags = command.optsWithGlobals<ServiceFlags & AdminKeyFlags>();
   const { endpoints, timeout: timeoutMs, adminApiKeyFile } = flags;
-  const seat: Seat = {
-    ...PROCESS_SEAT,
+  const io: CommandIo = {
+    ...PROCESS_IO,
     async with(_flags, use) {
       await using client = createClient({
         endpoints,
@@ -62,7 +62,7 @@ export function runAdmin(
   };
   // Without --timeout, a call that moves keys is given longer than others.
   const isGiven = command.getOptionValueSourceWithGlobals('timeout') !== 'default';
-  return runService(seat, flags, (client) => call(client, isGiven ? { timeoutMs } : {}));
+  return runService(io, flags, (client) => call(client, isGiven ? { timeoutMs } : {}));
 }
 
 export interface Verdict {
@@ -74,11 +74,11 @@ export interface Verdict {
 }
 
 /** @param text for a success. */
-export function tellingOf(answer: Verdict, text: string): Telling {
+export function resultOf(answer: Verdict, text: string): CommandResult {
   const { success, status, determinate } = answer;
   const json = { outcome: status, ...answer };
   if (success) return { text, json, exitCode: ExitCode.ok, isResult: true };
-  const failed = (exitCode: number, what: string): Telling => ({
+  const failed = (exitCode: number, what: string): CommandResult => ({
     text: `${what}${status === 'Refused' ? '' : ` (${status})`}: ${plainText(answer.reason ?? '')}`,
     json,
     exitCode,

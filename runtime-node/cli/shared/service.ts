@@ -25,7 +25,7 @@ export interface ServiceFlags extends TlsFlags {
 }
 
 /** Where a command runs: as a process of its own, or as a line of the shell. */
-export interface Seat {
+export interface CommandIo {
   /** Hands a client to the operation, for as long as it takes. */
   with<T>(flags: ServiceFlags, use: (client: WavetankClient) => Promise<T>): Promise<T>;
   /** Text gets its end of line, bytes are written as they are. */
@@ -36,7 +36,7 @@ export interface Seat {
   readonly held?: HeldLocks;
 }
 
-export const PROCESS_SEAT: Seat = {
+export const PROCESS_IO: CommandIo = {
   async with(flags, use) {
     await using client = clientFor(flags);
     const notice = setTimeout(() => void tellWhoIsAwaited(flags), NOTICE_AFTER_MS);
@@ -94,7 +94,7 @@ export function withEphemeralOption(command: Command): Command {
 }
 
 /** What a person is told, what a program is, and the exit code. */
-export interface Telling {
+export interface CommandResult {
   readonly text: string | Uint8Array;
   readonly json: Readonly<Record<string, unknown>> & { readonly outcome: string };
   readonly exitCode: number;
@@ -106,35 +106,39 @@ export function done(
   text: string | Uint8Array,
   outcome: string,
   json: Readonly<Record<string, unknown>> = {},
-): Telling {
+): CommandResult {
   return { text, json: { outcome, ...json }, exitCode: ExitCode.ok, isResult: true };
 }
 
 /** The state says no. */
-export function no(text: string, outcome: string, json: Readonly<Record<string, unknown>> = {}): Telling {
+export function no(
+  text: string,
+  outcome: string,
+  json: Readonly<Record<string, unknown>> = {},
+): CommandResult {
   return { text, json: { outcome, ...json }, exitCode: ExitCode.no, isResult: false };
 }
 
 /** Runs one operation and tells its outcome. */
 export async function runService(
-  seat: Seat,
+  io: CommandIo,
   flags: ServiceFlags,
-  operation: (client: WavetankClient) => Promise<Telling>,
+  operation: (client: WavetankClient) => Promise<CommandResult>,
 ): Promise<void> {
   const startedAt = performance.now();
-  const telling = await seat.with(flags, operation).catch(failure);
+  const result = await io.with(flags, operation).catch(failure);
   if (flags.json === true) {
     const elapsedMs = Math.round(performance.now() - startedAt);
-    seat.out(JSON.stringify({ ...telling.json, elapsedMs, exitCode: telling.exitCode }));
-  } else if (telling.isResult) {
-    seat.out(telling.text);
+    io.out(JSON.stringify({ ...result.json, elapsedMs, exitCode: result.exitCode }));
+  } else if (result.isResult) {
+    io.out(result.text);
   } else {
-    seat.complain(String(telling.text));
+    io.complain(String(result.text));
   }
-  seat.exit(telling.exitCode);
+  io.exit(result.exitCode);
 }
 
-export function failure(error: unknown): Telling {
+export function failure(error: unknown): CommandResult {
   if (isWavetankError(error)) {
     const { code, reason, isOutcomeUnknown, attempts, endpoint } = error;
     const json = {

@@ -21,7 +21,7 @@ export interface Findings {
 }
 
 /** A guide's scenarios have no seed to be drawn from again: so many failures leave a file behind. */
-const MOST_FILES = 20;
+const MAX_FILES = 20;
 
 interface Placed {
   readonly finding: Finding;
@@ -57,7 +57,7 @@ export function createFindings(
       if (worst === undefined || goesBefore(placed, worst)) worst = placed;
       if (!guided) return;
       commands.set(finding.failure, againByGuide(place, sweep.from, sweep));
-      if (early.length < MOST_FILES) early.push(placed);
+      if (early.length < MAX_FILES) early.push(placed);
     },
     worst: () => worst?.finding,
     keep() {

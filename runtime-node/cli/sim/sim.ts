@@ -8,7 +8,7 @@ import { ALL_PROFILES } from '../../../sim/store/profiles/profiles.js';
 import type { Scenario } from '../../../sim/faults/scenario.js';
 import { scenarioJsonSchema } from '../../../sim/faults/schema.js';
 import { STORM_KINDS } from '../../../sim/faults/storm-kinds.js';
-import { WEATHERS } from '../../../sim/faults/generic-profiles.js';
+import { GENERIC_PROFILES } from '../../../sim/faults/generic-profiles.js';
 import { profileOfSeed } from '../../../sim/store/profiles/default-sweep.js';
 import { describeProfile, profileNames } from '../../../sim/store/profiles/services.js';
 import { runOnceOrTwice } from '../../../sim/sweep/determinism.js';
@@ -136,7 +136,7 @@ Examples:
     });
 }
 
-const ANY_SYSTEM = Object.keys(WEATHERS);
+const ANY_SYSTEM = Object.keys(GENERIC_PROFILES);
 
 function profileLines(): string {
   const width = Math.max(...profileNames.map((name) => name.length));

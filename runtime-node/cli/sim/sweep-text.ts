@@ -116,15 +116,15 @@ function rows(counts: readonly (readonly [string, number])[], seeds: number): re
 
 /** A line for each landmark: the faults under which it was reached, most often first. */
 function combinations(reached: Readonly<Record<string, number>>): readonly string[] {
-  const byLandmark = new Map<string, [string, number][]>();
+  const byCoveragePoint = new Map<string, [string, number][]>();
   for (const [name, count] of Object.entries(reached)) {
-    const [landmark = '', fault] = name.split(' · ');
-    if (fault === undefined || landmark.includes(' term, as ')) continue;
-    byLandmark.set(landmark, [...(byLandmark.get(landmark) ?? []), [fault, count]]);
+    const [coveragePoint = '', fault] = name.split(' · ');
+    if (fault === undefined || coveragePoint.includes(' term, as ')) continue;
+    byCoveragePoint.set(coveragePoint, [...(byCoveragePoint.get(coveragePoint) ?? []), [fault, count]]);
   }
-  return [...byLandmark].map(
-    ([landmark, faults]) =>
-      `  ${landmark}: ${faults
+  return [...byCoveragePoint].map(
+    ([coveragePoint, faults]) =>
+      `  ${coveragePoint}: ${faults
         .toSorted(([, a], [, b]) => b - a)
         .map(([fault, count]) => `${fault} ${count}`)
         .join(', ')}`,

@@ -10,7 +10,7 @@ import { chooseProfile } from '../../../sim/system/choose-profile.js';
 import { chooseVariant } from '../../../sim/system/choose-variant.js';
 import type { AnySystem } from '../../../sim/system/system.js';
 import { withThreads } from '../../../sim/store/threads/scenarios.js';
-import { MOST_THREADS } from '../../../sim/store/threads/settings.js';
+import { MAX_THREADS } from '../../../sim/store/threads/settings.js';
 import { keyValueSubject } from '../../../sim/store/trace/key-value-subject.js';
 import { refuseArguments } from '../shared/refuse.js';
 import { loadService } from '../shared/service-file.js';
@@ -41,8 +41,8 @@ export async function loadSystem(
   threads?: number,
   variant?: string,
 ): Promise<AnySystem> {
-  if (threads !== undefined && threads > MOST_THREADS)
-    throw new Error(`--threads is ${threads}, but a simulated node has at most ${MOST_THREADS}`);
+  if (threads !== undefined && threads > MAX_THREADS)
+    throw new Error(`--threads is ${threads}, but a simulated node has at most ${MAX_THREADS}`);
   if (file !== undefined) {
     if (threads !== undefined)
       throw new Error('entities and machines of your own run on one thread: leave out --threads or --system');

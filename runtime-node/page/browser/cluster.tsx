@@ -17,7 +17,7 @@ type Point = readonly [x: number, y: number];
 const RING = 128;
 const TERM_COLOURS = 6;
 /** With more nodes, only the links of the selected one are drawn. */
-const MOST_MESHED = 9;
+const MAX_MESHED = 9;
 
 export function Cluster(props: ClusterProps): VNode {
   const { nodes } = props.picture;
@@ -46,7 +46,7 @@ function Ring({ picture, selected, controls }: ClusterProps): VNode {
   };
   const pairs = nodes
     .flatMap(({ node: a }) => nodes.filter(({ node }) => node > a).map(({ node: b }) => [a, b] as const))
-    .filter((pair) => nodes.length <= MOST_MESHED || pair.includes(selected));
+    .filter((pair) => nodes.length <= MAX_MESHED || pair.includes(selected));
   return (
     <svg class="ring" viewBox="-176 -176 352 352" role="group" aria-label="Select a node">
       {/* The panels have buttons for all that a click on a link or a message does. */}

@@ -1,6 +1,6 @@
 /** The way from the page to its session. It carries one question at a time. */
 
-import type { Question, Reply } from '../driver.js';
+import type { PageRequest, Reply } from '../driver.js';
 
 /** The build puts the bundled `worker.ts` here. */
 declare const WORKER_CODE: string;
@@ -13,7 +13,7 @@ const worker = new Worker(URL.createObjectURL(new Blob([WORKER_CODE], { type: 't
 const server =
   SERVED_BY === 'system' ? new URL(`sessions/${crypto.randomUUID()}`, location.href).href : undefined;
 
-export function askSession(question: Question): Promise<Reply> {
+export function askSession(question: PageRequest): Promise<Reply> {
   const { command } = question;
   const files = command?.type === 'Open' && command.source.type === 'Files' ? command.source.files : [];
   return new Promise((resolve) => {

@@ -6,7 +6,7 @@ import type { Failure } from '../../../sim/world/world.js';
 import { Lines, Panel, percent, timeText } from './parts.js';
 import { goTo, send } from './player.js';
 
-const MOST_CHARACTERS = 5_000;
+const MAX_CHARACTERS = 5_000;
 
 export function FailurePanel({
   run: { probability, controls },
@@ -20,11 +20,11 @@ export function FailurePanel({
   const { property, detail, operations = [] } = failure;
   // The bars of the history replace those that the text draws with characters.
   const lines = detail
-    .slice(0, MOST_CHARACTERS)
+    .slice(0, MAX_CHARACTERS)
     .split('\n')
     .filter((line) => operations.length === 0 || !/^ {2}[x ] \S+ #\d+ +\|/.test(line));
   return (
-    <Panel title={`Violated: ${property.slice(0, MOST_CHARACTERS)}`} kind="failure">
+    <Panel title={`Violated: ${property.slice(0, MAX_CHARACTERS)}`} kind="failure">
       <div class="halves">
         <div>
           <Lines title={`Found at ${timeText(failure.atUs)}`} lines={lines} />

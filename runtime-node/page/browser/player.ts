@@ -2,7 +2,7 @@
 
 import type { Intent } from '../../../sim/page/actions.js';
 import type { Frame, Position, View } from '../../../sim/page/protocol.js';
-import type { Question, Reply } from '../driver.js';
+import type { PageRequest, Reply } from '../driver.js';
 import { askSession } from './connection.js';
 
 export interface Player {
@@ -19,7 +19,7 @@ export interface Player {
 
 interface Order {
   /** Undefined while it must wait for a later frame. */
-  command(): Question['command'];
+  command(): PageRequest['command'];
   done(reply: Reply): void;
 }
 
@@ -90,7 +90,7 @@ export function togglePlay(): void {
   look(player.isPlaying && isAtEnd(frame) ? { position: { atUs: 0 } } : {});
 }
 
-export function send(command: NonNullable<Question['command']>): Promise<Reply> {
+export function send(command: NonNullable<PageRequest['command']>): Promise<Reply> {
   return enqueue(() => command);
 }
 

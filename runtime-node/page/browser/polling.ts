@@ -4,7 +4,7 @@ import { player, send, update } from './player.js';
 
 const NO_REPORT = 'The node sends no report';
 const EVERY_MS = 1_000;
-const PATIENCE_MS = 5_000;
+const TIMEOUT_MS = 5_000;
 
 let current: AbortController | undefined;
 
@@ -18,7 +18,7 @@ async function poll(stop: AbortSignal): Promise<void> {
   while (!stop.aborted) {
     try {
       const response = await fetch('live.json', {
-        signal: AbortSignal.any([stop, AbortSignal.timeout(PATIENCE_MS)]),
+        signal: AbortSignal.any([stop, AbortSignal.timeout(TIMEOUT_MS)]),
       });
       if (!response.ok) throw new Error(`status ${response.status}`);
       if (player.error?.startsWith(NO_REPORT) === true) update({ error: undefined });

@@ -3,7 +3,7 @@
 import { GALLERY } from 'wavetank:gallery';
 import { writeValue } from '../../../core/data/tagged-json.js';
 import type { GalleryBug } from '../../../sim/page/gallery.js';
-import { createDriver, type Question, type Reply } from '../driver.js';
+import { createDriver, type PageRequest, type Reply } from '../driver.js';
 
 const driver = createDriver(undefined, GALLERY as readonly GalleryBug[]);
 /** The gallery runs here, even beside a system of the user. */
@@ -11,7 +11,7 @@ let showsBug = false;
 
 self.onmessage = ({
   data: { question, server },
-}: MessageEvent<{ question: Question; server: string | undefined }>): void => {
+}: MessageEvent<{ question: PageRequest; server: string | undefined }>): void => {
   const { command } = question;
   const isBug = command?.type === 'Open' ? command.source.type === 'Bug' : showsBug;
   const answer = (reply: Reply): void => {
@@ -22,7 +22,7 @@ self.onmessage = ({
   else void askServer(server, question).then(answer);
 };
 
-async function askServer(server: string, question: Question): Promise<Reply> {
+async function askServer(server: string, question: PageRequest): Promise<Reply> {
   try {
     const response = await fetch(server, { method: 'POST', body: writeValue(question) });
     return response.ok ? ((await response.json()) as Reply) : { error: await response.text() };

@@ -22,7 +22,7 @@ import type { NodeMachine } from '../../../core/node/host.js';
 import type { NodeState } from '../../../core/node/state.js';
 import { timeOfTurn } from '../../../core/node/turn.js';
 import type { ClientAnswer, ClientCall } from '../../../core/operations/command.js';
-import { machineSenses } from '../../host/environment.js';
+import { realEnvironment } from '../../host/environment.js';
 import type { PinnedStorage, Storage } from '../../storage/open.js';
 import { reasonOf } from '../../storage/trouble.js';
 import { createLease } from './lease.js';
@@ -57,10 +57,10 @@ export interface Cutter {
 const LOOK_EVERY_MS = 5;
 const ASK_AGAIN_MS = 100;
 /** A cluster may have thousands of partitions, and clients need the node too. */
-const MOST_REQUESTS = 64;
+const MAX_REQUESTS = 64;
 
 export function createCutter(node: CutNode, timeoutMs: number): Cutter {
-  const senses = machineSenses();
+  const senses = realEnvironment();
   const lease = createLease(node);
   const options = { partitions: node.partitions, readsMap: node.tuning?.meta !== false };
   let state: NodeState | undefined;
@@ -83,7 +83,7 @@ export function createCutter(node: CutNode, timeoutMs: number): Cutter {
       }
       if (performance.now() > deadline) throw cutTimedOut(own, timeoutMs);
       for (const request of requestsOfCut(own)) {
-        if (asking.has(request.group) || asking.size === MOST_REQUESTS) continue;
+        if (asking.has(request.group) || asking.size === MAX_REQUESTS) continue;
         asking.add(request.group);
         const done = (): void => void asking.delete(request.group);
         const answered = (answer: ClientAnswer): void => {

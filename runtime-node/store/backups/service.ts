@@ -66,7 +66,7 @@ export interface BackupNode extends CutNode {
   readonly log: Log;
 }
 
-const MOST_WAITING = 8;
+const MAX_WAITING = 8;
 
 /** @throws StartRefused for options that make no sense. A store that fails does not keep the node from starting. */
 export async function createBackupService(options: BackupOptions, node: BackupNode): Promise<BackupService> {
@@ -89,8 +89,8 @@ export async function createBackupService(options: BackupOptions, node: BackupNo
   let waiting = 0;
 
   function inTurn<T>(work: () => Promise<T>): Promise<T> {
-    if (waiting > MOST_WAITING) {
-      const message = `${MOST_WAITING} requests about backups wait on this node already: try again later`;
+    if (waiting > MAX_WAITING) {
+      const message = `${MAX_WAITING} requests about backups wait on this node already: try again later`;
       return Promise.reject(new BackupError('PartitionCaptureFailed', message));
     }
     waiting += 1;

@@ -10,10 +10,10 @@ import { changesSomething, describeAsk, isDoneOnce } from '../../client/request.
 import { WavetankError } from '../../client/error.js';
 import type {
   AnswerTo,
-  Ask,
+  ClientRequest,
   Attempt,
   AttemptLimits,
-  BatchAsk,
+  BatchRequest,
   ClientPort,
   Prepared,
 } from '../../client/port.js';
@@ -45,7 +45,7 @@ export function createInProcessPort(node: InProcessNode): ClientPort {
   let questions = 0;
   let closed: Promise<void> | undefined;
 
-  function prepare<A extends Ask>(ask: A): Prepared<A> {
+  function prepare<A extends ClientRequest>(ask: A): Prepared<A> {
     questions += 1;
     const requestId = `e:${questions}:${run}` as RequestId;
     return {
@@ -73,14 +73,14 @@ export function createInProcessPort(node: InProcessNode): ClientPort {
 }
 
 /** There is nobody else to ask, now or later. */
-function stoppedByItself(ask: Ask, fatal: string): WavetankError {
+function stoppedByItself(ask: ClientRequest, fatal: string): WavetankError {
   const reason = `the node has stopped: ${fatal}`;
   const isOutcomeUnknown = changesSomething(ask);
   return new WavetankError({ operation: describeAsk(ask), code: 'errored', reason, isOutcomeUnknown });
 }
 
 /** The answer, unless it takes too long, or nobody wants it any more. */
-async function firstOf<A extends Ask>(
+async function firstOf<A extends ClientRequest>(
   answered: Promise<Attempt<A>>,
   timeoutMs: number,
   signal: AbortSignal | undefined,
@@ -102,7 +102,12 @@ async function firstOf<A extends Ask>(
   }
 }
 
-function answerTo(node: InProcessNode, turns: Turns, ask: Ask, requestId: RequestId): Promise<unknown> {
+function answerTo(
+  node: InProcessNode,
+  turns: Turns,
+  ask: ClientRequest,
+  requestId: RequestId,
+): Promise<unknown> {
   const scan = (operation: Operation): Promise<ClientAnswer> => request(node, { operation });
   switch (ask.type) {
     case 'SetMany':
@@ -134,7 +139,11 @@ async function request(node: InProcessNode, { operation, ...call }: ClientCall):
 }
 
 /** Each item by itself, in turns with other batches. */
-async function answerBatch(node: InProcessNode, turns: Turns, ask: BatchAsk): Promise<AnswerTo<BatchAsk>> {
+async function answerBatch(
+  node: InProcessNode,
+  turns: Turns,
+  ask: BatchRequest,
+): Promise<AnswerTo<BatchRequest>> {
   const isRead = ask.type === 'GetMany' || ask.type === 'ExistsMany';
   const reason = isRead ? undefined : problemWithWrites(ask.items);
   if (reason !== undefined) {
@@ -142,7 +151,7 @@ async function answerBatch(node: InProcessNode, turns: Turns, ask: BatchAsk): Pr
     return { code, rows: ask.items.map(() => refusal(code)), reason };
   }
   const at = 'at' in ask && ask.at !== undefined ? { at: ask.at } : {};
-  const rows = await turns.run<BatchAsk['items'][number], ClientAnswer>({
+  const rows = await turns.run<BatchRequest['items'][number], ClientAnswer>({
     items: ask.items,
     sizeOf: (item) => ('value' in item ? (item.value?.length ?? 0) : 0),
     work: (item) => request(node, { operation: { ...item, ...at } as Operation }),

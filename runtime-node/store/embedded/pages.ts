@@ -7,7 +7,7 @@ import { EPHEMERAL, PERSISTENT } from '../service/requests/request.js';
 import { resume } from '../service/requests/cursor.js';
 import { MAX_BUCKET_ROWS } from '../service/requests/range.js';
 import type { InSession } from '../service/requests/session.js';
-import type { AnswerTo, RangeAsk, RowsAsk } from '../../client/port.js';
+import type { AnswerTo, RangeReadRequest, RowsRequest } from '../../client/port.js';
 
 /** In a transaction, where it says so. */
 interface PerhapsInSession {
@@ -17,25 +17,25 @@ interface PerhapsInSession {
 /** All keys with the prefix in the partition of that bucket. */
 export async function bucketRows(
   ask: AskPage,
-  asked: RowsAsk & PerhapsInSession,
-): Promise<AnswerTo<RowsAsk>> {
+  asked: RowsRequest & PerhapsInSession,
+): Promise<AnswerTo<RowsRequest>> {
   return rowsOf(orNoBucket(await readRows(ask, { ...asked, limit: MAX_BUCKET_ROWS, isWhole: true })));
 }
 
 /** All keys with the prefix; each partition as it is when it is asked. */
 export async function scanRows(
   ask: AskPage,
-  asked: RowsAsk,
+  asked: RowsRequest,
   map: () => PartitionMap,
-): Promise<AnswerTo<RowsAsk>> {
+): Promise<AnswerTo<RowsRequest>> {
   return rowsOf(await readAllRows(ask, { ...asked, limit: Infinity }, map));
 }
 
 /** One page, and what to ask the next one with. */
 export async function rangePage(
   ask: AskPage,
-  asked: RangeAsk & PerhapsInSession,
-): Promise<AnswerTo<RangeAsk>> {
+  asked: RangeReadRequest & PerhapsInSession,
+): Promise<AnswerTo<RangeReadRequest>> {
   const { cursor, prefix, ephemeral } = asked;
   const place = cursor === undefined ? undefined : resume(cursor, prefix, ephemeral ? EPHEMERAL : PERSISTENT);
   if (typeof place === 'string') {
@@ -54,6 +54,6 @@ export async function rangePage(
   return { ...rowsOf(done), hasMore: done.hasMore, cursor: done.nextCursor };
 }
 
-function rowsOf({ code, items, reason }: RowsDone): AnswerTo<RowsAsk> {
+function rowsOf({ code, items, reason }: RowsDone): AnswerTo<RowsRequest> {
   return { code, items, ...(reason === undefined ? {} : { reason }) };
 }

@@ -16,11 +16,11 @@ import type {
   AnswerTo,
   AskInSession,
   BatchOutcome,
-  EndAsk,
-  InSessionAsk,
+  EndRequest,
+  InSessionRequest,
   InSessionOutcome,
   ScriptOutcome,
-  SessionAsk,
+  SessionRequest,
   SessionOutcome,
 } from '../../client/port.js';
 import { asRead } from './as-read.js';
@@ -37,7 +37,7 @@ type Explained<Outcome> = Outcome & { readonly reason?: string };
 /** @param id of the operation, where it is one of a session. */
 export async function answerSession(
   node: TransactingNode,
-  ask: SessionAsk,
+  ask: SessionRequest,
   id: string,
 ): Promise<Explained<SessionOutcome | InSessionOutcome | ScriptOutcome>> {
   switch (ask.type) {
@@ -60,7 +60,7 @@ export async function answerSession(
   }
 }
 
-function endOf({ type, ...rest }: EndAsk): TransactionCall {
+function endOf({ type, ...rest }: EndRequest): TransactionCall {
   return { type: type === 'Commit' ? 'CommitTransaction' : 'RollbackTransaction', ...rest };
 }
 
@@ -76,7 +76,7 @@ function scriptIn(answer: TransactionAnswer): RunAnswer {
 
 async function answerInSession(
   node: TransactingNode,
-  { handle, ask }: InSessionAsk,
+  { handle, ask }: InSessionRequest,
   operationId: string,
 ): Promise<Explained<InSessionOutcome>> {
   const session = { handle, operationId };

@@ -9,8 +9,8 @@ import { doBucket, doRange, doScanAll, type RowsDone } from '../service/calls/ra
 import { callScript, callSession } from '../service/calls/session.js';
 import { callHistoryHolds } from '../service/calls/watch.js';
 import type { RequestReader } from '../service/request-reader.js';
-import { operationIn, type Asked } from '../service/requests/request.js';
-import { readBucket, readGrpcRange, type RangeAsked } from '../service/requests/range.js';
+import { operationIn, type ParsedRequest } from '../service/requests/request.js';
+import { readBucket, readGrpcRange, type ParsedRange } from '../service/requests/range.js';
 import { sequenceNameIn } from '../rest/rest.js';
 import { CLUSTER_CALLS, type UnaryCall } from './cluster-calls.js';
 import { KEY_CALLS } from './key-calls.js';
@@ -84,7 +84,7 @@ export const UNARY_CALLS: Readonly<Record<string, UnaryCall>> = {
   ...CLUSTER_CALLS,
 };
 
-function point(read: (request: RequestReader) => Asked, write: answers.WriteAnswer): UnaryCall {
+function point(read: (request: RequestReader) => ParsedRequest, write: answers.WriteAnswer): UnaryCall {
   return async (backend, request) => {
     const elapsed = stopwatch();
     return write(await ask(backend, read(readMessage(request))), elapsed());
@@ -92,13 +92,13 @@ function point(read: (request: RequestReader) => Asked, write: answers.WriteAnsw
 }
 
 function session(
-  read: (request: RequestReader) => sessions.CallAsked,
+  read: (request: RequestReader) => sessions.ParsedCall,
   write: (answer: SessionAnswer) => Message,
 ): UnaryCall {
   return async (backend, request) => write(await callSession(backend, read(readMessage(request))));
 }
 
-function allocation(read: (request: RequestReader) => Asked): UnaryCall {
+function allocation(read: (request: RequestReader) => ParsedRequest): UnaryCall {
   return async (backend, request) => {
     const elapsed = stopwatch();
     const asked = read(readMessage(request));
@@ -108,7 +108,7 @@ function allocation(read: (request: RequestReader) => Asked): UnaryCall {
 }
 
 function batch(
-  read: (request: RequestReader) => batches.BatchAsked,
+  read: (request: RequestReader) => batches.ParsedBatch,
   write: (done: BatchDone, elapsedMs: number) => Message,
 ): UnaryCall {
   return async (backend, request, isWanted) => {
@@ -118,8 +118,8 @@ function batch(
 }
 
 function range(
-  read: (request: RequestReader) => RangeAsked,
-  run: (backend: ApiBackend, asked: RangeAsked) => Promise<RowsDone>,
+  read: (request: RequestReader) => ParsedRange,
+  run: (backend: ApiBackend, asked: ParsedRange) => Promise<RowsDone>,
   write: (done: RowsDone) => Message,
 ): UnaryCall {
   return async (backend, request) => {

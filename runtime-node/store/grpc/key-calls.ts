@@ -2,14 +2,14 @@
 
 import type { Operation } from '../../../core/operations/command.js';
 import type { RequestReader } from '../service/request-reader.js';
-import type { Asked } from '../service/requests/request.js';
+import type { ParsedRequest } from '../service/requests/request.js';
 import * as keyValues from '../service/requests/key-value.js';
 import * as locks from '../service/requests/lock.js';
 import * as answers from './answers.js';
 
 export interface KeyCall {
   readonly operation: Operation['type'];
-  readonly read: (request: RequestReader) => Asked;
+  readonly read: (request: RequestReader) => ParsedRequest;
   readonly write: answers.WriteAnswer;
 }
 

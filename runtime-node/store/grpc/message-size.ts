@@ -13,7 +13,7 @@ import {
 
 const LENGTH_DELIMITED = 2;
 /** An empty message as a field has a tag and a length. */
-const LEAST_ROW_WIRE_BYTES = 2;
+const MIN_ROW_WIRE_BYTES = 2;
 
 /**
  * Damaged bytes end the count: the decoder gets no further either.
@@ -75,7 +75,7 @@ export function decodingWithin<Decoded extends object>(
   decode: (bytes: Buffer) => Decoded,
 ): (bytes: Buffer) => Decoded | RefusedMessage {
   const harmless =
-    (Math.min(FREE_BYTES, parsing.maxBytes) / (ROW_BYTES + ELEMENT_BYTES)) * LEAST_ROW_WIRE_BYTES;
+    (Math.min(FREE_BYTES, parsing.maxBytes) / (ROW_BYTES + ELEMENT_BYTES)) * MIN_ROW_WIRE_BYTES;
   return (bytes) => {
     if (bytes.length <= harmless) return decode(bytes);
     const size = decodedBytes(type, bytes, parsing.maxBytes);

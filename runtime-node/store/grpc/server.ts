@@ -25,7 +25,7 @@ import { isAdminMethod, NEEDS_ADMIN_KEY, type AdminGuard } from '../../security/
 import { ADMIN_KEY_HEADER } from '../../security/admin-keys.js';
 import type { ApiBackend } from '../service/backend.js';
 import { doRange } from '../service/calls/range.js';
-import { readGrpcRange, type RangeAsked } from '../service/requests/range.js';
+import { readGrpcRange, type ParsedRange } from '../service/requests/range.js';
 import type { TakeStream } from '../../http/rest-on-http2.js';
 import type { PortLimits } from '../../http/client-port.js';
 import type { Connections } from '../../http/connections.js';
@@ -50,7 +50,7 @@ import { reflectionServices } from './reflection.js';
 import { definitionOf, loadSchema, SERVICE_FILES } from './schema.js';
 import { serveWatchStream } from './watch-stream.js';
 
-export interface GrpcFace {
+export interface GrpcService {
   /** Serves a connection whose other side speaks HTTP/2. */
   take(connection: Duplex): void;
   /** Takes nothing more; what is under way is answered, for a bounded time. */
@@ -74,7 +74,7 @@ export function createGrpc(
   takeOther: TakeStream,
   guard?: AdminGuard,
   security?: Security,
-): GrpcFace {
+): GrpcService {
   const { keepAliveMs, maxRequestsPerConnection } = limits.settings;
   const backend = withSmallerAnswers(node);
   const gate = security?.gate;
@@ -228,7 +228,7 @@ async function streamPages(
   stream: ServerWritableStream<Message, Message>,
 ): Promise<void> {
   // A stream has no transaction: the contract ignores its coordinator, and a transaction without one is refused.
-  let asked: RangeAsked = readGrpcRange(readMessage({ ...stream.request, CoordinatorKey: '' }));
+  let asked: ParsedRange = readGrpcRange(readMessage({ ...stream.request, CoordinatorKey: '' }));
   if (stream.request.Prefix === '') return void stream.end();
   if (asked.type === 'Range' && asked.range.limit === Infinity)
     asked = { type: 'Range', range: { ...asked.range, limit: STREAMED_ROWS } };

@@ -9,7 +9,7 @@ export interface DiskForecast {
 
 const EVERY_MS = 60_000;
 /** Six hours. Checkpoints and compactions make the free space rise and fall within minutes. */
-const MOST_READINGS = 360;
+const MAX_READINGS = 360;
 const FEWEST_READINGS = 10;
 
 export function createDiskForecast(): DiskForecast {
@@ -19,7 +19,7 @@ export function createDiskForecast(): DiskForecast {
     note(atMs, freeBytes) {
       newestFreeBytes = freeBytes;
       if (atMs - (readings.at(-1)?.atMs ?? -Infinity) < EVERY_MS) return;
-      if (readings.push({ atMs, freeBytes }) > MOST_READINGS) readings.shift();
+      if (readings.push({ atMs, freeBytes }) > MAX_READINGS) readings.shift();
     },
     secondsUntilFull() {
       if (readings.length < FEWEST_READINGS) return Infinity;

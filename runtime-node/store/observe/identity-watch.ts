@@ -8,7 +8,7 @@ import type { Log } from '../../support/log.js';
 
 const LOOK_EVERY_MS = 200;
 /** What a start takes anyway is not worth a line. */
-const PATIENCE_MS = 1_000;
+const TIMEOUT_MS = 1_000;
 const IN_USE_MS = 5_000;
 
 /** @returns stops the watch. */
@@ -23,7 +23,7 @@ export function watchIdentity(options: NodeOptions, state: () => NodeState, log:
     if (identity === undefined) return;
     const { phase, reason, cluster, storage, missing } = identity;
     const isWaiting = phase !== 'running';
-    const isLate = performance.now() - startedAt > PATIENCE_MS;
+    const isLate = performance.now() - startedAt > TIMEOUT_MS;
     if (isWaiting && reason !== said && (isLate || phase === 'rejoining' || phase === 'refused')) {
       said = reason;
       log.warn({ event: 'identity', phase, cluster, storage, missing }, reason);

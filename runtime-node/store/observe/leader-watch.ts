@@ -9,7 +9,7 @@ import type { Log } from '../../support/log.js';
 
 const LOOK_EVERY_MS = 200;
 /** Of more partitions than this, only so many are named. */
-const MOST_NAMED = 20;
+const MAX_NAMED = 20;
 
 /** Only the groups that changed since the last look cost anything. @returns stops the watch. */
 export function watchLeadership(state: () => Pick<NodeState, 'groups'>, log: Log): () => void {
@@ -44,7 +44,7 @@ export function watchLeadership(state: () => Pick<NodeState, 'groups'>, log: Log
 }
 
 function name(groups: readonly number[]): string {
-  const named = groups.slice(0, MOST_NAMED).join(', ');
-  const others = groups.length - MOST_NAMED;
+  const named = groups.slice(0, MAX_NAMED).join(', ');
+  const others = groups.length - MAX_NAMED;
   return `partition${groups.length === 1 ? '' : 's'} ${named}${others > 0 ? ` and ${others} others` : ''}`;
 }

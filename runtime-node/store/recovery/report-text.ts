@@ -8,7 +8,7 @@ import type { Part, TransactionFate } from '../../../core/recovery/transactions.
 import { table } from '../../support/table.js';
 
 /** Of each list; the JSON report has all. */
-const MOST_SHOWN = 20;
+const MAX_SHOWN = 20;
 
 export function reportText(report: RecoveryReport): string {
   const sections = [
@@ -119,8 +119,8 @@ function counterSection<Counter extends SkippedLock>(
 
 function list<Item>(title: string, items: readonly Item[], line: (item: Item) => string): string {
   if (items.length === 0) return '';
-  const lines = items.slice(0, MOST_SHOWN).map(line);
-  if (items.length > MOST_SHOWN) lines.push(`… and ${items.length - MOST_SHOWN} more (--json lists all)`);
+  const lines = items.slice(0, MAX_SHOWN).map(line);
+  if (items.length > MAX_SHOWN) lines.push(`… and ${items.length - MAX_SHOWN} more (--json lists all)`);
   return `${title} (${items.length}):\n${lines.map((text) => `  ${text}\n`).join('')}`;
 }
 

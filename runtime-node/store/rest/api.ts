@@ -39,7 +39,7 @@ import { addBackupRoutes, BACKUP_METHODS } from './backups.js';
 import { acceptJsonBodies, declaredLength, type Bodies } from '../../http/body.js';
 import { addClusterRoutes, CLUSTER_METHODS } from '../service/cluster.js';
 import { addDashboardRoutes, DASHBOARD_METHODS } from './dashboard.js';
-import { createDoor } from '../../http/shared-port.js';
+import { createSharedPort } from '../../http/shared-port.js';
 import { addEntityRoutes } from './entities.js';
 import { answerError, answerNotFound, WANTS_JSON } from '../../http/errors.js';
 import { readBody } from './fields.js';
@@ -119,7 +119,7 @@ export async function createApi(
   };
   const rest = restOnHttp2((request, response) => app.server.emit('request', request, response));
   const grpc = createGrpc(backend, log, limits, rest, guard, security);
-  const door = createDoor(
+  const sharedPort = createSharedPort(
     security?.tls ?? (tls && fixedTls(tls)),
     (connection) => grpc.take(connection),
     limits,
@@ -132,7 +132,7 @@ export async function createApi(
     forceCloseConnections: 'idle',
     return503OnClosing: false,
     routerOptions: { ignoreTrailingSlash: true },
-    serverFactory: door.createServer,
+    serverFactory: sharedPort.createServer,
   });
   backend.tracing?.traceRest(app);
   const callerOf = security === undefined ? (): undefined => undefined : guardRoutes(app, security);
@@ -208,7 +208,7 @@ export async function createApi(
       isClosing = true;
       backend.watches?.close();
       grpc.close();
-      door.close();
+      sharedPort.close();
       // An answer that was already on its way has not said that its connection will be closed.
       const idle = setInterval(() => app.server.closeIdleConnections(), IDLE_CHECK_MS);
       await app.close();

@@ -17,7 +17,7 @@ export const DASHBOARD_METHODS: Readonly<Record<string, string>> = {
 };
 
 const REFRESH_SECONDS = 5;
-const MOST_ROWS = 2_000;
+const MAX_ROWS = 2_000;
 
 type Summary = Readonly<Record<string, string | number | boolean>>;
 
@@ -32,8 +32,8 @@ export function addDashboardRoutes(app: FastifyInstance, backend: ApiBackend, me
   app.get('/v1/dashboard/metrics', () => {
     const rows = metricRows(metrics());
     return {
-      rows: rows.slice(0, MOST_ROWS),
-      omitted: Math.max(0, rows.length - MOST_ROWS),
+      rows: rows.slice(0, MAX_ROWS),
+      omitted: Math.max(0, rows.length - MAX_ROWS),
       sampledAtUnixMs: Date.now(),
       monotonicMs: Math.floor(performance.now()),
     };

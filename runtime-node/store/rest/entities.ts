@@ -14,7 +14,7 @@ import { ask, type ApiBackend } from '../service/backend.js';
 import { DATA_ROUTE } from '../../http/body.js';
 import { dataIn } from '../../http/data-body.js';
 import { BadRequest } from '../../http/problem.js';
-import { askedUnless } from '../service/requests/request.js';
+import { parsedUnless } from '../service/requests/request.js';
 import type { Send } from '../../http/send.js';
 
 const PATH = '/v1/entities/:name/*';
@@ -108,7 +108,7 @@ async function execute(
   operation: Operation,
   requestId?: RequestId,
 ): Promise<KeyValueOutcome> {
-  const { answer } = await ask(backend, askedUnless(undefined, operation, requestId));
+  const { answer } = await ask(backend, parsedUnless(undefined, operation, requestId));
   const status = STATUS_OF[answer.code as KeyValueCode];
   if (status !== undefined) throw new BadRequest(answer.reason ?? 'try again', status);
   return answer as KeyValueOutcome;

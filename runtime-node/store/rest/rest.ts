@@ -18,9 +18,9 @@ import { doBucket, doRange, doScanAll, type RowsDone } from '../service/calls/ra
 import { callScript, callSession } from '../service/calls/session.js';
 import { callHistoryHolds } from '../service/calls/watch.js';
 import type { RequestReader } from '../service/request-reader.js';
-import { operationIn, type Asked } from '../service/requests/request.js';
+import { operationIn, type ParsedRequest } from '../service/requests/request.js';
 import { readAskEntity } from '../service/requests/entity.js';
-import { readBucket, readRange, type RangeAsked } from '../service/requests/range.js';
+import { readBucket, readRange, type ParsedRange } from '../service/requests/range.js';
 import * as batches from '../service/requests/batch.js';
 import * as holds from '../service/requests/hold.js';
 import * as keyValues from '../service/requests/key-value.js';
@@ -84,18 +84,18 @@ export const REST_LOOKS: Readonly<Record<string, (backend: ApiBackend) => Promis
   '/v1/kv/snapshot-floor': (backend) => ask(backend, holds.readGetFloor()).then(floorJson),
 };
 
-function point(read: (body: RequestReader) => Asked, write: (answered: Answered) => Json): RestRoute {
+function point(read: (body: RequestReader) => ParsedRequest, write: (answered: Answered) => Json): RestRoute {
   return (backend, body) => ask(backend, read(body)).then(write);
 }
 
 function session(
-  read: (body: RequestReader) => sessions.CallAsked,
+  read: (body: RequestReader) => sessions.ParsedCall,
   write: (answer: SessionAnswer) => Json,
 ): RestRoute {
   return (backend, body) => callSession(backend, read(body)).then(write);
 }
 
-function allocation(read: (body: RequestReader) => Asked): RestRoute {
+function allocation(read: (body: RequestReader) => ParsedRequest): RestRoute {
   return (backend, body) => {
     const asked = read(body);
     return ask(backend, asked).then(allocationJson(sequenceNameIn(operationIn(asked))));
@@ -106,7 +106,7 @@ export function sequenceNameIn(operation: Operation): string {
   return 'name' in operation ? operation.name : '';
 }
 
-function batch(kind: BatchKind, read: (body: RequestReader) => batches.BatchAsked): RestRoute {
+function batch(kind: BatchKind, read: (body: RequestReader) => batches.ParsedBatch): RestRoute {
   return async (backend, body, isWanted) => {
     const startedAt = performance.now();
     const done = await doBatch(backend, read(body), isWanted);
@@ -115,8 +115,8 @@ function batch(kind: BatchKind, read: (body: RequestReader) => batches.BatchAske
 }
 
 function range(
-  read: (body: RequestReader) => RangeAsked,
-  run: (backend: ApiBackend, asked: RangeAsked) => Promise<RowsDone>,
+  read: (body: RequestReader) => ParsedRange,
+  run: (backend: ApiBackend, asked: ParsedRange) => Promise<RowsDone>,
   write: (done: RowsDone) => Json,
 ): RestRoute {
   return (backend, body) => run(backend, read(body)).then(write);

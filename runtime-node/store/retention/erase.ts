@@ -8,11 +8,11 @@ import { answerOf, refusedAnswer } from '../../protocol/retention-answers.js';
 import { ask, type RetentionNode } from './node.js';
 import { failure } from './policies.js';
 
-const PATIENCE_MS = 8_000;
+const TIMEOUT_MS = 8_000;
 const PAUSE_MS = 50;
 
 export async function eraseKey(node: RetentionNode, key: string): Promise<ChangeAnswer> {
-  const deadline = performance.now() + PATIENCE_MS;
+  const deadline = performance.now() + TIMEOUT_MS;
   const name = JSON.stringify(key);
   for (;;) {
     const answer = await ask(node, { type: 'Delete', key, erases: true });

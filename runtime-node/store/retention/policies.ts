@@ -18,7 +18,7 @@ import type { ChangeAnswer } from '../service/cluster.js';
 import { answerOf, refusedAnswer, type PoliciesAnswer } from '../../protocol/retention-answers.js';
 import { ask, type RetentionNode } from './node.js';
 
-const MOST_ATTEMPTS = 10;
+const MAX_ATTEMPTS = 10;
 
 export async function listPolicies(node: RetentionNode): Promise<PoliciesAnswer | ChangeAnswer> {
   const { options } = node;
@@ -46,7 +46,7 @@ export async function changePolicy(
   if (!node.options.meta)
     return refusedAnswer('InvalidInput', 'policies are kept in group 0, and this cluster has none');
   const name = `the prefix ${JSON.stringify(prefix)}`;
-  for (let attempt = 0; attempt < MOST_ATTEMPTS; attempt += 1) {
+  for (let attempt = 0; attempt < MAX_ATTEMPTS; attempt += 1) {
     const read = await readPolicies(node);
     if (!('policies' in read)) return read;
     const others = read.policies.filter((one) => one.prefix !== prefix);

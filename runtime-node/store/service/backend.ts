@@ -19,7 +19,7 @@ import type { RetentionNode } from '../retention/node.js';
 import type { WatchService } from '../watches/service.js';
 import { operate, type SessionedAnswer } from './calls/session.js';
 import type { ClusterBackend } from './cluster.js';
-import { operationIn, refused, type Asked } from './requests/request.js';
+import { operationIn, refused, type ParsedRequest } from './requests/request.js';
 
 export interface ApiBackend extends ClusterBackend {
   /** Rejects with `HostStopped` when there will be no answer. */
@@ -92,7 +92,7 @@ export interface Answered {
 export const MAX_UNDER_WAY = CLIENT_LIMITS.maxRequestsUnderWay.default;
 
 /** Asks, unless there is too much under way. */
-export function ask(backend: ApiBackend, asked: Asked): Promise<Answered> {
+export function ask(backend: ApiBackend, asked: ParsedRequest): Promise<Answered> {
   const excess = excessOfOperation(limitsOf(backend), operationIn(asked));
   if (excess !== undefined) return askAnyway(backend, refused(operationIn(asked), excess));
   const reason = overload(backend);
@@ -113,7 +113,7 @@ export function overload(backend: ApiBackend): string | undefined {
 }
 
 /** Never rejects because a node stops: nobody knows then what became of the request, and that is an answer. */
-export async function askAnyway(backend: ApiBackend, asked: Asked): Promise<Answered> {
+export async function askAnyway(backend: ApiBackend, asked: ParsedRequest): Promise<Answered> {
   if (asked.type === 'Refused') {
     const { operation, reason } = asked;
     return { answer: { ...refusalOf(operation, 'invalidInput'), reason }, route: undefined };

@@ -8,7 +8,7 @@ import { OF_ANOTHER_USER } from '../../../core/transactions/owner.js';
 import { watchRefused } from '../../../core/watches/frames.js';
 import type { ApiBackend } from './backend.js';
 import { operationIn } from './requests/request.js';
-import type { RowAsked } from './requests/batch.js';
+import type { ParsedRow } from './requests/batch.js';
 import type { WatchService } from '../watches/service.js';
 import type { Caller } from '../../security/gate.js';
 import { checkCall, checkOperation, checkWatch } from './operation-needs.js';
@@ -35,7 +35,7 @@ export function guardBackend(backend: ApiBackend, caller: Caller): GuardedBacken
 }
 
 /** One row that is not allowed refuses a whole batch, before any row has run. @throws AccessRefused */
-export function checkRows(backend: ApiBackend | GuardedBackend, rows: readonly RowAsked[]): void {
+export function checkRows(backend: ApiBackend | GuardedBackend, rows: readonly ParsedRow[]): void {
   if (!('caller' in backend)) return;
   for (const { asked } of rows)
     if (asked.type !== 'Refused') checkOperation(backend.caller, operationIn(asked));

@@ -16,7 +16,7 @@ export interface LargeWrites {
 
 const LARGE_BYTES = 1 << 20;
 /** Of large values that are written at a time, unless a single one has more. */
-const MOST_BYTES = 4 << 20;
+const MAX_BYTES = 4 << 20;
 /** The disks write a value once more after its answer. So its turn lasts twice as long as the write took, but at most this much longer. */
 const LONGEST_PAUSE_MS = 500;
 /** A write then begins anyway, so that a partition without a leader does not hold up the others. */
@@ -33,7 +33,7 @@ export function takingTurns(request: Request): LargeWrites {
 
   function beginMore(): void {
     for (const next of line) {
-      if (underWay > 0 && underWay + next.bytes > MOST_BYTES) return;
+      if (underWay > 0 && underWay + next.bytes > MAX_BYTES) return;
       next.begin();
     }
   }
@@ -48,7 +48,7 @@ export function takingTurns(request: Request): LargeWrites {
     try {
       return await request(call);
     } finally {
-      if (line.size === 0 || bytes < MOST_BYTES) end();
+      if (line.size === 0 || bytes < MAX_BYTES) end();
       else setTimeout(end, Math.min(LONGEST_PAUSE_MS, performance.now() - startedAt));
     }
   }

@@ -12,7 +12,10 @@ import type { Caller } from '../../security/gate.js';
 import { allows, type Action } from '../../security/permissions.js';
 import { needsOfScript } from './script-needs.js';
 
-export function checkOperation<Asked extends Operation>(caller: Caller, asked: Asked): Asked {
+export function checkOperation<ParsedRequest extends Operation>(
+  caller: Caller,
+  asked: ParsedRequest,
+): ParsedRequest {
   const operation: Operation = asked;
   switch (operation.type) {
     case 'Scan':

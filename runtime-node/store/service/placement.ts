@@ -44,11 +44,11 @@ export function stateOf({ isRetiring, isMoving }: Pick<Reported, 'isRetiring' | 
 }
 
 /** Without a leader of partition 0 a node would wait for the report as long as for any request. */
-const REPORT_PATIENCE_MS = 2_000;
+const REPORT_TIMEOUT_MS = 2_000;
 
 function reportInTime(backend: PlacementBackend): Promise<AdminAnswer | undefined> {
   const report = askAdmin(backend, { type: 'ReportPlacement', isDryRun: false });
-  return Promise.race([report, sleep(REPORT_PATIENCE_MS, undefined, { ref: false })]);
+  return Promise.race([report, sleep(REPORT_TIMEOUT_MS, undefined, { ref: false })]);
 }
 
 /** The replicas are those that the leaders report. Without a report they are those that this node's map and roster want. */

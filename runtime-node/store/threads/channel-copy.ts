@@ -12,9 +12,9 @@ import { Walk } from './channel-walk.js';
 const SHORTEST_SLICE_MS = 1;
 const LONGEST_SLICE_MS = 4;
 /** If a round is not clearly shorter than the one before, the value changes as fast as it is copied. Slices then double, up to this factor. */
-const MOST_STRETCH = 8;
+const MAX_STRETCH = 8;
 const CLEARLY_SHORTER = 0.75;
-const MOST_ROUNDS = 40;
+const MAX_ROUNDS = 40;
 
 export class Copy {
   readonly copied = new IdentityTable();
@@ -63,9 +63,9 @@ export class Copy {
   private endRound(steps: number): void {
     this.encoder.op(Op.endRound);
     this.rounds += 1;
-    this.isComplete = this.slicesInRound === 1 || this.rounds === MOST_ROUNDS;
+    this.isComplete = this.slicesInRound === 1 || this.rounds === MAX_ROUNDS;
     if (steps > this.stepsOfRoundBefore * CLEARLY_SHORTER)
-      this.stretch = Math.min(2 * this.stretch, MOST_STRETCH);
+      this.stretch = Math.min(2 * this.stretch, MAX_STRETCH);
     this.stepsOfRoundBefore = steps;
     this.slicesInRound = 0;
     this.walk = undefined;

@@ -3,15 +3,15 @@
 import { LARGE_BYTES, Op, type Frame } from './channel-format.js';
 
 const FIRST_CAPACITY = 64 << 10;
-const MOST_KEPT_CAPACITY = 1 << 20;
+const MAX_KEPT_CAPACITY = 1 << 20;
 /** Names and words may come from users, so both tables start again at this size. Positions have 16 bits. */
-const MOST_TABLE_ENTRIES = 8192;
-const MOST_FIELDS = 64;
+const MAX_TABLE_ENTRIES = 8192;
+const MAX_FIELDS = 64;
 const LONGEST_WORD = 32;
 /** Up to this length, a loop is faster than a call into Node. */
 const LONGEST_LOOPED_TEXT = 48;
 /** A given buffer is transferred only for an array that fills this part of it: the receiver may keep the array for long. */
-const LEAST_GIVEN_SHARE = 1 / 4;
+const MIN_GIVEN_SHARE = 1 / 4;
 
 /** A sequence of field names: a node of a prefix tree. */
 export class Shape {
@@ -89,7 +89,7 @@ export class Encoder {
     const instructions =
       length < LARGE_BYTES ? this.bytes.toString('latin1', 0, length) : this.bytes.buffer.slice(0, length);
     this.length = 0;
-    if (this.bytes.length > MOST_KEPT_CAPACITY) this.resize(FIRST_CAPACITY);
+    if (this.bytes.length > MAX_KEPT_CAPACITY) this.resize(FIRST_CAPACITY);
     if (typeof instructions !== 'string') transfers.push(instructions);
     else if (attachments.length === 0) return { frame: instructions, transfers: undefined };
     this.attachments = [];
@@ -175,7 +175,7 @@ export class Encoder {
 
   /** A word is a short string of letters, such as the type of a message. */
   private defineWord(word: string): void {
-    if (this.words.size === MOST_TABLE_ENTRIES) this.words.clear();
+    if (this.words.size === MAX_TABLE_ENTRIES) this.words.clear();
     this.opWith16(Op.defineWord, this.words.size);
     this.words.set(word, this.words.size);
   }
@@ -205,7 +205,7 @@ export class Encoder {
     if (known !== undefined) return this.opWith32(Op.attachment, known);
     (this.attached ??= new Map()).set(value, this.attachments.length);
     const given = this.given?.find((buffer) => buffer === value.buffer);
-    if (given !== undefined && value.length >= given.byteLength * LEAST_GIVEN_SHARE)
+    if (given !== undefined && value.length >= given.byteLength * MIN_GIVEN_SHARE)
       return this.attach(value, given);
     const copy = allocateBytes(value.length);
     copy.set(value);
@@ -222,13 +222,13 @@ export class Encoder {
   extend(shape: Shape, name: string): Shape {
     const { recent } = shape;
     if (recent !== undefined && recent.name === name) return recent;
-    if (shape.size > MOST_FIELDS) return shape;
+    if (shape.size > MAX_FIELDS) return shape;
     let child = shape.children?.get(name);
     if (child === undefined) {
       child = new Shape(name, shape.size + 1);
       (shape.children ??= new Map()).set(name, child);
       this.shapeNodes += 1;
-      if (this.shapeNodes > MOST_TABLE_ENTRIES) this.forgetShapes();
+      if (this.shapeNodes > MAX_TABLE_ENTRIES) this.forgetShapes();
     }
     shape.recent = child;
     return child;
@@ -240,7 +240,7 @@ export class Encoder {
       const names = Object.keys(value);
       for (const name of names) this.string(name);
       this.opWith32(Op.array, names.length);
-      if (shape.size > MOST_FIELDS) return this.op(Op.wideObject);
+      if (shape.size > MAX_FIELDS) return this.op(Op.wideObject);
       shape.generation = this.generation;
       shape.position = this.definedShapes++;
       this.opWith16(Op.defineShape, shape.position);

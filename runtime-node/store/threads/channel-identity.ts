@@ -7,7 +7,7 @@
 
 const SHARDS = 1024;
 /** Objects with equal contents are in the same shard. It gets another map when its last one has this size. */
-const MOST_IN_MAP = 1 << 15;
+const MAX_IN_MAP = 1 << 15;
 const HASHED_LEVELS = 2;
 const HASHED_FIELDS = 5;
 const HASHED_CHARACTERS = 6;
@@ -28,7 +28,7 @@ export class IdentityTable {
   add(value: object, shard: number): void {
     const maps = this.shards[shard] as Map<object, number>[];
     let last = maps.at(-1);
-    if (last === undefined || last.size === MOST_IN_MAP) maps.push((last = new Map()));
+    if (last === undefined || last.size === MAX_IN_MAP) maps.push((last = new Map()));
     last.set(value, this.size++);
   }
 }

@@ -33,7 +33,7 @@ export interface CopiedAhead {
 }
 
 /** Slices that the receiver has not confirmed. It may have to decode them in a row. */
-const MOST_OPEN_SLICES = 2;
+const MAX_OPEN_SLICES = 2;
 
 const RESOLVED = Promise.resolve();
 
@@ -110,7 +110,7 @@ export function openChannel<Out, In>(
   }
 
   async function nextSliceIsDue(): Promise<void> {
-    while (openSlices >= MOST_OPEN_SLICES && !isClosed) await new Promise<void>((wake) => (wakeCopy = wake));
+    while (openSlices >= MAX_OPEN_SLICES && !isClosed) await new Promise<void>((wake) => (wakeCopy = wake));
     await new Promise((resolve) => setImmediate(resolve));
   }
 

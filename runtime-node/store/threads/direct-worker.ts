@@ -34,7 +34,7 @@ const KEPT_BYTES = 1 << 20;
 /**
  * If one turn took all that has come, the requests of all clients would soon move together, and each thread would wait while the other works.
  */
-const MOST_IN_A_TURN = 256;
+const MAX_IN_A_TURN = 256;
 
 /** Requests that have not begun. */
 interface Arrived {
@@ -62,7 +62,7 @@ export function serveDirect({ link, request, limits: asked }: DirectWorkerOption
 
   function beginMore(): void {
     const wasFirst = begun === 0;
-    while (arrived.length > 0 && begun < MOST_IN_A_TURN) {
+    while (arrived.length > 0 && begun < MAX_IN_A_TURN) {
       const first = arrived[0] as Arrived;
       beginNext(first);
       begun += 1;

@@ -5,7 +5,7 @@ import type { GroupId } from '../../../core/machine/units.js';
 import { MAIN_THREAD } from '../../../core/messages/thread-post.js';
 import type { NodeState } from '../../../core/node/state.js';
 import { threadOfGroup } from '../../../core/node/threads/main-thread.js';
-import { parcelOf } from '../../../core/node/threads/parcel.js';
+import { groupTransferOf } from '../../../core/node/threads/parcel.js';
 import type { WorkerLink } from './worker-link.js';
 
 export interface Mover {
@@ -46,7 +46,9 @@ export function createMover({ links, state, order }: MoverOptions): Mover {
     const link = linkOf(thread);
     await link.start();
     // The group may be purged meanwhile.
-    const copied = await link.copyAhead(() => radixGet(state().groups, group) && parcelOf(state(), group));
+    const copied = await link.copyAhead(
+      () => radixGet(state().groups, group) && groupTransferOf(state(), group),
+    );
     order(group, thread);
     await until(() => true);
     copied.release();

@@ -8,7 +8,7 @@
 import { radixGet } from '../../../core/collections/radix-array.js';
 import type { GroupId } from '../../../core/machine/units.js';
 import type { NodeState } from '../../../core/node/state.js';
-import { parcelOf } from '../../../core/node/threads/parcel.js';
+import { groupTransferOf } from '../../../core/node/threads/parcel.js';
 import type { PostToMain, PostToWorker } from '../../../core/node/threads/posts.js';
 import type { Channel, CopiedAhead } from './channel.js';
 import type { FromWorker } from './messages.js';
@@ -53,7 +53,9 @@ export function createReturns({ channel, state, deliver }: ReturnsOptions): Retu
     if (first === undefined) return;
     const { group } = first;
     // A group that has only just come is not in the state before the next turn.
-    first.copied = await channel.copyAhead(() => radixGet(state().groups, group) && parcelOf(state(), group));
+    first.copied = await channel.copyAhead(
+      () => radixGet(state().groups, group) && groupTransferOf(state(), group),
+    );
     if (first.recall === undefined) channel.send({ type: 'Copied', group });
     else deliver(first.recall);
   }

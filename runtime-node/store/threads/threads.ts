@@ -51,7 +51,7 @@ export interface ThreadsOptions extends ThreadOptions {
 const YOUNG_MEGABYTES = 192;
 const PING_EVERY_MS = 1_000;
 /** Counted in pings and not in time, because the whole process may have been paused. */
-const MOST_UNANSWERED_PINGS = 60;
+const MAX_UNANSWERED_PINGS = 60;
 
 export function createThreads(options: ThreadsOptions): NodeThreads {
   const { count, log } = options;
@@ -104,8 +104,8 @@ export function createThreads(options: ThreadsOptions): NodeThreads {
   ];
   const pinging = setInterval(() => {
     links.forEach((link, i) => {
-      if (link.ping() >= MOST_UNANSWERED_PINGS)
-        failed(i + 1, `it has not answered for ${MOST_UNANSWERED_PINGS} seconds`, undefined);
+      if (link.ping() >= MAX_UNANSWERED_PINGS)
+        failed(i + 1, `it has not answered for ${MAX_UNANSWERED_PINGS} seconds`, undefined);
     });
   }, PING_EVERY_MS).unref();
 

@@ -7,7 +7,7 @@ import type { PostToMain, PostToWorker } from '../../../core/node/threads/posts.
 import { createWorkerThread } from '../../../core/node/threads/worker-thread.js';
 import type { ClientAnswer } from '../../../core/operations/command.js';
 import { startHost, type StoragePort } from '../../host/host.js';
-import { machineSenses } from '../../host/environment.js';
+import { realEnvironment } from '../../host/environment.js';
 import type { Log } from '../../support/log.js';
 import type { NodeHost } from '../node-service.js';
 import { openChannel } from './channel.js';
@@ -64,7 +64,7 @@ function startWorkerHost(): NodeHost {
     },
     log,
     onFatal: (reason) => channel.send({ type: 'Fatal', reason, stack }),
-    senses: machineSenses(origin),
+    senses: realEnvironment(origin),
   });
 }
 

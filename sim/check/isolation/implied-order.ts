@@ -23,7 +23,7 @@ const TOGETHER = 31;
  * With more transactions the order of time is left out here: it relates nearly all pairs, and `register-time.ts` has told those that
  * touched a key already.
  */
-const MOST_WITH_TIME = 2_000;
+const MAX_WITH_TIME = 2_000;
 
 export interface Rule {
   readonly by: 'writers' | 'readers';
@@ -46,7 +46,7 @@ export function rulesOf(level: IsolationLevel, transactions: number): readonly R
   const anti = data | edgeType.rw | (isAtLeast(level, 'serializable') ? edgeType.predicateRw : 0);
   rules.push({ by: 'writers', mask: anti, how: orderKnownBy.impliedByAnti });
   rules.push({ by: 'readers', mask: anti, how: orderKnownBy.impliedByAnti });
-  if (!isAtLeast(level, 'strong-session-serializable') || transactions > MOST_WITH_TIME) return rules;
+  if (!isAtLeast(level, 'strong-session-serializable') || transactions > MAX_WITH_TIME) return rules;
   const timed = anti | edgeType.session | (isAtLeast(level, 'strict-serializable') ? edgeType.time : 0);
   rules.push({ by: 'writers', mask: timed, how: orderKnownBy.impliedByTime });
   rules.push({ by: 'readers', mask: timed, how: orderKnownBy.impliedByTime });

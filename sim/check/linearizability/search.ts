@@ -121,7 +121,7 @@ function useUnanswered<S extends NonNullable<unknown>, I, O>(run: Search<S, I, O
 
 const ILLEGAL = -1;
 /** So many results are remembered; then they are forgotten. */
-const MOST_TRANSITIONS = 1 << 18;
+const MAX_TRANSITIONS = 1 << 18;
 
 /** The id of the state that an unanswered operation makes of another. */
 function afterUnanswered<S extends NonNullable<unknown>, I, O>(
@@ -140,7 +140,7 @@ function afterUnanswered<S extends NonNullable<unknown>, I, O>(
     history.impliedOutputs[index],
   );
   nextId = next === undefined ? ILLEGAL : next === state ? stateId : idOfState(run, next);
-  if (transitions.size >= MOST_TRANSITIONS) transitions.clear();
+  if (transitions.size >= MAX_TRANSITIONS) transitions.clear();
   transitions.set(key, nextId);
   return nextId;
 }

@@ -39,7 +39,7 @@ export interface Stage {
   until(condition: Condition): Cluster;
 }
 
-const PATIENCE_US = 60_000_000;
+const TIMEOUT_US = 60_000_000;
 
 export function clusterAt({ timeline, answers }: RunRecord, n: number): Cluster {
   const atUs = timeline.trace.lines[n - 1]?.at ?? 0;
@@ -83,7 +83,7 @@ export function createStage(system: AnySystem, first: Scenario, startUs: number)
     },
     until(condition) {
       const { lines } = run.record.timeline.trace;
-      const endUs = atUs + PATIENCE_US;
+      const endUs = atUs + TIMEOUT_US;
       while (run.approach({ atUs }));
       for (let n = countWhile(lines, ({ at }) => at <= atUs); ; n += 1) {
         while (lines.length < n && run.approach({ atUs: endUs }));

@@ -33,9 +33,9 @@ import type { NodeObserver } from '../check/node-rules.js';
 import type { Reference } from '../check/reference.js';
 import type { NodeWorld } from '../replicas.js';
 import type { KeyValueScenario } from '../settings.js';
-import type { Desk } from '../../system/system.js';
+import type { RunContext } from '../../system/system.js';
 import { mainStateOf } from '../threads/machine.js';
-import type { ThreadTrial } from '../threads/run-hooks.js';
+import type { ThreadHooks } from '../threads/run-hooks.js';
 import { drawBelow, streamOf } from '../../world/chance.js';
 import { ask, callAt, nodeOf, nodesInUse, PropertyBroken } from '../../world/world.js';
 import { answerNeed, catalogOf, memoryHost, type MemoryHost } from './memory-host.js';
@@ -78,8 +78,8 @@ const CLUSTER = 'simulated';
 export function createBackupOperator(
   scenario: KeyValueScenario,
   references: readonly (Reference | undefined)[],
-  desk: Desk,
-  threads?: Pick<ThreadTrial, 'recall' | 'keepHome'>,
+  context: RunContext,
+  threads?: Pick<ThreadHooks, 'recall' | 'keepHome'>,
 ): BackupOperator {
   const { partitions, ranges } = scenario.settings;
   const random = streamOf(scenario.seed, 'backups');
@@ -153,7 +153,7 @@ export function createBackupOperator(
         if (attempt === own) answerCut(cut, request, answer as ClientAnswer);
       });
     }
-    if (lacksReplicas(cut)) desk.reach('backup by a node that lacks partitions');
+    if (lacksReplicas(cut)) context.reach('backup by a node that lacks partitions');
     if (needsLease(cut) && world.nowUs >= own.renewUs) {
       own.renewUs = world.nowUs + (LEASE_MS / 4) * MS;
       writeLease(own, LEASE_MS);
@@ -227,10 +227,10 @@ export function createBackupOperator(
       after: indexesOf(after),
       ranges: rangesOf(map),
     });
-    if (headOf(map).move !== undefined) desk.reach('backup during a move');
-    if (partitionsOf(map).length > partitions) desk.reach('backup of split ranges');
-    desk.reach(manifest.parent === null ? 'full backup' : 'incremental backup');
-    if (images.late.size > 0) desk.reach('key changed during a cut');
+    if (headOf(map).move !== undefined) context.reach('backup during a move');
+    if (partitionsOf(map).length > partitions) context.reach('backup of split ranges');
+    context.reach(manifest.parent === null ? 'full backup' : 'incremental backup');
+    if (images.late.size > 0) context.reach('key changed during a cut');
     isDone = isLast;
     rest();
   }
@@ -257,7 +257,8 @@ export function createBackupOperator(
       rest();
     },
     unfinished: () => Number(!isDone),
-    check: () => checkBackups({ files, taken, references, below, reach: (feature) => desk.reach(feature) }),
+    check: () =>
+      checkBackups({ files, taken, references, below, reach: (feature) => context.reach(feature) }),
   };
 }
 

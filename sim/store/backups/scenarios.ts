@@ -15,8 +15,8 @@ export function takeBackups(scenario: KeyValueScenario): KeyValueScenario {
 /** Backups while ranges are split and merged, and while replicas move. */
 export function takeRangeBackups(storm: KeyValueScenario): KeyValueScenario {
   const { seed } = storm;
-  const ground = [placeReplicas, splitAndMerge, splitUnderTransactions][seed % 3] ?? splitAndMerge;
-  const scenario = ground(storm);
+  const base = [placeReplicas, splitAndMerge, splitUnderTransactions][seed % 3] ?? splitAndMerge;
+  const scenario = base(storm);
   const { commands = [], strikes = [] } = scenario.settings.ranges ?? {};
   const stream = streamOf(seed, 'fault', 'splits of the backup operator');
   const keySpace = OPERATOR_SPACE;

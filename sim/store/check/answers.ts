@@ -87,7 +87,7 @@ export interface Served {
   readonly nowMs: number;
 }
 
-export interface AnswerDesk {
+export interface AnswerContext {
   nowUs(): number;
   readonly partitions: number;
   referenceOf(group: number): Reference;
@@ -146,7 +146,7 @@ function mustBeLed(operation: Operation, told: Outcome): boolean {
   return isRead(operation) || isEphemeral(operation) || operation.type === 'ReserveSequence';
 }
 
-export function createAnswerRules(desk: AnswerDesk): AnswerRules {
+export function createAnswerRules(context: AnswerContext): AnswerRules {
   /** By node and token. A node that starts again begins its tokens anew. */
   const asked = new Map<number, Map<number, Asked>>();
   const forwarded = new Map<string, Asked>();
@@ -162,25 +162,26 @@ export function createAnswerRules(desk: AnswerDesk): AnswerRules {
 
   /** The keys of a space that was ever registered may be in any partition. */
   const isOfRanges = (operation: Operation): boolean => {
-    if (desk.ranges === undefined || desk.ranges.spaces.size === 0 || isEphemeral(operation)) return false;
+    if (context.ranges === undefined || context.ranges.spaces.size === 0 || isEphemeral(operation))
+      return false;
     if (operation.type === 'Scan')
-      return operation.group === undefined && desk.ranges.spaces.has(bucketNamed(operation.prefix));
-    return 'key' in operation && desk.ranges.spaces.has(keySpaceOf(operation.key));
+      return operation.group === undefined && context.ranges.spaces.has(bucketNamed(operation.prefix));
+    return 'key' in operation && context.ranges.spaces.has(keySpaceOf(operation.key));
   };
 
   const floorsFor = (operation: Operation): Asked['floors'] => {
-    if (desk.ranges !== undefined && isOfRanges(operation))
-      return desk.ranges.cluster.references.map((_, group) => desk.lastCommitted(group));
+    if (context.ranges !== undefined && isOfRanges(operation))
+      return context.ranges.cluster.references.map((_, group) => context.lastCommitted(group));
     const floors: number[] = [];
-    const group = groupOfOperation(operation, desk.partitions);
-    floors[group] = desk.lastCommitted(group);
+    const group = groupOfOperation(operation, context.partitions);
+    floors[group] = context.lastCommitted(group);
     return floors;
   };
 
   const note = (requestId: string | undefined, operation: Operation): Asked => ({
     requestId,
     operation,
-    atUs: desk.nowUs(),
+    atUs: context.nowUs(),
     floors: floorsFor(operation),
     answered: false,
     rested: new Set(),
@@ -204,7 +205,7 @@ export function createAnswerRules(desk: AnswerDesk): AnswerRules {
     if (answer.term < known.term) return;
     if (answer.term > known.term) known.sentAtUs.clear();
     known.term = answer.term;
-    const atUs = sentAtUs.get(answer) ?? desk.nowUs();
+    const atUs = sentAtUs.get(answer) ?? context.nowUs();
     known.sentAtUs.set(from, Math.max(known.sentAtUs.get(from) ?? 0, atUs));
   };
 
@@ -235,16 +236,16 @@ export function createAnswerRules(desk: AnswerDesk): AnswerRules {
     turn: Served,
   ): void => {
     const { operation, requestId } = known;
-    if (known.rested.has(index)) return desk.reach('read answered from the disk');
+    if (known.rested.has(index)) return context.reach('read answered from the disk');
     // What stands in the log was agreed on.
-    if (isOfRequest(desk.referenceOf(group), index, requestId, operation))
-      return desk.shown(node, group, operation, { index, told, nowMs: turn.nowMs, isLogged: true });
+    if (isOfRequest(context.referenceOf(group), index, requestId, operation))
+      return context.shown(node, group, operation, { index, told, nowMs: turn.nowMs, isLogged: true });
     const mode = 'mode' in operation ? operation.mode : undefined;
-    if (mode === 'stale') return desk.reach('stale read answered');
+    if (mode === 'stale') return context.reach('stale read answered');
     if (mode !== 'follower' && !isEphemeral(operation)) {
-      desk.shown(node, group, operation, { index, told, nowMs: turn.nowMs, isLogged: false });
+      context.shown(node, group, operation, { index, told, nowMs: turn.nowMs, isLogged: false });
     }
-    if (known.isConfirmed) desk.reach('read waited for keys from the disk');
+    if (known.isConfirmed) context.reach('read waited for keys from the disk');
     else checkMode(node, group, index, known, turn);
   };
 
@@ -264,33 +265,34 @@ export function createAnswerRules(desk: AnswerDesk): AnswerRules {
       const held = [before, asWas].some(
         (raft) => raft !== undefined && holdsLease(raft, turn.nowMs as MonotonicMs),
       );
-      if (held) return desk.reach('read by lease answered without asking');
-      desk.reach('read by lease asked for confirmation');
+      if (held) return context.reach('read by lease answered without asking');
+      context.reach('read by lease asked for confirmation');
     }
     if (mode === 'follower') {
       for (const asked of indexes.get(`${node}/${group}`)?.values() ?? []) {
         if (asked.atUs < atUs || asked.told === undefined || asked.told > index) continue;
-        return desk.reach('read answered by a follower');
+        return context.reach('read answered by a follower');
       }
     }
-    if (isEphemeral(operation)) desk.reach('ephemeral operation answered');
+    if (isEphemeral(operation)) context.reach('ephemeral operation answered');
     checkConfirmed(node, group, atUs, `${operation.type} of ${nameIn(operation)}`, turn);
   };
 
   /** Who is granted a hold that still stands can rely on every partition to keep what it protects. */
   const checkGranted = (node: number, operation: Operation, told: ClientAnswer): void => {
     if (operation.type !== 'AcquireHold' || told.family !== 'hold' || told.code !== HoldCode.set) return;
-    const hold = holdNow(desk.referenceOf(HOLDS_GROUP).pasts, told.hold);
+    const hold = holdNow(context.referenceOf(HOLDS_GROUP).pasts, told.hold);
     if (hold === undefined) return;
-    for (const group of desk.ranges?.serving() ?? Array.from({ length: desk.partitions }, (_, i) => i + 1)) {
-      const floor = floorNow(desk.referenceOf(group).pasts);
+    for (const group of context.ranges?.serving() ??
+      Array.from({ length: context.partitions }, (_, i) => i + 1)) {
+      const floor = floorNow(context.referenceOf(group).pasts);
       if (floor !== undefined && compareTimestamps(floor, hold.timestamp) <= 0) continue;
       throw new PropertyBroken(
         'holds are granted with their floors',
         `node ${node} grants hold ${told.hold}, but group ${group} has ${floor === undefined ? 'no floor' : 'a floor above it'}`,
       );
     }
-    desk.reach('hold granted');
+    context.reach('hold granted');
   };
 
   /** What a leader tells a follower is no less than what was committed when it was asked, and confirmed since. */
@@ -323,14 +325,14 @@ export function createAnswerRules(desk: AnswerDesk): AnswerRules {
     const place = `${node}/${group}`;
     let known = indexes.get(place);
     if (known === undefined) indexes.set(place, (known = new Map()));
-    if (!known.has(batch)) known.set(batch, { atUs: desk.nowUs(), told: undefined });
+    if (!known.has(batch)) known.set(batch, { atUs: context.nowUs(), told: undefined });
     return known;
   };
 
   /** What an earlier run of a follower asked is no answer to what it asks now, whatever its number. */
   const noteTold = (node: number, group: number, answer: ReadIndexAnswer): void => {
     const asked = indexes.get(`${node}/${group}`)?.get(answer.batch);
-    const heardUs = askedAtUs.get(answer) ?? desk.nowUs();
+    const heardUs = askedAtUs.get(answer) ?? context.nowUs();
     if (asked !== undefined && heardUs >= asked.atUs) asked.told ??= answer.index;
   };
 
@@ -344,13 +346,13 @@ export function createAnswerRules(desk: AnswerDesk): AnswerRules {
     turn: Served,
   ): void => {
     const { operation, requestId } = known;
-    if (index > desk.lastCommitted(group)) {
+    if (index > context.lastCommitted(group)) {
       throw new PropertyBroken(
         'answers are committed',
         `node ${node} answered from index ${index}, not committed`,
       );
     }
-    if (!isOfRanges(operation) && groupOfOperation(operation, desk.partitions) !== group) {
+    if (!isOfRanges(operation) && groupOfOperation(operation, context.partitions) !== group) {
       throw new PropertyBroken(
         'keys have one place',
         `node ${node} answers for ${nameIn(operation)} from group ${group}`,
@@ -360,21 +362,21 @@ export function createAnswerRules(desk: AnswerDesk): AnswerRules {
     // The steps of a move are judged by what they lead to.
     if (isRangeOperation(operation))
       return isRead(operation) ? checkFresh(node, known, group, index) : undefined;
-    const reference = desk.referenceOf(group);
+    const reference = context.referenceOf(group);
     const isLogged = isOfRequest(reference, index, requestId, operation);
     if (isInvalid(told) && !isLogged) return;
     if ((reference.cluster.writes.get(requestId ?? '')?.reference ?? reference) !== reference)
-      desk.reach('a write was repeated after its key had moved');
+      context.reach('a write was repeated after its key had moved');
     // A relayed refusal was judged when its leader gave it.
-    if (!isLogged && isRefusedForSpace(operation, told) && (isRelayed || desk.isDiskLow())) {
+    if (!isLogged && isRefusedForSpace(operation, told) && (isRelayed || context.isDiskLow())) {
       if (!isRelayed) checkRefused(node, known, group, index, turn);
-      return desk.reach('new data refused for want of disk space');
+      return context.reach('new data refused for want of disk space');
     }
     if (told.family === 'transaction' && told.refusal === 'lostLock' && 'lockTerm' in operation) {
       const isSameLeader = !isRelayed && turn.after(group)?.term === operation.lockTerm;
       // Locks do not move with their keys.
       const hasCeded = reference.moves.some((one) => one.type === 'left' && one.index <= index);
-      if (!isSameLeader || hasCeded) return desk.reach('a commit found its locks lost');
+      if (!isSameLeader || hasCeded) return context.reach('a commit found its locks lost');
     }
     if (
       told.family === 'transaction' &&
@@ -382,18 +384,18 @@ export function createAnswerRules(desk: AnswerDesk): AnswerRules {
       !isLogged &&
       !isRead(operation)
     ) {
-      if (reference.stages.length > 0) return desk.reach('a commit met a moving range');
+      if (reference.stages.length > 0) return context.reach('a commit met a moving range');
     }
     const obstacle = keptAwayBy(operation, told);
-    if (obstacle !== undefined && !isLogged) return desk.reach(obstacle);
+    if (obstacle !== undefined && !isLogged) return context.reach(obstacle);
     if (isRead(operation)) {
-      if (isLogged) desk.reach('read answered from the log');
+      if (isLogged) context.reach('read answered from the log');
       else checkFresh(node, known, group, index);
       checkRead(reference, node, operation, index, told);
     } else if (operation.type === 'ReserveSequence' && !isLogged && told.family === 'sequence') {
       // A relayed answer was judged when its leader gave it.
       if (isRelayed) return;
-      desk.reach('values served from a block');
+      context.reach('values served from a block');
       checkFresh(node, known, group, index);
       checkGift(reference, node, requestId, operation, index, told);
     } else if (operation.type === 'SetFloor' && !isLogged) {
@@ -421,7 +423,7 @@ export function createAnswerRules(desk: AnswerDesk): AnswerRules {
 
   const mayBeOld = (operation: Operation): boolean => {
     const mode = 'mode' in operation ? operation.mode : undefined;
-    return mode === 'stale' || (mode === 'lease' && !desk.trustsLeases);
+    return mode === 'stale' || (mode === 'lease' && !context.trustsLeases);
   };
 
   /** The gateway puts such a page together from the pages of partitions. */
@@ -431,14 +433,15 @@ export function createAnswerRules(desk: AnswerDesk): AnswerRules {
     operation: ScanOperation,
     page: PageOutcome,
   ): void => {
-    if (desk.ranges === undefined || operation.mode === 'stale' || isPutOff(page) || isInvalid(page)) return;
+    if (context.ranges === undefined || operation.mode === 'stale' || isPutOff(page) || isInvalid(page))
+      return;
     const wrong = wrongRangePage(
-      desk.ranges.cluster,
+      context.ranges.cluster,
       operation,
       page,
       mayBeOld(operation) ? undefined : floors,
     );
-    if (wrong === undefined) return desk.reach('a page of a registered key space');
+    if (wrong === undefined) return context.reach('a page of a registered key space');
     const shown = page.items.map(({ key, revision }) => `${key} at revision ${revision}`).join(', ');
     throw new PropertyBroken(
       'scans are of one time',
@@ -476,13 +479,13 @@ export function createAnswerRules(desk: AnswerDesk): AnswerRules {
         else if (heard.type === 'ReadIndexAnswer') noteTold(node, group, heard);
         else if (heard.type === 'ReadIndexRequest') {
           const name = `${node}<${from}/${group}/${heard.batch}`;
-          if (!asks.has(name)) asks.set(name, { atUs: desk.nowUs(), floor: desk.lastCommitted(group) });
+          if (!asks.has(name)) asks.set(name, { atUs: context.nowUs(), floor: context.lastCommitted(group) });
         }
       }
     },
     said(node, to, message, turn) {
       for (const { group, message: told } of groupMessagesOf(message)) {
-        if (told.type === 'HeartbeatAnswer' && !sentAtUs.has(told)) sentAtUs.set(told, desk.nowUs());
+        if (told.type === 'HeartbeatAnswer' && !sentAtUs.has(told)) sentAtUs.set(told, context.nowUs());
         else if (told.type === 'ReadIndexRequest') noteIndex(node, group, told.batch);
         else if (told.type === 'ReadIndexAnswer') checkIndexTold(node, to, group, told, turn);
       }

@@ -56,15 +56,15 @@ export function createExpiryRules(
         // What others proposed was judged when they did.
         if (entry === undefined || entry.payload.length === 0 || entry.term !== after.term) continue;
         const decoded = decodeCommand(entry.payload);
-        for (const lapse of (decoded.ok ? decoded.value.lapsed : undefined) ?? []) {
-          const { space, name, armedAt, agoMs = 0 } = lapse;
+        for (const expiry of (decoded.ok ? decoded.value.lapsed : undefined) ?? []) {
+          const { space, name, armedAt, agoMs = 0 } = expiry;
           const say = (what: string): never => {
             throw new PropertyBroken(
               'nothing ends before its time',
               `group ${after.group}, node ${after.self}: at index ${index} it ends the ${space} ${name} armed at ${armedAt}, ${what}`,
             );
           };
-          const expiresMs = armedBy(reference, lapse);
+          const expiresMs = armedBy(reference, expiry);
           if (expiresMs === undefined) return say('where nothing gave it a time to live');
           reach(`${space} came to its end`);
           // The leader's clock has measured how long ago the key expired, and it may be fast.

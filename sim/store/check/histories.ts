@@ -14,7 +14,7 @@ import { KeyValueCode, SetFlag } from '../../../core/operations/key-value-comman
 import { PropertyBroken } from '../../world/world.js';
 
 /** What was asked and told; times in milliseconds of true time. */
-export interface PastEvent {
+export interface HistoryReadEvent {
   readonly client: string;
   readonly operation: Operation;
   readonly invokedAt: number;
@@ -31,7 +31,7 @@ interface Span {
 }
 
 type Read = Extract<Operation, { readonly type: 'Get' | 'Exists' | 'Scan' }> & { readonly at: Timestamp };
-type ReadEvent = PastEvent & {
+type ReadEvent = HistoryReadEvent & {
   readonly operation: Read;
   readonly answeredAt: number;
   readonly answer: ClientAnswer;
@@ -50,8 +50,8 @@ interface Kept {
  * @param roundingMs by so much a lease may be shorter than asked, as clocks show whole milliseconds.
  * @throws PropertyBroken when a hold did not do what it promised.
  */
-export function checkPasts(
-  events: readonly PastEvent[],
+export function checkHistoryReads(
+  events: readonly HistoryReadEvent[],
   keeps: number,
   roundingMs: number,
   reclaims: Reclaims = 'nothing',
@@ -65,7 +65,7 @@ export function checkPasts(
   }
 }
 
-function spansOf(events: readonly PastEvent[], roundingMs: number): readonly Span[] {
+function spansOf(events: readonly HistoryReadEvent[], roundingMs: number): readonly Span[] {
   const ids = new Map<string, string>();
   for (const { operation, answer } of events) {
     if (operation.type === 'AcquireHold' && answer?.family === 'hold' && answer.code === HoldCode.set) {
@@ -107,11 +107,11 @@ function nameOf(holder: string, { wall, counter, node }: Timestamp): string {
   return `${holder}@${wall}.${counter}.${node}`;
 }
 
-function isWithin({ from, until }: Span, { invokedAt, answeredAt }: PastEvent): boolean {
+function isWithin({ from, until }: Span, { invokedAt, answeredAt }: HistoryReadEvent): boolean {
   return invokedAt >= from && answeredAt !== undefined && answeredAt <= until;
 }
 
-function checkLease(span: Span, events: readonly PastEvent[]): void {
+function checkLease(span: Span, events: readonly HistoryReadEvent[]): void {
   for (const event of events) {
     const { operation, answer } = event;
     if (answer?.family !== 'hold' || !isWithin(span, event)) continue;
@@ -133,7 +133,7 @@ function checkLease(span: Span, events: readonly PastEvent[]): void {
 function checkReadable(
   span: Span,
   reads: readonly ReadEvent[],
-  events: readonly PastEvent[],
+  events: readonly HistoryReadEvent[],
   kept: Kept,
 ): void {
   const seen = new Map<string, ReadEvent[]>();
@@ -164,7 +164,10 @@ function checkReadable(
 }
 
 /** Whether a write without history (`noRevision`) may have replaced what is read. No hold keeps such a version. */
-function mayBeReplaced({ operation: read, answeredAt }: ReadEvent, events: readonly PastEvent[]): boolean {
+function mayBeReplaced(
+  { operation: read, answeredAt }: ReadEvent,
+  events: readonly HistoryReadEvent[],
+): boolean {
   return events.some(({ operation, invokedAt, answer }) => {
     if (operation.type !== 'Set' || (operation.flags & SetFlag.noRevision) === 0) return false;
     const isRead = read.type === 'Scan' ? operation.key.startsWith(read.prefix) : operation.key === read.key;
@@ -180,7 +183,7 @@ function mayBeReplaced({ operation: read, answeredAt }: ReadEvent, events: reado
 function isRemembered(
   operation: Read,
   span: Span,
-  events: readonly PastEvent[],
+  events: readonly HistoryReadEvent[],
   { keeps, reclaims }: Kept,
 ): boolean {
   // Any key that was removed before the hold stood makes the past of keys without an entry unknown.
@@ -231,7 +234,7 @@ function version(revision: number, value: Uint8Array | null): string {
   return `revision ${revision} [${value?.join(' ') ?? ''}]`;
 }
 
-function isAnsweredRead(event: PastEvent): event is ReadEvent {
+function isAnsweredRead(event: HistoryReadEvent): event is ReadEvent {
   const { operation, answer, answeredAt } = event;
   const isRead = operation.type === 'Get' || operation.type === 'Exists' || operation.type === 'Scan';
   return isRead && operation.at !== undefined && answer !== undefined && answeredAt !== undefined;

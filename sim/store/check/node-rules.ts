@@ -33,7 +33,7 @@ import { keySpaceOf } from '../../../core/keys/partition-of-key.js';
 import type { RaftMessage } from '../../../core/raft/messages.js';
 import type { RaftState } from '../../../core/raft/state.js';
 import { decodeCommand } from '../../../core/wire/operations/command.js';
-import type { Desk } from '../../system/system.js';
+import type { RunContext } from '../../system/system.js';
 import { PropertyBroken, type Observer } from '../../world/world.js';
 import { createAnswerRules, type Served } from './answers.js';
 import { createClockRules, type ClockLimits } from './clock-rules.js';
@@ -52,19 +52,25 @@ import {
   checkCare,
   checkHeard,
   checkSaid,
-  createConduct,
+  createRaftHistory,
   noteLeaders,
-  type Conduct,
+  type RaftHistory,
   type Heard,
 } from './raft/raft-history.js';
 import { checkConfigurations, checkTold, checkTurnedAway } from './raft/configurations.js';
 import { checkAsks, checkAwake, checkDue, checkQuestions } from './raft/liveness-rules.js';
 import { createDurableView, noteChange, type DurableView } from './raft/durable-view.js';
 import { createGroupHistory, lastCommitted, type GroupHistory } from './raft/group-history.js';
-import { createLandmarks } from './raft/coverage-points.js';
+import { createCoveragePoints } from './raft/coverage-points.js';
 import { createLeaseRules } from './raft/lease-rules.js';
 import { checkLateAcceptance, checkMessage } from './raft/message-rules.js';
-import { checkLevel, checkVigil, createVigil, noteWaking, type Vigil } from './raft/quiescence.js';
+import {
+  checkLevel,
+  checkQuiescenceHistory,
+  createQuiescenceHistory,
+  noteWaking,
+  type QuiescenceHistory,
+} from './raft/quiescence.js';
 import { checkRecovered } from './raft/recovery.js';
 import {
   checkLeadership,
@@ -99,7 +105,7 @@ import { createValueRules, newReads, valueReadsOf } from './value-rules.js';
 
 export type NodeObserver = Observer<NodeState, NodeMessage, ClientCall, ClientAnswer, Stored>;
 
-const NO_DESK: Desk = {
+const NO_CONTEXT: RunContext = {
   nowUs: () => 0,
   reach() {
     // Nobody asked.
@@ -175,8 +181,8 @@ function heardBy(heard: readonly HeardBy[], id: number): Heard[] | undefined {
 
 /** A node as the rules follow it, for one of its runs. */
 interface Run {
-  readonly conducts: Map<number, Conduct>;
-  readonly vigil: Vigil;
+  readonly conducts: Map<number, RaftHistory>;
+  readonly quiescenceHistory: QuiescenceHistory;
   /** By thread. */
   readonly alarmsMs: (number | undefined)[];
   /** The groups in which it had been before this run, and when this run began. */
@@ -184,20 +190,20 @@ interface Run {
   readonly startedMs: number;
 }
 
-/** @param desk takes note of what the run comes by. */
+/** @param context takes note of what the run comes by. */
 export function createNodeRules(
   settings: RuleSettings,
-  desk: Desk = NO_DESK,
+  context: RunContext = NO_CONTEXT,
   pages: KeyPages = createKeyPages(),
   /** By group; filled as commands are committed. */
   references: Reference[] = [],
-  ranges: RangeRules = createRangeRules(createCluster(settings.partitions, references), desk),
+  ranges: RangeRules = createRangeRules(createCluster(settings.partitions, references), context),
 ): NodeObserver {
   const { partitions, retryWindow = RETRY_WINDOW } = settings;
   const versions = settings.versions.map(nodeLimitsOf);
   const snapshots = settings.snapshots && snapshotLimitsOf(settings.snapshots);
-  const reach = (feature: string): void => desk.reach(feature);
-  const landmarks = createLandmarks(reach);
+  const reach = (feature: string): void => context.reach(feature);
+  const coveragePoints = createCoveragePoints(reach);
   // By group, and by node and group: all are small numbers, so places in lists.
   const histories: GroupHistory[] = [];
   const views: DurableView[][] = [];
@@ -221,20 +227,22 @@ export function createNodeRules(
   };
   const referenceOf = (group: number): Reference =>
     (references[group] ??= createReference(group, group !== META_GROUP, ranges.cluster));
-  const conductOf = (node: number, group: number): Conduct => {
+  const raftHistoryOf = (node: number, group: number): RaftHistory => {
     const { conducts } = runs.get(node) as Run;
-    let conduct = conducts.get(group);
-    if (conduct === undefined) conducts.set(group, (conduct = createConduct()));
-    return conduct;
+    let raftHistory = conducts.get(group);
+    if (raftHistory === undefined) conducts.set(group, (raftHistory = createRaftHistory()));
+    return raftHistory;
   };
   const leases =
-    settings.leases === undefined ? undefined : createLeaseRules(settings.leases, () => desk.nowUs());
+    settings.leases === undefined ? undefined : createLeaseRules(settings.leases, () => context.nowUs());
   const contact = createReachRules(reach);
   const ends = createEndRules(settings.maxClockDriftPercent, reach);
   const clocks =
-    settings.clocks === undefined ? undefined : createClockRules(settings.clocks, () => desk.nowUs(), reach);
+    settings.clocks === undefined
+      ? undefined
+      : createClockRules(settings.clocks, () => context.nowUs(), reach);
   const answers = createAnswerRules({
-    nowUs: () => desk.nowUs(),
+    nowUs: () => context.nowUs(),
     partitions,
     referenceOf,
     ranges,
@@ -247,14 +255,14 @@ export function createNodeRules(
   const expiries = createExpiryRules(
     leases !== undefined,
     settings.maxClockDriftPercent,
-    () => desk.nowUs(),
+    () => context.nowUs(),
     reach,
   );
   const transactions = createTransactionRules(reach);
   const values = createValueRules({
     maxValueReads: settings.maxValueReads ?? NODE_TUNING.maxValueReads.default,
   });
-  const keeping = createLeadRules(leases !== undefined, () => desk.nowUs());
+  const keeping = createLeadRules(leases !== undefined, () => context.nowUs());
   const replicas = createReplicaRules(ranges, reach);
   const contexts: StateContext[] = [];
   const contextOf = (group: number): StateContext => contexts[group] ?? addContext(group);
@@ -281,7 +289,7 @@ export function createNodeRules(
     thread?: ThreadTurn,
   ): void => {
     for (const { id, known, group } of changed) {
-      if (known?.raft !== group.raft) landmarks.changed(known?.raft, group.raft);
+      if (known?.raft !== group.raft) coveragePoints.changed(known?.raft, group.raft);
       checkStates(contextOf(id), known?.raft, group.raft);
       const ofNode = limits.get(group.raft.self) as NodeLimits;
       const { maxPromotionLag } = ofNode;
@@ -414,7 +422,7 @@ export function createNodeRules(
             checkLateAcceptance(viewOf(node, group), raft, said);
             checkMessage(historyOf(group), viewOf(node, group), raft, effect.to, said, turn.before(group));
             const ofNode = limits.get(node) as GroupLimits;
-            checkSaid(conductOf(node, group), turn.before(group), raft, effect.to, said, nowMs, ofNode);
+            checkSaid(raftHistoryOf(node, group), turn.before(group), raft, effect.to, said, nowMs, ofNode);
           }
         }
         checkWindows(effect, state, limits.get(node) as GroupLimits);
@@ -433,7 +441,13 @@ export function createNodeRules(
       const known = new Set<number>();
       radixForEach(step.state.groups, ({ raft }, id) => void (raft.term > 0 && known.add(id)));
       const startedMs = boot.now.monotonic;
-      runs.set(node, { conducts: new Map(), vigil: createVigil(), alarmsMs: [], known, startedMs });
+      runs.set(node, {
+        conducts: new Map(),
+        quiescenceHistory: createQuiescenceHistory(),
+        alarmsMs: [],
+        known,
+        startedMs,
+      });
       // Stale reads that the node took while it checked its identity, and that still wait for the disk.
       radixForEach(step.state.requests, ({ token, requestId, operation }) =>
         answers.heard(node, { type: 'RequestReceived', token, request: { requestId, operation } }),
@@ -463,7 +477,7 @@ export function createNodeRules(
         for (const { group: id, message } of inTermsOfRaft(event.message)) {
           const group = radixGet(before.groups, id);
           if (group === undefined) continue;
-          landmarks.received(group.raft, message);
+          coveragePoints.received(group.raft, message);
           leases?.heard(node, id, message);
           const known = heardBy(heard, id);
           if (known === undefined) heard.push({ id, messages: [{ from: event.from, message }] });
@@ -500,7 +514,7 @@ export function createNodeRules(
         leases?.checkExtended(known.raft, raft, nowMs);
         const restartedMs = run.known.has(id) ? run.startedMs : undefined;
         const facts = { events: turn.events.length, timerFired, restartedMs };
-        checkHeard(conductOf(node, id), known.raft, raft, messages, facts, nowMs, ofNode);
+        checkHeard(raftHistoryOf(node, id), known.raft, raft, messages, facts, nowMs, ofNode);
         leases?.checkVote(known.raft, raft);
         leases?.checkHolder(historyOf(id), raft, nowMs);
         checkTold(raft, messages);
@@ -509,7 +523,7 @@ export function createNodeRules(
       for (const { id, messages } of heard) {
         const raft = radixGet(step.state.groups, id)?.raft;
         if (raft === undefined) continue;
-        noteLeaders(conductOf(node, id), raft, messages, nowMs);
+        noteLeaders(raftHistoryOf(node, id), raft, messages, nowMs);
         const only = turn.events.length === 1 ? messages[0] : undefined;
         const known = radixGet(before.groups, id)?.raft;
         if (only === undefined || known === undefined || step.state.halted) continue;
@@ -518,8 +532,8 @@ export function createNodeRules(
       checkTimers(node, changed, step.state, step.effects, nowMs, timerFired, thread);
       if (isMain) contact.stepped(node, turn, step.state, ofNode.electionTimeoutMs);
       if (isMain && !step.state.halted) {
-        const { vigil } = runs.get(node) as Run;
-        checkVigil(vigil, node, step.state, turn, ofNode.electionTimeoutMs, reach);
+        const { quiescenceHistory } = runs.get(node) as Run;
+        checkQuiescenceHistory(quiescenceHistory, node, step.state, turn, ofNode.electionTimeoutMs, reach);
       }
       // A node that has halted says nothing any more, whatever is due.
       if (step.state.halted || (!timerFired && heard.length === 0)) return;
@@ -533,7 +547,7 @@ export function createNodeRules(
         if (timerFired) checkLeadership(contextOf(id), raft, nowMs);
         if (timerFired) leases?.checkHolder(historyOf(id), raft, nowMs);
         const said = heardBy(heard, id) ?? NOTHING_HEARD;
-        checkCare(conductOf(node, id), raft, said, timerFired, nowMs, ofNode, isSending);
+        checkCare(raftHistoryOf(node, id), raft, said, timerFired, nowMs, ofNode, isSending);
       });
     },
     synced(node, writes: readonly Persist<Stored>[]) {

@@ -3,7 +3,7 @@
 import { META_GROUP } from '../../../core/placement/roster.js';
 import type { Command } from '../../../core/operations/command.js';
 import { MAP_HEAD_KEY, type MovePhase } from '../../../core/operations/range-command.js';
-import type { Desk } from '../../system/system.js';
+import type { RunContext } from '../../system/system.js';
 import { checkMap, readMap, type KnownMap } from './map-rules.js';
 import type { Cluster, Reference } from './reference.js';
 import { latest } from './reference/timeline.js';
@@ -50,7 +50,7 @@ export type ReplicaStep = (typeof REPLICA_STEPS)[number];
 
 export function createRangeRules(
   cluster: Cluster,
-  desk: Pick<Desk, 'reach'>,
+  context: Pick<RunContext, 'reach'>,
   onStep?: (name: string, step: RangeStep | ReplicaStep) => void,
 ): RangeRules {
   const spaces = new Set<string>();
@@ -59,12 +59,12 @@ export function createRangeRules(
 
   const did = (step: RangeStep, { head }: KnownMap): void => {
     if (head.move === undefined) return;
-    desk.reach(`${head.move.kind} ${step}`);
+    context.reach(`${head.move.kind} ${step}`);
     onStep?.(`${head.move.kind} ${step}`, step);
   };
 
   const replicaStep = (step: ReplicaStep): void => {
-    desk.reach(step);
+    context.reach(step);
     onStep?.(step, step);
   };
 
@@ -82,9 +82,9 @@ export function createRangeRules(
       partitions.find((one) => one.id === id)?.replicas.join() ?? '';
     if (map.partitions.some(({ id }) => replicasIn(map, id) !== replicasIn(before, id)))
       replicaStep('replicas planned');
-    if (map.partitions.length < before.partitions.length) desk.reach('partition removed');
+    if (map.partitions.length < before.partitions.length) context.reach('partition removed');
     const isGone = (keySpace: string): boolean => !map.ranges.some((range) => range.keySpace === keySpace);
-    if (before.ranges.some(({ keySpace }) => isGone(keySpace))) desk.reach('key space unregistered');
+    if (before.ranges.some(({ keySpace }) => isGone(keySpace))) context.reach('key space unregistered');
   };
 
   return {

@@ -21,7 +21,7 @@ interface Stall {
 }
 
 /** A leader may miss so many heartbeat intervals. */
-const PATIENCE = 3;
+const MAX_MISSED_HEARTBEATS = 3;
 
 /** The same observer, with this rule beside it. */
 export function watchStalls(observer: NodeObserver, timing: Timing): NodeObserver {
@@ -34,7 +34,7 @@ export function watchStalls(observer: NodeObserver, timing: Timing): NodeObserve
       const times = stall.kept.get(group) ?? [];
       const isLater = now - (times.at(-1) ?? -Infinity) >= heartbeatIntervalMs;
       kept.set(group, isLater ? [...times, now] : times);
-      if (times.length <= PATIENCE) return;
+      if (times.length <= MAX_MISSED_HEARTBEATS) return;
       throw new PropertyBroken(
         'a stalled disk ends a leadership',
         `node ${node} keeps leading group ${group}, although its disk has ended no write for ${now - stall.since} ms`,

@@ -15,7 +15,7 @@ import type { NodeEvent } from '../../../core/node/host.js';
 import { restoredProgress } from '../../../core/node/restore.js';
 import type { GroupState, NodeState } from '../../../core/node/state.js';
 import { tokenOnMain } from '../../../core/node/threads/direct.js';
-import type { Parcel } from '../../../core/node/threads/parcel.js';
+import type { GroupTransfer } from '../../../core/node/threads/parcel.js';
 import type { PostToMain } from '../../../core/node/threads/posts.js';
 import { parcelsIn, type ThreadedState, type ThreadStep } from '../threads/machine.js';
 import { PropertyBroken } from '../../world/world.js';
@@ -78,11 +78,11 @@ export function createThreadRules(): ThreadRules {
         return;
       checkPlaces(after, broken);
       checkCounts(step.state, broken);
-      for (const parcel of arrived) checkRenumbered(parcel, taken, broken);
-      for (const parcel of left)
-        checkLeft(radixGet(before.groups, parcel.group.raft.group), parcel, taken, broken);
-      for (const parcel of arrived)
-        checkKept(parcel.group, radixGet(after.groups, parcel.group.raft.group), broken);
+      for (const transfer of arrived) checkRenumbered(transfer, taken, broken);
+      for (const transfer of left)
+        checkLeft(radixGet(before.groups, transfer.group.raft.group), transfer, taken, broken);
+      for (const transfer of arrived)
+        checkKept(transfer.group, radixGet(after.groups, transfer.group.raft.group), broken);
     },
   };
 }
@@ -253,7 +253,7 @@ function checkCounts({ groups, keyBytes, openReads, reads, values }: NodeState, 
 
 function checkLeft(
   known: GroupState | undefined,
-  { group, reads }: Parcel,
+  { group, reads }: GroupTransfer,
   { before }: ThreadStep,
   broken: Broken,
 ): void {
@@ -270,7 +270,7 @@ function checkLeft(
 }
 
 /** The numbers of another thread's writes mean nothing here. The group's writes are durable only with one that comes after them. */
-function checkRenumbered({ group }: Parcel, { before, step }: ThreadStep, broken: Broken): void {
+function checkRenumbered({ group }: GroupTransfer, { before, step }: ThreadStep, broken: Broken): void {
   const { raft } = radixGet(step.state.groups, group.raft.group) ?? {};
   for (const { write } of raft === undefined ? [] : fifoToArray(raft.unsynced)) {
     if (write <= before.lastWrite || write !== step.state.lastWrite)

@@ -3,7 +3,7 @@
 import type { GroupId } from '../../../core/machine/units.js';
 import type { ForwardResult } from '../../../core/messages/node-message.js';
 import type { NodeState } from '../../../core/node/state.js';
-import type { Parcel } from '../../../core/node/threads/parcel.js';
+import type { GroupTransfer } from '../../../core/node/threads/parcel.js';
 
 export interface ThreadTurn {
   readonly thread: number;
@@ -11,8 +11,8 @@ export interface ThreadTurn {
   readonly before: NodeState;
   /** Whether the thread has the group when the turn ends. */
   has(group: number): boolean;
-  readonly arrived: readonly Parcel[];
-  readonly left: readonly Parcel[];
+  readonly arrived: readonly GroupTransfer[];
+  readonly left: readonly GroupTransfer[];
   /** Results for clients that wait on another thread. */
   readonly passed: readonly PassedAnswer[];
 }
@@ -28,9 +28,9 @@ export interface PassedAnswer {
 export function inherited(
   turn: ThreadTurn,
   countOf: (holder: NodeState) => number,
-  brought: (parcel: Parcel) => number,
+  brought: (transfer: GroupTransfer) => number,
 ): number {
   let count = countOf(turn.before);
-  for (const parcel of turn.arrived) count += brought(parcel);
+  for (const transfer of turn.arrived) count += brought(transfer);
   return count;
 }

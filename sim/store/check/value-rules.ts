@@ -15,7 +15,7 @@ import { logIndex, type GroupId, type LogIndex } from '../../../core/machine/uni
 import type { Stored } from '../../../core/messages/disk.js';
 import type { NodeEffect } from '../../../core/node/host.js';
 import type { NodeState } from '../../../core/node/state.js';
-import type { Parcel } from '../../../core/node/threads/parcel.js';
+import type { GroupTransfer } from '../../../core/node/threads/parcel.js';
 import { forEachOfPage, mayReferTo } from '../../../core/partition/mvcc/archived-revisions.js';
 import { forEachReference } from '../../../core/partition/mvcc/key-history.js';
 import type { PartitionState } from '../../../core/partition/partition.js';
@@ -92,11 +92,11 @@ function inheritedReads(thread: ThreadTurn | undefined): number {
   return inherited(
     thread,
     ({ values }) => values?.waitingReads ?? 0,
-    (parcel) => valueReadsOf(parcel).length,
+    (transfer) => valueReadsOf(transfer).length,
   );
 }
 
-export function valueReadsOf({ values }: Parcel): readonly ReadWait[] {
+export function valueReadsOf({ values }: GroupTransfer): readonly ReadWait[] {
   return (values?.waits ?? []).flatMap(({ wait }) => (wait.type === 'Read' ? [wait] : []));
 }
 

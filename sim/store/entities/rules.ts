@@ -11,7 +11,7 @@ import { present } from '../../../core/machine/assert.js';
 import { describeEntityKey, parseEntityKey } from '../../../core/operations/entity-command.js';
 import { KeyValueCode, type KeyValueOutcome } from '../../../core/operations/key-value-command.js';
 import { valuesEqual } from '../../../core/partition/value-reference.js';
-import type { Desk } from '../../system/system.js';
+import type { RunContext } from '../../system/system.js';
 import { hashValue } from '../../trace/state-hash.js';
 import { PropertyBroken } from '../../world/world.js';
 import type { Commit } from './commits.js';
@@ -63,7 +63,7 @@ const US_PER_MS = 1_000;
 
 export function createEntityRules(
   { versions, speedUp, mayFail, areClocksSound }: EntityRuleSettings,
-  desk: Desk,
+  context: RunContext,
 ): EntityRules {
   const histories = new Map<string, Commit[]>();
   const byRequest = new Map<string, Commit>();
@@ -105,7 +105,7 @@ export function createEntityRules(
   function checkTimers({ key, record, proposedAtUs }: Commit, before: EntityRecord): void {
     const nameOf = (number: number): string => `timer ${number} of ${describeEntityKey(key)}`;
     const fired = timers.get(nameOf(record.timer));
-    const atUs = desk.nowUs();
+    const atUs = context.nowUs();
     if (record.timer !== 0) {
       if (fired === undefined) throw new PropertyBroken(ONCE, `timer ${record.timer} fired again`);
       const passedMs = (atUs - fired.atUs) / US_PER_MS;
@@ -170,8 +170,9 @@ export function createEntityRules(
         : valuesEqual(before.state, record.state)
           ? 'changes nothing'
           : 'changes the state';
-    desk.reach(`${name}: ${record.timer === 0 ? '' : 'timer '}${type} ${effect}`);
-    if (before.version !== 0 && before.version !== record.version) desk.reach(`${name}: a state is migrated`);
+    context.reach(`${name}: ${record.timer === 0 ? '' : 'timer '}${type} ${effect}`);
+    if (before.version !== 0 && before.version !== record.version)
+      context.reach(`${name}: a state is migrated`);
   }
 
   return {

@@ -8,7 +8,7 @@ import type { Shape } from '../../faults/shape.js';
 import { STORM_KINDS, type StormKind } from '../../faults/storm-kinds.js';
 import { drawConditions, drawFaults, sizesOf } from '../../faults/storm.js';
 import { takeTurns } from '../../faults/turns.js';
-import { WEATHERS, type Weather } from '../../faults/generic-profiles.js';
+import { GENERIC_PROFILES, type GenericProfile } from '../../faults/generic-profiles.js';
 import { withTrueDrift } from '../leases.js';
 import { keyValueRules } from '../schema.js';
 import type { KeyValueSettings } from '../settings.js';
@@ -52,13 +52,13 @@ export const entityRules: SystemRules = {
   },
 };
 
-interface EntityProfile extends Weather {
+interface EntityProfile extends GenericProfile {
   /** The faults of this kind of storm replace all others. */
   readonly storm?: StormKind;
 }
 
-export const ENTITY_PROFILES: Readonly<Record<keyof typeof WEATHERS | StormKind, EntityProfile>> = {
-  ...WEATHERS,
+export const ENTITY_PROFILES: Readonly<Record<keyof typeof GENERIC_PROFILES | StormKind, EntityProfile>> = {
+  ...GENERIC_PROFILES,
   rounds: { about: STORM_KINDS.rounds, storm: 'rounds' },
   'slow-network': { about: STORM_KINDS['slow-network'], storm: 'slow-network' },
   steps: { about: STORM_KINDS.steps, storm: 'steps' },
@@ -87,7 +87,7 @@ export function entityStorm(
   const electionTimeoutMs = pick('election', [300, 600]);
   const { least, most } = STORM_PACES;
   const stormMs = electionTimeoutMs * drawLogarithmic(streamOf(seed, 'size', 'paces'), least, most, 0);
-  const shore = {
+  const shape = {
     seed,
     nodes,
     takesOrders: true,
@@ -96,8 +96,8 @@ export function entityStorm(
     paceMs: electionTimeoutMs,
     gapUnitMs: electionTimeoutMs,
   };
-  const conditions = drawConditions(shore);
-  const { faults, expect } = drawFaults(shore, stormMs, kinds);
+  const conditions = drawConditions(shape);
+  const { faults, expect } = drawFaults(shape, stormMs, kinds);
   const storm = change<EntitySettings>({
     system,
     seed,

@@ -24,7 +24,7 @@ import { hearOrder, spaceReport, toCommand } from '../members.js';
 import { checkConvergence, describeReplicas, hashFinal, type NodeWorld } from '../replicas.js';
 import { keyValueSystem, nodeOptionsOf } from '../system.js';
 import { guardOutside } from '../../system/impurity.js';
-import type { AnySystem, Desk, System } from '../../system/system.js';
+import type { AnySystem, RunContext, System } from '../../system/system.js';
 import { keyValueSubject } from '../trace/key-value-subject.js';
 import { hashValue } from '../../trace/state-hash.js';
 import { startClients, type Clients } from '../../workload/clients.js';
@@ -80,10 +80,10 @@ export function entitySystem(given: readonly AnyEntity[], options: EntitySystemO
     name,
     storm: (seed) => entityStorm(name, seed, upgrades),
     flavours: [],
-    profiles: Object.entries(ENTITY_PROFILES).map(([profile, weather]) => ({
+    profiles: Object.entries(ENTITY_PROFILES).map(([profile, generic]) => ({
       name: profile,
-      about: weather.about,
-      storm: (seed) => entityStorm(name, seed, upgrades, weather),
+      about: generic.about,
+      storm: (seed) => entityStorm(name, seed, upgrades, generic),
     })),
     rules: entityRules,
     sometimes: [],
@@ -102,7 +102,7 @@ export function entitySystem(given: readonly AnyEntity[], options: EntitySystemO
     },
     abstraction: entityAbstraction(name, entities, options) as unknown as AnySystem,
     entities,
-    begin: (scenario, desk) => begin(scenario, desk, versionsOf(scenario), options),
+    begin: (scenario, context) => begin(scenario, context, versionsOf(scenario), options),
   };
 }
 
@@ -122,17 +122,17 @@ function whyNotSimulated(entities: readonly Entity[], previous: readonly Entity[
 
 function begin(
   scenario: EntityScenario,
-  desk: Desk,
+  context: RunContext,
   versions: readonly (readonly Entity[])[],
   { mayFail = false }: EntitySystemOptions,
 ): ReturnType<EntitySystem['begin']> {
   const { speedUp } = scenario.settings;
   const rules = createEntityRules(
     { versions, speedUp, mayFail, areClocksSound: keepsToDrift(scenario) },
-    desk,
+    context,
   );
   const pages = createKeyPages();
-  const commits = watchCommits(rules.committed, () => desk.nowUs());
+  const commits = watchCommits(rules.committed, () => context.nowUs());
   let nodes: NodeWorld['nodes'] = [];
   let clients: Clients<EntityCall, true> | undefined;
   /** When the clients had finished. Timers may go on for ever, so the run waits only for what was there by then. */
@@ -164,7 +164,7 @@ function begin(
     },
     unfinished: () => clients?.unfinished ?? 0,
     settled(healed) {
-      end ??= { atUs: desk.nowUs(), applied: [...commits.applied] };
+      end ??= { atUs: context.nowUs(), applied: [...commits.applied] };
       return (
         rules.awaitedTimer(end.atUs) === undefined &&
         end.applied.every(([group, index]) => healed.every((id) => hasApplied(id, group, index)))
@@ -173,7 +173,7 @@ function begin(
     describe: (healed) =>
       [rules.awaitedTimer(end?.atUs ?? 0) ?? [], describeReplicas(nodes, healed)].flat().join('; '),
     judge() {
-      const failure = failureBy(() => checkConvergence(pages.wholeNodes(nodes)), desk.nowUs());
+      const failure = failureBy(() => checkConvergence(pages.wholeNodes(nodes)), context.nowUs());
       return { verdict: failure === undefined ? 'valid' : 'invalid', failure };
     },
     checked: () => ({

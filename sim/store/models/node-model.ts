@@ -49,7 +49,7 @@ export const DEFAULT_NODE_BOUND: NodeBound = {
 export type NodeModel = MachineModel<NodeState, NodeMessage, NodeRequest, NodeAnswer, Stored, RaftMemory>;
 
 /** No request gives up or is tried again within a bound: that would be one more timer. */
-const PATIENCE_MS = 1_000_000;
+const TIMEOUT_MS = 1_000_000;
 
 const NODE = {
   ...DEFAULT_NODE_OPTIONS,
@@ -59,8 +59,8 @@ const NODE = {
   heartbeatIntervalMs: 500,
   electionTimeoutMs: 1_000,
   quiesceAfterMs: 0,
-  requestTimeoutMs: PATIENCE_MS,
-  forwardTimeoutMs: PATIENCE_MS,
+  requestTimeoutMs: TIMEOUT_MS,
+  forwardTimeoutMs: TIMEOUT_MS,
 };
 const KEY = 'key';
 

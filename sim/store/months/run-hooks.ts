@@ -14,7 +14,7 @@ import { createKeyPages } from '../check/key-pages.js';
 import { isErrored, isInvalid, isPutOff } from '../check/reference.js';
 import { checkConvergence, describeReplicas, hashFinal, type NodeWorld } from '../replicas.js';
 import type { KeyValueScenario } from '../settings.js';
-import type { Desk, Trial } from '../../system/system.js';
+import type { RunContext, RunHooks } from '../../system/system.js';
 import { hashValue } from '../../trace/state-hash.js';
 import { drawBetween, streamOf } from '../../world/chance.js';
 import { ask, callAt, failureBy, PropertyBroken } from '../../world/world.js';
@@ -32,12 +32,12 @@ const LAST_USUAL = LAST_RESTART + WINDOW;
 
 export function beginMonths(
   scenario: KeyValueScenario,
-  desk: Desk,
-): Trial<NodeState, NodeMessage, NodeRequest, NodeAnswer, Stored> {
+  context: RunContext,
+): RunHooks<NodeState, NodeMessage, NodeRequest, NodeAnswer, Stored> {
   const stream = streamOf(scenario.seed, 'client', 'months');
   const pages = createKeyPages();
   const feeds = createFeeds(scenario);
-  const lifetimes = watchLifetimes(scenario, () => desk.nowUs() / US_PER_MS);
+  const lifetimes = watchLifetimes(scenario, () => context.nowUs() / US_PER_MS);
   /** By round. */
   const samples: Sizes[] = [];
   /** Without memory for keys, their leaves move between memory and the disk. So the sizes during the work count as usual ones too. */
@@ -146,8 +146,8 @@ export function beginMonths(
     describe: (healed) => `round ${samples.length}; ${describeReplicas(nodes, healed)}`,
     judge() {
       const failure =
-        failureBy(() => checkConvergence(pages.wholeNodes(nodes)), desk.nowUs()) ??
-        failureBy(checkSizes, desk.nowUs());
+        failureBy(() => checkConvergence(pages.wholeNodes(nodes)), context.nowUs()) ??
+        failureBy(checkSizes, context.nowUs());
       return { verdict: failure === undefined ? 'valid' : 'invalid', failure };
     },
     checked: () => ({ 'sizes over months': samples.length === ROUNDS }),

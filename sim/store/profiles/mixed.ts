@@ -8,7 +8,7 @@ import { drawFaults, sizesOf } from '../../faults/storm.js';
 import { drawBelow, streamOf } from '../../world/chance.js';
 import { destroys, movedTo } from '../run-length.js';
 import type { KeyValueScenario, NodeSettings } from '../settings.js';
-import { shoreOf } from './variations.js';
+import { clusterShapeOf } from './variations.js';
 
 /** In paces: the time from one fault to the next, and from one change of members to the next. */
 const FAULT_GAP = 2;
@@ -91,7 +91,7 @@ function tuningOf({ seed, settings }: KeyValueScenario): NodeSettings {
 function drawInTurn(scenario: KeyValueScenario): readonly Fault[] {
   const { seed, settings, calm } = scenario;
   const { electionTimeoutMs: paceMs, checksIdentity = false } = settings.node;
-  const { faults } = drawFaults({ ...shoreOf(scenario), knowsDisks: checksIdentity }, calm.atMs);
+  const { faults } = drawFaults({ ...clusterShapeOf(scenario), knowsDisks: checksIdentity }, calm.atMs);
   const inTurn = (some: readonly Fault[], gap: number): readonly Fault[] => {
     const stream = streamOf(seed, 'fault', `every ${gap} paces`);
     // The first leaders are elected before.

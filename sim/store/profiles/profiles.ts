@@ -28,7 +28,7 @@ export function scenarioOf(name: string, seed: number): KeyValueScenario {
 }
 
 /** Those that lay stress on something which the default storms have little of. */
-export const FLAVOURS: readonly ProfileName[] = profileNames.filter(
+export const FOCUSED_PROFILES: readonly ProfileName[] = profileNames.filter(
   (name) =>
     ![
       'calm',

@@ -7,7 +7,7 @@
 import { takeBackups, takeRangeBackups } from '../backups/scenarios.js';
 import { sizesOf, type FaultKind } from '../../faults/storm.js';
 import { STORM_KINDS, type StormKind } from '../../faults/storm-kinds.js';
-import { WEATHERS } from '../../faults/generic-profiles.js';
+import { GENERIC_PROFILES } from '../../faults/generic-profiles.js';
 import { monthsScenario } from '../months/scenario.js';
 import { placeReplicas, splitAndMerge, splitUnderTransactions } from '../ranges/scenarios.js';
 import { withThreads } from '../threads/scenarios.js';
@@ -23,14 +23,14 @@ import {
   delay,
   hurry,
   shortenCommits,
-  strikeAtCommits,
+  faultsAtCommits,
   tangle,
   transact,
-  yieldingGround,
+  yieldingBase,
 } from '../transactions/scenarios.js';
 import {
   crowd,
-  holdPasts,
+  holdHistories,
   keepFewKeys,
   keepNoValues,
   letExpire,
@@ -55,8 +55,8 @@ interface Profile {
 }
 
 const PROFILES = {
-  calm: WEATHERS.calm,
-  storm: WEATHERS.storm,
+  calm: GENERIC_PROFILES.calm,
+  storm: GENERIC_PROFILES.storm,
   rounds: { about: STORM_KINDS.rounds, change: anyFeature, storm: 'rounds' },
   'slow-network': { about: STORM_KINDS['slow-network'], change: anyFeature, storm: 'slow-network' },
   steps: { about: STORM_KINDS.steps, change: anyFeature, storm: 'steps' },
@@ -66,24 +66,24 @@ const PROFILES = {
     change: mixFeatures,
     isPlanned: true,
   },
-  partitions: WEATHERS.partitions,
-  crashes: WEATHERS.crashes,
-  'slow-disks': WEATHERS['slow-disks'],
-  clocks: WEATHERS.clocks,
+  partitions: GENERIC_PROFILES.partitions,
+  crashes: GENERIC_PROFILES.crashes,
+  'slow-disks': GENERIC_PROFILES['slow-disks'],
+  clocks: GENERIC_PROFILES.clocks,
   leases: {
     about: 'Leaders whose clocks run slow are cut off, and most reads are by lease, at followers or stale.',
     change: slowLeaders,
     isPlanned: true,
   },
-  churn: WEATHERS.churn,
-  'lossy-network': WEATHERS['lossy-network'],
+  churn: GENERIC_PROFILES.churn,
+  'lossy-network': GENERIC_PROFILES['lossy-network'],
   membership: {
     about: 'A storm over a cluster whose members come and go.',
     change: ({ seed }) => membershipStorm(seed),
   },
-  blackouts: WEATHERS.blackouts,
-  losses: WEATHERS.losses,
-  idle: WEATHERS.idle,
+  blackouts: GENERIC_PROFILES.blackouts,
+  losses: GENERIC_PROFILES.losses,
+  idle: GENERIC_PROFILES.idle,
   'five-nodes': { about: 'A storm over five nodes.', change: (storm) => redraw(storm, 5) },
   snapshots: {
     about: 'Snapshots all the time and in small parts, for nodes that are often away.',
@@ -98,7 +98,7 @@ const PROFILES = {
   },
   'cold-keys': {
     about: 'Other profiles in turn, with little or no memory for keys.',
-    change: ({ seed }): KeyValueScenario => keepFewKeys(shortenCommits(oneOf(COLD_GROUNDS, seed))),
+    change: ({ seed }): KeyValueScenario => keepFewKeys(shortenCommits(oneOf(COLD_BASES, seed))),
   },
   'hot-locks': {
     about: 'Many clients take and give back a few locks, and those who lead change often.',
@@ -124,7 +124,7 @@ const PROFILES = {
     about:
       'Clients hold the past of a few keys and read it, while it is written over, and those who lead change often.',
     kinds: UNSEATING,
-    change: holdPasts,
+    change: holdHistories,
   },
   transactions: {
     about: 'Clients run transactions over several partitions, and nodes crash all the time.',
@@ -139,7 +139,7 @@ const PROFILES = {
   yielding: {
     about:
       'Yielding and normal transactions on a few keys, with changes of leader, late messages or crashes.',
-    change: (storm) => addYielding(yieldingGround(storm)),
+    change: (storm) => addYielding(yieldingBase(storm)),
   },
   'cold-transactions': {
     about: 'Transactions on keys whose values lie on the disk alone, and nodes crash all the time.',
@@ -160,7 +160,7 @@ const PROFILES = {
     about:
       'A few transactions over three partitions in fair weather, and some blows that fall between any two steps of them.',
     kinds: [],
-    change: strikeAtCommits,
+    change: faultsAtCommits,
     isPlanned: true,
   },
   knots: {
@@ -183,7 +183,7 @@ const PROFILES = {
   backups: {
     about:
       'Other profiles in turn, with an operator who takes backups. Each is restored and compared with the logs.',
-    change: ({ seed }): KeyValueScenario => takeBackups(withOptions(oneOf(BACKUP_GROUNDS, seed))),
+    change: ({ seed }): KeyValueScenario => takeBackups(withOptions(oneOf(BACKUP_BASES, seed))),
   },
   ranges: {
     about:
@@ -206,11 +206,11 @@ const PROFILES = {
   threads: {
     about:
       'Other profiles in turn, on nodes with several threads that stall, and between which partitions move.',
-    change: ({ seed }): KeyValueScenario => withThreads(withOptions(oneOf(THREAD_GROUNDS, seed))),
+    change: ({ seed }): KeyValueScenario => withThreads(withOptions(oneOf(THREAD_BASES, seed))),
   },
   'dead-entries': {
     about: 'Other profiles in turn, whose dead keys and locks are stripped, removed or erased at once.',
-    change: ({ seed }): KeyValueScenario => withErasures(reclaimSoon(withOptions(oneOf(DEAD_GROUNDS, seed)))),
+    change: ({ seed }): KeyValueScenario => withErasures(reclaimSoon(withOptions(oneOf(DEAD_BASES, seed)))),
   },
   months: {
     about:
@@ -241,8 +241,8 @@ export function describeProfile(name: ProfileName): string {
 export function profileScenario(name: ProfileName, seed: number, paces?: number): KeyValueScenario {
   const { kinds, change, isPlanned, storm: kind }: Profile = PROFILES[name];
   const storm = stormScenario(seed);
-  const flavoured = kinds === undefined ? storm : ofKinds(storm, kinds);
-  const whole = change === undefined ? flavoured : change(flavoured);
+  const focused = kinds === undefined ? storm : ofKinds(storm, kinds);
+  const whole = change === undefined ? focused : change(focused);
   if (whole.settings.months === true) return whole;
   const cut = paces === undefined ? whole : cutTo(paces, whole, isPlanned);
   return withTrueDrift(kind === undefined ? cut : underStorm(kind, cut));
@@ -282,7 +282,7 @@ const FEATURES: readonly ProfileName[] = [
 ];
 
 /** What is hardest for a backup: open transactions, snapshots, cold data, expiries, trimmed history, wrong clocks, new members. */
-const BACKUP_GROUNDS: readonly ProfileName[] = [
+const BACKUP_BASES: readonly ProfileName[] = [
   'transactions',
   'snapshots',
   'hot-keys',
@@ -297,7 +297,7 @@ const BACKUP_GROUNDS: readonly ProfileName[] = [
 ];
 
 /** Profiles whose keys have histories, intents, expiries or snapshots to be paged in and out. */
-const COLD_GROUNDS: readonly ProfileName[] = [
+const COLD_BASES: readonly ProfileName[] = [
   'storm',
   'cold-values',
   'transactions',
@@ -311,7 +311,7 @@ const COLD_GROUNDS: readonly ProfileName[] = [
 ];
 
 /** Profiles with deletes, expiries or locks, and with something that must outlast their removal. */
-const DEAD_GROUNDS: readonly ProfileName[] = [
+const DEAD_BASES: readonly ProfileName[] = [
   'mixed',
   'ranges',
   'backups',
@@ -328,7 +328,7 @@ const DEAD_GROUNDS: readonly ProfileName[] = [
 ];
 
 /** A partition that moves between threads has most to carry in these. */
-const THREAD_GROUNDS: readonly ProfileName[] = [
+const THREAD_BASES: readonly ProfileName[] = [
   'storm',
   'hot-locks',
   'ranges',

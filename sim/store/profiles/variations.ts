@@ -1,7 +1,7 @@
 /** Changes of a storm of the store that stress one feature: other faults, settings or clients. `profiles.ts` names and combines them. */
 
 import type { Fault } from '../../faults/fault.js';
-import { drawConditions, drawFaults, type FaultKind, type Shore } from '../../faults/storm.js';
+import { drawConditions, drawFaults, type FaultKind, type ClusterShape } from '../../faults/storm.js';
 import { drawBetween, drawOne, streamOf } from '../../world/chance.js';
 import type { KeyValueScenario, ServiceKind } from '../settings.js';
 
@@ -11,10 +11,10 @@ export const UNSEATING: readonly FaultKind[] = ['Depose', 'Isolate', 'Deafen', '
 /** The storm with these kinds of fault alone: nobody joins, and nobody leaves. */
 export function ofKinds(storm: KeyValueScenario, kinds: readonly FaultKind[]): KeyValueScenario {
   const settled = { ...storm, spares: 0 };
-  return { ...settled, ...drawFaults(shoreOf(settled), storm.calm.atMs, kinds) };
+  return { ...settled, ...drawFaults(clusterShapeOf(settled), storm.calm.atMs, kinds) };
 }
 
-export function shoreOf({ seed, nodes, spares = 0, settings }: KeyValueScenario): Shore {
+export function clusterShapeOf({ seed, nodes, spares = 0, settings }: KeyValueScenario): ClusterShape {
   const { partitions, node } = settings;
   return {
     seed,
@@ -29,9 +29,9 @@ export function shoreOf({ seed, nodes, spares = 0, settings }: KeyValueScenario)
 
 /** The same storm over so many nodes. */
 export function redraw(storm: KeyValueScenario, nodes: number): KeyValueScenario {
-  const shore = { ...shoreOf(storm), nodes };
-  const conditions = drawConditions(shore);
-  return { ...storm, nodes, ...conditions, ...drawFaults(shore, conditions.calm.atMs) };
+  const shape = { ...clusterShapeOf(storm), nodes };
+  const conditions = drawConditions(shape);
+  return { ...storm, nodes, ...conditions, ...drawFaults(shape, conditions.calm.atMs) };
 }
 
 /**
@@ -151,7 +151,7 @@ export function letExpire(storm: KeyValueScenario): KeyValueScenario {
 }
 
 /** Group 0 has the holds. Who reads the past means to do so for longer than it would be kept, and it lies on the disk. */
-export function holdPasts(storm: KeyValueScenario): KeyValueScenario {
+export function holdHistories(storm: KeyValueScenario): KeyValueScenario {
   const crowded = crowd(storm, 'held pasts');
   const { settings, workload, seed, calm } = crowded;
   const stream = streamOf(seed, 'fault', 'retention');

@@ -12,15 +12,15 @@ import type { RangeAnswer, RangeCommand, RangeStatus } from '../../../core/messa
 import type { RangeRules } from '../check/range-rules.js';
 import { hearOrder } from '../members.js';
 import type { NodeWorld } from '../replicas.js';
-import type { Desk } from '../../system/system.js';
+import type { RunContext } from '../../system/system.js';
 import { drawOne, streamOf } from '../../world/chance.js';
 import { ask, callAt, nodesInUse, PropertyBroken } from '../../world/world.js';
 import type { OperatorCommand } from './settings.js';
 
 const MS = 1_000;
 const AGAIN_MS = 100;
-const PATIENCE_MS = 1_500;
-const MOST_ATTEMPTS = 8;
+const TIMEOUT_MS = 1_500;
+const MAX_ATTEMPTS = 8;
 
 /** Answers that may be otherwise a little later. A space may not be registered yet, and its keys not written. */
 const PASSING: readonly RangeStatus[] = [
@@ -36,19 +36,19 @@ export function startOperator(
   world: NodeWorld,
   commands: readonly OperatorCommand[],
   rules: RangeRules,
-  desk: Desk,
+  context: RunContext,
 ): void {
   for (const command of commands) {
     const stream = streamOf(world.settings.seed, 'range operator', `${command.type} ${command.atMs}`);
     let attempts = 0;
     let isOver = false;
     const attempt = (leader?: number): void => {
-      if (isOver || world.calm || attempts >= MOST_ATTEMPTS) return;
+      if (isOver || world.calm || attempts >= MAX_ATTEMPTS) return;
       const mine = (attempts += 1);
       const again = (ms: number, hint?: number): void =>
         callAt(world, world.nowUs + ms * MS, () => void (mine === attempts && attempt(hint)));
       const request = requestOf(command, rules, world);
-      if (request === undefined) return again(PATIENCE_MS);
+      if (request === undefined) return again(TIMEOUT_MS);
       const since = rules.map().head.version;
       ask(
         world,
@@ -56,18 +56,18 @@ export function startOperator(
         request,
         (answer: NodeAnswer) => {
           if (isAdminAnswer(answer)) {
-            desk.reach(`${command.type}: ${answer.refusal ?? answer.outcome}`);
+            context.reach(`${command.type}: ${answer.refusal ?? answer.outcome}`);
             if (hearOrder(answer) === 'again') again(AGAIN_MS * mine);
             else isOver = true;
           }
           if (!isRangeAnswer(answer) || !('ranges' in request)) return;
-          desk.reach(`${command.type}: ${answer.status}`);
+          context.reach(`${command.type}: ${answer.status}`);
           checkAnswer(request.ranges, answer, rules, since);
           if (!PASSING.includes(answer.status)) isOver = true;
           else again(answer.leader === undefined ? AGAIN_MS * mine : 0, answer.leader);
         },
       );
-      again(PATIENCE_MS);
+      again(TIMEOUT_MS);
     };
     callAt(world, command.atMs * MS, attempt);
   }

@@ -12,13 +12,13 @@ import { ownsAt } from '../check/reference/ownership.js';
 import { newestRoster, unsettled } from '../members.js';
 import type { NodeWorld } from '../replicas.js';
 import type { KeyValueScenario } from '../settings.js';
-import type { Desk } from '../../system/system.js';
+import type { RunContext } from '../../system/system.js';
 import { PropertyBroken } from '../../world/world.js';
 import { startOperator } from './operator.js';
 import { checkNoRemains, misplaced, rosterOfGroup } from './placed.js';
-import { armStrikes } from './step-faults.js';
+import { armMoveFaults } from './step-faults.js';
 
-export interface RangeTrial {
+export interface RangeHooks {
   readonly rules: RangeRules;
   around(observer: NodeObserver): NodeObserver;
   start(world: NodeWorld): void;
@@ -30,16 +30,16 @@ export interface RangeTrial {
   checkPurged(nodes: NodeWorld['nodes']): void;
 }
 
-export function createRangeTrial(
+export function createRangeHooks(
   { settings, nodes: founders }: KeyValueScenario,
   references: Reference[],
-  desk: Desk,
-): RangeTrial {
+  context: RunContext,
+): RangeHooks {
   const { partitions, ranges } = settings;
   const founding = foundingRoster({ voters: Array.from({ length: founders }, (_, i) => nodeId(i + 1)) });
   let actor = 0 as NodeId;
-  let strike: ReturnType<typeof armStrikes> | undefined;
-  const rules = createRangeRules(createCluster(partitions, references), desk, (name, step) =>
+  let strike: ReturnType<typeof armMoveFaults> | undefined;
+  const rules = createRangeRules(createCluster(partitions, references), context, (name, step) =>
     strike?.(actor, name, step),
   );
   const first = settings.node.meta ? 0 : 1;
@@ -66,8 +66,8 @@ export function createRangeTrial(
           },
     start(world) {
       if (ranges === undefined) return;
-      strike = armStrikes(world, ranges.strikes, desk);
-      startOperator(world, ranges.commands, rules, desk);
+      strike = armMoveFaults(world, ranges.strikes, context);
+      startOperator(world, ranges.commands, rules, context);
     },
     unsettled(nodes, healed) {
       const map = rules.map();

@@ -9,7 +9,7 @@ import { RANGE_STEPS, REPLICA_STEPS } from '../check/range-rules.js';
 import type { KeyValueScenario, KeyValueSettings, NodeSettings } from '../settings.js';
 import { accountKey, ACCOUNTS, listKey, registerKey } from '../transactions/programs.js';
 import { drawBetween, drawOne, streamOf } from '../../world/chance.js';
-import type { OperatorCommand, StepName, StepStrike } from './settings.js';
+import type { OperatorCommand, StepName, MoveFault } from './settings.js';
 import { BUCKET_KEYS, plainKey } from './keys.js';
 
 const CALM_AT_MS = 9_000;
@@ -136,10 +136,10 @@ function drawRangeCommands(seed: number, keys: readonly string[], gapMs: number)
   return commands;
 }
 
-function drawStrikes(
+function drawMoveFaults(
   { seed, settings }: KeyValueScenario,
   steps: readonly StepName[],
-): readonly StepStrike[] {
+): readonly MoveFault[] {
   const stream = streamOf(seed, 'fault', 'strikes between steps');
   return upTo(drawBetween(stream, 1, 4, 0), (i) => ({
     atMs: drawBetween(stream, 0, CALM_AT_MS - 2_000, i, 1),
@@ -172,7 +172,7 @@ function shortStorm(storm: KeyValueScenario, work: Work, nodes: number, spares: 
     ...work.node,
   };
   const knowsDisks = node.checksIdentity === true;
-  const shore = {
+  const shape = {
     seed,
     nodes,
     spares,
@@ -194,7 +194,7 @@ function shortStorm(storm: KeyValueScenario, work: Work, nodes: number, spares: 
       thinkMs: Math.floor((0.6 * CALM_AT_MS) / work.operations),
     },
     disk: { ...storm.disk, maxSyncUs: Math.min(storm.disk.maxSyncUs, 20_000) },
-    ...drawFaults(shore, CALM_AT_MS, pick('range faults', [[], [], UNSEATING, undefined, undefined])),
+    ...drawFaults(shape, CALM_AT_MS, pick('range faults', [[], [], UNSEATING, undefined, undefined])),
     // Sessions of clients that are gone take 35 seconds to end.
     calm: { ...calm, atMs: CALM_AT_MS, limitMs: 180_000 },
     minimumMs: CALM_AT_MS,
@@ -206,7 +206,7 @@ function withRanges(storm: KeyValueScenario, work: Work): KeyValueScenario {
   const scenario = shortStorm(storm, work, 3, spares);
   const ranges = {
     commands: drawRangeCommands(storm.seed, work.keys, 900),
-    strikes: drawStrikes(scenario, RANGE_STEPS),
+    strikes: drawMoveFaults(scenario, RANGE_STEPS),
   };
   return { ...scenario, settings: { ...scenario.settings, ranges } };
 }
@@ -245,7 +245,7 @@ export function placeReplicas(storm: KeyValueScenario): KeyValueScenario {
   const splits = work.keys.length > 0 ? drawRangeCommands(seed, work.keys, 4_000) : [];
   const ranges = {
     commands: [...splits, ...moves].sort((a, b) => a.atMs - b.atMs),
-    strikes: drawStrikes(scenario, REPLICA_STEPS),
+    strikes: drawMoveFaults(scenario, REPLICA_STEPS),
   };
   const node = {
     ...scenario.settings.node,

@@ -7,7 +7,7 @@ import type { RecordShape, Shape } from '../../faults/shape.js';
 export interface RangeSettings {
   /** In the order of time. None is given after the faults have ended. */
   readonly commands: readonly OperatorCommand[];
-  readonly strikes: readonly StepStrike[];
+  readonly strikes: readonly MoveFault[];
 }
 
 export type OperatorCommand = { readonly atMs: number } & (
@@ -25,7 +25,7 @@ export type StepName = (typeof STEPS)[number];
 export const VICTIMS = ['actor', 'driver', 'all'] as const;
 
 /** A fault that waits for a step of a move. */
-export interface StepStrike {
+export interface MoveFault {
   /** It strikes at the first such step from this time on. */
   readonly atMs: number;
   readonly after: StepName;
@@ -62,7 +62,7 @@ const COMMANDS: Readonly<Record<OperatorCommand['type'], RecordShape>> = {
   MoveReplica: command('MoveReplica', 'A replica moves to another node.', { pick }),
 };
 
-const STRIKE: Readonly<Record<keyof StepStrike, Shape>> = {
+const MOVE_FAULT: Readonly<Record<keyof MoveFault, Shape>> = {
   atMs: milliseconds('It strikes at the first such step from this time on.'),
   after: { type: 'choice', about: 'A step of a split, a merge or the move of a replica.', of: STEPS },
   how: { type: 'choice', about: 'What happens to the victim.', of: ['crash', 'pause'] },
@@ -86,7 +86,7 @@ export const RANGES_SHAPE: Shape = {
     strikes: {
       type: 'list',
       about: 'Faults between two steps of a move.',
-      of: { type: 'record', about: 'A fault that waits for a step.', fields: STRIKE },
+      of: { type: 'record', about: 'A fault that waits for a step.', fields: MOVE_FAULT },
     },
   },
 };

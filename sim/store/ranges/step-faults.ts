@@ -4,18 +4,18 @@ import { radixGet } from '../../../core/collections/radix-array.js';
 import type { NodeId } from '../../../core/machine/units.js';
 import { META_GROUP } from '../../../core/placement/roster.js';
 import type { NodeWorld } from '../replicas.js';
-import type { Desk } from '../../system/system.js';
-import { feel } from '../../world/fault-effects.js';
+import type { RunContext } from '../../system/system.js';
+import { countEffect } from '../../world/fault-effects.js';
 import { callAt, crashNode, pauseNode, startNode } from '../../world/world.js';
-import type { StepName, StepStrike } from './settings.js';
+import type { StepName, MoveFault } from './settings.js';
 
 const MS = 1_000;
 
 /** Gives the function that is told of each step. It strikes when the node's turn is over. */
-export function armStrikes(
+export function armMoveFaults(
   world: NodeWorld,
-  strikes: readonly StepStrike[],
-  desk: Desk,
+  strikes: readonly MoveFault[],
+  context: RunContext,
 ): (actor: NodeId, name: string, step: StepName) => void {
   const waiting = [...strikes];
   return (actor, name, step) => {
@@ -25,8 +25,8 @@ export function armStrikes(
     callAt(world, world.nowUs, () => {
       const victims = world.calm ? [] : victimsOf(world, strike, actor);
       if (victims.length === 0) return;
-      feel(world.felt, `${strike.how} between steps`);
-      desk.reach(`${strike.how} after: ${name}`);
+      countEffect(world.felt, `${strike.how} between steps`);
+      context.reach(`${strike.how} after: ${name}`);
       const untilUs = world.nowUs + strike.downMs * MS;
       for (const node of victims) {
         if (strike.how === 'pause') pauseNode(world, node, untilUs);
@@ -39,7 +39,7 @@ export function armStrikes(
   };
 }
 
-function victimsOf({ nodes }: NodeWorld, { victim }: StepStrike, actor: NodeId): readonly NodeId[] {
+function victimsOf({ nodes }: NodeWorld, { victim }: MoveFault, actor: NodeId): readonly NodeId[] {
   if (victim === 'actor') return [actor];
   return nodes.flatMap(({ id, state }) =>
     state !== undefined && (victim === 'all' || radixGet(state.groups, META_GROUP)?.raft.role === 'leader')

@@ -4,7 +4,7 @@ import { fifoPeek } from '../../../core/collections/fifo.js';
 import { radixForEach, radixGet, type RadixArray } from '../../../core/collections/radix-array.js';
 import { MAIN_THREAD } from '../../../core/messages/thread-post.js';
 import type { NodeState } from '../../../core/node/state.js';
-import type { Parcel } from '../../../core/node/threads/parcel.js';
+import type { GroupTransfer } from '../../../core/node/threads/parcel.js';
 import { isJoint } from '../../../core/raft/configuration.js';
 import { parcelsIn, type ThreadStep } from './machine.js';
 
@@ -14,7 +14,7 @@ function hasAny(items: RadixArray<unknown>): boolean {
   return isFound;
 }
 
-const UNDER_WAY: Readonly<Record<string, (parcel: Parcel) => boolean>> = {
+const UNDER_WAY: Readonly<Record<string, (transfer: GroupTransfer) => boolean>> = {
   'as leader': ({ group }) => group.raft.role === 'leader',
   'as follower': ({ group }) => group.raft.role === 'follower',
   'during an election': ({ group }) => group.raft.role === 'candidate' || group.raft.role === 'precandidate',
@@ -38,14 +38,14 @@ const UNDER_WAY: Readonly<Record<string, (parcel: Parcel) => boolean>> = {
   'with unwritten values': ({ values }) => values !== undefined && hasAny(values.held),
 };
 
-export function noteLandmarks(
+export function noteCoveragePoints(
   { thread, before, step, received, sent }: ThreadStep,
   reach: (feature: string) => void,
 ): void {
-  for (const parcel of parcelsIn(sent)) {
+  for (const transfer of parcelsIn(sent)) {
     reach(`partition moved to ${thread === MAIN_THREAD ? 'a worker' : 'the main thread'}`);
     for (const [name, holds] of Object.entries(UNDER_WAY))
-      if (holds(parcel)) reach(`partition moved ${name}`);
+      if (holds(transfer)) reach(`partition moved ${name}`);
   }
   if (thread === MAIN_THREAD) {
     for (const { group } of parcelsIn(received))

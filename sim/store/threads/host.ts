@@ -18,7 +18,7 @@ import { routeOperation } from '../../../core/placement/routing.js';
 import type { NodeWorld } from '../replicas.js';
 import { drawBelow, streamOf } from '../../world/chance.js';
 import { readClocks, whenMonotonic } from '../../world/clock.js';
-import { feel } from '../../world/fault-effects.js';
+import { countEffect } from '../../world/fault-effects.js';
 import { arrive, callAt, nodeOf, takeTurnWith } from '../../world/world.js';
 import { mainStateOf, type ThreadedState, type ThreadStep } from './machine.js';
 import { orderEvent } from './orders.js';
@@ -146,7 +146,8 @@ export function createThreadHost(world: NodeWorld, settings: ThreadSettings, par
     const isGuess = below(id, 16) === 0;
     if (!isLed && !isGuess) return false;
     const worker = workerOf(id, isGuess ? 1 + below(id, machines.length - 1) : right);
-    if (group !== routeOperation(map, request.operation)) feel(world.felt, 'direct request by an old map');
+    if (group !== routeOperation(map, request.operation))
+      countEffect(world.felt, 'direct request by an old map');
     const token = tokenOnMain(worker.thread, (worker.requests += 1));
     node.waiting.set(token, answered);
     // On its way the request may be overtaken by the recall of its group.

@@ -21,7 +21,7 @@ import { MAIN_THREAD, threadAddress, threadOfAddress } from '../../../core/messa
 import type { NodeEffect, NodeEvent, NodeMachine } from '../../../core/node/host.js';
 import type { NodeState } from '../../../core/node/state.js';
 import { originOf, tokenOnMain } from '../../../core/node/threads/direct.js';
-import type { Parcel } from '../../../core/node/threads/parcel.js';
+import type { GroupTransfer } from '../../../core/node/threads/parcel.js';
 import { moveEvent, type PostToMain, type PostToWorker } from '../../../core/node/threads/posts.js';
 import { createWorkerThread } from '../../../core/node/threads/worker-thread.js';
 import { copyOf } from './copy.js';
@@ -162,9 +162,9 @@ function stepThread(
   return { ...step, state: next, effects, taken };
 }
 
-const NO_PARCELS: readonly Parcel[] = [];
+const NO_PARCELS: readonly GroupTransfer[] = [];
 
-export function parcelsIn(posts: readonly Posted[]): readonly Parcel[] {
+export function parcelsIn(posts: readonly Posted[]): readonly GroupTransfer[] {
   for (const { post } of posts) if (post.parcels.length > 0) return posts.flatMap((one) => one.post.parcels);
   return NO_PARCELS;
 }

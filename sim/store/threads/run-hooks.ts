@@ -8,16 +8,16 @@ import { createThreadRules } from '../check/thread-rules.js';
 import type { ThreadTurn } from '../check/thread-turn.js';
 import type { NodeWorld } from '../replicas.js';
 import type { KeyValueScenario } from '../settings.js';
-import type { Desk } from '../../system/system.js';
+import type { RunContext } from '../../system/system.js';
 import { callAt, nodeOf } from '../../world/world.js';
 import { createThreadHost, type ThreadHost } from './host.js';
-import { noteLandmarks } from './coverage-points.js';
+import { noteCoveragePoints } from './coverage-points.js';
 import { mainStateOf, type ThreadedState, type ThreadedStep, type ThreadStep } from './machine.js';
 import type { ThreadSettings } from './settings.js';
 import { startTroubles, type Troubles } from './troubles.js';
 import { showThreads, threadTurnOf } from './view.js';
 
-export interface ThreadTrial extends Pick<Troubles, 'recall' | 'keepHome'> {
+export interface ThreadHooks extends Pick<Troubles, 'recall' | 'keepHome'> {
   /** What the thread has done whose turn the observers see just now. */
   taken(): ThreadStep;
   turn(): ThreadTurn;
@@ -38,13 +38,13 @@ export interface ThreadTrial extends Pick<Troubles, 'recall' | 'keepHome'> {
 
 const LOOK_EVERY_US = 200_000;
 
-export function createThreadTrial(
+export function createThreadHooks(
   scenario: KeyValueScenario,
   settings: ThreadSettings,
-  desk: Desk,
-): ThreadTrial {
+  context: RunContext,
+): ThreadHooks {
   const rules = createThreadRules();
-  const reach = (feature: string): void => desk.reach(feature);
+  const reach = (feature: string): void => context.reach(feature);
   /** By node: how many threads it had at its last start. */
   const counts: number[] = [];
   let world: NodeWorld;
@@ -86,7 +86,7 @@ export function createThreadTrial(
         ofNodes.stepped(node, before, input, step, bent);
         if (taken.thread === MAIN_THREAD)
           ofMain.stepped(node, taken.before, input, taken.step as typeof step, bent);
-        noteLandmarks(taken, reach);
+        noteCoveragePoints(taken, reach);
         host.stepped(node, taken);
         troubles.stepped(node, before, step.state, taken);
       },

@@ -22,11 +22,11 @@ export interface ThreadSettings {
   readonly maxStallMs: number;
 }
 
-export const MOST_THREADS = 64;
+export const MAX_THREADS = 64;
 
 const FIELDS: Readonly<Record<keyof ThreadSettings, Shape>> = {
-  least: count('At each start a node draws its number of threads: at least so many.', 1, MOST_THREADS),
-  most: count('The most threads of a node, the main thread included.', 2, MOST_THREADS),
+  least: count('At each start a node draws its number of threads: at least so many.', 1, MAX_THREADS),
+  most: count('The most threads of a node, the main thread included.', 2, MAX_THREADS),
   maxDelayUs: microseconds('The longest delay of a message between two threads.'),
   directPercent: count('Of every hundred requests of clients, so many go directly to a worker.', 0, 100),
   moveChance: perMillion('How often a partition moves to another thread after a turn that changed it.'),

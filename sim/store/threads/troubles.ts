@@ -9,7 +9,7 @@ import { isJoint } from '../../../core/raft/configuration.js';
 import type { NodeWorld } from '../replicas.js';
 import type { KeyValueScenario } from '../settings.js';
 import { drawBelow, streamOf, type Stream } from '../../world/chance.js';
-import { feel } from '../../world/fault-effects.js';
+import { countEffect } from '../../world/fault-effects.js';
 import { arrive, callAt, crashNode, nodeOf, startNode } from '../../world/world.js';
 import type { ThreadHost } from './host.js';
 import { mainStateOf, type ThreadedState, type ThreadStep } from './machine.js';
@@ -93,12 +93,12 @@ export function startTroubles(
     const thread = draw((nodeOf(world, node).state as ThreadedState).machines.length);
     const ms = 1 + draw(settings.maxStallMs);
     const length = ms > ofNodes.node.electionTimeoutMs ? ' for more than an election timeout' : '';
-    feel(world.felt, `${thread === MAIN_THREAD ? 'main' : 'worker'} thread stalled${length}`);
+    countEffect(world.felt, `${thread === MAIN_THREAD ? 'main' : 'worker'} thread stalled${length}`);
     host.stall(node, thread, Math.min(calmUs, world.nowUs + ms * MS));
   });
 
   every('thread crashes', settings.crashEveryMs, (node) => {
-    feel(world.felt, 'worker thread crashed its node');
+    countEffect(world.felt, 'worker thread crashed its node');
     crashNode(world, node);
     callAt(world, Math.min(calmUs - 1, world.nowUs + world.settings.host.restartMs * MS), () =>
       startNode(world, node),

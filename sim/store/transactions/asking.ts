@@ -8,7 +8,7 @@ export type AnyRequest = NodeRequest | TransactionRequest;
 export type AnyAnswer = NodeAnswer | TransactionAnswer;
 
 /** The world as a client of transactions sees it. */
-export interface Shorefront {
+export interface ClientEnvironment {
   readonly nowUs: () => number;
   readonly isCalm: () => boolean;
   readonly later: (us: number, call: () => void) => void;
@@ -20,7 +20,7 @@ export interface Shorefront {
   readonly reach: (feature: string) => void;
 }
 
-export interface Question {
+export interface ClientRequest {
   readonly request: () => AnyRequest;
   /** Chooses the nodes, with how often was asked. */
   readonly salt: number;
@@ -37,10 +37,10 @@ export interface Question {
 
 const MS = 1_000;
 const PAUSE_US = 20 * MS;
-const CALM_PATIENCE = 5;
+const CALM_ATTEMPTS = 5;
 
 /** Whoever the node that was asked takes to lead may answer, or not: the same is asked until something is known. */
-export function askUntilKnown(front: Shorefront, question: Question): void {
+export function askUntilKnown(front: ClientEnvironment, question: ClientRequest): void {
   const { hear, late, giveUp, request, salt, patienceUs } = question;
   const sinceUs = front.nowUs();
   let asked = 0;
@@ -65,7 +65,7 @@ export function askUntilKnown(front: Shorefront, question: Question): void {
   };
   const attempt = (): void => {
     if (over) return;
-    const patience = patienceUs * (front.isCalm() ? CALM_PATIENCE : 1);
+    const patience = patienceUs * (front.isCalm() ? CALM_ATTEMPTS : 1);
     if (front.nowUs() - sinceUs > patience) {
       over = true;
       giveUp();

@@ -4,19 +4,19 @@ import type { Stored } from '../../../core/messages/disk.js';
 import type { NodeMessage } from '../../../core/messages/node-message.js';
 import type { NodeState } from '../../../core/node/state.js';
 import type { WorkloadSettings } from '../../faults/scenario.js';
-import type { Desk } from '../../system/system.js';
+import type { RunContext } from '../../system/system.js';
 import { drawOne, streamOf } from '../../world/chance.js';
 import { ask, callAt, nodesInUse, type World } from '../../world/world.js';
-import type { AnyAnswer, AnyRequest, Shorefront } from './asking.js';
+import type { AnyAnswer, AnyRequest, ClientEnvironment } from './asking.js';
 
 const MS = 1_000;
 
 /** @param world in which the clients live. */
-export function shorefrontOf(
+export function clientEnvironmentOf(
   world: World<NodeState, NodeMessage, AnyRequest, AnyAnswer, Stored>,
   { seed, workload }: { readonly seed: number; readonly workload: WorkloadSettings },
-  desk: Desk,
-): Shorefront {
+  context: RunContext,
+): ClientEnvironment {
   const stream = streamOf(seed, 'transaction client');
   return {
     nowUs: () => world.nowUs,
@@ -29,6 +29,6 @@ export function shorefrontOf(
       ask(world, id, request, (answer) => hear(answer, id));
     },
     timeoutUs: workload.clientTimeoutMs * MS,
-    reach: (feature) => desk.reach(feature),
+    reach: (feature) => context.reach(feature),
   };
 }

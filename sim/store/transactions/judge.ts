@@ -40,7 +40,7 @@ export function checkTransactions(
     final,
     nowUs,
   );
-  checkPasts(attempts);
+  checkHistoryReads(attempts);
 }
 
 function checkSights({ id, client, mode, sights, at }: Attempt): void {
@@ -176,7 +176,7 @@ interface Appended {
  * A transaction of the past sees all of another one or nothing, and what it sees of lists is how they began; two of the same time
  * see the same.
  */
-function checkPasts(attempts: readonly Attempt[]): void {
+function checkHistoryReads(attempts: readonly Attempt[]): void {
   const writerOf = new Map<string, Appended>();
   const longest = new Map<string, readonly string[]>();
   for (const { id, did, mode, ending } of attempts) {

@@ -20,7 +20,7 @@ import {
   type TransactionSettings,
 } from '../settings.js';
 import { toText } from '../text.js';
-import { askUntilKnown, type AnyAnswer, type Shorefront } from './asking.js';
+import { askUntilKnown, type AnyAnswer, type ClientEnvironment } from './asking.js';
 import { latestOf, tellEnding, type Attempt, type TransactionMode } from './attempt.js';
 import { watchLocks, type LockWatch } from './lock-watch.js';
 import {
@@ -65,11 +65,11 @@ const TRIES_WITHOUT_LOCKS = 3;
 const LONG_MS = 20_000;
 
 export function createTransactionLoad(
-  shore: Shorefront,
+  environment: ClientEnvironment,
   settings: TransactionSettings,
   hasBlindScripts: boolean = false,
 ): TransactionLoad {
-  const front = settings.yielding === true ? watchTakeovers(shore) : shore;
+  const front = settings.yielding === true ? watchTakeovers(environment) : environment;
   const attempts: Attempt[] = [];
   const watch = settings.orderly === true ? watchLocks(front.nowUs) : undefined;
   const clients = new Map<number, Client>();
@@ -142,7 +142,7 @@ export function createTransactionLoad(
 const MIX: readonly SessionKind[] = [...TRANSACTION_KINDS, 'lists', 'lists', 'registers', 'bank'];
 
 interface Work {
-  readonly front: Shorefront;
+  readonly front: ClientEnvironment;
   readonly settings: TransactionSettings;
   readonly client: Client;
   readonly kind: SessionKind;
@@ -221,7 +221,7 @@ interface Plain extends Pick<Work, 'client' | 'dice' | 'settings' | 'name' | 'op
 }
 
 /** Without a session: what a transaction must not be torn apart by, and what must not see half of one. */
-function plainly(front: Shorefront, plain: Plain, done: () => void): void {
+function plainly(front: ClientEnvironment, plain: Plain, done: () => void): void {
   const { kind, dice, settings, name, client } = plain;
   const ask = (
     part: number,

@@ -33,7 +33,7 @@ export interface LockOwnerWatch {
 }
 
 /** How long a stray lock may be held: a few messages, and a request that is sent once more. */
-export const MOST_STRAY_US = 3_000_000;
+export const MAX_STRAY_US = 3_000_000;
 const LOOK_EVERY_US = 100_000;
 
 /** The observer, which also looks for stray locks from time to time. */
@@ -48,7 +48,7 @@ export function watchLockOwners(observer: NodeObserver, watch: LockOwnerWatch): 
     for (const { place, detail } of strayLocks(watch, nowUs)) {
       const sinceUs = since.get(place) ?? nowUs;
       found.set(place, sinceUs);
-      if (nowUs - sinceUs <= MOST_STRAY_US) continue;
+      if (nowUs - sinceUs <= MAX_STRAY_US) continue;
       const ms = Math.floor((nowUs - sinceUs) / 1_000);
       throw new PropertyBroken('locks end with their transactions', `${detail}, for ${ms} ms by now`);
     }

@@ -33,7 +33,7 @@ interface Waiting {
 }
 
 /** A deadlock is found within a few messages, and whoever is told of it asks again every few hundredths of a second. */
-const MOST_US = 1_000_000;
+const MAX_US = 1_000_000;
 
 export function watchLocks(nowUs: () => number): LockWatch {
   const sessionOf = new Map<Attempt, string>();
@@ -49,7 +49,7 @@ export function watchLocks(nowUs: () => number): LockWatch {
       session = one.on;
     } while (session !== start);
     const sinceUs = Math.max(...circle.map(({ onSinceUs }) => onSinceUs));
-    if (nowUs() - sinceUs <= MOST_US) return;
+    if (nowUs() - sinceUs <= MAX_US) return;
     const names = circle.map(({ attempt, lock }) => `${attempt.id} (for ${lock})`).join(', ');
     throw new PropertyBroken(
       'deadlocks end',

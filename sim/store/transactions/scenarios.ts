@@ -57,12 +57,12 @@ export function contend(storm: KeyValueScenario): KeyValueScenario {
 }
 
 /** Runs so short that a thousand of them cost what a few storms of transactions do: the blows fall where transactions are. */
-export function strikeAtCommits(storm: KeyValueScenario): KeyValueScenario {
+export function faultsAtCommits(storm: KeyValueScenario): KeyValueScenario {
   const fair = smooth(storm);
   const { seed, settings, workload, calm } = fair;
   const [nodes, partitions] = [3, 3];
   const stream = streamOf(seed, 'fault', 'blows at commits');
-  const blows = Array.from({ length: drawBetween(stream, 2, 6, 0) }, (_, i): Fault => {
+  const faults = Array.from({ length: drawBetween(stream, 2, 6, 0) }, (_, i): Fault => {
     const atMs = drawBetween(stream, 300, 2_200, i, 1);
     const downMs = drawBetween(stream, 20, 800, i, 2);
     const untilMs = atMs + downMs;
@@ -88,7 +88,7 @@ export function strikeAtCommits(storm: KeyValueScenario): KeyValueScenario {
       operationsPerClient: 8,
       thinkMs: drawOne(stream, [1, 20, 100], 9),
     },
-    faults: blows.sort((a, b) => a.atMs - b.atMs),
+    faults: faults.sort((a, b) => a.atMs - b.atMs),
     calm: withReaping({ ...calm, atMs: 6_000 }),
     minimumMs: 6_500,
   };
@@ -154,9 +154,9 @@ export function addYielding(scenario: KeyValueScenario): KeyValueScenario {
 }
 
 /** Contention, in turn with crashes between the steps of commits, with changes of leader, and with crashes and late copies of messages. */
-export function yieldingGround(storm: KeyValueScenario): KeyValueScenario {
+export function yieldingBase(storm: KeyValueScenario): KeyValueScenario {
   const { seed } = storm;
-  const contended = contend(seed % 3 === 1 ? ofKinds(storm, UNSEATING) : strikeAtCommits(ofKinds(storm, [])));
+  const contended = contend(seed % 3 === 1 ? ofKinds(storm, UNSEATING) : faultsAtCommits(ofKinds(storm, [])));
   const { settings, network } = contended;
   // Registers are written without being read, so only the locks protect them.
   const transactions = {
@@ -167,10 +167,10 @@ export function yieldingGround(storm: KeyValueScenario): KeyValueScenario {
   };
   // Late by about the time that a transaction takes.
   const late = { inOrder: false, slowChance: 300_000, slowMaxDelayUs: 150_000, duplicateChance: 500_000 };
-  const ground = {
+  const base = {
     ...contended,
     network: seed % 3 === 2 ? { ...network, ...late } : network,
     settings: { ...settings, transactions },
   };
-  return seed % 2 === 0 ? shortenCommits(ground) : ground;
+  return seed % 2 === 0 ? shortenCommits(base) : base;
 }

@@ -3,7 +3,7 @@
 import { ScriptCode } from '../../../core/script/effects.js';
 import { PropertyBroken } from '../../world/world.js';
 import { toBytes } from '../text.js';
-import type { Shorefront } from './asking.js';
+import type { ClientEnvironment } from './asking.js';
 import { tellEnding, type Attempt } from './attempt.js';
 import { listKey, registerKey, type Dice } from './programs.js';
 
@@ -46,7 +46,7 @@ export interface ScriptPlan {
 }
 
 export function runScript(
-  front: Shorefront,
+  front: ClientEnvironment,
   { attempt, dice, keys, mine, hasty }: ScriptPlan,
   done: () => void,
 ): void {

@@ -15,7 +15,7 @@ import {
   type TransactionHandle,
 } from '../../../core/transactions/calls.js';
 import { PropertyBroken } from '../../world/world.js';
-import { askUntilKnown, type AnyAnswer, type Question, type Shorefront } from './asking.js';
+import { askUntilKnown, type AnyAnswer, type ClientRequest, type ClientEnvironment } from './asking.js';
 import { tellEnding, type Attempt } from './attempt.js';
 import type { LockWatch } from './lock-watch.js';
 import type { Answered, Dice, Program } from './programs.js';
@@ -41,7 +41,7 @@ const SECOND_US = 1_000_000;
 const MAX_REFUSALS = 60;
 
 /** @param done is called once, when the client goes on; an answer that comes later is still judged. */
-export function runSession(front: Shorefront, plan: SessionPlan, done: () => void): void {
+export function runSession(front: ClientEnvironment, plan: SessionPlan, done: () => void): void {
   const { attempt, dice, watch } = plan;
   let salt = dice.below(1_000_000, 200);
   const question = (
@@ -50,7 +50,7 @@ export function runSession(front: Shorefront, plan: SessionPlan, done: () => voi
     hear: (answer: SessionAnswer) => 'again' | (() => void),
     giveUp: () => void,
     late?: (answer: SessionAnswer) => void,
-  ): Question => {
+  ): ClientRequest => {
     salt += 1;
     return {
       request: () => ({ transaction: call() }),

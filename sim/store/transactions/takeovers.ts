@@ -19,7 +19,7 @@ import {
   type TransactionCall,
 } from '../../../core/transactions/calls.js';
 import { PropertyBroken } from '../../world/world.js';
-import type { AnyAnswer, AnyRequest, Shorefront } from './asking.js';
+import type { AnyAnswer, AnyRequest, ClientEnvironment } from './asking.js';
 
 interface Watched {
   /** The prefix of its transaction id. */
@@ -38,7 +38,7 @@ const SURELY_LEASED_US = 3_000_000;
 type Hear = (answer: AnyAnswer) => void;
 
 /** The same world, which throws PropertyBroken at the first answer that breaks a rule. */
-export function watchTakeovers(front: Shorefront): Shorefront {
+export function watchTakeovers(front: ClientEnvironment): ClientEnvironment {
   const sessions = new Map<string, Watched>();
   /** Sessions that were not asked to end. */
   const open = new Set<Watched>();

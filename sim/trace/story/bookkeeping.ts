@@ -33,7 +33,7 @@ interface Counts {
 const [PAST_MS, FUTURE_MS] = [1_000, 60_000];
 /** So many changes of one value without news make it a counter of heartbeats. */
 const IDLE_CHANGES = 4;
-const LEAST_TICKS = 20;
+const MIN_TICKS = 20;
 
 export function bookkeepingFields(steps: readonly ChangedMoment[]): ReadonlySet<string> {
   const fields = new Map<string, Counts>();
@@ -79,7 +79,7 @@ function isBookkeeping(counts: Counts, writeSteps: readonly number[]): boolean {
     (gains > 0 && notes === gains) ||
     (losses > 0 && releases === losses) ||
     10 * idle > changes ||
-    (ticks >= LEAST_TICKS && 10 * ticks >= 9 * changes)
+    (ticks >= MIN_TICKS && 10 * ticks >= 9 * changes)
   );
 }
 

@@ -28,8 +28,8 @@ interface Walk {
 
 type Entries = readonly (readonly [PathStep, unknown])[];
 
-const MOST_CHANGES = 60;
-const MOST_DEPTH = 8;
+const MAX_CHANGES = 60;
+const MAX_DEPTH = 8;
 const VALUE_ROOM = 90;
 /** A list of so few bare values is shown whole. */
 const SHORT_LIST = 4;
@@ -63,8 +63,8 @@ export function declaresFields(subject: TraceSubject): boolean {
 }
 
 function compare(walk: Walk, place: Place, before: unknown, after: unknown): void {
-  if (Object.is(before, after) || walk.changes.length >= MOST_CHANGES) return;
-  if (place.depth < MOST_DEPTH) {
+  if (Object.is(before, after) || walk.changes.length >= MAX_CHANGES) return;
+  if (place.depth < MAX_DEPTH) {
     const [was, is] = [itemsOf(walk, before), itemsOf(walk, after)];
     if (was !== undefined && is !== undefined) return compareLists(walk, place, was, is);
     const [had, has] = [entriesOf(walk, before), entriesOf(walk, after)];
@@ -167,7 +167,7 @@ function entriesOf({ unfold }: Walk, value: unknown): Entries | undefined {
   return contents.type === 'Table' ? contents.entries : undefined;
 }
 
-function isEqual(walk: Walk, a: unknown, b: unknown, depth = 2 * MOST_DEPTH): boolean {
+function isEqual(walk: Walk, a: unknown, b: unknown, depth = 2 * MAX_DEPTH): boolean {
   if (Object.is(a, b)) return true;
   if (!isObject(a) || !isObject(b) || depth === 0) return false;
   const partsOf = (value: object): readonly unknown[] =>

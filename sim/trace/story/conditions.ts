@@ -11,7 +11,7 @@ import { wrap } from './rows.js';
 
 const NAME_ROOM = 11;
 const SETTING_ROOM = 280;
-const MOST_SETTINGS = 20;
+const MAX_SETTINGS = 20;
 
 /** One row for each subject. Chances of 0 are not named. */
 export function tellConditions(scenario: Scenario): readonly string[] {
@@ -42,7 +42,7 @@ function tellSettings(settings: unknown): readonly string[] {
   if (!isObject(settings) || Array.isArray(settings))
     return when(settings !== undefined && settings !== null, showData(settings, SETTING_ROOM));
   const told = Object.entries(settings).map(([name, value]) => `${name}: ${showData(value, SETTING_ROOM)}`);
-  return [...told.slice(0, MOST_SETTINGS), ...when(told.length > MOST_SETTINGS, '…')];
+  return [...told.slice(0, MAX_SETTINGS), ...when(told.length > MAX_SETTINGS, '…')];
 }
 
 function tellNetwork({ network }: Scenario): readonly string[] {

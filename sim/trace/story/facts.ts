@@ -5,7 +5,7 @@ import { runSystem } from '../../system/run.js';
 import type { System } from '../../system/system.js';
 import type { Failure, World } from '../../world/world.js';
 
-export interface Strike {
+export interface InjectedFault {
   /** With the times that it really had. */
   readonly fault: Fault;
   readonly atUs: number;
@@ -17,7 +17,7 @@ export interface Strike {
 
 export interface RunFacts {
   /** In the order of time. */
-  readonly strikes: readonly Strike[];
+  readonly strikes: readonly InjectedFault[];
   /** The nodes that the calm did not heal. */
   readonly unhealed: readonly number[];
   /** Of a run that did not end as it must: clients still wait, or the nodes are not level. */
@@ -53,10 +53,10 @@ export function factsOfRun<Settings, S, M, Q, A, D>(
 }
 
 /** Runs the scenario again. */
-export function strikesOfRun<Settings, S, M, Q, A, D>(
+export function faultsOfRun<Settings, S, M, Q, A, D>(
   system: System<Settings, S, M, Q, A, D>,
   scenario: Scenario<Settings>,
-): readonly Strike[] {
+): readonly InjectedFault[] {
   return watchRun(system, scenario).strikes;
 }
 
@@ -71,7 +71,7 @@ function watchRun<Settings, S, M, Q, A, D>(
   scenario: Scenario<Settings>,
   unhealed?: readonly number[],
 ): Watched {
-  const strikes: Strike[] = [];
+  const strikes: InjectedFault[] = [];
   let world: World<S, M, Q, A, D> | undefined;
   let unfinished = (): number => 0;
   let lines = 0;
@@ -101,18 +101,18 @@ function watchRun<Settings, S, M, Q, A, D>(
       },
       startClients(opened) {
         world = opened;
-        opened.onStrike = (fault, node) =>
+        opened.onInjected = (fault, node) =>
           strikes.push({ fault, node, atUs: opened.nowUs, afterLine: lines });
         trial.startClients(opened);
       },
     };
   };
   const { failure } = runSystem({ ...system, begin }, scenario);
-  const ailing = world?.calm === true ? world.nodes.filter(({ calm, idle }) => !calm && !idle) : [];
+  const faulty = world?.calm === true ? world.nodes.filter(({ calm, idle }) => !calm && !idle) : [];
   return {
     failure,
     strikes,
-    unhealed: ailing.map(({ id }) => id),
+    unhealed: faulty.map(({ id }) => id),
     isWaiting: unfinished() > 0,
     unlevelSince,
   };

@@ -3,7 +3,7 @@
 import { ailmentOf } from '../../faults/calm.js';
 import type { Fault } from '../../faults/fault.js';
 import { lastLine, momentAt, type Timeline } from '../timeline.js';
-import type { RunFacts, Strike } from './facts.js';
+import type { RunFacts, InjectedFault } from './facts.js';
 import { tellFault, tellFaultEnd } from './fault-words.js';
 import type { Traffic } from './messages.js';
 import { tally } from './weights.js';
@@ -25,9 +25,9 @@ export function faultEntries(
   const { calm, seed } = timeline.trace.header.scenario;
   const endUs = momentAt(timeline, Math.min(until, lastLine(timeline))).line.at;
   const calmUs = calm.atMs * 1_000;
-  const ailing = unhealed.map((node) => `node ${node} stays ${ailmentOf(seed, node)}`);
+  const faulty = unhealed.map((node) => `node ${node} stays ${ailmentOf(seed, node)}`);
   const healing =
-    ailing.length === 0 ? [] : [[{ atUs: calmUs, text: `the faults end, but ${ailing.join(' and ')}` }]];
+    faulty.length === 0 ? [] : [[{ atUs: calmUs, text: `the faults end, but ${faulty.join(' and ')}` }]];
   return [...strikes.map((strike) => entriesOf(timeline, traffic, strike, calmUs)), ...healing]
     .map((entries) => entries.filter(({ atUs }) => atUs <= endUs))
     .filter((entries) => entries.length > 0);
@@ -35,7 +35,7 @@ export function faultEntries(
 
 /** The end of a shorter fault gets no row of its own. */
 const SHORT_US = 2_000;
-const MOST_TYPES = 4;
+const MAX_TYPES = 4;
 const CUTS: readonly Fault['type'][] = [
   'Isolate',
   'Deafen',
@@ -50,7 +50,7 @@ const CUTS: readonly Fault['type'][] = [
 function entriesOf(
   timeline: Timeline,
   traffic: Traffic,
-  strike: Strike,
+  strike: InjectedFault,
   calmUs: number,
 ): readonly FaultEntry[] {
   const { fault, node, atUs, afterLine } = strike;
@@ -59,11 +59,11 @@ function entriesOf(
     ({ from, to }) => node === undefined || from === node || to === node,
   );
   const types = [...tally(lost.map(({ message }) => timeline.subject.messageType(message)))];
-  const counted = types.slice(0, MOST_TYPES).map(([type, count]) => `${count} ${type}`);
+  const counted = types.slice(0, MAX_TYPES).map(([type, count]) => `${count} ${type}`);
   const losses =
     lost.length === 0
       ? ''
-      : `; lost meanwhile: ${counted.join(', ')}${types.length > MOST_TYPES ? ', …' : ''}`;
+      : `; lost meanwhile: ${counted.join(', ')}${types.length > MAX_TYPES ? ', …' : ''}`;
   const begin = { atUs, afterLine, text: `${tellFault(fault, node)}${losses}` };
   const end = tellFaultEnd(fault, node);
   return end === undefined || untilUs - atUs <= SHORT_US ? [begin] : [begin, { atUs: untilUs, text: end }];

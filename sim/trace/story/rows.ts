@@ -14,7 +14,7 @@ export interface Entry {
 }
 
 const WIDTH = 160;
-const MOST_ROWS_OF_STEP = 4;
+const MAX_ROWS_OF_STEP = 4;
 const INDENT = ' '.repeat(32);
 
 /** Neighbours that read the same on several nodes become one row. */
@@ -37,9 +37,9 @@ export function render(entries: readonly Entry[]): readonly string[] {
 export function rowsOf({ atUs, n, nodes, parts }: Entry): readonly string[] {
   const who = n === undefined ? 'FAULT ' : tellNodes(nodes);
   const rows = wrap(`${String(n ?? '').padStart(6)} ${tellTime(atUs).padStart(13)}  ${who}  `, parts, INDENT);
-  return rows.length <= MOST_ROWS_OF_STEP
+  return rows.length <= MAX_ROWS_OF_STEP
     ? rows
-    : [...rows.slice(0, MOST_ROWS_OF_STEP - 1), `${rows[MOST_ROWS_OF_STEP - 1]} …`];
+    : [...rows.slice(0, MAX_ROWS_OF_STEP - 1), `${rows[MAX_ROWS_OF_STEP - 1]} …`];
 }
 
 /** Breaks rows between parts. A part that is longer than a row goes on in the next one, once. */

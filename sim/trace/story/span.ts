@@ -1,7 +1,7 @@
 /** A short span of a run in the words of a story: its faults, its steps, and the steps that got what those sent. */
 
 import { lastLine, type Timeline } from '../timeline.js';
-import type { Strike } from './facts.js';
+import type { InjectedFault } from './facts.js';
 import { tellFault } from './fault-words.js';
 import { trafficOf } from './messages.js';
 import { render } from './rows.js';
@@ -9,14 +9,14 @@ import { stepsOf, tellStep, type StoryStep } from './steps.js';
 
 const PLAIN =
   'No fault begins then, and no message between nodes is lost or late. Look at small delays, and at the random numbers of the nodes.';
-const MOST_STEPS = 6;
+const MAX_STEPS = 6;
 /** The lines around the span show which fields are bookkeeping. */
 const LINES_AROUND = 4_000;
 
 /** From `fromUs` up to, but without, `untilUs`. Of many steps, those come first whose messages had an unusual fate. */
 export function tellSpan(
   timeline: Timeline,
-  strikes: readonly Strike[],
+  strikes: readonly InjectedFault[],
   fromUs: number,
   untilUs: number,
 ): readonly string[] {
@@ -25,7 +25,7 @@ export function tellSpan(
   const inside = timeline.moments.filter(({ line }) => isInside(line.at)).map(({ line }) => line.n);
   const isUnusual = (n: number): boolean =>
     traffic.sentBy(n).some((sent) => traffic.fateOf(sent) !== undefined);
-  const own = [...inside.filter(isUnusual), ...inside.filter((n) => !isUnusual(n))].slice(0, MOST_STEPS);
+  const own = [...inside.filter(isUnusual), ...inside.filter((n) => !isUnusual(n))].slice(0, MAX_STEPS);
   const receipts = own.flatMap((n) => traffic.sentBy(n).flatMap((sent) => sent.receipts));
   const first = inside[0] ?? 1;
   const last = Math.min(lastLine(timeline), first + LINES_AROUND);
@@ -36,14 +36,14 @@ export function tellSpan(
   const rows = render([
     ...strikes
       .filter(({ atUs }) => isInside(atUs))
-      .slice(0, MOST_STEPS)
+      .slice(0, MAX_STEPS)
       .map(({ fault, node, atUs, afterLine = 0 }) => ({
         atUs,
         place: afterLine + 0.5,
         nodes: [],
         parts: [tellFault(fault, node)],
       })),
-    ...[...among(own), ...effects.slice(0, MOST_STEPS)].map((step) => {
+    ...[...among(own), ...effects.slice(0, MAX_STEPS)].map((step) => {
       const { n, at, node } = step.moment.line;
       return { atUs: at, place: n, n, nodes: [node], parts: tellStep(timeline, traffic, step) };
     }),

@@ -70,7 +70,7 @@ function waitsForSync({ moment, synced }: StoryStep): boolean {
 }
 
 const TIMER_ROOM = 80;
-const [MOST_CHANGES, MOST_OF_RESTART, MOST_INPUTS, MOST_OUTPUTS] = [7, 12, 3, 3];
+const [MAX_CHANGES, MAX_OF_RESTART, MAX_INPUTS, MAX_OUTPUTS] = [7, 12, 3, 3];
 
 /** The parts of the sentence for a step. Of many changes the first are told. */
 export function tellStep(timeline: Timeline, traffic: Traffic, step: StoryStep): readonly string[] {
@@ -90,7 +90,7 @@ function tellInputs(timeline: Timeline, traffic: Traffic, { moment, timers }: St
   if ('start' in line) {
     if (stateBefore(timeline, line.node, line.n) === undefined) return ['starts'];
     const keys = line.start.stored.map(([key]) => key);
-    const stored = keys.length > MOST_OF_RESTART ? `${keys.length} records` : keys.join(', ') || 'nothing';
+    const stored = keys.length > MAX_OF_RESTART ? `${keys.length} records` : keys.join(', ') || 'nothing';
     return [`restarts with ${stored} on its disk`];
   }
   const inputs = events.map((event, i) => {
@@ -102,7 +102,7 @@ function tellInputs(timeline: Timeline, traffic: Traffic, { moment, timers }: St
     return `gets ${message} from ${event.from}${how === undefined ? '' : ` (${how})`}`;
   });
   return [
-    ...atMost(inputs, MOST_INPUTS, 'inputs'),
+    ...atMost(inputs, MAX_INPUTS, 'inputs'),
     ...(line.turn.bent ?? []).map((point) => `bends ${point}`),
   ];
 }
@@ -120,7 +120,7 @@ function tellChanges(timeline: Timeline, { moment, changes }: StoryStep): readon
   const texts = told.map((change) => change.text());
   return [
     ...(isDescribed ? [`is now ${is}`] : []),
-    ...atMost(texts, 'start' in line ? MOST_OF_RESTART : MOST_CHANGES, 'changes'),
+    ...atMost(texts, 'start' in line ? MAX_OF_RESTART : MAX_CHANGES, 'changes'),
   ];
 }
 
@@ -139,7 +139,7 @@ function tellOutputs(timeline: Timeline, traffic: Traffic, { line, effects }: Mo
   const others = effects.flatMap((effect) =>
     effect.type === 'Reply' || effect.type === 'Halt' ? subject.describeEffect(effect) : [],
   );
-  return [...atMost(others, MOST_OUTPUTS, 'answers'), ...atMost(sends, MOST_OUTPUTS, 'messages')];
+  return [...atMost(others, MAX_OUTPUTS, 'answers'), ...atMost(sends, MAX_OUTPUTS, 'messages')];
 }
 
 function atMost(texts: readonly string[], most: number, what: string): readonly string[] {

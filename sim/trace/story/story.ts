@@ -17,11 +17,11 @@ export interface Story {
   readonly rest: readonly string[];
 }
 
-const MOST_ROWS = 80;
-const MOST_FAULTS = 12;
+const MAX_ROWS = 80;
+const MAX_FAULTS = 12;
 /** Only so many lines before and after the focus are looked at. */
 const [LINES_BEFORE, LINES_AFTER] = [8_000, 4_000];
-const MOST_FIELDS = 12;
+const MAX_FIELDS = 12;
 
 export function tellStory(timeline: Timeline, facts: RunFacts, focus: Focus): Story {
   const traffic = trafficOf(timeline);
@@ -43,7 +43,7 @@ export function tellStory(timeline: Timeline, facts: RunFacts, focus: Focus): St
     const entry = { atUs: at, place: n, n, nodes: [node], parts: tellStep(timeline, traffic, step) };
     if (n === focus.n)
       focusRows = rowsOf({ ...entry, parts: [`${focus.what}: ${entry.parts[0]}`, ...entry.parts.slice(1)] });
-    if (step.weight < Infinity && render([...entries, entry]).length > MOST_ROWS) break;
+    if (step.weight < Infinity && render([...entries, entry]).length > MAX_ROWS) break;
     entries = [...entries, entry];
   }
   const skipped = weighed.length - (entries.length - faultCount);
@@ -60,9 +60,7 @@ export function tellStory(timeline: Timeline, facts: RunFacts, focus: Focus): St
     ),
     ...(fields.length === 0
       ? []
-      : [
-          `bookkeeping: ${fields.slice(0, MOST_FIELDS).join(', ')}${fields.length > MOST_FIELDS ? ', …' : ''}`,
-        ]),
+      : [`bookkeeping: ${fields.slice(0, MAX_FIELDS).join(', ')}${fields.length > MAX_FIELDS ? ', …' : ''}`]),
   ];
   return {
     focus: focusRows,
@@ -81,7 +79,7 @@ function nearest(
 ): readonly (readonly FaultEntry[])[] {
   const distance = (entries: readonly FaultEntry[]): number =>
     Math.min(...entries.map((entry) => Math.abs(entry.atUs - atUs)));
-  const kept = new Set(faults.toSorted((a, b) => distance(a) - distance(b)).slice(0, MOST_FAULTS));
+  const kept = new Set(faults.toSorted((a, b) => distance(a) - distance(b)).slice(0, MAX_FAULTS));
   return faults.filter((entries) => kept.has(entries));
 }
 

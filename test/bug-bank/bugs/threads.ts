@@ -32,7 +32,7 @@ export const THREADS: readonly Bug[] = [
     edit(
       MOVING,
       'store(turn, putHardState(group, { term, vote }));',
-      'store(turn, putCommit(group, parcel.group.raft.commit));',
+      'store(turn, putCommit(group, transfer.group.raft.commit));',
     ),
     edit(
       MOVING,
@@ -72,7 +72,7 @@ export const THREADS: readonly Bug[] = [
   bug(
     'move-leaves-key-bytes',
     'a thread goes on counting the keys of a group that has left',
-    edit(MOVING, 'consensus.keyBytes -= parcel.group.keyBytes;', ''),
+    edit(MOVING, 'consensus.keyBytes -= transfer.group.keyBytes;', ''),
   ),
   bug(
     'quiescent-group-moves',

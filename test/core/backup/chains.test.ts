@@ -2,19 +2,15 @@ import { describe, expect, it } from 'vitest';
 
 import {
   chainOf,
-  chooseChain,
   chooseParent,
-  findGarbage,
   leafOf,
-  manifestName,
   MAX_CHAIN_LENGTH,
-  ORPHAN_AGE_MS,
-  partName,
   verifyChain,
-  BackupError,
-  type Manifest,
-  type RetentionPolicy,
-} from '../../../core/backup/index.js';
+} from '../../../core/backup/catalog.js';
+import { chooseChain } from '../../../core/backup/choose-chain.js';
+import { manifestName, partName, type Manifest } from '../../../core/backup/manifest.js';
+import { BackupError } from '../../../core/backup/outcome.js';
+import { findGarbage, ORPHAN_AGE_MS, type RetentionPolicy } from '../../../core/backup/retention.js';
 import { catalogOf, finishTask, memoryHost } from '../../../sim/store/backups/memory-host.js';
 import { addBackup, idOf, OWN, refusalOf } from './made-up.js';
 

@@ -8,7 +8,7 @@ import {
   requestsOfCut,
   startCut,
   type Cut,
-} from '../../../core/backup/index.js';
+} from '../../../core/backup/cut.js';
 import {
   applyCommand,
   createNode,

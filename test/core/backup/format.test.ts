@@ -1,14 +1,14 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 
+import { verifyChain } from '../../../core/backup/catalog.js';
 import {
   backupIdOf,
   encodeManifest,
   parseManifest,
   partName,
-  verifyChain,
   withChecksum,
-} from '../../../core/backup/index.js';
+} from '../../../core/backup/manifest.js';
 import { nodeId, sha256, utf8Bytes } from '../../../core/index.js';
 import { finishTask, memoryHost } from '../../../sim/store/backups/memory-host.js';
 import { restoreAndStart } from '../../../sim/store/backups/restored.js';

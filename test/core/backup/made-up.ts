@@ -6,7 +6,7 @@ import {
   withChecksum,
   type Manifest,
   type ManifestBody,
-} from '../../../core/backup/index.js';
+} from '../../../core/backup/manifest.js';
 import { endPart, startParts, writeRecord } from '../../../core/backup/parts.js';
 import type { BackupRecord } from '../../../core/backup/records.js';
 import {
@@ -18,8 +18,8 @@ import {
   type KeyVersion,
   type Timestamp,
 } from '../../../core/index.js';
-import { finishTask, memoryHost } from '../../../sim/store/backups/memory-host.js';
 import type { Removed } from '../../../core/partition/dead/removed.js';
+import { finishTask, memoryHost } from '../../../sim/store/backups/memory-host.js';
 
 export const OWN = { cluster: 'test', clusterId: 'c1' };
 

@@ -3,21 +3,19 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 
+import { captureBackup } from '../../../core/backup/capture.js';
+import type { Chain } from '../../../core/backup/catalog.js';
 import {
   answerCut,
-  captureBackup,
   checkRoom,
   cutTimedOut,
-  encodeManifest,
   followCut,
   needsLease,
-  parseManifest,
   requestsOfCut,
   startCut,
-  type Chain,
   type Cut,
-  type Manifest,
-} from '../../../core/backup/index.js';
+} from '../../../core/backup/cut.js';
+import { encodeManifest, parseManifest, type Manifest } from '../../../core/backup/manifest.js';
 import {
   createNode,
   DEFAULT_NODE_OPTIONS,

@@ -20,7 +20,7 @@ const positions = fc.oneof(
       fc.constantFrom(32, 1024, 32 ** 3, 2 ** 30, 2 ** 31, 2 ** 32, 2 ** 35, 2 ** 40, 2 ** 50),
       fc.integer({ min: -40, max: 40 }),
     )
-    .map(([landmark, offset]) => Math.max(0, landmark + offset)),
+    .map(([coveragePoint, offset]) => Math.max(0, coveragePoint + offset)),
   fc.constantFrom(Number.MAX_SAFE_INTEGER, Number.MAX_SAFE_INTEGER - 1),
   fc.maxSafeNat(),
 );

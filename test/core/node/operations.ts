@@ -1,15 +1,15 @@
 /** Operations for the tests of what has an end, is ephemeral, or is reserved. */
 
+import { radixGet } from '../../../core/collections/radix-array.js';
 import type {
   ClientAnswer,
   ClientCall,
-  Lapse,
+  Command,
+  Expiry,
   Operation,
   RequestId,
 } from '../../../core/operations/command.js';
-import { decodeCommand } from '../../../core/wire/index.js';
-import { radixGet } from '../../../core/collections/radix-array.js';
-import type { Command } from '../../../core/operations/command.js';
+import { decodeCommand } from '../../../core/wire/operations/command.js';
 import { set, type TestNode } from './support.js';
 
 /** With the default drift of 5 %, a lease of 950 ms is over after 1050 ms by the leader's clock, and not before. */
@@ -85,5 +85,5 @@ export function commandsAfter(node: TestNode, index: number, group = 1): readonl
 }
 
 export function lapsesOf(commands: readonly Command[]): readonly string[] {
-  return commands.flatMap(({ lapsed = [] }) => lapsed.map(({ space, name }: Lapse) => `${space} ${name}`));
+  return commands.flatMap(({ lapsed = [] }) => lapsed.map(({ space, name }: Expiry) => `${space} ${name}`));
 }

@@ -1,11 +1,10 @@
 /** The past of keys on a node: on its disk, read from there, sent with snapshots, and at its end. */
 
 import { describe, expect, it } from 'vitest';
+import { ZERO_TIMESTAMP } from '../../../core/clock/hybrid-clock.js';
 import { mapForEach } from '../../../core/collections/ordered-map.js';
 import { radixGet } from '../../../core/collections/radix-array.js';
-import { ZERO_TIMESTAMP } from '../../../core/clock/hybrid-clock.js';
 import { groupId, logIndex, nodeId, term, wallMs, type Revision } from '../../../core/machine/units.js';
-import type { NodeOptions } from '../../../core/settings/options.js';
 import {
   KeyValueCode,
   type ClientAnswer,
@@ -15,8 +14,9 @@ import {
   type Trim,
 } from '../../../core/operations/command.js';
 import { MAX_HISTORY } from '../../../core/partition/key-entry.js';
-import { FIRST_PAGE, pageName, type PastPage } from '../../../core/partition/mvcc/archived-revisions.js';
-import { encodeCommand } from '../../../core/wire/index.js';
+import { FIRST_PAGE, pageName, type HistoryPage } from '../../../core/partition/mvcc/archived-revisions.js';
+import type { NodeOptions } from '../../../core/settings/options.js';
+import { encodeCommand } from '../../../core/wire/operations/command.js';
 import { ask, coldKeys, pass } from './kept-apart.js';
 import { call, commandsAfter } from './operations.js';
 import {
@@ -58,8 +58,8 @@ function write(node: TestNode, times: number, key = 'k', text: (i: number) => st
 const revision = (wanted: number, key = 'k', rest: object = {}): ClientCall =>
   call({ type: 'Get', key, revision: wanted as Revision, ...rest });
 
-function pagesOf(node: TestNode, group = 1): readonly PastPage[] {
-  const pages: PastPage[] = [];
+function pagesOf(node: TestNode, group = 1): readonly HistoryPage[] {
+  const pages: HistoryPage[] = [];
   const { past } = radixGet(node.state.groups, group)?.partition ?? {};
   if (past !== undefined) mapForEach(past.pages, (_, page) => void pages.push(page));
   return pages;

@@ -4,7 +4,7 @@ import type { GroupView, Turn } from '../../../core/actors/turn.js';
 import { logIndex, term } from '../../../core/machine/units.js';
 import type { Command } from '../../../core/operations/command.js';
 import { appendEntry, emptyLogAfter } from '../../../core/raft/log.js';
-import { encodeCommand } from '../../../core/wire/index.js';
+import { encodeCommand } from '../../../core/wire/operations/command.js';
 import { set } from './support.js';
 
 const WRITES = 2_000;

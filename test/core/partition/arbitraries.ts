@@ -2,9 +2,9 @@
 
 import * as fc from 'fast-check';
 import { mapForEach } from '../../../core/collections/ordered-map.js';
-import type { Lapse, Operation, SequenceTake } from '../../../core/operations/command.js';
+import type { Expiry, Operation, SequenceTake } from '../../../core/operations/command.js';
 import { SetFlag } from '../../../core/operations/command.js';
-import { lapsesIn } from '../../../core/partition/expired.js';
+import { expiriesIn } from '../../../core/partition/expired.js';
 import {
   acquire,
   bytes,
@@ -91,7 +91,7 @@ export const anySteps: fc.Arbitrary<readonly Step[]> = fc.array(
 /** What a step asks of a partition in its present state. */
 export function circumstancesOf(partition: PartitionUnderTest, step: Step): Circumstances {
   const { operation, ends, wall, again, window } = step;
-  const lapsed: readonly Lapse[] = lapsesIn(partition.state, operation, () => ends);
+  const lapsed: readonly Expiry[] = expiriesIn(partition.state, operation, () => ends);
   const take: SequenceTake = { type: 'Block', window };
   return {
     requestId: `request ${partition.state.applied + 1 - again}`,

@@ -15,7 +15,7 @@ import {
 } from '../../../core/operations/hold-command.js';
 import { holdIdOf, liveHolds } from '../../../core/partition/mvcc/holds.js';
 import { MAX_HISTORY, MAX_UNPAGED_HISTORY } from '../../../core/partition/key-entry.js';
-import { lapsesIn } from '../../../core/partition/expired.js';
+import { expiriesIn } from '../../../core/partition/expired.js';
 import { describeOperation, groupOfOperation } from '../../../core/operations/operation.js';
 import type { HoldEntry } from '../../../core/partition/mvcc/retention.js';
 import { problemWith } from '../../../core/operations/validate.js';
@@ -102,7 +102,7 @@ describe('a hold', () => {
 
     const asked: HoldOperation[] = [GET_FLOOR, acquireHold('c', stamp(1)), { type: 'ReleaseHold', hold }];
     for (const operation of asked) {
-      const lapses = lapsesIn(group.state, operation, (space, name) => space === 'hold' && name === hold);
+      const lapses = expiriesIn(group.state, operation, (space, name) => space === 'hold' && name === hold);
       expect(lapses).toEqual([{ space: 'hold', name: hold, armedAt: 1 }]);
     }
   });

@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { ZERO_TIMESTAMP } from '../../../core/clock/hybrid-clock.js';
 import { mapGet } from '../../../core/collections/ordered-map.js';
 import { logIndex, type LogIndex } from '../../../core/machine/units.js';
-import { KeyValueCode, SetFlag, type Lapse } from '../../../core/operations/command.js';
+import { KeyValueCode, SetFlag, type Expiry } from '../../../core/operations/command.js';
 import {
   acquire,
   bytes,
@@ -20,15 +20,15 @@ import {
 const { ifExists, ifNotExists, ifEqualToValue, ifEqualToRevision } = SetFlag;
 
 /** The word of a leader that the key, as it is now, is over. */
-function lapseOf(partition: PartitionUnderTest, key: string): Lapse {
+function expiryOfLease(partition: PartitionUnderTest, key: string): Expiry {
   return { space: 'key', name: key, armedAt: mapGet(partition.state.keys, key)?.armedAt ?? logIndex(0) };
 }
 
 /** A partition with a key of value 7 whose time to live is over: nobody has looked at it since. */
-function withOver(key = 'k'): { partition: PartitionUnderTest; lapsed: readonly Lapse[] } {
+function withOver(key = 'k'): { partition: PartitionUnderTest; lapsed: readonly Expiry[] } {
   const partition = emptyPartition();
   partition.apply(set(key, bytes(7), { expiresMs: 100 }));
-  return { partition, lapsed: [lapseOf(partition, key)] };
+  return { partition, lapsed: [expiryOfLease(partition, key)] };
 }
 
 describe('a time to live', () => {
@@ -200,17 +200,17 @@ describe('a lapse changes nothing', () => {
     expect(partition.state.lastModified).toBe(before.lastModified);
   });
 
-  it.each<[string, Lapse]>([
+  it.each<[string, Expiry]>([
     ['a key that was never written', { space: 'key', name: 'x', armedAt: logIndex(1) }],
     ['a key without an end', { space: 'key', name: 'for ever', armedAt: logIndex(0) }],
     ['a lock of that name', { space: 'lock', name: 'k', armedAt: logIndex(1) }],
     ['a lock that was never acquired', { space: 'lock', name: 'x', armedAt: logIndex(1) }],
-  ])('of %s', (_what, lapse) => {
+  ])('of %s', (_what, expiry) => {
     const { partition } = withOver();
     partition.apply(set('for ever', bytes(1)));
     const { keys, locks } = partition.state;
 
-    partition.apply(get('other'), { lapsed: [lapse] });
+    partition.apply(get('other'), { lapsed: [expiry] });
 
     expect(partition.state.keys).toBe(keys);
     expect(partition.state.locks).toBe(locks);

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { revision } from '../../../core/machine/units.js';
 import type { Operation } from '../../../core/operations/command.js';
-import { lapsesIn } from '../../../core/partition/expired.js';
+import { expiriesIn } from '../../../core/partition/expired.js';
 import {
   acquire,
   bytes,
@@ -32,7 +32,7 @@ describe('what an operation looks at and is over', () => {
     partition.apply(acquire('k', me));
     partition.apply(set('k', bytes(1), { expiresMs: 5 }));
 
-    expect(lapsesIn(partition.state, operation, all)).toEqual([{ space: 'key', name: 'k', armedAt: 2 }]);
+    expect(expiriesIn(partition.state, operation, all)).toEqual([{ space: 'key', name: 'k', armedAt: 2 }]);
   });
 
   it.each<[string, Operation]>([
@@ -45,7 +45,7 @@ describe('what an operation looks at and is over', () => {
     partition.apply(set('k', bytes(1), { expiresMs: 5 }));
     partition.apply(acquire('k', me));
 
-    expect(lapsesIn(partition.state, operation, all)).toEqual([{ space: 'lock', name: 'k', armedAt: 2 }]);
+    expect(expiriesIn(partition.state, operation, all)).toEqual([{ space: 'lock', name: 'k', armedAt: 2 }]);
   });
 
   it.each<Operation>([
@@ -57,7 +57,7 @@ describe('what an operation looks at and is over', () => {
     partition.apply(set('k', bytes(1), { expiresMs: 5 }));
     partition.apply(acquire('k', me));
 
-    expect(lapsesIn(partition.state, operation, all)).toEqual([]);
+    expect(expiriesIn(partition.state, operation, all)).toEqual([]);
   });
 
   it('is judged by who is asked, who is told what it is', () => {
@@ -65,7 +65,7 @@ describe('what an operation looks at and is over', () => {
     partition.apply(set('k', bytes(1), { expiresMs: 5 }));
     const asked: unknown[] = [];
 
-    const lapses = lapsesIn(partition.state, get('k'), (space, name, { expiresMs, armedAt }) => {
+    const lapses = expiriesIn(partition.state, get('k'), (space, name, { expiresMs, armedAt }) => {
       asked.push([space, name, expiresMs, armedAt]);
       return false;
     });
@@ -80,11 +80,11 @@ describe('what an operation looks at and is over', () => {
     partition.apply(set('deleted', bytes(1), { expiresMs: 5 }));
     partition.apply(remove('deleted'));
     partition.apply(set('over', bytes(1), { expiresMs: 5 }));
-    partition.apply(get('over'), { lapsed: lapsesIn(partition.state, get('over'), all) });
+    partition.apply(get('over'), { lapsed: expiriesIn(partition.state, get('over'), all) });
     partition.apply(acquire('released', me));
     partition.apply(release('released', me));
     partition.apply(acquire('lapsed', me));
-    partition.apply(getLock('lapsed'), { lapsed: lapsesIn(partition.state, getLock('lapsed'), all) });
+    partition.apply(getLock('lapsed'), { lapsed: expiriesIn(partition.state, getLock('lapsed'), all) });
     const operations = [
       ...['for ever', 'deleted', 'over', 'never written'].map((key) => get(key)),
       ...['released', 'lapsed', 'never seen'].map(getLock),
@@ -94,15 +94,15 @@ describe('what an operation looks at and is over', () => {
       throw new Error('it was asked');
     };
 
-    for (const operation of operations) expect(lapsesIn(partition.state, operation, never)).toEqual([]);
+    for (const operation of operations) expect(expiriesIn(partition.state, operation, never)).toEqual([]);
   });
 
   it('is none of what is read of the past', () => {
     const partition = emptyPartition();
     partition.apply(set('k', bytes(1), { expiresMs: 5 }), { stampedAt: stamp(100) });
 
-    expect(lapsesIn(partition.state, { ...get('k'), revision: revision(0) }, all)).toEqual([]);
-    expect(lapsesIn(partition.state, get('k', { at: stamp(100) }), all)).toEqual([]);
-    expect(lapsesIn(partition.state, get('k', { at: stamp(100, 1) }), all)).toHaveLength(1);
+    expect(expiriesIn(partition.state, { ...get('k'), revision: revision(0) }, all)).toEqual([]);
+    expect(expiriesIn(partition.state, get('k', { at: stamp(100) }), all)).toEqual([]);
+    expect(expiriesIn(partition.state, get('k', { at: stamp(100, 1) }), all)).toHaveLength(1);
   });
 });

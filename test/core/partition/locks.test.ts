@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { ZERO_TIMESTAMP } from '../../../core/clock/hybrid-clock.js';
 import { mapGet } from '../../../core/collections/ordered-map.js';
 import { logIndex } from '../../../core/machine/units.js';
-import type { Lapse } from '../../../core/operations/command.js';
+import type { Expiry } from '../../../core/operations/command.js';
 import { LockCode, type LockOperation } from '../../../core/operations/lock-command.js';
 import {
   acquire,
@@ -20,7 +20,7 @@ import {
 const me = bytes(1, 2);
 const other = bytes(1, 3);
 
-function lapseOf(partition: PartitionUnderTest, resource = 'r'): Lapse {
+function expiryOfLease(partition: PartitionUnderTest, resource = 'r'): Expiry {
   const armedAt = mapGet(partition.state.locks, resource)?.armedAt ?? logIndex(0);
   return { space: 'lock', name: resource, armedAt };
 }
@@ -42,11 +42,11 @@ const STATES: Record<string, (partition: PartitionUnderTest) => void> = {
   },
   'lapsed, mine': (partition) => {
     partition.apply(acquire('r', me));
-    partition.apply(get('x'), { lapsed: [lapseOf(partition)] });
+    partition.apply(get('x'), { lapsed: [expiryOfLease(partition)] });
   },
   "lapsed, another's": (partition) => {
     partition.apply(acquire('r', other));
-    partition.apply(get('x'), { lapsed: [lapseOf(partition)] });
+    partition.apply(get('x'), { lapsed: [expiryOfLease(partition)] });
   },
 };
 
@@ -114,7 +114,7 @@ describe('acquire', () => {
   it('of a lock that has lapsed can take it over in the same command', () => {
     const partition = inState('held by another');
 
-    const { outcome } = partition.apply(acquire('r', me), { lapsed: [lapseOf(partition)] });
+    const { outcome } = partition.apply(acquire('r', me), { lapsed: [expiryOfLease(partition)] });
 
     expect(outcome).toMatchObject({ code: LockCode.locked, fencingToken: 1 });
   });
@@ -225,7 +225,7 @@ describe('the end of a lease', () => {
     ],
   ])('does not come to a lock that was %s since', (_what, change) => {
     const partition = inState('held by me');
-    const lapsed = [lapseOf(partition)];
+    const lapsed = [expiryOfLease(partition)];
     change(partition);
     const before = partition.state.locks;
 
@@ -236,7 +236,7 @@ describe('the end of a lease', () => {
 
   it('does not come twice', () => {
     const partition = inState('held by me');
-    const lapsed = [lapseOf(partition)];
+    const lapsed = [expiryOfLease(partition)];
     partition.apply(getLock('r'), { lapsed });
     const before = partition.state.locks;
 
@@ -257,7 +257,7 @@ describe('the end of a lease', () => {
   it('is told in the read that is proposed for it', () => {
     const partition = inState('held by me');
 
-    const { outcome } = partition.apply(getLock('r'), { lapsed: [lapseOf(partition)] });
+    const { outcome } = partition.apply(getLock('r'), { lapsed: [expiryOfLease(partition)] });
 
     expect(outcome.code).toBe(LockCode.lockDoesNotExist);
   });
@@ -294,7 +294,7 @@ describe('fencing tokens', () => {
         for (const [step, ends, back] of list) {
           const before = mapGet(partition.state.locks, 'r');
           const armedAt = logIndex(Math.max((before?.armedAt ?? 0) - back, 0));
-          const lapsed: readonly Lapse[] = ends ? [{ space: 'lock', name: 'r', armedAt }] : [];
+          const lapsed: readonly Expiry[] = ends ? [{ space: 'lock', name: 'r', armedAt }] : [];
           const { outcome } = partition.apply(step, { lapsed });
           const after = mapGet(partition.state.locks, 'r');
           expect(after?.fencingToken ?? -1).toBeGreaterThanOrEqual(highest);
@@ -360,7 +360,7 @@ describe('fencing tokens', () => {
               break;
             }
             default:
-              partition.apply(get('x'), { lapsed: [lapseOf(partition)] });
+              partition.apply(get('x'), { lapsed: [expiryOfLease(partition)] });
               if (model.owner >= 0) model.over = true;
           }
         }

@@ -12,7 +12,7 @@ import {
   FIRST_PAGE,
   mayReferTo,
   pageName,
-  type PastPage,
+  type HistoryPage,
 } from '../../../core/partition/mvcc/archived-revisions.js';
 import { bytes, get, pagedPartition, remove, set, stamp, type PartitionUnderTest } from './support.js';
 import { atOnce, commit, decide, drop, prepareHere, put, settle } from './transaction-support.js';
@@ -26,8 +26,8 @@ function write(partition: PartitionUnderTest, times: number, key = 'k', size = 2
   }
 }
 
-function pages(partition: PartitionUnderTest): readonly PastPage[] {
-  const found: PastPage[] = [];
+function pages(partition: PartitionUnderTest): readonly HistoryPage[] {
+  const found: HistoryPage[] = [];
   const { past } = partition.state;
   if (past !== undefined) mapForEach(past.pages, (_, page) => void found.push(page));
   return found;
@@ -36,9 +36,9 @@ function pages(partition: PartitionUnderTest): readonly PastPage[] {
 const history = (partition: PartitionUnderTest, key = 'k'): readonly number[] =>
   (mapGet(partition.state.keys, key)?.history ?? []).map((version) => version.revision);
 
-const span = ({ oldest, newest }: PastPage): readonly number[] => [oldest, newest];
+const span = ({ oldest, newest }: HistoryPage): readonly number[] => [oldest, newest];
 
-function trim(partition: PartitionUnderTest, rules: Partial<Trim>): readonly PastPage[] {
+function trim(partition: PartitionUnderTest, rules: Partial<Trim>): readonly HistoryPage[] {
   const all = { from: '', to: '', keep: 0, before: ZERO_TIMESTAMP };
   return partition.apply(get('k'), { trim: { ...all, ...rules } }).pages?.removed ?? [];
 }

@@ -6,7 +6,7 @@ import { LockCode } from '../../../core/operations/lock-command.js';
 import { TransactionCode } from '../../../core/operations/transaction-command.js';
 import { MAX_RECLAIMED_PAGES } from '../../../core/partition/dead/reclaim.js';
 import { applyCommand } from '../../../core/partition/partition.js';
-import { pageName, type PastPage } from '../../../core/partition/mvcc/archived-revisions.js';
+import { pageName, type HistoryPage } from '../../../core/partition/mvcc/archived-revisions.js';
 import { mapSet } from '../../../core/collections/ordered-map.js';
 import { baseOf, observationOf, revisionIn } from '../../../core/transactions/key-view.js';
 import {
@@ -76,7 +76,7 @@ describe('a key that is stripped', () => {
   it('needs several commands if its history is very long', () => {
     const { partition } = deleted(40);
     const { past } = partition.state;
-    const page = mapGet(past?.pages ?? (undefined as never), pageName('k', 0)) as PastPage;
+    const page = mapGet(past?.pages ?? (undefined as never), pageName('k', 0)) as HistoryPage;
     let pages = past?.pages ?? (undefined as never);
     for (let i = 1; i < MAX_RECLAIMED_PAGES + 5; i += 1)
       pages = mapSet(pages, pageName('k', i), { ...page, oldest: i as never });

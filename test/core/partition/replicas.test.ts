@@ -3,8 +3,9 @@ import { describe, expect, it } from 'vitest';
 import { ImpossibleState } from '../../../core/machine/assert.js';
 import type { Operation } from '../../../core/operations/command.js';
 import { isRead } from '../../../core/operations/operation.js';
-import { executeRead } from '../../../core/partition/partition.js';
 import { problemWith } from '../../../core/operations/validate.js';
+import { executeRead } from '../../../core/partition/partition.js';
+import { decodeCommand, encodeCommand } from '../../../core/wire/operations/command.js';
 import {
   decodeChunk,
   encodeChunk,
@@ -13,7 +14,6 @@ import {
   wholeState,
   type ChunkPlace,
 } from '../../../core/wire/records/snapshot-chunk.js';
-import { decodeCommand, encodeCommand } from '../../../core/wire/index.js';
 import { anySteps, circumstancesOf, recordsOf } from './arbitraries.js';
 import {
   acquire,

@@ -7,12 +7,12 @@ import {
   KeyValueCode,
   SetFlag,
   type KeyBound,
-  type Lapse,
+  type Expiry,
   type PageItem,
   type ScanOperation,
 } from '../../../core/operations/command.js';
 import { MAX_HISTORY } from '../../../core/partition/key-entry.js';
-import { lapsesIn } from '../../../core/partition/expired.js';
+import { expiriesIn } from '../../../core/partition/expired.js';
 import { answerRead } from '../../../core/partition/partition.js';
 import { keysLookedAt, MAX_PAGE_BYTES, MAX_PAGE_ITEMS } from '../../../core/partition/scan.js';
 import { bytes, emptyPartition, get, remove, set, stamp, type PartitionUnderTest } from './support.js';
@@ -219,7 +219,7 @@ describe('a page as of a time', () => {
           const partition = emptyPartition();
           const apply = (each: typeof write extends fc.Arbitrary<infer W> ? W : never): void => {
             if (typeof each !== 'string') partition.apply(each);
-            else partition.apply(get('x'), { lapsed: lapsesIn(partition.state, get(each), () => true) });
+            else partition.apply(get('x'), { lapsed: expiriesIn(partition.state, get(each), () => true) });
           };
           before.forEach(apply);
           const whole = partition.read(scan('k', 100));
@@ -283,7 +283,7 @@ describe('the lapses in a page', () => {
     for (const key of ['k1', 'k2', 'k3', 'k4', 'k5']) partition.apply(set(key, bytes(1), { expiresMs: 5 }));
     partition.apply(set('k3', bytes(1)));
 
-    const lapsed = lapsesIn(partition.state, scan('k', 1), all);
+    const lapsed = expiriesIn(partition.state, scan('k', 1), all);
     const { outcome } = partition.apply(scan('k', 1), { lapsed });
 
     expect(lapsed).toEqual([
@@ -306,13 +306,13 @@ describe('the lapses in a page', () => {
           if (state === 'over') over.add(key);
           else over.delete(key);
         }
-        const hasEnded = (_space: Lapse['space'], name: string): boolean => over.has(name);
+        const hasEnded = (_space: Expiry['space'], name: string): boolean => over.has(name);
 
-        const lapsed = lapsesIn(partition.state, scan('k', limit), hasEnded);
+        const lapsed = expiriesIn(partition.state, scan('k', limit), hasEnded);
         const { outcome } = partition.apply(scan('k', limit), { lapsed });
 
         expect(keysOf(outcome.items).filter((key) => over.has(key))).toEqual([]);
-        expect(lapsesIn(partition.state, scan('k', limit), hasEnded)).toEqual([]);
+        expect(expiriesIn(partition.state, scan('k', limit), hasEnded)).toEqual([]);
         const live: string[] = [];
         mapForEach(partition.state.keys, (key, entry) => {
           if (!entry.deleted && !over.has(key)) live.push(key);
@@ -326,7 +326,7 @@ describe('the lapses in a page', () => {
     const partition = emptyPartition();
     partition.apply(set('k', bytes(1), { expiresMs: 5, flags: SetFlag.set }), { stampedAt: stamp(100) });
 
-    expect(lapsesIn(partition.state, scan('k', 1, { at: stamp(100) }), all)).toEqual([]);
-    expect(lapsesIn(partition.state, scan('k', 1, { at: stamp(101) }), all)).toHaveLength(1);
+    expect(expiriesIn(partition.state, scan('k', 1, { at: stamp(100) }), all)).toEqual([]);
+    expect(expiriesIn(partition.state, scan('k', 1, { at: stamp(101) }), all)).toHaveLength(1);
   });
 });

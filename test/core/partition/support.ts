@@ -10,7 +10,7 @@ import {
   type ExtendOperation,
   type GetOperation,
   type KeyValueOutcome,
-  type Lapse,
+  type Expiry,
   type Operation,
   type PageOutcome,
   type ReadOperation,
@@ -35,7 +35,7 @@ import type {
   TransactionOperation,
   TransactionOutcome,
 } from '../../../core/operations/transaction-command.js';
-import { NOTHING_KEPT_APART, type KeptApart } from '../../../core/partition/contents.js';
+import { NOTHING_SEPARATED, type Separated } from '../../../core/partition/contents.js';
 import { NOTHING_AT_HAND } from '../../../core/partition/mvcc/archived-revisions.js';
 import { decodeVersions, encodeVersions } from '../../../core/wire/records/archived-revisions.js';
 import {
@@ -116,7 +116,7 @@ export interface Circumstances {
   readonly basis?: number;
   readonly stampedAt?: Timestamp;
   readonly window?: number;
-  readonly lapsed?: readonly Lapse[];
+  readonly lapsed?: readonly Expiry[];
   readonly take?: SequenceTake;
   readonly trim?: Trim;
   readonly reclaim?: Command['reclaim'];
@@ -147,15 +147,15 @@ export interface PartitionUnderTest {
 
 /** Forgets the versions for which keys have no room. */
 export function emptyPartition(): PartitionUnderTest {
-  return partitionKeeping(NOTHING_KEPT_APART, new Map());
+  return partitionKeeping(NOTHING_SEPARATED, new Map());
 }
 
 /** Keeps them in pages, whose bytes are in the map by the names of the pages. */
 export function pagedPartition(kept = new Map<number, Uint8Array>()): PartitionUnderTest {
-  return partitionKeeping({ ...NOTHING_KEPT_APART, encodeVersions }, kept);
+  return partitionKeeping({ ...NOTHING_SEPARATED, encodeVersions }, kept);
 }
 
-function partitionKeeping(apart: KeptApart, kept: Map<number, Uint8Array>): PartitionUnderTest {
+function partitionKeeping(apart: Separated, kept: Map<number, Uint8Array>): PartitionUnderTest {
   const partition: PartitionUnderTest = {
     state: deepFreeze(EMPTY_PARTITION),
     apply<O extends Operation>(operation: O, circumstances: Circumstances = {}) {

@@ -10,7 +10,7 @@ import {
   type Operation,
   type ScanOperation,
 } from '../../../core/operations/command.js';
-import { lapsesIn } from '../../../core/partition/expired.js';
+import { expiriesIn } from '../../../core/partition/expired.js';
 import { forEachPrepared, NO_TRANSACTIONS } from '../../../core/partition/transactions/write-intents.js';
 import { TransactionCode, transactionPrefix } from '../../../core/operations/transaction-command.js';
 import { forEachUnfinished } from '../../../core/partition/transactions/transaction-records.js';
@@ -242,12 +242,12 @@ describe('who meets an intent', () => {
     const partition = intended();
     const lapsed = [{ space: 'key' as const, name: 'a/5', armedAt: logIndex(3) }];
 
-    expect(lapsesIn(partition.state, get('a/5'), () => true)).toEqual([]);
+    expect(expiriesIn(partition.state, get('a/5'), () => true)).toEqual([]);
     partition.apply(get('a/1'), { lapsed });
     partition.apply(settle('t', abort));
     expect(partition.read(get('a/5')).code).toBe(KeyValueCode.got);
 
-    expect(lapsesIn(partition.state, get('a/5'), () => true)).toEqual(lapsed);
+    expect(expiriesIn(partition.state, get('a/5'), () => true)).toEqual(lapsed);
     partition.apply(get('a/5'), { lapsed });
     expect(partition.read(get('a/5')).code).toBe(KeyValueCode.doesNotExist);
   });

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { drawPatience } from '../../../core/raft/turn.js';
+import { drawElectionTimeout } from '../../../core/raft/turn.js';
 import {
   messagesOf,
   say,
@@ -321,13 +321,13 @@ describe('split votes and election timeouts (Raft section 5.2)', () => {
   it('a timeout lies between the option and twice the option, and depends on chance', () => {
     fc.assert(
       fc.property(fc.integer({ min: 1, max: 10_000 }), fc.integer(), (electionTimeoutMs, chance) => {
-        const patience = drawPatience(electionTimeoutMs, chance);
+        const patience = drawElectionTimeout(electionTimeoutMs, chance);
 
         expect(patience >= electionTimeoutMs && patience < 2 * electionTimeoutMs).toBe(true);
       }),
     );
     expect(
-      new Set(Array.from({ length: 200 }, (_, chance) => drawPatience(1000, chance))).size,
+      new Set(Array.from({ length: 200 }, (_, chance) => drawElectionTimeout(1000, chance))).size,
     ).toBeGreaterThan(150);
   });
 

@@ -1,8 +1,10 @@
 import { describe, expect, it } from 'vitest';
-import { groupId, monotonicMs } from '../../../core/machine/units.js';
-import { moveEvent, threadOfGroup, usageOfNode } from '../../../core/node/threads/index.js';
-import { KeyValueCode } from '../../../core/operations/command.js';
 import { holdsLease } from '../../../core/index.js';
+import { groupId, monotonicMs } from '../../../core/machine/units.js';
+import { threadOfGroup } from '../../../core/node/threads/main-thread.js';
+import { moveEvent } from '../../../core/node/threads/posts.js';
+import { usageOfNode } from '../../../core/node/threads/shares.js';
+import { KeyValueCode } from '../../../core/operations/command.js';
 import { ephemeral } from '../node/operations.js';
 import { get, set, startNode, textOf, type TestNode } from '../node/support.js';
 import { startThreaded } from './threaded-cluster.js';

@@ -1,17 +1,15 @@
 /** A `PlacedCluster` whose nodes have one worker thread each. Posts arrive as copies, as between real threads. */
 
-import type { FullNodeOptions } from '../../../core/settings/options.js';
 import { radixGet } from '../../../core/collections/radix-array.js';
 import { groupId, monotonicMs, wallMs } from '../../../core/machine/units.js';
 import type { NodeMessage } from '../../../core/messages/node-message.js';
+import { threadAddress } from '../../../core/messages/thread-post.js';
 import type { NodeEvent } from '../../../core/node/host.js';
-import {
-  createWorkerThread,
-  moveEvent,
-  threadAddress,
-  threadOfGroup,
-} from '../../../core/node/threads/index.js';
+import { threadOfGroup } from '../../../core/node/threads/main-thread.js';
+import { moveEvent } from '../../../core/node/threads/posts.js';
+import { createWorkerThread } from '../../../core/node/threads/worker-thread.js';
 import type { ClientAnswer, ClientCall } from '../../../core/operations/command.js';
+import type { FullNodeOptions } from '../../../core/settings/options.js';
 import { PlacedCluster } from '../node/placed-cluster.js';
 import type { InFlight, TestNode } from '../node/support.js';
 import { deepFreeze, pureStep } from '../support/pure.js';

@@ -3,14 +3,10 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 
-import {
-  createLogImage,
-  readLog,
-  SEGMENT_HEADER_BYTES,
-  type LogChange,
-  type LogImage,
-  type Recovery,
-} from '../../../core/wal/index.js';
+import { createLogImage, type LogImage } from '../../../core/wal/log-image.js';
+import type { LogChange } from '../../../core/wal/record.js';
+import { readLog, type Recovery } from '../../../core/wal/recovery.js';
+import { SEGMENT_HEADER_BYTES } from '../../../core/wal/segment.js';
 
 const FOLDER = '00112233445566778899aabbccddeeff';
 const SEGMENT_BYTES = 1_024;

@@ -1,9 +1,9 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 
-import type { StorageChange } from '../../../core/machine/index.js';
 import { isStateKey } from '../../../core/actors/background-writer/journal.js';
-import { orderOf } from '../../../core/wal/index.js';
+import type { StorageChange } from '../../../core/machine/machine.js';
+import { orderOf } from '../../../core/wal/write-order.js';
 
 const isState = (key: string): boolean => key.startsWith('state/');
 const key = fc

@@ -1,18 +1,11 @@
 import { expect, it } from 'vitest';
 
-import { ZERO_TIMESTAMP, wallMs } from '../../../core/index.js';
-import { append } from '../../../core/feed/feed.js';
-import {
-  closeWatch,
-  LagReason,
-  openWatch,
-  sourcesOf,
-  startFeed,
-  takeFrames,
-  type KeyChange,
-  type Watcher,
-} from '../../../core/watches/index.js';
+import { append, closeWatch, openWatch, sourcesOf, startFeed, takeFrames } from '../../../core/feed/feed.js';
 import type { Source } from '../../../core/feed/source.js';
+import type { Watcher } from '../../../core/feed/watcher.js';
+import { wallMs, ZERO_TIMESTAMP } from '../../../core/index.js';
+import type { KeyChange } from '../../../core/watches/change.js';
+import { LagReason } from '../../../core/watches/frames.js';
 import { startReadyNode } from '../node/support.js';
 
 const LIMITS = {

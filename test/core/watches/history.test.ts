@@ -1,6 +1,7 @@
 import { expect, it } from 'vitest';
 
 import { logIndex, nodeId, wallMs, ZERO_TIMESTAMP, type Timestamp } from '../../../core/index.js';
+import type { ChangeKind, KeyChange } from '../../../core/watches/change.js';
 import {
   appendChange,
   cleanAhead,
@@ -8,7 +9,6 @@ import {
   reachesBackTo,
   trimHistories,
 } from '../../../core/watches/history.js';
-import type { ChangeKind, KeyChange } from '../../../core/watches/index.js';
 
 const time = (wall: number, counter = 0): Timestamp => ({ node: nodeId(1), wall: wallMs(wall), counter });
 const SNAPSHOT = { applied: logIndex(5), lastModified: time(10) };

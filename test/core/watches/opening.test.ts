@@ -1,14 +1,7 @@
 import { describe, expect, it } from 'vitest';
-import {
-  endAll,
-  followStep,
-  LagReason,
-  openWatch,
-  startFeed,
-  takeFrames,
-  WatchCode,
-  type Watcher,
-} from '../../../core/watches/index.js';
+import { endAll, followStep, openWatch, startFeed, takeFrames } from '../../../core/feed/feed.js';
+import type { Watcher } from '../../../core/feed/watcher.js';
+import { LagReason, WatchCode } from '../../../core/watches/frames.js';
 import { Ranged } from '../node/ranging.js';
 
 const LIMITS = {

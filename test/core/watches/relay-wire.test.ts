@@ -4,8 +4,9 @@ import protobufjs from 'protobufjs';
 import { expect, it } from 'vitest';
 
 import { decodeFrame, encodeFrame, nodeId, wallMs, ZERO_TIMESTAMP } from '../../../core/index.js';
+import type { KeyChange } from '../../../core/watches/change.js';
 import { BEGINNING } from '../../../core/watches/cursor.js';
-import type { KeyChange, RelayMessage } from '../../../core/watches/index.js';
+import type { RelayMessage } from '../../../core/watches/relay-messages.js';
 import { decodeRelayFrame, encodeRelayFrame, isRelayFrame } from '../../../core/wire/messages/relay.js';
 
 const time = { node: nodeId(2), wall: wallMs(1_790_000_000_000), counter: 3 };

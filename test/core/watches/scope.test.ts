@@ -2,7 +2,7 @@ import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 
 import { isInSpan } from '../../../core/keys/key-span.js';
-import type { WatchScope } from '../../../core/watches/index.js';
+import type { WatchScope } from '../../../core/watches/frames.js';
 import { covers, touches } from '../../../core/watches/scope.js';
 
 /** All texts of these characters, up to the length. */

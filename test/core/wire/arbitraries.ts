@@ -32,7 +32,7 @@ import {
   type Command,
   type KeyValueOperation,
   type KeyValueOutcome,
-  type Lapse,
+  type Expiry,
   type Operation,
   type Outcome,
   type PageOutcome,
@@ -43,7 +43,11 @@ import {
 } from '../../../core/operations/command.js';
 import { COMMIT_REFUSALS } from '../../../core/operations/commit-refusal.js';
 import { NEVER_WRITTEN, type KeyEntry, type KeyVersion } from '../../../core/partition/key-entry.js';
-import { FIRST_PAGE, withPage, type Past } from '../../../core/partition/mvcc/archived-revisions.js';
+import {
+  FIRST_PAGE,
+  withPage,
+  type ArchivedHistory,
+} from '../../../core/partition/mvcc/archived-revisions.js';
 import { HoldCode, type HoldOutcome } from '../../../core/operations/hold-command.js';
 import { isRead } from '../../../core/operations/operation.js';
 import type { HoldEntry } from '../../../core/partition/mvcc/retention.js';
@@ -672,7 +676,7 @@ const remembered: fc.Arbitrary<Outcome> = fc.oneof(
 );
 const outcome: fc.Arbitrary<Outcome> = fc.oneof(remembered, pageOutcome, rangeOutcome);
 
-const lapse: fc.Arbitrary<Lapse> = withOptional(
+const expiry: fc.Arbitrary<Expiry> = withOptional(
   {
     space: fc.constantFrom('key' as const, 'lock' as const, 'hold' as const),
     name: key,
@@ -714,7 +718,7 @@ export const command: fc.Arbitrary<Command> = fc
     withOptional(
       { requestId, basis: index, stampedAt: madeTimestamp, operation },
       {
-        lapsed: fc.array(lapse, { minLength: 1, maxLength: 4 }),
+        lapsed: fc.array(expiry, { minLength: 1, maxLength: 4 }),
         isUpgraded: fc.constant(true as const),
         keepsExpiry: fc.constant(true as const),
         tick: fc.record({ nowMs: numbers(0), committed: index, forgets: fc.boolean() }),
@@ -826,8 +830,8 @@ function pastOf(
   keys: readonly (readonly [string, KeyEntry])[],
   loose: readonly LoosePage[],
   more: number,
-): Past | undefined {
-  let past: Past | undefined;
+): ArchivedHistory | undefined {
+  let past: ArchivedHistory | undefined;
   loose.forEach(({ times, versions: where, values, ...each }, i) => {
     const [key, entry] = keys[i] ?? [];
     if (key === undefined || entry === undefined || entry.revision < 1) return;

@@ -1,31 +1,28 @@
 import * as fc from 'fast-check';
 import protobufjs from 'protobufjs/minimal.js';
 import { describe, expect, it, vi } from 'vitest';
+import type { Decoded } from '../../../core/data/decoded.js';
 import { nodeId } from '../../../core/machine/units.js';
 import { KeyValueCode } from '../../../core/operations/command.js';
 import { HoldCode } from '../../../core/operations/hold-command.js';
 import { LockCode } from '../../../core/operations/lock-command.js';
-import { TransactionCode } from '../../../core/operations/transaction-command.js';
+import { RangeCode } from '../../../core/operations/range-command.js';
 import { SequenceCode } from '../../../core/operations/sequence-command.js';
+import { TransactionCode } from '../../../core/operations/transaction-command.js';
+import { FIRST_PAGE } from '../../../core/partition/mvcc/archived-revisions.js';
 import { SessionCode } from '../../../core/transactions/calls.js';
 import {
-  decodeCommand,
   decodeFrame,
   decodeNodeMessage,
-  decodeRoster,
-  decodeStored,
-  encodeCommand,
   encodeFrame,
   encodeNodeMessage,
-  encodeRoster,
-  encodeStored,
-  type Decoded,
-} from '../../../core/wire/index.js';
-import { FIRST_PAGE } from '../../../core/partition/mvcc/archived-revisions.js';
+} from '../../../core/wire/messages/node-message.js';
+import { decodeCommand, encodeCommand } from '../../../core/wire/operations/command.js';
 import { decodeVersions } from '../../../core/wire/records/archived-revisions.js';
+import { decodeRoster, encodeRoster } from '../../../core/wire/records/roster.js';
 import { decodeChunk, NO_CHUNKS } from '../../../core/wire/records/snapshot-chunk.js';
+import { decodeStored, encodeStored } from '../../../core/wire/records/stored.js';
 import * as any from './arbitraries.js';
-import { RangeCode } from '../../../core/operations/range-command.js';
 
 // Properties try hundreds of values each; a busy machine may need longer than the usual five seconds.
 vi.setConfig({ testTimeout: 60_000 });

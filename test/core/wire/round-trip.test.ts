@@ -1,6 +1,7 @@
 import * as fc from 'fast-check';
 import { describe, expect, it, vi } from 'vitest';
 import { emptyOrderedMap, mapForEach, mapGet, mapSet } from '../../../core/collections/ordered-map.js';
+import type { Decoded } from '../../../core/data/decoded.js';
 import {
   logIndex,
   nodeId,
@@ -12,23 +13,19 @@ import {
 } from '../../../core/machine/units.js';
 import type { NodeMessage } from '../../../core/messages/node-message.js';
 import { KeyValueCode, type Command, type RequestId, type Value } from '../../../core/operations/command.js';
-import type { KeyEntry } from '../../../core/partition/key-entry.js';
 import { nameIn } from '../../../core/operations/operation.js';
+import type { KeyEntry } from '../../../core/partition/key-entry.js';
 import { applyCommand, EMPTY_PARTITION, type PartitionState } from '../../../core/partition/partition.js';
 import { findRetry } from '../../../core/partition/retry-table.js';
 import type { Entry } from '../../../core/raft/messages.js';
 import {
-  decodeCommand,
   decodeFrame,
   decodeNodeMessage,
-  decodeStored,
-  encodeCommand,
   encodeFrame,
   encodeFramePieces,
   encodeNodeMessage,
-  encodeStored,
-  type Decoded,
-} from '../../../core/wire/index.js';
+} from '../../../core/wire/messages/node-message.js';
+import { decodeCommand, encodeCommand } from '../../../core/wire/operations/command.js';
 import {
   decodeChunk,
   encodeChunk,
@@ -37,7 +34,7 @@ import {
   wholeState,
   type ChunkPlace,
 } from '../../../core/wire/records/snapshot-chunk.js';
-import * as any from './arbitraries.js';
+import { decodeStored, encodeStored } from '../../../core/wire/records/stored.js';
 import {
   commandObject,
   frameObject,
@@ -45,6 +42,7 @@ import {
   partitionStateObject,
   storedObject,
 } from './schema-objects.js';
+import * as any from './arbitraries.js';
 
 // Properties try hundreds of values each; a busy machine may need longer than the usual five seconds.
 vi.setConfig({ testTimeout: 60_000 });

@@ -21,7 +21,7 @@ import type {
 } from '../../../core/operations/command.js';
 import { COMMIT_REFUSALS } from '../../../core/operations/commit-refusal.js';
 import { NEVER_WRITTEN, type KeyVersion } from '../../../core/partition/key-entry.js';
-import type { PastPage } from '../../../core/partition/mvcc/archived-revisions.js';
+import type { HistoryPage } from '../../../core/partition/mvcc/archived-revisions.js';
 import type { SequenceRecord } from '../../../core/operations/sequence-command.js';
 import type {
   Beat,
@@ -621,7 +621,10 @@ export function partitionStateObject(state: PartitionState): SchemaObject {
     }),
   };
   const past: SchemaObject[] = [];
-  mapForEach(state.past?.pages ?? emptyOrderedMap<PastPage>(), (_, page) => void past.push(pageObject(page)));
+  mapForEach(
+    state.past?.pages ?? emptyOrderedMap<HistoryPage>(),
+    (_, page) => void past.push(pageObject(page)),
+  );
   const records = { keys, past, locks, sequences, prepared, open, closed, holds, retries };
   if (state.ownership === undefined) return { ...records, head };
   const { ranges, changed, adopted, transfer, ...ownership } = state.ownership;
@@ -711,7 +714,7 @@ function rangeOutcomeObject(outcome: RangeOutcome): SchemaObject {
   };
 }
 
-function pageObject({ before, since, until, versions, values, ...rest }: PastPage): SchemaObject {
+function pageObject({ before, since, until, versions, values, ...rest }: HistoryPage): SchemaObject {
   return {
     ...rest,
     ...(before === NEVER_WRITTEN ? {} : { before }),

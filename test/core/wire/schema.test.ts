@@ -2,19 +2,20 @@ import { readFileSync } from 'node:fs';
 import * as fc from 'fast-check';
 import protobufjs from 'protobufjs';
 import { describe, expect, it, vi } from 'vitest';
+import type { Decoded } from '../../../core/data/decoded.js';
+import type { EntityRecord } from '../../../core/entities/record.js';
+import { decoded, encoded } from '../../../core/wire/fields.js';
 import {
-  decodeCommand,
   decodeFrame,
   decodeNodeMessage,
-  decodeStored,
-  decodeTransactionCall,
-  encodeCommand,
   encodeFrame,
   encodeNodeMessage,
-  encodeStored,
-  encodeTransactionCall,
-  type Decoded,
-} from '../../../core/wire/index.js';
+} from '../../../core/wire/messages/node-message.js';
+import { decodeTransactionCall, encodeTransactionCall } from '../../../core/wire/messages/session.js';
+import { decodeCommand, encodeCommand } from '../../../core/wire/operations/command.js';
+import { decodeVersions, encodeVersions } from '../../../core/wire/records/archived-revisions.js';
+import { decodeEntityRecord, encodeEntityRecord } from '../../../core/wire/records/entity-record.js';
+import { MAP_HEAD, PARTITION_RECORD, RANGE_DESCRIPTOR } from '../../../core/wire/records/map-records.js';
 import {
   decodeChunk,
   encodeChunk,
@@ -22,11 +23,9 @@ import {
   NO_CHUNKS,
   wholeState,
 } from '../../../core/wire/records/snapshot-chunk.js';
-import { decodeVersions, encodeVersions } from '../../../core/wire/records/archived-revisions.js';
-import { decodeEntityRecord, encodeEntityRecord } from '../../../core/wire/records/entity-record.js';
-import type { EntityRecord } from '../../../core/entities/record.js';
+import { decodeStored, encodeStored } from '../../../core/wire/records/stored.js';
+import type { Codec as Table } from '../../../core/wire/schema/field.js';
 import { entityRecord } from '../entities/arbitraries.js';
-import * as any from './arbitraries.js';
 import {
   callObject,
   commandObject,
@@ -36,9 +35,7 @@ import {
   storedObject,
   versionsObject,
 } from './schema-objects.js';
-import { decoded, encoded } from '../../../core/wire/fields.js';
-import { MAP_HEAD, PARTITION_RECORD, RANGE_DESCRIPTOR } from '../../../core/wire/records/map-records.js';
-import type { Codec as Table } from '../../../core/wire/schema/field.js';
+import * as any from './arbitraries.js';
 
 // Properties try hundreds of values each; a busy machine may need longer than the usual five seconds.
 vi.setConfig({ testTimeout: 60_000 });

@@ -13,8 +13,8 @@ import {
   type KeyValueOutcome,
   type Told,
 } from '../../../core/index.js';
-import { createApi, type Api } from '../../../runtime-node/store/service/index.js';
 import { HostStopped } from '../../../runtime-node/index.js';
+import { createApi, type Api } from '../../../runtime-node/store/rest/api.js';
 import { recordingLog, type RecordingLog } from '../support/recording-log.js';
 import { fakeBackend } from './fake-backend.js';
 

@@ -5,7 +5,7 @@ import {
   RouteProvenance,
   type ApiBackend,
   type RouteHint,
-} from '../../../runtime-node/store/service/index.js';
+} from '../../../runtime-node/store/service/backend.js';
 
 export const OWN_URL = 'http://127.0.0.1:2070';
 export const OTHER_URL = 'http://127.0.0.1:2080';

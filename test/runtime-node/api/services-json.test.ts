@@ -14,8 +14,8 @@ import {
   type ClientCall,
   type KeyValueOutcome,
 } from '../../../core/index.js';
-import { createApi } from '../../../runtime-node/store/service/index.js';
 import { HostStopped } from '../../../runtime-node/index.js';
+import { createApi } from '../../../runtime-node/store/rest/api.js';
 import { recordingLog } from '../support/recording-log.js';
 import { fakeBackend, OTHER_URL, OWN_URL } from './fake-backend.js';
 

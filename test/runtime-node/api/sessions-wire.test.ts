@@ -15,8 +15,8 @@ import {
   type TransactionAnswer,
   type TransactionCall,
 } from '../../../core/index.js';
-import { createApi } from '../../../runtime-node/store/service/index.js';
 import { HostStopped } from '../../../runtime-node/index.js';
+import { createApi } from '../../../runtime-node/store/rest/api.js';
 import { recordingLog } from '../support/recording-log.js';
 import { fakeBackend } from './fake-backend.js';
 import type { Driver, Fields } from './services/driver.js';

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
 
-import { BackupError } from '../../../core/backup/index.js';
+import { BackupError } from '../../../core/backup/outcome.js';
 import { pack, unpack } from '../../../runtime-node/store/backups/packing.js';
 import { backedUp, restored } from './backed-up.js';
 

@@ -5,7 +5,8 @@ import { mkdir, readdir, rm, utimes, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 
-import { chooseChain, leafOf } from '../../../core/backup/index.js';
+import { leafOf } from '../../../core/backup/catalog.js';
+import { chooseChain } from '../../../core/backup/choose-chain.js';
 import { restore } from '../../../runtime-node/store/backups/restore.js';
 import { openStore } from '../../../runtime-node/store/backups/store.js';
 import { until } from '../api/services/start.js';

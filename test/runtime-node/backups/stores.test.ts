@@ -3,12 +3,12 @@ import { readdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 
-import { BackupError } from '../../../core/backup/index.js';
+import { BackupError } from '../../../core/backup/outcome.js';
+import { s3OptionsOf } from '../../../runtime-node/cli/cluster/backup-flags.js';
 import { folderFiles } from '../../../runtime-node/store/backups/folder-files.js';
 import { checkTarget, writeNewCluster } from '../../../runtime-node/store/backups/new-cluster.js';
 import { s3LocationOf } from '../../../runtime-node/store/backups/options.js';
 import { openStore, storeOver } from '../../../runtime-node/store/backups/store.js';
-import { s3OptionsOf } from '../../../runtime-node/cli/cluster/backup-flags.js';
 import { addBackup } from '../../core/backup/made-up.js';
 import { temporaryFolder } from '../support/temporary-folder.js';
 import { backedUp, told } from './backed-up.js';

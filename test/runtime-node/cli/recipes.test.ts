@@ -7,7 +7,7 @@ import { stripVTControlCharacters } from 'node:util';
 import { Command } from 'commander';
 import { expect, it, onTestFinished } from 'vitest';
 
-import type { Seat } from '../../../runtime-node/cli/shared/service.js';
+import type { CommandIo } from '../../../runtime-node/cli/shared/service.js';
 import { SERVICE_COMMANDS } from '../../../runtime-node/cli/data/services.js';
 import { wordsIn } from '../../../runtime-node/cli/data/words.js';
 import type { WavetankClient } from '../../../runtime-node/client/index.js';
@@ -36,9 +36,14 @@ async function run(client: WavetankClient, command: string): Promise<string> {
   const say = (text: string | Uint8Array): void => {
     said += `${typeof text === 'string' ? text : Buffer.from(text).toString()}\n`;
   };
-  const seat: Seat = { with: (_flags, use) => use(client), out: say, complain: say, exit: () => undefined };
+  const io: CommandIo = {
+    with: (_flags, use) => use(client),
+    out: say,
+    complain: say,
+    exit: () => undefined,
+  };
   const root = new Command('wavetank');
-  for (const make of SERVICE_COMMANDS) root.addCommand(make(seat));
+  for (const make of SERVICE_COMMANDS) root.addCommand(make(io));
   const read = wordsIn(command);
   if (read.type === 'Unfinished') throw new Error(`${command}: ${read.reason}`);
   const words = read.words.map((word) => (word.endsWith('.script') ? join(FOLDER, word) : word));

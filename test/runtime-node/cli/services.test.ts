@@ -5,7 +5,7 @@ import { Command, CommanderError } from 'commander';
 import { describe, expect, it } from 'vitest';
 
 import { exitCodeOf } from '../../../runtime-node/cli/shared/refuse.js';
-import type { Seat } from '../../../runtime-node/cli/shared/service.js';
+import type { CommandIo } from '../../../runtime-node/cli/shared/service.js';
 import { SERVICE_COMMANDS } from '../../../runtime-node/cli/data/services.js';
 import { clientOf } from '../client/support.js';
 import { deadEndpoint, fakeNode, type FakeAnswer, type FakeNode } from '../support/fake-node.js';
@@ -29,14 +29,14 @@ async function runOn(
   let exitCode = 0;
   let out = '';
   let complaints = '';
-  const seat: Seat = {
+  const io: CommandIo = {
     with: (_flags, use) => use(clientOf(endpoints, { timeoutMs })),
     out: (text) => (out += typeof text === 'string' ? `${text}\n` : Buffer.from(text).toString()),
     complain: (text) => (complaints += `${text}\n`),
     exit: (code) => (exitCode = code),
   };
   const root = new Command('wavetank');
-  for (const make of SERVICE_COMMANDS) root.addCommand(make(seat));
+  for (const make of SERVICE_COMMANDS) root.addCommand(make(io));
   for (const command of [root, ...root.commands, ...root.commands.flatMap(({ commands }) => commands)]) {
     command.exitOverride().configureOutput({ writeErr: (text) => (complaints += text) });
   }

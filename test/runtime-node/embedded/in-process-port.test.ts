@@ -6,13 +6,16 @@ import { createInProcessPort } from '../../../runtime-node/store/embedded/in-pro
 import { HostStopped } from '../../../runtime-node/index.js';
 import { failureOf } from '../client/support.js';
 
-interface Trial {
+interface RunHooks {
   readonly client: WavetankClient;
   readonly calls: ClientCall[];
 }
 
 /** A client of a node that answers as the function says. */
-function clientOf(answer: (call: ClientCall, count: number) => Promise<ClientAnswer>, fatal?: string): Trial {
+function clientOf(
+  answer: (call: ClientCall, count: number) => Promise<ClientAnswer>,
+  fatal?: string,
+): RunHooks {
   const calls: ClientCall[] = [];
   const port = createInProcessPort({
     partitions: 2,

@@ -4,8 +4,9 @@ import { Client, credentials, type ClientDuplexStream } from '@grpc/grpc-js';
 import { onTestFinished } from 'vitest';
 
 import { KeyValueCode, refusal, type ClientAnswer, type ClientCall } from '../../../core/index.js';
-import { createApi, type Api, type ApiBackend } from '../../../runtime-node/store/service/index.js';
 import type { ClientLimits } from '../../../runtime-node/http/limits.js';
+import { createApi, type Api } from '../../../runtime-node/store/rest/api.js';
+import type { ApiBackend } from '../../../runtime-node/store/service/backend.js';
 import { fakeBackend } from '../api/fake-backend.js';
 import type { Fields } from '../api/services/driver.js';
 import { decodeWhole, methodNamed } from '../api/services/grpc-driver.js';

@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest';
 
-import { nodeId, writeNumber, type NodeId, type Persist } from '../../../core/machine/index.js';
+import type { Persist } from '../../../core/machine/machine.js';
+import { nodeId, writeNumber, type NodeId } from '../../../core/machine/units.js';
 import {
   HostStopped,
   startHost,

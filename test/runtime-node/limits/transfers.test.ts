@@ -1,6 +1,6 @@
 import { expect, it, onTestFinished, vi } from 'vitest';
 
-import { createTransfers, LEAST_MOVED_BYTES, type Transfers } from '../../../runtime-node/http/transfers.js';
+import { createTransfers, MIN_MOVED_BYTES, type Transfers } from '../../../runtime-node/http/transfers.js';
 
 const TIMEOUT_MS = 1_000;
 const MAX_BYTES = 10 << 20;
@@ -28,7 +28,7 @@ it('gives up a client that moves too little, whether it stands still or sends by
 
   for (let at = 0; at < 3 * TIMEOUT_MS; at += 10) {
     slow.move(1);
-    sound.move(LEAST_MOVED_BYTES / 50);
+    sound.move(MIN_MOVED_BYTES / 50);
     vi.advanceTimersByTime(10);
   }
 

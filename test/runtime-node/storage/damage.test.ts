@@ -16,14 +16,12 @@ import { join } from 'node:path';
 
 import { describe, expect, it } from 'vitest';
 
-import { writeNumber, type StorageChange } from '../../../core/machine/index.js';
-import {
-  FolderDamaged,
-  openStorage,
-  setAside,
-  type DataIdentity,
-  type Storage,
-} from '../../../runtime-node/storage/index.js';
+import type { StorageChange } from '../../../core/machine/machine.js';
+import { writeNumber } from '../../../core/machine/units.js';
+import { FolderDamaged } from '../../../runtime-node/storage/damage.js';
+import type { DataIdentity } from '../../../runtime-node/storage/identity.js';
+import { openStorage, type Storage } from '../../../runtime-node/storage/open.js';
+import { setAside } from '../../../runtime-node/storage/set-aside.js';
 import { temporaryFolder } from '../support/temporary-folder.js';
 import { textCodec } from '../support/text-codec.js';
 

@@ -7,13 +7,13 @@ import { fileURLToPath } from 'node:url';
 
 import { expect, it } from 'vitest';
 
-import { openStorage } from '../../../runtime-node/storage/index.js';
+import { openStorage } from '../../../runtime-node/storage/open.js';
 import { temporaryFolder } from '../support/temporary-folder.js';
 import { textCodec } from '../support/text-codec.js';
 
 const identity = { cluster: 'test', node: 1, partitions: 1, voters: [1] };
 const isState = (key: string): boolean => key.startsWith('state/');
-const BUILT = new URL('../../../dist/runtime-node/storage/index.js', import.meta.url).href;
+const BUILT = new URL('../../../dist/runtime-node/index.js', import.meta.url).href;
 
 /** Writes to both stores, and prints the number of each write that is durable. */
 const WRITER = `

@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
 
-import type { LogChange } from '../../../core/wal/index.js';
+import type { LogChange } from '../../../core/wal/record.js';
 import { createLog, recoverLog } from '../../../runtime-node/storage/log-folder.js';
 import { createLogWriter, type LogWriter } from '../../../runtime-node/storage/log-writer.js';
 import { temporaryFolder } from '../support/temporary-folder.js';

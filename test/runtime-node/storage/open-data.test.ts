@@ -3,8 +3,9 @@ import { join } from 'node:path';
 
 import { describe, expect, it } from 'vitest';
 
-import { writeNumber } from '../../../core/machine/index.js';
-import { FolderDamaged, openData, type OpenedData } from '../../../runtime-node/storage/index.js';
+import { writeNumber } from '../../../core/machine/units.js';
+import { FolderDamaged } from '../../../runtime-node/storage/damage.js';
+import { openData, type OpenedData } from '../../../runtime-node/storage/open-data.js';
 import { recordingLog } from '../support/recording-log.js';
 import { temporaryFolder } from '../support/temporary-folder.js';
 import { textCodec } from '../support/text-codec.js';

@@ -4,7 +4,8 @@ import { join } from 'node:path';
 import { Level } from 'level';
 import { describe, expect, it } from 'vitest';
 
-import { writeNumber, type StorageChange } from '../../../core/machine/index.js';
+import type { StorageChange } from '../../../core/machine/machine.js';
+import { writeNumber } from '../../../core/machine/units.js';
 import { openStorage, StartRefused, type DataIdentity, type Storage } from '../../../runtime-node/index.js';
 import { temporaryFolder } from '../support/temporary-folder.js';
 import { textCodec } from '../support/text-codec.js';

@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest';
 
-import { writeNumber, type Persist, type StorageChange } from '../../../core/machine/index.js';
+import type { Persist, StorageChange } from '../../../core/machine/machine.js';
+import { writeNumber } from '../../../core/machine/units.js';
 import {
   createStateStore,
   type BatchStore,

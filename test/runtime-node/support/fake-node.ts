@@ -5,7 +5,7 @@ import { createServer as createTcpServer, type AddressInfo } from 'node:net';
 
 import { onTestFinished } from 'vitest';
 
-export interface Asked {
+export interface ParsedRequest {
   readonly path: string;
   readonly body: Readonly<Record<string, unknown>>;
 }
@@ -15,7 +15,7 @@ export type FakeAnswer = object | number | 'hang up' | 'silence';
 
 export interface FakeNode {
   readonly endpoint: string;
-  readonly asked: Asked[];
+  readonly asked: ParsedRequest[];
 }
 
 /** A node that answers each request as the list says, and repeats the last; or as a function of the request says. */
@@ -23,16 +23,16 @@ export async function fakeNode(...answers: Answers): Promise<FakeNode> {
   return fakeNodeAt('http://127.0.0.1:0', ...answers);
 }
 
-type Answers = readonly (FakeAnswer | ((asked: Asked) => FakeAnswer))[];
+type Answers = readonly (FakeAnswer | ((asked: ParsedRequest) => FakeAnswer))[];
 
 /** The same where its place is decided already. */
 export async function fakeNodeAt(place: string, ...answers: Answers): Promise<FakeNode> {
-  const asked: Asked[] = [];
+  const asked: ParsedRequest[] = [];
   const server = createServer((request, response) => {
     void readText(request).then((text) => {
       const question = {
         path: request.url ?? '',
-        body: JSON.parse(text === '' ? '{}' : text) as Asked['body'],
+        body: JSON.parse(text === '' ? '{}' : text) as ParsedRequest['body'],
       };
       asked.push(question);
       const answer = answers[Math.min(asked.length, answers.length) - 1] ?? 500;

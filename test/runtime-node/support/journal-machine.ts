@@ -3,15 +3,9 @@
  * record is durable, and sends what it is told to. Some requests make it misbehave.
  */
 
-import {
-  ImpossibleState,
-  monotonicMs,
-  nodeId,
-  writeNumber,
-  type HostEffect,
-  type HostEvent,
-  type Machine,
-} from '../../../core/machine/index.js';
+import { ImpossibleState } from '../../../core/machine/assert.js';
+import type { HostEffect, HostEvent, Machine } from '../../../core/machine/machine.js';
+import { monotonicMs, nodeId, writeNumber } from '../../../core/machine/units.js';
 
 export interface JournalState {
   readonly incarnation: string;

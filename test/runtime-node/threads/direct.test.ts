@@ -12,12 +12,12 @@ import {
   type ClientCall,
   type GroupId,
 } from '../../../core/index.js';
-import { createApi } from '../../../runtime-node/store/service/index.js';
+import type { ClientLimits } from '../../../runtime-node/http/limits.js';
+import type { Caller } from '../../../runtime-node/security/gate.js';
 import { envelopesOf, itemKinds } from '../../../runtime-node/store/grpc/item-kinds.js';
 import type { Message } from '../../../runtime-node/store/grpc/message-reader.js';
-import type { ClientLimits } from '../../../runtime-node/http/limits.js';
 import { createRequestMetrics } from '../../../runtime-node/store/observe/request-metrics.js';
-import type { Caller } from '../../../runtime-node/security/gate.js';
+import { createApi } from '../../../runtime-node/store/rest/api.js';
 import { guardBackend } from '../../../runtime-node/store/service/guarded-backend.js';
 import type { DirectLink } from '../../../runtime-node/store/threads/direct-link.js';
 import { serveDirect } from '../../../runtime-node/store/threads/direct-worker.js';

@@ -2,7 +2,7 @@ import { connect, createServer, type AddressInfo, type Socket } from 'node:net';
 
 import { describe, expect, it, onTestFinished } from 'vitest';
 
-import { nodeId } from '../../../core/machine/index.js';
+import { nodeId } from '../../../core/machine/units.js';
 import {
   openTransport,
   type Address,

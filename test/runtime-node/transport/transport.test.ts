@@ -3,7 +3,7 @@ import { connect, createServer, type AddressInfo, type Server, type Socket } fro
 
 import { describe, expect, it, onTestFinished } from 'vitest';
 
-import { nodeId, type NodeId } from '../../../core/machine/index.js';
+import { nodeId, type NodeId } from '../../../core/machine/units.js';
 import {
   openTransport,
   StartRefused,
@@ -15,10 +15,10 @@ import {
 import { createFrameReader, frameHeader } from '../../../runtime-node/transport/frame.js';
 import { encodeHello, PROTOCOL_VERSION } from '../../../runtime-node/transport/hello.js';
 import { packetFrame, PacketKind } from '../../../runtime-node/transport/packet.js';
+import { freePorts } from '../../free-ports.js';
 import { EXPIRED_CERT, SOUND_CERT, SOUND_KEY } from '../api/certificates.js';
 import { recordingLog, type RecordingLog } from '../support/recording-log.js';
 import { linesCodec } from '../support/text-codec.js';
-import { freePorts } from '../../free-ports.js';
 
 const LOOPBACK = '127.0.0.1';
 

@@ -3,21 +3,16 @@
 import { Client, credentials, type ClientDuplexStream } from '@grpc/grpc-js';
 import { onTestFinished } from 'vitest';
 
-import {
-  isTerminal,
-  type HistoryHoldAnswer,
-  type HistoryHoldRequest,
-  type KeyChange,
-  type WatchFrame,
-  type WatchRequest,
-} from '../../../core/watches/index.js';
+import type { KeyChange } from '../../../core/watches/change.js';
+import { isTerminal, type WatchFrame, type WatchRequest } from '../../../core/watches/frames.js';
+import type { HistoryHoldAnswer, HistoryHoldRequest } from '../../../core/watches/hold-plan.js';
 import { clientOver, type WavetankClient } from '../../../runtime-node/client/client.js';
 import { createHttpPort } from '../../../runtime-node/client/http-port.js';
 import type { Fields } from '../../../runtime-node/client/rest-fields.js';
 import { frameIn, holdAnswerIn, holdFields, watchFields } from '../../../runtime-node/client/rest-watch.js';
 import type { WatchPort } from '../../../runtime-node/client/watch-port.js';
-import { startNode } from '../../../runtime-node/store/embedded/start-node.js';
 import type { ServerOptions } from '../../../runtime-node/index.js';
+import { startNode } from '../../../runtime-node/store/embedded/start-node.js';
 import type { WatchSettings } from '../../../runtime-node/store/watches/settings.js';
 import { decodeWhole, methodNamed, toFields, toMessage } from '../api/services/grpc-driver.js';
 import { startService, until } from '../api/services/start.js';
@@ -42,21 +37,22 @@ export interface Watched {
 }
 
 export async function watchedNode(
-  face: (typeof FACES)[number],
+  nodeService: (typeof FACES)[number],
   asked: Partial<WatchSettings> = {},
   tuning?: ServerOptions['tuning'],
 ): Promise<Watched> {
   const settings = { watchProgressMs: 10, ...asked };
-  const url = face === 'embedded' ? '' : await (tuning ? tunedNode(settings, tuning) : realNode(settings));
+  const url =
+    nodeService === 'embedded' ? '' : await (tuning ? tunedNode(settings, tuning) : realNode(settings));
   const { port, metrics } =
-    face === 'embedded'
+    nodeService === 'embedded'
       ? await startNode({ watches: settings })
       : {
           port: createHttpPort({ endpoints: [url] }),
           metrics: async () => (await fetch(`${url}/metrics`)).text(),
         };
   onTestFinished(() => port.close());
-  const watches = face === 'gRPC' ? grpcPort(url) : (port.watches as WatchPort);
+  const watches = nodeService === 'gRPC' ? grpcPort(url) : (port.watches as WatchPort);
   return {
     client: clientOver(port, {}),
     open: (request) => openStream(watches, request),

@@ -1,7 +1,8 @@
 import { describe, expect, it } from 'vitest';
 
 import { partitionOfKey } from '../../../core/index.js';
-import { isTerminal, type WatchCursor, type WatchFrame } from '../../../core/watches/index.js';
+import type { WatchCursor } from '../../../core/watches/cursor.js';
+import { isTerminal, type WatchFrame } from '../../../core/watches/frames.js';
 import type { WatchSettings } from '../../../runtime-node/store/watches/settings.js';
 import { until } from '../api/services/start.js';
 import { watchedNode, type Watched } from './faces.js';
@@ -11,8 +12,11 @@ const HOME = partitionOfKey('users/a', 4);
 const USERS = { scope: { keySpace: 'users' } };
 
 /** `users` is registered, with the keys a, n and z. */
-async function rangedNode(face: 'REST' | 'gRPC', settings: Partial<WatchSettings> = {}) {
-  const node = await watchedNode(face, settings, { rangeSplitMinRangeSize: 1, rangeSplitSettleWindowMs: 0 });
+async function rangedNode(nodeService: 'REST' | 'gRPC', settings: Partial<WatchSettings> = {}) {
+  const node = await watchedNode(nodeService, settings, {
+    rangeSplitMinRangeSize: 1,
+    rangeSplitSettleWindowMs: 0,
+  });
   await node.client.registerKeyRange('users');
   await write(node, 'anz');
   return node;
@@ -36,9 +40,9 @@ function watermarksIn(frames: readonly WatchFrame[]): WatchCursor[] {
   return [...new Map(cursors.map((cursor) => [cursor.partition, cursor])).values()];
 }
 
-describe.each(['REST', 'gRPC'] as const)('over %s', (face) => {
+describe.each(['REST', 'gRPC'] as const)('over %s', (nodeService) => {
   it('a split ends the watches of the keys that move, and they resume by watermarks', async () => {
-    const node = await rangedNode(face);
+    const node = await rangedNode(nodeService);
     const [all, lower] = [await node.open(USERS), await node.open({ scope: { prefix: 'users/a' } })];
 
     await split(node, 'm');

@@ -1,8 +1,8 @@
 import { afterAll, beforeAll, expect, it, vi } from 'vitest';
 
-import { isTerminal } from '../../../core/watches/index.js';
-import { createClient, type WavetankClient } from '../../../runtime-node/client/index.js';
+import { isTerminal } from '../../../core/watches/frames.js';
 import { createHttpWatchPort } from '../../../runtime-node/client/http-watch-port.js';
+import { createClient, type WavetankClient } from '../../../runtime-node/client/index.js';
 import { freePorts } from '../../free-ports.js';
 import { startService, until, type Service } from '../api/services/start.js';
 import { openStream } from './faces.js';

@@ -9,7 +9,8 @@ import {
   ZERO_TIMESTAMP,
   type Timestamp,
 } from '../../../core/index.js';
-import { isTerminal, type KeyChange, type WatchRequest } from '../../../core/watches/index.js';
+import type { KeyChange } from '../../../core/watches/change.js';
+import { isTerminal, type WatchRequest } from '../../../core/watches/frames.js';
 import { until } from '../api/services/start.js';
 import { FACES, watchedNode } from './faces.js';
 
@@ -29,9 +30,9 @@ const ACQUIRE = {
   leaseMs: 60_000,
 } as const;
 
-describe.each(FACES)('a watch over %s', (face) => {
+describe.each(FACES)('a watch over %s', (nodeService) => {
   it('brings large values whole and in order, between small ones', async () => {
-    const { client, open } = await watchedNode(face);
+    const { client, open } = await watchedNode(nodeService);
     const watch = await open(BUCKET);
     const sizes = [3, 49_152, 1, 300_001, 49_153, 0, 98_304];
     const values = sizes.map((size) => Uint8Array.from({ length: size }, (_, at) => (at * 7 + size) % 251));
@@ -45,7 +46,7 @@ describe.each(FACES)('a watch over %s', (face) => {
   });
 
   it('sees set, extend and delete directly after it has opened; with keys only, without values', async () => {
-    const { client, open } = await watchedNode(face);
+    const { client, open } = await watchedNode(nodeService);
     const bare = await open({ scope: { key: 'a/1' }, keysOnly: true });
     const watch = await open({ scope: { key: 'a/1' } });
 
@@ -79,7 +80,7 @@ describe.each(FACES)('a watch over %s', (face) => {
   });
 
   it('covers a prefix in all partitions, or in those asked for', async () => {
-    const { client, open } = await watchedNode(face);
+    const { client, open } = await watchedNode(nodeService);
     const watch = await open({ scope: { prefix: 'p' } });
     const some = await open({ scope: { prefix: 'p' }, partitions: [2] });
 
@@ -96,7 +97,7 @@ describe.each(FACES)('a watch over %s', (face) => {
   });
 
   it('leaves deeper keys and the end out of a range', async () => {
-    const { client, open } = await watchedNode(face);
+    const { client, open } = await watchedNode(nodeService);
     const watch = await open({ scope: { keySpace: 'g|a/', start: 'g|a/2', end: 'g|a/5' } });
 
     for (const key of ['1', '2', '3/deeper', '5', '4']) await client.keys.set(`g|a/${key}`, 'v');
@@ -105,7 +106,7 @@ describe.each(FACES)('a watch over %s', (face) => {
   });
 
   it('is refused for ephemeral keys, bad requests and beyond the limit, until a client is gone', async () => {
-    const { open, metric } = await watchedNode(face, { watchMaxPerNode: 1 });
+    const { open, metric } = await watchedNode(nodeService, { watchMaxPerNode: 1 });
     const only = await open(ALL);
     const refusals: readonly [WatchRequest, number][] = [
       [{ ...ALL, ephemeral: true }, 109],
@@ -131,7 +132,7 @@ describe.each(FACES)('a watch over %s', (face) => {
   });
 
   it('sees nothing of an expiry, a rollback or an ephemeral key, and outlives its neighbour', async () => {
-    const { client, open } = await watchedNode(face);
+    const { client, open } = await watchedNode(nodeService);
     const watch = await open(BUCKET);
     (await open(BUCKET)).close();
 
@@ -150,7 +151,7 @@ describe.each(FACES)('a watch over %s', (face) => {
   });
 
   it('sees all of a transaction with one timestamp, and its end in each partition', async () => {
-    const { client, open } = await watchedNode(face);
+    const { client, open } = await watchedNode(nodeService);
     const watch = await open(ALL);
 
     const session = await client.begin();
@@ -167,7 +168,7 @@ describe.each(FACES)('a watch over %s', (face) => {
   });
 
   it('lags when its reader is slow, and then gives no more; another one gets every large value', async () => {
-    const { client, open } = await watchedNode(face);
+    const { client, open } = await watchedNode(nodeService);
     const slow = await open({ ...BUCKET, capacity: 2 });
     const fast = await open(BUCKET);
     // More than sockets and streams hold.
@@ -186,7 +187,7 @@ describe.each(FACES)('a watch over %s', (face) => {
   });
 
   it('has progress on an idle partition with watchIdleTicks', async () => {
-    const { open } = await watchedNode(face, { watchIdleTicks: 1 });
+    const { open } = await watchedNode(nodeService, { watchIdleTicks: 1 });
     const watch = await open(BUCKET);
     const now = Date.now();
 
@@ -198,7 +199,7 @@ describe.each(FACES)('a watch over %s', (face) => {
   });
 
   it('resumes from a watermark with exactly what was missed, and continues', async () => {
-    const { client, open } = await watchedNode(face);
+    const { client, open } = await watchedNode(nodeService);
     const first = await open(BUCKET);
     await client.keys.set('a/seen', 'v');
     await first.changes(1);
@@ -221,7 +222,7 @@ describe.each(FACES)('a watch over %s', (face) => {
   });
 
   it('resumes beyond the history only while that is held, and only within the limit for holds', async () => {
-    const { client, open, holds } = await watchedNode(face, {
+    const { client, open, holds } = await watchedNode(nodeService, {
       watchHistoryBytes: 0,
       watchHeldHistoryBytes: 1_000,
     });
@@ -266,9 +267,9 @@ it('a replayed transaction that is larger than the capacity leaves room for new 
   expect((await slow.until(isTerminal)).at(-1)).toMatchObject({ type: 'Lagged', lagReason: 1 });
 });
 
-describe.each(FACES)('a history hold over %s', (face) => {
+describe.each(FACES)('a history hold over %s', (nodeService) => {
   it('is acquired once, moves only forward, and is gone after its release or its lease', async () => {
-    const { holds } = await watchedNode(face);
+    const { holds } = await watchedNode(nodeService);
     const acquired = await holds(ACQUIRE);
     const ids = acquired.holds.map(({ id }) => id);
     const renew = { type: 'Renew', ids, leaseMs: 60_000 } as const;
@@ -305,7 +306,10 @@ describe.each(FACES)('a history hold over %s', (face) => {
   });
 
   it('is refused beyond the limits and for bad requests, and its key is closed to clients', async () => {
-    const { holds, client } = await watchedNode(face, { historyHoldMaxPerHolder: 2, historyHoldMaxTotal: 3 });
+    const { holds, client } = await watchedNode(nodeService, {
+      historyHoldMaxPerHolder: 2,
+      historyHoldMaxTotal: 3,
+    });
     const codes: number[] = [];
 
     const limits = [{}, { partitions: [3] }, { holder: 'b' }, { holder: 'b', partitions: [1] }];

@@ -11,20 +11,20 @@ import {
   revision,
   SetFlag,
   term,
-  type HeartbeatAnswer,
   type ClientAnswer,
   type Command,
-  type KeyValueOutcome,
-  type Told,
-  type Timestamp,
+  type HeartbeatAnswer,
   type KeyValueOperation,
-  type Operation,
+  type KeyValueOutcome,
   type NodeMessage,
-  type SpokenMessage,
+  type Operation,
   type RequestId,
   type SentRound,
+  type SpokenMessage,
+  type Timestamp,
+  type Told,
 } from '../../../core/index.js';
-import { encodeCommand } from '../../../core/wire/index.js';
+import { encodeCommand } from '../../../core/wire/operations/command.js';
 import { createAnswerRules, type AnswerRules, type Served } from '../../../sim/store/check/answers.js';
 import { createReference, execute } from '../../../sim/store/check/reference.js';
 import { leader, raft, verdictOf } from './support/states.js';

@@ -25,7 +25,7 @@ import {
 } from '../../../core/index.js';
 import { saidTo } from '../../../sim/store/check/node-rules.js';
 import { run } from '../../../sim/index.js';
-import type { Fault as Strike } from '../../../sim/faults/scenario.js';
+import type { Fault as InjectedFault } from '../../../sim/faults/scenario.js';
 import {
   changeEffects,
   changeGroups,
@@ -49,14 +49,14 @@ function received(
 }
 
 /** The leader is cut off again and again, and goes on to believe that it leads. */
-const CUT_LEADER: readonly Strike[] = [400, 1_200, 2_000, 2_800].map((atMs) => ({
+const CUT_LEADER: readonly InjectedFault[] = [400, 1_200, 2_000, 2_800].map((atMs) => ({
   type: 'Isolate',
   atMs,
   untilMs: atMs + 500,
   target: { leaderOf: 1 },
 }));
 
-const RESTARTS: readonly Strike[] = [500, 1_000, 1_500, 2_000, 2_500, 3_000].map((atMs) => ({
+const RESTARTS: readonly InjectedFault[] = [500, 1_000, 1_500, 2_000, 2_500, 3_000].map((atMs) => ({
   type: 'Crash',
   atMs,
   untilMs: atMs + 100,

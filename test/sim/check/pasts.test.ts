@@ -11,7 +11,7 @@ import {
   type Operation,
   type Timestamp,
 } from '../../../core/index.js';
-import { checkPasts, type PastEvent } from '../../../sim/store/check/histories.js';
+import { checkHistoryReads, type HistoryReadEvent } from '../../../sim/store/check/histories.js';
 import { verdictOf } from './support/states.js';
 
 const KEEPS = 2;
@@ -23,7 +23,7 @@ function event(
   invokedAt: number,
   answer: ClientAnswer | undefined,
   took = 1,
-): PastEvent {
+): HistoryReadEvent {
   const answeredAt = answer === undefined ? undefined : invokedAt + took;
   return { client: '1.0', operation, invokedAt, answeredAt, answer };
 }
@@ -37,13 +37,17 @@ function ofHold(
 }
 
 const granted = ofHold(HoldCode.set, { hold: 'h' });
-const acquire = (invokedAt: number, answer: ClientAnswer | undefined = granted, leaseMs = 1_000): PastEvent =>
+const acquire = (
+  invokedAt: number,
+  answer: ClientAnswer | undefined = granted,
+  leaseMs = 1_000,
+): HistoryReadEvent =>
   event({ type: 'AcquireHold', holder: 'a', timestamp: HELD, leaseMs }, invokedAt, answer);
-const renew = (invokedAt: number, answer: ClientAnswer | undefined, leaseMs = 1_000): PastEvent =>
+const renew = (invokedAt: number, answer: ClientAnswer | undefined, leaseMs = 1_000): HistoryReadEvent =>
   event({ type: 'RenewHold', hold: 'h', leaseMs }, invokedAt, answer);
-const release = (invokedAt: number, answer?: ClientAnswer): PastEvent =>
+const release = (invokedAt: number, answer?: ClientAnswer): HistoryReadEvent =>
   event({ type: 'ReleaseHold', hold: 'h' }, invokedAt, answer);
-const floor = (invokedAt: number, told: Timestamp): PastEvent =>
+const floor = (invokedAt: number, told: Timestamp): HistoryReadEvent =>
   event({ type: 'GetFloor' }, invokedAt, ofHold(HoldCode.got, { floor: told }));
 
 const forgotten = {
@@ -58,9 +62,9 @@ const found = (number: number) => ({
   value: new Uint8Array([number]),
   lastModified: HELD,
 });
-const read = (invokedAt: number, answer: ClientAnswer, time = HELD): PastEvent =>
+const read = (invokedAt: number, answer: ClientAnswer, time = HELD): HistoryReadEvent =>
   event({ type: 'Get', key: 'k', at: time }, invokedAt, answer);
-const write = (invokedAt: number, wall: number): PastEvent =>
+const write = (invokedAt: number, wall: number): HistoryReadEvent =>
   event(
     {
       type: 'Set',
@@ -74,7 +78,8 @@ const write = (invokedAt: number, wall: number): PastEvent =>
     { code: KeyValueCode.set, revision: revision(1), value: null, lastModified: at(wall) },
   );
 
-const verdict = (...events: readonly PastEvent[]): string => verdictOf(() => checkPasts(events, KEEPS, 2));
+const verdict = (...events: readonly HistoryReadEvent[]): string =>
+  verdictOf(() => checkHistoryReads(events, KEEPS, 2));
 /** So much was written that nobody can say whether the version was there when the hold came to stand. */
 const MUCH = [write(0, 101), write(1, 102)];
 
@@ -95,14 +100,14 @@ describe('what is held', () => {
   });
 
   it('is lost when a write without history replaces it, and only then', () => {
-    const replace = (invokedAt: number, wall: number, key = 'k'): PastEvent => {
+    const replace = (invokedAt: number, wall: number, key = 'k'): HistoryReadEvent => {
       const { operation, ...rest } = write(invokedAt, wall);
       return {
         ...rest,
         operation: { ...operation, key, flags: SetFlag.set | SetFlag.noRevision } as Operation,
       };
     };
-    const after = (set: PastEvent): string =>
+    const after = (set: HistoryReadEvent): string =>
       verdict(acquire(10), read(20, found(0)), set, read(30, forgotten));
 
     expect(after(replace(25, 101))).toBe('holds');

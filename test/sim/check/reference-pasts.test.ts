@@ -5,8 +5,8 @@ import {
   emptyOrderedMap,
   executeRead,
   holdIdOf,
-  logIndex,
   KeyValueCode,
+  logIndex,
   mapDelete,
   mapForEach,
   mapGet,
@@ -21,16 +21,17 @@ import {
   type Floor,
   type HoldEntry,
   type Holds,
-  type KeptApart,
   type KeyEntry,
   type Operation,
   type Outcome,
   type PartitionState,
-  type PastPage,
   type ReadOperation,
   type RequestId,
   type Timestamp,
 } from '../../../core/index.js';
+import type { Separated } from '../../../core/partition/contents.js';
+import type { HistoryPage } from '../../../core/partition/mvcc/archived-revisions.js';
+import { encodeVersions } from '../../../core/wire/records/archived-revisions.js';
 import {
   checkKnownFloor,
   checkRead,
@@ -41,7 +42,6 @@ import {
   execute,
   type Reference,
 } from '../../../sim/store/check/reference.js';
-import { encodeVersions } from '../../../core/wire/records/archived-revisions.js';
 import { verdictOf } from './support/states.js';
 
 const WINDOW = 1_000;
@@ -50,7 +50,7 @@ const timeOf = (index: number): Timestamp => ({ node: nodeId(1), wall: wallMs(1_
 const ID = holdIdOf('who', timeOf(3));
 
 /** Partitions keep their past in pages, group 0 keeps nothing apart. */
-const APART: KeptApart = { separateFrom: Number.POSITIVE_INFINITY, encodeVersions };
+const APART: Separated = { separateFrom: Number.POSITIVE_INFINITY, encodeVersions };
 
 let reference: Reference;
 let state: PartitionState;
@@ -199,18 +199,18 @@ describe('a replica with a past', () => {
     commit({ type: 'Get', key: 'k' }, { trim: { from: '', to: '', keep, before: ZERO_TIMESTAMP } });
   }
 
-  function pagesOf(replica: PartitionState): readonly (readonly [string, PastPage])[] {
-    const pages: [string, PastPage][] = [];
+  function pagesOf(replica: PartitionState): readonly (readonly [string, HistoryPage])[] {
+    const pages: [string, HistoryPage][] = [];
     if (replica.past !== undefined) {
       mapForEach(replica.past.pages, (name, page) => void pages.push([name, page]));
     }
     return pages;
   }
 
-  const having = (pages: readonly (readonly [string, PastPage])[]): PartitionState => ({
+  const having = (pages: readonly (readonly [string, HistoryPage])[]): PartitionState => ({
     ...state,
     past: {
-      pages: pages.reduce((map, [name, page]) => mapSet(map, name, page), emptyOrderedMap<PastPage>()),
+      pages: pages.reduce((map, [name, page]) => mapSet(map, name, page), emptyOrderedMap<HistoryPage>()),
       written: state.past?.written ?? 0,
     },
   });
@@ -233,7 +233,7 @@ describe('a replica with a past', () => {
     const [first, second, ...rest] = pages;
     if (first === undefined || second === undefined) throw new Error('there are too few pages');
     const [name, page] = first;
-    const changed = (change: Partial<PastPage>): PartitionState =>
+    const changed = (change: Partial<HistoryPage>): PartitionState =>
       having([[name, { ...page, ...change }], second, ...rest]);
     const wrong = [
       having([second, ...rest]),

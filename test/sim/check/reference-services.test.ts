@@ -96,7 +96,7 @@ const reserve = (count: number, idempotencyKey?: string): Operation => ({
   count,
   ...(idempotencyKey === undefined ? {} : { idempotencyKey }),
 });
-const lapse = (space: 'key' | 'lock', name: string, armedAt: number): Pick<Command, 'lapsed'> => ({
+const expiry = (space: 'key' | 'lock', name: string, armedAt: number): Pick<Command, 'lapsed'> => ({
   lapsed: [{ space, name, armedAt: logIndex(armedAt) }],
 });
 
@@ -123,13 +123,13 @@ describe('the reference agrees with an honest replica', () => {
       commit(extend('a', 20)),
       commit(extend('b', 20)),
       // The grant at 1 was extended at 4, so its end means nothing.
-      commit(acquire('b'), lapse('lock', 'l', 1)),
-      commit(extend('a', 20), lapse('lock', 'l', 4)),
+      commit(acquire('b'), expiry('lock', 'l', 1)),
+      commit(extend('a', 20), expiry('lock', 'l', 4)),
       commit(release('b')),
       commit(release('a')),
       commit(release('a')),
       commit(acquire('b')),
-      commit(acquire('b'), lapse('lock', 'l', 11)),
+      commit(acquire('b'), expiry('lock', 'l', 11)),
     ].map(({ code }) => code);
 
     expect(codes).toEqual([
@@ -152,9 +152,9 @@ describe('the reference agrees with an honest replica', () => {
   it('about keys with a time to live, their ends and their history', () => {
     commit(set('k', '0', { expiresMs: 50 }));
     commit({ type: 'Extend', key: 'k', expiresMs: 9 });
-    commit(set('k', '1', { flags: SetFlag.ifNotExists, expiresMs: 50 }), lapse('key', 'k', 1));
-    commit(set('k', '1', { flags: SetFlag.ifNotExists, expiresMs: 50 }), lapse('key', 'k', 2));
-    commit({ type: 'Get', key: 'k' }, lapse('key', 'k', 4));
+    commit(set('k', '1', { flags: SetFlag.ifNotExists, expiresMs: 50 }), expiry('key', 'k', 1));
+    commit(set('k', '1', { flags: SetFlag.ifNotExists, expiresMs: 50 }), expiry('key', 'k', 2));
+    commit({ type: 'Get', key: 'k' }, expiry('key', 'k', 4));
     commit(set('k', '2', { flags: SetFlag.noRevision }));
     commit({ type: 'Delete', key: 'k' });
     for (let i = 0; i < 20; i += 1) commit(set('k', `${i}`));
@@ -262,7 +262,7 @@ describe('the reference refuses', () => {
   it('a holder who holds no longer', () => {
     const question: ReadOperation = { type: 'GetLock', resource: 'l' };
     const got = executeRead(state, question);
-    commit({ type: 'GetLock', resource: 'l' }, lapse('lock', 'l', 1));
+    commit({ type: 'GetLock', resource: 'l' }, expiry('lock', 'l', 1));
 
     expect(verdictOf(() => checkRead(reference, 1, question, 5, got))).toBe('holds');
     expect(verdictOf(() => checkRead(reference, 1, question, 6, got))).toBe('answers are true');
@@ -352,7 +352,7 @@ describe('reads of the past', () => {
     commit(set('k', '0'));
     commit(set('k', '1'));
     commit(set('k', '2', { flags: SetFlag.noRevision, expiresMs: 50 }));
-    commit({ type: 'Get', key: 'k' }, lapse('key', 'k', 3));
+    commit({ type: 'Get', key: 'k' }, expiry('key', 'k', 3));
   });
 
   const stamp = (index: number): KeyEntry['lastModified'] => ({

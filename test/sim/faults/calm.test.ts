@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { monotonicMs, writeNumber, type HostEffect, type Machine } from '../../../core/index.js';
-import { becalm } from '../../../sim/faults/calm.js';
+import { endFaults } from '../../../sim/faults/calm.js';
 import type { CalmSettings, Fault, Scenario } from '../../../sim/faults/scenario.js';
 import { scheduleFaults } from '../../../sim/faults/inject.js';
 import { runSystem, type Report } from '../../../sim/system/run.js';
@@ -102,7 +102,7 @@ function chat(
   for (const { id } of world.nodes) callAt(world, 0, () => startNode(world, id));
   scheduleFaults(world, faults, () => false);
   callAt(world, CALM_MS * 1_000, () => {
-    healed = becalm(world, calm, electorates);
+    healed = endFaults(world, calm, electorates);
   });
   runWorld(world, () => world.nowUs > END_MS * 1_000);
   expect(world.failure).toBeUndefined();
@@ -209,8 +209,8 @@ describe('the calm that heals a quorum', () => {
       const felt = [...world.felt].filter(([name]) => name.startsWith('calm without one'));
       for (const [name, count] of felt) seen.set(name, (seen.get(name) ?? 0) + count);
 
-      const ailing = world.nodes.map(({ id }) => id as number).filter((id) => !healed.includes(id as never));
-      const ways = ailing.map((id) => {
+      const faulty = world.nodes.map(({ id }) => id as number).filter((id) => !healed.includes(id as never));
+      const ways = faulty.map((id) => {
         const [friend] = healed as readonly [number];
         const hears = links.has(`${friend}>${id}`);
         const isHeard = links.has(`${id}>${friend}`);

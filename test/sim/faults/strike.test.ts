@@ -10,7 +10,7 @@ import {
 } from '../../../core/index.js';
 import { FILE_DAMAGES } from '../../../sim/faults/fault.js';
 import type { Fault } from '../../../sim/faults/scenario.js';
-import { becalm } from '../../../sim/faults/calm.js';
+import { endFaults } from '../../../sim/faults/calm.js';
 import { scheduleFaults } from '../../../sim/faults/inject.js';
 import {
   callAt,
@@ -626,7 +626,7 @@ describe('bends', () => {
 
   it('are none for those whom the calm has healed', () => {
     open({ seed: 2, bends });
-    callAt(world, 150_000, () => becalm(world, { atMs: 150, heal: 'all', limitMs: 1_000 }));
+    callAt(world, 150_000, () => endFaults(world, { atMs: 150, heal: 'all', limitMs: 1_000 }));
 
     weather();
 
@@ -740,7 +740,7 @@ describe('a pause', () => {
 describe('the calm', () => {
   it('ends every fault, and starts whoever is down', () => {
     const forLong = { atMs: 50, untilMs: 100_000 };
-    callAt(world, 150_000, () => becalm(world, { atMs: 150, heal: 'all', limitMs: 1_000 }));
+    callAt(world, 150_000, () => endFaults(world, { atMs: 150, heal: 'all', limitMs: 1_000 }));
 
     weather(
       { type: 'Crash', ...forLong, target: { node: 1 } },
@@ -767,7 +767,7 @@ describe('the calm', () => {
 
 describe('after the calm', () => {
   it('a fault that lasts, or begins, cuts nothing', () => {
-    callAt(world, 150_000, () => becalm(world, { atMs: 150, heal: 'all', limitMs: 1_000 }));
+    callAt(world, 150_000, () => endFaults(world, { atMs: 150, heal: 'all', limitMs: 1_000 }));
 
     weather(
       { type: 'Isolate', atMs: 100, untilMs: 200, target: { node: 1 } },

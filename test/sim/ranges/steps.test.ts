@@ -58,11 +58,11 @@ const MERGE: readonly OperatorCommand[] = [
   { type: 'UnregisterKeySpace', atMs: 2_500, keySpace: 'plain' },
 ];
 
-function expectCrash(scenario: KeyValueScenario, landmark: string): void {
+function expectCrash(scenario: KeyValueScenario, coveragePoint: string): void {
   const { failure, verdict, reached } = run(scenario);
 
   expect({ verdict, failure }).toEqual({ verdict: 'valid', failure: undefined });
-  expect(Object.keys(reached)).toContain(`crash after: ${landmark}`);
+  expect(Object.keys(reached)).toContain(`crash after: ${coveragePoint}`);
 }
 
 // Only a move that has failed is cancelled.

@@ -1,12 +1,15 @@
 import { describe, expect, it } from 'vitest';
 import type { Fault } from '../../../sim/faults/fault.js';
 import { parseScenario } from '../../../sim/faults/schema.js';
-import { keyValueSystem } from '../../../sim/store/system.js';
-import { scenarioOf } from '../../../sim/store/profiles/profiles.js';
-import { stormScenario } from '../../../sim/store/storm.js';
-import type { KeyValueScenario } from '../../../sim/store/settings.js';
 import { namesOf } from '../../../sim/shrink/cluster.js';
-import { describeShrunk, fatesOf, shrink, type Fails, type Found } from '../../../sim/shrink/index.js';
+import { fatesOf } from '../../../sim/shrink/run.js';
+import { shrink, type Fails } from '../../../sim/shrink/shrink.js';
+import type { Found } from '../../../sim/shrink/steps.js';
+import { describeShrunk } from '../../../sim/shrink/story.js';
+import { scenarioOf } from '../../../sim/store/profiles/profiles.js';
+import type { KeyValueScenario } from '../../../sim/store/settings.js';
+import { stormScenario } from '../../../sim/store/storm.js';
+import { keyValueSystem } from '../../../sim/store/system.js';
 import { runSystem } from '../../../sim/system/run.js';
 
 type Settings = KeyValueScenario['settings'];

@@ -94,8 +94,8 @@ describe('a guide', () => {
   });
 
   describe('of a system with storms of several flavours', () => {
-    const FLAVOURS = ['losses', 'hot-locks', 'snapshots'] as const;
-    const flavours = FLAVOURS.map((name) => (seed: number) => scenarioOf(name, seed));
+    const FOCUSED_PROFILES = ['losses', 'hot-locks', 'snapshots'] as const;
+    const flavours = FOCUSED_PROFILES.map((name) => (seed: number) => scenarioOf(name, seed));
     const choose = (
       reachedBy: (flavour: number, run: number) => Readonly<Record<string, number>>,
     ): readonly number[] => {

@@ -11,7 +11,7 @@ import {
   linkOf,
   mendLink,
   type Network,
-  type Parcels,
+  type MessageInfo,
 } from '../../../sim/world/network.js';
 
 const QUIET: NetworkSettings = {
@@ -30,7 +30,7 @@ const QUIET: NetworkSettings = {
 const NODES = 3;
 
 /** Messages are texts; their first word is their kind, and each letter is a byte. */
-const PARCELS: Parcels = {
+const PARCELS: MessageInfo = {
   kindOf: (message) => String(message).split(' ')[0] as string,
   bytesOf: (message) => String(message).length,
 };

@@ -20,7 +20,7 @@ import {
 } from '../../../core/wire/records/snapshot-chunk.js';
 import { encodeStored } from '../../../core/wire/records/stored.js';
 import { createKeyPages } from '../../../sim/store/check/key-pages.js';
-import type { Desk } from '../../../sim/system/system.js';
+import type { RunContext } from '../../../sim/system/system.js';
 import { PropertyBroken, type Observer } from '../../../sim/world/world.js';
 import { COMPATIBLE, isOfRelease, readable, type Release } from './release.js';
 
@@ -43,7 +43,7 @@ export const REACHED = {
 const COMPARED_EVERY = 8;
 const ONE_CHUNK = 1 << 30;
 
-export function createUpgradeRules(release: Release, desk: Desk): UpgradeRules {
+export function createUpgradeRules(release: Release, context: RunContext): UpgradeRules {
   const pages = createKeyPages();
   const pagesOfRelease = release.createKeyPages?.();
   /** By group and index. */
@@ -107,8 +107,8 @@ export function createUpgradeRules(release: Release, desk: Desk): UpgradeRules {
           COMPATIBLE,
           `node ${node} has paged out keys, which the release would not find`,
         );
-      if (paged !== undefined && !isOfRelease(state)) desk.reach(REACHED.pages);
-      if (partition.removed !== undefined) desk.reach(REACHED.removed);
+      if (paged !== undefined && !isOfRelease(state)) context.reach(REACHED.pages);
+      if (partition.removed !== undefined) context.reach(REACHED.removed);
       if (known?.applied !== applied && (applied % COMPARED_EVERY === 0 || isInstalled))
         compare(contents, node, group, applied, sha256(bytesOf(state, partition)));
     });
@@ -116,13 +116,13 @@ export function createUpgradeRules(release: Release, desk: Desk): UpgradeRules {
 
   function noteSnapshot(receiver: NodeState, sender: NodeState | undefined): void {
     if (sender === undefined || isOfRelease(sender) === isOfRelease(receiver)) return;
-    desk.reach(isOfRelease(receiver) ? REACHED.snapshotDown : REACHED.snapshotUp);
+    context.reach(isOfRelease(receiver) ? REACHED.snapshotDown : REACHED.snapshotUp);
   }
 
   return {
     observer: {
       started(node, _boot, step) {
-        if (isOfRelease(step.state) && writtenByCurrent.has(node)) desk.reach(REACHED.downgrade);
+        if (isOfRelease(step.state) && writtenByCurrent.has(node)) context.reach(REACHED.downgrade);
         checkStep(node, undefined, step);
       },
       stepped: (node, before, _turn, step) => checkStep(node, before, step),

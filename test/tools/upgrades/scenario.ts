@@ -63,8 +63,8 @@ export function upgradeScenario(seed: number, release: ClusterVersion): UpgradeS
   // Of four clusters, two begin at the version of the release, one is upgraded to it, and one stays at the first.
   const beginsAt = seed % 4 < 2 ? release : 1;
   const profiles = beginsAt === 1 ? PROFILES : [...PROFILES, ...LATER_PROFILES];
-  const ground = shortened(scenarioOf(profiles[seed % profiles.length] as ProfileName, seed));
-  const base = release > 1 && seed % 3 === 0 ? withDeadEntries(ground) : ground;
+  const baseScenario = shortened(scenarioOf(profiles[seed % profiles.length] as ProfileName, seed));
+  const base = release > 1 && seed % 3 === 0 ? withDeadEntries(baseScenario) : baseScenario;
   const pick = sizesOf(seed);
   const { settings, calm } = base;
   const finalizeAtMs = pick('finalize', [undefined, 0, calm.atMs >>> 2, calm.atMs >>> 1]);

@@ -39,8 +39,8 @@ import { finalKeys } from '../../../sim/store/transactions/final.js';
 import { checkTransactions } from '../../../sim/store/transactions/judge.js';
 import { leftBehind } from '../../../sim/store/transactions/left.js';
 import { createTransactionLoad, type TransactionLoad } from '../../../sim/store/transactions/load.js';
-import { shorefrontOf } from '../../../sim/store/transactions/client-environment.js';
-import type { Desk, System, Trial } from '../../../sim/system/system.js';
+import { clientEnvironmentOf } from '../../../sim/store/transactions/client-environment.js';
+import type { RunContext, System, RunHooks } from '../../../sim/system/system.js';
 import { hashValue } from '../../../sim/trace/state-hash.js';
 import { startClients, type Clients } from '../../../sim/workload/clients.js';
 import { ask, callAt, failureBy, nodesInUse } from '../../../sim/world/world.js';
@@ -68,7 +68,7 @@ export function upgradeSystem(release: Release): UpgradeSystem {
       };
       return (node, program) => machineOf(release, nodeOptionsOf(scenario, node), program, cluster);
     },
-    begin: (scenario, desk) => begin(release, scenario, desk),
+    begin: (scenario, context) => begin(release, scenario, context),
   };
 }
 
@@ -125,10 +125,10 @@ function versionOf({ newestVersion }: Release, state: NodeState): ClusterVersion
 function begin(
   release: Release,
   scenario: UpgradeScenario,
-  desk: Desk,
-): Trial<NodeState, NodeMessage, NodeRequest, NodeAnswer, Stored> {
+  context: RunContext,
+): RunHooks<NodeState, NodeMessage, NodeRequest, NodeAnswer, Stored> {
   const { settings } = scenario;
-  const rules = createUpgradeRules(release, desk);
+  const rules = createUpgradeRules(release, context);
   const members = watchMembers(Array.from({ length: scenario.nodes }, (_, i) => i + 1));
   const groups = Array.from({ length: settings.partitions + 1 }, (_, group) => group);
   let world: NodeWorld | undefined;
@@ -140,7 +140,7 @@ function begin(
   const nodes = (): NodeWorld['nodes'] => (world === undefined ? [] : nodesInUse(world));
 
   const whatIsLeft = (healed: readonly NodeId[]): string | undefined =>
-    unsettled(nodes(), healed, groups) ?? leftBehind(nodes(), healed, desk.nowUs());
+    unsettled(nodes(), healed, groups) ?? leftBehind(nodes(), healed, context.nowUs());
 
   function finalize(opened: NodeWorld, attempt: number): void {
     if (!isFinalizing) return;
@@ -150,7 +150,7 @@ function begin(
       ask(opened, id, { admin: { type: 'FinalizeUpgrade' } }, (answer) => {
         if (hearOrder(answer) !== 'done') return;
         isFinalizing = false;
-        desk.reach(REACHED.finalized);
+        context.reach(REACHED.finalized);
       });
     }
     callAt(opened, opened.nowUs + FINALIZE_EVERY_MS * MS, () => finalize(opened, attempt + 1));
@@ -174,7 +174,7 @@ function begin(
     },
     startClients(opened) {
       world = opened;
-      const front = shorefrontOf(opened, scenario, desk);
+      const front = clientEnvironmentOf(opened, scenario, context);
       transactions = settings.transactions && createTransactionLoad(front, settings.transactions, true);
       clients = startClients(
         opened,
@@ -199,8 +199,8 @@ function begin(
       const failure = failureBy(() => {
         const whole = nodes().map(({ id, state }) => ({ state: state && rules.whole(id, state) }));
         checkServices(serviceHistory(history), clocks, reclaims);
-        checkTransactions(transactions?.attempts ?? [], finalKeys(whole), desk.nowUs());
-      }, desk.nowUs());
+        checkTransactions(transactions?.attempts ?? [], finalKeys(whole), context.nowUs());
+      }, context.nowUs());
       if (failure !== undefined) return { verdict: 'invalid', failure };
       const checked = checkLinearizable(
         reclaims === 'entries' ? removingModel : keyValueModel,
@@ -211,7 +211,7 @@ function begin(
       );
       if (checked.verdict !== 'invalid') return { verdict: checked.verdict, failure: undefined };
       const detail = explainCounterexample(checked);
-      return { verdict: 'invalid', failure: { property: 'linearizability', detail, atUs: desk.nowUs() } };
+      return { verdict: 'invalid', failure: { property: 'linearizability', detail, atUs: context.nowUs() } };
     },
     operations: () => ({
       asked: (clients?.history.length ?? 0) + (transactions?.attempts.length ?? 0),

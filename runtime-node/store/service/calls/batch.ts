@@ -7,8 +7,8 @@ import { CLIENT_LIMITS } from '../../../http/limits.js';
 import { createTurns, type Turns } from '../../../http/turns.js';
 import { checkRows } from '../guarded-backend.js';
 import { askAnyway, limitsOf, type Answered, type ApiBackend, type RouteHint } from '../backend.js';
-import { operationIn, type Asked } from '../requests/request.js';
-import { refuseAll, type BatchAsked, type RowAsked } from '../requests/batch.js';
+import { operationIn, type ParsedRequest } from '../requests/request.js';
+import { refuseAll, type ParsedBatch, type ParsedRow } from '../requests/batch.js';
 import type { SessionedAnswer } from './session.js';
 
 export interface BatchDone {
@@ -32,12 +32,12 @@ export type IsWanted = () => boolean;
 
 /** A row that reads a value counts as one of this size until the first values have come. */
 const ASSUMED_VALUE_BYTES = 1 << 20;
-const LEAST_ROW_BYTES = 256;
+const MIN_ROW_BYTES = 256;
 
 /** @param isWanted where nobody waits any more, the rows that have not begun are not done. */
 export async function doBatch(
   backend: ApiBackend,
-  batch: BatchAsked,
+  batch: ParsedBatch,
   isWanted: IsWanted = () => true,
 ): Promise<BatchDone> {
   const { rows, reason } = withinLimits(backend, batch);
@@ -53,7 +53,7 @@ export async function doBatch(
 }
 
 /** One row beyond a limit refuses the whole batch. */
-function withinLimits(backend: ApiBackend, batch: BatchAsked): BatchAsked {
+function withinLimits(backend: ApiBackend, batch: ParsedBatch): ParsedBatch {
   const limits = limitsOf(backend);
   let excess = excessOfBatch(limits, batch.rows.length);
   for (const { asked } of batch.rows) excess ??= excessOfOperation(limits, operationIn(asked));
@@ -62,7 +62,7 @@ function withinLimits(backend: ApiBackend, batch: BatchAsked): BatchAsked {
 
 function answersTo(
   backend: ApiBackend,
-  rows: readonly RowAsked[],
+  rows: readonly ParsedRow[],
   isWanted: IsWanted,
 ): Promise<readonly Answered[]> {
   const { admission } = backend;
@@ -74,11 +74,11 @@ function answersTo(
   let answeredBytes = 0;
   let largest: number | undefined;
 
-  async function work({ asked }: RowAsked): Promise<Answered> {
+  async function work({ asked }: ParsedRow): Promise<Answered> {
     const given = await askAnyway(backend, asked);
     const value = given.answer.family === undefined ? given.answer.value : null;
     const bytes = value?.length ?? 0;
-    largest = Math.max(largest ?? LEAST_ROW_BYTES, bytes);
+    largest = Math.max(largest ?? MIN_ROW_BYTES, bytes);
     if (answeredBytes > 0 && answeredBytes + bytes > most) return retryLater(isFull);
     answeredBytes += bytes;
     return given;
@@ -107,15 +107,15 @@ function retryLater(reason: string): Answered {
 }
 
 /** What a row brings with it; undefined where its size is that of the answer. */
-function sentBytes(asked: Asked): number | undefined {
+function sentBytes(asked: ParsedRequest): number | undefined {
   const operation = operationIn(asked);
   switch (operation.type) {
     case 'Get':
       return undefined;
     case 'Set':
-      return LEAST_ROW_BYTES + (operation.value?.length ?? 0) + (operation.compareValue?.length ?? 0);
+      return MIN_ROW_BYTES + (operation.value?.length ?? 0) + (operation.compareValue?.length ?? 0);
     default:
-      return LEAST_ROW_BYTES;
+      return MIN_ROW_BYTES;
   }
 }
 

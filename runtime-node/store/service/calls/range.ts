@@ -15,7 +15,7 @@ import { mapOf } from '../../ranges/service.js';
 import { limitsOf, requestOf, type ApiBackend } from '../backend.js';
 import { EPHEMERAL, PERSISTENT } from '../requests/request.js';
 import { encodeCursor } from '../requests/cursor.js';
-import type { Range, RangeAsked } from '../requests/range.js';
+import type { Range, ParsedRange } from '../requests/range.js';
 import { pagesOf, type KeyCode, type SessionedPage } from './session.js';
 
 export interface RowsDone {
@@ -136,7 +136,7 @@ export async function readAllRows(
   for (;;) {
     const pinned = map();
     const done = await readPartitions(ask, range, pinned, { ...space });
-    deadline ??= performance.now() + MOVE_PATIENCE_MS;
+    deadline ??= performance.now() + MOVE_TIMEOUT_MS;
     if (done.code !== KeyValueCode.mustRetry || performance.now() > deadline) return done;
     const { version, move } = headOf(map());
     if (move === undefined && version === headOf(pinned).version) return done;
@@ -145,7 +145,7 @@ export async function readAllRows(
 }
 
 /** A read of all partitions is repeated for so long while ranges move: clients repeat it only for milliseconds. */
-const MOVE_PATIENCE_MS = 2_000;
+const MOVE_TIMEOUT_MS = 2_000;
 const MOVE_PAUSE_MS = 10;
 
 async function readPartitions(
@@ -166,7 +166,7 @@ async function readPartitions(
   return { code: KeyValueCode.got, items, hasMore, nextCursor: null, next: undefined };
 }
 
-export async function doRange(backend: ApiBackend, asked: RangeAsked): Promise<RowsDone> {
+export async function doRange(backend: ApiBackend, asked: ParsedRange): Promise<RowsDone> {
   if (asked.type === 'RangeRefused') return noRows(KeyValueCode.invalidInput, asked.reason);
   const { maxPageRows } = limitsOf(backend);
   let { range } = asked;
@@ -181,7 +181,7 @@ export async function doRange(backend: ApiBackend, asked: RangeAsked): Promise<R
 }
 
 /** At most 4,096 rows; a bucket without any does not exist. */
-export async function doBucket(backend: ApiBackend, asked: RangeAsked): Promise<RowsDone> {
+export async function doBucket(backend: ApiBackend, asked: ParsedRange): Promise<RowsDone> {
   return orNoBucket(await doRange(backend, asked));
 }
 
@@ -190,7 +190,7 @@ export function orNoBucket(done: RowsDone): RowsDone {
   return isEmpty ? noRows(KeyValueCode.doesNotExist) : done;
 }
 
-export async function doScanAll(backend: ApiBackend, asked: RangeAsked): Promise<RowsDone> {
+export async function doScanAll(backend: ApiBackend, asked: ParsedRange): Promise<RowsDone> {
   if (asked.type === 'RangeRefused') return noRows(KeyValueCode.invalidInput, asked.reason);
   const ask: AskPage = (operation) => requestOf(backend, { operation });
   const space = answerSpace(backend.admission?.maxResponseBytes);

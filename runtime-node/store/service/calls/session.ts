@@ -21,7 +21,7 @@ import {
 import { HostStopped } from '../../../host/host.js';
 import { excessOfCall } from '../request-limits.js';
 import { limitsOf, overload, type ApiBackend } from '../backend.js';
-import { stepOf, type CallAsked, type InSession } from '../requests/session.js';
+import { stepOf, type ParsedCall, type InSession } from '../requests/session.js';
 
 /** The codes of operations on keys, and those that they have only in a session. */
 export type KeyCode = KeyValueCode | SessionCode;
@@ -73,13 +73,13 @@ async function operateOn(
 }
 
 /** Start, end and locks of a session. */
-export async function callSession(backend: ApiBackend, asked: CallAsked): Promise<SessionAnswer> {
+export async function callSession(backend: ApiBackend, asked: ParsedCall): Promise<SessionAnswer> {
   return asked.type === 'Call'
     ? sessionIn(await transactWithinLimits(backend, asked.call))
     : { family: 'session', code: asked.code, reason: asked.reason };
 }
 
-export async function callScript(backend: ApiBackend, asked: CallAsked): Promise<RunAnswer> {
+export async function callScript(backend: ApiBackend, asked: ParsedCall): Promise<RunAnswer> {
   const answer =
     asked.type === 'Call'
       ? await transactWithinLimits(backend, asked.call)

@@ -13,27 +13,27 @@ import {
   readDurability,
   readReadTimestamp,
   refused,
-  type Asked,
+  type ParsedRequest,
 } from './request.js';
 import { readDelete, readPoint, readSet } from './key-value.js';
 import { readBatchSession, stepOf } from './session.js';
 
-export interface BatchAsked {
-  readonly rows: readonly RowAsked[];
+export interface ParsedBatch {
+  readonly rows: readonly ParsedRow[];
   /** Why nothing of it is done; then every row is refused. */
   readonly reason?: string;
 }
 
-export interface RowAsked {
+export interface ParsedRow {
   readonly key: string;
   readonly durability: number;
-  readonly asked: Asked;
+  readonly asked: ParsedRequest;
 }
 
 const NO_ITEMS = 'items: there are none';
 
 /** @throws BadRequest, as all of these do. */
-export function readSetMany(reader: RequestReader): BatchAsked {
+export function readSetMany(reader: RequestReader): ParsedBatch {
   const items = reader.list('items') ?? [];
   // A caller that reads nothing but rows is told too.
   if (items.length === 0) return refuseAll([refusedRow(plainSet(''), NO_ITEMS)], NO_ITEMS);
@@ -45,7 +45,7 @@ export function readSetMany(reader: RequestReader): BatchAsked {
 }
 
 /** In a transaction each row is an operation of its own, named after the batch. */
-export function readDeleteMany(reader: RequestReader): BatchAsked {
+export function readDeleteMany(reader: RequestReader): ParsedBatch {
   const items = reader.list('items');
   if (items === null) return refuseAll([], NO_ITEMS);
   const session = readBatchSession(reader, items);
@@ -54,15 +54,15 @@ export function readDeleteMany(reader: RequestReader): BatchAsked {
   return typeof session === 'string' ? refuseAll(rows, session) : checkWrites(rows);
 }
 
-export function readGetMany(reader: RequestReader): BatchAsked {
+export function readGetMany(reader: RequestReader): ParsedBatch {
   return readMany(reader, 'Get');
 }
 
-export function readExistsMany(reader: RequestReader): BatchAsked {
+export function readExistsMany(reader: RequestReader): ParsedBatch {
   return readMany(reader, 'Exists');
 }
 
-function readMany(reader: RequestReader, type: 'Get' | 'Exists'): BatchAsked {
+function readMany(reader: RequestReader, type: 'Get' | 'Exists'): ParsedBatch {
   const items = reader.list('items');
   if (items === null) return refuseAll([], NO_ITEMS);
   const at = readReadTimestamp(reader);
@@ -73,7 +73,7 @@ function readMany(reader: RequestReader, type: 'Get' | 'Exists'): BatchAsked {
   return problem === undefined ? { rows } : refuseAll(rows, problem);
 }
 
-function checkWrites(rows: readonly RowAsked[]): BatchAsked {
+function checkWrites(rows: readonly ParsedRow[]): ParsedBatch {
   const reason = problemWithWrites(rows);
   return reason === undefined ? { rows } : refuseAll(rows, reason);
 }
@@ -85,11 +85,11 @@ export function problemWithWrites(rows: readonly { readonly key: string }[]): st
   return `keys that begin with "${RESERVED_KEY_PREFIX}" are reserved, but ${JSON.stringify(reserved.key)} is among them`;
 }
 
-function rowOf(item: RequestReader, asked: Asked): RowAsked {
+function rowOf(item: RequestReader, asked: ParsedRequest): ParsedRow {
   return { key: item.text('key'), durability: readDurability(item), asked };
 }
 
-export function refuseAll(rows: readonly RowAsked[], reason: string): BatchAsked {
+export function refuseAll(rows: readonly ParsedRow[], reason: string): ParsedBatch {
   return {
     reason,
     rows: rows.map(({ key, durability, asked }) => ({
@@ -100,7 +100,7 @@ export function refuseAll(rows: readonly RowAsked[], reason: string): BatchAsked
   };
 }
 
-function refusedRow(operation: Operation, reason: string): RowAsked {
+function refusedRow(operation: Operation, reason: string): ParsedRow {
   return { key: '', durability: PERSISTENT, asked: refused(operation, reason) };
 }
 

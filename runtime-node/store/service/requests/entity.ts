@@ -1,12 +1,12 @@
 /** From a request of our own client to the message to an entity. The client has encoded the message. */
 
 import type { RequestReader } from '../request-reader.js';
-import { askedUnless, readRequestId, type Asked } from './request.js';
+import { parsedUnless, readRequestId, type ParsedRequest } from './request.js';
 
 /** @throws BadRequest */
-export function readAskEntity(reader: RequestReader): Asked {
+export function readAskEntity(reader: RequestReader): ParsedRequest {
   const message = reader.bytes('value') ?? new Uint8Array(0);
-  return askedUnless(
+  return parsedUnless(
     undefined,
     { type: 'AskEntity', key: reader.text('key'), message },
     readRequestId(reader),

@@ -5,11 +5,11 @@
 
 import { ZERO_TIMESTAMP } from '../../../../core/clock/hybrid-clock.js';
 import { INT32, type RequestReader } from '../request-reader.js';
-import { askedUnless, readRequestId, type Asked } from './request.js';
+import { parsedUnless, readRequestId, type ParsedRequest } from './request.js';
 
 /** @throws BadRequest, as all of these do. */
-export function readAcquireHold(reader: RequestReader): Asked {
-  return askedUnless(undefined, {
+export function readAcquireHold(reader: RequestReader): ParsedRequest {
+  return parsedUnless(undefined, {
     type: 'AcquireHold',
     holder: reader.text('holderId'),
     timestamp: reader.timestamp('timestamp') ?? ZERO_TIMESTAMP,
@@ -17,18 +17,18 @@ export function readAcquireHold(reader: RequestReader): Asked {
   });
 }
 
-export function readRenewHold(reader: RequestReader): Asked {
+export function readRenewHold(reader: RequestReader): ParsedRequest {
   const hold = reader.text('holdId');
-  return askedUnless(undefined, { type: 'RenewHold', hold, leaseMs: reader.integer('leaseMs', INT32, 0) });
+  return parsedUnless(undefined, { type: 'RenewHold', hold, leaseMs: reader.integer('leaseMs', INT32, 0) });
 }
 
 /** Only our own client names the operation, so that a repetition finds what the first attempt did. */
-export function readReleaseHold(reader: RequestReader): Asked {
+export function readReleaseHold(reader: RequestReader): ParsedRequest {
   const hold = reader.text('holdId');
-  return askedUnless(undefined, { type: 'ReleaseHold', hold }, readRequestId(reader));
+  return parsedUnless(undefined, { type: 'ReleaseHold', hold }, readRequestId(reader));
 }
 
 /** There is nothing to read. */
-export function readGetFloor(): Asked {
-  return askedUnless(undefined, { type: 'GetFloor' });
+export function readGetFloor(): ParsedRequest {
+  return parsedUnless(undefined, { type: 'GetFloor' });
 }

@@ -15,7 +15,7 @@ import {
 } from '../../../../core/operations/key-value-command.js';
 import { INT32, INT64, LIFETIME, type RequestReader } from '../request-reader.js';
 import {
-  askedUnless,
+  parsedUnless,
   fieldsOfMode,
   problemWithDurability,
   problemWithTimestamp,
@@ -25,14 +25,14 @@ import {
   readRequestId,
   refused,
   withStorage,
-  type Asked,
+  type ParsedRequest,
 } from './request.js';
 import { readSession, type InSession } from './session.js';
 
 const NEWEST = -1;
 
 /** @throws BadRequest, as all of these do. */
-export function readSet(reader: RequestReader): Asked {
+export function readSet(reader: RequestReader): ParsedRequest {
   const expiresMs = reader.integer('expiresMs', LIFETIME, 0);
   return finish(
     reader,
@@ -51,26 +51,30 @@ export function readSet(reader: RequestReader): Asked {
 }
 
 /** @param session that of the batch, where it is one of its rows. */
-export function readDelete(reader: RequestReader, session = readSession(reader)): Asked {
+export function readDelete(reader: RequestReader, session = readSession(reader)): ParsedRequest {
   return finish(reader, { type: 'Delete', key: reader.text('key') }, undefined, session);
 }
 
-export function readExtend(reader: RequestReader): Asked {
+export function readExtend(reader: RequestReader): ParsedRequest {
   const expiresMs = reader.integer('expiresMs', LIFETIME, 0);
   const problem = expiresMs > 0 ? undefined : `expiresMs must be 1 or more, but is ${expiresMs}`;
   return finish(reader, { type: 'Extend', key: reader.text('key'), expiresMs }, problem);
 }
 
-export function readGet(reader: RequestReader): Asked {
+export function readGet(reader: RequestReader): ParsedRequest {
   return readPoint(reader, 'Get', readReadTimestamp(reader));
 }
 
-export function readExists(reader: RequestReader): Asked {
+export function readExists(reader: RequestReader): ParsedRequest {
   return readPoint(reader, 'Exists', readReadTimestamp(reader));
 }
 
 /** One read of a key, alone or as a row of a batch, which has one timestamp for all. */
-export function readPoint(reader: RequestReader, type: 'Get' | 'Exists', at: Timestamp | undefined): Asked {
+export function readPoint(
+  reader: RequestReader,
+  type: 'Get' | 'Exists',
+  at: Timestamp | undefined,
+): ParsedRequest {
   const key = reader.text('key');
   const mode = readReadMode(reader, at);
   const revision = reader.integer('revision', INT64, NEWEST);
@@ -101,12 +105,12 @@ function finish(
   bare: KeyValueOperation,
   problem?: string,
   session: InSession | string | undefined = readSession(reader),
-): Asked {
+): ParsedRequest {
   const durability = readDurability(reader);
   const operation: KeyValueOperation = withStorage(bare, durability);
   const requestId = readRequestId(reader);
   const refusal = problem ?? problemWithDurability(durability);
   if (typeof session === 'string') return refused(operation, session);
-  if (session === undefined || refusal !== undefined) return askedUnless(refusal, operation, requestId);
+  if (session === undefined || refusal !== undefined) return parsedUnless(refusal, operation, requestId);
   return { type: 'InSession', session, operation };
 }

@@ -6,16 +6,16 @@
 import type { LockOperation } from '../../../../core/operations/lock-command.js';
 import { LIFETIME, type RequestReader } from '../request-reader.js';
 import {
-  askedUnless,
+  parsedUnless,
   problemWithDurability,
   readDurability,
   readRequestId,
   withStorage,
-  type Asked,
+  type ParsedRequest,
 } from './request.js';
 
 /** @throws BadRequest, as all of these do. */
-export function readAcquire(reader: RequestReader): Asked {
+export function readAcquire(reader: RequestReader): ParsedRequest {
   return finish(reader, {
     type: 'AcquireLock',
     resource: reader.text('resource'),
@@ -24,7 +24,7 @@ export function readAcquire(reader: RequestReader): Asked {
   });
 }
 
-export function readExtendLock(reader: RequestReader): Asked {
+export function readExtendLock(reader: RequestReader): ParsedRequest {
   return finish(reader, {
     type: 'ExtendLock',
     resource: reader.text('resource'),
@@ -33,7 +33,7 @@ export function readExtendLock(reader: RequestReader): Asked {
   });
 }
 
-export function readRelease(reader: RequestReader): Asked {
+export function readRelease(reader: RequestReader): ParsedRequest {
   return finish(reader, {
     type: 'ReleaseLock',
     resource: reader.text('resource'),
@@ -41,7 +41,7 @@ export function readRelease(reader: RequestReader): Asked {
   });
 }
 
-export function readGetLock(reader: RequestReader): Asked {
+export function readGetLock(reader: RequestReader): ParsedRequest {
   return finish(reader, { type: 'GetLock', resource: reader.text('resource') });
 }
 
@@ -49,11 +49,11 @@ function readOwner(reader: RequestReader): Uint8Array {
   return reader.bytes('owner') ?? new Uint8Array(0);
 }
 
-function finish(reader: RequestReader, bare: LockOperation): Asked {
+function finish(reader: RequestReader, bare: LockOperation): ParsedRequest {
   const durability = readDurability(reader);
   const operation: LockOperation = withStorage(bare, durability);
   const problem = problemWithDurability(durability) ?? problemWithLock(operation);
-  return askedUnless(problem, operation, readRequestId(reader));
+  return parsedUnless(problem, operation, readRequestId(reader));
 }
 
 /** Also a rule of the core's; here so that what makes no sense goes nowhere. */

@@ -15,7 +15,7 @@ import {
 import { resume } from './cursor.js';
 import { readSession, type InSession } from './session.js';
 
-export type RangeAsked =
+export type ParsedRange =
   | { readonly type: 'Range'; readonly range: Range }
   | { readonly type: 'RangeRefused'; readonly reason: string };
 
@@ -42,18 +42,18 @@ export interface Range {
 export const MAX_BUCKET_ROWS = 4_096;
 
 /** @throws BadRequest, as all of these do. */
-export function readRange(reader: RequestReader): RangeAsked {
+export function readRange(reader: RequestReader): ParsedRange {
   // Any size: clients that want everything send the largest number that they have.
   return rangeOf(reader, reader.integer('limit', INT64, 0));
 }
 
 /** Kahuna's TypeScript client sends 2^53 - 1 for no limit, which arrives as -1 in the 32 bits of gRPC. */
-export function readGrpcRange(reader: RequestReader): RangeAsked {
+export function readGrpcRange(reader: RequestReader): ParsedRange {
   const limit = reader.integer('limit', INT64, 0);
   return rangeOf(reader, limit === -1 ? 0 : limit);
 }
 
-function rangeOf(reader: RequestReader, asked: number): RangeAsked {
+function rangeOf(reader: RequestReader, asked: number): ParsedRange {
   const prefix = reader.text('prefix');
   const startKey = reader.optionalText('startKey');
   const endKey = reader.optionalText('endKey');
@@ -76,7 +76,7 @@ function rangeOf(reader: RequestReader, asked: number): RangeAsked {
   return finish(reader, prefix, resumed, cursor.at.wall === 0 ? readReadTimestamp(reader) : cursor.at);
 }
 
-export function readBucket(reader: RequestReader): RangeAsked {
+export function readBucket(reader: RequestReader): ParsedRange {
   const at = readReadTimestamp(reader);
   return finish(reader, reader.text('prefixKey'), { limit: MAX_BUCKET_ROWS, isWhole: true }, at);
 }
@@ -86,7 +86,7 @@ function finish(
   prefix: string,
   bare: Omit<Range, 'prefix' | 'at' | 'ephemeral' | 'mode'>,
   at: Timestamp | undefined,
-): RangeAsked {
+): ParsedRange {
   const durability = readDurability(reader);
   const mode = readReadMode(reader, at);
   const problem =
@@ -109,6 +109,6 @@ function finish(
   };
 }
 
-function refusedRange(reason: string): RangeAsked {
+function refusedRange(reason: string): ParsedRange {
   return { type: 'RangeRefused', reason };
 }

@@ -12,7 +12,7 @@ import {
 import { INT32, type RequestReader } from '../request-reader.js';
 import type { InSession } from './session.js';
 
-export type Asked =
+export type ParsedRequest =
   | { readonly type: 'Request'; readonly request: ClientCall }
   /** As part of a transaction. */
   | { readonly type: 'InSession'; readonly session: InSession; readonly operation: KeyValueOperation }
@@ -108,16 +108,20 @@ export function fieldsOfMode(mode: ReadMode | 'statement'): Pick<ScanOperation, 
   return mode === 'linearizable' ? {} : { mode };
 }
 
-export function operationIn(asked: Asked): Operation {
+export function operationIn(asked: ParsedRequest): Operation {
   return asked.type === 'Request' ? asked.request.operation : asked.operation;
 }
 
-export function refused(operation: Operation, reason: string): Asked {
+export function refused(operation: Operation, reason: string): ParsedRequest {
   return { type: 'Refused', operation, reason };
 }
 
 /** The request, unless there is a reason against it. */
-export function askedUnless(reason: string | undefined, operation: Operation, requestId?: RequestId): Asked {
+export function parsedUnless(
+  reason: string | undefined,
+  operation: Operation,
+  requestId?: RequestId,
+): ParsedRequest {
   if (reason !== undefined) return refused(operation, reason);
   return {
     type: 'Request',

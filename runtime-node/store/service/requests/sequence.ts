@@ -5,10 +5,10 @@
 
 import type { Operation } from '../../../../core/operations/command.js';
 import { INT32, INT64, type RequestReader } from '../request-reader.js';
-import { askedUnless, PERSISTENT, readDurability, readRequestId, type Asked } from './request.js';
+import { parsedUnless, PERSISTENT, readDurability, readRequestId, type ParsedRequest } from './request.js';
 
 /** @throws BadRequest, as all of these do. */
-export function readCreate(reader: RequestReader): Asked {
+export function readCreate(reader: RequestReader): ParsedRequest {
   const maxValue = reader.optionalInteger('maxValue', INT64);
   const blockSize = reader.optionalInteger('blockSize', INT32);
   return finish(reader, {
@@ -21,7 +21,7 @@ export function readCreate(reader: RequestReader): Asked {
   });
 }
 
-export function readUpdate(reader: RequestReader): Asked {
+export function readUpdate(reader: RequestReader): ParsedRequest {
   const currentValue = reader.optionalInteger('currentValue', INT64);
   const increment = reader.optionalInteger('increment', INT64);
   const initialValue = reader.optionalInteger('initialValue', INT64);
@@ -44,20 +44,20 @@ export function readUpdate(reader: RequestReader): Asked {
   return finish(reader, operation, problem);
 }
 
-export function readGetSequence(reader: RequestReader): Asked {
+export function readGetSequence(reader: RequestReader): ParsedRequest {
   return finish(reader, { type: 'GetSequence', name: readName(reader) });
 }
 
-export function readNext(reader: RequestReader): Asked {
+export function readNext(reader: RequestReader): ParsedRequest {
   return finish(reader, { type: 'ReserveSequence', name: readName(reader), count: 1, ...readKey(reader) });
 }
 
-export function readReserve(reader: RequestReader): Asked {
+export function readReserve(reader: RequestReader): ParsedRequest {
   const count = reader.integer('count', INT32, 0);
   return finish(reader, { type: 'ReserveSequence', name: readName(reader), count, ...readKey(reader) });
 }
 
-export function readDeleteSequence(reader: RequestReader): Asked {
+export function readDeleteSequence(reader: RequestReader): ParsedRequest {
   return finish(reader, { type: 'DeleteSequence', name: readName(reader) });
 }
 
@@ -71,11 +71,11 @@ function readKey(reader: RequestReader): { readonly idempotencyKey?: string } {
 }
 
 /** The rules for names, steps and limits are the core's own. */
-function finish(reader: RequestReader, operation: Operation, problem?: string): Asked {
+function finish(reader: RequestReader, operation: Operation, problem?: string): ParsedRequest {
   const durability = readDurability(reader);
   const reason =
     durability === PERSISTENT
       ? problem
       : `sequences are persistent: durability must be ${PERSISTENT}, but is ${durability}`;
-  return askedUnless(reason, operation, readRequestId(reader));
+  return parsedUnless(reason, operation, readRequestId(reader));
 }

@@ -34,7 +34,7 @@ export interface InSession {
   readonly operationId: string;
 }
 
-export type CallAsked =
+export type ParsedCall =
   | { readonly type: 'Call'; readonly call: TransactionCall }
   | { readonly type: 'CallRefused'; readonly code: SessionCode; readonly reason: string };
 
@@ -111,7 +111,7 @@ const READ_VALIDATION = ['none', 'trackAndValidate'] as const;
 const DECISION_DURABILITY = ['bestEffort', 'durable'] as const;
 
 /** @throws BadRequest, as all of these do. */
-export function readStart(priorityOf: ReadPriority, yielding: number): (reader: RequestReader) => CallAsked {
+export function readStart(priorityOf: ReadPriority, yielding: number): (reader: RequestReader) => ParsedCall {
   return (reader) => {
     const coordinatorKey = reader.text('coordinatorKey');
     const kinds = {
@@ -142,15 +142,15 @@ export function readStart(priorityOf: ReadPriority, yielding: number): (reader: 
   };
 }
 
-export function readCommit(reader: RequestReader): CallAsked {
+export function readCommit(reader: RequestReader): ParsedCall {
   return readEnd(reader, 'CommitTransaction');
 }
 
-export function readRollback(reader: RequestReader): CallAsked {
+export function readRollback(reader: RequestReader): ParsedCall {
   return readEnd(reader, 'RollbackTransaction');
 }
 
-function readEnd(reader: RequestReader, type: 'CommitTransaction' | 'RollbackTransaction'): CallAsked {
+function readEnd(reader: RequestReader, type: 'CommitTransaction' | 'RollbackTransaction'): ParsedCall {
   const coordinatorKey = reader.text('coordinatorKey');
   const id = reader.timestamp('transactionId');
   const anchorKey = reader.text('recordAnchorKey');
@@ -163,27 +163,27 @@ function readEnd(reader: RequestReader, type: 'CommitTransaction' | 'RollbackTra
 
 const NO_ID = 'transactionId: it must not be zero';
 
-export function readKeyLock(reader: RequestReader): CallAsked {
+export function readKeyLock(reader: RequestReader): ParsedCall {
   const key = reader.text('key');
   return readLock(reader, { type: 'KeyLock', key }, key === '' ? 'the key is empty' : undefined);
 }
 
-export function readPrefixLock(reader: RequestReader): CallAsked {
+export function readPrefixLock(reader: RequestReader): ParsedCall {
   return readLock(reader, ...prefixNeed(reader));
 }
 
-export function readRangeLock(reader: RequestReader): CallAsked {
+export function readRangeLock(reader: RequestReader): ParsedCall {
   const mode = reader.integer('mode', INT32, 0);
   const problem = mode === 0 || mode === 1 ? undefined : `mode must be 0 or 1, but is ${mode}`;
   const [need, empty] = rangeNeed(reader, mode === 1 ? 'shared' : 'exclusive');
   return readLock(reader, need, empty ?? problem);
 }
 
-export function readPrefixUnlock(newId: () => string): (reader: RequestReader) => CallAsked {
+export function readPrefixUnlock(newId: () => string): (reader: RequestReader) => ParsedCall {
   return (reader) => readUnlock(reader, newId, ...prefixNeed(reader));
 }
 
-export function readRangeUnlock(newId: () => string): (reader: RequestReader) => CallAsked {
+export function readRangeUnlock(newId: () => string): (reader: RequestReader) => ParsedCall {
   return (reader) => readUnlock(reader, newId, ...rangeNeed(reader, 'exclusive'));
 }
 
@@ -216,7 +216,7 @@ function boundOf(reader: RequestReader, which: 'start' | 'end'): KeyBound | unde
   return key === null ? undefined : { key, inclusive: reader.flag(`${which}Inclusive`) };
 }
 
-function readLock(reader: RequestReader, need: LockNeed, problem: string | undefined): CallAsked {
+function readLock(reader: RequestReader, need: LockNeed, problem: string | undefined): ParsedCall {
   const durability = readDurability(reader);
   const leaseMs = reader.integer('expiresMs', DURATION, 0);
   const session = readSession(reader);
@@ -241,7 +241,7 @@ function readUnlock(
   newId: () => string,
   need: LockNeed,
   problem: string | undefined,
-): CallAsked {
+): ParsedCall {
   const durability = readDurability(reader);
   const id = reader.timestamp('transactionId');
   if (id === undefined) return refusedCall(NO_ID);
@@ -252,7 +252,7 @@ function readUnlock(
   return called({ type: 'OperateInTransaction', handle, operationId: newId(), operation });
 }
 
-export function readRun(priorityOf: ReadPriority): (reader: RequestReader) => CallAsked {
+export function readRun(priorityOf: ReadPriority): (reader: RequestReader) => ParsedCall {
   return (reader) => {
     const script = reader.bytes('script');
     const hash = reader.text('hash');
@@ -272,10 +272,10 @@ export function readRun(priorityOf: ReadPriority): (reader: RequestReader) => Ca
   };
 }
 
-function called(call: TransactionCall): CallAsked {
+function called(call: TransactionCall): ParsedCall {
   return { type: 'Call', call };
 }
 
-function refusedCall(reason: string): CallAsked {
+function refusedCall(reason: string): ParsedCall {
   return { type: 'CallRefused', code: SessionCode.invalidInput, reason };
 }

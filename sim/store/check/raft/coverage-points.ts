@@ -93,13 +93,13 @@ export const MUST_REACH: readonly string[] = [
 
 type Reach = (feature: string) => void;
 
-export interface Landmarks {
+export interface CoveragePoints {
   /** A node in this state is handed this message. */
   received(raft: Raft, message: RaftMessage<PartitionState>): void;
   changed(before: Raft | undefined, after: Raft): void;
 }
 
-export function createLandmarks(reach: Reach): Landmarks {
+export function createCoveragePoints(reach: Reach): CoveragePoints {
   /** Which messages were met in which role: noted once a run. */
   const met = new Uint8Array(KINDS.length * ROLES.length * 3);
   return {

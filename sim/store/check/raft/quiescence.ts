@@ -92,7 +92,7 @@ function compareSleepers(one: Raft, other: Raft): void {
 }
 
 /** What one node heard of others for its sleeping groups, in one run of it; times by its own clock. */
-export interface Vigil {
+export interface QuiescenceHistory {
   readonly beatsMs: Map<number, number>;
   readonly answersMs: Map<number, number>;
   /** Since when each group sleeps; one that wakes and sleeps again in a turn does so anew. */
@@ -101,13 +101,13 @@ export interface Vigil {
   links: readonly Link[] | undefined;
 }
 
-export function createVigil(): Vigil {
+export function createQuiescenceHistory(): QuiescenceHistory {
   return { beatsMs: new Map(), answersMs: new Map(), since: new Map(), links: undefined };
 }
 
 /** Takes note of a turn, and holds against it who sleeps after it. */
-export function checkVigil(
-  vigil: Vigil,
+export function checkQuiescenceHistory(
+  quiescenceHistory: QuiescenceHistory,
   node: NodeId,
   state: NodeState,
   turn: Turn<NodeEvent>,
@@ -119,26 +119,27 @@ export function checkVigil(
     if (event.type !== 'MessageReceived') continue;
     const { from, message } = event;
     if (message.type === 'Heartbeats' && message.beat !== undefined) {
-      vigil.beatsMs.set(from, nowMs);
+      quiescenceHistory.beatsMs.set(from, nowMs);
       if (message.beat.listed) reach('sleeping groups named one by one');
     }
-    if (message.type === 'HeartbeatAnswers' && message.agrees !== undefined) vigil.answersMs.set(from, nowMs);
+    if (message.type === 'HeartbeatAnswers' && message.agrees !== undefined)
+      quiescenceHistory.answersMs.set(from, nowMs);
   }
   const timerFired = turn.events.some(({ type }) => type === 'TimerFired');
   let haveChanged = false as boolean;
   radixForEach(state.groups, ({ raft }, group) => {
     if (!raft.rest.asleep) {
-      if (vigil.since.size > 0 && vigil.since.delete(group)) haveChanged = true;
+      if (quiescenceHistory.since.size > 0 && quiescenceHistory.since.delete(group)) haveChanged = true;
       return;
     }
-    const known = vigil.since.get(group);
+    const known = quiescenceHistory.since.get(group);
     if (known?.rest !== raft.rest) {
-      vigil.since.set(group, { rest: raft.rest, atMs: nowMs });
+      quiescenceHistory.since.set(group, { rest: raft.rest, atMs: nowMs });
       haveChanged = true;
       return;
     }
     if (!timerFired) return;
-    const heard = raft.role === 'leader' ? vigil.answersMs : vigil.beatsMs;
+    const heard = raft.role === 'leader' ? quiescenceHistory.answersMs : quiescenceHistory.beatsMs;
     for (const peer of raft.role === 'leader' ? raft.rest.agreed : [raft.leader]) {
       const silentMs = nowMs - Math.max(known.atMs, heard.get(peer) ?? 0);
       if (silentMs <= electionTimeoutMs) continue;
@@ -146,8 +147,9 @@ export function checkVigil(
     }
   });
   // The tallies were right before, unless the links or the sleeping groups changed.
-  if (state.links.length > 0 && (haveChanged || state.links !== vigil.links)) checkCounted(node, state);
-  vigil.links = state.links;
+  if (state.links.length > 0 && (haveChanged || state.links !== quiescenceHistory.links))
+    checkCounted(node, state);
+  quiescenceHistory.links = state.links;
 }
 
 /** The tallies by which two nodes compare their sleeping groups count just those that sleep. */

@@ -17,7 +17,7 @@ import type { GroupLimits } from './state-rules.js';
 
 type Message = RaftMessage<PartitionState>;
 
-export interface Conduct {
+export interface RaftHistory {
   /** When a leader of `heardTerm` was last heard. */
   heardTerm: number;
   heardAtMs: number;
@@ -58,7 +58,7 @@ interface Care {
   timerFiredMs: number;
 }
 
-export function createConduct(): Conduct {
+export function createRaftHistory(): RaftHistory {
   return {
     heardTerm: -1,
     heardAtMs: 0,
@@ -87,7 +87,7 @@ export interface Heard {
  * What a turn may have made of what it heard; called before the effects of the turn are looked at.
  */
 export function checkHeard(
-  conduct: Conduct,
+  raftHistory: RaftHistory,
   before: Raft,
   after: Raft,
   heard: readonly Heard[],
@@ -102,21 +102,26 @@ export function checkHeard(
   }
   checkFollowed(after, heard);
   // A leader that finds in the same turn that it has lost touch hears candidates again.
-  if (!turn.timerFired) checkUnseated(conduct, before, after, heard, nowMs, limits);
-  checkPromise(conduct, before, after, heard, nowMs, turn.restartedMs, limits);
-  for (const { from, message } of heard) noteEvidence(conduct, from, message);
-  noteCampaign(conduct, after);
-  checkVotes(conduct, before, after);
+  if (!turn.timerFired) checkUnseated(raftHistory, before, after, heard, nowMs, limits);
+  checkPromise(raftHistory, before, after, heard, nowMs, turn.restartedMs, limits);
+  for (const { from, message } of heard) noteEvidence(raftHistory, from, message);
+  noteCampaign(raftHistory, after);
+  checkVotes(raftHistory, before, after);
   checkCommit(before, after, heard);
-  if (after.role === 'leader') checkMatches(conduct, before, after);
+  if (after.role === 'leader') checkMatches(raftHistory, before, after);
 }
 
 /** Takes note of leaders; called last, because what came after an answer in a turn cannot have changed it. */
-export function noteLeaders(conduct: Conduct, after: Raft, heard: readonly Heard[], nowMs: number): void {
+export function noteLeaders(
+  raftHistory: RaftHistory,
+  after: Raft,
+  heard: readonly Heard[],
+  nowMs: number,
+): void {
   for (const { message } of heard) {
     if (!comesFromLeader(message) || message.term !== after.term) continue;
-    conduct.heardTerm = message.term;
-    conduct.heardAtMs = nowMs;
+    raftHistory.heardTerm = message.term;
+    raftHistory.heardAtMs = nowMs;
   }
 }
 
@@ -165,14 +170,18 @@ function checkFollowed(after: Raft, heard: readonly Heard[]): void {
 
 /** Whoever leads, or hears a leader, is not moved to a later term by a candidate. */
 function checkUnseated(
-  conduct: Conduct,
+  raftHistory: RaftHistory,
   before: Raft,
   after: Raft,
   heard: readonly Heard[],
   nowMs: number,
   limits: GroupLimits,
 ): void {
-  if (after.term === before.term || after.vote === after.self || !hearsLeader(conduct, before, nowMs, limits))
+  if (
+    after.term === before.term ||
+    after.vote === after.self ||
+    !hearsLeader(raftHistory, before, nowMs, limits)
+  )
     return;
   const asked = heard.some(
     ({ message }) => message.type === 'VoteRequest' && !message.handedOver && message.term === after.term,
@@ -190,7 +199,7 @@ function checkUnseated(
  * either, and not after a restart, before which it may have heard from one (design notes, section 6).
  */
 function checkPromise(
-  conduct: Conduct,
+  raftHistory: RaftHistory,
   before: Raft,
   after: Raft,
   heard: readonly Heard[],
@@ -205,7 +214,7 @@ function checkPromise(
   );
   if (handedOver) return;
   const sinceMs =
-    nowMs - Math.max(conduct.heardTerm > 0 ? conduct.heardAtMs : NEVER_MS, restartedMs ?? NEVER_MS);
+    nowMs - Math.max(raftHistory.heardTerm > 0 ? raftHistory.heardAtMs : NEVER_MS, restartedMs ?? NEVER_MS);
   if (sinceMs >= limits.electionTimeoutMs) return;
   broken(
     'promises are kept',
@@ -216,41 +225,41 @@ function checkPromise(
 
 const NEVER_MS = Number.NEGATIVE_INFINITY;
 
-function hearsLeader(conduct: Conduct, raft: Raft, nowMs: number, limits: GroupLimits): boolean {
+function hearsLeader(raftHistory: RaftHistory, raft: Raft, nowMs: number, limits: GroupLimits): boolean {
   if (raft.role === 'leader') return true;
   return (
     raft.role === 'follower' &&
-    conduct.heardTerm === raft.term &&
-    nowMs - conduct.heardAtMs < limits.electionTimeoutMs
+    raftHistory.heardTerm === raft.term &&
+    nowMs - raftHistory.heardAtMs < limits.electionTimeoutMs
   );
 }
 
-function noteEvidence(conduct: Conduct, from: NodeId, message: Message): void {
+function noteEvidence(raftHistory: RaftHistory, from: NodeId, message: Message): void {
   const { term } = message;
   switch (message.type) {
     case 'PreVoteAnswer':
-      if (message.granted) notePreVote(conduct.preVotes, term, from);
+      if (message.granted) notePreVote(raftHistory.preVotes, term, from);
       return;
     case 'VoteAnswer':
-      if (!message.granted || term < conduct.votesTerm) return;
-      if (term > conduct.votesTerm) conduct.votes.clear();
-      conduct.votesTerm = term;
-      conduct.votes.add(from);
+      if (!message.granted || term < raftHistory.votesTerm) return;
+      if (term > raftHistory.votesTerm) raftHistory.votes.clear();
+      raftHistory.votesTerm = term;
+      raftHistory.votes.add(from);
       return;
     case 'CampaignNow':
-      conduct.askedTo.add(term);
-      if (conduct.askedTo.size > 8)
-        for (const old of conduct.askedTo) if (old < term - 4) conduct.askedTo.delete(old);
+      raftHistory.askedTo.add(term);
+      if (raftHistory.askedTo.size > 8)
+        for (const old of raftHistory.askedTo) if (old < term - 4) raftHistory.askedTo.delete(old);
       return;
     case 'Append':
-      return noteProven(conduct, term, message.previousIndex + message.entries.length);
+      return noteProven(raftHistory, term, message.previousIndex + message.entries.length);
     case 'InstallSnapshot':
-      return noteProven(conduct, term, message.snapshot.index);
+      return noteProven(raftHistory, term, message.snapshot.index);
     case 'AppendAccepted': {
-      if (term < conduct.acceptedTerm) return;
-      if (term > conduct.acceptedTerm) conduct.accepted.clear();
-      conduct.acceptedTerm = term;
-      conduct.accepted.set(from, Math.max(conduct.accepted.get(from) ?? 0, message.index));
+      if (term < raftHistory.acceptedTerm) return;
+      if (term > raftHistory.acceptedTerm) raftHistory.accepted.clear();
+      raftHistory.acceptedTerm = term;
+      raftHistory.accepted.set(from, Math.max(raftHistory.accepted.get(from) ?? 0, message.index));
       return;
     }
     default:
@@ -258,13 +267,13 @@ function noteEvidence(conduct: Conduct, from: NodeId, message: Message): void {
   }
 }
 
-function noteCampaign({ campaigns }: Conduct, { role, term, config }: Raft): void {
+function noteCampaign({ campaigns }: RaftHistory, { role, term, config }: Raft): void {
   if (role !== 'candidate' || campaigns.has(term)) return;
   campaigns.set(term, config);
   for (const old of campaigns.keys()) if (old < term - 32) campaigns.delete(old);
 }
 
-function notePreVote(preVotes: Conduct['preVotes'], term: number, from: NodeId): void {
+function notePreVote(preVotes: RaftHistory['preVotes'], term: number, from: NodeId): void {
   const known = preVotes.get(term);
   if (known !== undefined) known.add(from);
   else preVotes.set(term, new Set([from]));
@@ -272,19 +281,19 @@ function notePreVote(preVotes: Conduct['preVotes'], term: number, from: NodeId):
   if (preVotes.size > 64) for (const old of preVotes.keys()) if (old < term - 32) preVotes.delete(old);
 }
 
-function noteProven(conduct: Conduct, term: number, index: number): void {
-  if (term < conduct.provenTerm) return;
-  conduct.provenIndex = term > conduct.provenTerm ? index : Math.max(conduct.provenIndex, index);
-  conduct.provenTerm = term;
+function noteProven(raftHistory: RaftHistory, term: number, index: number): void {
+  if (term < raftHistory.provenTerm) return;
+  raftHistory.provenIndex = term > raftHistory.provenTerm ? index : Math.max(raftHistory.provenIndex, index);
+  raftHistory.provenTerm = term;
 }
 
 /** Who leads was told by a majority, itself included, that it has their votes in this very term. */
-function checkVotes(conduct: Conduct, before: Raft, after: Raft): void {
+function checkVotes(raftHistory: RaftHistory, before: Raft, after: Raft): void {
   if (after.role !== 'leader' || (before.role === 'leader' && before.term === after.term)) return;
   if (after.log.lastTerm !== after.term) {
     broken('leaders open their term', after, `the log of the new leader ends in term ${after.log.lastTerm}`);
   }
-  const votes = conduct.votesTerm === after.term ? conduct.votes : NOBODY;
+  const votes = raftHistory.votesTerm === after.term ? raftHistory.votes : NOBODY;
   // An election is won with the log that the candidate had: its own first entry changes no members.
   if (isQuorum(after.config, (node) => node === after.self || votes.has(node))) return;
   broken(
@@ -315,10 +324,10 @@ function checkCommit(before: Raft, after: Raft, heard: readonly Heard[]): void {
 }
 
 /** What a leader takes a follower to hold is what that follower said, in this term. */
-function checkMatches(conduct: Conduct, before: Raft, after: Raft): void {
+function checkMatches(raftHistory: RaftHistory, before: Raft, after: Raft): void {
   if (before.peers === after.peers) return;
   for (const { peer, match } of after.peers) {
-    const said = conduct.acceptedTerm === after.term ? (conduct.accepted.get(peer) ?? 0) : 0;
+    const said = raftHistory.acceptedTerm === after.term ? (raftHistory.accepted.get(peer) ?? 0) : 0;
     if (match > said) {
       broken(
         'matches were accepted',
@@ -331,7 +340,7 @@ function checkMatches(conduct: Conduct, before: Raft, after: Raft): void {
 
 /** One message that the node lets go. */
 export function checkSaid(
-  conduct: Conduct,
+  raftHistory: RaftHistory,
   before: Raft | undefined,
   sender: Raft,
   to: NodeId,
@@ -341,16 +350,19 @@ export function checkSaid(
 ): void {
   switch (message.type) {
     case 'PreVoteRequest': {
-      const last = conduct.askedAtMs.get(to);
+      const last = raftHistory.askedAtMs.get(to);
       if (last !== undefined && nowMs - last < limits.electionTimeoutMs) {
         broken('candidates wait', sender, `it asks node ${to} again after ${nowMs - last} ms`);
       }
-      conduct.askedAtMs.set(to, nowMs);
-      if (conduct.heardTerm === message.term - 1 && nowMs - conduct.heardAtMs < limits.electionTimeoutMs) {
+      raftHistory.askedAtMs.set(to, nowMs);
+      if (
+        raftHistory.heardTerm === message.term - 1 &&
+        nowMs - raftHistory.heardAtMs < limits.electionTimeoutMs
+      ) {
         broken(
           'leaders are left alone',
           sender,
-          `it heard from a leader ${nowMs - conduct.heardAtMs} ms ago`,
+          `it heard from a leader ${nowMs - raftHistory.heardAtMs} ms ago`,
         );
       }
       return;
@@ -360,8 +372,8 @@ export function checkSaid(
         message.granted &&
         message.term === sender.term + 1 &&
         before?.term === sender.term &&
-        hearsLeader(conduct, before, nowMs, limits) &&
-        hearsLeader(conduct, sender, nowMs, limits)
+        hearsLeader(raftHistory, before, nowMs, limits) &&
+        hearsLeader(raftHistory, sender, nowMs, limits)
       ) {
         broken(
           'leaders are left alone',
@@ -372,29 +384,29 @@ export function checkSaid(
       return;
     case 'VoteRequest': {
       if (message.handedOver) {
-        if (conduct.askedTo.has(message.term - 1)) return;
+        if (raftHistory.askedTo.has(message.term - 1)) return;
         broken('only leaders hand over', sender, 'it says that a leader asked it to campaign, but none did');
       }
-      const grants = conduct.preVotes.get(message.term) ?? NOBODY;
+      const grants = raftHistory.preVotes.get(message.term) ?? NOBODY;
       // The request leaves when the own vote is durable, and the members may be others by then.
-      const config = conduct.campaigns.get(message.term) ?? sender.config;
+      const config = raftHistory.campaigns.get(message.term) ?? sender.config;
       if (!isQuorum(config, (node) => node === sender.self || grants.has(node))) {
         broken('candidates ask first', sender, `it campaigns with only ${grants.size} pre-votes of others`);
       }
       return;
     }
     case 'AppendAccepted':
-      if (message.term < conduct.provenTerm || message.index <= sender.commit) return;
-      if (message.term > conduct.provenTerm || message.index > conduct.provenIndex) {
+      if (message.term < raftHistory.provenTerm || message.index <= sender.commit) return;
+      if (message.term > raftHistory.provenTerm || message.index > raftHistory.provenIndex) {
         broken(
           'acceptances are proven',
           sender,
-          `it accepts index ${message.index} from node ${to}, which has shown it no more than ${conduct.provenIndex}`,
+          `it accepts index ${message.index} from node ${to}, which has shown it no more than ${raftHistory.provenIndex}`,
         );
       }
       return;
     case 'Heartbeat': {
-      const care = careOf(conduct, sender, to, nowMs);
+      const care = careOf(raftHistory, sender, to, nowMs);
       if (care === undefined) return;
       care.heartbeatAtMs = nowMs;
       const known = sender.peers.find(({ peer }) => peer === to);
@@ -409,7 +421,7 @@ export function checkSaid(
     }
     case 'Append':
     case 'InstallSnapshot': {
-      const care = careOf(conduct, sender, to, nowMs);
+      const care = careOf(raftHistory, sender, to, nowMs);
       if (care === undefined) return;
       care.neglectedSinceMs = nowMs;
       care.firstHeardMs = undefined;
@@ -425,18 +437,18 @@ function answersLeader({ type }: Message): boolean {
   return type === 'HeartbeatAnswer' || type === 'AppendAccepted' || type === 'AppendRefused';
 }
 
-function careOf(conduct: Conduct, leader: Raft, peer: number, nowMs: number): Care | undefined {
+function careOf(raftHistory: RaftHistory, leader: Raft, peer: number, nowMs: number): Care | undefined {
   if (leader.role !== 'leader') return undefined;
-  if (conduct.ledTerm !== leader.term) {
-    conduct.care.clear();
-    conduct.ledTerm = leader.term;
+  if (raftHistory.ledTerm !== leader.term) {
+    raftHistory.care.clear();
+    raftHistory.ledTerm = leader.term;
   }
   // One that was left out may still answer; if it comes back, it is looked after anew.
   if (!leader.peers.some((known) => known.peer === peer)) {
-    conduct.care.delete(peer);
+    raftHistory.care.delete(peer);
     return undefined;
   }
-  let care = conduct.care.get(peer);
+  let care = raftHistory.care.get(peer);
   if (care === undefined) {
     care = {
       heartbeatAtMs: nowMs,
@@ -447,7 +459,7 @@ function careOf(conduct: Conduct, leader: Raft, peer: number, nowMs: number): Ca
       lastHeardMs: nowMs,
       timerFiredMs: nowMs,
     };
-    conduct.care.set(peer, care);
+    raftHistory.care.set(peer, care);
   }
   return care;
 }
@@ -459,7 +471,7 @@ function careOf(conduct: Conduct, leader: Raft, peer: number, nowMs: number): Ca
  * @param isSending the node sends as many snapshots as it may: another follower's turn is still to come.
  */
 export function checkCare(
-  conduct: Conduct,
+  raftHistory: RaftHistory,
   leader: Raft,
   heard: readonly Heard[],
   timerFired: boolean,
@@ -469,24 +481,24 @@ export function checkCare(
 ): void {
   if (leader.role !== 'leader') return;
   // Who is no member any more is not looked after, and begins anew if it becomes one again.
-  for (const known of conduct.care.keys()) {
-    if (!leader.peers.some(({ peer }) => peer === known)) conduct.care.delete(known);
+  for (const known of raftHistory.care.keys()) {
+    if (!leader.peers.some(({ peer }) => peer === known)) raftHistory.care.delete(known);
   }
   for (const { from, message } of heard) {
     if (message.term !== leader.term || !answersLeader(message)) continue;
     if (!leader.peers.some(({ peer }) => peer === from)) continue;
-    const care = careOf(conduct, leader, from, nowMs);
+    const care = careOf(raftHistory, leader, from, nowMs);
     if (care === undefined) continue;
     care.firstHeardMs ??= nowMs;
     care.lastHeardMs = nowMs;
   }
   if (!timerFired) return;
   const { heartbeatIntervalMs, electionTimeoutMs } = limits;
-  if (conduct.care.size > leader.peers.length) {
-    for (const peer of conduct.care.keys()) careOf(conduct, leader, peer, nowMs);
+  if (raftHistory.care.size > leader.peers.length) {
+    for (const peer of raftHistory.care.keys()) careOf(raftHistory, leader, peer, nowMs);
   }
   for (const { peer, match, mode } of leader.peers) {
-    const care = careOf(conduct, leader, peer, nowMs);
+    const care = careOf(raftHistory, leader, peer, nowMs);
     if (care === undefined) continue;
     // Of the followers of a sleeping group its node takes care, and of those that are behind nobody.
     if (leader.rest.asleep || care.slept) {

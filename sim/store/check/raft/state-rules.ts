@@ -53,7 +53,7 @@ export function checkStates(context: StateContext, before: Raft | undefined, aft
 /** The term never falls, and a vote changes only with it or from none. */
 function checkTermAndVote(history: GroupHistory, before: Raft | undefined, after: Raft): void {
   if (before === undefined) return;
-  if (after.role === 'precandidate' && before.role !== 'precandidate') checkPatience(history, after);
+  if (after.role === 'precandidate' && before.role !== 'precandidate') checkTimeout(history, after);
   if (after.term < before.term) broken('terms never fall', after, `the term fell from ${before.term}`);
   if (after.term === before.term && before.vote !== 0 && after.vote !== before.vote) {
     broken('one vote a term', after, `the vote changed from ${before.vote} to ${after.vote}`);
@@ -71,7 +71,7 @@ function checkNoReads(after: Raft): void {
 const MANY = 16;
 
 /** Election timeouts are drawn, or candidates would meet for ever. */
-function checkPatience(history: GroupHistory, after: Raft): void {
+function checkTimeout(history: GroupHistory, after: Raft): void {
   history.asked += 1;
   history.patiences.add(after.electionPatienceMs);
   if (history.asked >= MANY && history.patiences.size === 1) {

@@ -2,7 +2,7 @@
 
 import { mapForEach, mapGet } from '../../../../core/collections/ordered-map.js';
 import type { Command } from '../../../../core/operations/command.js';
-import { forEachPageOf, type PastPage } from '../../../../core/partition/mvcc/archived-revisions.js';
+import { forEachPageOf, type HistoryPage } from '../../../../core/partition/mvcc/archived-revisions.js';
 import { liveHolds } from '../../../../core/partition/mvcc/holds.js';
 import type { PartitionState } from '../../../../core/partition/partition.js';
 import { ownsKey } from '../../../../core/partition/ranges/ownership.js';
@@ -83,7 +83,7 @@ export function compareAll(reference: Reference, node: number, state: PartitionS
     const detail = `node ${node} has ${size} pages of the past at index ${applied}, but ${pages} of keys that were written`;
     broken('replicas are right', reference, detail);
   }
-  comparePasts(reference, node, state);
+  compareHistories(reference, node, state);
   compareIntents(reference, node, state);
   for (const name of reference.transactions.records.keys()) {
     comparePlace(reference, node, { space: 'transaction', name }, state);
@@ -188,15 +188,15 @@ function pagesIn(
   { paged }: Reference,
   { past }: PartitionState,
   key: string,
-): readonly PastPage[] | undefined {
+): readonly HistoryPage[] | undefined {
   if (!paged) return undefined;
-  const pages: PastPage[] = [];
+  const pages: HistoryPage[] = [];
   forEachPageOf(past, key, (page) => void pages.unshift(page));
   return pages;
 }
 
 /** Exactly those holds, and the floor. */
-function comparePasts(reference: Reference, node: number, state: PartitionState): void {
+function compareHistories(reference: Reference, node: number, state: PartitionState): void {
   const { applied } = state;
   const { pasts } = reference;
   const { size } = liveHolds(state);

@@ -25,7 +25,7 @@ export interface FloorFact {
   readonly position: number;
 }
 
-export interface Pasts {
+export interface Histories {
   /** By id; null once it is over. */
   readonly holds: Timeline<HoldFact | null>;
   /** Under one name. */
@@ -34,18 +34,18 @@ export interface Pasts {
 
 const FLOOR = 'floor';
 
-export function createPasts(): Pasts {
+export function createHistories(): Histories {
   return { holds: new Map(), floor: new Map() };
 }
 
 /** The earliest time whose past is to be kept; undefined for none. */
-export function floorNow({ floor }: Pasts): Timestamp | undefined {
+export function floorNow({ floor }: Histories): Timestamp | undefined {
   const timestamp = latest(floor, FLOOR)?.timestamp;
   return timestamp === undefined || isNone(timestamp) ? undefined : timestamp;
 }
 
 /** A hold that stands by now. */
-export function holdNow({ holds }: Pasts, id: string): HoldFact | undefined {
+export function holdNow({ holds }: Histories, id: string): HoldFact | undefined {
   return latest(holds, id) ?? undefined;
 }
 
@@ -58,7 +58,7 @@ export function idOfHold(operation: HoldWrite): string {
   return operation.type === 'AcquireHold' ? holdIdOf(operation.holder, operation.timestamp) : operation.hold;
 }
 
-export function writeHold({ holds }: Pasts, moment: Moment, operation: HoldWrite): HoldOutcome {
+export function writeHold({ holds }: Histories, moment: Moment, operation: HoldWrite): HoldOutcome {
   const id = idOfHold(operation);
   const now = latest(holds, id) ?? undefined;
   const { index, stampedAt } = moment;
@@ -76,12 +76,12 @@ export function writeHold({ holds }: Pasts, moment: Moment, operation: HoldWrite
 }
 
 /** A lease has come to its end, if it is still the one that was armed there. */
-export function endHold({ holds }: Pasts, { index }: Moment, id: string, armedAt: number): void {
+export function endHold({ holds }: Histories, { index }: Moment, id: string, armedAt: number): void {
   if (latest(holds, id)?.armedAt === armedAt) put(holds, id, index, null);
 }
 
 /** A floor counts from when it comes, unless one that follows from later holds has come before. */
-export function writeFloor({ floor }: Pasts, { index }: Moment, operation: FloorFact): HoldOutcome {
+export function writeFloor({ floor }: Histories, { index }: Moment, operation: FloorFact): HoldOutcome {
   const { timestamp, position } = operation;
   if ((latest(floor, FLOOR)?.position ?? -1) < position) put(floor, FLOOR, index, { timestamp, position });
   return told(HoldCode.set);
@@ -92,7 +92,7 @@ function told(code: HoldCode): HoldOutcome {
 }
 
 /** What is wrong with what is said of the floor at an index; undefined for nothing. */
-export function wrongFloorRead({ holds }: Pasts, index: number, outcome: Outcome): string | undefined {
+export function wrongFloorRead({ holds }: Histories, index: number, outcome: Outcome): string | undefined {
   if (outcome.family !== 'hold') return 'no outcome of a hold';
   let lowest = ZERO_TIMESTAMP;
   let live = 0;
@@ -109,7 +109,7 @@ export function wrongFloorRead({ holds }: Pasts, index: number, outcome: Outcome
 }
 
 /** What a replica holds of a hold departs so from what it must; undefined when it does not. */
-export function wrongHold({ holds }: Pasts, id: string, state: PartitionState): string | undefined {
+export function wrongHold({ holds }: Histories, id: string, state: PartitionState): string | undefined {
   const fact = stateAt(holds, id, state.applied) ?? undefined;
   const found = mapGet(liveHolds(state), id);
   return tellHold(found) === tellHold(fact)
@@ -118,7 +118,7 @@ export function wrongHold({ holds }: Pasts, id: string, state: PartitionState): 
 }
 
 /** The same of the floor. */
-export function wrongFloor({ floor }: Pasts, state: PartitionState): string | undefined {
+export function wrongFloor({ floor }: Histories, state: PartitionState): string | undefined {
   const fact = stateAt(floor, FLOOR, state.applied);
   const found = state.retention?.type === 'Floor' ? state.retention : undefined;
   return tellFloor(found) === tellFloor(fact)
@@ -127,12 +127,12 @@ export function wrongFloor({ floor }: Pasts, state: PartitionState): string | un
 }
 
 /** Whether there is a floor at an index that follows from the holds at that position, or a later one. */
-export function hasFloorFrom({ floor }: Pasts, position: number, index: number): boolean {
+export function hasFloorFrom({ floor }: Histories, position: number, index: number): boolean {
   return (stateAt(floor, FLOOR, index)?.position ?? -1) >= position;
 }
 
 /** How many holds there are at an index. */
-export function holdsAt({ holds }: Pasts, index: number): number {
+export function holdsAt({ holds }: Histories, index: number): number {
   return [...holds.keys()].filter((id) => (stateAt(holds, id, index) ?? undefined) !== undefined).length;
 }
 

@@ -23,7 +23,7 @@ import {
   type KeyEntry,
   type KeyVersion,
 } from '../../../../core/partition/key-entry.js';
-import type { PastPage } from '../../../../core/partition/mvcc/archived-revisions.js';
+import type { HistoryPage } from '../../../../core/partition/mvcc/archived-revisions.js';
 import { isReference, type KeptValue } from '../../../../core/partition/value-reference.js';
 import { PropertyBroken } from '../../../world/world.js';
 import { NO_FLOORS, type Floors } from './floors.js';
@@ -217,7 +217,7 @@ function told(
 export function wrongEntry(
   fact: KeyFact | undefined,
   found: KeyEntry | undefined,
-  pages: readonly PastPage[] | undefined,
+  pages: readonly HistoryPage[] | undefined,
 ): string | undefined {
   if (found === undefined && fact === undefined) return undefined;
   if (found === undefined || fact === undefined) return `${tellKey(found)}, but it must be ${tellKey(fact)}`;
@@ -240,7 +240,7 @@ function tellRevisions(versions: readonly { readonly revision: number }[]): stri
 }
 
 /** What of a key's versions is in its entry, and so many of the older ones in its history, is right: the pages have the rest. */
-function wrongPages(fact: KeyFact, inHistory: number, pages: readonly PastPage[]): string | undefined {
+function wrongPages(fact: KeyFact, inHistory: number, pages: readonly HistoryPage[]): string | undefined {
   if (inHistory > MAX_UNPAGED_HISTORY) return `with a history of ${inHistory}, more than there may be`;
   let rest = fact.kept.slice(inHistory);
   let newer = fact.kept[inHistory - 1] ?? fact;

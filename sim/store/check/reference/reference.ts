@@ -15,7 +15,7 @@ import {
 import {
   OWN_REQUEST_ID_PREFIX,
   type Command,
-  type Lapse,
+  type Expiry,
   type Operation,
   type Outcome,
   type ReadOperation,
@@ -38,7 +38,15 @@ import { bucketNamed, partitionOfKey } from '../../../../core/keys/partition-of-
 import { PropertyBroken } from '../../../world/world.js';
 import { eraseDead, reclaimDead } from './dead.js';
 import { floorsAt, type Floors } from './floors.js';
-import { createPasts, endHold, floorNow, idOfHold, writeFloor, writeHold, type Pasts } from './holds.js';
+import {
+  createHistories,
+  endHold,
+  floorNow,
+  idOfHold,
+  writeFloor,
+  writeHold,
+  type Histories,
+} from './holds.js';
 import { endKey, trimKeys, writeKey, type Keys, type Moment } from './keys.js';
 import type { Ticks } from './lease-clock.js';
 import { endLock, writeLock, type Locks } from './locks.js';
@@ -122,7 +130,7 @@ export interface Reference extends Owner {
   readonly locks: Locks;
   readonly sequences: Sequences;
   readonly transactions: TransactionFacts;
-  readonly pasts: Pasts;
+  readonly pasts: Histories;
   readonly floors: Timeline<Floors>;
   /** By request id: where it took effect. */
   readonly firstOf: Map<string, { readonly index: number; readonly operation: string }>;
@@ -162,7 +170,7 @@ export function createReference(group: number, paged = false, cluster: Cluster =
     locks: new Map(),
     sequences: createSequences(),
     transactions: createTransactionFacts(),
-    pasts: createPasts(),
+    pasts: createHistories(),
     floors: new Map(),
     firstOf: new Map(),
     ticks: [],
@@ -427,7 +435,7 @@ export function broken(property: string, { group }: Reference, detail: string): 
 /** The time to live in milliseconds that the entry at an index gave a key or a lock; undefined where it gave none. */
 export function armedBy(
   { keys, locks, pasts, receiving }: Reference,
-  { space, name, armedAt }: Lapse,
+  { space, name, armedAt }: Expiry,
 ): number | undefined {
   const imported =
     space === 'key' ? receiving.imports.get(name)?.find(({ index }) => index === armedAt) : undefined;

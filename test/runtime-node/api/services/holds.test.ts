@@ -17,10 +17,10 @@ beforeAll(async () => {
 });
 afterAll(() => service.stop());
 
-describe.each(FACES)('snapshot holds by %s', (face) => {
+describe.each(FACES)('snapshot holds by %s', (nodeService) => {
   let driver: Driver;
   beforeAll(async () => {
-    driver = await service.driver(face);
+    driver = await service.driver(nodeService);
   });
 
   const acquire = (holderId: string, timestamp: Fields, leaseMs = LONG): Promise<Fields> =>

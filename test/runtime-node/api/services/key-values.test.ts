@@ -16,10 +16,10 @@ beforeAll(async () => {
 });
 afterAll(() => service.stop());
 
-describe.each(FACES)('key/values by %s', (face) => {
+describe.each(FACES)('key/values by %s', (nodeService) => {
   let driver: Driver;
   beforeAll(async () => {
-    driver = await service.driver(face);
+    driver = await service.driver(nodeService);
   });
 
   const set = (key: string, value: string | null, rest: Fields = {}): Promise<Fields> =>
@@ -219,7 +219,7 @@ describe.each(FACES)('key/values by %s', (face) => {
   });
 
   it.each(
-    sayable(face, [
+    sayable(nodeService, [
       ['kv/try-set', { key: '', value: 'a' }],
       ['kv/try-set', { key: 'k', value: 'a', expiresMs: -1 }],
       ['kv/try-set', { key: 'k', value: 'a', flags: 64 }],

@@ -3,7 +3,13 @@
 import { COMMIT_REFUSALS, TRANSACTION_PRIORITIES, type Revision } from '../../../../core/index.js';
 import { createHttpPort } from '../../../../runtime-node/client/http-port.js';
 import { persist } from '../../../../runtime-node/client/retry-policy.js';
-import type { AnswerTo, Ask, BatchAsk, ClientPort, Prepared } from '../../../../runtime-node/client/port.js';
+import type {
+  AnswerTo,
+  ClientRequest,
+  BatchRequest,
+  ClientPort,
+  Prepared,
+} from '../../../../runtime-node/client/port.js';
 import { startNode, type EmbeddedOptions } from '../../../../runtime-node/store/embedded/start-node.js';
 import { bytesOf, timestampOf } from '../../../../runtime-node/client/values.js';
 import { withUsual, type Driver, type Fields, type ServicePath } from './driver.js';
@@ -21,9 +27,9 @@ export async function embeddedDriver(options: EmbeddedOptions): Promise<Driver> 
 
 function portDriver(port: ClientPort): Driver {
   /** What was asked under an operation id, which a repetition asks again. */
-  const prepared = new Map<string, Prepared<Ask>>();
+  const prepared = new Map<string, Prepared<ClientRequest>>();
 
-  function prepare(ask: Ask, { operationIdHigh, operationIdLow }: Fields): Prepared<Ask> {
+  function prepare(ask: ClientRequest, { operationIdHigh, operationIdLow }: Fields): Prepared<ClientRequest> {
     if (operationIdHigh === undefined) return port.prepare(ask);
     const id = `${String(operationIdHigh)}:${String(operationIdLow)}`;
     const known = prepared.get(id) ?? port.prepare(ask);
@@ -43,12 +49,12 @@ function portDriver(port: ClientPort): Driver {
 }
 
 /** In the session that it names, where it names one. */
-function askOf(path: ServicePath, fields: Fields): Ask {
+function askOf(path: ServicePath, fields: Fields): ClientRequest {
   const [item] = (fields['items'] ?? []) as readonly Fields[];
   const id = fields['transactionId'] ?? item?.['transactionId'];
   const ask = bareAskOf(path, fields);
   if (id === undefined || ask.type === 'Commit' || ask.type === 'Rollback') return ask;
-  return { type: 'InSession', handle: handleOf({ ...fields, transactionId: id }), ask } as Ask;
+  return { type: 'InSession', handle: handleOf({ ...fields, transactionId: id }), ask } as ClientRequest;
 }
 
 function handleOf({ transactionId, coordinatorKey = '' }: Fields) {
@@ -56,9 +62,9 @@ function handleOf({ transactionId, coordinatorKey = '' }: Fields) {
   return { id: { node: n, wall: l, counter: c }, coordinatorKey };
 }
 
-function bareAskOf(path: ServicePath, fields: Fields): Ask {
+function bareAskOf(path: ServicePath, fields: Fields): ClientRequest {
   // Each path makes the fields of its own kind of question, and is asked with those that belong to it.
-  return (BODIES[path] as (fields: Fields) => unknown)(fields) as Ask;
+  return (BODIES[path] as (fields: Fields) => unknown)(fields) as ClientRequest;
 }
 
 const BODIES: Readonly<Record<ServicePath, (fields: Fields) => Fields>> = {
@@ -256,7 +262,7 @@ function stampOf(timestamp: unknown): Fields {
 }
 
 /** By the names that REST has for them. */
-function fieldsOf(ask: Ask, answer: AnswerTo<Ask>): Fields {
+function fieldsOf(ask: ClientRequest, answer: AnswerTo<ClientRequest>): Fields {
   // Where it was served is told by hints.
   const {
     code,
@@ -269,7 +275,7 @@ function fieldsOf(ask: Ask, answer: AnswerTo<Ask>): Fields {
   } = answer as unknown as Fields;
   void servedAt;
   if (ask.type === 'InSession') {
-    const { type, ...fields } = fieldsOf(ask.ask, inner as AnswerTo<Ask>);
+    const { type, ...fields } = fieldsOf(ask.ask, inner as AnswerTo<ClientRequest>);
     const refused = typeof code === 'number' && code >= 99;
     return { ...fields, type: refused ? code : type, holderTransactionId: timeShown(holder) };
   }
@@ -285,7 +291,7 @@ function fieldsOf(ask: Ask, answer: AnswerTo<Ask>): Fields {
     return { type: code, reason, values: itemsIn(entries).map(shown) };
   }
   if ('rows' in rest) {
-    const items = (ask as BatchAsk).items.map(({ key, ephemeral }, index) => {
+    const items = (ask as BatchRequest).items.map(({ key, ephemeral }, index) => {
       const row = itemsIn(rest['rows'])[index] ?? {};
       return { key, durability: ephemeral === true ? 0 : 1, ...shown({ ...row, type: row['code'] }) };
     });

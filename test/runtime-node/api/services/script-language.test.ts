@@ -151,10 +151,10 @@ beforeAll(async () => {
 });
 afterAll(() => service.stop());
 
-describe.each(FACES)('by %s', (face) => {
+describe.each(FACES)('by %s', (nodeService) => {
   let driver: Driver;
   beforeAll(async () => {
-    driver = await service.driver(face);
+    driver = await service.driver(nodeService);
   });
 
   describe.each(Object.entries(RULES))('%s', (_topic, rules) => {

@@ -9,10 +9,10 @@ beforeAll(async () => {
 });
 afterAll(() => service.stop());
 
-describe.each(FACES)('scripts by %s', (face) => {
+describe.each(FACES)('scripts by %s', (nodeService) => {
   let driver: Driver;
   beforeAll(async () => {
-    driver = await service.driver(face);
+    driver = await service.driver(nodeService);
   });
 
   const run = (script: string, parameters: Readonly<Record<string, string | null>> = {}): Promise<Fields> =>

@@ -9,10 +9,10 @@ beforeAll(async () => {
 });
 afterAll(() => service.stop());
 
-describe.each(FACES)('sequences by %s', (face) => {
+describe.each(FACES)('sequences by %s', (nodeService) => {
   let driver: Driver;
   beforeAll(async () => {
-    driver = await service.driver(face);
+    driver = await service.driver(nodeService);
   });
 
   async function created(rest: Fields = {}): Promise<string> {
@@ -191,7 +191,7 @@ describe.each(FACES)('sequences by %s', (face) => {
   });
 
   it.each(
-    sayable(face, [
+    sayable(nodeService, [
       ['sequences/create', { name: ' ' }],
       ['sequences/create', { name: 'x'.repeat(1_025) }],
       ['sequences/create', { name: '__kahuna:x' }],

@@ -24,23 +24,23 @@ export function isWireOnly({ durability, transactionId, coordinatorKey }: Fields
   return isHalf || (durability !== undefined && durability !== 0 && durability !== 1);
 }
 
-export function isWire(face: Face): boolean {
-  return face === 'REST' || face === 'gRPC';
+export function isWire(nodeService: Face): boolean {
+  return nodeService === 'REST' || nodeService === 'gRPC';
 }
 
 /** The requests that can be made by that way. */
 export function sayable<Row extends readonly [ServicePath, Fields]>(
-  face: Face,
+  nodeService: Face,
   rows: readonly Row[],
 ): readonly Row[] {
-  return isWire(face) ? rows : rows.filter(([, body]) => !isWireOnly(body));
+  return isWire(nodeService) ? rows : rows.filter(([, body]) => !isWireOnly(body));
 }
 
 export interface Service {
   readonly server: Server;
   readonly url: string;
   /** Of this node; or of one in this process. */
-  driver(face: Face): Promise<Driver>;
+  driver(nodeService: Face): Promise<Driver>;
   stop(): Promise<void>;
 }
 
@@ -69,9 +69,9 @@ export async function startService(options: Partial<ServerOptions> = {}): Promis
   return {
     server,
     url,
-    async driver(face) {
+    async driver(nodeService) {
       const { tuning } = options;
-      const made = await driverOf(face, url, tuning === undefined ? {} : { tuning });
+      const made = await driverOf(nodeService, url, tuning === undefined ? {} : { tuning });
       drivers.push(made);
       return made;
     },
@@ -84,8 +84,12 @@ export async function startService(options: Partial<ServerOptions> = {}): Promis
 }
 
 /** @param url of the node that is asked, where it is not in this process. */
-export async function driverOf(face: Face, url: string, embedded: EmbeddedOptions = {}): Promise<Driver> {
-  switch (face) {
+export async function driverOf(
+  nodeService: Face,
+  url: string,
+  embedded: EmbeddedOptions = {},
+): Promise<Driver> {
+  switch (nodeService) {
     case 'REST':
       return restDriver(url);
     case 'gRPC':

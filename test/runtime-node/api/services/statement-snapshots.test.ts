@@ -10,11 +10,11 @@ beforeAll(async () => {
 });
 afterAll(() => service.stop());
 
-describe.each(FACES)('statement snapshots by %s', (face) => {
+describe.each(FACES)('statement snapshots by %s', (nodeService) => {
   let driver: Driver;
   let prefix: string;
   beforeAll(async () => {
-    driver = await service.driver(face);
+    driver = await service.driver(nodeService);
   });
   beforeEach(() => {
     prefix = `${freshName('table')}/`;
@@ -43,7 +43,7 @@ describe.each(FACES)('statement snapshots by %s', (face) => {
     const keys = await Promise.all(['a', 'b', 'd'].map((name) => get(session, name, statement)));
     const first = await page(session, statement);
     // A request of gRPC has no cursor.
-    const next = face === 'gRPC' ? { startKey: `${prefix}c` } : { cursor: first.nextCursor };
+    const next = nodeService === 'gRPC' ? { startKey: `${prefix}c` } : { cursor: first.nextCursor };
     const second = await page(session, { ...statement, ...next });
 
     expect(keys).toMatchObject([{ value: 'own' }, { type: 103 }, { value: 'old d' }]);

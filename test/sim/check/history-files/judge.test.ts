@@ -1,11 +1,7 @@
 import { describe, expect, it } from 'vitest';
-import {
-  guessFormat,
-  judgeHistory,
-  UnreadableHistory,
-  type JudgedModel,
-  type Judgement,
-} from '../../../../sim/check/history-files/index.js';
+import { judgeHistory, type JudgedModel, type Judgement } from '../../../../sim/check/history-files/judge.js';
+import { guessFormat } from '../../../../sim/check/history-files/read.js';
+import { UnreadableHistory } from '../../../../sim/check/history-files/unreadable.js';
 
 const judge = (model: JudgedModel, text: string, initial?: string): Judgement =>
   judgeHistory(text, { model, format: 'auto', ...(initial === undefined ? {} : { initial }) });

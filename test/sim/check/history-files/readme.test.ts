@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
-import { guessFormat, readHistory } from '../../../../sim/check/history-files/index.js';
+import { guessFormat, readHistory } from '../../../../sim/check/history-files/read.js';
 
 const readme = readFileSync(
   new URL('../../../../sim/check/history-files/README.md', import.meta.url),

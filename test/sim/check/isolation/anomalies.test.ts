@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { checkIsolation, type IsolationLevel } from '../../../../sim/check/isolation/index.js';
+import type { IsolationLevel } from '../../../../sim/check/isolation/anomaly.js';
+import { checkIsolation } from '../../../../sim/check/isolation/check.js';
 import {
   aborted,
   allowed,

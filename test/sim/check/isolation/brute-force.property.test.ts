@@ -1,11 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import {
-  checkIsolation,
-  type HistoryModel,
-  type MicroOperation,
-  type Transaction,
-} from '../../../../sim/check/isolation/index.js';
+import { checkIsolation } from '../../../../sim/check/isolation/check.js';
+import type { HistoryModel, MicroOperation, Transaction } from '../../../../sim/check/isolation/history.js';
 import { isPossible, type Guarantee } from './brute-force.js';
 
 const keys = ['a', 'b'] as const;

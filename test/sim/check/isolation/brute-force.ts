@@ -2,7 +2,7 @@
  * The reference that the checker is held against: tries every order in which transactions may begin and commit, and every subset
  * of the unknown ones, with no cleverness at all. Only for histories of a handful of transactions.
  */
-import type { Element, MicroOperation, Transaction } from '../../../../sim/check/isolation/index.js';
+import type { Element, MicroOperation, Transaction } from '../../../../sim/check/isolation/history.js';
 
 export type Guarantee =
   /** One after another, in any order. */

@@ -4,7 +4,7 @@
  */
 import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
-import type { AnomalyName, IsolationLevel } from '../../../../sim/check/isolation/index.js';
+import type { AnomalyName, IsolationLevel } from '../../../../sim/check/isolation/anomaly.js';
 import { aborted, during, everyLevel, forbidden, lists, registers, type Line } from './histories.js';
 
 const GUIDE = readFileSync(new URL('../../../../sim/check/history-files/README.md', import.meta.url), 'utf8');

@@ -1,10 +1,7 @@
 import { describe, expect, it } from 'vitest';
-import {
-  checkIsolation,
-  explainAnomalies,
-  type MicroOperation,
-  type Transaction,
-} from '../../../../sim/check/isolation/index.js';
+import { checkIsolation } from '../../../../sim/check/isolation/check.js';
+import type { MicroOperation, Transaction } from '../../../../sim/check/isolation/history.js';
+import { explainAnomalies } from '../../../../sim/check/isolation/report.js';
 import { broken, during, forbidden, historyOf, lists, registers, type Line } from './histories.js';
 
 /** Transactions of published reports, whose elements have more than one digit. */

@@ -3,15 +3,9 @@
  * `rx` as empty; for registers `wx1` writes, `rx1` reads 1, `rx_` finds nothing. `rx?` has no known result. `sk:ka=1,kb=2` scans
  * the prefix k and finds two keys; `sk:` finds none, `sk?` is not known.
  */
-import {
-  checkIsolation,
-  type AnomalyName,
-  type HistoryModel,
-  type IsolationLevel,
-  type IsolationResult,
-  type MicroOperation,
-  type Transaction,
-} from '../../../../sim/check/isolation/index.js';
+import type { AnomalyName, IsolationLevel } from '../../../../sim/check/isolation/anomaly.js';
+import { checkIsolation, type IsolationResult } from '../../../../sim/check/isolation/check.js';
+import type { HistoryModel, MicroOperation, Transaction } from '../../../../sim/check/isolation/history.js';
 
 export type Line = string | readonly [words: string, details: Partial<Transaction>];
 

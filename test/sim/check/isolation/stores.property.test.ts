@@ -1,11 +1,8 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import {
-  checkIsolation,
-  explainAnomalies,
-  type AnomalyName,
-  type IsolationLevel,
-} from '../../../../sim/check/isolation/index.js';
+import type { AnomalyName, IsolationLevel } from '../../../../sim/check/isolation/anomaly.js';
+import { checkIsolation } from '../../../../sim/check/isolation/check.js';
+import { explainAnomalies } from '../../../../sim/check/isolation/report.js';
 import { forbidden } from './histories.js';
 import { runStore, type Discipline, type Plan } from './stores.js';
 

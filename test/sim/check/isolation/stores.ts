@@ -1,11 +1,11 @@
 /** Stores that run transactions of several clients at once and record what they did, for histories of known isolation. */
-import { drawBelow, streamOf } from '../../../../sim/world/chance.js';
 import type {
   Element,
   HistoryModel,
   MicroOperation,
   Transaction,
-} from '../../../../sim/check/isolation/index.js';
+} from '../../../../sim/check/isolation/history.js';
+import { drawBelow, streamOf } from '../../../../sim/world/chance.js';
 
 export interface Plan {
   readonly model: HistoryModel;

@@ -2,7 +2,8 @@
  * The reference that the checker is held against: tries every order and every subset of the unanswered operations, with no
  * cleverness at all. Only for histories of a handful of operations on one key.
  */
-import type { Model, Operation } from '../../../../sim/check/linearizability/index.js';
+import type { Operation } from '../../../../sim/check/linearizability/history.js';
+import type { Model } from '../../../../sim/check/linearizability/model.js';
 
 export function isLinearizable<S extends NonNullable<unknown>, I, O>(
   model: Model<S, I, O>,

@@ -1,16 +1,18 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
+import { checkLinearizable } from '../../../../sim/check/linearizability/check.js';
 import {
-  casRegisterModel,
-  checkLinearizable,
-  determinize,
   keyValueModel,
   type KeyValueInput,
   type KeyValueOutput,
   type KeyValueState,
+} from '../../../../sim/check/linearizability/key-value-model.js';
+import {
+  determinize,
   type Model,
   type NondeterministicModel,
-} from '../../../../sim/check/linearizability/index.js';
+} from '../../../../sim/check/linearizability/model.js';
+import { casRegisterModel } from '../../../../sim/check/linearizability/register-model.js';
 import { isLinearizable, provesLinearizable } from './brute-force.js';
 import {
   keyValueOutputs,

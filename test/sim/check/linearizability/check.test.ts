@@ -1,17 +1,19 @@
 import { describe, expect, it } from 'vitest';
+import { checkLinearizable } from '../../../../sim/check/linearizability/check.js';
+import type { Operation } from '../../../../sim/check/linearizability/history.js';
+import {
+  keyValueModel,
+  type KeyValueInput,
+  type KeyValueOutput,
+} from '../../../../sim/check/linearizability/key-value-model.js';
 import {
   casRegisterModel,
-  checkLinearizable,
-  keyValueModel,
   registerModel,
   type CasRegisterInput,
   type CasRegisterOutput,
-  type KeyValueInput,
-  type KeyValueOutput,
-  type Operation,
   type RegisterInput,
   type RegisterOutput,
-} from '../../../../sim/check/linearizability/index.js';
+} from '../../../../sim/check/linearizability/register-model.js';
 import {
   deleted,
   get,

@@ -1,14 +1,16 @@
 /** Short ways to write a history down, and generators of random ones. */
 import fc from 'fast-check';
+import type { Operation } from '../../../../sim/check/linearizability/history.js';
 import {
+  answer,
   unconditional,
-  type CasRegisterInput,
-  type CasRegisterOutput,
   type KeyValueInput,
   type KeyValueOutput,
-  type Operation,
-} from '../../../../sim/check/linearizability/index.js';
-import { answer } from '../../../../sim/check/linearizability/key-value-model.js';
+} from '../../../../sim/check/linearizability/key-value-model.js';
+import type {
+  CasRegisterInput,
+  CasRegisterOutput,
+} from '../../../../sim/check/linearizability/register-model.js';
 
 export type KeyValueOperation = Operation<KeyValueInput, KeyValueOutput>;
 export type CasOperation = Operation<CasRegisterInput, CasRegisterOutput>;

@@ -1,10 +1,7 @@
 import { describe, expect, it } from 'vitest';
-import {
-  checkLinearizable,
-  findHistoryNotes,
-  findHistoryProblems,
-  keyValueModel,
-} from '../../../../sim/check/linearizability/index.js';
+import { checkLinearizable } from '../../../../sim/check/linearizability/check.js';
+import { findHistoryNotes, findHistoryProblems } from '../../../../sim/check/linearizability/history.js';
+import { keyValueModel } from '../../../../sim/check/linearizability/key-value-model.js';
 import { get, kv, missing, type KeyValueOperation } from './histories.js';
 
 const [fine] = kv([0, 5, get, missing]) as readonly [KeyValueOperation];

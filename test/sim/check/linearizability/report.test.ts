@@ -1,12 +1,12 @@
 import { describe, expect, it } from 'vitest';
+import { checkLinearizable } from '../../../../sim/check/linearizability/check.js';
+import { keyValueModel } from '../../../../sim/check/linearizability/key-value-model.js';
 import {
-  checkLinearizable,
-  explainCounterexample,
-  keyValueModel,
   registerModel,
   type RegisterInput,
   type RegisterOutput,
-} from '../../../../sim/check/linearizability/index.js';
+} from '../../../../sim/check/linearizability/register-model.js';
+import { explainCounterexample } from '../../../../sim/check/linearizability/report.js';
 import { get, got, history, kv, set, wasSet } from './histories.js';
 
 describe('the explanation of a counterexample', () => {

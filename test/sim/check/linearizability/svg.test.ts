@@ -1,14 +1,14 @@
 import { describe, expect, it } from 'vitest';
+import { checkLinearizable } from '../../../../sim/check/linearizability/check.js';
+import type { Operation } from '../../../../sim/check/linearizability/history.js';
+import { keyValueModel } from '../../../../sim/check/linearizability/key-value-model.js';
+import { registerModel } from '../../../../sim/check/linearizability/register-model.js';
+import { drawCounterexample } from '../../../../sim/check/linearizability/svg.js';
 import {
-  checkLinearizable,
-  drawCounterexample,
-  keyValueModel,
-  registerModel,
   textModel,
-  type Operation,
   type TextInput,
   type TextOutput,
-} from '../../../../sim/check/linearizability/index.js';
+} from '../../../../sim/check/linearizability/text-model.js';
 
 type TextStep = readonly [
   client: string,

@@ -1,13 +1,13 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
+import { checkLinearizable } from '../../../../sim/check/linearizability/check.js';
+import type { Operation } from '../../../../sim/check/linearizability/history.js';
 import {
-  checkLinearizable,
   textModel,
   textModelFor,
-  type Operation,
   type TextInput,
   type TextOutput,
-} from '../../../../sim/check/linearizability/index.js';
+} from '../../../../sim/check/linearizability/text-model.js';
 import { isLinearizable } from './brute-force.js';
 
 /** Few and short texts, so that puts repeat, begin each other and are appended too. */

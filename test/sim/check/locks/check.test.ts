@@ -1,13 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import {
-  checkLocks,
-  explainLocks,
-  type LockAnswer,
-  type LockOperation,
-  type LockOptions,
-  type LockRequest,
-} from '../../../../sim/check/locks/index.js';
+import { checkLocks, explainLocks, type LockOptions } from '../../../../sim/check/locks/check.js';
+import type { LockAnswer, LockOperation, LockRequest } from '../../../../sim/check/locks/history.js';
 import { drawBelow, streamOf } from '../../../../sim/world/chance.js';
 
 type Step = readonly [

@@ -5,9 +5,9 @@ import {
   checkCare,
   checkHeard,
   checkSaid,
-  createConduct,
+  createRaftHistory,
   noteLeaders,
-  type Conduct,
+  type RaftHistory,
 } from '../../../../sim/store/check/raft/raft-history.js';
 import type { Raft } from '../../../../sim/store/check/raft/group-history.js';
 import { entry, leader, progress, raft, verdictOf } from '../support/states.js';
@@ -21,10 +21,10 @@ const LIMITS = {
   heartbeatIntervalMs: 50,
 };
 
-let conduct: Conduct;
+let raftHistory: RaftHistory;
 
 beforeEach(() => {
-  conduct = createConduct();
+  raftHistory = createRaftHistory();
 });
 
 const heartbeat = (ofTerm: number, commit = 0): Message => ({
@@ -76,13 +76,13 @@ function hear(
   const heard = messages.map(([from, message]) => ({ from: nodeId(from), message }));
   const turn = { events: heard.length + (timerFired ? 1 : 0), timerFired, restartedMs };
   return verdictOf(() => {
-    checkHeard(conduct, before, after, heard, turn, atMs, LIMITS);
-    noteLeaders(conduct, after, heard, atMs);
+    checkHeard(raftHistory, before, after, heard, turn, atMs, LIMITS);
+    noteLeaders(raftHistory, after, heard, atMs);
   });
 }
 
 function say(sender: Raft, message: Message, atMs = 1_000, before: Raft | undefined = sender): string {
-  return verdictOf(() => checkSaid(conduct, before, sender, nodeId(2), message, atMs, LIMITS));
+  return verdictOf(() => checkSaid(raftHistory, before, sender, nodeId(2), message, atMs, LIMITS));
 }
 
 const follower = (ofTerm: number, changes: object = {}): Raft =>
@@ -175,7 +175,7 @@ describe('a follower that hears a leader', () => {
   it('may have granted one before the leader spoke in the same turn', () => {
     const heard = [{ from: nodeId(3), message: heartbeat(1) }];
     checkHeard(
-      conduct,
+      raftHistory,
       follower(1),
       follower(1),
       heard,
@@ -306,10 +306,10 @@ describe('a leader', () => {
   /** One tick of the leader, at which the follower may have answered. */
   const tick = (atMs: number, says: readonly Message[], answers = true): string =>
     verdictOf(() => {
-      for (const message of says) checkSaid(conduct, behind, behind, nodeId(2), message, atMs, LIMITS);
+      for (const message of says) checkSaid(raftHistory, behind, behind, nodeId(2), message, atMs, LIMITS);
       const answer: Message = { type: 'HeartbeatAnswer', term: term(1), round: 0 };
       const heard = answers ? [{ from: nodeId(2), message: answer }] : [];
-      checkCare(conduct, behind, heard, true, atMs, LIMITS);
+      checkCare(raftHistory, behind, heard, true, atMs, LIMITS);
     });
 
   const ticks = (count: number, says: (n: number) => readonly Message[], answers = true): readonly string[] =>

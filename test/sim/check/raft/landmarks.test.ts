@@ -1,15 +1,18 @@
 import { beforeEach, describe, expect, it } from 'vitest';
 import { logIndex, radixSet, term, type PartitionState, type RaftMessage } from '../../../../core/index.js';
 import type { Raft } from '../../../../sim/store/check/raft/group-history.js';
-import { createLandmarks, type Landmarks } from '../../../../sim/store/check/raft/coverage-points.js';
+import {
+  createCoveragePoints,
+  type CoveragePoints,
+} from '../../../../sim/store/check/raft/coverage-points.js';
 import { entry, leader, raft } from '../support/states.js';
 
 let reached: string[];
-let landmarks: Landmarks;
+let coveragePoints: CoveragePoints;
 
 beforeEach(() => {
   reached = [];
-  landmarks = createLandmarks((feature) => void reached.push(feature));
+  coveragePoints = createCoveragePoints((feature) => void reached.push(feature));
 });
 
 const heartbeat = (ofTerm: number): RaftMessage<PartitionState> => ({
@@ -23,7 +26,7 @@ describe('a message in a role', () => {
   it('is noted with how its term relates to that of the node, once a run', () => {
     const node = raft(1, [1], { term: 3, role: 'candidate' });
 
-    for (const ofTerm of [2, 3, 4, 3, 2]) landmarks.received(node, heartbeat(ofTerm));
+    for (const ofTerm of [2, 3, 4, 3, 2]) coveragePoints.received(node, heartbeat(ofTerm));
 
     expect(reached).toEqual([
       'Heartbeat of an older term, as candidate',
@@ -82,7 +85,7 @@ describe('a change of state', () => {
       [],
     ],
   ])('%s is noted as what it is', (_name, before, after, features) => {
-    landmarks.changed(before, after);
+    coveragePoints.changed(before, after);
 
     expect(reached).toEqual(features);
   });

@@ -12,7 +12,11 @@ import {
   type Turn,
 } from '../../../../core/index.js';
 import type { Raft } from '../../../../sim/store/check/raft/group-history.js';
-import { checkLevel, checkVigil, createVigil } from '../../../../sim/store/check/raft/quiescence.js';
+import {
+  checkLevel,
+  checkQuiescenceHistory,
+  createQuiescenceHistory,
+} from '../../../../sim/store/check/raft/quiescence.js';
 import { PropertyBroken } from '../../../../sim/world/world.js';
 import { leader, progress, raft } from '../support/states.js';
 
@@ -115,10 +119,17 @@ describe('the tally of sleeping groups', () => {
   const turn = { now: { monotonic: 0 }, events: [] } as unknown as Turn<NodeEvent>;
 
   function follow(...steps: readonly (readonly [Raft, unknown])[]): void {
-    const vigil = createVigil();
+    const quiescenceHistory = createQuiescenceHistory();
     for (const [state, links] of steps) {
       const groups = radixSet(emptyRadixArray(), 1, { raft: state });
-      checkVigil(vigil, nodeId(2), { groups, links } as unknown as NodeState, turn, 100, () => undefined);
+      checkQuiescenceHistory(
+        quiescenceHistory,
+        nodeId(2),
+        { groups, links } as unknown as NodeState,
+        turn,
+        100,
+        () => undefined,
+      );
     }
   }
 

@@ -3,11 +3,13 @@ import { describe, expect, it } from 'vitest';
 import {
   checkSequences,
   explainSequences,
-  type SequenceAnswer,
-  type SequenceOperation,
   type SequenceOptions,
-  type SequenceRequest,
-} from '../../../../sim/check/sequences/index.js';
+} from '../../../../sim/check/sequences/check.js';
+import type {
+  SequenceAnswer,
+  SequenceOperation,
+  SequenceRequest,
+} from '../../../../sim/check/sequences/history.js';
 import { drawBelow, streamOf } from '../../../../sim/world/chance.js';
 
 type Step = readonly [

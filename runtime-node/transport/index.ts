@@ -1,3 +1,0 @@
-export * from './transport.js';
-
-export type { NodeAuth } from './node-auth.js';

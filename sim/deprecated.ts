@@ -1,0 +1,499 @@
+/** Names that a release exported from `wavetank/sim` and that are not part of the supported API. They keep working. Add none. */
+
+export type {
+  /** @deprecated */ JudgedModel,
+  /** @deprecated */ JudgedKey,
+  /** @deprecated */ JudgeOptions,
+  /** @deprecated */ Judgement,
+} from './check/history-files/judge.js';
+export {
+  /** @deprecated */ guessFormat,
+  /** @deprecated */ type HistoryFormat,
+} from './check/history-files/read.js';
+export type {
+  /** @deprecated */ Outcome,
+  /** @deprecated */ RecordedOperation,
+  /** @deprecated */ Recording,
+} from './check/history-files/recording.js';
+export {
+  /** @deprecated */ beginningWith,
+  /** @deprecated */ toCasRegisterOperations,
+  /** @deprecated */ toRegisterOperations,
+  /** @deprecated */ toTextOperations,
+  /** @deprecated */ type Converted,
+  /** @deprecated */ type FailedCas,
+} from './check/history-files/to-operations.js';
+export { /** @deprecated */ toTransactions } from './check/history-files/to-transactions.js';
+export { /** @deprecated */ UnreadableHistory } from './check/history-files/unreadable.js';
+export type {
+  /** @deprecated */ Anomaly,
+  /** @deprecated */ AnomalyName,
+  /** @deprecated */ CycleClass,
+  /** @deprecated */ CycleName,
+  /** @deprecated */ CycleStep,
+  /** @deprecated */ DependencyKind,
+  /** @deprecated */ IsolationLevel,
+  /** @deprecated */ SingleName,
+} from './check/isolation/anomaly.js';
+export type {
+  /** @deprecated */ IsolationOptions,
+  /** @deprecated */ IsolationResult,
+  /** @deprecated */ IsolationStatistics,
+} from './check/isolation/check.js';
+export {
+  /** @deprecated */ findTransactionProblems,
+  /** @deprecated */ type Element,
+  /** @deprecated */ type HistoryModel,
+  /** @deprecated */ type MicroOperation,
+  /** @deprecated */ type Transaction,
+} from './check/isolation/history.js';
+export { /** @deprecated */ explainAnomalies } from './check/isolation/report.js';
+export type {
+  /** @deprecated */ CheckOptions,
+  /** @deprecated */ CheckResult,
+  /** @deprecated */ KeyResult,
+} from './check/linearizability/check.js';
+export type {
+  /** @deprecated */ BlockedOperation,
+  /** @deprecated */ Counterexample,
+  /** @deprecated */ DescribedContradiction,
+  /** @deprecated */ DescribedOperation,
+} from './check/linearizability/counterexample.js';
+export {
+  /** @deprecated */ findHistoryNotes,
+  /** @deprecated */ findHistoryProblems,
+} from './check/linearizability/history.js';
+export {
+  /** @deprecated */ unconditional,
+  /** @deprecated */ keyValueModel,
+  /** @deprecated */ type KeyValueInput,
+  /** @deprecated */ type KeyValueOutput,
+  /** @deprecated */ type KeyValueState,
+  /** @deprecated */ type SetCondition,
+} from './check/linearizability/key-value-model.js';
+export {
+  /** @deprecated */ determinize,
+  /** @deprecated */ type Contradiction,
+  /** @deprecated */ type Hint,
+  /** @deprecated */ type NondeterministicModel,
+} from './check/linearizability/model.js';
+export {
+  /** @deprecated */ casRegisterModel,
+  /** @deprecated */ type CasRegisterInput,
+  /** @deprecated */ type CasRegisterOutput,
+  /** @deprecated */ type RegisterInput,
+  /** @deprecated */ type RegisterOutput,
+  /** @deprecated */ type RegisterState,
+} from './check/linearizability/register-model.js';
+export { /** @deprecated */ explainCounterexample } from './check/linearizability/report.js';
+export { /** @deprecated */ drawCounterexample } from './check/linearizability/svg.js';
+export {
+  /** @deprecated */ textModel,
+  /** @deprecated */ textModelFor,
+  /** @deprecated */ type TextInput,
+  /** @deprecated */ type TextOutput,
+  /** @deprecated */ type TextState,
+} from './check/linearizability/text-model.js';
+export {
+  /** @deprecated */ checkLocks,
+  /** @deprecated */ explainLocks,
+  /** @deprecated */ type LockOptions,
+  /** @deprecated */ type LockResult,
+  /** @deprecated */ type LockRule,
+  /** @deprecated */ type LockViolation,
+} from './check/locks/check.js';
+export {
+  /** @deprecated */ describeLockOperation,
+  /** @deprecated */ type LockAnswer,
+  /** @deprecated */ type LockOperation,
+  /** @deprecated */ type LockRequest,
+} from './check/locks/history.js';
+export {
+  /** @deprecated */ checkSequences,
+  /** @deprecated */ explainSequences,
+  /** @deprecated */ type SequenceOptions,
+  /** @deprecated */ type SequenceResult,
+  /** @deprecated */ type SequenceRule,
+  /** @deprecated */ type SequenceViolation,
+} from './check/sequences/check.js';
+export {
+  /** @deprecated */ describeSequenceOperation,
+  /** @deprecated */ type SequenceAnswer,
+  /** @deprecated */ type SequenceOperation,
+  /** @deprecated */ type SequenceRequest,
+} from './check/sequences/history.js';
+export type { /** @deprecated */ ExploreVerdict, /** @deprecated */ Progress } from './explore/explore.js';
+export {
+  /** @deprecated */ createFingerprint,
+  /** @deprecated */ put,
+  /** @deprecated */ putBag,
+  /** @deprecated */ putBytes,
+  /** @deprecated */ putNumber,
+  /** @deprecated */ putText,
+  /** @deprecated */ putValue,
+  /** @deprecated */ type Fingerprint,
+} from './explore/fingerprint.js';
+export type {
+  /** @deprecated */ Bounds,
+  /** @deprecated */ Flight,
+  /** @deprecated */ Happened,
+  /** @deprecated */ MachineAction,
+  /** @deprecated */ MachineModel,
+  /** @deprecated */ MachineSpec,
+  /** @deprecated */ Names,
+  /** @deprecated */ Place,
+  /** @deprecated */ Projection,
+  /** @deprecated */ Watch,
+  /** @deprecated */ World as MachineWorld,
+} from './explore/machine-spec.js';
+export {
+  /** @deprecated */ alwaysHolds,
+  /** @deprecated */ eventuallyHolds,
+  /** @deprecated */ sometimesHolds,
+  /** @deprecated */ type Always,
+  /** @deprecated */ type Breach,
+  /** @deprecated */ type Eventually,
+  /** @deprecated */ type Sometimes,
+} from './explore/model.js';
+export {
+  /** @deprecated */ follow,
+  /** @deprecated */ parseSchedule,
+  /** @deprecated */ SCHEDULE_FORMAT,
+  /** @deprecated */ startAfter,
+  /** @deprecated */ type Followed,
+  /** @deprecated */ type Schedule,
+} from './explore/schedule.js';
+export {
+  /** @deprecated */ DEFAULT_SYSTEM_BOUND,
+  /** @deprecated */ recordWay,
+  /** @deprecated */ type SystemBound,
+  /** @deprecated */ type SystemModel,
+} from './explore/system-model.js';
+export type {
+  /** @deprecated */ Target,
+  /** @deprecated */ NetworkFault,
+  /** @deprecated */ FILE_DAMAGES,
+  /** @deprecated */ FileDamage,
+  /** @deprecated */ DiskFault,
+  /** @deprecated */ SWAPPED_DISKS,
+  /** @deprecated */ SwappedDisk,
+  /** @deprecated */ ClockFault,
+  /** @deprecated */ ProcessFault,
+  /** @deprecated */ ClusterFault,
+  /** @deprecated */ MemberFault,
+  /** @deprecated */ changesMembers,
+  /** @deprecated */ destroyed,
+} from './faults/fault.js';
+export {
+  /** @deprecated */ GENERIC_PROFILES as WEATHERS,
+  /** @deprecated */ type GenericProfile as Weather,
+} from './faults/generic-profiles.js';
+export type {
+  /** @deprecated */ NetworkSettings,
+  /** @deprecated */ Decisions,
+  /** @deprecated */ Decision,
+  /** @deprecated */ DiskSettings,
+  /** @deprecated */ ClockSettings,
+  /** @deprecated */ HostSettings,
+  /** @deprecated */ WorkloadSettings,
+  /** @deprecated */ BuggifySettings as BendSettings,
+  /** @deprecated */ CalmSettings,
+  /** @deprecated */ Budgets,
+  /** @deprecated */ machinesOf,
+} from './faults/scenario.js';
+export {
+  /** @deprecated */ type SystemRules,
+  /** @deprecated */ type Systems,
+  /** @deprecated */ type Parsed,
+  /** @deprecated */ scenarioJsonSchema,
+} from './faults/schema.js';
+export { /** @deprecated */ describeProblem, /** @deprecated */ type Problem } from './faults/shape.js';
+export {
+  /** @deprecated */ drawConditions,
+  /** @deprecated */ drawFaults,
+  /** @deprecated */ sizesOf,
+  /** @deprecated */ type FaultKind,
+  /** @deprecated */ type ClusterShape as Shore,
+} from './faults/storm.js';
+export { /** @deprecated */ isRecording } from './recording/format.js';
+export {
+  /** @deprecated */ openRecording,
+  /** @deprecated */ type OpenedRecording,
+  /** @deprecated */ type RecordingOptions,
+} from './recording/open.js';
+export type { /** @deprecated */ RecordingFile } from './recording/segment.js';
+export { /** @deprecated */ failureOf, /** @deprecated */ fatesOf } from './shrink/run.js';
+export {
+  /** @deprecated */ passesOf,
+  /** @deprecated */ shrink,
+  /** @deprecated */ type Fails,
+  /** @deprecated */ type ShrinkProgress,
+  /** @deprecated */ type ShrinkOptions,
+  /** @deprecated */ type ShrinkStep,
+  /** @deprecated */ type Shrunk,
+} from './shrink/shrink.js';
+export {
+  /** @deprecated */ describeSize,
+  /** @deprecated */ sizeOf,
+  /** @deprecated */ type Size,
+} from './shrink/size.js';
+export type {
+  /** @deprecated */ Candidate,
+  /** @deprecated */ Found,
+  /** @deprecated */ Hand,
+  /** @deprecated */ Pass,
+  /** @deprecated */ Steps,
+} from './shrink/steps.js';
+export { /** @deprecated */ describeShrunk } from './shrink/story.js';
+export {
+  /** @deprecated */ createNodeRules,
+  /** @deprecated */ type NodeObserver,
+  /** @deprecated */ type RuleSettings,
+} from './store/check/node-rules.js';
+export {
+  /** @deprecated */ DEFAULT_NODE_BOUND,
+  /** @deprecated */ nodeModel,
+  /** @deprecated */ traceOf,
+  /** @deprecated */ type NodeBound,
+  /** @deprecated */ type NodeModel,
+} from './store/models/node-model.js';
+export {
+  /** @deprecated */ DEFAULT_RAFT_BOUND,
+  /** @deprecated */ raftModel,
+  /** @deprecated */ type RaftBound,
+  /** @deprecated */ type RaftModel,
+} from './store/models/raft/raft-model.js';
+export {
+  /** @deprecated */ MISTAKES,
+  /** @deprecated */ type Mistake,
+} from './store/models/transactions/mistakes.js';
+export {
+  /** @deprecated */ DEFAULT_TRANSACTION_BOUND,
+  /** @deprecated */ transactionModel,
+  /** @deprecated */ type TransactionAction,
+  /** @deprecated */ type TransactionBound,
+  /** @deprecated */ type TransactionWorld,
+} from './store/models/transactions/model.js';
+export {
+  /** @deprecated */ twoPhaseCommit,
+  /** @deprecated */ type TwoPhaseAction,
+  /** @deprecated */ type TwoPhaseState,
+} from './store/models/two-phase-commit.js';
+export { /** @deprecated */ profileOfSeed } from './store/profiles/default-sweep.js';
+export { /** @deprecated */ ALL_PROFILES } from './store/profiles/profiles.js';
+export {
+  /** @deprecated */ describeProfile,
+  /** @deprecated */ profileNames,
+  /** @deprecated */ type ProfileName,
+} from './store/profiles/services.js';
+export { /** @deprecated */ keyValueRules } from './store/schema.js';
+export type {
+  /** @deprecated */ KeyValueScenario,
+  /** @deprecated */ KeyValueSettings,
+  /** @deprecated */ NodeSettings,
+} from './store/settings.js';
+export {
+  /** @deprecated */ recordRun,
+  /** @deprecated */ type KeyValueRunOptions,
+  /** @deprecated */ type KeyValueSystem,
+} from './store/system.js';
+export { /** @deprecated */ withThreads } from './store/threads/scenarios.js';
+export {
+  /** @deprecated */ MAX_THREADS as MOST_THREADS,
+  /** @deprecated */ type ThreadSettings,
+} from './store/threads/settings.js';
+export {
+  /** @deprecated */ describeEffect,
+  /** @deprecated */ describeEvent,
+  /** @deprecated */ describeMessage,
+} from './store/trace/describe.js';
+export { /** @deprecated */ keyValueSubject } from './store/trace/key-value-subject.js';
+export { /** @deprecated */ nodeSubject } from './store/trace/node-subject.js';
+export {
+  /** @deprecated */ divergenceOf,
+  /** @deprecated */ firstDivergence,
+  /** @deprecated */ runOnceOrTwice,
+} from './sweep/determinism.js';
+export { /** @deprecated */ createGuide, /** @deprecated */ type Guide } from './sweep/guide.js';
+export {
+  /** @deprecated */ SWEEP_FORMAT,
+  /** @deprecated */ type SweepReport,
+  /** @deprecated */ type Shard,
+  /** @deprecated */ type Stretch,
+  /** @deprecated */ type SweepFailure,
+  /** @deprecated */ type SweepPlan,
+  /** @deprecated */ beginSweep,
+  /** @deprecated */ SAME_TWICE,
+  /** @deprecated */ type SeedResult,
+  /** @deprecated */ createTally,
+  /** @deprecated */ failureOfSeed,
+  /** @deprecated */ mergeSweeps,
+  /** @deprecated */ joinStretches,
+  /** @deprecated */ remainingSeeds,
+  /** @deprecated */ ENOUGH_SEEDS,
+  /** @deprecated */ neverReached,
+  /** @deprecated */ verdictOf,
+  /** @deprecated */ wouldHaveShown,
+} from './sweep/report.js';
+export { /** @deprecated */ thrownInWords } from './system/authored.js';
+export { /** @deprecated */ chooseProfile } from './system/choose-profile.js';
+export type { /** @deprecated */ Property, /** @deprecated */ Predicate } from './system/properties.js';
+export { /** @deprecated */ systemsOf } from './system/rules.js';
+export type {
+  /** @deprecated */ Verdict,
+  /** @deprecated */ Deployment,
+  /** @deprecated Use `RunContext`. */ RunContext as Desk,
+  /** @deprecated Use `RunHooks`. */ RunHooks as Trial,
+} from './system/system.js';
+export {
+  /** @deprecated */ findCauses,
+  /** @deprecated */ inFlight,
+  /** @deprecated */ linesBehind,
+  /** @deprecated */ requestOf,
+  /** @deprecated */ type Causes,
+  /** @deprecated */ type EventCause,
+  /** @deprecated */ type Sent,
+} from './trace/causes.js';
+export {
+  /** @deprecated */ compareTraces,
+  /** @deprecated */ tellComparison,
+  /** @deprecated */ type Comparison,
+  /** @deprecated */ type NodeParting,
+} from './trace/compare.js';
+export {
+  /** @deprecated */ parseCondition,
+  /** @deprecated */ strikes,
+  /** @deprecated */ type Condition,
+} from './trace/condition/condition.js';
+export { /** @deprecated */ ConditionError } from './trace/condition/lexer.js';
+export {
+  /** @deprecated */ command as debugCommand,
+  /** @deprecated */ complete as debugCompletion,
+  /** @deprecated */ type Completion,
+} from './trace/debugger.js';
+export { /** @deprecated */ tellConditionError } from './trace/debugger/moves.js';
+export {
+  /** @deprecated */ openSession,
+  /** @deprecated */ tellPlace,
+  /** @deprecated */ type Answer,
+  /** @deprecated */ type Session,
+} from './trace/debugger/session.js';
+export type { /** @deprecated */ Drawing, /** @deprecated */ DrawnEntry } from './trace/drawing.js';
+export {
+  /** @deprecated */ toPerfetto,
+  /** @deprecated */ type PerfettoEvent,
+} from './trace/export/perfetto.js';
+export { /** @deprecated */ rangeOf, /** @deprecated */ type Range } from './trace/export/range.js';
+export { /** @deprecated */ SHIVIZ_PATTERN, /** @deprecated */ toShiViz } from './trace/export/shiviz.js';
+export { /** @deprecated */ toSpaceTime } from './trace/export/space-time.js';
+export { /** @deprecated */ tellFailure } from './trace/failure.js';
+export {
+  /** @deprecated */ happenedBefore,
+  /** @deprecated */ vectorClocks,
+  /** @deprecated */ type VectorClocks,
+} from './trace/happened-before.js';
+export {
+  /** @deprecated */ plainSubject,
+  /** @deprecated */ subjectOf,
+  /** @deprecated */ type Description,
+  /** @deprecated */ type PlainSubjectSettings,
+} from './trace/plain-subject.js';
+export {
+  /** @deprecated */ formatTrace,
+  /** @deprecated */ TRACE_FORMAT,
+  /** @deprecated */ type SystemSource,
+  /** @deprecated */ type TraceAbout,
+  /** @deprecated */ type TraceHeader,
+  /** @deprecated */ type TraceLine,
+} from './trace/record.js';
+export {
+  /** @deprecated */ type Parting,
+  /** @deprecated */ type Replay,
+  /** @deprecated */ walkTrace,
+  /** @deprecated */ type Moment,
+  /** @deprecated */ type Walk,
+} from './trace/replay.js';
+export {
+  /** @deprecated */ diffStates,
+  /** @deprecated */ tellDiff,
+  /** @deprecated */ type Change,
+  /** @deprecated */ type DiffLimits,
+  /** @deprecated */ type StateDiff,
+} from './trace/state-diff.js';
+export { /** @deprecated */ hashText, /** @deprecated */ hashValue } from './trace/state-hash.js';
+export { /** @deprecated */ describeFault } from './trace/story/fault-words.js';
+export type {
+  /** @deprecated */ AnyEffect,
+  /** @deprecated */ AnyEvent,
+  /** @deprecated */ AnyMachine,
+  /** @deprecated */ Contents,
+  /** @deprecated */ StateField,
+  /** @deprecated */ SystemSubject,
+  /** @deprecated */ TraceSubject,
+} from './trace/subject.js';
+export { /** @deprecated */ tellMoment } from './trace/tell.js';
+export {
+  /** @deprecated */ buildTimeline,
+  /** @deprecated */ lastLine,
+  /** @deprecated */ lastOfNode,
+  /** @deprecated */ momentAt,
+  /** @deprecated */ nextOfNode,
+  /** @deprecated */ stateAt,
+  /** @deprecated */ stateBefore,
+  /** @deprecated */ type Timeline,
+} from './trace/timeline.js';
+export { /** @deprecated */ unfoldCollection } from './trace/unfold.js';
+export {
+  /** @deprecated */ chainTo,
+  /** @deprecated */ lastChange,
+  /** @deprecated */ tellChain,
+  /** @deprecated */ tellWhy,
+  /** @deprecated */ type Chain,
+  /** @deprecated */ type ChainLink,
+  /** @deprecated */ type FieldChange,
+} from './trace/why.js';
+export { /** @deprecated */ describeProbability } from './why/describe.js';
+export {
+  /** @deprecated */ type ProbabilityOptions,
+  /** @deprecated */ type ProbabilityPoint,
+  /** @deprecated */ type FailureProbability,
+  /** @deprecated */ failureProbability,
+  /** @deprecated */ searchProbability,
+} from './why/probability.js';
+export { /** @deprecated */ startClients } from './workload/clients.js';
+export type { /** @deprecated */ ClientsOf } from './workload/custom.js';
+export type {
+  /** @deprecated */ Client,
+  /** @deprecated */ Clients,
+  /** @deprecated */ Drawn,
+  /** @deprecated */ Load,
+} from './workload/load.js';
+export { /** @deprecated */ streamOf, /** @deprecated */ draw } from './world/chance.js';
+export {
+  /** @deprecated */ type WorldSettings,
+  /** @deprecated */ type World,
+  /** @deprecated */ type Failure,
+  /** @deprecated */ type MachineOf,
+  /** @deprecated */ type SimNode,
+  /** @deprecated */ type Observer,
+  /** @deprecated */ createWorld,
+  /** @deprecated */ nodeOf,
+  /** @deprecated */ nodesInUse,
+  /** @deprecated */ callAt,
+  /** @deprecated */ runWorld,
+  /** @deprecated */ failureBy,
+  /** @deprecated */ arrive,
+  /** @deprecated */ takeTurnWith,
+  /** @deprecated */ armTimer,
+  /** @deprecated */ resumeDisk,
+  /** @deprecated */ crashNode,
+  /** @deprecated */ destroyDisk,
+  /** @deprecated */ swapDisk,
+  /** @deprecated */ rotDisk,
+  /** @deprecated */ startSpare,
+  /** @deprecated */ startNode,
+  /** @deprecated */ reportSpace,
+  /** @deprecated */ pauseNode,
+  /** @deprecated */ wakeNode,
+  /** @deprecated */ ask,
+} from './world/world.js';
