@@ -1,6 +1,6 @@
 import tseslint from 'typescript-eslint';
 
-/** What may never decide anything inside the pure rooms (architecture, sections 1 and 3). */
+/** What may never decide anything in `core` and `sim`. */
 const impureGlobals = [
   'Date',
   'performance',
@@ -58,11 +58,11 @@ const unorderedIteration = [
     message: 'Exponentiation may round differently between engines.',
   },
   { selector: 'AssignmentExpression[operator="**="]', message: 'Exponentiation may round differently.' },
-  { selector: 'ImportExpression', message: 'The pure rooms load nothing at run time.' },
-  { selector: 'AwaitExpression', message: 'The pure rooms never wait.' },
-  { selector: 'FunctionDeclaration[async=true]', message: 'The pure rooms never wait.' },
-  { selector: 'FunctionExpression[async=true]', message: 'The pure rooms never wait.' },
-  { selector: 'ArrowFunctionExpression[async=true]', message: 'The pure rooms never wait.' },
+  { selector: 'ImportExpression', message: 'Pure code loads nothing at run time.' },
+  { selector: 'AwaitExpression', message: 'Pure code never waits.' },
+  { selector: 'FunctionDeclaration[async=true]', message: 'Pure code never waits.' },
+  { selector: 'FunctionExpression[async=true]', message: 'Pure code never waits.' },
+  { selector: 'ArrowFunctionExpression[async=true]', message: 'Pure code never waits.' },
   { selector: "NewExpression[callee.name='WeakSet']", message: 'Object identity must not decide.' },
 ];
 
@@ -77,7 +77,7 @@ const otherActors = {
   message: 'Actors communicate by messages only (core/messages).',
 };
 
-export default tseslint.config(
+const configs = tseslint.config(
   { ignores: ['dist/', 'node_modules/', '.wavetank/', 'my-service/'] },
   ...tseslint.configs.strict,
   {
@@ -112,5 +112,8 @@ export default tseslint.config(
     files: ['core/actors/*/**/*.ts'],
     rules: { 'no-restricted-imports': ['error', { patterns: [outsideCore, otherActors] }] },
   },
-  { files: ['**/*.config.ts', '**/*.d.ts'], rules: { 'no-restricted-exports': 'off' } },
+  { files: ['**/*.config.{js,ts}', '**/*.d.ts'], rules: { 'no-restricted-exports': 'off' } },
 );
+
+// ESLint finds this file through the `eslint.config.js` of each folder. The patterns above are paths from here in either case.
+export default configs.map((config) => ({ ...config, basePath: import.meta.dirname }));

@@ -1,4 +1,4 @@
-// Runs the tests of a built project, with the linters and the format check beside them. Those have a low priority, so they use the time in
+// Runs the standard tier of the tests of a built project, with the linters and the format check beside them. Those have a low priority, so they use the time in
 // which tests wait. Their output comes last. Arguments go to vitest.
 
 import { spawn } from 'node:child_process';
@@ -14,7 +14,7 @@ async function run(script, args, stdio) {
   return { script, code, output };
 }
 
-const tests = run('vitest', ['--mode', 'built', ...process.argv.slice(2)], 'inherit');
+const tests = run('vitest', ['--mode', 'standard', ...process.argv.slice(2)], 'inherit');
 // Processes that start from now on inherit it.
 setPriority(Math.max(getPriority(), constants.priority.PRIORITY_BELOW_NORMAL));
 const results = await Promise.all([tests, run('lint', [], 'pipe'), run('format:check', [], 'pipe')]);

@@ -18,7 +18,7 @@ const PLACES = {
 let eslint: ESLint;
 
 beforeAll(() => {
-  eslint = new ESLint({ cwd: ROOT, overrideConfigFile: '.eslint.config.js' });
+  eslint = new ESLint({ cwd: ROOT });
 });
 
 /** The rules that a snippet breaks. */

@@ -1,17 +1,23 @@
+/**
+ * The mode selects the tests: `quick`, `standard` or `long` for a tier, and `outside` for `test/outside`. With `built` or without a mode,
+ * every file runs in full.
+ */
+
 import { dirname, join, relative, resolve } from 'node:path';
 import { defineConfig, type Plugin } from 'vitest/config';
 import { BaseSequencer, type TestSpecification } from 'vitest/node';
+import { filesOfTier, TIERS } from './tier-files.js';
 
-const ROOT = import.meta.dirname;
+const ROOT = dirname(import.meta.dirname);
 
 /**
- * With `--mode built`, as in `npm test`, tests import the product from `dist/`, and Node loads it itself. Vitest's own loader turns every
- * import into a getter, which makes simulated runs slower. Without the mode, tests import the sources and need no build.
+ * In these modes, tests import the product from `dist/`, and Node loads it itself. Vitest's own loader turns every
+ * import into a getter, which makes simulated runs slower. In other modes, tests import the sources and need no build.
  */
 const built: Plugin = {
   name: 'built',
   enforce: 'pre',
-  apply: (_config, { mode }) => mode === 'built',
+  apply: (_config, { mode }) => ['standard', 'long', 'outside', 'built'].includes(mode),
   resolveId(source, importer) {
     if (importer === undefined || !source.startsWith('.')) return undefined;
     const file = relative(ROOT, resolve(dirname(importer), source));
@@ -31,30 +37,31 @@ class FreezingLast extends BaseSequencer {
   }
 }
 
+function filesOf(mode: string): string[] {
+  const tier = TIERS.find((each) => each === mode);
+  if (tier !== undefined) return [...filesOfTier(ROOT, tier)];
+  return mode === 'outside' ? ['test/outside/*.test.ts'] : ['test/**/*.test.ts', '!test/outside/**'];
+}
+
 const PRELOAD = `--require ${JSON.stringify(join(ROOT, 'test/short-process.cjs'))}`;
 
 /**
  * Tests say what holds, not how fast: the limits below only end a test that hangs. fast-check prints its
  * seed, with the path to the counterexample, when a property fails.
  */
-export default defineConfig({
+export default defineConfig(({ mode }) => ({
+  root: ROOT,
   plugins: [built],
   test: {
     server: { deps: { external: [/\/dist\/(core|sim|runtime-node)\//] } },
-    include: ['test/**/*.test.ts'],
-    // Those in `test/outside` need other people's programs, and have a command of their own.
-    exclude: [
-      ...(process.env['npm_lifecycle_event'] === 'test:outside' ? [] : ['test/outside/**']),
-      'test/bench/**',
-      'node_modules/**',
-      'dist/**',
-    ],
-    setupFiles: ['test/property-seed.ts'],
+    include: filesOf(mode),
+    setupFiles: ['test/setup.ts'],
     pool: 'forks',
     maxWorkers: 2,
     // Tests are short, so cheap compilation counts more than fast code.
     execArgv: ['--max-inlined-bytecode-size-cumulative=100'],
     env: {
+      TEST_TIER: mode,
       NODE_OPTIONS: `${process.env['NODE_OPTIONS'] ?? ''} ${PRELOAD}`,
       // Node parses this file at every start. Tests connect only to their own servers, with their own certificates.
       NODE_EXTRA_CA_CERTS: '',
@@ -65,4 +72,4 @@ export default defineConfig({
     testTimeout: 300_000,
     hookTimeout: 600_000,
   },
-});
+}));
