@@ -6,8 +6,8 @@ import { join } from 'node:path';
 
 import { afterEach, beforeEach, expect, test } from 'vitest';
 
-import type { Blow, InjectedFault } from '../nemesis/plan.js';
-import { runNemesis } from '../nemesis/run.js';
+import type { Blow, InjectedFault } from '../tools/nemesis/plan.js';
+import { runNemesis } from '../tools/nemesis/run.js';
 
 let folder: string;
 

@@ -10,7 +10,7 @@ import { writeFileSync } from 'node:fs';
 import { brotliCompressSync } from 'node:zlib';
 import ts from 'typescript';
 
-import { ROOT } from '../bug-bank/mutant.js';
+import { ROOT } from '../tools/bug-bank/mutant.js';
 import { packedRelease, RELEASE_COMMITS, type ReleaseNumber } from './release.js';
 
 const release = Number(process.argv[2]) as ReleaseNumber;

@@ -3,7 +3,7 @@
 import { execFile } from 'node:child_process';
 import { join } from 'node:path';
 
-import { ROOT } from '../bug-bank/mutant.js';
+import { ROOT } from '../tools/bug-bank/mutant.js';
 
 export const CURRENT = join(ROOT, 'dist/runtime-node/cli/main.js');
 

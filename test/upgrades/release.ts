@@ -6,7 +6,7 @@ import { pathToFileURL } from 'node:url';
 import { brotliDecompressSync } from 'node:zlib';
 
 import type { Release } from '../tools/upgrades/release.js';
-import { ROOT } from '../bug-bank/mutant.js';
+import { ROOT } from '../tools/bug-bank/mutant.js';
 
 /** The commit of each release, by the newest cluster version that it knows. */
 export const RELEASE_COMMITS = { 1: 'd69ba8f', 2: '8f834b8c' } as const;

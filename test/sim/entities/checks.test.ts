@@ -6,7 +6,7 @@ import { defineEntity, type EntityDefinition } from '../../../core/index.js';
 import { timeLimitOf } from '../../../runtime-node/host/time-limit.js';
 import { entitySystem } from '../../../sim/arbitraries/index.js';
 import { parseScenario, runSystem, systemsOf } from '../../../sim/index.js';
-import { first, system as upgraded } from '../../bug-bank/entity-system.js';
+import { first, system as upgraded } from '../../tools/bug-bank/entity-system.js';
 
 type Receive = EntityDefinition<{ n: number }, number, unknown>['receive'];
 

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { run } from '../../../sim/index.js';
-import { BUGS } from '../../bug-bank/bugs.js';
+import { BUGS } from '../../tools/bug-bank/bugs.js';
 import { shrinkMutant } from './shrink-mutant.js';
 
 /** Seeds that find each bug, and the faults and operations of a minimum that was made by hand. */

@@ -1,0 +1,87 @@
+import { readFileSync } from 'node:fs';
+import { describe, expect, it } from 'vitest';
+import { BUGS, LEGAL } from './bugs.js';
+import { applyEdits, hunt, transpile } from './mutant.js';
+import { sweep } from './sweep.js';
+import { DEFAULT_SWEEP, foundBy } from './sweep-record.js';
+
+/**
+ * Every twelfth mistake, if the first ten seeds of the default sweep find it. So a new record of one mistake does not change the others.
+ * `npm run bank -- --recorded` tries all of them.
+ */
+const SAMPLE = BUGS.filter(
+  ({ id }, place) => place % 12 === 0 && (foundBy(DEFAULT_SWEEP, id) ?? Infinity) <= 10,
+);
+
+const MOST_SEEDS = 60;
+const upTo = (count: number): readonly number[] => Array.from({ length: count }, (_, i) => i + 1);
+
+describe('the simulator', () => {
+  it('finds planted mistakes with their recorded seeds', async () => {
+    const seedOf = ({ id }: { readonly id: string }): number => foundBy(DEFAULT_SWEEP, id) ?? 0;
+    const seeds = [...new Set(SAMPLE.map(seedOf))].sort((a, b) => a - b);
+
+    const found = await sweep({ mutants: SAMPLE, seeds, seedOf });
+    // Where the code or the storms have changed since, other seeds find them.
+    const others = SAMPLE.filter((bug) => !found.has(bug));
+    const later = others.length === 0 ? found : await sweep({ mutants: others, seeds: upTo(MOST_SEEDS) });
+
+    expect(others.filter((bug) => !later.has(bug)).map(({ id }) => id)).toEqual([]);
+  });
+
+  it('finds nothing wrong with legal changes', async () => {
+    const found = await sweep({ mutants: LEGAL, seeds: upTo(2) });
+
+    expect([...found].map(([{ id }, { seed, detail }]) => [id, seed, detail])).toEqual([]);
+  });
+});
+
+describe('the bank', () => {
+  // An exception counts as a find, so a broken hunt would find every mistake.
+  it.each(['idle', 'entities', 'upgrades'])(
+    'finds nothing in the unchanged source, under %s',
+    async (profile) => {
+      expect(await hunt({ name: 'nothing', edits: [], profile }, { seeds: [1] })).toBeUndefined();
+    },
+  );
+
+  // Also those without a recorded seed, which nothing else here would miss.
+  it.each([...BUGS, ...LEGAL].map((bug) => [bug.id, bug] as const))('can plant %s', (_id, { edits }) => {
+    for (const file of new Set(edits.map((edit) => edit.file))) {
+      const source = readFileSync(new URL(`../../../${file}`, import.meta.url), 'utf8');
+
+      const planted = applyEdits(file, source, edits);
+
+      expect(planted).not.toBe(source);
+      expect(() => transpile(planted)).not.toThrow();
+    }
+  });
+
+  it('names every bug once', () => {
+    const ids = [...BUGS, ...LEGAL].map(({ id }) => id);
+
+    expect(new Set(ids).size).toBe(ids.length);
+  });
+});
+
+describe('a planted change', () => {
+  const edit = { file: 'a.ts', find: 'one', replace: 'two' };
+
+  it('is refused when its text is not there', () => {
+    const plant = (): string => applyEdits('a.ts', 'three', [edit]);
+
+    expect(plant).toThrow('stands 0 times in a.ts');
+  });
+
+  it('is refused when its text is there twice', () => {
+    const plant = (): string => applyEdits('a.ts', 'one one', [edit]);
+
+    expect(plant).toThrow('stands 2 times in a.ts');
+  });
+
+  it('is put in literally, whatever signs it holds', () => {
+    const planted = applyEdits('a.ts', 'say one', [{ ...edit, replace: '$& $1' }]);
+
+    expect(planted).toBe('say $& $1');
+  });
+});

@@ -1,0 +1,338 @@
+/**
+ * A mutant: the core and the simulator with a change planted in a copy of their source, and what a sweep makes of it.
+ *
+ * The copy is transpiled without a type check, so that a change may be as crude as it likes, into a folder of its own
+ * and run in a process of its own: a mutant that hangs or eats memory harms nobody.
+ */
+
+import { spawn } from 'node:child_process';
+import {
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
+import { tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
+import { fileURLToPath, pathToFileURL } from 'node:url';
+import { transformSync } from 'rolldown/utils';
+import { SHORT_SWEEP_FLAGS } from '../../../runtime-node/cli/sim/sim-engine.js';
+import { ALL_PROFILES, type RaftBound } from '../../../sim/index.js';
+
+export const ROOT = fileURLToPath(
+  new URL(import.meta.url.includes('/dist/') ? '../../../../' : '../../../', import.meta.url),
+);
+const ENTITY_SYSTEM = 'test/tools/bug-bank/entity-system';
+const UPGRADES = 'test/tools/upgrades';
+const RELEASES = JSON.stringify(pathToFileURL(join(ROOT, 'dist/test/upgrades/release.js')).href);
+export const TIMEOUT_MS = 120_000;
+const ROOMS = ['core', 'sim'] as const;
+
+/** One replacement in one file. `find` must stand there exactly once, or the mutant is out of date. */
+export interface Edit {
+  readonly file: string;
+  readonly find: string;
+  readonly replace: string;
+}
+
+export interface Mutant {
+  /** What is changed, as the end of a sentence. */
+  readonly name: string;
+  readonly edits: readonly Edit[];
+  /** The profile in which it is hunted, or `entities` or `upgrades` for their systems; the default sweep of the store when absent. */
+  readonly profile?: string;
+}
+
+/** Whether it is hunted in the default sweep of another system than the store. */
+export function hasOwnSystem({ profile }: Mutant): boolean {
+  return profile === 'entities' || profile === 'upgrades';
+}
+
+export interface Found {
+  readonly seed: number;
+  /** Of the mutant's process alone. */
+  readonly seconds: number;
+  readonly property: string;
+  readonly detail: string;
+}
+
+export interface Hunt {
+  /** The seeds that are run, in this order, until one fails. */
+  readonly seeds: readonly number[];
+  /** Scenarios chosen by a guide instead: the seeds then only count them, from the first on. */
+  readonly guided?: boolean;
+  /** A process that is silent for so long over one seed hangs, and that is a failure too. */
+  readonly patienceMs?: number;
+}
+
+/** The first seed under which the mutant breaks something; undefined when it survives all of them. */
+export async function hunt(
+  mutant: Mutant,
+  { seeds, guided = false, patienceMs = TIMEOUT_MS }: Hunt,
+): Promise<Found | undefined> {
+  const folder = writeMutant(mutant.edits);
+  try {
+    const words = [guided ? 'guided' : 'plain', mutant.profile ?? ALL_PROFILES, ...seeds.map(String)];
+    return (await runSeeds(folder, words, seeds, patienceMs)).found;
+  } finally {
+    rmSync(folder, { recursive: true, force: true });
+  }
+}
+
+export interface SeedCost {
+  readonly seed: number;
+  /** The CPU time that the process had used before the run, and after it. */
+  readonly fromSeconds: number;
+  readonly seconds: number;
+  readonly events: number;
+}
+
+/** What each seed costs in a fresh process with the built simulator, which `wavetank sim` runs. @throws Error when one of them fails. */
+export async function timeSeeds(profile: string, seeds: readonly number[]): Promise<readonly SeedCost[]> {
+  const folder = mkdtempSync(join(tmpdir(), 'wavetank-timing-'));
+  try {
+    symlinkSync(join(ROOT, 'dist/sim'), join(folder, 'sim'), 'dir');
+    writeFileSync(join(folder, 'package.json'), '{"type":"module"}\n');
+    writeFileSync(join(folder, 'main.js'), RUNNER);
+    const { costs, found } = await runSeeds(
+      folder,
+      ['plain', profile, ...seeds.map(String)],
+      seeds,
+      TIMEOUT_MS,
+    );
+    if (found !== undefined) throw new Error(`seed ${found.seed} fails without a mistake: ${found.detail}`);
+    return costs;
+  } finally {
+    rmSync(folder, { recursive: true, force: true });
+  }
+}
+
+/** What is explored of a mutant's Raft; what is not said is as in `DEFAULT_RAFT_BOUND`. */
+export interface Search {
+  readonly bound: Partial<RaftBound>;
+  /** Steps that lead to where the exploration starts; from the beginning when absent. */
+  readonly after?: readonly string[];
+  readonly maxStates: number;
+}
+
+export interface Explored {
+  readonly verdict: 'holds' | 'broken' | 'unknown';
+  readonly states: number;
+  readonly generated: number;
+  readonly depth: number;
+  readonly seconds: number;
+  readonly breach?: { readonly property: string; readonly detail: string };
+  /** The shortest way from where the exploration started. */
+  readonly steps?: readonly string[];
+}
+
+/** Explores a mutant's Raft, breadth-first, in a process of its own. */
+export async function exploreMutant(mutant: Mutant, search: Search): Promise<Explored> {
+  const folder = writeMutant(mutant.edits);
+  try {
+    return await runExplorer(folder, search);
+  } finally {
+    rmSync(folder, { recursive: true, force: true });
+  }
+}
+
+function runExplorer(folder: string, search: Search): Promise<Explored> {
+  return new Promise((resolve, reject) => {
+    const child = spawn(process.execPath, [join(folder, 'explore.js'), JSON.stringify(search)], {
+      stdio: ['ignore', 'pipe', 'pipe'],
+    });
+    let output = '';
+    let complaints = '';
+    child.stdout.setEncoding('utf8').on('data', (text: string) => (output += text));
+    child.stderr.setEncoding('utf8').on('data', (text: string) => (complaints += text));
+    child.on('error', reject);
+    child.on('close', (code) => {
+      if (code === 0) resolve(JSON.parse(output) as Explored);
+      else reject(new Error(`the mutant was not explored: ${complaints}`));
+    });
+  });
+}
+
+/** The text of a file with the edits that are meant for it. */
+export function applyEdits(file: string, source: string, edits: readonly Edit[]): string {
+  let text = source;
+  for (const { file: target, find, replace } of edits) {
+    if (target !== file) continue;
+    const places = text.split(find).length - 1;
+    if (places !== 1) {
+      throw new Error(
+        `the text to be changed stands ${places} times in ${file}, not once; has the code moved on?\n${find}`,
+      );
+    }
+    text = text.replace(find, () => replace);
+  }
+  return text;
+}
+
+/** Writes the mutant into a folder of its own, with `runner` as what its process does. Gives the folder. */
+export function writeMutant(edits: readonly Edit[], runner = RUNNER): string {
+  for (const { file } of edits) {
+    if (!scripts().has(file)) throw new Error(`there is no ${file} to be changed`);
+  }
+  const edited = new Set(edits.map(({ file }) => file));
+  const folder = writeFolder((file, { source, script }) =>
+    edited.has(file) ? transpile(applyEdits(file, source, edits)) : script,
+  );
+  // These systems must import the changed code, so they are copied too.
+  const upgrades = readdirSync(join(ROOT, UPGRADES)).map((name) => `${UPGRADES}/${name}`);
+  for (const file of [`${ENTITY_SYSTEM}.ts`, ...upgrades]) {
+    const target = join(folder, file.replace(/\.ts$/, '.js'));
+    mkdirSync(dirname(target), { recursive: true });
+    writeFileSync(target, transpile(readFileSync(join(ROOT, file), 'utf8')));
+  }
+  writeFileSync(join(folder, 'main.js'), runner);
+  writeFileSync(join(folder, 'explore.js'), EXPLORER);
+  return folder;
+}
+
+/** Writes the core and the simulator into a new folder, each file as `scriptOf` has it. */
+export function writeFolder(scriptOf: (file: string, sound: Sound) => string): string {
+  const folder = mkdtempSync(join(tmpdir(), 'wavetank-mutant-'));
+  for (const [file, sound] of scripts()) {
+    const target = join(folder, file.replace(/\.ts$/, '.js'));
+    mkdirSync(dirname(target), { recursive: true });
+    writeFileSync(target, scriptOf(file, sound));
+  }
+  symlinkSync(join(ROOT, 'node_modules'), join(folder, 'node_modules'), 'dir');
+  writeFileSync(join(folder, 'package.json'), '{"type":"module"}\n');
+  return folder;
+}
+
+/** A file of our source, and what is run of it. */
+export interface Sound {
+  readonly source: string;
+  readonly script: string;
+}
+
+let cached: ReadonlyMap<string, Sound> | undefined;
+
+/** The core and the simulator, by file. */
+export function scripts(): ReadonlyMap<string, Sound> {
+  cached ??= new Map(
+    ROOMS.flatMap((room) =>
+      readdirSync(join(ROOT, room), { recursive: true, encoding: 'utf8' })
+        .filter((name) => name.endsWith('.ts') && !name.endsWith('.d.ts'))
+        .map((name) => {
+          const file = `${room}/${name.replaceAll('\\', '/')}`;
+          const source = readFileSync(join(ROOT, file), 'utf8');
+          return [file, { source, script: transpile(source) }] as const;
+        }),
+    ),
+  );
+  return cached;
+}
+
+export function transpile(source: string): string {
+  const { code, errors } = transformSync('module.ts', source, {
+    tsconfig: false,
+    typescript: { onlyRemoveTypeImports: true },
+  });
+  if (errors.length > 0) throw new Error(errors.map(({ message }) => message).join('\n'));
+  return code;
+}
+
+/**
+ * Runs in the mutant's own process: one line of JSON for each seed, and an end at the first failure. A run that needs
+ * more events than any scenario of its kind may have hangs in virtual time, however fast it does so.
+ */
+const RUNNER = `
+import { createGuide, keyValueSystem, runSystem, scenarioOf } from './sim/index.js';
+const say = (line) => process.stdout.write(JSON.stringify(line) + '\\n');
+const [way, profile, ...seeds] = process.argv.slice(2);
+const tried = profile === 'entities'
+  ? (await import('./${ENTITY_SYSTEM}.js')).system
+  : profile === 'upgrades'
+  ? (await import('./${UPGRADES}/system.js')).upgradeSystem(await (await import(${RELEASES})).loadRelease(2))
+  : { ...keyValueSystem(), storm: (seed) => scenarioOf(profile, seed) };
+const guide = way === 'guided' ? createGuide(tried, Number(seeds[0])) : undefined;
+const used = () => (process.cpuUsage().user + process.cpuUsage().system) / 1e6;
+let number = 0;
+for (const seed of seeds.map(Number)) {
+  const fromSeconds = used();
+  let failure, events;
+  number += 1;
+  try {
+    const scenario = guide === undefined ? tried.storm(seed) : guide.next(number);
+    const report = runSystem(tried, scenario);
+    guide?.learn(scenario, report);
+    events = report.events;
+    if (report.verdict === 'invalid') failure = report.failure;
+    else if (report.verdict === 'unknown' && report.excuse?.includes('events')) {
+      failure = { property: 'no end', detail: report.excuse };
+    }
+  } catch (error) {
+    failure = { property: 'exception', detail: String(error?.stack ?? error) };
+  }
+  say({ seed, fromSeconds, seconds: used(), events, property: failure?.property, detail: failure?.detail });
+  if (failure !== undefined) break;
+}
+`;
+
+/** Runs in the mutant's own process, too. */
+const EXPLORER = `
+import { DEFAULT_RAFT_BOUND, explore, raftModel, startAfter } from './sim/index.js';
+const { bound, after, maxStates } = JSON.parse(process.argv[2]);
+const whole = raftModel({ ...DEFAULT_RAFT_BOUND, ...bound });
+const model = after === undefined ? whole : startAfter(whole, after);
+const startedAt = performance.now();
+const result = explore(model, { order: 'breadth', maxStates });
+const { verdict, states, generated, depth, breach, counterexample } = result;
+const seconds = Math.round(performance.now() - startedAt) / 1000;
+const steps = counterexample?.map((action) => model.describe(action));
+process.stdout.write(JSON.stringify({ verdict, states, generated, depth, seconds, breach, steps }));
+`;
+
+function runSeeds(
+  folder: string,
+  words: readonly string[],
+  seeds: readonly number[],
+  patienceMs: number,
+): Promise<{ readonly costs: readonly SeedCost[]; readonly found: Found | undefined }> {
+  return new Promise((resolve, reject) => {
+    const child = spawn(process.execPath, [...SHORT_SWEEP_FLAGS, join(folder, 'main.js'), ...words], {
+      stdio: ['ignore', 'pipe', 'pipe'],
+    });
+    let output = '';
+    let complaints = '';
+    let hung = false;
+    const giveUp = (): void => {
+      hung = true;
+      child.kill('SIGKILL');
+    };
+    let alarm = setTimeout(giveUp, patienceMs);
+    child.stdout.setEncoding('utf8').on('data', (text: string) => {
+      output += text;
+      clearTimeout(alarm);
+      alarm = setTimeout(giveUp, patienceMs);
+    });
+    child.stderr.setEncoding('utf8').on('data', (text: string) => (complaints += text));
+    child.on('error', reject);
+    child.on('close', (code) => {
+      clearTimeout(alarm);
+      const lines = output
+        .split('\n')
+        .slice(0, -1)
+        .map((line) => JSON.parse(line) as SeedCost & Partial<Found>);
+      const end = (found: Found | undefined): void => resolve({ costs: lines, found });
+      const failed = lines.find((line): line is SeedCost & Found => line.property !== undefined);
+      if (failed !== undefined || (!hung && code === 0)) return end(failed);
+      const seed = seeds[lines.length];
+      if (seed === undefined || (lines.length === 0 && !hung))
+        return reject(new Error(`the mutant in ${folder} did not run: ${complaints}`));
+      end({
+        seed,
+        seconds: lines.at(-1)?.seconds ?? 0,
+        property: hung ? 'hang' : 'crash',
+        detail: complaints,
+      });
+    });
+  });
+}

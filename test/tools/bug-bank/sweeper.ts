@@ -1,0 +1,84 @@
+/**
+ * What the process does that holds all planted mistakes (`together.ts`, which copies this file beside them): the default sweep, seed after
+ * seed, first with the sound source and then with every mistake that makes a difference there and was not found yet.
+ */
+
+import { run, scenarioOf, ALL_PROFILES } from '../../../sim/index.js';
+import { partedAtStart, partedIn, planted } from './planted.js';
+
+/** What the process is told: the next seeds, and the mistakes that are hunted. */
+export interface SweepOrder {
+  readonly seeds: readonly number[];
+  readonly mistakes: readonly number[];
+  /** Of the first seed: those that have been tried already. */
+  readonly tried: readonly number[];
+  /** The one seed under which each mistake is tried, by its place in `mistakes`; under all of them when absent. */
+  readonly only?: readonly number[];
+}
+
+/** What it tells, one line of JSON each. */
+export type SweepNews =
+  /** They cannot be hunted here. */
+  | { readonly type: 'apart'; readonly mistakes: readonly number[] }
+  | {
+      readonly type: 'seed';
+      readonly seed: number;
+      /** What is wrong with the sound source under this seed, which then says nothing about mistakes. */
+      readonly unsound?: string;
+      /** How many mistakes make a difference. */
+      readonly parted: number;
+    }
+  | { readonly type: 'trying'; readonly seed: number; readonly mistake: number }
+  | {
+      readonly type: 'found';
+      readonly seed: number;
+      readonly mistake: number;
+      readonly property: string;
+      readonly detail: string;
+      readonly events?: number;
+    }
+  | { readonly type: 'end' };
+
+const say = (news: SweepNews): void => void process.stdout.write(`${JSON.stringify(news)}\n`);
+
+/** What a run breaks; undefined for a sound one. More events than any scenario of its kind may have are a run without end. */
+function breachOf(
+  seed: number,
+): { readonly property: string; readonly detail: string; readonly events?: number } | undefined {
+  try {
+    const { verdict, failure, excuse, events } = run(scenarioOf(ALL_PROFILES, seed));
+    if (verdict === 'invalid')
+      return failure && { property: failure.property, detail: failure.detail, events };
+    return excuse?.includes('events') === true ? { property: 'no end', detail: excuse, events } : undefined;
+  } catch (error) {
+    return { property: 'exception', detail: error instanceof Error ? String(error.stack) : String(error) };
+  }
+}
+
+const order = JSON.parse(process.argv[2] ?? '') as SweepOrder;
+const open = new Set(order.mistakes);
+const seedOf = new Map(order.mistakes.map((mistake, i) => [mistake, order.only?.[i]]));
+const atStart = partedAtStart();
+if (atStart.size > 0) say({ type: 'apart', mistakes: [...atStart] });
+for (const mistake of atStart) open.delete(mistake);
+
+for (const [place, seed] of order.seeds.entries()) {
+  if (open.size === 0) break;
+  let unsound: string | undefined;
+  const here =
+    order.only === undefined ? open : new Set([...open].filter((mistake) => seedOf.get(mistake) === seed));
+  const parted = partedIn(here, () => (unsound = breachOf(seed)?.property));
+  say({ type: 'seed', seed, parted: parted.size, ...(unsound === undefined ? {} : { unsound }) });
+  if (unsound !== undefined) continue;
+  for (const mistake of parted) {
+    if (place === 0 && order.tried.includes(mistake)) continue;
+    say({ type: 'trying', seed, mistake });
+    planted.number = mistake;
+    const breach = breachOf(seed);
+    planted.number = 0;
+    if (breach === undefined) continue;
+    open.delete(mistake);
+    say({ type: 'found', seed, mistake, ...breach });
+  }
+}
+say({ type: 'end' });

@@ -1,0 +1,39 @@
+import { rmSync } from 'node:fs';
+import { join } from 'node:path';
+import { pathToFileURL } from 'node:url';
+import { expect, it } from 'vitest';
+import { ALL_PROFILES, profileOfSeed, type run, type scenarioOf } from '../../../sim/index.js';
+import { BUGS } from './bugs.js';
+import type { partedIn, planted } from './planted.js';
+import { writeTogether } from './together.js';
+
+/** A short one, in which no client asks for anything. */
+const SEED = Array.from({ length: 150 }, (_, i) => profileOfSeed(i + 1)).indexOf('idle') + 1;
+/** So many mistakes are planted, one from each part of the bank. */
+const SAMPLE = BUGS.filter((_, place) => place % 40 === 3);
+
+it('is the same run with a mistake of which no probe notes anything', async () => {
+  const { folder, apart } = writeTogether(SAMPLE);
+  try {
+    const load = (file: string): Promise<unknown> => import(pathToFileURL(join(folder, file)).href);
+    const choice = (await load('test/tools/bug-bank/planted.js')) as {
+      partedIn: typeof partedIn;
+      planted: typeof planted;
+    };
+    const sim = (await load('sim/index.js')) as { run: typeof run; scenarioOf: typeof scenarioOf };
+    const hashOf = (mistake: number): string => {
+      choice.planted.number = mistake;
+      return sim.run(sim.scenarioOf(ALL_PROFILES, SEED)).hash;
+    };
+    const all = SAMPLE.map((_, i) => i + 1).filter((number) => !apart.includes(number));
+
+    const parted = choice.partedIn(new Set(all), () => hashOf(-1));
+    const same = all.filter((number) => !parted.has(number));
+
+    expect(same.length).toBeGreaterThan(0);
+    expect(parted.size).toBeGreaterThan(0);
+    expect(new Set(same.map(hashOf))).toEqual(new Set([hashOf(0)]));
+  } finally {
+    rmSync(folder, { recursive: true, force: true });
+  }
+});

@@ -1,0 +1,105 @@
+/**
+ * A step of `npm run build`: makes the JavaScript of `core` and `sim`, for which tsc writes only the types.
+ *
+ * Their code goes into a few bundles. Node loads those faster than hundreds of modules, and V8 runs them faster. Each module keeps a
+ * file in `dist`, which exports its names from the bundle.
+ */
+
+import { readdirSync } from 'node:fs';
+import { join, relative } from 'node:path';
+import { build, type Plugin } from 'rolldown';
+
+const ROOT = join(import.meta.dirname, '../../../..');
+const FOLDERS = ['core', 'sim'];
+const LIBRARY = /^[@a-z](?!:)/i;
+
+/**
+ * A module goes into the bundle of the first user that imports it, directly or not. So a client does not load the whole core, and a
+ * node does not load the simulator. A module that none of them imports stays in its own file.
+ */
+const USERS = {
+  client: [
+    'runtime-node/client/index.ts',
+    'runtime-node/cli/cluster/status.ts',
+    'runtime-node/cli/cluster/up.ts',
+  ],
+  node: ['runtime-node/store/server.ts'],
+  simulator: ['sim/index.ts'],
+};
+
+/** The name of the bundle, by the path of a module. */
+async function planBundles(): Promise<ReadonlyMap<string, string>> {
+  const imports = new Map<string, readonly string[]>();
+  await build({
+    cwd: ROOT,
+    input: Object.values(USERS)
+      .flat()
+      .map((file) => join(ROOT, file)),
+    external: (id) => id.startsWith('node:') || LIBRARY.test(id),
+    plugins: [{ name: 'imports', moduleParsed: ({ id, importedIds }) => void imports.set(id, importedIds) }],
+    write: false,
+  });
+  const bundles = new Map<string, string>();
+  for (const [user, files] of Object.entries(USERS)) {
+    const reached = new Set(files.map((file) => join(ROOT, file)));
+    for (const id of reached) {
+      for (const imported of imports.get(id) ?? []) reached.add(imported);
+      const folder = FOLDERS.find((name) => id.startsWith(join(ROOT, name, '/')));
+      if (folder !== undefined && !bundles.has(id)) bundles.set(id, `${folder}/${user}.bundle`);
+    }
+  }
+  return bundles;
+}
+
+/**
+ * V8 looks up an exported function at every call, but takes any other function of the same file for a constant. So a bundle exports copies
+ * of its names. No module exports a variable that changes.
+ */
+const exportCopies: Plugin = {
+  name: 'export-copies',
+  renderChunk(code, { isEntry }) {
+    const exported = /^export \{ (.*) \};\s*$/m.exec(code);
+    if (isEntry || exported === null) return null;
+    const copies = (exported[1] ?? '').split(', ').map((item) => {
+      const [local, name = local] = item.split(' as ');
+      return { declaration: `var ${local}$$${name} = ${local};`, item: `${local}$$${name} as ${name}` };
+    });
+    const lines = [
+      ...copies.map(({ declaration }) => declaration),
+      `export { ${copies.map(({ item }) => item).join(', ')} };`,
+    ];
+    // Only the last line changes, so the source map stays right.
+    return { code: code.replace(exported[0], () => lines.join('\n')), map: null };
+  },
+};
+
+const modules = FOLDERS.flatMap((folder) =>
+  readdirSync(join(ROOT, folder), { recursive: true, encoding: 'utf8' })
+    .filter((name) => name.endsWith('.ts') && !name.endsWith('.d.ts'))
+    .map((name) => join(ROOT, folder, name)),
+).sort();
+const bundles = await planBundles();
+// A group also takes what its modules import, unless an earlier group has it.
+const groups = Object.keys(USERS)
+  .flatMap((user) => FOLDERS.map((folder) => `${folder}/${user}.bundle`))
+  .map((name) => ({ name, test: (id: string): boolean => bundles.get(id) === name }));
+
+await build({
+  cwd: ROOT,
+  input: Object.fromEntries(modules.map((file) => [relative(ROOT, file).replace(/\.ts$/, ''), file])),
+  platform: 'neutral',
+  external: LIBRARY,
+  preserveEntrySignatures: 'strict',
+  plugins: [exportCopies],
+  output: {
+    dir: join(ROOT, 'dist'),
+    chunkFileNames: '[name].js',
+    codeSplitting: { groups },
+    minifyInternalExports: false,
+    comments: false,
+    sourcemap: true,
+    sourcemapExcludeSources: true,
+    // Unlike a `const`, a `var` needs no check that it is initialized.
+    topLevelVar: true,
+  },
+});

@@ -1,0 +1,72 @@
+/** A step of `npm run build`: puts the compiled page, its worker and its style into one file. */
+
+import { createHash } from 'node:crypto';
+import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { basename, join } from 'node:path';
+import { rolldown, type Plugin } from 'rolldown';
+import { readCatalog } from '../../../runtime-node/gallery/catalog.js';
+
+const BUILT = join(import.meta.dirname, '../../../runtime-node/page');
+const SOURCES = join(BUILT, '../../../runtime-node/page/browser');
+const libraries = new Set<string>();
+
+const catalog = await readCatalog();
+
+/** Makes the module `wavetank:gallery`, which has the systems, notes and saved failures of all bugs. */
+const gallery: Plugin = {
+  name: 'gallery',
+  resolveId: (id) => (id === 'wavetank:gallery' ? '\0gallery' : null),
+  load(id) {
+    if (id !== '\0gallery') return null;
+    const imports = catalog.map(
+      ({ systemFile }, i) => `import { system as system${i} } from ${JSON.stringify(systemFile)};`,
+    );
+    const bugs = catalog.map(({ notes, variant, scenarioFile }, i) => {
+      const scenario: unknown = existsSync(scenarioFile)
+        ? JSON.parse(readFileSync(scenarioFile, 'utf8'))
+        : undefined;
+      return `{ system: system${i}, ...${JSON.stringify({ notes, variant, scenario })} }`;
+    });
+    return `${imports.join('\n')}\nexport const GALLERY = [${bugs.join(',\n')}];`;
+  },
+};
+
+async function bundle(entry: string, define: Record<string, string> = {}): Promise<string> {
+  const build = await rolldown({
+    input: join(BUILT, 'browser', entry),
+    platform: 'browser',
+    transform: { define },
+    plugins: [gallery],
+  });
+  const [{ code, moduleIds }] = (await build.generate({ format: 'iife', minify: true })).output;
+  await build.close();
+  for (const id of moduleIds) {
+    const folder = /^.*node_modules[/\\](@[^/\\]+[/\\])?[^/\\]+/.exec(id)?.[0];
+    if (folder !== undefined) libraries.add(folder);
+  }
+  return code;
+}
+
+/** The licences of the libraries ask that their text comes with every copy. */
+function licenceOf(folder: string): string {
+  const file = readdirSync(folder).find((name) => /^licen[cs]e/i.test(name));
+  const text = readFileSync(join(folder, file ?? 'README.md'), 'utf8');
+  return `${basename(folder)}\n\n${file === undefined ? text.slice(text.lastIndexOf('Copyright')) : text}`;
+}
+
+const page = await bundle('main.js', {
+  WORKER_CODE: JSON.stringify(await bundle('worker.js')),
+  GALLERY_MENU: JSON.stringify(catalog.map(({ notes: { id, about } }) => ({ id, about }))),
+});
+const script = page.replace(/<(?=\/?script|!--)/gi, '\\x3c');
+const parts: Readonly<Record<string, string>> = {
+  SCRIPT_HASH: createHash('sha256').update(script).digest('base64'),
+  '<!-- style -->': `<style>${readFileSync(join(SOURCES, 'style.css'), 'utf8')}</style>`,
+  '<!-- script -->': `<script>${script}</script>`,
+  '<!-- licences -->': `<!--\n${[...libraries].map(licenceOf).join('\n').replaceAll('-->', '')}-->`,
+};
+const template = readFileSync(join(SOURCES, 'index.html'), 'utf8');
+writeFileSync(
+  join(BUILT, 'index.html'),
+  template.replace(/SCRIPT_HASH|<!-- \w+ -->/g, (name) => parts[name] ?? name),
+);

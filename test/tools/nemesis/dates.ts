@@ -1,0 +1,21 @@
+/** Whether new writes have the right date, in every partition: clocks that were wrong are right again. */
+
+import { createClient } from '../../../runtime-node/client/index.js';
+
+const KEYS = 24;
+/** Far above what the clocks of one machine and a slow answer make, and far below any wrong clock of a nemesis. */
+const MOST_APART_MS = 4_000;
+
+/** @returns what is wrong, in words; undefined when nothing is. */
+export async function wrongDate(endpoints: readonly string[]): Promise<string | undefined> {
+  await using client = createClient({ endpoints, timeoutMs: 30_000 });
+  for (let i = 0; i < KEYS; i += 1) {
+    const key = `nemesis-date-${i}/key`;
+    const askedAt = Date.now();
+    const { lastModified } = await client.keys.set(key, 'x');
+    const wall = lastModified?.wall ?? Number.NaN;
+    if (wall >= askedAt - MOST_APART_MS && wall <= Date.now() + MOST_APART_MS) continue;
+    return `a write of ${new Date(askedAt).toISOString()} has the date ${new Date(wall).toISOString()} (key ${key})`;
+  }
+  return undefined;
+}

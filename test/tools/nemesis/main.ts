@@ -1,0 +1,133 @@
+/**
+ * `npm run nemesis -- --kills 50 --seed 1`: kills, pauses and restarts real processes under load, cuts their links, loses and
+ * damages their disks and sets their clocks, and says whether the cluster kept every promise.
+ */
+
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { Command } from 'commander';
+import { wholeNumber } from '../../../runtime-node/cli/shared/arguments.js';
+import { createMeter } from '../../../runtime-node/cli/shared/progress.js';
+import { runNemesis, type NemesisResult } from './run.js';
+
+interface Flags {
+  readonly kills: number;
+  readonly minutes: number;
+  readonly seed: number;
+  readonly keep?: string;
+  readonly record?: string;
+  readonly backups?: boolean;
+  readonly ranges?: boolean;
+  readonly threads?: number;
+  readonly json?: boolean;
+}
+
+const command = new Command('nemesis')
+  .description(
+    'strike the processes, disks, clocks and links of a three-node cluster under load, and check what its clients saw',
+  )
+  .option('--kills <count>', 'so many processes are killed', wholeNumber('--kills', 1), 50)
+  .option('--minutes <count>', 'it goes on for so long at least', wholeNumber('--minutes', 0), 0)
+  .option('--seed <number>', 'of the order of the blows and of what clients ask', wholeNumber('--seed', 0), 1)
+  .option('--keep <folder>', 'where the histories are written if anything is wrong (default: a new folder)')
+  .option('--record <folder>', 'the nodes record there, and the recording must replay to their states')
+  .option(
+    '--backups',
+    'take backups meanwhile; restored to 1 and 5 nodes, the last must equal the store at its time',
+  )
+  .option(
+    '--ranges',
+    'five nodes with three replicas of each partition; ranges split and merge, replicas move, a sixth node joins',
+  )
+  .option(
+    '--threads <count>',
+    'of each node; partitions move between them at random',
+    wholeNumber('--threads', 2),
+  )
+  .option('--json', 'print the result as one JSON object')
+  .addHelpText('after', '\nExit codes: 0 every promise was kept, 1 one was not, 2 bad arguments.')
+  .exitOverride((error) => process.exit(error.exitCode === 0 ? 0 : 2))
+  .action(main);
+await command.parseAsync();
+
+async function main({
+  kills,
+  minutes,
+  seed,
+  keep,
+  record,
+  backups,
+  ranges = false,
+  threads,
+  json = false,
+}: Flags): Promise<void> {
+  const meter = createMeter(json);
+  const keepIn = keep ?? join(tmpdir(), `wavetank-nemesis-seed-${seed}-${process.pid}`);
+  const result = await runNemesis({
+    seed,
+    kills,
+    forMs: minutes * 60_000,
+    keepIn,
+    ranges,
+    threads,
+    ...(record === undefined ? {} : { record: { folder: record, seconds: 40 } }),
+    ...(backups === true ? { restoreTo: [1, 5] } : {}),
+    onBlow: (now) =>
+      meter.show(
+        (seconds) =>
+          `${now.kills}/${kills} kills, ${now.blows} blows, ${now.operations} operations, ` +
+          `${Math.round(seconds)} s: ${now.blow}`,
+      ),
+  });
+  meter.finish();
+  process.stdout.write(json ? `${JSON.stringify(result)}\n` : describe(result));
+  process.exitCode = result.problems.length === 0 ? 0 : 1;
+}
+
+function describe(result: NemesisResult): string {
+  const { Pause, KillBesidePause, Restart, Cut, Clock, Disk } = result.blows;
+  const lines = [
+    `seed        ${result.seed}`,
+    `blows       ${result.kills} kills, ${Pause + KillBesidePause} pauses, ${Restart} restarts, ` +
+      `${Cut} cuts of links, ${Clock} wrong clocks, ${Disk} lost or damaged disks`,
+    `operations  ${result.keyOperations} on keys, ${result.lockOperations} on locks, ` +
+      `${result.sequenceOperations} on sequences, ${result.transfers} transfers; ${result.unanswered} without an answer`,
+    `watch       ${result.watchedChanges} changes went into a cache, which was compared with the store`,
+    `recovery    at most ${result.slowestRecoveryMs} ms until every kind of client had got on`,
+    ...(result.replayed === null
+      ? []
+      : [
+          `replayed    ${result.replayed.turns} turns and ${result.replayed.states} whole states as the nodes had them`,
+        ]),
+    ...describeBackups(result),
+    ...describeRanges(result),
+    ...(result.threadMoves === null
+      ? []
+      : [`threads     ${result.threadMoves} moves of partitions between threads`]),
+    `real        ${Math.round(result.elapsedMs / 1_000)} s`,
+    `verdict     ${result.problems.length === 0 ? 'every promise was kept' : 'NOT every promise was kept'}`,
+    ...result.problems.map((problem) => `\n${problem}`),
+    ...(result.keptIn === undefined ? [] : [`\nThe histories and the nodes' logs are in ${result.keptIn}`]),
+  ];
+  return `${lines.join('\n')}\n`;
+}
+
+function describeRanges({ ranges }: NemesisResult): readonly string[] {
+  if (ranges === null) return [];
+  const { splits, automaticSplits, merges, replicaMoves, shareMs } = ranges;
+  return [
+    `ranges      ${splits} splits (${automaticSplits} automatic), ${merges} merges, ${replicaMoves} moves of replicas`,
+    `sixth node  ${shareMs === null ? 'has not got its share' : `had its share ${Math.round(shareMs / 1_000)} s after its start`}`,
+  ];
+}
+
+function describeBackups({ backups }: NemesisResult): readonly string[] {
+  if (backups === null) return [];
+  return [
+    `backups     ${backups.taken} taken and verified, ${backups.interrupted} interrupted`,
+    ...backups.restores.map(
+      ({ nodes, keys, links }) =>
+        `restored    ${keys} keys from a chain of ${links} to ${nodes} node${nodes === 1 ? '' : 's'}`,
+    ),
+  ];
+}

@@ -1,0 +1,135 @@
+/** Carries out the blows of a plan. */
+
+import type { RealCluster } from '../../integration/real-cluster.js';
+import { copyDisk, damageDisk, emptyDisk, restoreDisk } from './disks.js';
+import type { Blow } from './plan.js';
+
+const SERVES_WITHIN_MS = 60_000;
+const COMPLETE_WITHIN_MS = 120_000;
+
+/**
+ * Returns when every node runs again, and all links work.
+ *
+ * @param draw a number below the one given, for a purpose.
+ */
+export async function inject(
+  cluster: RealCluster,
+  nodes: readonly number[],
+  blow: Blow,
+  draw: (below: number, purpose: number) => number,
+): Promise<void> {
+  switch (blow.type) {
+    case 'Kill':
+      await Promise.all(blow.nodes.map((node) => cluster.kill(node)));
+      await pause(blow.downMs);
+      for (const node of blow.nodes) cluster.start(node);
+      return;
+    case 'Pause':
+      cluster.pause(blow.node);
+      await pause(blow.forMs);
+      cluster.resume(blow.node);
+      return;
+    case 'KillBesidePause':
+      cluster.pause(blow.paused);
+      await cluster.kill(blow.killed);
+      await pause(blow.forMs);
+      cluster.start(blow.killed);
+      cluster.resume(blow.paused);
+      return;
+    case 'Restart': {
+      // Before it serves, it has nothing to hand over, and ends as any process does.
+      await untilServing(cluster, blow.node);
+      const code = await cluster.stop(blow.node);
+      if (code !== 0) throw new Error(`node ${blow.node} ended with exit code ${code} after SIGTERM`);
+      cluster.start(blow.node);
+      return;
+    }
+    case 'Cut':
+      cluster.links?.cut(blow.links);
+      await pause(blow.forMs / 2);
+      if (blow.killed !== undefined) await cluster.kill(blow.killed);
+      await pause(blow.forMs / 2);
+      if (blow.killed !== undefined) cluster.start(blow.killed);
+      cluster.links?.heal();
+      return;
+    case 'Clock':
+      cluster.setClock(blow.node, blow.aheadMs);
+      await pause(blow.forMs);
+      cluster.setClock(blow.node, 0);
+      return;
+    case 'Disk':
+      return strikeDisk(cluster, nodes, blow, draw);
+  }
+}
+
+/** Promises hold as long as a minority has lost its storage since all members were last complete: so this waits for that. */
+async function strikeDisk(
+  cluster: RealCluster,
+  nodes: readonly number[],
+  { node, how, downMs }: Extract<Blow, { readonly type: 'Disk' }>,
+  draw: (below: number, purpose: number) => number,
+): Promise<void> {
+  await untilComplete(cluster, nodes);
+  await cluster.kill(node);
+  if (how === 'emptied') emptyDisk(cluster, node);
+  else if (how === 'damaged') damageDisk(cluster, node, draw);
+  else if (!restoreDisk(cluster, node)) copyDisk(cluster, node); // The next one puts this copy back.
+  await pause(downMs);
+  cluster.start(node);
+}
+
+interface MembersAnswer {
+  readonly members: readonly {
+    readonly alive: boolean;
+    readonly role: string;
+    readonly votesIn: number;
+    readonly lag: number | null;
+  }[];
+  readonly groups: number;
+  readonly leaderless: readonly number[];
+  readonly unsettled: readonly number[];
+}
+
+/** Waits until every node is there, every group has its voters, and each has what the others have. */
+export async function untilComplete(cluster: RealCluster, nodes: readonly number[]): Promise<void> {
+  const deadline = performance.now() + COMPLETE_WITHIN_MS;
+  let seen: MembersAnswer | undefined;
+  for (let turn = 0; performance.now() < deadline; turn += 1) {
+    seen = await membersOf(cluster.endpoints[turn % nodes.length] as string);
+    if (seen !== undefined && isComplete(seen, nodes.length)) return;
+    await pause(200);
+  }
+  throw new Error(
+    `the members are not complete after ${COMPLETE_WITHIN_MS / 1_000} s: ${JSON.stringify(seen)}`,
+  );
+}
+
+function isComplete({ members, groups, leaderless, unsettled }: MembersAnswer, size: number): boolean {
+  // Group 0 is on every node, and each other group on three.
+  const hasAllVoters = members.reduce((sum, { votesIn }) => sum + votesIn, 0) >= size + 3 * (groups - 1);
+  const isWhole =
+    hasAllVoters && members.every(({ alive, role, lag }) => alive && role === 'Voter' && (lag ?? 1) < 1_000);
+  return members.length === size && leaderless.length === 0 && unsettled.length === 0 && isWhole;
+}
+
+async function membersOf(endpoint: string): Promise<MembersAnswer | undefined> {
+  try {
+    const answer = await fetch(`${endpoint}/v1/cluster/members`, { signal: AbortSignal.timeout(5_000) });
+    return answer.ok ? ((await answer.json()) as MembersAnswer) : undefined;
+  } catch {
+    return undefined;
+  }
+}
+
+async function untilServing(cluster: RealCluster, node: number): Promise<void> {
+  const deadline = performance.now() + SERVES_WITHIN_MS;
+  while ((await cluster.status(node)) === undefined) {
+    if (performance.now() > deadline)
+      throw new Error(`node ${node} does not serve ${SERVES_WITHIN_MS / 1_000} s after its start`);
+    await pause(50);
+  }
+}
+
+export function pause(ms: number): Promise<void> {
+  return new Promise((resolve) => setTimeout(resolve, ms));
+}
