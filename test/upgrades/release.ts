@@ -47,7 +47,7 @@ export async function loadRelease(release: ReleaseNumber): Promise<Release> {
   const files =
     release === 1
       ? ['core/wire/snapshot-chunk.js']
-      : ['core/wire/records/snapshot-chunk.js', 'sim/store/check/key-pages.js'];
+      : ['core/wire/records/snapshot-chunk.js', 'sim/check/key-pages.js'];
   const modules = await Promise.all(
     ['core/index.js', ...files].map((file) => importRelease<object>(release, file)),
   );
