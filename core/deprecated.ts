@@ -146,7 +146,7 @@ export {
   /** @deprecated */ isEntity,
   /** @deprecated */ entityNamed,
   /** @deprecated */ problemWithEntities,
-} from './entities/define.js';
+} from './machine/entity.js';
 export {
   /** @deprecated */ type EntityInput,
   /** @deprecated */ handleMessage,
@@ -373,14 +373,13 @@ export {
 export {
   /** @deprecated */ type AskEntityOperation,
   /** @deprecated */ ENTITY_KEY_PREFIX,
-  /** @deprecated */ ENTITY_NAME,
   /** @deprecated */ MAX_ENTITY_ID_LENGTH,
-  /** @deprecated */ MAX_ENTITY_BYTES,
   /** @deprecated */ entityKey,
   /** @deprecated */ isEntityKey,
   /** @deprecated */ parseEntityKey,
   /** @deprecated */ describeEntityKey,
 } from './operations/entity-command.js';
+export { /** @deprecated */ ENTITY_NAME, /** @deprecated */ MAX_ENTITY_BYTES } from './machine/entity.js';
 export {
   /** @deprecated */ HoldCode,
   /** @deprecated */ HOLDS_GROUP,
@@ -413,7 +412,6 @@ export {
   /** @deprecated */ type GetOperation,
   /** @deprecated */ type ExistsOperation,
   /** @deprecated */ type ScanOperation,
-  /** @deprecated */ type KeyBound,
   /** @deprecated */ type ReadMode,
   /** @deprecated */ type SpecialReadMode,
   /** @deprecated */ READ_MODES,
@@ -421,6 +419,7 @@ export {
   /** @deprecated */ type PageOutcome,
   /** @deprecated */ type PageItem,
 } from './operations/key-value-command.js';
+export { /** @deprecated */ type KeyBound } from './keys/key-span.js';
 export {
   /** @deprecated */ LockCode,
   /** @deprecated */ type LockWrite,
@@ -911,7 +910,6 @@ export {
   /** @deprecated */ checkNodeOptions,
 } from './settings/options.js';
 export {
-  /** @deprecated */ type Tunable,
   /** @deprecated */ NODE_TUNING,
   /** @deprecated */ type TunableName,
   /** @deprecated */ OPTIONAL_TUNABLES,
@@ -922,6 +920,7 @@ export {
   /** @deprecated */ problemWithTunable,
   /** @deprecated */ problemWithSetting,
 } from './settings/tuning.js';
+export { /** @deprecated */ type Tunable } from './machine/tunable.js';
 export {
   /** @deprecated */ type TransactionRequest,
   /** @deprecated */ type TransactionCall,

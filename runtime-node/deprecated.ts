@@ -33,7 +33,7 @@ export type { /** @deprecated */ TracingOptions } from './store/observe/tracing.
 export type {
   /** @deprecated */ HealthStatus,
   /** @deprecated */ ServerStatus,
-} from './store/service/server-status.js';
+} from './protocol/server-status.js';
 export {
   /** @deprecated */ formatAddress,
   /** @deprecated */ parseAddress,

@@ -1,7 +1,7 @@
 /** `wavetank`: all that is needed to write a service, test it and call it. It loads the simulator; `wavetank/client` does not. */
 
 export { dataCodec, type DataCodec } from '../core/data/codec.js';
-export { defineEntity, type Entity, type EntityContext } from '../core/entities/define.js';
+export { defineEntity, type Entity, type EntityContext } from '../core/machine/entity.js';
 export { createMachine } from '../core/machine/actor-machine.js';
 export type { Actor, ActorContext, ProtocolContext } from '../core/machine/actor.js';
 export type { Machine } from '../core/machine/machine.js';

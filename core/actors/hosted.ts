@@ -1,6 +1,6 @@
 /** Which messages to entities this node can handle. */
 
-import { entityNamed } from '../entities/define.js';
+import { entityNamed } from '../machine/entity.js';
 import type { Operation } from '../operations/command.js';
 import { parseEntityKey } from '../operations/entity-command.js';
 import type { NodeOptions } from '../settings/options.js';

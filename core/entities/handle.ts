@@ -4,7 +4,7 @@ import { isDraftable } from 'immer';
 import { dataCodec, decodeOrThrow } from '../data/codec.js';
 import { drafts, withoutDrafts } from '../data/drafts.js';
 import { MAX_EXPIRES_MS, type Value } from '../operations/key-value-command.js';
-import type { Entity } from './define.js';
+import type { Entity } from '../machine/entity.js';
 import type { EntityRecord, EntityTimer } from './record.js';
 
 export interface EntityInput {

@@ -3,9 +3,8 @@
 import type { KeySpan } from '../keys/key-span.js';
 import { partitionOfKeySpace } from '../keys/partition-of-key.js';
 import type { WatchScope } from '../watches/frames.js';
-import type { Layout } from './layout.js';
 import type { OwnedSpan } from '../watches/ownership.js';
-import { rangesOfScope, touches, wholeSpace } from '../watches/scope.js';
+import { rangesOfScope, touches, wholeSpace, type Layout } from '../watches/scope.js';
 
 /** Only the keys of the scope count. */
 export function agreementWithMap(

@@ -5,6 +5,7 @@
  * node's state it is changed in place: nobody needs an earlier one, and a write would copy a queue for each of its watchers.
  */
 
+import type { Timestamp } from '../clock/hybrid-clock.js';
 import {
   forEachOverlapping,
   intervalAdded,
@@ -13,17 +14,16 @@ import {
   type IntervalTree,
 } from '../collections/interval-tree.js';
 import { radixGet } from '../collections/radix-array.js';
-import type { Timestamp } from '../clock/hybrid-clock.js';
+import type { KeySpan } from '../keys/key-span.js';
 import type { Step } from '../machine/machine.js';
 import { groupId } from '../machine/units.js';
-import { META_GROUP } from '../placement/roster.js';
 import type { NodeState } from '../node/state.js';
 import { isHostedBy } from '../node/status.js';
 import { HOLDS_GROUP } from '../operations/hold-command.js';
 import { RESERVED_KEY_PREFIX } from '../operations/key-value-command.js';
 import type { PartitionState } from '../partition/partition.js';
-import type { KeySpan } from '../keys/key-span.js';
 import { mapVersion } from '../placement/partition-map.js';
+import { META_GROUP } from '../placement/roster.js';
 import { emptyBacklog, type Backlog } from '../watches/backlog.js';
 import type { ChangeNotice, KeyChange, StateReplaced } from '../watches/change.js';
 import {
@@ -35,7 +35,6 @@ import {
   type WatchRequest,
 } from '../watches/frames.js';
 import { handoverOf } from '../watches/handover.js';
-import { heldIn, heldTimes, type HeldTimes } from '../watches/hold-records.js';
 import {
   appendChange,
   appendHandover,
@@ -47,13 +46,21 @@ import {
   type HistoryItem,
   type HistoryLimits,
 } from '../watches/history.js';
-import { clusterOf, layoutOf, mapOfState, type FeedNode, type Layout } from './layout.js';
+import { heldIn, heldTimes, type HeldTimes } from '../watches/hold-records.js';
+import type { HistoryAsk } from '../watches/relay-messages.js';
+import {
+  intervalOfScope,
+  normalScope,
+  problemWithWatch,
+  touches,
+  wholeSpace,
+  type Layout,
+} from '../watches/scope.js';
+import { clusterOf, layoutOf, mapOfState, type FeedNode } from './layout.js';
 import { allMirrors, mirrorFor, noMirrors, type Mirrors } from './mirrors.js';
 import { planWatch, type Plan } from './opening.js';
 import { refill } from './refill.js';
-import type { HistoryAsk } from '../watches/relay-messages.js';
 import { dropReplica, newSource, replicaOf, replicasIn } from './replicas.js';
-import { intervalOfScope, normalScope, problemWithWatch, touches, wholeSpace } from '../watches/scope.js';
 import { ownedBy, reachedBy, replicaIn, type Source } from './source.js';
 import {
   begin,

@@ -1,12 +1,13 @@
 /** What a feed knows of the cluster: the partition map and the members, as its node has applied them. */
 
 import { radixGet } from '../collections/radix-array.js';
-import { groupId } from '../machine/units.js';
-import { nodeOfMember } from '../placement/member-id.js';
-import { META_GROUP } from '../placement/roster.js';
-import type { NodeState } from '../node/state.js';
 import type { KeySpan } from '../keys/key-span.js';
+import { groupId } from '../machine/units.js';
+import type { NodeState } from '../node/state.js';
+import { nodeOfMember } from '../placement/member-id.js';
 import { headOf, mapIn, partitionRecord, rangeAfter, type PartitionMap } from '../placement/partition-map.js';
+import { META_GROUP } from '../placement/roster.js';
+import type { Layout } from '../watches/scope.js';
 
 /** What does not change while a node runs. */
 export interface FeedNode {
@@ -15,16 +16,6 @@ export interface FeedNode {
   readonly partitions: number;
   /** The members until there is a roster. */
   readonly voters: readonly number[];
-}
-
-export interface Layout {
-  readonly map: PartitionMap;
-  /** 0 while there is no map. */
-  readonly version: number;
-  readonly lastMove: number;
-  readonly nextPartition: number;
-  /** The registered key spaces. */
-  readonly keySpaces: ReadonlySet<string>;
 }
 
 export function mapOfState({ groups }: NodeState, pool: number): PartitionMap {

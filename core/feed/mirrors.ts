@@ -11,8 +11,9 @@ import { EMPTY_PARTITION } from '../partition/partition.js';
 import { isRemoved } from '../placement/partition-map.js';
 import type { WatchCursor } from '../watches/cursor.js';
 import { historyFrom, reachesBackTo } from '../watches/history.js';
-import { clusterOf, nodesOf, placedNodes, type FeedNode, type Layout } from './layout.js';
 import type { RelayMail } from '../watches/relay-messages.js';
+import type { Layout } from '../watches/scope.js';
+import { clusterOf, nodesOf, placedNodes, type FeedNode } from './layout.js';
 import type { Source } from './source.js';
 
 export interface Mirror extends Source {

@@ -11,12 +11,11 @@
 import { compareTimestamps, type Timestamp } from '../clock/hybrid-clock.js';
 import { groupId } from '../machine/units.js';
 import { isRemoved } from '../placement/partition-map.js';
-import { agreementWithMap } from './agreement.js';
 import { earlierOf, isAfter, type WatchCursor } from '../watches/cursor.js';
 import type { WatchRequest } from '../watches/frames.js';
 import type { RangeHandover } from '../watches/handover.js';
-import type { Layout } from './layout.js';
-import { isAllowed, partitionsOfWatch, touches } from '../watches/scope.js';
+import { isAllowed, partitionsOfWatch, touches, type Layout } from '../watches/scope.js';
+import { agreementWithMap } from './agreement.js';
 import type { Source, Standing } from './source.js';
 
 export interface Start {

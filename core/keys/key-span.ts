@@ -1,6 +1,5 @@
 /** Intervals of a key space. Keys of deeper key spaces sort between its keys, and do not belong to it. */
 
-import type { KeyBound } from '../operations/key-value-command.js';
 import { keySpaceOf } from './partition-of-key.js';
 
 /** The keys of a key space from `start` up to but not including `end`. An empty text is an open end. */
@@ -48,4 +47,9 @@ export function mayMatch(keySpace: string, prefix: string): boolean {
 export function describeSpan({ keySpace, start, end }: KeySpan): string {
   if (start === '') return end === '' ? `"${keySpace}"` : `"${keySpace}" below "${end}"`;
   return end === '' ? `"${keySpace}" from "${start}" on` : `"${keySpace}" from "${start}" to "${end}"`;
+}
+
+export interface KeyBound {
+  readonly key: string;
+  readonly inclusive: boolean;
 }

@@ -14,10 +14,7 @@ export interface AskEntityOperation {
 }
 
 export const ENTITY_KEY_PREFIX: string = `${RESERVED_KEY_PREFIX}entity:`;
-export const ENTITY_NAME: RegExp = /^[\w-]{1,64}$/;
 export const MAX_ENTITY_ID_LENGTH: number = 1_024;
-/** The highest `maxBytes` of an entity. */
-export const MAX_ENTITY_BYTES: number = 4 << 20;
 
 export function entityKey(name: string, id: string): string {
   return `${ENTITY_KEY_PREFIX}${name}:${id}`;

@@ -6,6 +6,7 @@
  */
 
 import type { Timestamp } from '../clock/hybrid-clock.js';
+import type { KeyBound } from '../keys/key-span.js';
 import type { GroupId, Revision } from '../machine/units.js';
 
 /** The conditions of a set, one bit each; they are combined with AND. */
@@ -144,11 +145,6 @@ export interface ScanOperation {
   readonly statement?: true;
   readonly mode?: SpecialReadMode;
   readonly ephemeral?: true;
-}
-
-export interface KeyBound {
-  readonly key: string;
-  readonly inclusive: boolean;
 }
 
 /**

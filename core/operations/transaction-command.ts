@@ -7,9 +7,10 @@
  */
 
 import type { Timestamp } from '../clock/hybrid-clock.js';
+import type { KeyBound } from '../keys/key-span.js';
 import type { GroupId, LogIndex, Revision, Term } from '../machine/units.js';
 import type { CommitRefusal } from './commit-refusal.js';
-import type { KeyBound, KeyValueOutcome, Value } from './key-value-command.js';
+import type { KeyValueOutcome, Value } from './key-value-command.js';
 
 /**
  * Identifies a transaction: its timestamp, which the client knows, and the run of the node that began it. Never used

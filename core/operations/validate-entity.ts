@@ -1,6 +1,7 @@
 /** Checks the keys of entities. */
 
-import { ENTITY_NAME, isEntityKey, MAX_ENTITY_ID_LENGTH, parseEntityKey } from './entity-command.js';
+import { ENTITY_NAME } from '../machine/entity.js';
+import { isEntityKey, MAX_ENTITY_ID_LENGTH, parseEntityKey } from './entity-command.js';
 import { problemWithName } from './validate-name.js';
 
 export function problemWithEntityKey(key: string): string | undefined {

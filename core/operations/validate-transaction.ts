@@ -1,6 +1,7 @@
 /** Checks the operations of coordinators, at the node that receives them. */
 
-import type { KeyBound } from './key-value-command.js';
+import type { KeyBound } from '../keys/key-span.js';
+import { MAX_EXPIRES_MS, MAX_VALUE_BYTES } from './key-value-command.js';
 import type {
   LockNeed,
   Observation,
@@ -9,7 +10,6 @@ import type {
   TransactionOperation,
 } from './transaction-command.js';
 import { brokenText, problemWithName, problemWithPlace } from './validate-name.js';
-import { MAX_EXPIRES_MS, MAX_VALUE_BYTES } from './key-value-command.js';
 
 /** The highest number of keys that one part of a transaction writes. */
 export const MAX_STAGED_WRITES = 20_000;

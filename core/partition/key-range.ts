@@ -1,7 +1,7 @@
 /** Ranges of keys: all keys with a prefix, optionally between bounds. */
 
 import { mapForEach, type OrderedMap } from '../collections/ordered-map.js';
-import type { KeyBound } from '../operations/key-value-command.js';
+import type { KeyBound } from '../keys/key-span.js';
 
 export interface KeyRange {
   readonly prefix: string;

@@ -2,7 +2,7 @@
  * What a node must be told, with sane defaults, checked before it starts.
  */
 
-import { problemWithEntities, type HostedEntities } from '../entities/define.js';
+import { problemWithEntities, type HostedEntities } from '../machine/entity.js';
 import type { NodeId } from '../machine/units.js';
 import type { ClusterVersion } from '../versions/cluster-version.js';
 import { FIRST_REJOINED_ID } from '../placement/member-id.js';

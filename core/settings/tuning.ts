@@ -3,16 +3,9 @@
  * start, the command line's list of settings and the schema of scenarios are made.
  */
 
+import { DEFAULT_MIN_FREE_DISK_BYTES, DEFAULT_REQUEST_TIMEOUT_MS, type Tunable } from '../machine/tunable.js';
 import { MAX_HOLDS } from '../operations/hold-command.js';
 import { RETRY_WINDOW } from '../partition/retry-table.js';
-
-export interface Tunable {
-  readonly default: number;
-  /** The smallest value that makes sense; all are whole numbers. */
-  readonly least: number;
-  readonly most?: number;
-  readonly about: string;
-}
 
 export const NODE_TUNING = {
   heartbeatIntervalMs: {
@@ -191,7 +184,7 @@ export const NODE_TUNING = {
     about: 'Checkpoints that the background writer of a node writes at a time.',
   },
   minFreeDiskBytes: {
-    default: 256 << 20,
+    default: DEFAULT_MIN_FREE_DISK_BYTES,
     least: 0,
     about:
       'While the disk of a leader has less room than this, new writes are refused; reads, deletes, releases and extensions go on. It must last for those. 0 for never; without effect on a disk that is smaller than four times this.',
@@ -203,7 +196,7 @@ export const NODE_TUNING = {
       'A disk has stalled when it ends none of its writes, or none of its reads, for this long. The node then hands over what it leads and is not ready, until the disk answers. 0 for never.',
   },
   requestTimeoutMs: {
-    default: 10_000,
+    default: DEFAULT_REQUEST_TIMEOUT_MS,
     least: 1,
     about: "How long a client's request may wait, elections included, before it is told to try again.",
   },

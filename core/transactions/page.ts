@@ -2,20 +2,20 @@
 
 import type { Timestamp } from '../clock/hybrid-clock.js';
 import type { OrderedMap } from '../collections/ordered-map.js';
+import type { KeyBound } from '../keys/key-span.js';
+import { bucketNamed, keySpaceOf } from '../keys/partition-of-key.js';
 import {
   RESERVED_KEY_PREFIX,
-  type KeyBound,
   type PageItem,
   type PageOutcome,
   type ScanOperation,
 } from '../operations/key-value-command.js';
+import type { Participant, RangeObservation } from '../operations/transaction-command.js';
 import { forEachWithin } from '../partition/key-range.js';
 import { MAX_PAGE_BYTES, MAX_PAGE_ITEMS } from '../partition/scan.js';
-import type { Participant, RangeObservation } from '../operations/transaction-command.js';
 import { itemOf } from './key-view.js';
 import type { KeyView } from './session-state.js';
 import { placeOf } from './session-turn.js';
-import { bucketNamed, keySpaceOf } from '../keys/partition-of-key.js';
 
 export type MergedPage =
   | { readonly type: 'Page'; readonly outcome: PageOutcome; readonly observation: RangeObservation }

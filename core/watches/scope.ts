@@ -7,14 +7,13 @@ import {
   successor,
   type Interval,
 } from '../collections/interval-tree.js';
-import { problemWithName, problemWithPlace } from '../operations/validate-name.js';
 import { isInSpan, type KeySpan } from '../keys/key-span.js';
-import { rangeAfter, rangeAt } from '../placement/partition-map.js';
-import type { RangeDescriptor } from '../placement/map-records.js';
 import { bucketNamed, keySpaceOf, partitionOfKeySpace } from '../keys/partition-of-key.js';
+import { problemWithName, problemWithPlace } from '../operations/validate-name.js';
+import type { RangeDescriptor } from '../placement/map-records.js';
+import { rangeAfter, rangeAt, type PartitionMap } from '../placement/partition-map.js';
 import { isValidTimestamp } from './cursor.js';
 import type { WatchRequest, WatchScope } from './frames.js';
-import type { Layout } from '../feed/layout.js';
 
 /** A key space may be named with its final slash, as in reads of ranges. */
 export function normalScope(scope: WatchScope): WatchScope {
@@ -142,4 +141,14 @@ function problemWithScope(scope: WatchScope): string | undefined {
 export function problemWithPartitions(partitions: readonly number[], count: number): string | undefined {
   const wrong = partitions.findIndex((one) => !Number.isInteger(one) || one < 1 || one > count);
   return wrong < 0 ? undefined : `there is no partition ${partitions[wrong]}: this cluster has 1 to ${count}`;
+}
+
+export interface Layout {
+  readonly map: PartitionMap;
+  /** 0 while there is no map. */
+  readonly version: number;
+  readonly lastMove: number;
+  readonly nextPartition: number;
+  /** The registered key spaces. */
+  readonly keySpaces: ReadonlySet<string>;
 }

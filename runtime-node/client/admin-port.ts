@@ -1,6 +1,6 @@
 /** Where a client's calls about key ranges and placement go: to a node over HTTP, or into the node of this process. */
 
-import type { CallOptions } from './retry-policy.js';
+import type { CallOptions } from './call-options.js';
 import type { Fields } from './rest-fields.js';
 
 export interface AdminOptions extends CallOptions {

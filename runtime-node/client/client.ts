@@ -1,12 +1,13 @@
 /** The client: locks, key/values, sequences, holds, transactions and scripts, over whatever port its questions go. */
 
 import { createEntities, type Entities } from './entities.js';
-import { createHttpPort } from './http-port.js';
-import type { TlsOptions } from './http.js';
 import { createHistoryHolds, type HistoryHolds } from './history-holds.js';
 import { createHolds, type Holds } from './holds.js';
+import { createHttpPort } from './http-port.js';
+import type { TlsOptions } from './http.js';
 import { createKeys, type Keys } from './keys.js';
-import { createLocks, type Locks } from './locks.js';
+import type { Locks } from './lock.js';
+import { createLocks } from './locks.js';
 import { createPartitioning, type Partitioning } from './partitioning.js';
 import type { ClientPort } from './port.js';
 import { createScripts, type Scripts } from './scripts.js';

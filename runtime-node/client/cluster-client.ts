@@ -1,11 +1,11 @@
 /** Asks any node about the cluster's members, or for a change of them. */
 
-import { ADMIN_KEY_HEADER, problemWithAdminKey } from '../security/admin-keys.js';
-import type { ChangeAnswer, MembersAnswer } from '../store/service/cluster.js';
+import type { ChangeAnswer, MembersAnswer } from '../protocol/member-answers.js';
+import { ADMIN_KEY_HEADER, problemWithAdminKey } from '../support/admin-key.js';
+import { urlAt } from './base-url.js';
 import { exchange, openConnections, type Connections, type TlsOptions } from './http.js';
 import { messageIn, parseObject } from './rest-fields.js';
 import { tellTroubles } from './troubles.js';
-import { urlAt } from './base-url.js';
 
 export interface ClusterRequest {
   /** Nodes to ask, in this order, until one gives a final answer. */

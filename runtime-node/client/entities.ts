@@ -1,15 +1,16 @@
 /** The typed client of a user-defined entity. */
 
 import { decodeOrThrow } from '../../core/data/codec.js';
-import type { AnyEntity, Entity } from '../../core/entities/define.js';
+import type { AnyEntity, Entity } from '../../core/machine/entity.js';
 import type { Revision } from '../../core/machine/units.js';
 import { describeEntityKey, entityKey } from '../../core/operations/entity-command.js';
 import { KeyValueCode } from '../../core/operations/key-value-command.js';
-import { describeAsk, unexpectedAnswer } from './request.js';
 import type { EntityRevision } from '../protocol/entity-revision.js';
+import type { CallOptions } from './call-options.js';
 import { WavetankError } from './error.js';
-import { persist, signalOf, type CallOptions, type RetryPolicy } from './retry-policy.js';
 import type { ClientPort } from './port.js';
+import { describeAsk, unexpectedAnswer } from './request.js';
+import { persist, signalOf, type RetryPolicy } from './retry-policy.js';
 import { atOf, type Moment } from './values.js';
 
 export interface Entities {

@@ -7,10 +7,10 @@ import { KeyValueCode } from '../../core/operations/key-value-command.js';
 import { WatchCode } from '../../core/watches/frames.js';
 import type { HistoryHoldAnswer, HistoryHoldRequest } from '../../core/watches/hold-plan.js';
 import type { HistoryHold } from '../../core/watches/hold-records.js';
-import { codeOfRefusal } from '../protocol/refusal.js';
+import { codeOfRefusal } from '../support/refusal.js';
+import type { CallOptions } from './call-options.js';
 import { WavetankError, type WavetankErrorCode } from './error.js';
 import type { HoldOptions } from './holds.js';
-import type { CallOptions } from './retry-policy.js';
 import type { ClientPort } from './port.js';
 import { timestampOf, type Moment } from './values.js';
 

@@ -2,9 +2,10 @@
 
 import type { Timestamp } from '../../core/clock/hybrid-clock.js';
 import { HoldCode } from '../../core/operations/hold-command.js';
-import { unexpectedAnswer } from './request.js';
-import { persist, type CallOptions } from './retry-policy.js';
+import type { CallOptions } from './call-options.js';
 import type { ClientPort, PointRequest, Settled } from './port.js';
+import { unexpectedAnswer } from './request.js';
+import { persist } from './retry-policy.js';
 import { timestampOf, type Moment } from './values.js';
 
 export interface HoldOptions extends CallOptions {

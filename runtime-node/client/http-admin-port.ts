@@ -1,13 +1,13 @@
 /** Calls about key ranges and placement over HTTP. They go from node to node until one gives a final answer. */
 
-import { ADMIN_KEY_HEADER, problemWithAdminKey } from '../security/admin-keys.js';
+import { ADMIN_KEY_HEADER, problemWithAdminKey } from '../support/admin-key.js';
 import type { AdminCall, AdminPort } from './admin-port.js';
+import { urlAt } from './base-url.js';
 import { WavetankError, type WavetankErrorCode } from './error.js';
 import { exchange, type Connections, type ExchangeOptions } from './http.js';
-import { signalOf, sleepUnlessAborted } from './retry-policy.js';
 import { messageIn, parseObject, type Fields } from './rest-fields.js';
+import { signalOf, sleepUnlessAborted } from './retry-policy.js';
 import { tellTroubles } from './troubles.js';
-import { urlAt } from './base-url.js';
 
 export interface HttpAdminOptions {
   readonly endpoints: readonly string[];

@@ -11,7 +11,7 @@ import {
 } from 'node:tls';
 
 import { readCertificates, trustedPem } from '../tls/pem-files.js';
-import { problemWithToken } from '../protocol/token-text.js';
+import { problemWithToken } from '../support/token-text.js';
 import { createAnswerReader, type AnswerReader, type HttpAnswer } from './http-answer.js';
 
 /** How nodes behind `https:` are known. */

@@ -8,7 +8,7 @@ import {
   type SetOperation,
   type SpecialReadMode,
 } from '../../core/operations/command.js';
-import type { CallOptions } from './retry-policy.js';
+import type { CallOptions } from './call-options.js';
 import { atOf, bytesOf, type Moment, type ValueInput } from './values.js';
 
 /** Where a key lives. */

@@ -3,7 +3,7 @@
 import type { Timestamp } from '../../core/clock/hybrid-clock.js';
 import { KeyValueCode, type KeyValueOutcome, type Value } from '../../core/operations/command.js';
 import type { WatchScope } from '../../core/watches/frames.js';
-import { unexpectedAnswer } from './request.js';
+import type { CallOptions } from './call-options.js';
 import {
   readFields,
   setOperation,
@@ -14,9 +14,10 @@ import {
   type SpaceOptions,
 } from './key-options.js';
 import { createManyKeys, type ManyKeys } from './many-keys.js';
-import { persist, type CallOptions } from './retry-policy.js';
 import type { ClientPort, PointRequest, Settled } from './port.js';
 import { createRanges, type Ranges } from './ranges.js';
+import { unexpectedAnswer } from './request.js';
+import { persist } from './retry-policy.js';
 import { jsonOf, textOf, type ValueInput } from './values.js';
 import { startWatch, type Watch, type WatchOptions } from './watch.js';
 

@@ -6,8 +6,9 @@
  * anywhere else: the nodes allow for clocks that drift within the bound that they are set to.
  */
 
-import { WavetankError, isWavetankError } from './error.js';
-import type { AcquireOptions, LockInfo, LockOptions, Locks, Owner } from './locks.js';
+import type { Timestamp } from '../../core/clock/hybrid-clock.js';
+import type { CallOptions } from './call-options.js';
+import { isWavetankError, WavetankError } from './error.js';
 import { suspendedMs } from './suspension.js';
 
 export interface Lock extends AsyncDisposable {
@@ -186,4 +187,69 @@ function leaseOver(resource: string): WavetankError {
     code: 'lockDoesNotExist',
     reason: "its lease is over by this process's clock",
   });
+}
+
+/** Who holds a lock: bytes, or text as UTF-8. */
+export type Owner = string | Uint8Array;
+
+export interface LockOptions extends CallOptions {
+  /** In the leader's memory alone, and lost with it: its fencing tokens may begin again. */
+  readonly ephemeral?: boolean;
+}
+
+export interface AcquireOptions extends LockOptions {
+  /** The lease, in milliseconds: 1 … 100 years. */
+  readonly expiresMs: number;
+  /** How long to wait for a lock that somebody else holds. Default 0: one attempt. */
+  readonly waitMs?: number;
+  /** Between two attempts, 50 more or less, and never less than 100. Default 250. */
+  readonly retryMs?: number;
+  /** Default: 32 random hex characters. Whoever gives the owner of a lock that is held has it too. */
+  readonly owner?: Owner;
+  /** Extends the lease again and again, as long as the lock is not released and the process lives. */
+  readonly autoExtend?: boolean;
+}
+
+export interface LockInfo {
+  readonly owner: Uint8Array;
+  readonly fencingToken: number;
+  /** When the lease ends, by the clock of the node that granted it; it may last longer. */
+  readonly expires: Timestamp;
+}
+
+/**
+ * Locks.
+ *
+ * @example
+ * ```ts
+ * {
+ *   await using lock = await client.locks.acquire('jobs/nightly', { expiresMs: 8_000 });
+ *   console.log(lock.isAcquired, lock.fencingToken); //=> true 0
+ *
+ *   const second = await client.locks.acquire('jobs/nightly', { expiresMs: 8_000, waitMs: 200 });
+ *   console.log(second.isAcquired); //=> false
+ * } // released here
+ *
+ * console.log(await client.locks.info('jobs/nightly')); //=> undefined
+ * ```
+ */
+export interface Locks {
+  /**
+   * Resolves with a lock that is not acquired when somebody else holds it until the wait is over. "Try again" is obeyed
+   * without end, until the signal: `timeoutMs` only bounds how long nobody may answer at all.
+   *
+   * @throws WavetankError
+   */
+  acquire(resource: string, options: AcquireOptions): Promise<Lock>;
+  /**
+   * Gives a lock that is held a new lease, from now, which may be shorter than what is left of the old one.
+   *
+   * @returns its fencing token, which stays as it was.
+   * @throws WavetankError with `lockDoesNotExist` or `invalidOwner` where there is nothing to extend.
+   */
+  extend(resource: string, owner: Owner, expiresMs: number, options?: LockOptions): Promise<number>;
+  /** False when nobody holds it, or somebody else does. @throws WavetankError */
+  release(resource: string, owner: Owner, options?: LockOptions): Promise<boolean>;
+  /** Undefined when nobody holds it. @throws WavetankError */
+  info(resource: string, options?: LockOptions): Promise<LockInfo | undefined>;
 }

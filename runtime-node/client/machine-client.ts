@@ -2,14 +2,15 @@
 
 import { readValue, writeValue } from '../../core/data/tagged-json.js';
 import type { System } from '../../sim/system/system.js';
-import { codeOfRefusal } from '../protocol/refusal.js';
+import { codeOfRefusal } from '../support/refusal.js';
 import { urlAt } from './base-url.js';
+import type { CallOptions } from './call-options.js';
 import type { ClientOptions } from './client.js';
 import { WavetankError, type WavetankErrorCode } from './error.js';
 import { checkEndpoints } from './http-port.js';
 import { exchange, openConnections } from './http.js';
-import { signalOf, sleepUnlessAborted, type CallOptions } from './retry-policy.js';
 import { messageIn } from './rest-fields.js';
+import { signalOf, sleepUnlessAborted } from './retry-policy.js';
 import { tellTroubles } from './troubles.js';
 
 export interface MachineClient<Request, Answer> extends AsyncDisposable {

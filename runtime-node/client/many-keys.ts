@@ -1,13 +1,14 @@
 /** Key/values, several at a time: each by itself, in no order, and not all or nothing. */
 
 import type { Timestamp } from '../../core/clock/hybrid-clock.js';
-import { KeyValueCode, type Value } from '../../core/operations/command.js';
 import type { Revision } from '../../core/machine/units.js';
-import { unexpectedAnswer } from './request.js';
+import { KeyValueCode, type Value } from '../../core/operations/command.js';
+import type { CallOptions } from './call-options.js';
 import { isWavetankError } from './error.js';
 import { setOperation, spaceOf, type SpaceOptions, type WriteOptions } from './key-options.js';
-import { persist, type CallOptions } from './retry-policy.js';
-import type { AnswerTo, BatchRequest, BatchOutcome, ClientPort } from './port.js';
+import type { AnswerTo, BatchOutcome, BatchRequest, ClientPort } from './port.js';
+import { unexpectedAnswer } from './request.js';
+import { persist } from './retry-policy.js';
 import { atOf, type Moment, type ValueInput } from './values.js';
 
 export interface SetItem extends WriteOptions {

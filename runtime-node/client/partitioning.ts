@@ -1,6 +1,7 @@
 /** Key ranges and the placement of replicas. */
 
-import type { ChangeAnswer } from '../store/service/cluster.js';
+import type { ChangeAnswer } from '../protocol/member-answers.js';
+import type { PlacementReport } from '../protocol/placement-report.js';
 import type {
   MergeAnswer,
   Placement,
@@ -11,7 +12,6 @@ import type {
   SplitAnswer,
   UnregisterAnswer,
 } from '../protocol/range-answers.js';
-import type { PlacementReport } from '../protocol/placement-report.js';
 import type { AdminCall, AdminOptions } from './admin-port.js';
 import { WavetankError } from './error.js';
 import type { ClientPort } from './port.js';

@@ -7,13 +7,12 @@
  */
 
 import type { Timestamp } from '../../core/clock/hybrid-clock.js';
-import type { CommitRefusal } from '../../core/operations/commit-refusal.js';
+import type { KeyBound } from '../../core/keys/key-span.js';
 import type {
   DeleteOperation,
   ExistsOperation,
   ExtendOperation,
   GetOperation,
-  KeyBound,
   KeyValueOutcome,
   Operation,
   PageItem,
@@ -21,6 +20,7 @@ import type {
   SetOperation,
   SpecialReadMode,
 } from '../../core/operations/command.js';
+import type { CommitRefusal } from '../../core/operations/commit-refusal.js';
 import type { HoldOperation, HoldOutcome, SetFloorOperation } from '../../core/operations/hold-command.js';
 import type { LockOperation, LockOutcome } from '../../core/operations/lock-command.js';
 import type { RangeOperation } from '../../core/operations/range-command.js';

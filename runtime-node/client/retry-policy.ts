@@ -6,19 +6,12 @@
 
 import { setTimeout as sleep } from 'node:timers/promises';
 
-import { codeOfRefusal } from '../protocol/refusal.js';
-import { changesSomething, describeAsk, isMustRetry } from './request.js';
+import { codeOfRefusal } from '../support/refusal.js';
+import type { CallOptions } from './call-options.js';
 import { WavetankError, type WavetankErrorCode } from './error.js';
-import type { ClientRequest, Attempt, ClientPort, Settled } from './port.js';
+import type { Attempt, ClientPort, ClientRequest, Settled } from './port.js';
+import { changesSomething, describeAsk, isMustRetry } from './request.js';
 import { tellTroubles } from './troubles.js';
-
-/** What every method of a client takes. */
-export interface CallOptions {
-  /** How long to try, repetitions included. */
-  readonly timeoutMs?: number;
-  /** Ends the operation early, with the code `cancelled`. */
-  readonly signal?: AbortSignal;
-}
 
 export interface RetryPolicy extends CallOptions {
   readonly timeoutMs: number;

@@ -6,10 +6,11 @@ import { bytesToHex } from '@noble/hashes/utils.js';
 import type { Timestamp } from '../../core/clock/hybrid-clock.js';
 import { ScriptCode } from '../../core/script/effects.js';
 import type { TransactionPriority } from '../../core/transactions/calls.js';
-import { describeAsk, unexpectedAnswer } from './request.js';
+import type { CallOptions } from './call-options.js';
 import { WavetankError, type WavetankErrorCode } from './error.js';
-import { persist, type CallOptions } from './retry-policy.js';
 import type { ClientPort, RunScriptRequest, Settled } from './port.js';
+import { describeAsk, unexpectedAnswer } from './request.js';
+import { persist } from './retry-policy.js';
 import { textOf } from './values.js';
 
 /** Values by name, with or without the `@`. In the script they are text. */

@@ -5,10 +5,11 @@ import {
   type SequenceAllocation,
   type SequenceRecord,
 } from '../../core/operations/sequence-command.js';
-import { describeAsk, unexpectedAnswer } from './request.js';
+import type { CallOptions } from './call-options.js';
 import { WavetankError, type WavetankErrorCode } from './error.js';
-import { persist, type CallOptions } from './retry-policy.js';
 import type { ClientPort, PointRequest, Settled } from './port.js';
+import { describeAsk, unexpectedAnswer } from './request.js';
+import { persist } from './retry-policy.js';
 
 export interface CreateSequenceOptions extends CallOptions {
   /** The first value is the one after it. Default 0. */

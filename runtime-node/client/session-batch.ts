@@ -6,11 +6,11 @@
  */
 
 import { conditionsHold } from '../../core/partition/conditions.js';
+import type { CallOptions } from './call-options.js';
 import { WavetankError } from './error.js';
 import { setOperation, spaceOf } from './key-options.js';
 import type { Keys } from './keys.js';
 import type { SetItem } from './many-keys.js';
-import type { CallOptions } from './retry-policy.js';
 
 export interface SetAllResult {
   readonly written: boolean;

@@ -1,10 +1,10 @@
 /** What operations of a session need: which lock, and whose signal. */
 
 import type { LockNeed } from '../../core/operations/transaction-command.js';
+import type { CallOptions } from './call-options.js';
+import type { SpaceOptions } from './key-options.js';
 import type { Keys } from './keys.js';
-import type { CallOptions } from './retry-policy.js';
 import type { AskInSession } from './port.js';
-import type { RangeLockOptions, SessionKeys } from './session.js';
 
 export function rangeNeed(prefix: string, options: RangeLockOptions) {
   const { start, startInclusive = true, end, endInclusive = false, shared = false } = options;
@@ -57,4 +57,41 @@ export function keysOf(keys: Keys, signal: AbortSignal | undefined): SessionKeys
     range: (prefix, options) => keys.range(prefix, own(options)),
     iterate: (prefix, options) => keys.iterate(prefix, own(options)),
   };
+}
+
+/** What can be done with keys in a session, as outside of one. */
+export type SessionKeys = Pick<
+  Keys,
+  | 'set'
+  | 'setJson'
+  | 'get'
+  | 'getText'
+  | 'getBytes'
+  | 'getJson'
+  | 'exists'
+  | 'stat'
+  | 'delete'
+  | 'extend'
+  | 'deleteMany'
+  | 'getByBucket'
+  | 'range'
+  | 'iterate'
+>;
+
+export interface SessionLockOptions extends SpaceOptions {
+  /** In milliseconds; as long as the session when absent. */
+  readonly leaseMs?: number;
+}
+
+export interface RangeLockOptions extends SessionLockOptions {
+  /** The first key; from the prefix on when absent. */
+  readonly start?: string;
+  /** Default true. */
+  readonly startInclusive?: boolean;
+  /** The last key; to the end of the prefix when absent. */
+  readonly end?: string;
+  /** Default false. */
+  readonly endInclusive?: boolean;
+  /** Others may lock it in the same way. Default false. */
+  readonly shared?: boolean;
 }

@@ -4,59 +4,30 @@
  * A session that is not committed ends by itself, so no write in it is ever in doubt; its commit alone may be.
  */
 
-import { SessionCode, type TransactionHandle } from '../../core/transactions/calls.js';
 import type { Timestamp } from '../../core/clock/hybrid-clock.js';
 import type { CommitRefusal } from '../../core/operations/commit-refusal.js';
 import type { LockNeed } from '../../core/operations/transaction-command.js';
-import { describeAsk, unexpectedAnswer } from './request.js';
+import { SessionCode, type TransactionHandle } from '../../core/transactions/calls.js';
+import type { CallOptions } from './call-options.js';
 import { WavetankError } from './error.js';
 import { spaceOf, type SpaceOptions } from './key-options.js';
-import { createKeys, type Keys } from './keys.js';
+import { createKeys } from './keys.js';
 import type { SetItem } from './many-keys.js';
-import { persist, sleepUnlessAborted, type CallOptions } from './retry-policy.js';
 import type { AskInSession, AttemptLimits, ClientPort, EndRequest, SessionLockRequest } from './port.js';
+import { describeAsk, unexpectedAnswer } from './request.js';
+import { persist, sleepUnlessAborted } from './retry-policy.js';
 import { setAll, type SetAllResult } from './session-batch.js';
-import { keysOf, needOf, rangeNeed } from './session-needs.js';
+import {
+  keysOf,
+  needOf,
+  rangeNeed,
+  type RangeLockOptions,
+  type SessionKeys,
+  type SessionLockOptions,
+} from './session-needs.js';
 import { createSessionPort } from './session-port.js';
 
-/** What can be done with keys in a session, as outside of one. */
-export type SessionKeys = Pick<
-  Keys,
-  | 'set'
-  | 'setJson'
-  | 'get'
-  | 'getText'
-  | 'getBytes'
-  | 'getJson'
-  | 'exists'
-  | 'stat'
-  | 'delete'
-  | 'extend'
-  | 'deleteMany'
-  | 'getByBucket'
-  | 'range'
-  | 'iterate'
->;
-
 export type SessionState = 'open' | 'committed' | 'rolledBack' | 'aborted' | 'unknown';
-
-export interface SessionLockOptions extends SpaceOptions {
-  /** In milliseconds; as long as the session when absent. */
-  readonly leaseMs?: number;
-}
-
-export interface RangeLockOptions extends SessionLockOptions {
-  /** The first key; from the prefix on when absent. */
-  readonly start?: string;
-  /** Default true. */
-  readonly startInclusive?: boolean;
-  /** The last key; to the end of the prefix when absent. */
-  readonly end?: string;
-  /** Default false. */
-  readonly endInclusive?: boolean;
-  /** Others may lock it in the same way. Default false. */
-  readonly shared?: boolean;
-}
 
 /**
  * A transaction. Its reads see its own writes; nobody else sees them before it is committed.

@@ -1,6 +1,6 @@
 /** Asks nodes how they are. */
 
-import type { ServerStatus } from '../store/service/server-status.js';
+import type { ServerStatus } from '../protocol/server-status.js';
 import { exchange, openConnections, type ConnectionOptions, type Connections } from './http.js';
 import { messageIn } from './rest-fields.js';
 import { urlAt } from './base-url.js';

@@ -3,10 +3,11 @@
 import { randomUUID } from 'node:crypto';
 
 import { SessionCode, type ConflictPolicy, type TransactionPriority } from '../../core/transactions/calls.js';
-import { unexpectedAnswer } from './request.js';
+import type { CallOptions } from './call-options.js';
 import { isWavetankError, WavetankError } from './error.js';
-import { persist, sleepUnlessAborted, type CallOptions } from './retry-policy.js';
 import type { BeginRequest, ClientPort } from './port.js';
+import { unexpectedAnswer } from './request.js';
+import { persist, sleepUnlessAborted } from './retry-policy.js';
 import { createSession, type Session } from './session.js';
 import { timestampOf, type Moment } from './values.js';
 

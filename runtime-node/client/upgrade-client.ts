@@ -1,14 +1,14 @@
 /** Asks a cluster about its upgrade. Nodes of earlier releases do not know the current version, so the next node is asked. */
 
 import { CLUSTER_VERSION, FIRST_CLUSTER_VERSION, releaseOf } from '../../core/versions/cluster-version.js';
-import { ADMIN_KEY_HEADER } from '../security/admin-keys.js';
-import type { ChangeAnswer } from '../store/service/cluster.js';
+import type { ChangeAnswer } from '../protocol/member-answers.js';
+import type { UpgradeReport } from '../protocol/upgrade-report.js';
+import { ADMIN_KEY_HEADER } from '../support/admin-key.js';
+import { urlAt } from './base-url.js';
 import type { ClusterRequest, ClusterResult } from './cluster-client.js';
 import { exchange, openConnections } from './http.js';
 import { messageIn, parseObject } from './rest-fields.js';
 import { tellTroubles } from './troubles.js';
-import type { UpgradeReport } from '../protocol/upgrade-report.js';
-import { urlAt } from './base-url.js';
 
 export type UpgradeAnswer = ChangeAnswer & UpgradeReport;
 

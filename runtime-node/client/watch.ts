@@ -14,7 +14,7 @@ import {
 } from '../../core/watches/frames.js';
 import { newResumption, receiveFrame } from '../../core/watches/resume.js';
 import { nameOfScope } from '../../core/watches/scope.js';
-import { codeOfRefusal } from '../protocol/refusal.js';
+import { codeOfRefusal } from '../support/refusal.js';
 import { WavetankError, type WavetankErrorCode } from './error.js';
 import type { ClientPort } from './port.js';
 import { timestampOf, type Moment } from './values.js';

@@ -9,7 +9,7 @@
 import type * as Inspector from 'node:inspector';
 import { createRequire } from 'node:module';
 import { createContext, Script } from 'node:vm';
-import type { TimeLimit } from '../../core/entities/define.js';
+import type { TimeLimit } from '../../core/machine/entity.js';
 
 /** Calls the function in `SLOT`, for at most so long. */
 export type Evaluate = (timeoutMs: number) => void;

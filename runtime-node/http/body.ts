@@ -15,7 +15,7 @@ import { MIN_MOVED_BYTES, type AbortReason, type Transfer } from './transfers.js
 import { parsedJsonBytes } from './json-size.js';
 import { createLifter, NO_LARGE_STRINGS, type LargeStrings, type Lifter } from './large-strings.js';
 import { createPieces } from './pieces.js';
-import { BadRequest } from './problem.js';
+import { BadRequest } from '../support/problem.js';
 
 export interface Bodies {
   /** The largest body that a request to this URL may have. */

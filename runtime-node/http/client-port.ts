@@ -2,15 +2,15 @@
 
 import { getHeapStatistics } from 'node:v8';
 
-import type { Log } from '../support/log.js';
 import { counter, gauge, renderMetrics } from '../support/exposition.js';
+import type { Log } from '../support/log.js';
+import { memoryLimit } from '../support/memory-limit.js';
 import { saySeldom } from '../support/rate-limited-log.js';
-import { connectionsWithin, descriptorLimit } from './descriptors.js';
 import { createConnections, type Connections } from './connections.js';
-import { withinHeap } from './heap.js';
-import { limitsWithin, memoryLimit } from '../store/memory.js';
-import { createParsing, type Parsing } from './parsing.js';
+import { connectionsWithin, descriptorLimit } from './descriptors.js';
+import { limitsWithin, withinHeap } from './heap.js';
 import type { ClientLimits } from './limits.js';
+import { createParsing, type Parsing } from './parsing.js';
 import { createTransfers, type Transfers } from './transfers.js';
 import { createTurns, type Turns } from './turns.js';
 

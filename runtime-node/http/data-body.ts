@@ -3,7 +3,7 @@
 import type { FastifyRequest } from 'fastify';
 import { readValue } from '../../core/data/tagged-json.js';
 import { WANTS_JSON } from './errors.js';
-import { BadRequest } from './problem.js';
+import { BadRequest } from '../support/problem.js';
 
 /** Far less than the codec takes, because a service puts a request into its own messages and records. */
 const DEEPEST = 100;

@@ -4,7 +4,7 @@ import type { FastifyReply, FastifyRequest } from 'fastify';
 
 import type { Log } from '../support/log.js';
 import { discardRest } from './body.js';
-import { BadRequest, problemJson } from './problem.js';
+import { BadRequest, problemJson } from '../support/problem.js';
 import { sendJson } from './send.js';
 
 export const WANTS_JSON = 'this route takes a JSON body: send the header content-type: application/json';

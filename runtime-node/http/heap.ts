@@ -1,6 +1,6 @@
 /** Limits that a small heap lowers: what a request or an answer becomes in memory must leave room for the node itself. */
 
-import type { ClientLimitName, ClientLimits } from './limits.js';
+import { DEFAULT_CLIENT_LIMITS, type ClientLimitName, type ClientLimits } from './limits.js';
 
 /** The text of a body and what is parsed of it are in the heap at the same time; an answer and its parts likewise. */
 const SHARES = [
@@ -23,4 +23,18 @@ export function withinHeap(
     lowered.push(name);
   }
   return { limits: fitting, lowered };
+}
+
+/** The largest value in base64, with the rest of its answer. */
+const LARGEST_ANSWER_BYTES = 96 << 20;
+
+/** The limits of the client port with so much memory. */
+export function limitsWithin(limitBytes: number, asked: Partial<ClientLimits>): ClientLimits {
+  const { maxSendingBytes, maxParsedBytes } = DEFAULT_CLIENT_LIMITS;
+  return {
+    ...DEFAULT_CLIENT_LIMITS,
+    maxSendingBytes: Math.min(maxSendingBytes, Math.max(LARGEST_ANSWER_BYTES, Math.floor(limitBytes / 5))),
+    ...asked,
+    maxParsedBytes: Math.min(asked.maxParsedBytes ?? maxParsedBytes, Math.floor(limitBytes / 5)),
+  };
 }

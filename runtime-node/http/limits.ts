@@ -3,8 +3,8 @@
  * `core/settings/tuning.ts`; `--set` and `wavetank settings` know both tables.
  */
 
-import type { Tunable } from '../../core/settings/tuning.js';
-import { WATCH_SETTINGS } from '../store/watches/settings.js';
+import type { Tunable } from '../../core/machine/tunable.js';
+import { WATCH_SETTINGS } from './watch-limits.js';
 
 export const CLIENT_LIMITS = {
   maxConnections: {

@@ -4,9 +4,9 @@ import { Readable } from 'node:stream';
 
 import type { FastifyReply } from 'fastify';
 
+import { problemJson } from '../support/problem.js';
+import { lengthOfJson, piecesOfJson, type Json } from './json-pieces.js';
 import type { Transfers } from './transfers.js';
-import { lengthOfJson, piecesOfJson, type Json } from '../store/rest/answers/parts.js';
-import { problemJson } from './problem.js';
 
 const JSON_TYPE = 'application/json; charset=utf-8';
 /** Longer answers are followed while they are read. */

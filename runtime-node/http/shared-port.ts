@@ -15,7 +15,7 @@ import type { TLSSocket } from 'node:tls';
 import type { PortLimits } from './client-port.js';
 import { connectionName } from './connections.js';
 import { contextOptionsOf, renewOn, type PortTls } from '../tls/port-tls.js';
-import { problemJson } from './problem.js';
+import { problemJson } from '../support/problem.js';
 
 export interface SharedPort {
   /** A server that serves HTTP/1.1 by itself. */

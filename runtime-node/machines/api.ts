@@ -3,24 +3,26 @@
 import { fastify } from 'fastify';
 import { writeValue } from '../../core/data/tagged-json.js';
 import { RequestFailed } from '../../core/machine/bad-requests.js';
-import { listenForClients, type Api, type ApiOptions } from '../store/rest/api.js';
-import { acceptJsonBodies, DATA_ROUTE } from '../http/body.js';
-import { dataIn } from '../http/data-body.js';
-import { createSharedPort } from '../http/shared-port.js';
-import { answerError, answerNotFound } from '../http/errors.js';
-import { BadRequest } from '../http/problem.js';
-import { createSend } from '../http/send.js';
 import { HostStopped, type Host } from '../host/host.js';
+import { acceptJsonBodies, DATA_ROUTE } from '../http/body.js';
 import { openLimits } from '../http/client-port.js';
-import { gauge, METRICS_TYPE, renderMetrics } from '../support/exposition.js';
-import { createHistogram } from '../support/histogram.js';
-import type { Log } from '../support/log.js';
-import { processFamilies } from '../store/observe/node-metrics.js';
+import { dataIn } from '../http/data-body.js';
+import { answerError, answerNotFound } from '../http/errors.js';
+import type { ClientLimits } from '../http/limits.js';
+import { listenForClients, type Api } from '../http/listening.js';
+import { createSend } from '../http/send.js';
+import { createSharedPort } from '../http/shared-port.js';
 import { ACCESS_METHODS, addAccessRoutes } from '../security/access-routes.js';
 import { guardRoutes } from '../security/http-guard.js';
 import type { Security } from '../security/security.js';
+import { gauge, METRICS_TYPE, renderMetrics } from '../support/exposition.js';
+import { createHistogram } from '../support/histogram.js';
+import type { Log } from '../support/log.js';
+import { BadRequest } from '../support/problem.js';
+import { processFamilies } from '../support/process-metrics.js';
 
-export interface MachineApiOptions extends Pick<ApiOptions, 'limits'> {
+export interface MachineApiOptions {
+  readonly limits?: Partial<ClientLimits>;
   readonly security: Security;
   readonly host: Host<unknown, unknown, unknown>;
   readonly accepts: (request: unknown) => boolean;

@@ -1,41 +1,38 @@
 /** One node of a user's machine, with a data folder, sockets to its peers, and HTTP for clients. */
 
-import { DEFAULT_TUNING } from '../../core/settings/tuning.js';
 import { refusingBadRequests } from '../../core/machine/bad-requests.js';
+import { DEFAULT_REQUEST_TIMEOUT_MS } from '../../core/machine/tunable.js';
 import { nodeId } from '../../core/machine/units.js';
 import type { System } from '../../sim/system/system.js';
-import { formatAddress } from '../support/address.js';
 import { startHost } from '../host/host.js';
-import { StartRefused } from '../support/start-refused.js';
 import { systemCapture } from '../recorder/capture.js';
 import { openRecorder } from '../recorder/recorder.js';
-import { openSecurity, type SecuredNode } from '../security/security.js';
-import type { Server, ServerOptions } from '../store/server.js';
+import { openSecurity } from '../security/security.js';
 import { openData } from '../storage/open-data.js';
+import { formatAddress, type Address } from '../support/address.js';
+import { StartRefused } from '../support/start-refused.js';
 import { openTransport } from '../transport/transport.js';
 import { createMachineApi } from './api.js';
+import type { ProcessOptions } from './process-options.js';
 
-/** Of `tuning`, only `requestTimeoutMs` counts. */
-export type MachineServerOptions = Pick<
-  ServerOptions,
-  | 'cluster'
-  | 'node'
-  | 'peers'
-  | 'clientAddress'
-  | 'peerAddress'
-  | 'tls'
-  | 'dataFolder'
-  | 'log'
-  | 'onFatal'
-  | 'tuning'
-  | 'limits'
-  | 'adminApiKeys'
-  | 'nodeAuth'
-  | 'record'
-> &
-  Pick<SecuredNode, 'security'>;
+/** The options of `startMachineServer`. */
+export interface MachineServerOptions extends ProcessOptions {
+  /** Settings by name. Others than these two are accepted, and have no effect. */
+  readonly tuning?: HostTuning | (HostTuning & Readonly<Record<string, unknown>>);
+}
 
-export type MachineServer = Pick<Server, 'clientAddress' | 'peerAddress' | 'stop'>;
+interface HostTuning {
+  readonly requestTimeoutMs?: number | undefined;
+  readonly minFreeDiskBytes?: number | undefined;
+}
+
+/** A running node of a machine of your own. */
+export interface MachineServer {
+  readonly clientAddress: Address;
+  readonly peerAddress: Address;
+  /** Closes the sockets and the data folder. It may be called again. */
+  stop(): Promise<void>;
+}
 
 /** @throws StartRefused with what is wrong and what to do. */
 export async function startMachineServer<Settings, State, Message, Request, Answer, Stored>(
@@ -108,7 +105,7 @@ export async function startMachineServer<Settings, State, Message, Request, Answ
       onFatal,
     });
     closers.push(host.stop);
-    const { requestTimeoutMs = DEFAULT_TUNING.requestTimeoutMs } = options.tuning ?? {};
+    const { requestTimeoutMs = DEFAULT_REQUEST_TIMEOUT_MS } = options.tuning ?? {};
     const api = await createMachineApi({
       ...options,
       security,

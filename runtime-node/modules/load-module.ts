@@ -7,8 +7,8 @@ import * as nodeModule from 'node:module';
 import { resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { isMainThread } from 'node:worker_threads';
+import { reasonOf } from '../support/reason.js';
 import { localFilesOf, newerSourceOf, TYPESCRIPT, type LocalFile } from './local-imports.js';
-import { reasonOf } from '../cli/shared/refuse.js';
 import * as typeHooks from './type-hooks.js';
 
 /** In newer versions of Node than the types here are of. */

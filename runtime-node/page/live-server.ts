@@ -3,16 +3,16 @@
 import type { IncomingMessage } from 'node:http';
 
 import type { LiveReport } from '../../sim/page/live-report.js';
+import { openLimits } from '../http/client-port.js';
+import type { ClientLimits } from '../http/limits.js';
 import { createSharedPort } from '../http/shared-port.js';
-import { problemJson } from '../http/problem.js';
+import { CHALLENGES } from '../security/http-guard.js';
+import type { Security } from '../security/security.js';
 import { formatAddress, type Address } from '../support/address.js';
 import { listen } from '../support/listen.js';
-import { openLimits } from '../http/client-port.js';
 import { SILENT_LOG } from '../support/log.js';
-import { CHALLENGES } from '../security/http-guard.js';
-import { refusalBy } from '../protocol/refusal.js';
-import type { Security } from '../security/security.js';
-import type { ServerOptions } from '../store/server.js';
+import { problemJson } from '../support/problem.js';
+import { refusalBy } from '../support/refusal.js';
 import { readPage } from './page-file.js';
 import { whyForeign } from './same-origin.js';
 
@@ -46,7 +46,7 @@ const HEADERS = {
  */
 export async function serveLivePage(
   { address, file }: PageOptions,
-  { clientUrl, limits: asked }: Pick<ServerOptions, 'clientUrl' | 'limits'>,
+  { clientUrl, limits: asked }: { readonly clientUrl?: string; readonly limits?: Partial<ClientLimits> },
   report: () => LiveReport | undefined,
   { tls, gate }: Pick<Security, 'tls' | 'gate'>,
 ): Promise<LiveServer> {

@@ -1,21 +1,21 @@
 /** Collects what the live page shows. It wraps the node's log and API, so a node without a page pays nothing. */
 
-import type { NodeOptions } from '../../core/settings/options.js';
 import { nameIn } from '../../core/operations/operation.js';
+import type { NodeOptions } from '../../core/settings/options.js';
 import type { TransactionCall } from '../../core/transactions/calls.js';
 import type { LiveEvent, LiveReport } from '../../sim/page/live-report.js';
-import type { ApiBackend } from '../store/service/backend.js';
+import type { DiskSpace } from '../storage/disk-space.js';
+import type { DirectBackend } from '../store/grpc/direct-path.js';
+import type { NodeHost } from '../store/node-host.js';
 import type { Log, LogFields } from '../support/log.js';
 import { packageVersion } from '../support/version.js';
-import type { NodeHost } from '../store/node-service.js';
-import type { DiskSpace } from '../storage/disk-space.js';
 import { reportCluster } from './cluster-report.js';
 import { createTraffic } from './traffic.js';
 
 export interface Monitor {
   /** Keeps the last lines from `info` up as events, whatever the level of the log. */
   readonly log: Log;
-  measuring(backend: ApiBackend): ApiBackend;
+  measuring(backend: DirectBackend): DirectBackend;
   report(options: NodeOptions, host: NodeHost, disk: DiskSpace | undefined): LiveReport;
 }
 

@@ -1,7 +1,7 @@
 /** From the stored record of an entity to what a reader gets. */
 
 import { decodeOrThrow } from '../../core/data/codec.js';
-import type { AnyEntity, Entity } from '../../core/entities/define.js';
+import type { AnyEntity, Entity } from '../../core/machine/entity.js';
 import { stateInRecord } from '../../core/entities/handle.js';
 import type { KeyValueOutcome } from '../../core/operations/key-value-command.js';
 import { decodeEntityRecord } from '../../core/wire/records/entity-record.js';

@@ -1,13 +1,9 @@
 /** The placement report as tables of plain text, for the commands and the live page. */
 
-import type { MeasuredRange } from './range-answers.js';
+import type { TextTable } from '../support/table.js';
 import type { Move, PlacementReport, ReportedPartition, ReportedRange } from './placement-report.js';
+import type { MeasuredRange } from './range-answers.js';
 import { boundsText, bytesText, keyText, plainText, replicasText } from './range-words.js';
-
-export interface TextTable {
-  readonly head: readonly string[];
-  readonly rows: readonly (readonly string[])[];
-}
 
 /** Of the moves that are over, so many are shown; the report has more. */
 const SHOWN_MOVES = 10;

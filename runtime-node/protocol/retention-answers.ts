@@ -1,7 +1,7 @@
 /** What the routes under `/v1/retention` answer. */
 
 import type { RetentionPolicy } from '../../core/partition/mvcc/policies.js';
-import type { ChangeAnswer } from '../store/service/cluster.js';
+import type { ChangeAnswer } from './member-answers.js';
 
 export interface PoliciesAnswer extends ChangeAnswer {
   readonly policies: readonly RetentionPolicy[];

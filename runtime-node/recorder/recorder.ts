@@ -7,13 +7,13 @@
 
 import { join, resolve, sep } from 'node:path';
 
-import { DEFAULT_TUNING } from '../../core/settings/tuning.js';
 import type { Machine, Step, Turn } from '../../core/machine/machine.js';
+import { DEFAULT_MIN_FREE_DISK_BYTES } from '../../core/machine/tunable.js';
 import type { AnyEffect, AnyEvent } from '../../sim/trace/subject.js';
 import { sourceFor } from '../modules/trace-source.js';
+import type { Log } from '../support/log.js';
 import { StartRefused } from '../support/start-refused.js';
 import { packageVersion } from '../support/version.js';
-import type { ServerOptions } from '../store/server.js';
 import type { Capture } from './capture.js';
 import { createDiskQueue } from './disk-queue.js';
 import { prepareFolder } from './earlier-runs.js';
@@ -30,10 +30,14 @@ export interface Recorder extends Pick<Frames, 'tap'> {
   close(): Promise<void>;
 }
 
-export type RecordedServer = Pick<
-  ServerOptions,
-  'cluster' | 'node' | 'dataFolder' | 'log' | 'tuning' | 'record'
->;
+export interface RecordedServer {
+  readonly cluster: string;
+  readonly node: number;
+  readonly dataFolder: string;
+  readonly log: Log;
+  readonly tuning?: { readonly minFreeDiskBytes?: number | undefined };
+  readonly record?: RecordOptions;
+}
 
 const FLUSH_EVERY_MS = 250;
 /** A starting state is written in slices of this length, with pauses of the same. */
@@ -58,7 +62,7 @@ export async function openRecorder(
     ...sourceFor(join(folder, 'file'), record.systemFile),
   };
   const frames = createFrames();
-  const queue = createDiskQueue(2 * (tuning?.minFreeDiskBytes ?? DEFAULT_TUNING.minFreeDiskBytes), interrupt);
+  const queue = createDiskQueue(2 * (tuning?.minFreeDiskBytes ?? DEFAULT_MIN_FREE_DISK_BYTES), interrupt);
   /** Undefined until the folder could be read. */
   let files: { readonly run: number; readonly ring: Ring } | undefined;
   let segment: SegmentWriter | undefined;

@@ -2,7 +2,7 @@
 
 import type { FastifyInstance, FastifyRequest } from 'fastify';
 
-import { BadRequest } from '../http/problem.js';
+import { BadRequest } from '../support/problem.js';
 import type { Caller } from './gate.js';
 import type { Security } from './security.js';
 

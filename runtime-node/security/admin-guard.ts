@@ -3,12 +3,12 @@
 import { createHash, timingSafeEqual } from 'node:crypto';
 
 import { formatAddress, type Address } from '../support/address.js';
-import { StartRefused } from '../support/start-refused.js';
+import { problemWithAdminKey } from '../support/admin-key.js';
 import type { Log } from '../support/log.js';
 import { saySeldom } from '../support/rate-limited-log.js';
+import { StartRefused } from '../support/start-refused.js';
 import type { Audit } from './audit.js';
 import { isLoopback } from './exposure.js';
-import { problemWithAdminKey } from './admin-keys.js';
 
 /** Whether a request may run. A refusal is logged. */
 export type AdminGuard = (request: {

@@ -1,22 +1,8 @@
 /** The keys that allow changes of the cluster, and their file (limits specification, section 2). No message here shows a key. */
 
-import { readTextFile } from '../support/text-file.js';
+import { problemWithAdminKey, REMEDY } from '../support/admin-key.js';
 import { StartRefused } from '../support/start-refused.js';
-
-/** In HTTP and in the metadata of gRPC. */
-export const ADMIN_KEY_HEADER = 'x-kahuna-admin-key';
-
-const MIN_LENGTH = 32;
-const REMEDY = 'make one with `openssl rand -hex 32`';
-
-/** What is wrong with a key; undefined for a valid one. */
-export function problemWithAdminKey(key: string): string | undefined {
-  if (key.length < MIN_LENGTH)
-    return `an admin key needs ${MIN_LENGTH} characters, but this one has ${key.length}: ${REMEDY}`;
-  return /^[!-~][ -~]*[!-~]$/.test(key)
-    ? undefined
-    : `an admin key is printable ASCII without blanks around it: ${REMEDY}`;
-}
+import { readTextFile } from '../support/text-file.js';
 
 /**
  * One key on each line; blank lines and those that begin with `#` are skipped.

@@ -7,7 +7,7 @@ import type { AccessRules, User } from './access-rules.js';
 import type { Actor, Audit } from './audit.js';
 import { authenticate, credentialOf, describeCredential, HOW_TO_AUTHENTICATE } from './credentials.js';
 import { allows, type Action } from './permissions.js';
-import { AccessRefused, type RefusalCode } from '../protocol/refusal.js';
+import { AccessRefused, type RefusalCode } from '../support/refusal.js';
 import type { Rule } from './route-rules.js';
 
 export interface Gate {

@@ -6,7 +6,7 @@ import type { FastifyInstance, FastifyRequest, RouteOptions } from 'fastify';
 
 import type { Actor, Audit } from './audit.js';
 import type { Caller, Gate } from './gate.js';
-import { AccessRefused } from '../protocol/refusal.js';
+import { AccessRefused } from '../support/refusal.js';
 import { isAudited, ruleOfRoute } from './route-rules.js';
 
 /** Browsers then ask for a name and a password. Each has a header line of its own: Chromium reads only the first challenge of a line. */

@@ -5,7 +5,7 @@ import type { X509Certificate } from 'node:crypto';
 import { renderMetrics, type MetricFamily, type Sample } from '../support/exposition.js';
 import { commonNameOf } from '../tls/certificates.js';
 import { LACKS, lacksOf, warningAbout, type Port } from './exposure.js';
-import type { RefusalCode } from '../protocol/refusal.js';
+import type { RefusalCode } from '../support/refusal.js';
 
 export interface SecurityState {
   readonly ports: readonly Port[];

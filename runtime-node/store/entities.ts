@@ -2,7 +2,7 @@
 
 import type { NodeOptions } from '../../core/settings/options.js';
 import { DEFAULT_TUNING, type NodeTuning } from '../../core/settings/tuning.js';
-import type { AnyEntity } from '../../core/entities/define.js';
+import type { AnyEntity } from '../../core/machine/entity.js';
 import { timeLimitOf } from '../host/time-limit.js';
 
 export function hosting(

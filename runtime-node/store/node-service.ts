@@ -4,35 +4,33 @@
  */
 
 import { describeIdentity } from '../../core/actors/identity/status.js';
-import type { NodeOptions } from '../../core/settings/options.js';
 import { whyNotServing } from '../../core/actors/reach.js';
 import { clockStatusOf } from '../../core/clock/cluster-time.js';
 import { NO_NODE, type GroupId, type NodeId } from '../../core/machine/units.js';
 import type { AdminAnswer, AdminCommand, NodeAnswer, NodeRequest } from '../../core/messages/admin.js';
-import { memberOfNode, rosterOfNodes, rosterVoters } from '../../core/placement/roster.js';
 import { diskSilenceMs } from '../../core/node/disk-stall.js';
-import type { NodeState } from '../../core/node/state.js';
 import { describeNode, leaderHintOf, type GroupStatus } from '../../core/node/status.js';
 import type { ClientAnswer } from '../../core/operations/command.js';
 import { mapVersion } from '../../core/placement/partition-map.js';
+import { memberOfNode, rosterOfNodes, rosterVoters } from '../../core/placement/roster.js';
+import type { NodeOptions } from '../../core/settings/options.js';
 import type { TransactionAnswer } from '../../core/transactions/calls.js';
-import { RouteProvenance, type ApiBackend, type RouteHint } from './service/backend.js';
-import type { HealthStatus, LocalRole, ServerStatus } from './service/server-status.js';
-import { HostStopped, type Host } from '../host/host.js';
-import type { DiskWatch } from './observe/disk-watch.js';
+import { HostStopped } from '../host/host.js';
+import type { HealthStatus, LocalRole, ServerStatus } from '../protocol/server-status.js';
 import { SILENT_LOG, type Log } from '../support/log.js';
+import { metricsPage } from './metrics.js';
+import type { NodeHost } from './node-host.js';
+import type { DiskWatch } from './observe/disk-watch.js';
 import { isOut } from './observe/member-watch.js';
-import { metricsPage } from './observe/metrics.js';
 import { createRequestMetrics, type RequestMetrics } from './observe/request-metrics.js';
 import { whyStalled } from './observe/stall-watch.js';
 import { createRangeService, type RangeService } from './ranges/service.js';
+import { RouteProvenance, type ApiBackend, type RouteHint } from './service/backend.js';
 import { STOPPING } from './session-drain.js';
 import type { NodeThreads } from './threads/threads.js';
 import { clusterVersionOf } from './upgrades/node-upgrade.js';
 
 const LOOK_EVERY_MS = 50;
-
-export type NodeHost = Host<NodeState, NodeRequest, NodeAnswer>;
 
 export interface NodeService extends ApiBackend {
   readonly ranges: RangeService;

@@ -9,93 +9,75 @@
 import { resolve } from 'node:path';
 
 import { isStateKey } from '../../core/actors/background-writer/journal.js';
+import type { AnyEntity } from '../../core/machine/entity.js';
+import { nodeId, type NodeId } from '../../core/machine/units.js';
+import type { AdminAnswer, AdminCommand } from '../../core/messages/admin.js';
+import type { Stored } from '../../core/messages/disk.js';
+import { createNode } from '../../core/node/node.js';
+import type { NodeState } from '../../core/node/state.js';
+import type { ClientAnswer, ClientCall } from '../../core/operations/command.js';
+import { nodeOfMember } from '../../core/placement/member-id.js';
+import type { Roster } from '../../core/placement/roster.js';
 import {
   checkNodeOptions,
   DEFAULT_NODE_OPTIONS,
   type NodeOptions,
   type ThreadedNodeOptions,
 } from '../../core/settings/options.js';
-import type { AnyEntity } from '../../core/entities/define.js';
-import { nodeId, type NodeId } from '../../core/machine/units.js';
-import type { AdminAnswer, AdminCommand } from '../../core/messages/admin.js';
-import type { Stored } from '../../core/messages/disk.js';
-import { nodeOfMember } from '../../core/placement/member-id.js';
-import type { Roster } from '../../core/placement/roster.js';
-import { createNode } from '../../core/node/node.js';
-import type { NodeState } from '../../core/node/state.js';
-import type { ClientAnswer, ClientCall } from '../../core/operations/command.js';
 import { decodeFrame, encodeFrame, encodeFramePieces } from '../../core/wire/messages/node-message.js';
 import type { LiveReport } from '../../sim/page/live-report.js';
+import { startHost } from '../host/host.js';
+import type { Api } from '../http/listening.js';
+import { watchSettingsOf } from '../http/watch-limits.js';
+import type { ProcessOptions } from '../machines/process-options.js';
+import { serveLivePage, type PageOptions } from '../page/live-server.js';
+import { createMonitor } from '../page/monitor.js';
+import { followPlacement } from '../page/placement-tables.js';
+import type { ServerStatus } from '../protocol/server-status.js';
+import { openRecorder, recordingFolderOf } from '../recorder/recorder.js';
 import { warnOfOpenAdmin } from '../security/admin-guard.js';
-import { createApi, type Api } from './rest/api.js';
-import type { ServerStatus } from './service/server-status.js';
-import type { TlsIdentity } from '../tls/server-certificate.js';
+import { openSecurity } from '../security/security.js';
+import { openData } from '../storage/open-data.js';
+import { formatAddress, isEverywhere, parseAddress, type Address } from '../support/address.js';
+import type { Log } from '../support/log.js';
+import { isLittleMemory, memoryLimit } from '../support/memory-limit.js';
+import { StartRefused } from '../support/start-refused.js';
+import { packageVersion } from '../support/version.js';
+import { createApi } from './api.js';
 import type { BackupOptions } from './backups/options.js';
 import { createBackupService } from './backups/service.js';
-import { formatAddress, isEverywhere, parseAddress, type Address } from '../support/address.js';
+import { nodeCapture } from './capture.js';
 import { hosting } from './entities.js';
-import { startHost } from '../host/host.js';
-import { StartRefused } from '../support/start-refused.js';
-import { isLittleMemory, memoryLimit, tuningWithin } from './memory.js';
-import type { ClientLimits } from '../http/limits.js';
+import { tuningWithin } from './memory.js';
 import { MESSAGE_ORDER } from './message-order.js';
+import type { NodeHost } from './node-host.js';
+import { createNodeService, type Surroundings } from './node-service.js';
 import { watchClock } from './observe/clock-watch.js';
 import { watchDisk } from './observe/disk-watch.js';
 import { watchIdentity } from './observe/identity-watch.js';
 import { watchLeadership } from './observe/leader-watch.js';
-import type { Log } from '../support/log.js';
 import { watchMembership } from './observe/member-watch.js';
 import { watchStall } from './observe/stall-watch.js';
 import type { TracingOptions } from './observe/tracing.js';
-import { packageVersion } from '../support/version.js';
-import { serveLivePage, type PageOptions } from '../page/live-server.js';
-import { createMonitor } from '../page/monitor.js';
-import { followPlacement } from '../page/placement-tables.js';
-import { nodeCapture } from '../recorder/capture.js';
-import type { RecordOptions } from '../recorder/options.js';
-import { openRecorder, recordingFolderOf } from '../recorder/recorder.js';
 import type { RetentionNode } from './retention/node.js';
-import { openSecurity, type SecurityFiles } from '../security/security.js';
-import { createNodeService, type NodeHost, type Surroundings } from './node-service.js';
 import { untilSessionsEnd } from './session-drain.js';
-import { openData } from '../storage/open-data.js';
 import { STORED_CODEC } from './threads/encoded-records.js';
 import type { ThreadOptions } from './threads/options.js';
 import { createThreads, type NodeThreads } from './threads/threads.js';
-import type { NodeAuth } from '../transport/node-auth.js';
 import { versionToJoin } from './upgrades/joining.js';
 import { nodeUpgrade } from './upgrades/node-upgrade.js';
 import { openSharedTransport } from './watches/relay-channel.js';
 import { createWatchService } from './watches/service.js';
-import { watchSettingsOf } from './watches/settings.js';
 import '../host/digests.js';
 
-export interface ServerOptions {
-  readonly cluster: string;
-  readonly node: number;
-  /**
-   * Every voter with whom the cluster begins, with the address on which it listens for the others; this node included.
-   * Empty for a node that joins a running cluster.
-   */
-  readonly peers: ReadonlyMap<number, Address>;
+/** The options of `startServer`. */
+export interface ServerOptions extends ProcessOptions {
   /** Some nodes of the running cluster that this node is to join. */
   readonly seeds?: readonly Address[];
-  readonly clientAddress: Address;
-  /** Where this node listens for the others; its own entry of `peers`, unless the way to it leads through a proxy. */
-  readonly peerAddress: Address;
   /** Where the others reach it, when it joins; `peerAddress` unless given. */
   readonly advertised?: Address;
   /** The base URL at which clients reach this node; that of `clientAddress` unless given. */
   readonly clientUrl?: string;
-  /** With it, clients speak TLS with this node. */
-  readonly tls?: TlsIdentity;
-  /** Changes of the cluster by REST and gRPC need one of these keys. Without the option anybody may make them. */
-  readonly adminApiKeys?: readonly string[] | undefined;
-  /** How nodes authenticate each other; not at all by default. */
-  readonly nodeAuth?: NodeAuth | undefined;
-  /** Certificates that are renewed from their files, access control, and the audit log. */
-  readonly security?: SecurityFiles;
-  readonly dataFolder: string;
   /** The hashed partitions; fixed for the cluster's life. */
   readonly partitions: number;
   /** Where this node stands, such as a rack or a data centre. The replicas of a partition are spread over zones. */
@@ -104,21 +86,14 @@ export interface ServerOptions {
   readonly bootstrapWithout?: readonly number[];
   /** The user-defined entities that this node hosts. Every node of a cluster needs the same ones. */
   readonly entities?: readonly AnyEntity[];
-  readonly log: Log;
-  /** Called when the node can go on no longer; it has stopped by then. */
-  readonly onFatal: (reason: string) => void;
   /** The memory that the node's caches must fit into, if that is less than its container and its heap have. */
   readonly memoryBytes?: number;
   /** One thread without it. A node with entities or a recorder has no more. */
   readonly threads?: ThreadOptions | undefined;
   /** Beside the defaults; for tests. */
   readonly tuning?: Partial<Omit<NodeOptions, 'node' | 'voters' | 'partitions'>>;
-  /** What clients may ask of it; see `wavetank settings`. */
-  readonly limits?: Partial<ClientLimits>;
   /** With it, the node serves a read-only page that shows the cluster. */
   readonly page?: PageOptions;
-  /** With it, the node keeps its recent inputs for `wavetank replay`; `{}` for the defaults. */
-  readonly record?: RecordOptions;
   /** With it, the node takes backups when a client asks. */
   readonly backups?: BackupOptions | undefined;
   /** With it, the node sends OpenTelemetry spans of its clients' requests to a collector. */

@@ -1,7 +1,7 @@
 /** Systems for the simulator, with the defaults that `wavetank serve` has too. */
 
 import { dataCodec } from '../../core/data/codec.js';
-import type { AnyEntity } from '../../core/entities/define.js';
+import type { AnyEntity } from '../../core/machine/entity.js';
 import {
   entitySystem as pureEntitySystem,
   type EntitySystem,

@@ -2,8 +2,6 @@
 
 import { stripVTControlCharacters } from 'node:util';
 
-import type { TextTable } from '../protocol/placement-tables.js';
-
 export function table(head: readonly string[], rows: readonly (readonly string[])[]): string {
   const widths = head.map((title, column) =>
     Math.max(title.length, ...rows.map((row) => visibleLength(row[column] ?? ''))),
@@ -23,4 +21,9 @@ export function tables(...all: readonly TextTable[]): string {
 
 function visibleLength(text: string): number {
   return stripVTControlCharacters(text).length;
+}
+
+export interface TextTable {
+  readonly head: readonly string[];
+  readonly rows: readonly (readonly string[])[];
 }

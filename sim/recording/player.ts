@@ -1,7 +1,7 @@
 /** Builds the machine that the header of a recording names. A recording holds no code: that of users must be given. */
 
 import { mixBytes } from '../../core/data/digest.js';
-import type { AnyEntity, TimeLimit } from '../../core/entities/define.js';
+import type { AnyEntity, TimeLimit } from '../../core/machine/entity.js';
 import { refusingBadRequests, RequestFailed } from '../../core/machine/bad-requests.js';
 import type { Step, Turn } from '../../core/machine/machine.js';
 import { nodeId } from '../../core/machine/units.js';

@@ -1,19 +1,18 @@
 /** What scenarios of our own system may say, beyond what every scenario may. */
 
+import type { Tunable } from '../../core/machine/tunable.js';
+import { nodeId } from '../../core/machine/units.js';
 import { checkNodeOptions } from '../../core/settings/options.js';
 import {
   NODE_TUNING,
   OPTIONAL_TUNABLES,
   TUNABLE_NAMES,
-  type Tunable,
   type TunableName,
 } from '../../core/settings/tuning.js';
-import { nodeId } from '../../core/machine/units.js';
 import { count, milliseconds } from '../faults/fault-shapes.js';
 import type { SystemRules } from '../faults/schema.js';
 import type { Shape } from '../faults/shape.js';
 import { RANGES_SHAPE } from './ranges/settings.js';
-import { checkThreads, THREADS_SHAPE } from './threads/settings.js';
 import {
   ALL_SERVICE_KINDS,
   ALL_TRANSACTION_KINDS,
@@ -22,6 +21,7 @@ import {
   type NodeSettings,
 } from './settings.js';
 import { nodeOptionsOf } from './system.js';
+import { checkThreads, THREADS_SHAPE } from './threads/settings.js';
 
 const tuning = Object.fromEntries(TUNABLE_NAMES.map((name) => [name, shapeOf(name)])) as Record<
   TunableName,

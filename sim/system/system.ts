@@ -4,7 +4,7 @@
  */
 
 import type { DataCodec } from '../../core/data/codec.js';
-import type { AnyEntity } from '../../core/entities/define.js';
+import type { AnyEntity } from '../../core/machine/entity.js';
 import type { Machine } from '../../core/machine/machine.js';
 import type { NodeId } from '../../core/machine/units.js';
 import type { Operation } from '../check/linearizability/history.js';

@@ -4,8 +4,8 @@ import { existsSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFailed, onTestFinished, test } from 'vitest';
 
-import type { MembersAnswer } from '../../runtime-node/store/service/cluster.js';
 import { createClient } from '../../runtime-node/client/index.js';
+import type { MembersAnswer } from '../../runtime-node/protocol/member-answers.js';
 import { createRealCluster, type RealCluster } from '../integration/real-cluster.js';
 import { COUNTERS, pause, startLoad } from './load.js';
 import { CURRENT, run } from './program.js';

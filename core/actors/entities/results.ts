@@ -2,7 +2,7 @@
 
 import { emptyFifo, fifoToArray } from '../../collections/fifo.js';
 import { mapGet, mapSet } from '../../collections/ordered-map.js';
-import { entityNamed } from '../../entities/define.js';
+import { entityNamed } from '../../machine/entity.js';
 import { NO_ENTITY_RECORD, type EntityRecord } from '../../entities/record.js';
 import { assert, present } from '../../machine/assert.js';
 import type { LogIndex } from '../../machine/units.js';

@@ -5,7 +5,7 @@
 
 import { fifoPeek, fifoPop, type Fifo } from '../../collections/fifo.js';
 import { mapGet, mapSet } from '../../collections/ordered-map.js';
-import { entityNamed } from '../../entities/define.js';
+import { entityNamed } from '../../machine/entity.js';
 import { failMessage, handleMessage, type EntityInput } from '../../entities/handle.js';
 import type { EntityRecord } from '../../entities/record.js';
 import { present } from '../../machine/assert.js';

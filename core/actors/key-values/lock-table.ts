@@ -21,8 +21,8 @@ import {
   mapSet,
   type OrderedMap,
 } from '../../collections/ordered-map.js';
+import type { KeyBound } from '../../keys/key-span.js';
 import { monotonicMs, type MonotonicMs } from '../../machine/units.js';
-import type { KeyBound } from '../../operations/command.js';
 import { LINE_MS, type LockNeed, type TransactionId } from '../../operations/transaction-command.js';
 
 export interface LockTable {

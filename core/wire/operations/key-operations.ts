@@ -5,14 +5,14 @@
  */
 
 import { ZERO_TIMESTAMP, type Timestamp } from '../../clock/hybrid-clock.js';
+import type { KeyBound } from '../../keys/key-span.js';
 import type { Revision } from '../../machine/units.js';
 import {
   ALL_SET_FLAGS,
   type DeleteOperation,
+  type ExistsOperation,
   type ExtendOperation,
   type GetOperation,
-  type ExistsOperation,
-  type KeyBound,
   type ScanOperation,
   type SetOperation,
   type SpecialReadMode,

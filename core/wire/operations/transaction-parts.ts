@@ -1,11 +1,10 @@
 /** The parts of what coordinators ask: writes that are staged, what was seen, and locks that are needed. */
 
 import { ZERO_TIMESTAMP, type Timestamp } from '../../clock/hybrid-clock.js';
+import type { KeyBound } from '../../keys/key-span.js';
 import type { Revision } from '../../machine/units.js';
-import type { KeyBound } from '../../operations/command.js';
 import type { LockNeed, Observation, RangeLock, StagedWrite } from '../../operations/transaction-command.js';
 import { keepable, malformed, positive, type Reader, type Writer } from '../fields.js';
-import { KEY_BOUND } from './key-operations.js';
 import type { Codec, Optional } from '../schema/field.js';
 import { bool, called, signed, text, unsigned } from '../schema/kinds.js';
 import { message, numbered } from '../schema/message.js';
@@ -13,6 +12,7 @@ import { optional } from '../schema/optional.js';
 import { optionalPart } from '../schema/parts.js';
 import { timestamp, value } from '../schema/values.js';
 import { checkedExpiry, checkedKey } from '../values.js';
+import { KEY_BOUND } from './key-operations.js';
 
 const key = text(2, checkedKey);
 const revisions = unsigned(4, positive);

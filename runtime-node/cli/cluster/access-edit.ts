@@ -12,9 +12,10 @@ import {
   type AccessFile,
 } from '../../security/access-file.js';
 import { systemUser } from '../../security/system-user.js';
-import { reasonOf, refuse, refuseArguments } from '../shared/refuse.js';
-import { replaceFile } from '../shared/replace-file.js';
+import { reasonOf } from '../../support/reason.js';
 import { readTextFile } from '../../support/text-file.js';
+import { refuse, refuseArguments } from '../shared/refuse.js';
+import { replaceFile } from '../shared/replace-file.js';
 
 const LOCK_TIMEOUT_MS = 3_000;
 const LOCK_PAUSE_MS = 20;

@@ -8,9 +8,10 @@ import {
   type S3Settings,
   type StoreOptions,
 } from '../../store/backups/options.js';
-import { wholeNumber } from '../shared/arguments.js';
-import { reasonOf, refuseArguments } from '../shared/refuse.js';
+import { reasonOf } from '../../support/reason.js';
 import { readTextFile } from '../../support/text-file.js';
+import { wholeNumber } from '../shared/arguments.js';
+import { refuseArguments } from '../shared/refuse.js';
 
 export interface StoreFlags {
   readonly backupStore?: string;

@@ -8,13 +8,14 @@ import { join } from 'node:path';
 import { Command, InvalidArgumentError } from 'commander';
 
 import { problemWithAccessName } from '../../security/access-file.js';
+import { reasonOf } from '../../support/reason.js';
+import { readTextFile } from '../../support/text-file.js';
 import { isSignedBy } from '../../tls/certificates.js';
 import type { Issued } from '../../tls/issue.js';
 import { wholeNumber } from '../shared/arguments.js';
 import { quoted } from '../shared/quoted.js';
-import { reasonOf, refuse, refuseArguments } from '../shared/refuse.js';
+import { refuse, refuseArguments } from '../shared/refuse.js';
 import { replaceFile } from '../shared/replace-file.js';
-import { readTextFile } from '../../support/text-file.js';
 
 interface CertsFlags {
   readonly dir: string;

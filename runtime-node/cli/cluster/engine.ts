@@ -3,7 +3,7 @@
 import { setFlagsFromString } from 'node:v8';
 import { isMainThread } from 'node:worker_threads';
 
-import { isLittleMemory, memoryLimit } from '../../store/memory.js';
+import { isLittleMemory, memoryLimit } from '../../support/memory-limit.js';
 import { continueInThread } from '../shared/command-thread.js';
 
 const SEMI_SPACE_MB = 64;

@@ -2,7 +2,6 @@
 
 import { Command, Option } from 'commander';
 
-import type { ChangeAnswer, MemberAnswer, MembersAnswer } from '../../store/service/cluster.js';
 import {
   changeMembers,
   listMembers,
@@ -11,14 +10,15 @@ import {
   type ClusterResult,
   type MembersChange,
 } from '../../client/cluster-client.js';
+import type { ChangeAnswer, MemberAnswer, MembersAnswer } from '../../protocol/member-answers.js';
 import { formatAddress, type Address } from '../../support/address.js';
+import { table } from '../../support/table.js';
 import { endpointsOption, hostAndPort } from '../shared/addresses.js';
 import { adminKeyOption, type AdminKeyFlags } from '../shared/admin-key-flag.js';
 import { wholeNumber } from '../shared/arguments.js';
 import { pc } from '../shared/colours.js';
 import { ExitCode } from '../shared/exit-codes.js';
 import { refuseArguments } from '../shared/refuse.js';
-import { table } from '../../support/table.js';
 import { rewriteLine } from '../shared/terminal.js';
 import { tlsOf, withTlsOptions, type TlsFlags } from '../shared/tls-options.js';
 

@@ -2,11 +2,11 @@
 
 import { Option, type Command } from 'commander';
 
-import type { TlsIdentity } from '../../tls/server-certificate.js';
+import { reasonOf } from '../../support/reason.js';
 import { StartRefused } from '../../support/start-refused.js';
-import type { NodeAuth } from '../../transport/node-auth.js';
-import { reasonOf } from '../shared/refuse.js';
 import { readTextFile } from '../../support/text-file.js';
+import type { TlsIdentity } from '../../tls/server-certificate.js';
+import type { NodeAuth } from '../../transport/node-auth.js';
 
 export interface NodeAuthFlags {
   readonly nodeSecretFile?: string;

@@ -2,15 +2,15 @@
 
 import { Command } from 'commander';
 
+import type { CallOptions } from '../../client/call-options.js';
 import type { WavetankClient } from '../../client/client.js';
 import { isWavetankError } from '../../client/error.js';
-import type { CallOptions } from '../../client/retry-policy.js';
 import type { PlacementReport } from '../../protocol/placement-report.js';
 import { measuredTable, plannedRangeMoves, planTable, rangeTable } from '../../protocol/placement-tables.js';
 import { keyText } from '../../protocol/range-words.js';
-import { addSubcommands, EXIT_CODES, runAdmin, resultOf, withAdminOptions } from '../shared/admin-call.js';
-import { done, type CommandResult } from '../shared/service.js';
 import { tables } from '../../support/table.js';
+import { addSubcommands, EXIT_CODES, resultOf, runAdmin, withAdminOptions } from '../shared/admin-call.js';
+import { done, type CommandResult } from '../shared/service.js';
 
 const KEY_SPACE = 'the text before the last / of its keys';
 /** The ranges are shown without their figures rather than late. */

@@ -2,17 +2,21 @@
 
 import { Command, Option } from 'commander';
 
-import { formatAddress, isEverywhere, type Address } from '../../support/address.js';
-import { StartRefused } from '../../support/start-refused.js';
-import { LOG_LEVELS, type LogLevel } from '../../support/log-level.js';
 import type { ServerOptions } from '../../store/server.js';
+import { formatAddress, isEverywhere, type Address } from '../../support/address.js';
+import { LOG_LEVELS, type LogLevel } from '../../support/log-level.js';
+import { reasonOf } from '../../support/reason.js';
+import { StartRefused } from '../../support/start-refused.js';
+import { addressList, hostAndPort, peerList } from '../shared/addresses.js';
 import { adminKeyOption, type AdminKeyFlags } from '../shared/admin-key-flag.js';
 import { nodeList, wholeNumber } from '../shared/arguments.js';
-import { addressList, hostAndPort, peerList } from '../shared/addresses.js';
+import { ExitCode } from '../shared/exit-codes.js';
+import { refuse, refuseArguments } from '../shared/refuse.js';
+import { dataFolderFor, loadService, machineIn, type Service } from '../shared/service-file.js';
+import { stopOnSignals } from '../shared/signals.js';
 import { addBackupOptions, backupOptionsOf, type BackupFlags } from './backup-flags.js';
 import { addTlsOptions, clientUrl } from './client-port-flags.js';
 import { enlargeYoungGeneration, tuneEngine } from './engine.js';
-import { ExitCode } from '../shared/exit-codes.js';
 import { addNodeAuthOptions, nodeAuthOf, type NodeAuthFlags } from './node-auth-flags.js';
 import { defaultPageAddress, refusePageOfMachine } from './page-flag.js';
 import {
@@ -23,11 +27,8 @@ import {
   type PlacementFlags,
 } from './placement-flags.js';
 import { addRecordOptions, recordOptionsOf, type RecordFlags } from './record-flags.js';
-import { reasonOf, refuse, refuseArguments } from '../shared/refuse.js';
 import { addSecurityOptions, securityFilesOf, type SecurityFlags } from './security-flags.js';
-import { dataFolderFor, loadService, machineIn, type Service } from '../shared/service-file.js';
 import { setOption, splitSettings, type Settings } from './settings.js';
-import { stopOnSignals } from '../shared/signals.js';
 import { logStrayRejections } from './stray-promises.js';
 import { threadBalancingOption, threadCountOf, threadsOption, type ThreadFlags } from './thread-flags.js';
 import { otlpOption, tracingOf, type TracingFlags } from './tracing-flags.js';

@@ -2,15 +2,11 @@
 
 import { Command, Help, InvalidArgumentError, Option } from 'commander';
 
-import {
-  NODE_TUNING,
-  problemWithSetting,
-  type NodeTuning,
-  type Tunable,
-} from '../../../core/settings/tuning.js';
-import { KAHUNA_LIMITS } from '../../store/kahuna-limits.js';
-import { CLIENT_LIMITS, type ClientLimits } from '../../http/limits.js';
+import type { Tunable } from '../../../core/machine/tunable.js';
+import { NODE_TUNING, problemWithSetting, type NodeTuning } from '../../../core/settings/tuning.js';
 import { suggest } from '../../../sim/faults/shape.js';
+import { CLIENT_LIMITS, type ClientLimits } from '../../http/limits.js';
+import { KAHUNA_LIMITS } from '../../store/kahuna-limits.js';
 
 export type Settings = Partial<NodeTuning & ClientLimits>;
 

@@ -8,7 +8,7 @@ import { askStatus, type NodeReport } from '../../client/status-client.js';
 import { CLOCK_REMEDY, distanceInWords } from '../../store/observe/clock-words.js';
 import type { PlacementReport } from '../../protocol/placement-report.js';
 import { moveTable, partitionTable, rangeTable } from '../../protocol/placement-tables.js';
-import { codeOfRefusal } from '../../protocol/refusal.js';
+import { codeOfRefusal } from '../../support/refusal.js';
 import { endpointsOption } from '../shared/addresses.js';
 import { wholeNumber } from '../shared/arguments.js';
 import { viewPartitions, type PartitionView } from './cluster-view.js';

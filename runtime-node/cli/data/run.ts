@@ -9,9 +9,10 @@ import type { WavetankClient } from '../../client/client.js';
 import { isWavetankError } from '../../client/error.js';
 import type { ScriptEntry, ScriptParameters, ScriptResult } from '../../client/scripts.js';
 import { decodeText } from '../../support/decode-text.js';
+import { reasonOf } from '../../support/reason.js';
+import { table } from '../../support/table.js';
+import { readTextFile } from '../../support/text-file.js';
 import { ExitCode } from '../shared/exit-codes.js';
-import { valueJson, valueText } from './key-value.js';
-import { reasonOf } from '../shared/refuse.js';
 import {
   done,
   no,
@@ -20,12 +21,11 @@ import {
   timeJson,
   withServiceOptions,
   type CommandIo,
-  type ServiceFlags,
   type CommandResult,
+  type ServiceFlags,
 } from '../shared/service.js';
-import { table } from '../../support/table.js';
 import { nameText } from '../shared/terminal.js';
-import { readTextFile } from '../../support/text-file.js';
+import { valueJson, valueText } from './key-value.js';
 
 interface RunFlags extends ServiceFlags {
   readonly param?: ScriptParameters;

@@ -2,8 +2,8 @@
 
 import type { Command } from 'commander';
 
+import type { CallOptions } from '../../client/call-options.js';
 import { createClient, type WavetankClient } from '../../client/client.js';
-import type { CallOptions } from '../../client/retry-policy.js';
 import { plainText } from '../../protocol/range-words.js';
 import { adminKeyOption, type AdminKeyFlags } from './admin-key-flag.js';
 import { ExitCode } from './exit-codes.js';
@@ -13,8 +13,8 @@ import {
   runService,
   withServiceOptions,
   type CommandIo,
-  type ServiceFlags,
   type CommandResult,
+  type ServiceFlags,
 } from './service.js';
 import { tlsOf } from './tls-options.js';
 

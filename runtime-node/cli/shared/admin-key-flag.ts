@@ -3,7 +3,7 @@
 import { InvalidArgumentError, Option } from 'commander';
 
 import { readAdminKeys } from '../../security/admin-keys.js';
-import { reasonOf } from './refuse.js';
+import { reasonOf } from '../../support/reason.js';
 
 export interface AdminKeyFlags {
   readonly adminApiKeyFile?: { readonly path: string; readonly keys: readonly [string, ...string[]] };

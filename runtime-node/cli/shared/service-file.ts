@@ -1,6 +1,6 @@
 /** What a user's file defines: entities, or a system. */
 
-import { isEntity, problemWithEntities, type AnyEntity } from '../../../core/entities/define.js';
+import { isEntity, problemWithEntities, type AnyEntity } from '../../../core/machine/entity.js';
 import type { AnySystem } from '../../../sim/system/system.js';
 import { importFile } from '../../modules/load-module.js';
 

@@ -6,10 +6,11 @@ import { createSecureContext } from 'node:tls';
 import { InvalidArgumentError, Option, type Command } from 'commander';
 
 import type { ConnectionOptions } from '../../client/http-connections.js';
-import { readCertificates, readPrivateKey } from '../../tls/pem-files.js';
-import { problemWithToken } from '../../protocol/token-text.js';
-import { reasonOf, refuseArguments } from './refuse.js';
+import { reasonOf } from '../../support/reason.js';
 import { readTextFile } from '../../support/text-file.js';
+import { problemWithToken } from '../../support/token-text.js';
+import { readCertificates, readPrivateKey } from '../../tls/pem-files.js';
+import { refuseArguments } from './refuse.js';
 
 /** The contents of the files, not their paths. */
 export interface TlsFlags {

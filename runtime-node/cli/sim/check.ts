@@ -10,10 +10,11 @@ import type { HistoryFormat } from '../../../sim/check/history-files/read.js';
 import type { FailedCas } from '../../../sim/check/history-files/to-operations.js';
 import { UnreadableHistory } from '../../../sim/check/history-files/unreadable.js';
 import type { IsolationLevel } from '../../../sim/check/isolation/anomaly.js';
+import { reasonOf } from '../../support/reason.js';
+import { readTextFile } from '../../support/text-file.js';
 import { wholeNumber } from '../shared/arguments.js';
 import { pc } from '../shared/colours.js';
-import { reasonOf, refuseArguments } from '../shared/refuse.js';
-import { readTextFile } from '../../support/text-file.js';
+import { refuseArguments } from '../shared/refuse.js';
 
 interface CheckFlags {
   readonly model: JudgedModel;

@@ -6,9 +6,6 @@ import { writeFileSync } from 'node:fs';
 import { Command, Option } from 'commander';
 import { explore, type ExploreResult, type ExploreVerdict } from '../../../sim/explore/explore.js';
 import type { Breach, StateModel } from '../../../sim/explore/model.js';
-import { modelNamed } from '../../../sim/store/models/named-models.js';
-import { DEFAULT_NODE_BOUND, traceOf, type NodeBound } from '../../../sim/store/models/node-model.js';
-import { DEFAULT_RAFT_BOUND, type RaftBound } from '../../../sim/store/models/raft/raft-model.js';
 import { follow, parseSchedule, SCHEDULE_FORMAT, type Schedule } from '../../../sim/explore/schedule.js';
 import {
   DEFAULT_SYSTEM_BOUND,
@@ -16,15 +13,19 @@ import {
   systemModel,
   type SystemBound,
 } from '../../../sim/explore/system-model.js';
+import { modelNamed } from '../../../sim/store/models/named-models.js';
+import { DEFAULT_NODE_BOUND, traceOf, type NodeBound } from '../../../sim/store/models/node-model.js';
+import { DEFAULT_RAFT_BOUND, type RaftBound } from '../../../sim/store/models/raft/raft-model.js';
 import { DEFAULT_TRANSACTION_BOUND } from '../../../sim/store/models/transactions/model.js';
+import { sourceFor } from '../../modules/trace-source.js';
+import { reasonOf } from '../../support/reason.js';
+import { readTextFile } from '../../support/text-file.js';
 import { wholeNumber } from '../shared/arguments.js';
 import { pc } from '../shared/colours.js';
-import { traceText } from './failure-files.js';
 import { createMeter } from '../shared/progress.js';
-import { reasonOf, refuseArguments } from '../shared/refuse.js';
+import { refuseArguments } from '../shared/refuse.js';
+import { traceText } from './failure-files.js';
 import { loadSystem, trySystem, variantOption, type AnySystem } from './system-file.js';
-import { readTextFile } from '../../support/text-file.js';
-import { sourceFor } from '../../modules/trace-source.js';
 
 /** 0: all holds within the bound. 1: a property failed. 2: bad arguments. 3: a limit came first, or nothing was checked. */
 const EXIT_CODES: Readonly<Record<ExploreVerdict, number>> = { holds: 0, broken: 1, unknown: 3 };

@@ -3,8 +3,9 @@
 import { CommanderError, type Command } from 'commander';
 import type { Scenario } from '../../../sim/faults/scenario.js';
 import { pinFaults } from '../../../sim/system/pin.js';
+import { reasonOf } from '../../support/reason.js';
 import { wholeNumber } from '../shared/arguments.js';
-import { reasonOf, refuseArguments } from '../shared/refuse.js';
+import { refuseArguments } from '../shared/refuse.js';
 import { readScenario } from './scenario-file.js';
 import { loadSystem, variantOption, type AnySystem } from './system-file.js';
 

@@ -10,12 +10,12 @@ import { subjectOf } from '../../../sim/trace/plain-subject.js';
 import { formatTrace, type TraceAbout, type TraceLine } from '../../../sim/trace/record.js';
 import { parseTrace } from '../../../sim/trace/replay.js';
 import { buildTimeline } from '../../../sim/trace/timeline.js';
+import { sourceFor } from '../../modules/trace-source.js';
+import { reasonOf } from '../../support/reason.js';
 import { packageVersion } from '../../support/version.js';
 import { quoted } from '../shared/quoted.js';
-import { reasonOf } from '../shared/refuse.js';
 import { againByFile, shrinkOf, type Tried } from './reproduce.js';
 import type { AnySystem } from './system-file.js';
-import { sourceFor } from '../../modules/trace-source.js';
 
 export interface WrittenTrace {
   /** Says where it is, or why there is none. */

@@ -9,10 +9,11 @@ import { readCatalog, type ListedBug } from '../../gallery/catalog.js';
 import { wholeNumber } from '../shared/arguments.js';
 import { quoted } from '../shared/quoted.js';
 import { refuseArguments } from '../shared/refuse.js';
-import { simCommand, type SimFlags } from './sim.js';
+import type { SimFlags } from './sim-flags.js';
+import { simCommand } from './sim.js';
 import { sweep } from './sweep.js';
-import { servePage } from './view.js';
 import { readViewFiles } from './view-files.js';
+import { servePage } from './view.js';
 
 const NOT_FOUND = 3;
 /** A saved failure is read often, so it is worth more time. */

@@ -3,9 +3,10 @@
 import { writeFileSync } from 'node:fs';
 import { Command } from 'commander';
 import { mergeSweeps, remainingSeeds, verdictOf, type SweepFailure } from '../../../sim/sweep/report.js';
-import { reasonOf, refuseArguments } from '../shared/refuse.js';
+import { reasonOf } from '../../support/reason.js';
+import { refuseArguments } from '../shared/refuse.js';
+import { SIM_EXIT_CODES } from './report-text.js';
 import { againBySeed } from './reproduce.js';
-import { SIM_EXIT_CODES } from './sim.js';
 import { describeCoverage, describeSweep, sweepJson } from './sweep-text.js';
 import { readSweep } from './sweep.js';
 

@@ -4,10 +4,11 @@ import { execSync } from 'node:child_process';
 import { existsSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
 import { Command, Option } from 'commander';
+import { reasonOf } from '../../support/reason.js';
 import { packageVersion } from '../../support/version.js';
-import { EXAMPLES, packageFolder, projectFiles, type Example } from './new-files.js';
-import { reasonOf, refuse } from '../shared/refuse.js';
 import { quoted } from '../shared/quoted.js';
+import { refuse } from '../shared/refuse.js';
+import { EXAMPLES, packageFolder, projectFiles, type Example } from './new-files.js';
 
 interface NewFlags {
   readonly example: Example;

@@ -14,12 +14,15 @@ import { parseTrace, walkTrace, type Trace, type Walk } from '../../../sim/trace
 import type { SystemSubject } from '../../../sim/trace/subject.js';
 import { tellInput } from '../../../sim/trace/tell.js';
 import { buildTimeline, lastLine, type Timeline } from '../../../sim/trace/timeline.js';
+import { hasChanged, systemFileOf } from '../../modules/trace-source.js';
 import { readRecording } from '../../recorder/files.js';
+import { reasonOf } from '../../support/reason.js';
+import { readTextFile } from '../../support/text-file.js';
 import { seconds, wholeNumber } from '../shared/arguments.js';
 import { pc } from '../shared/colours.js';
+import { refuseArguments } from '../shared/refuse.js';
 import { debug } from './debug.js';
 import { isRecordingPath, recordedSystem } from './recording-source.js';
-import { reasonOf, refuseArguments } from '../shared/refuse.js';
 import {
   breakView,
   diffView,
@@ -32,8 +35,6 @@ import {
   type View,
 } from './replay-views.js';
 import { loadSystem, trySystem } from './system-file.js';
-import { readTextFile } from '../../support/text-file.js';
-import { hasChanged, systemFileOf } from '../../modules/trace-source.js';
 
 interface ReplayFlags {
   readonly system?: string;

@@ -6,10 +6,11 @@ import type { Scenario } from '../../../sim/faults/scenario.js';
 import { parseScenario } from '../../../sim/faults/schema.js';
 import { describeProblem } from '../../../sim/faults/shape.js';
 import { systemsOf } from '../../../sim/system/rules.js';
-import { reasonOf, refuseArguments } from '../shared/refuse.js';
-import type { AnySystem } from './system-file.js';
-import { readTextFile } from '../../support/text-file.js';
 import { systemFileOf, type Origin } from '../../modules/trace-source.js';
+import { reasonOf } from '../../support/reason.js';
+import { readTextFile } from '../../support/text-file.js';
+import { refuseArguments } from '../shared/refuse.js';
+import type { AnySystem } from './system-file.js';
 
 const PROBLEMS_SHOWN = 10;
 

@@ -4,55 +4,27 @@
 
 import { availableParallelism } from 'node:os';
 import { Command, InvalidArgumentError } from 'commander';
-import { ALL_PROFILES } from '../../../sim/store/profiles/profiles.js';
+import { GENERIC_PROFILES } from '../../../sim/faults/generic-profiles.js';
 import type { Scenario } from '../../../sim/faults/scenario.js';
 import { scenarioJsonSchema } from '../../../sim/faults/schema.js';
 import { STORM_KINDS } from '../../../sim/faults/storm-kinds.js';
-import { GENERIC_PROFILES } from '../../../sim/faults/generic-profiles.js';
-import { profileOfSeed } from '../../../sim/store/profiles/default-sweep.js';
+import { ALL_PROFILES } from '../../../sim/store/profiles/profiles.js';
 import { describeProfile, profileNames } from '../../../sim/store/profiles/services.js';
 import { runOnceOrTwice } from '../../../sim/sweep/determinism.js';
 import { failureOfSeed, type SeedResult, type Shard, type SweepFailure } from '../../../sim/sweep/report.js';
 import { pinFaults } from '../../../sim/system/pin.js';
 import { systemsOf } from '../../../sim/system/rules.js';
 import type { Report } from '../../../sim/system/run.js';
-import type { Verdict } from '../../../sim/system/system.js';
 import { wholeNumber } from '../shared/arguments.js';
-import { pc } from '../shared/colours.js';
+import { refuseArguments } from '../shared/refuse.js';
 import { writeFailure, writeScenario, writeTrace, type WrittenTrace } from './failure-files.js';
-import { reasonOf, refuseArguments } from '../shared/refuse.js';
+import { describeReport, SIM_EXIT_CODES } from './report-text.js';
 import { againByFile, againBySeed } from './reproduce.js';
 import { readScenario, systemFileFor } from './scenario-file.js';
 import { tuneEngine } from './sim-engine.js';
+import { profileUsed, systemOf, type SimFlags } from './sim-flags.js';
 import { sweep } from './sweep.js';
-import { DEFAULT_PROFILE, loadSystem, trySystem, variantOption, type AnySystem } from './system-file.js';
-
-/** 0: all holds. 1: a property failed. 2: bad arguments. 3: a verdict is unknown. */
-export const SIM_EXIT_CODES: Readonly<Record<Verdict, number>> = { valid: 0, invalid: 1, unknown: 3 };
-
-export interface SimFlags {
-  readonly seed?: number;
-  readonly seeds?: number;
-  readonly scenario?: string;
-  readonly schema?: boolean;
-  readonly system?: string;
-  readonly variant?: string;
-  readonly profile: string;
-  readonly threads?: number;
-  readonly from: number;
-  readonly jobs: number;
-  readonly shard?: Shard;
-  readonly report?: string;
-  readonly resume?: boolean;
-  readonly recheck: number;
-  readonly guided?: boolean;
-  readonly keepGoing?: boolean;
-  readonly shrinkSeconds?: number;
-  readonly coverage?: boolean;
-  readonly trace?: string;
-  readonly save?: string;
-  readonly json?: boolean;
-}
+import { DEFAULT_PROFILE, trySystem, variantOption, type AnySystem } from './system-file.js';
 
 export function simCommand(): Command {
   return new Command('sim')
@@ -194,15 +166,6 @@ function percent(text: string): number {
   return value;
 }
 
-/** The system that the flags name. */
-export async function systemOf(flags: SimFlags, command: Command): Promise<AnySystem> {
-  try {
-    return await loadSystem(flags.system, flags.profile, flags.threads, flags.variant);
-  } catch (error) {
-    return refuseArguments(command, reasonOf(error));
-  }
-}
-
 async function runOne(given: SimFlags, command: Command): Promise<number> {
   tuneEngine(1);
   const flags = { ...given, ...systemFileFor(given.scenario, given.system, command) };
@@ -275,52 +238,6 @@ function describeOne(
     lines.push(trace.line, ...trace.tell().flatMap((row, i) => (i === 0 ? ['', row] : row)));
   }
   return lines;
-}
-
-/** The profile of a seed, where it has one; undefined for a scenario from a file, which holds what its profile made of it. */
-export function profileUsed(
-  seed: number,
-  { profile, system, scenario }: Pick<SimFlags, 'profile' | 'system' | 'scenario'>,
-): string | undefined {
-  if (scenario !== undefined) return undefined;
-  if (profile !== ALL_PROFILES) return profile;
-  return system === undefined ? profileOfSeed(seed) : undefined;
-}
-
-/**
- * @param failure as it is told of a sweep; absent when all holds.
- * @param profile that of the seed, where it has one.
- */
-export function describeReport(
-  { seed, events, operations, answered, virtualMs, hash, excuse, checked = {} }: Report,
-  failure: SweepFailure | undefined,
-  realMs: number | undefined,
-  profile: string | undefined,
-): string {
-  const verdict = failure?.verdict ?? 'valid';
-  const colour = { valid: pc.green, invalid: pc.red, unknown: pc.yellow }[verdict];
-  const checksThat = (hadInput: boolean, label: string): readonly string[] => {
-    const names = Object.keys(checked).filter((name) => checked[name] === hadInput);
-    return names.length === 0 ? [] : [`${label} ${names.join('; ')}`];
-  };
-  const lines = [
-    `seed       ${seed}`,
-    ...(profile === undefined ? [] : [`profile    ${profile}`]),
-    `verdict    ${colour(verdict)}`,
-    `events     ${events}`,
-    `operations ${operations} (${answered} answered)`,
-    `virtual    ${virtualMs} ms`,
-    ...(realMs === undefined ? [] : [`real       ${realMs} ms`]),
-    `hash       ${hash}`,
-    ...(verdict === 'invalid' ? [] : [...checksThat(true, 'checked   '), ...checksThat(false, 'unchecked ')]),
-    ...(excuse === undefined ? [] : [`excuse     ${excuse}`]),
-  ];
-  if (failure?.verdict === 'unknown' && excuse === undefined)
-    lines.push(`excuse     ${failure.property}: ${failure.detail}`);
-  if (failure?.verdict === 'invalid') {
-    lines.push('', `broken     ${failure.property}, at ${failure.atMs} ms`, failure.detail, '');
-  }
-  return lines.join('\n');
 }
 
 function describeCounts({ felt, reached }: Report): string {

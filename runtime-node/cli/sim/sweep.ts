@@ -15,17 +15,19 @@ import {
   type SweepFailure,
   type SweepReport,
 } from '../../../sim/sweep/report.js';
+import { reasonOf } from '../../support/reason.js';
+import { readTextFile } from '../../support/text-file.js';
 import { packageVersion } from '../../support/version.js';
-import { createFindings, type Findings } from './findings.js';
 import { createProgress } from '../shared/progress.js';
-import { reasonOf, refuseArguments } from '../shared/refuse.js';
+import { refuseArguments } from '../shared/refuse.js';
+import { createFindings, type Findings } from './findings.js';
+import { describeReport, SIM_EXIT_CODES } from './report-text.js';
 import { tuneEngine } from './sim-engine.js';
+import { profileUsed, systemOf, type SimFlags } from './sim-flags.js';
 import { createPool, type Pool } from './sim-pool.js';
 import type { Task } from './sim-task.js';
-import { describeReport, profileUsed, SIM_EXIT_CODES, systemOf, type SimFlags } from './sim.js';
 import { describeCoverage, describeSweep, sweepJson } from './sweep-text.js';
 import type { AnySystem } from './system-file.js';
-import { readTextFile } from '../../support/text-file.js';
 
 /**
  * Seeds in one message to a worker. A worker ends what it was given, so a sweep that stops at its first failure hands out single seeds;

@@ -1,15 +1,16 @@
 /** `wavetank view`: serves the page, with a file or a system of the user. */
 
 import { Command } from 'commander';
-import { isRecording } from '../../../sim/recording/format.js';
 import type { GivenFile } from '../../../sim/page/protocol.js';
-import { listen } from '../../support/listen.js';
+import { isRecording } from '../../../sim/recording/format.js';
 import { createViewServer } from '../../page/view-server.js';
+import { listen } from '../../support/listen.js';
+import { reasonOf } from '../../support/reason.js';
 import { wholeNumber } from '../shared/arguments.js';
-import { recordedSystem } from './recording-source.js';
-import { reasonOf, refuseArguments } from '../shared/refuse.js';
-import { systemFileFor } from './scenario-file.js';
+import { refuseArguments } from '../shared/refuse.js';
 import { stopOnSignals } from '../shared/signals.js';
+import { recordedSystem } from './recording-source.js';
+import { systemFileFor } from './scenario-file.js';
 import { loadSystem, variantOption, type AnySystem } from './system-file.js';
 import { readViewFiles } from './view-files.js';
 

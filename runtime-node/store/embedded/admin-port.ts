@@ -3,7 +3,7 @@
 import { readBody } from '../rest/fields.js';
 import { PARTITIONING_ROUTES } from '../rest/partitioning.js';
 import type { PlacementBackend } from '../service/placement.js';
-import { BadRequest } from '../../http/problem.js';
+import { BadRequest } from '../../support/problem.js';
 import type { AdminPort } from '../../client/admin-port.js';
 import { WavetankError } from '../../client/error.js';
 import type { Fields } from '../../client/rest-fields.js';

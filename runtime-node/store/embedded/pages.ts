@@ -2,12 +2,11 @@
 
 import { KeyValueCode } from '../../../core/operations/key-value-command.js';
 import type { PartitionMap } from '../../../core/placement/partition-map.js';
+import type { AnswerTo, RangeReadRequest, RowsRequest } from '../../client/port.js';
 import { orNoBucket, readAllRows, readRows, type AskPage, type RowsDone } from '../service/calls/range.js';
-import { EPHEMERAL, PERSISTENT } from '../service/requests/request.js';
 import { resume } from '../service/requests/cursor.js';
 import { MAX_BUCKET_ROWS } from '../service/requests/range.js';
-import type { InSession } from '../service/requests/session.js';
-import type { AnswerTo, RangeReadRequest, RowsRequest } from '../../client/port.js';
+import { EPHEMERAL, PERSISTENT, type InSession } from '../service/requests/request.js';
 
 /** In a transaction, where it says so. */
 interface PerhapsInSession {

@@ -9,20 +9,20 @@ import {
   type TransactionAnswer,
   type TransactionCall,
 } from '../../../core/transactions/calls.js';
-import { operate, pagesOf } from '../service/calls/session.js';
-import { ofAnyNode } from '../service/requests/request.js';
-import { stepOf, type InSession } from '../service/requests/session.js';
 import type {
   AnswerTo,
   AskInSession,
   BatchOutcome,
   EndRequest,
-  InSessionRequest,
   InSessionOutcome,
+  InSessionRequest,
   ScriptOutcome,
-  SessionRequest,
   SessionOutcome,
+  SessionRequest,
 } from '../../client/port.js';
+import { operate, pagesOf } from '../service/calls/session.js';
+import { ofAnyNode, type InSession } from '../service/requests/request.js';
+import { stepOf } from '../service/requests/session.js';
 import { asRead } from './as-read.js';
 import { withOwnBytes } from './copies.js';
 import { bucketRows, rangePage } from './pages.js';

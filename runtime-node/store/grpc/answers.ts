@@ -5,8 +5,9 @@ import { KeyValueCode, type PageItem } from '../../../core/operations/key-value-
 import type { SequenceAllocation, SequenceRecord } from '../../../core/operations/sequence-command.js';
 import { holdIn } from '../rest/answers/hold.js';
 import { revisionIn } from '../rest/answers/sequence.js';
-import type { Answered, RouteHint } from '../service/backend.js';
+import type { RouteHint } from '../service/backend.js';
 import type { BatchDone, RowDone } from '../service/calls/batch.js';
+import type { Answered } from '../service/calls/operation.js';
 import type { RowsDone } from '../service/calls/range.js';
 import type { SessionedAnswer } from '../service/calls/session.js';
 import { PERSISTENT } from '../service/requests/request.js';

@@ -8,11 +8,10 @@
 import { Metadata, type MethodDefinition, type ServerDuplexStream } from '@grpc/grpc-js';
 
 import { KeyValueCode } from '../../../core/operations/key-value-command.js';
-import { limitsOf, overload, type ApiBackend } from '../service/backend.js';
 import type { Room } from '../../http/parsing.js';
 import type { Log } from '../../support/log.js';
-import type { RefusedStatus } from './grpc-guard.js';
-import { AccessRefused } from '../../protocol/refusal.js';
+import { AccessRefused } from '../../support/refusal.js';
+import { limitsOf, overload } from '../service/backend.js';
 import {
   KEY_VALUE_PAYLOADS,
   refusedAnswer,
@@ -21,9 +20,10 @@ import {
   type Payloads,
 } from './batch-payloads.js';
 import { AnswerTooLarge, UNARY_CALLS } from './calls.js';
-import type { DirectPath, ItemReceiver } from './direct-path.js';
+import type { DirectBackend, DirectPath, ItemReceiver } from './direct-path.js';
 import { joinAnswers, type EncodedAnswer } from './encoded-answers.js';
 import { FIELD_BYTES, FRAME, FRAMES_HEADER, inFrames } from './frames.js';
+import type { RefusedStatus } from './grpc-guard.js';
 import type { Message } from './message-reader.js';
 import { roomOf } from './message-size.js';
 import { createSplit, RawItem, type Split } from './raw-items.js';
@@ -72,7 +72,7 @@ export function withDirectPath(
 
 /** @param maxUnderWay requests beyond which no more are read until some are answered. */
 export function serveBatchStream(
-  backend: ApiBackend,
+  backend: DirectBackend,
   payloads: Payloads,
   stream: ServerDuplexStream<Message | RawItem, Message | Buffer>,
   log: Log,

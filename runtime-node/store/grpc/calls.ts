@@ -3,15 +3,16 @@
 import { randomUUID } from 'node:crypto';
 
 import type { SessionAnswer } from '../../../core/transactions/calls.js';
-import { ask, type ApiBackend } from '../service/backend.js';
+import { sequenceNameIn } from '../rest/rest.js';
+import type { ApiBackend } from '../service/backend.js';
 import { doBatch, type BatchDone } from '../service/calls/batch.js';
+import { ask } from '../service/calls/operation.js';
 import { doBucket, doRange, doScanAll, type RowsDone } from '../service/calls/range.js';
 import { callScript, callSession } from '../service/calls/session.js';
 import { callHistoryHolds } from '../service/calls/watch.js';
 import type { RequestReader } from '../service/request-reader.js';
-import { operationIn, type ParsedRequest } from '../service/requests/request.js';
 import { readBucket, readGrpcRange, type ParsedRange } from '../service/requests/range.js';
-import { sequenceNameIn } from '../rest/rest.js';
+import { operationIn, type ParsedRequest } from '../service/requests/request.js';
 import { CLUSTER_CALLS, type UnaryCall } from './cluster-calls.js';
 import { KEY_CALLS } from './key-calls.js';
 import { readMessage, type Message } from './message-reader.js';

@@ -1,8 +1,14 @@
 /** The way of a batch stream's request to a worker thread, as the stream sees it. `threads/direct.ts` implements it. */
 
+import type { ApiBackend } from '../service/backend.js';
 import type { EncodedAnswer } from './encoded-answers.js';
 import type { Message } from './message-reader.js';
 import type { RawItem, Router } from './raw-items.js';
+
+export interface DirectBackend extends ApiBackend {
+  /** Absent on a node with one thread. Requests that take it do not go through `request`. */
+  readonly direct?: DirectPath | undefined;
+}
 
 export interface DirectPath {
   /** For the requests of one message; undefined while no partition is on a worker. */

@@ -13,7 +13,7 @@ import type { Message } from './message-reader.js';
 import type { Audit } from '../../security/audit.js';
 import type { Caller, Gate } from '../../security/gate.js';
 import type { Action } from '../../security/permissions.js';
-import { refusalBy, type AccessRefused } from '../../protocol/refusal.js';
+import { refusalBy, type AccessRefused } from '../../support/refusal.js';
 import { ruleOfMethod } from '../../security/route-rules.js';
 
 export interface RefusedStatus {

@@ -21,25 +21,26 @@ import {
 } from '@grpc/grpc-js';
 
 import { KeyValueCode } from '../../../core/operations/key-value-command.js';
-import { isAdminMethod, NEEDS_ADMIN_KEY, type AdminGuard } from '../../security/admin-guard.js';
-import { ADMIN_KEY_HEADER } from '../../security/admin-keys.js';
-import type { ApiBackend } from '../service/backend.js';
-import { doRange } from '../service/calls/range.js';
-import { readGrpcRange, type ParsedRange } from '../service/requests/range.js';
-import type { TakeStream } from '../../http/rest-on-http2.js';
 import type { PortLimits } from '../../http/client-port.js';
 import type { Connections } from '../../http/connections.js';
-import type { Log } from '../../support/log.js';
-import { admitting, audited, callerOfCall, statusOfRefusal, whenRevoked } from './grpc-guard.js';
-import { guardBackend } from '../service/guarded-backend.js';
-import { AccessRefused } from '../../protocol/refusal.js';
+import type { TakeStream } from '../../http/rest-on-http2.js';
+import { isAdminMethod, NEEDS_ADMIN_KEY, type AdminGuard } from '../../security/admin-guard.js';
 import { isAudited, ruleOfMethod } from '../../security/route-rules.js';
 import type { Security } from '../../security/security.js';
+import { ADMIN_KEY_HEADER } from '../../support/admin-key.js';
+import type { Log } from '../../support/log.js';
+import { AccessRefused } from '../../support/refusal.js';
+import type { ApiBackend } from '../service/backend.js';
+import { doRange } from '../service/calls/range.js';
+import { guardBackend } from '../service/guarded-backend.js';
+import { readGrpcRange, type ParsedRange } from '../service/requests/range.js';
 import { pageMessage } from './answers.js';
 import { backupHandler } from './backup-calls.js';
 import { BATCH_STREAMS } from './batch-payloads.js';
 import { serveBatchStream, withDirectPath, type BatchStream } from './batch-stream.js';
 import { AnswerTooLarge, UNARY_CALLS } from './calls.js';
+import type { DirectBackend } from './direct-path.js';
+import { admitting, audited, callerOfCall, statusOfRefusal, whenRevoked } from './grpc-guard.js';
 import { healthService } from './health.js';
 import { joiningWrites } from './joined-writes.js';
 import { guardMessages } from './message-guard.js';
@@ -68,7 +69,7 @@ const STREAMED_ROWS = 100;
 const ROOM_IN_MESSAGE = 8 << 20;
 
 export function createGrpc(
-  node: ApiBackend,
+  node: DirectBackend,
   log: Log,
   limits: PortLimits,
   takeOther: TakeStream,
@@ -145,7 +146,7 @@ function guarded(handler: Handler, operation: string, guard: AdminGuard): handle
   };
 }
 
-function withSmallerAnswers(node: ApiBackend): ApiBackend {
+function withSmallerAnswers(node: DirectBackend): DirectBackend {
   const { admission } = node;
   if (admission === undefined) return node;
   const maxResponseBytes = Math.min(admission.maxResponseBytes, MAX_MESSAGE_BYTES - ROOM_IN_MESSAGE);
@@ -165,7 +166,7 @@ type BackendOf = (call: { readonly metadata: Metadata }) => ApiBackend;
  * @param isChecked whether each operation needs a permission of its caller.
  */
 function handlerOf(
-  { backend, isChecked }: { readonly backend: ApiBackend; readonly isChecked: boolean },
+  { backend, isChecked }: { readonly backend: DirectBackend; readonly isChecked: boolean },
   path: string,
   streams: Set<BatchStream>,
   log: Log,
@@ -224,7 +225,7 @@ function rangeStream(
 }
 
 async function streamPages(
-  backend: ApiBackend,
+  backend: DirectBackend,
   stream: ServerWritableStream<Message, Message>,
 ): Promise<void> {
   // A stream has no transaction: the contract ignores its coordinator, and a transaction without one is refused.

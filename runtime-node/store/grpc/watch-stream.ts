@@ -12,7 +12,7 @@ import type { ApiBackend } from '../service/backend.js';
 import { callWatch } from '../service/calls/watch.js';
 import { INT32, type RequestReader } from '../service/request-reader.js';
 import { paced } from '../../http/pacer.js';
-import { AccessRefused } from '../../protocol/refusal.js';
+import { AccessRefused } from '../../support/refusal.js';
 import type { OpenWatch } from '../watches/service.js';
 import type { BatchStream } from './batch-stream.js';
 import { readMessage, type Message } from './message-reader.js';

@@ -126,20 +126,3 @@ export function nodeFamilies({ state, waiting }: NodeReadings): readonly MetricF
     gauge('wavetank_snapshots_receiving', 'Snapshots that this node receives.', usage.snapshotsReceiving),
   ];
 }
-
-/** By the names that Prometheus' own libraries use. */
-export function processFamilies(): readonly MetricFamily[] {
-  const { user, system } = process.cpuUsage();
-  const { rss, heapUsed } = process.memoryUsage();
-  return [
-    {
-      name: 'process_cpu_seconds_total',
-      help: 'CPU time of this process.',
-      type: 'counter',
-      samples: [{ value: (user + system) / 1_000_000 }],
-    },
-    gauge('process_resident_memory_bytes', 'Memory of this process.', rss),
-    gauge('nodejs_heap_size_used_bytes', 'Of it, what JavaScript holds.', heapUsed),
-    gauge('process_start_time_seconds', 'When this process started.', performance.timeOrigin / 1_000),
-  ];
-}

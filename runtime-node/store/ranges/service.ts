@@ -1,19 +1,19 @@
 /** What the API needs of a node for key ranges and placement. */
 
-import { DEFAULT_NODE_OPTIONS, type NodeOptions } from '../../../core/settings/options.js';
 import { radixGet } from '../../../core/collections/radix-array.js';
 import { NO_NODE, type NodeId } from '../../../core/machine/units.js';
-import { nodeOfMember } from '../../../core/placement/member-id.js';
 import type { RangeAnswer, RangeCommand } from '../../../core/messages/range-admin.js';
-import { foundingRoster, memberOfNode, META_GROUP } from '../../../core/placement/roster.js';
 import type { NodeState } from '../../../core/node/state.js';
 import { mapOfNode } from '../../../core/node/status.js';
+import { nodeOfMember } from '../../../core/placement/member-id.js';
 import { mapIn, type PartitionMap } from '../../../core/placement/partition-map.js';
+import { foundingRoster, memberOfNode, META_GROUP } from '../../../core/placement/roster.js';
+import { DEFAULT_NODE_OPTIONS, type NodeOptions } from '../../../core/settings/options.js';
 import { HostStopped } from '../../host/host.js';
-import type { Log } from '../../support/log.js';
-import type { NodeHost } from '../node-service.js';
-import { createMoveWatch, type MoveWatch } from './move-watch.js';
 import { keyText } from '../../protocol/range-words.js';
+import type { Log } from '../../support/log.js';
+import type { NodeHost } from '../node-host.js';
+import { createMoveWatch, type MoveWatch } from './move-watch.js';
 
 export interface RangeService {
   /** As far as this node has applied it. */

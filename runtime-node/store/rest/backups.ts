@@ -7,7 +7,7 @@ import { BackupError, type BackupOutcome } from '../../../core/backup/outcome.js
 import type { BackupService } from '../backups/service.js';
 import { backupsOf, leafIn, restoreBackup, takeBackup, type WithBackups } from '../service/calls/backup.js';
 import { readBody } from './fields.js';
-import { BadRequest } from '../../http/problem.js';
+import { BadRequest } from '../../support/problem.js';
 import type { RequestReader } from '../service/request-reader.js';
 import {
   problemWithDryRun,

@@ -4,18 +4,19 @@ import { createHash } from 'node:crypto';
 import type { FastifyInstance, FastifyRequest } from 'fastify';
 import { decodeOrThrow } from '../../../core/data/codec.js';
 import { writeValue } from '../../../core/data/tagged-json.js';
-import { entityNamed, type AnyEntity, type Entity } from '../../../core/entities/define.js';
+import { entityNamed, type AnyEntity, type Entity } from '../../../core/machine/entity.js';
 import { revision } from '../../../core/machine/units.js';
 import type { Operation, RequestId } from '../../../core/operations/command.js';
 import { entityKey } from '../../../core/operations/entity-command.js';
 import { KeyValueCode, type KeyValueOutcome } from '../../../core/operations/key-value-command.js';
-import { revisionOf } from '../../protocol/entity-revision.js';
-import { ask, type ApiBackend } from '../service/backend.js';
 import { DATA_ROUTE } from '../../http/body.js';
 import { dataIn } from '../../http/data-body.js';
-import { BadRequest } from '../../http/problem.js';
-import { parsedUnless } from '../service/requests/request.js';
 import type { Send } from '../../http/send.js';
+import { revisionOf } from '../../protocol/entity-revision.js';
+import { BadRequest } from '../../support/problem.js';
+import type { ApiBackend } from '../service/backend.js';
+import { ask } from '../service/calls/operation.js';
+import { parsedUnless } from '../service/requests/request.js';
 
 const PATH = '/v1/entities/:name/*';
 

@@ -5,7 +5,7 @@ import type { WatchCursor } from '../../../core/watches/cursor.js';
 import type { WatchFrame } from '../../../core/watches/frames.js';
 import { timestampJson } from '../../client/rest-fields.js';
 import type { OpenWatch } from '../watches/service.js';
-import { BadRequest } from '../../http/problem.js';
+import { BadRequest } from '../../support/problem.js';
 
 /** Of one partition. */
 interface Position {

@@ -7,7 +7,7 @@
 import type { Timestamp } from '../../../core/clock/hybrid-clock.js';
 import { NO_LARGE_STRINGS, type LargeStrings } from '../../http/large-strings.js';
 import { ownValue } from '../../http/large-values.js';
-import { BadRequest } from '../../http/problem.js';
+import { BadRequest } from '../../support/problem.js';
 import { timestampOf, type IntegerRange, type RequestReader } from '../service/request-reader.js';
 
 /** Properties by their lower-case names. */

@@ -9,7 +9,7 @@ import { describeAnswer, statusOf } from '../service/cluster.js';
 import { readBody } from './fields.js';
 import { reportPlacement } from '../service/placement-report.js';
 import { describePlacement, type PlacementBackend } from '../service/placement.js';
-import { BadRequest } from '../../http/problem.js';
+import { BadRequest } from '../../support/problem.js';
 import {
   mergeRanges,
   planRanges,

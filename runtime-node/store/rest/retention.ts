@@ -4,15 +4,16 @@ import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 
 import type { AdminAnswer } from '../../../core/messages/admin.js';
 import { RESERVED_KEY_PREFIX } from '../../../core/operations/key-value-command.js';
-import { statusOf, type ChangeAnswer } from '../service/cluster.js';
-import { BadRequest } from '../../http/problem.js';
-import { bodyOf, readId } from '../service/requests/members.js';
 import { HostStopped } from '../../host/host.js';
+import type { ChangeAnswer } from '../../protocol/member-answers.js';
 import { answerOf } from '../../protocol/retention-answers.js';
+import { BadRequest } from '../../support/problem.js';
 import { compactNode } from '../retention/compact.js';
 import { eraseKey } from '../retention/erase.js';
 import type { RetentionNode } from '../retention/node.js';
 import { changePolicy, listPolicies } from '../retention/policies.js';
+import { statusOf } from '../service/cluster.js';
+import { bodyOf, readId } from '../service/requests/members.js';
 
 export const RETENTION_METHODS: Readonly<Record<string, string>> = {
   '/v1/retention': 'GET',

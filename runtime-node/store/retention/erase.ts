@@ -3,7 +3,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 
 import { KeyValueCode } from '../../../core/operations/key-value-command.js';
-import type { ChangeAnswer } from '../service/cluster.js';
+import type { ChangeAnswer } from '../../protocol/member-answers.js';
 import { answerOf, refusedAnswer } from '../../protocol/retention-answers.js';
 import { ask, type RetentionNode } from './node.js';
 import { failure } from './policies.js';

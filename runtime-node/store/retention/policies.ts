@@ -1,10 +1,7 @@
 /** Reads and changes the retention policies: one key of group 0, written by compare-and-set. */
 
-import { withDefaultTuning } from '../../../core/settings/options.js';
 import { defaultPolicy } from '../../../core/actors/policies.js';
 import { revision } from '../../../core/machine/units.js';
-import { hasFeature } from '../../../core/versions/cluster-version.js';
-import { nodeOfMember } from '../../../core/placement/member-id.js';
 import type { ClientAnswer } from '../../../core/operations/command.js';
 import { RETENTION_POLICIES_KEY as key } from '../../../core/operations/hold-command.js';
 import { KeyValueCode, SetFlag, type KeyValueOutcome } from '../../../core/operations/key-value-command.js';
@@ -14,7 +11,10 @@ import {
   MAX_POLICIES,
   type RetentionPolicy,
 } from '../../../core/partition/mvcc/policies.js';
-import type { ChangeAnswer } from '../service/cluster.js';
+import { nodeOfMember } from '../../../core/placement/member-id.js';
+import { withDefaultTuning } from '../../../core/settings/options.js';
+import { hasFeature } from '../../../core/versions/cluster-version.js';
+import type { ChangeAnswer } from '../../protocol/member-answers.js';
 import { answerOf, refusedAnswer, type PoliciesAnswer } from '../../protocol/retention-answers.js';
 import { ask, type RetentionNode } from './node.js';
 

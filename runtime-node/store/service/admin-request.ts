@@ -2,7 +2,7 @@
 
 import type { AdminAnswer, AdminCommand } from '../../../core/messages/admin.js';
 import { HostStopped } from '../../host/host.js';
-import type { ClusterBackend } from './cluster.js';
+import type { ClusterBackend } from './cluster-backend.js';
 
 /** A node that stops while it is asked is one that does not answer. */
 export async function askAdmin(

@@ -1,25 +1,21 @@
 /** What the API speaks for, and how it asks. */
 
+import { keySpaceOf } from '../../../core/keys/partition-of-key.js';
 import type { GroupId } from '../../../core/machine/units.js';
 import type { ClientAnswer, ClientCall, Operation } from '../../../core/operations/command.js';
 import { refusalOf } from '../../../core/operations/operation.js';
 import { rangeAt } from '../../../core/placement/partition-map.js';
-import { keySpaceOf } from '../../../core/keys/partition-of-key.js';
 import { routeOperation } from '../../../core/placement/routing.js';
 import type { TransactionAnswer, TransactionCall } from '../../../core/transactions/calls.js';
-import type { BackupService } from '../backups/service.js';
-import type { DirectPath } from '../grpc/direct-path.js';
 import { HostStopped } from '../../host/host.js';
-import { excessOfOperation } from './request-limits.js';
 import { CLIENT_LIMITS, DEFAULT_CLIENT_LIMITS, type ClientLimits } from '../../http/limits.js';
 import type { Turns } from '../../http/turns.js';
+import type { BackupService } from '../backups/service.js';
 import type { Tracing } from '../observe/tracing.js';
 import { mapOf } from '../ranges/service.js';
 import type { RetentionNode } from '../retention/node.js';
 import type { WatchService } from '../watches/service.js';
-import { operate, type SessionedAnswer } from './calls/session.js';
-import type { ClusterBackend } from './cluster.js';
-import { operationIn, refused, type ParsedRequest } from './requests/request.js';
+import type { ClusterBackend } from './cluster-backend.js';
 
 export interface ApiBackend extends ClusterBackend {
   /** Rejects with `HostStopped` when there will be no answer. */
@@ -45,8 +41,6 @@ export interface ApiBackend extends ClusterBackend {
   readonly retention?: () => RetentionNode | undefined;
   readonly tracing?: Tracing | undefined;
   readonly limits?: ClientLimits;
-  /** Absent on a node with one thread. Requests that take it do not go through `request`. */
-  readonly direct?: DirectPath | undefined;
 }
 
 export function limitsOf({ limits }: ApiBackend): ClientLimits {
@@ -78,28 +72,12 @@ export const RouteProvenance = {
 } as const;
 export type RouteProvenance = (typeof RouteProvenance)[keyof typeof RouteProvenance];
 
-/** An answer, with a hint where to ask next time. */
-export interface Answered {
-  readonly answer: ClientAnswer | SessionedAnswer;
-  readonly route: RouteHint | undefined;
-}
-
 /**
  * Requests that may be under way when one more comes. More would only wait longer, each with what it carries in memory,
  * until most of them were given up by those who asked: so they are told at once to come again. Rows of batches do not
  * count: they take turns.
  */
 export const MAX_UNDER_WAY = CLIENT_LIMITS.maxRequestsUnderWay.default;
-
-/** Asks, unless there is too much under way. */
-export function ask(backend: ApiBackend, asked: ParsedRequest): Promise<Answered> {
-  const excess = excessOfOperation(limitsOf(backend), operationIn(asked));
-  if (excess !== undefined) return askAnyway(backend, refused(operationIn(asked), excess));
-  const reason = overload(backend);
-  if (reason === undefined || asked.type === 'Refused') return askAnyway(backend, asked);
-  const answer = { ...refusalOf(operationIn(asked), 'mustRetry'), reason };
-  return Promise.resolve({ answer, route: undefined });
-}
 
 /** Why nothing more is taken; undefined where it is. */
 export function overload(backend: ApiBackend): string | undefined {
@@ -110,21 +88,6 @@ export function overload(backend: ApiBackend): string | undefined {
     `overloaded: ${underWay} requests are under way on this node (maxRequestsUnderWay); ` +
     'nothing was executed: retry it later'
   );
-}
-
-/** Never rejects because a node stops: nobody knows then what became of the request, and that is an answer. */
-export async function askAnyway(backend: ApiBackend, asked: ParsedRequest): Promise<Answered> {
-  if (asked.type === 'Refused') {
-    const { operation, reason } = asked;
-    return { answer: { ...refusalOf(operation, 'invalidInput'), reason }, route: undefined };
-  }
-  if (asked.type === 'InSession') {
-    const answer = await operate(backend, asked.session, asked.operation);
-    return { answer, route: undefined };
-  }
-  const { request } = asked;
-  const answer = await requestOf(backend, request);
-  return { answer, route: routeOf(backend, request.operation, answer) };
 }
 
 export async function requestOf(backend: ApiBackend, request: ClientCall): Promise<ClientAnswer> {

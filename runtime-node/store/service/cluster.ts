@@ -9,27 +9,14 @@
 import type { FastifyInstance, FastifyReply } from 'fastify';
 
 import type { GroupId, NodeId } from '../../../core/machine/units.js';
-import type { AdminAnswer, AdminCommand, MembersReport } from '../../../core/messages/admin.js';
-import type { RangeService } from '../ranges/service.js';
+import type { AdminAnswer, MembersReport } from '../../../core/messages/admin.js';
+import type { ChangeAnswer, MemberAnswer, MembersAnswer } from '../../protocol/member-answers.js';
+import type { LocalRole } from '../../protocol/server-status.js';
 import { upgradeReport } from '../../protocol/upgrade-report.js';
 import { askAdmin } from './admin-request.js';
+import type { ClusterBackend } from './cluster-backend.js';
 import { leave, LEAVE_STATUS } from './leave.js';
 import { bodyOf, readChange, readId } from './requests/members.js';
-import type { HealthStatus, LocalRole, ServerStatus } from './server-status.js';
-
-export interface ClusterBackend {
-  /** Rejects with `HostStopped` when there will be no answer. */
-  admin(command: AdminCommand): Promise<AdminAnswer>;
-  /** Resolves to whether this node was out of every partition before the time was up. */
-  untilOut(timeoutMs: number): Promise<boolean>;
-  status(): ServerStatus;
-  health(): HealthStatus;
-  /** Why this node should get no requests now, in words; undefined when it takes them. */
-  whyNotReady(): string | undefined;
-  /** The hashed partitions, numbered from 1. Splits add others. */
-  readonly partitions: number;
-  readonly ranges?: RangeService;
-}
 
 type Send = (reply: FastifyReply, json: string) => FastifyReply;
 
@@ -121,16 +108,6 @@ export function statusOf({ outcome, refusal }: AdminAnswer): number {
   }
 }
 
-/** What `/v1/cluster/change` and `/v1/cluster/transfer` answer. */
-export interface ChangeAnswer {
-  readonly outcome: string;
-  readonly refusal: string | null;
-  readonly reason: string;
-  readonly membershipVersion: number;
-  /** A repetition may help, and does no harm. */
-  readonly retryable: boolean;
-}
-
 export function describeAnswer({ outcome, refusal, reason, version }: AdminAnswer): ChangeAnswer {
   const retryable =
     outcome === 'Unavailable' ||
@@ -140,36 +117,6 @@ export function describeAnswer({ outcome, refusal, reason, version }: AdminAnswe
     refusal === 'DrainInProgress' ||
     refusal === 'NotCaughtUp';
   return { outcome, refusal: refusal ?? null, reason, membershipVersion: version, retryable };
-}
-
-/** What `/v1/cluster/members` answers. */
-export interface MembersAnswer extends ChangeAnswer {
-  readonly members: readonly MemberAnswer[];
-  /** Raft groups, group 0 with the roster among them. */
-  readonly groups: number;
-  /** Groups that nobody is known to lead. */
-  readonly leaderless: readonly number[];
-  /** Groups that are not yet where the roster wants them. */
-  readonly unsettled: readonly number[];
-}
-
-export interface MemberAnswer {
-  readonly nodeId: number;
-  readonly endpoint: string;
-  readonly role: 'Voter' | 'Learner';
-  readonly priority: number;
-  readonly joinedVersion: number;
-  /** The id of the data folder that speaks for the member; null while none does, or nobody has recorded it. */
-  readonly storage: string | null;
-  readonly alive: boolean;
-  /** Since a leader heard of it; null when none says. */
-  readonly heardMsAgo: number | null;
-  readonly leads: number;
-  readonly votesIn: number;
-  readonly learnsIn: number;
-  /** The most entries that it is behind in any group, and in which; null when nobody knows. */
-  readonly lag: number | null;
-  readonly lagPartition: number | null;
 }
 
 function describeReport(answer: AdminAnswer): MembersAnswer {

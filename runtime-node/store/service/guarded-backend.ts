@@ -12,9 +12,9 @@ import type { ParsedRow } from './requests/batch.js';
 import type { WatchService } from '../watches/service.js';
 import type { Caller } from '../../security/gate.js';
 import { checkCall, checkOperation, checkWatch } from './operation-needs.js';
-import { refusalBy } from '../../protocol/refusal.js';
+import { refusalBy } from '../../support/refusal.js';
 
-export type GuardedBackend = ApiBackend & { readonly caller: Caller };
+export type GuardedBackend = ApiBackend & { readonly direct: undefined; readonly caller: Caller };
 
 export function guardBackend(backend: ApiBackend, caller: Caller): GuardedBackend {
   const { watches } = backend;

@@ -5,7 +5,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { NodeId } from '../../../core/machine/units.js';
 import type { AdminAnswer } from '../../../core/messages/admin.js';
 import { askAdmin } from './admin-request.js';
-import type { ClusterBackend } from './cluster.js';
+import type { ClusterBackend } from './cluster-backend.js';
 
 export interface Left {
   readonly left: boolean;

@@ -4,11 +4,11 @@ import { setTimeout as sleep } from 'node:timers/promises';
 
 import type { GroupId } from '../../../core/machine/units.js';
 import type { AdminAnswer } from '../../../core/messages/admin.js';
-import { nodeOfMember } from '../../../core/placement/member-id.js';
 import type {
   PartitionPlacement as Reported,
   ReplicaPlacement,
 } from '../../../core/messages/placement-admin.js';
+import { nodeOfMember } from '../../../core/placement/member-id.js';
 import { headOf, mapVersion, partitionRecord, partitionsOf } from '../../../core/placement/partition-map.js';
 import type {
   PartitionPlacement,
@@ -16,10 +16,10 @@ import type {
   Placement,
   ReplicaRole,
 } from '../../protocol/range-answers.js';
+import type { HealthStatus, ServerStatus } from '../../protocol/server-status.js';
 import { mapOf } from '../ranges/service.js';
 import { askAdmin } from './admin-request.js';
-import type { ClusterBackend } from './cluster.js';
-import type { HealthStatus, ServerStatus } from './server-status.js';
+import type { ClusterBackend } from './cluster-backend.js';
 
 /** What a server and an embedded node both have. */
 export interface PlacementBackend extends Pick<ClusterBackend, 'admin' | 'partitions' | 'ranges'> {

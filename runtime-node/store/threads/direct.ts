@@ -10,14 +10,14 @@ import type { ClientAnswer, ClientCall, Operation } from '../../../core/operatio
 import { nameIn, refusalOf } from '../../../core/operations/operation.js';
 import { mapVersion } from '../../../core/placement/partition-map.js';
 import { routeOperation } from '../../../core/placement/routing.js';
-import { hintFor, routeOf, type ApiBackend, type RouteHint } from '../service/backend.js';
+import { HostStopped } from '../../host/host.js';
 import { LARGE_VALUE_BYTES } from '../../http/large-values.js';
-import type { DirectPath, ItemReceiver } from '../grpc/direct-path.js';
+import type { DirectBackend, DirectPath, ItemReceiver } from '../grpc/direct-path.js';
 import { EncodedAnswer } from '../grpc/encoded-answers.js';
 import type { RawItem } from '../grpc/raw-items.js';
-import { HostStopped } from '../../host/host.js';
 import type { CodeInFamily, RequestMetrics } from '../observe/request-metrics.js';
 import { mapOf } from '../ranges/service.js';
+import { hintFor, routeOf, type ApiBackend, type RouteHint } from '../service/backend.js';
 import { createDirectBatch, type DirectBatch } from './direct-batch.js';
 import type { DirectAnswers, DirectLink, Ending } from './direct-link.js';
 
@@ -34,7 +34,7 @@ export type MeasuredBackend = ApiBackend & { readonly requests: RequestMetrics }
 
 export interface Direct {
   /** The node with the direct path, for its API. To be called once. */
-  serving(node: MeasuredBackend): ApiBackend;
+  serving(node: MeasuredBackend): DirectBackend;
   /** Direct requests that have no answer yet. */
   waiting(): number;
   /** Takes no more requests, and tells all who wait that the outcome is unknown. Harmless when repeated. */
@@ -188,7 +188,7 @@ function goesDirectly(operation: Operation): boolean {
 }
 
 /** For the answers of one message. Without ranges all keys of a partition have the same hint. */
-function hintsNow(node: ApiBackend): (operation: Operation, group: GroupId) => RouteHint | undefined {
+function hintsNow(node: DirectBackend): (operation: Operation, group: GroupId) => RouteHint | undefined {
   if (mapVersion(mapOf(node)) !== 0) return (operation, group) => hintFor(node, operation, group);
   const hints: (RouteHint | undefined)[] = [];
   return (_operation, group) => (hints[group] ??= node.routeOf(group));

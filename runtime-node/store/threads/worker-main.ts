@@ -6,10 +6,10 @@ import { MAIN_THREAD, threadAddress, type ThreadPost } from '../../../core/messa
 import type { PostToMain, PostToWorker } from '../../../core/node/threads/posts.js';
 import { createWorkerThread } from '../../../core/node/threads/worker-thread.js';
 import type { ClientAnswer } from '../../../core/operations/command.js';
-import { startHost, type StoragePort } from '../../host/host.js';
 import { realEnvironment } from '../../host/environment.js';
+import { startHost, type StoragePort } from '../../host/host.js';
 import type { Log } from '../../support/log.js';
-import type { NodeHost } from '../node-service.js';
+import type { NodeHost } from '../node-host.js';
 import { openChannel } from './channel.js';
 import { serveDirect } from './direct-worker.js';
 import { withEncodedRecords } from './encoded-records.js';

@@ -35,7 +35,7 @@ import { renderMetrics } from '../../support/exposition.js';
 import { createHoldKeeper } from './hold-keeper.js';
 import type { RelayChannel } from './relay-channel.js';
 import { driveRelay, type RelayDriver } from './relay-driver.js';
-import type { WatchSettings } from './settings.js';
+import type { WatchSettings } from '../../http/watch-limits.js';
 
 export interface WatchService {
   readonly settings: WatchSettings;

@@ -7,7 +7,7 @@
  */
 
 import { fromBase64, toBase64 } from '../../../core/data/base64.js';
-import type { Entity, TimeLimit } from '../../../core/entities/define.js';
+import type { Entity, TimeLimit } from '../../../core/machine/entity.js';
 import { NO_ENTITY_RECORD, type EntityRecord, type EntityTimer } from '../../../core/entities/record.js';
 import type { HostEffect, Machine } from '../../../core/machine/machine.js';
 import { nodeId } from '../../../core/machine/units.js';

@@ -2,7 +2,7 @@
 
 import { sample } from 'fast-check';
 import { decodeOrThrow } from '../../../core/data/codec.js';
-import type { Entity, TimeLimit } from '../../../core/entities/define.js';
+import type { Entity, TimeLimit } from '../../../core/machine/entity.js';
 import { handleMessage, stateInRecord, type EntityInput } from '../../../core/entities/handle.js';
 import type { EntityRecord } from '../../../core/entities/record.js';
 import { MAX_EXPIRES_MS, type Value } from '../../../core/operations/key-value-command.js';

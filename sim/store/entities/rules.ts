@@ -5,7 +5,7 @@
  * before it, and each answer must be that of the one record of its request. That record is committed between the request and its answer.
  */
 
-import { entityNamed, type Entity } from '../../../core/entities/define.js';
+import { entityNamed, type Entity } from '../../../core/machine/entity.js';
 import { NO_ENTITY_RECORD, type EntityRecord } from '../../../core/entities/record.js';
 import { present } from '../../../core/machine/assert.js';
 import { describeEntityKey, parseEntityKey } from '../../../core/operations/entity-command.js';

@@ -8,7 +8,7 @@ import {
   type AnyEntity,
   type Entity,
   type TimeLimit,
-} from '../../../core/entities/define.js';
+} from '../../../core/machine/entity.js';
 import { nodeId, type NodeId } from '../../../core/machine/units.js';
 import type { NodeAnswer, NodeRequest } from '../../../core/messages/admin.js';
 import type { Stored } from '../../../core/messages/disk.js';

@@ -1,7 +1,7 @@
 /** What the client of the months does in a round: it uses every kind of state, under names that are new in each round of churn. */
 
 import { dataCodec } from '../../../core/data/codec.js';
-import { defineEntity } from '../../../core/entities/define.js';
+import { defineEntity } from '../../../core/machine/entity.js';
 import { revision } from '../../../core/machine/units.js';
 import type { NodeRequest } from '../../../core/messages/admin.js';
 import type { ClientAnswer, Operation } from '../../../core/operations/command.js';

@@ -2,8 +2,7 @@
 
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { monotonicMs } from '../../../core/machine/units.js';
-import { NO_LOCKS, intervalWithin, type LockTable } from '../../../core/actors/key-values/lock-table.js';
+import { intervalWithin, NO_LOCKS, type LockTable } from '../../../core/actors/key-values/lock-table.js';
 import {
   acquireLocks,
   lockAgainstRead,
@@ -11,7 +10,8 @@ import {
   MAX_LOCKS,
   releaseLocks,
 } from '../../../core/actors/key-values/transaction-locks.js';
-import type { KeyBound } from '../../../core/operations/command.js';
+import type { KeyBound } from '../../../core/keys/key-span.js';
+import { monotonicMs } from '../../../core/machine/units.js';
 import { LINE_MS, type LockNeed, type TransactionId } from '../../../core/operations/transaction-command.js';
 import { deepFreeze } from '../support/pure.js';
 

@@ -2,17 +2,17 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { ZERO_TIMESTAMP } from '../../../core/clock/hybrid-clock.js';
 import { mapForEach } from '../../../core/collections/ordered-map.js';
+import type { KeyBound } from '../../../core/keys/key-span.js';
 import { logIndex } from '../../../core/machine/units.js';
 import {
   KeyValueCode,
   SetFlag,
-  type KeyBound,
   type Expiry,
   type PageItem,
   type ScanOperation,
 } from '../../../core/operations/command.js';
-import { MAX_HISTORY } from '../../../core/partition/key-entry.js';
 import { expiriesIn } from '../../../core/partition/expired.js';
+import { MAX_HISTORY } from '../../../core/partition/key-entry.js';
 import { answerRead } from '../../../core/partition/partition.js';
 import { keysLookedAt, MAX_PAGE_BYTES, MAX_PAGE_ITEMS } from '../../../core/partition/scan.js';
 import { bytes, emptyPartition, get, remove, set, stamp, type PartitionUnderTest } from './support.js';

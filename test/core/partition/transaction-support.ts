@@ -1,10 +1,9 @@
 /** What coordinators ask, in few words. */
 
-import type { Timestamp } from '../../../core/clock/hybrid-clock.js';
-import { ZERO_TIMESTAMP } from '../../../core/clock/hybrid-clock.js';
+import { ZERO_TIMESTAMP, type Timestamp } from '../../../core/clock/hybrid-clock.js';
+import type { KeyBound } from '../../../core/keys/key-span.js';
 import { revision, type GroupId } from '../../../core/machine/units.js';
-import type { KeyBound, Value } from '../../../core/operations/command.js';
-import type { PartitionState } from '../../../core/partition/partition.js';
+import type { Value } from '../../../core/operations/command.js';
 import type {
   CommitAtOnceOperation,
   DecideOperation,
@@ -24,6 +23,7 @@ import type {
   TransactionId,
   ValidateOperation,
 } from '../../../core/operations/transaction-command.js';
+import type { PartitionState } from '../../../core/partition/partition.js';
 
 export const HERE = 1 as GroupId;
 export const ELSEWHERE = 2 as GroupId;

@@ -13,8 +13,9 @@ import {
   type KeyValueOutcome,
   type Told,
 } from '../../../core/index.js';
+import type { Api } from '../../../runtime-node/http/listening.js';
 import { HostStopped } from '../../../runtime-node/index.js';
-import { createApi, type Api } from '../../../runtime-node/store/rest/api.js';
+import { createApi } from '../../../runtime-node/store/api.js';
 import { recordingLog, type RecordingLog } from '../support/recording-log.js';
 import { fakeBackend } from './fake-backend.js';
 

@@ -1,9 +1,9 @@
 import { beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 
 import { nodeId, type AdminAnswer, type AdminCommand, type GroupId } from '../../../core/index.js';
-import { createApi } from '../../../runtime-node/store/rest/api.js';
+import { createApi } from '../../../runtime-node/store/api.js';
 import type { ApiBackend } from '../../../runtime-node/store/service/backend.js';
-import type { LocalRole } from '../../../runtime-node/store/service/server-status.js';
+import type { LocalRole } from '../../../runtime-node/protocol/server-status.js';
 import { recordingLog } from '../support/recording-log.js';
 
 let base: string;

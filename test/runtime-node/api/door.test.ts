@@ -6,7 +6,8 @@ import { credentials } from '@grpc/grpc-js';
 import { describe, expect, it, onTestFinished } from 'vitest';
 
 import { KeyValueCode, refusal } from '../../../core/index.js';
-import { createApi, type Api, type ApiOptions } from '../../../runtime-node/store/rest/api.js';
+import type { Api } from '../../../runtime-node/http/listening.js';
+import { createApi, type ApiOptions } from '../../../runtime-node/store/api.js';
 import { recordingLog } from '../support/recording-log.js';
 import { SOUND_CERT, SOUND_KEY } from './certificates.js';
 import { fakeBackend } from './fake-backend.js';

@@ -7,7 +7,7 @@ import { describe, expect, it, onTestFinished } from 'vitest';
 
 import { KeyValueCode, refusal, type ClientAnswer, type ClientCall } from '../../../core/index.js';
 import type { ClientLimits } from '../../../runtime-node/http/limits.js';
-import { createApi } from '../../../runtime-node/store/rest/api.js';
+import { createApi } from '../../../runtime-node/store/api.js';
 import { recordingLog } from '../support/recording-log.js';
 import { fakeBackend } from './fake-backend.js';
 

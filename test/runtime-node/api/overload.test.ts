@@ -5,14 +5,15 @@ import { expect, it } from 'vitest';
 import {
   KeyValueCode,
   LockCode,
-  SequenceCode,
   refusal,
+  SequenceCode,
   type ClientCall,
   type Operation,
 } from '../../../core/index.js';
-import { ask, MAX_UNDER_WAY } from '../../../runtime-node/store/service/backend.js';
-import { doBatch } from '../../../runtime-node/store/service/calls/batch.js';
 import { readBody } from '../../../runtime-node/store/rest/fields.js';
+import { MAX_UNDER_WAY } from '../../../runtime-node/store/service/backend.js';
+import { doBatch } from '../../../runtime-node/store/service/calls/batch.js';
+import { ask } from '../../../runtime-node/store/service/calls/operation.js';
 import { readGetMany } from '../../../runtime-node/store/service/requests/batch.js';
 import { fakeBackend } from './fake-backend.js';
 

@@ -15,7 +15,7 @@ import {
   type KeyValueOutcome,
 } from '../../../core/index.js';
 import { HostStopped } from '../../../runtime-node/index.js';
-import { createApi } from '../../../runtime-node/store/rest/api.js';
+import { createApi } from '../../../runtime-node/store/api.js';
 import { recordingLog } from '../support/recording-log.js';
 import { fakeBackend, OTHER_URL, OWN_URL } from './fake-backend.js';
 

@@ -16,7 +16,7 @@ import {
   type TransactionCall,
 } from '../../../core/index.js';
 import { HostStopped } from '../../../runtime-node/index.js';
-import { createApi } from '../../../runtime-node/store/rest/api.js';
+import { createApi } from '../../../runtime-node/store/api.js';
 import { recordingLog } from '../support/recording-log.js';
 import { fakeBackend } from './fake-backend.js';
 import type { Driver, Fields } from './services/driver.js';

@@ -1,8 +1,8 @@
 import { stripVTControlCharacters } from 'node:util';
 import { describe, expect, it } from 'vitest';
 
-import type { MemberAnswer, MembersAnswer } from '../../../runtime-node/store/service/cluster.js';
 import { describeAwaited, render } from '../../../runtime-node/cli/cluster/members.js';
+import type { MemberAnswer, MembersAnswer } from '../../../runtime-node/protocol/member-answers.js';
 
 function member(nodeId: number, rest: Partial<MemberAnswer> = {}): MemberAnswer {
   return {

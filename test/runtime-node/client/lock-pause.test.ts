@@ -1,7 +1,6 @@
 import { afterEach, expect, it, vi } from 'vitest';
 
-import { acquiredLock } from '../../../runtime-node/client/lock.js';
-import type { Locks } from '../../../runtime-node/client/locks.js';
+import { acquiredLock, type Locks } from '../../../runtime-node/client/lock.js';
 import { suspendedMs } from '../../../runtime-node/client/suspension.js';
 
 afterEach(() => void vi.restoreAllMocks());

@@ -5,7 +5,8 @@ import { onTestFinished } from 'vitest';
 
 import { KeyValueCode, refusal, type ClientAnswer, type ClientCall } from '../../../core/index.js';
 import type { ClientLimits } from '../../../runtime-node/http/limits.js';
-import { createApi, type Api } from '../../../runtime-node/store/rest/api.js';
+import type { Api } from '../../../runtime-node/http/listening.js';
+import { createApi } from '../../../runtime-node/store/api.js';
 import type { ApiBackend } from '../../../runtime-node/store/service/backend.js';
 import { fakeBackend } from '../api/fake-backend.js';
 import type { Fields } from '../api/services/driver.js';

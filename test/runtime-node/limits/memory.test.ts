@@ -1,7 +1,8 @@
 import { getHeapStatistics } from 'node:v8';
 import { expect, it } from 'vitest';
 import { DEFAULT_TUNING } from '../../../core/index.js';
-import { memoryLimit, tuningWithin } from '../../../runtime-node/store/memory.js';
+import { tuningWithin } from '../../../runtime-node/store/memory.js';
+import { memoryLimit } from '../../../runtime-node/support/memory-limit.js';
 
 it('the lowest limit counts', () => {
   expect(memoryLimit(300e6)).toBe(300e6);

@@ -17,7 +17,7 @@ import type { Caller } from '../../../runtime-node/security/gate.js';
 import { envelopesOf, itemKinds } from '../../../runtime-node/store/grpc/item-kinds.js';
 import type { Message } from '../../../runtime-node/store/grpc/message-reader.js';
 import { createRequestMetrics } from '../../../runtime-node/store/observe/request-metrics.js';
-import { createApi } from '../../../runtime-node/store/rest/api.js';
+import { createApi } from '../../../runtime-node/store/api.js';
 import { guardBackend } from '../../../runtime-node/store/service/guarded-backend.js';
 import type { DirectLink } from '../../../runtime-node/store/threads/direct-link.js';
 import { serveDirect } from '../../../runtime-node/store/threads/direct-worker.js';

@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { expect, it } from 'vitest';
 
 import { positionsIn } from '../../../runtime-node/store/rest/event-source.js';
-import { BadRequest } from '../../../runtime-node/http/problem.js';
+import { BadRequest } from '../../../runtime-node/support/problem.js';
 import { createClient } from '../../../runtime-node/client/index.js';
 import { realNode } from '../support/real-node.js';
 

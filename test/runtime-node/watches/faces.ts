@@ -13,7 +13,7 @@ import { frameIn, holdAnswerIn, holdFields, watchFields } from '../../../runtime
 import type { WatchPort } from '../../../runtime-node/client/watch-port.js';
 import type { ServerOptions } from '../../../runtime-node/index.js';
 import { startNode } from '../../../runtime-node/store/embedded/start-node.js';
-import type { WatchSettings } from '../../../runtime-node/store/watches/settings.js';
+import type { WatchSettings } from '../../../runtime-node/http/watch-limits.js';
 import { decodeWhole, methodNamed, toFields, toMessage } from '../api/services/grpc-driver.js';
 import { startService, until } from '../api/services/start.js';
 import { realNode } from '../support/real-node.js';

@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { partitionOfKey } from '../../../core/index.js';
 import type { WatchCursor } from '../../../core/watches/cursor.js';
 import { isTerminal, type WatchFrame } from '../../../core/watches/frames.js';
-import type { WatchSettings } from '../../../runtime-node/store/watches/settings.js';
+import type { WatchSettings } from '../../../runtime-node/http/watch-limits.js';
 import { until } from '../api/services/start.js';
 import { watchedNode, type Watched } from './faces.js';
 import { take } from './take.js';

@@ -2,7 +2,7 @@
 
 import type { Told } from '../../../../core/operations/command.js';
 import type { HoldOutcome } from '../../../../core/operations/hold-command.js';
-import type { Answered } from '../../service/backend.js';
+import type { Answered } from '../../service/calls/operation.js';
 import { reasonJson, timeJson } from './json.js';
 
 export const acquiredHoldJson = holdAnswer(

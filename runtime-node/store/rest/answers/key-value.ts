@@ -1,10 +1,12 @@
 /** From the outcome of a key/value operation to the JSON of its answer (REST specification, section 6). */
 
 import { KeyValueCode } from '../../../../core/operations/key-value-command.js';
-import type { Answered, RouteHint } from '../../service/backend.js';
+import type { Json } from '../../../http/json-pieces.js';
+import type { RouteHint } from '../../service/backend.js';
+import type { Answered } from '../../service/calls/operation.js';
 import type { SessionedAnswer } from '../../service/calls/session.js';
 import { reasonJson, retryJson, routeJson, timeJson } from './json.js';
-import { joinJson, valueJson, type Json } from './parts.js';
+import { joinJson, valueJson } from './parts.js';
 
 type Write = (answer: SessionedAnswer, route: RouteHint | undefined) => Json;
 

@@ -2,7 +2,8 @@
 
 import type { Told } from '../../../../core/operations/command.js';
 import { LockCode, type LockOutcome } from '../../../../core/operations/lock-command.js';
-import type { Answered, RouteHint } from '../../service/backend.js';
+import type { RouteHint } from '../../service/backend.js';
+import type { Answered } from '../../service/calls/operation.js';
 import { bytesJson, reasonJson, retryJson, routeJson, timeJson } from './json.js';
 
 type Answer = LockOutcome & Told;

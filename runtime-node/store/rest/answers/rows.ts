@@ -1,10 +1,11 @@
 /** Answers of many rows as JSON: batches, and reads by prefix (REST specification, section 6). */
 
 import { KeyValueCode, type PageItem } from '../../../../core/operations/key-value-command.js';
+import type { Json } from '../../../http/json-pieces.js';
 import { knowsNothing, type BatchDone, type RowDone } from '../../service/calls/batch.js';
 import type { RowsDone } from '../../service/calls/range.js';
 import { NO_TIME, reasonJson, retryJson, routeJson, timeJson } from './json.js';
-import { joinJson, listJson, valueJson, type Json } from './parts.js';
+import { joinJson, listJson, valueJson } from './parts.js';
 
 export type BatchKind = 'Set' | 'Delete' | 'Get' | 'Exists';
 

@@ -6,7 +6,7 @@ import {
   type SequenceOutcome,
   type SequenceRecord,
 } from '../../../../core/operations/sequence-command.js';
-import type { Answered } from '../../service/backend.js';
+import type { Answered } from '../../service/calls/operation.js';
 import { PERSISTENT } from '../../service/requests/request.js';
 import { reasonJson, retryJson, routeJson, timeJson } from './json.js';
 

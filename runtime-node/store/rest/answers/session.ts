@@ -3,8 +3,9 @@
 import { COMMIT_REFUSALS } from '../../../../core/operations/commit-refusal.js';
 import type { Entry as ScriptEntry } from '../../../../core/script/effects.js';
 import type { RunAnswer, SessionAnswer } from '../../../../core/transactions/calls.js';
+import type { Json } from '../../../http/json-pieces.js';
 import { reasonJson, timeJson } from './json.js';
-import { joinJson, listJson, valueJson, type Json } from './parts.js';
+import { joinJson, listJson, valueJson } from './parts.js';
 
 export function startJson({ code, id, reason }: SessionAnswer): string {
   return `{"servedFrom":null,"type":${code},"transactionId":${timeJson(id)}${reasonJson(reason)}}`;

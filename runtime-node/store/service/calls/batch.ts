@@ -2,13 +2,14 @@
 
 import { KeyValueCode } from '../../../../core/operations/key-value-command.js';
 import { refusal } from '../../../../core/operations/operation.js';
-import { excessOfBatch, excessOfOperation } from '../request-limits.js';
 import { CLIENT_LIMITS } from '../../../http/limits.js';
 import { createTurns, type Turns } from '../../../http/turns.js';
+import { limitsOf, type ApiBackend, type RouteHint } from '../backend.js';
 import { checkRows } from '../guarded-backend.js';
-import { askAnyway, limitsOf, type Answered, type ApiBackend, type RouteHint } from '../backend.js';
-import { operationIn, type ParsedRequest } from '../requests/request.js';
+import { excessOfBatch, excessOfOperation } from '../request-limits.js';
 import { refuseAll, type ParsedBatch, type ParsedRow } from '../requests/batch.js';
+import { operationIn, type ParsedRequest } from '../requests/request.js';
+import { askAnyway, type Answered } from './operation.js';
 import type { SessionedAnswer } from './session.js';
 
 export interface BatchDone {

@@ -19,9 +19,10 @@ import {
   type TransactionCall,
 } from '../../../../core/transactions/calls.js';
 import { HostStopped } from '../../../host/host.js';
-import { excessOfCall } from '../request-limits.js';
 import { limitsOf, overload, type ApiBackend } from '../backend.js';
-import { stepOf, type ParsedCall, type InSession } from '../requests/session.js';
+import { excessOfCall } from '../request-limits.js';
+import type { InSession } from '../requests/request.js';
+import { stepOf, type ParsedCall } from '../requests/session.js';
 
 /** The codes of operations on keys, and those that they have only in a session. */
 export type KeyCode = KeyValueCode | SessionCode;

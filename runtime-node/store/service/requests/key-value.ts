@@ -15,8 +15,8 @@ import {
 } from '../../../../core/operations/key-value-command.js';
 import { INT32, INT64, LIFETIME, type RequestReader } from '../request-reader.js';
 import {
-  parsedUnless,
   fieldsOfMode,
+  parsedUnless,
   problemWithDurability,
   problemWithTimestamp,
   readDurability,
@@ -25,9 +25,10 @@ import {
   readRequestId,
   refused,
   withStorage,
+  type InSession,
   type ParsedRequest,
 } from './request.js';
-import { readSession, type InSession } from './session.js';
+import { readSession } from './session.js';
 
 const NEWEST = -1;
 

@@ -2,7 +2,7 @@
 
 import type { NodeId } from '../../../../core/machine/units.js';
 import type { AdminCommand, NewMember, NodePriority } from '../../../../core/messages/admin.js';
-import { BadRequest } from '../../../http/problem.js';
+import { BadRequest } from '../../../support/problem.js';
 
 type Json = Readonly<Record<string, unknown>>;
 

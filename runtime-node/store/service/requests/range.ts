@@ -1,8 +1,10 @@
 /** From a request for many keys by their prefix to the scan that it asks for (REST specification, section 6). */
 
 import type { Timestamp } from '../../../../core/clock/hybrid-clock.js';
-import type { KeyBound, SpecialReadMode } from '../../../../core/operations/key-value-command.js';
+import type { KeyBound } from '../../../../core/keys/key-span.js';
+import type { SpecialReadMode } from '../../../../core/operations/key-value-command.js';
 import { INT64, type RequestReader } from '../request-reader.js';
+import { resume } from './cursor.js';
 import {
   EPHEMERAL,
   fieldsOfMode,
@@ -11,9 +13,9 @@ import {
   readDurability,
   readReadMode,
   readReadTimestamp,
+  type InSession,
 } from './request.js';
-import { resume } from './cursor.js';
-import { readSession, type InSession } from './session.js';
+import { readSession } from './session.js';
 
 export type ParsedRange =
   | { readonly type: 'Range'; readonly range: Range }

@@ -9,8 +9,8 @@ import {
   type ReadMode,
   type ScanOperation,
 } from '../../../../core/operations/key-value-command.js';
+import type { TransactionHandle } from '../../../../core/transactions/calls.js';
 import { INT32, type RequestReader } from '../request-reader.js';
-import type { InSession } from './session.js';
 
 export type ParsedRequest =
   | { readonly type: 'Request'; readonly request: ClientCall }
@@ -127,4 +127,10 @@ export function parsedUnless(
     type: 'Request',
     request: requestId === undefined ? { operation } : { requestId, operation },
   };
+}
+
+/** The session in which something is done, and the name of this one operation. */
+export interface InSession {
+  readonly handle: TransactionHandle;
+  readonly operationId: string;
 }

@@ -7,7 +7,7 @@
  */
 
 import type { Timestamp } from '../../../../core/clock/hybrid-clock.js';
-import type { KeyBound } from '../../../../core/operations/key-value-command.js';
+import type { KeyBound } from '../../../../core/keys/key-span.js';
 import type { LockNeed } from '../../../../core/operations/transaction-command.js';
 import type { Parameter as ScriptParameter } from '../../../../core/script/step.js';
 import {
@@ -15,7 +15,6 @@ import {
   TRANSACTION_PRIORITIES,
   type SessionOptions,
   type TransactionCall,
-  type TransactionHandle,
   type TransactionPriority,
 } from '../../../../core/transactions/calls.js';
 import { DURATION, INT32, type RequestReader } from '../request-reader.js';
@@ -26,13 +25,8 @@ import {
   readReadTimestamp,
   readRequestId,
   storageOf,
+  type InSession,
 } from './request.js';
-
-/** The session in which something is done, and the name of this one operation. */
-export interface InSession {
-  readonly handle: TransactionHandle;
-  readonly operationId: string;
-}
 
 export type ParsedCall =
   | { readonly type: 'Call'; readonly call: TransactionCall }

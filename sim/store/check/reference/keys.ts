@@ -2,12 +2,12 @@
 
 import { compareTimestamps, ZERO_TIMESTAMP, type Timestamp } from '../../../../core/clock/hybrid-clock.js';
 import { sha256 } from '../../../../core/collections/sha256.js';
+import type { KeyBound } from '../../../../core/keys/key-span.js';
 import { NO_NODE, type Revision } from '../../../../core/machine/units.js';
 import type { Outcome, Trim } from '../../../../core/operations/command.js';
 import {
   KeyValueCode,
   SetFlag,
-  type KeyBound,
   type KeyValueOutcome,
   type KeyValueRead,
   type KeyValueWrite,

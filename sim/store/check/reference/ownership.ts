@@ -1,11 +1,10 @@
 /** Which keys a partition owns at each index of its log, and which operations it must refuse because of a move. */
 
 import { compareTimestamps, type Timestamp } from '../../../../core/clock/hybrid-clock.js';
-import type { KeyBound } from '../../../../core/operations/key-value-command.js';
+import type { KeyBound, KeySpan } from '../../../../core/keys/key-span.js';
+import { keySpaceOf } from '../../../../core/keys/partition-of-key.js';
 import type { MovePhase } from '../../../../core/operations/range-command.js';
 import type { Observation } from '../../../../core/operations/transaction-command.js';
-import type { KeySpan } from '../../../../core/keys/key-span.js';
-import { keySpaceOf } from '../../../../core/keys/partition-of-key.js';
 
 /** Keys have come to the partition, or have left it. */
 export interface Handover extends KeySpan {

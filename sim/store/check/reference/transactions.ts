@@ -5,8 +5,9 @@
 
 import { compareTimestamps, ZERO_TIMESTAMP, type Timestamp } from '../../../../core/clock/hybrid-clock.js';
 import { mapGet } from '../../../../core/collections/ordered-map.js';
+import type { KeyBound } from '../../../../core/keys/key-span.js';
 import type { Outcome } from '../../../../core/operations/command.js';
-import type { KeyBound, KeyValueRead } from '../../../../core/operations/key-value-command.js';
+import type { KeyValueRead } from '../../../../core/operations/key-value-command.js';
 import {
   TransactionCode,
   type Observation,

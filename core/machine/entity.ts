@@ -3,7 +3,6 @@
 import type { Arbitrary } from 'fast-check';
 import { isDraftable, type Draft } from 'immer';
 import { dataCodec, type DataCodec } from '../data/codec.js';
-import { ENTITY_NAME, MAX_ENTITY_BYTES } from '../operations/entity-command.js';
 
 export interface EntityDefinition<State, Message, Reply> {
   /** 1 to 64 letters, digits, `-` and `_`. The state is stored under it. */
@@ -130,3 +129,7 @@ export function problemWithEntities(types: readonly AnyEntity[]): string | undef
     ? undefined
     : `two entities have the name "${twice.name}": rename one, or leave it out`;
 }
+
+export const ENTITY_NAME: RegExp = /^[\w-]{1,64}$/;
+/** The highest `maxBytes` of an entity. */
+export const MAX_ENTITY_BYTES: number = 4 << 20;

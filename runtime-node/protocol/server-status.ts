@@ -1,8 +1,8 @@
 /** What a node says of itself under `/v1/status`; `wavetank status` reads it. */
 
-import type { IdentityStatus } from '../../../core/actors/identity/status.js';
-import type { ClockStatus } from '../../../core/clock/cluster-time.js';
-import type { GroupStatus } from '../../../core/node/status.js';
+import type { IdentityStatus } from '../../core/actors/identity/status.js';
+import type { ClockStatus } from '../../core/clock/cluster-time.js';
+import type { GroupStatus } from '../../core/node/status.js';
 
 export interface ServerStatus {
   readonly node: number;

@@ -1,6 +1,6 @@
 /** The settings of watches and history holds; a part of the limits of the client port. */
 
-import type { Tunable } from '../../../core/settings/tuning.js';
+import type { Tunable } from '../../core/machine/tunable.js';
 
 export const WATCH_SETTINGS = {
   watchMaxCapacity: {

@@ -1,13 +1,14 @@
 /** All that a node tells Prometheus, at `GET /metrics`. */
 
-import { rangeFamilies } from '../ranges/metrics.js';
-import type { RangeService } from '../ranges/service.js';
-import { upgradeFamilies } from '../upgrades/metrics.js';
-import { nodeFamilies, processFamilies, type NodeReadings } from './node-metrics.js';
-import type { DiskReading } from './disk-watch.js';
-import { entityFamilies } from './entity-metrics.js';
-import { gauge, renderMetrics, type MetricFamily } from '../../support/exposition.js';
-import type { RequestMetrics } from './request-metrics.js';
+import { gauge, renderMetrics, type MetricFamily } from '../support/exposition.js';
+import { processFamilies } from '../support/process-metrics.js';
+import type { DiskReading } from './observe/disk-watch.js';
+import { entityFamilies } from './observe/entity-metrics.js';
+import { nodeFamilies, type NodeReadings } from './observe/node-metrics.js';
+import type { RequestMetrics } from './observe/request-metrics.js';
+import { rangeFamilies } from './ranges/metrics.js';
+import type { RangeService } from './ranges/service.js';
+import { upgradeFamilies } from './upgrades/metrics.js';
 
 export interface Readings {
   readonly requests: RequestMetrics;

@@ -1,6 +1,6 @@
 /** A refusal of access. Its message begins with fixed words, because some answers have room for a reason only. */
 
-import { BadRequest } from '../http/problem.js';
+import { BadRequest } from './problem.js';
 
 export type RefusalCode = 'unauthenticated' | 'permissionDenied';
 

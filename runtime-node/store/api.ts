@@ -11,57 +11,40 @@ import type { IncomingMessage, ServerResponse } from 'node:http';
 
 import { fastify, type FastifyInstance, type FastifyReply, type FastifyRequest } from 'fastify';
 
-import type { AnyEntity } from '../../../core/entities/define.js';
-import { createGrpc } from '../grpc/server.js';
-import type { Address } from '../../support/address.js';
-import { whyNotListening } from '../../support/listen.js';
-import { StartRefused } from '../../support/start-refused.js';
-import { openLimits } from '../../http/client-port.js';
-import { takingTurns } from '../service/large-writes.js';
-import type { ClientLimits } from '../../http/limits.js';
-import { METRICS_TYPE } from '../../support/exposition.js';
-import type { Log } from '../../support/log.js';
-import { addRetentionRoutes, RETENTION_METHODS } from './retention.js';
-import { ACCESS_METHODS, addAccessRoutes } from '../../security/access-routes.js';
-import { guardBackend } from '../service/guarded-backend.js';
-import { guardRoutes } from '../../security/http-guard.js';
-import { fixedTls } from '../../tls/port-tls.js';
-import type { Security } from '../../security/security.js';
-import {
-  createAdminGuard,
-  isAdminRoute,
-  NEEDS_ADMIN_KEY,
-  type AdminGuard,
-} from '../../security/admin-guard.js';
-import { ADMIN_KEY_HEADER } from '../../security/admin-keys.js';
-import type { ApiBackend } from '../service/backend.js';
-import { addBackupRoutes, BACKUP_METHODS } from './backups.js';
-import { acceptJsonBodies, declaredLength, type Bodies } from '../../http/body.js';
-import { addClusterRoutes, CLUSTER_METHODS } from '../service/cluster.js';
-import { addDashboardRoutes, DASHBOARD_METHODS } from './dashboard.js';
-import { createSharedPort } from '../../http/shared-port.js';
-import { addEntityRoutes } from './entities.js';
-import { answerError, answerNotFound, WANTS_JSON } from '../../http/errors.js';
-import { readBody } from './fields.js';
-import type { LargeStrings } from '../../http/large-strings.js';
-import { addPartitioningRoutes, PARTITIONING_ROUTES } from './partitioning.js';
-import { BadRequest } from '../../http/problem.js';
-import { restOnHttp2 } from '../../http/rest-on-http2.js';
-import { REST_LOOKS, REST_ROUTES, type RestRoute } from './rest.js';
-import { routingMap } from '../service/routing.js';
-import { createSend, sendJson, type Send } from '../../http/send.js';
-import type { TlsIdentity } from '../../tls/server-certificate.js';
-import { addWatchRoute, WATCH_PATH } from './watch-route.js';
-
-export interface Api {
-  /**
-   * @returns where it listens: with its real port, where 0 was asked for.
-   * @throws StartRefused that says what to do.
-   */
-  listen(address: Address): Promise<Address>;
-  /** Takes no more connections, and resolves when every request under way is answered. */
-  close(): Promise<void>;
-}
+import type { AnyEntity } from '../../core/machine/entity.js';
+import { acceptJsonBodies, declaredLength, type Bodies } from '../http/body.js';
+import { openLimits } from '../http/client-port.js';
+import { answerError, answerNotFound, WANTS_JSON } from '../http/errors.js';
+import type { LargeStrings } from '../http/large-strings.js';
+import type { ClientLimits } from '../http/limits.js';
+import { listenForClients, type Api } from '../http/listening.js';
+import { restOnHttp2 } from '../http/rest-on-http2.js';
+import { createSend, sendJson, type Send } from '../http/send.js';
+import { createSharedPort } from '../http/shared-port.js';
+import { ACCESS_METHODS, addAccessRoutes } from '../security/access-routes.js';
+import { createAdminGuard, isAdminRoute, NEEDS_ADMIN_KEY, type AdminGuard } from '../security/admin-guard.js';
+import { guardRoutes } from '../security/http-guard.js';
+import type { Security } from '../security/security.js';
+import { ADMIN_KEY_HEADER } from '../support/admin-key.js';
+import { METRICS_TYPE } from '../support/exposition.js';
+import type { Log } from '../support/log.js';
+import { BadRequest } from '../support/problem.js';
+import { fixedTls } from '../tls/port-tls.js';
+import type { TlsIdentity } from '../tls/server-certificate.js';
+import { createGrpc } from './grpc/server.js';
+import { addBackupRoutes, BACKUP_METHODS } from './rest/backups.js';
+import { addDashboardRoutes, DASHBOARD_METHODS } from './rest/dashboard.js';
+import { addEntityRoutes } from './rest/entities.js';
+import { readBody } from './rest/fields.js';
+import { addPartitioningRoutes, PARTITIONING_ROUTES } from './rest/partitioning.js';
+import { REST_LOOKS, REST_ROUTES, type RestRoute } from './rest/rest.js';
+import { addRetentionRoutes, RETENTION_METHODS } from './rest/retention.js';
+import { addWatchRoute, WATCH_PATH } from './rest/watch-route.js';
+import type { ApiBackend } from './service/backend.js';
+import { addClusterRoutes, CLUSTER_METHODS } from './service/cluster.js';
+import { guardBackend } from './service/guarded-backend.js';
+import { takingTurns } from './service/large-writes.js';
+import { routingMap } from './service/routing.js';
 
 export interface ApiOptions {
   /** With it, connections are encrypted. */
@@ -229,16 +212,6 @@ function guardAdminRoutes(app: FastifyInstance, guard: AdminGuard): void {
 
 function sendWords(reply: FastifyReply, words: string): FastifyReply {
   return reply.type('text/plain; charset=utf-8').header('cache-control', 'no-store').send(`${words}\n`);
-}
-
-export async function listenForClients(app: FastifyInstance, { host, port }: Address): Promise<Address> {
-  try {
-    await app.listen({ host, port });
-  } catch (error) {
-    throw new StartRefused(whyNotListening({ host, port }, 'clients', '--client', error));
-  }
-  const bound = app.server.address();
-  return typeof bound === 'object' && bound !== null ? { host, port: bound.port } : { host, port };
 }
 
 /** A client that asks first whether it may send a large body is told no before it does. */

@@ -1,0 +1,12 @@
+/** How a setting is described, and the defaults that hold for the host of any machine. */
+
+export interface Tunable {
+  readonly default: number;
+  /** The smallest value that makes sense; all are whole numbers. */
+  readonly least: number;
+  readonly most?: number;
+  readonly about: string;
+}
+
+export const DEFAULT_REQUEST_TIMEOUT_MS = 10_000;
+export const DEFAULT_MIN_FREE_DISK_BYTES: number = 256 << 20;

@@ -1,0 +1,52 @@
+/** The flags of `wavetank sim`, and the system that they choose. */
+
+import { Command } from 'commander';
+import { profileOfSeed } from '../../../sim/store/profiles/default-sweep.js';
+import { ALL_PROFILES } from '../../../sim/store/profiles/profiles.js';
+import type { Shard } from '../../../sim/sweep/report.js';
+import { reasonOf } from '../../support/reason.js';
+import { refuseArguments } from '../shared/refuse.js';
+import { loadSystem, type AnySystem } from './system-file.js';
+
+export interface SimFlags {
+  readonly seed?: number;
+  readonly seeds?: number;
+  readonly scenario?: string;
+  readonly schema?: boolean;
+  readonly system?: string;
+  readonly variant?: string;
+  readonly profile: string;
+  readonly threads?: number;
+  readonly from: number;
+  readonly jobs: number;
+  readonly shard?: Shard;
+  readonly report?: string;
+  readonly resume?: boolean;
+  readonly recheck: number;
+  readonly guided?: boolean;
+  readonly keepGoing?: boolean;
+  readonly shrinkSeconds?: number;
+  readonly coverage?: boolean;
+  readonly trace?: string;
+  readonly save?: string;
+  readonly json?: boolean;
+}
+
+/** The system that the flags name. */
+export async function systemOf(flags: SimFlags, command: Command): Promise<AnySystem> {
+  try {
+    return await loadSystem(flags.system, flags.profile, flags.threads, flags.variant);
+  } catch (error) {
+    return refuseArguments(command, reasonOf(error));
+  }
+}
+
+/** The profile of a seed, where it has one; undefined for a scenario from a file, which holds what its profile made of it. */
+export function profileUsed(
+  seed: number,
+  { profile, system, scenario }: Pick<SimFlags, 'profile' | 'system' | 'scenario'>,
+): string | undefined {
+  if (scenario !== undefined) return undefined;
+  if (profile !== ALL_PROFILES) return profile;
+  return system === undefined ? profileOfSeed(seed) : undefined;
+}

@@ -1,0 +1,28 @@
+/** JSON text whose large values are encoded piece by piece while it is sent. */
+
+/** Bytes stand for their base64. */
+export type JsonPart = string | Uint8Array;
+export type Json = string | readonly JsonPart[];
+/** A multiple of three bytes, so that the pieces of base64 can stand side by side. */
+const PIECE_BYTES = 3 << 16;
+
+/** In bytes of UTF-8. */
+export function lengthOfJson(json: Json): number {
+  if (typeof json === 'string') return Buffer.byteLength(json);
+  let length = 0;
+  for (const part of json)
+    length += typeof part === 'string' ? Buffer.byteLength(part) : Math.ceil(part.length / 3) * 4;
+  return length;
+}
+
+/** What is sent, piece by piece. */
+export function* piecesOfJson(json: Json): Generator<Buffer> {
+  for (const part of typeof json === 'string' ? [json] : json) {
+    const bytes =
+      typeof part === 'string' ? Buffer.from(part) : Buffer.from(part.buffer, part.byteOffset, part.length);
+    for (let at = 0; at < bytes.length; at += PIECE_BYTES) {
+      const piece = bytes.subarray(at, at + PIECE_BYTES);
+      yield typeof part === 'string' ? piece : Buffer.from(piece.toString('base64'), 'latin1');
+    }
+  }
+}

@@ -1,0 +1,26 @@
+/** Opens the port for clients. */
+
+import type { FastifyInstance } from 'fastify';
+import type { Address } from '../support/address.js';
+import { whyNotListening } from '../support/listen.js';
+import { StartRefused } from '../support/start-refused.js';
+
+export interface Api {
+  /**
+   * @returns where it listens: with its real port, where 0 was asked for.
+   * @throws StartRefused that says what to do.
+   */
+  listen(address: Address): Promise<Address>;
+  /** Takes no more connections, and resolves when every request under way is answered. */
+  close(): Promise<void>;
+}
+
+export async function listenForClients(app: FastifyInstance, { host, port }: Address): Promise<Address> {
+  try {
+    await app.listen({ host, port });
+  } catch (error) {
+    throw new StartRefused(whyNotListening({ host, port }, 'clients', '--client', error));
+  }
+  const bound = app.server.address();
+  return typeof bound === 'object' && bound !== null ? { host, port: bound.port } : { host, port };
+}
