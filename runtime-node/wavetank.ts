@@ -10,7 +10,7 @@ export { WavetankError } from './client/error.js';
 export { createMachineClient } from './client/machine-client.js';
 export { startEmbedded } from './store/embedded/embedded.js';
 export { defineSystem, entitySystem } from './store/systems.js';
-export { storm } from '../sim/arbitraries/storm.js';
+export { storm } from '../sim/store/arbitraries.js';
 export { linearizable } from '../sim/system/linearizable.js';
 export { replicatedLog } from '../sim/system/replicated-log.js';
 export { runSystem } from '../sim/system/run.js';

@@ -66,11 +66,13 @@ export {
 export {
   /** @deprecated */ unconditional,
   /** @deprecated */ keyValueModel,
+  /** @deprecated */ type KeyValueState,
+} from './check/linearizability/key-value-model.js';
+export {
   /** @deprecated */ type KeyValueInput,
   /** @deprecated */ type KeyValueOutput,
-  /** @deprecated */ type KeyValueState,
   /** @deprecated */ type SetCondition,
-} from './check/linearizability/key-value-model.js';
+} from './check/linearizability/key-value-operations.js';
 export {
   /** @deprecated */ determinize,
   /** @deprecated */ type Contradiction,
@@ -183,7 +185,7 @@ export type {
   /** @deprecated */ MemberFault,
   /** @deprecated */ changesMembers,
   /** @deprecated */ destroyed,
-} from './faults/fault.js';
+} from './scenario/fault.js';
 export {
   /** @deprecated */ GENERIC_PROFILES as WEATHERS,
   /** @deprecated */ type GenericProfile as Weather,
@@ -200,14 +202,14 @@ export type {
   /** @deprecated */ CalmSettings,
   /** @deprecated */ Budgets,
   /** @deprecated */ machinesOf,
-} from './faults/scenario.js';
+} from './scenario/scenario.js';
 export {
   /** @deprecated */ type SystemRules,
   /** @deprecated */ type Systems,
   /** @deprecated */ type Parsed,
-  /** @deprecated */ scenarioJsonSchema,
-} from './faults/schema.js';
-export { /** @deprecated */ describeProblem, /** @deprecated */ type Problem } from './faults/shape.js';
+} from './scenario/schema.js';
+export { /** @deprecated */ scenarioJsonSchema } from './store/defaults.js';
+export { /** @deprecated */ describeProblem, /** @deprecated */ type Problem } from './scenario/shape.js';
 export {
   /** @deprecated */ drawConditions,
   /** @deprecated */ drawFaults,
@@ -217,10 +219,10 @@ export {
 } from './faults/storm.js';
 export { /** @deprecated */ isRecording } from './recording/format.js';
 export {
-  /** @deprecated */ openRecording,
   /** @deprecated */ type OpenedRecording,
   /** @deprecated */ type RecordingOptions,
 } from './recording/open.js';
+export { /** @deprecated */ openRecording } from './store/recording.js';
 export type { /** @deprecated */ RecordingFile } from './recording/segment.js';
 export { /** @deprecated */ failureOf, /** @deprecated */ fatesOf } from './shrink/run.js';
 export {
@@ -247,9 +249,9 @@ export type {
 export { /** @deprecated */ describeShrunk } from './shrink/story.js';
 export {
   /** @deprecated */ createNodeRules,
-  /** @deprecated */ type NodeObserver,
   /** @deprecated */ type RuleSettings,
 } from './store/check/node-rules.js';
+export { /** @deprecated */ type NodeObserver } from './store/check/node-observer.js';
 export {
   /** @deprecated */ DEFAULT_NODE_BOUND,
   /** @deprecated */ nodeModel,
@@ -335,9 +337,9 @@ export {
   /** @deprecated */ verdictOf,
   /** @deprecated */ wouldHaveShown,
 } from './sweep/report.js';
-export { /** @deprecated */ thrownInWords } from './system/authored.js';
+export { /** @deprecated */ thrownInWords } from './world/authored.js';
 export { /** @deprecated */ chooseProfile } from './system/choose-profile.js';
-export type { /** @deprecated */ Property, /** @deprecated */ Predicate } from './system/properties.js';
+export type { /** @deprecated */ Property, /** @deprecated */ Predicate } from './system/property.js';
 export { /** @deprecated */ systemsOf } from './system/rules.js';
 export type {
   /** @deprecated */ Verdict,
@@ -386,7 +388,7 @@ export {
 export { /** @deprecated */ rangeOf, /** @deprecated */ type Range } from './trace/export/range.js';
 export { /** @deprecated */ SHIVIZ_PATTERN, /** @deprecated */ toShiViz } from './trace/export/shiviz.js';
 export { /** @deprecated */ toSpaceTime } from './trace/export/space-time.js';
-export { /** @deprecated */ tellFailure } from './trace/failure.js';
+export { /** @deprecated */ tellFailure } from './story/failure.js';
 export {
   /** @deprecated */ happenedBefore,
   /** @deprecated */ vectorClocks,
@@ -394,25 +396,24 @@ export {
 } from './trace/happened-before.js';
 export {
   /** @deprecated */ plainSubject,
-  /** @deprecated */ subjectOf,
   /** @deprecated */ type Description,
   /** @deprecated */ type PlainSubjectSettings,
-} from './trace/plain-subject.js';
+} from './system/plain-subject.js';
+export { /** @deprecated */ subjectOf } from './system/plain-subject.js';
 export {
   /** @deprecated */ formatTrace,
   /** @deprecated */ TRACE_FORMAT,
   /** @deprecated */ type SystemSource,
-  /** @deprecated */ type TraceAbout,
-  /** @deprecated */ type TraceHeader,
   /** @deprecated */ type TraceLine,
 } from './trace/record.js';
+export { /** @deprecated */ type TraceAbout, /** @deprecated */ type TraceHeader } from './store/defaults.js';
 export {
   /** @deprecated */ type Parting,
-  /** @deprecated */ type Replay,
   /** @deprecated */ walkTrace,
-  /** @deprecated */ type Moment,
   /** @deprecated */ type Walk,
 } from './trace/replay.js';
+export { /** @deprecated */ type Replay } from './store/defaults.js';
+export { /** @deprecated */ type Moment } from './trace/subject.js';
 export {
   /** @deprecated */ diffStates,
   /** @deprecated */ tellDiff,
@@ -421,27 +422,28 @@ export {
   /** @deprecated */ type StateDiff,
 } from './trace/state-diff.js';
 export { /** @deprecated */ hashText, /** @deprecated */ hashValue } from './trace/state-hash.js';
-export { /** @deprecated */ describeFault } from './trace/story/fault-words.js';
+export { /** @deprecated */ describeFault } from './story/fault-words.js';
 export type {
-  /** @deprecated */ AnyEffect,
-  /** @deprecated */ AnyEvent,
-  /** @deprecated */ AnyMachine,
   /** @deprecated */ Contents,
   /** @deprecated */ StateField,
   /** @deprecated */ SystemSubject,
   /** @deprecated */ TraceSubject,
 } from './trace/subject.js';
+export type {
+  /** @deprecated */ AnyEffect,
+  /** @deprecated */ AnyEvent,
+  /** @deprecated */ AnyMachine,
+} from './trace/any-machine.js';
 export { /** @deprecated */ tellMoment } from './trace/tell.js';
 export {
-  /** @deprecated */ buildTimeline,
   /** @deprecated */ lastLine,
   /** @deprecated */ lastOfNode,
   /** @deprecated */ momentAt,
   /** @deprecated */ nextOfNode,
   /** @deprecated */ stateAt,
   /** @deprecated */ stateBefore,
-  /** @deprecated */ type Timeline,
 } from './trace/timeline.js';
+export { /** @deprecated */ buildTimeline, /** @deprecated */ type Timeline } from './store/defaults.js';
 export { /** @deprecated */ unfoldCollection } from './trace/unfold.js';
 export {
   /** @deprecated */ chainTo,

@@ -12,9 +12,9 @@ export { machineModel } from './explore/machine-model.js';
 export type { StateModel } from './explore/model.js';
 export { systemModel } from './explore/system-model.js';
 export type { Assumptions } from './faults/assumptions.js';
-export type { Fault } from './faults/fault.js';
-export type { Scenario } from './faults/scenario.js';
-export { parseScenario } from './faults/schema.js';
+export type { Fault } from './scenario/fault.js';
+export type { Scenario } from './scenario/scenario.js';
+export { parseScenario } from './store/defaults.js';
 export { shrinkRun } from './shrink/run.js';
 export { scenarioOf } from './store/profiles/profiles.js';
 export { stormScenario } from './store/storm.js';
@@ -22,20 +22,14 @@ export { keyValueSystem, run } from './store/system.js';
 export { chooseVariant } from './system/choose-variant.js';
 export { defineSystem, type Definition } from './system/define.js';
 export { linearizable } from './system/linearizable.js';
-export {
-  always,
-  atEnd,
-  eventually,
-  sometimes,
-  withProperties,
-  type Cluster,
-  type Member,
-} from './system/properties.js';
+export { always, atEnd, eventually, sometimes, withProperties } from './system/properties.js';
+export { type Cluster, type Member } from './system/property.js';
 export { recordSystem } from './system/record.js';
 export { replicatedLog, type ReplicatedLog } from './system/replicated-log.js';
 export { runSystem, type Report, type RunOptions } from './system/run.js';
 export type { AnySystem, Profile, RunContext, RunHooks, System, Variant } from './system/system.js';
-export { parseTrace, replayTrace, type Trace } from './trace/replay.js';
+export { parseTrace, type Trace } from './store/defaults.js';
+export { replayTrace } from './store/defaults.js';
 export { workloads } from './workload/ready/index.js';
 export type { ClientContext, Workload } from './workload/workload.js';
 export { drawBelow, drawBetween, drawChance, drawOne, type Stream } from './world/chance.js';

@@ -3,7 +3,7 @@
 import { createHash } from 'node:crypto';
 import { existsSync, readFileSync } from 'node:fs';
 import { dirname, relative, resolve, sep } from 'node:path';
-import type { Scenario } from '../../sim/faults/scenario.js';
+import type { Scenario } from '../../sim/scenario/scenario.js';
 import type { SystemSource } from '../../sim/trace/record.js';
 import { localFilesOf } from './local-imports.js';
 

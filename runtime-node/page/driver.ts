@@ -1,10 +1,11 @@
 /** Gives a session time to work, and answers the page with frames. It runs in a worker of the browser, or in `wavetank view`. */
 
-import type { AnySystem } from '../../sim/system/system.js';
 import type { GalleryBug } from '../../sim/page/gallery.js';
+import { openSession } from '../../sim/page/open-session.js';
 import { reasonOf } from '../../sim/page/problems.js';
 import type { Command, Frame, Position, View } from '../../sim/page/protocol.js';
-import { openSession, type Session } from '../../sim/page/session.js';
+import type { Session } from '../../sim/page/session.js';
+import type { AnySystem } from '../../sim/system/system.js';
 import { decodeText } from '../support/decode-text.js';
 
 export interface PageRequest {

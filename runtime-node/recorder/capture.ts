@@ -3,7 +3,7 @@
 import type { Step } from '../../core/machine/machine.js';
 import type { RecordedMachine, RecordedTurn } from '../../sim/recording/format.js';
 import { hashAnyStep } from '../../sim/recording/step-hash.js';
-import type { AnyEffect, AnyEvent } from '../../sim/trace/subject.js';
+import type { AnyEffect, AnyEvent } from '../../sim/trace/any-machine.js';
 import type { Frames } from './frames.js';
 
 type AnyStep = Step<unknown, AnyEffect>;

@@ -1,7 +1,7 @@
 /** Keeps the bytes of the frames that arrive before a turn, so that their messages need not be encoded again. */
 
 import type { RecordedFrame } from '../../sim/recording/format.js';
-import type { AnyEvent } from '../../sim/trace/subject.js';
+import type { AnyEvent } from '../../sim/trace/any-machine.js';
 import type { Codec } from '../host/codec.js';
 
 export interface Frames {

@@ -9,7 +9,7 @@ import { join, resolve, sep } from 'node:path';
 
 import type { Machine, Step, Turn } from '../../core/machine/machine.js';
 import { DEFAULT_MIN_FREE_DISK_BYTES } from '../../core/machine/tunable.js';
-import type { AnyEffect, AnyEvent } from '../../sim/trace/subject.js';
+import type { AnyEffect, AnyEvent } from '../../sim/trace/any-machine.js';
 import { sourceFor } from '../modules/trace-source.js';
 import type { Log } from '../support/log.js';
 import { StartRefused } from '../support/start-refused.js';

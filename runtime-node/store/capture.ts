@@ -5,7 +5,7 @@ import type { Step } from '../../core/machine/machine.js';
 import type { NodeEffect, NodeEvent } from '../../core/node/host.js';
 import type { NodeState } from '../../core/node/state.js';
 import type { NodeOptions } from '../../core/settings/options.js';
-import { hashNodeStep } from '../../sim/recording/step-hash.js';
+import { hashNodeStep } from '../../sim/store/trace/step-hash.js';
 import { REDACTED, redactEvent, redactStep } from '../../sim/store/trace/redaction.js';
 import { UNCHANGED, type Capture } from '../recorder/capture.js';
 

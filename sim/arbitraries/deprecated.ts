@@ -2,7 +2,7 @@
 
 export type { /** @deprecated */ Cluster } from './faults.js';
 export { /** @deprecated */ decisions } from './scenario.js';
-export { /** @deprecated */ shrinking } from './storm.js';
+export { /** @deprecated */ shrinking } from '../store/arbitraries.js';
 export type {
   /** @deprecated */ EntityScenario,
   /** @deprecated */ EntitySettings,

@@ -1,7 +1,7 @@
 /** Faults and schedules of faults for fast-check. They shrink as fast-check shrinks their parts. */
 
 import fc, { type Arbitrary } from 'fast-check';
-import { FILE_DAMAGES, type Fault, type Target, SWAPPED_DISKS } from '../faults/fault.js';
+import { FILE_DAMAGES, type Fault, type Target, SWAPPED_DISKS } from '../scenario/fault.js';
 
 /** The cluster that faults may strike. */
 export interface Cluster {

@@ -1,7 +1,8 @@
 /** `wavetank/fast-check`: scenarios as arbitraries of fast-check. The simulator itself does not load that library. */
 
 export { fault, faultSchedule } from './faults.js';
-export { networkConditions, scenario, workload, type Constraints } from './scenario.js';
-export { storm } from './storm.js';
+export { networkConditions, workload } from './scenario.js';
+export { scenario, type Constraints } from '../store/arbitraries.js';
+export { storm } from '../store/arbitraries.js';
 export { entitySystem, type EntitySystemOptions } from '../store/entities/system.js';
 export * from './deprecated.js';

@@ -1,11 +1,7 @@
-/** Whole scenarios of our own system for fast-check, built from parts that each may be given. */
+/** The parts of a scenario for fast-check. */
 
 import fc, { type Arbitrary } from 'fast-check';
-import { scenarioOf } from '../store/profiles/profiles.js';
-import type { Fault } from '../faults/fault.js';
-import type { Decisions, NetworkSettings, WorkloadSettings } from '../faults/scenario.js';
-import type { KeyValueScenario } from '../store/settings.js';
-import { faultSchedule, type Cluster } from './faults.js';
+import type { Decisions, NetworkSettings, WorkloadSettings } from '../scenario/scenario.js';
 
 /**
  * A network that delays, loses, repeats and damages.
@@ -81,48 +77,5 @@ export function decisions({
       maxLength,
       selector: ({ from, to, kind, nth }) => `${from}>${to} ${kind} ${nth}`,
     }),
-  });
-}
-
-/** What is fixed beforehand; everything else is drawn. */
-export interface Constraints {
-  readonly nodes?: number;
-  readonly partitions?: number;
-  readonly calmMs?: number;
-  readonly network?: Arbitrary<NetworkSettings>;
-  readonly workload?: Arbitrary<WorkloadSettings>;
-  readonly faults?: (cluster: Cluster) => Arbitrary<readonly Fault[]>;
-}
-
-/**
- * A scenario of a few seconds, drawn part by part.
- *
- * @example fc.assert(fc.property(scenario({ nodes: 3, calmMs: 2_000 }), (drawn) => run(drawn).verdict === 'valid'))
- */
-export function scenario(constraints: Constraints = {}): Arbitrary<KeyValueScenario> {
-  const { calmMs = 5_000 } = constraints;
-  const sizes = fc.record({
-    seed: fc.nat(),
-    nodes: constraints.nodes === undefined ? fc.constantFrom(3, 4, 5) : fc.constant(constraints.nodes),
-    partitions:
-      constraints.partitions === undefined ? fc.constantFrom(1, 2) : fc.constant(constraints.partitions),
-  });
-  return sizes.chain(({ seed, nodes, partitions }) => {
-    const base = scenarioOf('calm', seed);
-    const cluster = { nodes, groups: partitions, versions: 2, calmMs };
-    return fc
-      .record({
-        network: constraints.network ?? networkConditions(),
-        workload: constraints.workload ?? workload(),
-        faults: (constraints.faults ?? faultSchedule)(cluster),
-      })
-      .map((drawn) => ({
-        ...base,
-        ...drawn,
-        nodes,
-        settings: { ...base.settings, partitions },
-        calm: { ...base.calm, atMs: calmMs },
-        minimumMs: calmMs,
-      }));
   });
 }

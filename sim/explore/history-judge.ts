@@ -4,7 +4,7 @@
  */
 
 import type { Operation } from '../check/linearizability/history.js';
-import { callAuthored } from '../system/authored.js';
+import { callAuthored } from '../world/authored.js';
 import type { Judgement, Workload } from '../workload/workload.js';
 import { failureBy } from '../world/world.js';
 import { remembered, type ClientHistory } from './client-history.js';

@@ -1,6 +1,6 @@
 /** What an exploration of a system says that it checked, and what it left out. */
 
-import type { Property } from '../system/properties.js';
+import type { Property } from '../system/property.js';
 import type { Tally } from './history-judge.js';
 import type { Checks } from './model.js';
 

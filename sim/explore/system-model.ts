@@ -5,10 +5,11 @@
  */
 
 import { nodeId, type NodeId } from '../../core/machine/units.js';
-import type { Scenario } from '../faults/scenario.js';
-import { judge, type Cluster, type Property } from '../system/properties.js';
+import type { Scenario } from '../scenario/scenario.js';
+import { subjectOf } from '../system/plain-subject.js';
+import { judge } from '../system/properties.js';
+import type { Cluster, Property } from '../system/property.js';
 import type { System } from '../system/system.js';
-import { subjectOf } from '../trace/plain-subject.js';
 import type { TraceLine } from '../trace/record.js';
 import { createObserver } from '../trace/recorder.js';
 import { failureBy, PropertyBroken } from '../world/world.js';

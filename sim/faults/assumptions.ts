@@ -2,9 +2,9 @@
 
 import { drawBelow, drawBetween, drawLogarithmic, drawOne, streamOf } from '../world/chance.js';
 import type { World } from '../world/world.js';
-import { destroyed, type Fault } from './fault.js';
-import type { Scenario } from './scenario.js';
-import { checkShape, describeProblem, type Shape } from './shape.js';
+import { destroyed, type Fault } from '../scenario/fault.js';
+import type { Scenario } from '../scenario/scenario.js';
+import { checkShape, describeProblem, type Shape } from '../scenario/shape.js';
 import { drawNodes } from './storm.js';
 
 /** Storms and the shrinker never go beyond these. */

@@ -22,7 +22,7 @@ import {
   type SimNode,
   type World,
 } from '../world/world.js';
-import type { CalmSettings } from './scenario.js';
+import type { CalmSettings } from '../scenario/scenario.js';
 
 /**
  * Begins the calm. Gives the nodes that are healed, in ascending order.

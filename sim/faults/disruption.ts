@@ -1,25 +1,9 @@
 /** Disruptions: one thing that goes wrong around one node, as the ordinary faults that do it. */
 
+import type { Fault } from '../scenario/fault.js';
+import type { Disruption } from '../scenario/step-rule.js';
 import { drawBelow, drawBetween, drawOne, type Stream } from '../world/chance.js';
-import type { Fault } from './fault.js';
 import { drawNodes } from './storm.js';
-
-export const DISRUPTIONS = [
-  'crash',
-  'crash of several',
-  'isolation',
-  'partition',
-  'one-way cut',
-  'cut link',
-  'late messages',
-  'late copies',
-  'pause',
-  'pause of several',
-  'slow disk',
-  'wall clock jump',
-] as const;
-
-export type Disruption = (typeof DISRUPTIONS)[number];
 
 export interface Place {
   readonly node: number;

@@ -1,7 +1,7 @@
 /** Kinds of storm that make sense for any system: which faults strike, and what the conditions are. */
 
-import type { Fault } from './fault.js';
-import type { Scenario } from './scenario.js';
+import type { Fault } from '../scenario/fault.js';
+import type { Scenario } from '../scenario/scenario.js';
 import type { FaultKind } from './storm.js';
 
 export interface GenericProfile {

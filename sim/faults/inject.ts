@@ -5,6 +5,8 @@
  */
 
 import { nodeId, type NodeId } from '../../core/machine/units.js';
+import { isOrder, type Fault, type MemberFault, type Target } from '../scenario/fault.js';
+import { withoutRules } from '../scenario/timed-rules.js';
 import { changeClock } from '../world/clock.js';
 import { countEffect } from '../world/fault-effects.js';
 import { beginSquall, cutLink, endSquall, linkOf, mendLink } from '../world/network.js';
@@ -24,9 +26,7 @@ import {
   type SimNode,
   type World,
 } from '../world/world.js';
-import { isOrder, type Fault, type MemberFault, type Target } from './fault.js';
 import type { Operator } from './operator.js';
-import { withoutRules } from './step-rule.js';
 
 /** What a fault needs to know of the machines: who leads a group now. */
 export type LeaderOf<State> = (state: State, group: number) => boolean;

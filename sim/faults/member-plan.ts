@@ -6,7 +6,7 @@
  */
 
 import { drawBelow, drawBetween, drawChance, drawOne, streamOf, type Stream } from '../world/chance.js';
-import type { Fault } from './fault.js';
+import type { Fault } from '../scenario/fault.js';
 
 /** The kinds of fault that change the members. */
 export type MemberChange = 'Join' | 'Promote' | 'Leave' | 'Replace' | 'Reshape';

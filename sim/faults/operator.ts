@@ -9,7 +9,7 @@
 import { drawOne, streamOf } from '../world/chance.js';
 import { countEffect } from '../world/fault-effects.js';
 import { ask, callAt, crashNode, nodeOf, nodesInUse, type SimNode, type World } from '../world/world.js';
-import type { Scenario } from './scenario.js';
+import type { Scenario } from '../scenario/scenario.js';
 
 /** What an operator wants of a cluster. All of a change in one step. */
 export type Wish =

@@ -5,11 +5,11 @@
  * A drawn fault is reported as one that waits for its step. With those in place of the rules, a scenario gives the same run.
  */
 
+import type { Fault } from '../scenario/fault.js';
+import type { Scenario } from '../scenario/scenario.js';
+import { rulesIn } from '../scenario/timed-rules.js';
 import type { World } from '../world/world.js';
-import type { Fault } from './fault.js';
 import { createRaces, type Races } from './races.js';
-import type { Scenario } from './scenario.js';
-import { rulesIn } from './step-rule.js';
 import { createStepInjector } from './step-injection.js';
 
 /** Hears the kinds of every step. What it returns is called after the effects of the step. */

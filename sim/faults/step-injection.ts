@@ -1,11 +1,11 @@
 /** Applies step rules: watches which kinds of step are rare and which node is busy, and draws the faults that strike at a step. */
 
+import type { Fault } from '../scenario/fault.js';
+import type { Scenario } from '../scenario/scenario.js';
+import type { TimedRule } from '../scenario/timed-rules.js';
 import { drawBelow, drawChance, drawLogarithmic, drawOne, streamOf, type Stream } from '../world/chance.js';
 import { nodeOf, type World } from '../world/world.js';
 import { disrupt } from './disruption.js';
-import type { Fault } from './fault.js';
-import type { Scenario } from './scenario.js';
-import type { TimedRule } from './step-rule.js';
 
 /** Hears every step that has a kind, and gives the faults that strike at it. `rivalInUs` is as `races.ts` gives it. */
 export type StepInjector = (

@@ -5,11 +5,12 @@
  * because nobody knows whether a bug needs a restart of a millisecond or a partition of several timeouts.
  */
 
+import type { Fault } from '../scenario/fault.js';
+import type { Scenario } from '../scenario/scenario.js';
+import type { Disruption } from '../scenario/step-rule.js';
+import { asFault, type TimedRule } from '../scenario/timed-rules.js';
 import { drawBelow, drawBetween, drawLogarithmic, drawOne, streamOf, type Stream } from '../world/chance.js';
-import { disrupt, type Disruption } from './disruption.js';
-import type { Fault } from './fault.js';
-import type { Scenario } from './scenario.js';
-import { asFault, type TimedRule } from './step-rule.js';
+import { disrupt } from './disruption.js';
 
 export const STORM_KINDS = {
   rounds: 'One partition, crash or pause after another, and otherwise a quiet network.',

@@ -7,9 +7,9 @@
  */
 
 import { draw, drawBelow, drawBetween, drawChance, drawOne, streamOf, type Stream } from '../world/chance.js';
-import { FILE_DAMAGES, type Fault, type Target, SWAPPED_DISKS } from './fault.js';
+import { FILE_DAMAGES, type Fault, type Target, SWAPPED_DISKS } from '../scenario/fault.js';
 import { drawMemberChanges, type MemberChange } from './member-plan.js';
-import { machinesOf, type Scenario } from './scenario.js';
+import { machinesOf, type Scenario } from '../scenario/scenario.js';
 
 /** What a storm must know of the cluster that it strikes. */
 export interface ClusterShape {

@@ -3,10 +3,10 @@
  * way into a run that `wavetank sim --scenario` lacks.
  */
 
-import { count, microseconds } from '../faults/fault-shapes.js';
-import { INTERVENTION_SHAPES, type Intervention } from '../faults/intervention.js';
-import type { Fault, Scenario } from '../faults/scenario.js';
-import type { RecordShape, Shape } from '../faults/shape.js';
+import { count, microseconds } from '../scenario/fault-shapes.js';
+import { INTERVENTION_SHAPES, type Intervention } from '../scenario/intervention.js';
+import type { Fault, Scenario } from '../scenario/scenario.js';
+import type { RecordShape, Shape } from '../scenario/shape.js';
 
 const NODE_ACTIONS = [
   'Crash',

@@ -1,7 +1,7 @@
 /** The faults that last at a moment, and the links that they cut. */
 
-import type { Fault, Target } from '../faults/scenario.js';
-import { describeFault } from '../trace/story/fault-words.js';
+import type { Fault, Target } from '../scenario/scenario.js';
+import { describeFault } from '../story/fault-words.js';
 import { stateAt, type Timeline } from '../trace/timeline.js';
 import type { ActiveFault, ClusterPicture } from './protocol.js';
 import { countWhile } from './run.js';

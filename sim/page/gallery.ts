@@ -1,7 +1,7 @@
 /** The gallery as a session sees it: published bugs, each a variant of an example system. The build of the page supplies them. */
 
-import type { Scenario } from '../faults/scenario.js';
-import { suggest } from '../faults/shape.js';
+import type { Scenario } from '../scenario/scenario.js';
+import { suggest } from '../scenario/shape.js';
 import type { AnySystem } from '../system/system.js';
 import type { Opened } from './open-file.js';
 import { requireScenario } from './problems.js';

@@ -2,15 +2,15 @@
 
 import { parseJsonFile } from '../../core/data/json-file.js';
 import { parseSchedule, SCHEDULE_FORMAT } from '../explore/schedule.js';
-import { count, microseconds } from '../faults/fault-shapes.js';
-import { machinesOf, type Scenario } from '../faults/scenario.js';
-import type { Shape } from '../faults/shape.js';
 import { isRecording } from '../recording/format.js';
-import { openRecording } from '../recording/open.js';
+import { count, microseconds } from '../scenario/fault-shapes.js';
+import { machinesOf, type Scenario } from '../scenario/scenario.js';
+import type { Shape } from '../scenario/shape.js';
+import { parseTrace } from '../store/defaults.js';
+import { openRecording } from '../store/recording.js';
+import { subjectOf } from '../system/plain-subject.js';
 import type { AnySystem } from '../system/system.js';
-import { subjectOf } from '../trace/plain-subject.js';
 import type { TraceLine } from '../trace/record.js';
-import { parseTrace } from '../trace/replay.js';
 import type { Failure } from '../world/world.js';
 import { exploredRun } from './explored-run.js';
 import { reasonOf, requireScenario, requireShape } from './problems.js';

@@ -1,7 +1,7 @@
 /** Clusters without faults, for people to break. */
 
 import { DEFAULT_TUNING } from '../../core/settings/tuning.js';
-import type { Scenario } from '../faults/scenario.js';
+import type { Scenario } from '../scenario/scenario.js';
 import type { KeyValueScenario, NodeSettings } from '../store/settings.js';
 import { withoutFaults } from '../system/run.js';
 import type { AnySystem } from '../system/system.js';

@@ -1,8 +1,8 @@
 /** Errors for files and links that the page cannot take. */
 
-import type { Scenario } from '../faults/scenario.js';
-import { parseScenario } from '../faults/schema.js';
-import { checkShape, describeProblem, type Problem, type Shape } from '../faults/shape.js';
+import type { Scenario } from '../scenario/scenario.js';
+import { checkShape, describeProblem, type Problem, type Shape } from '../scenario/shape.js';
+import { parseScenario } from '../store/defaults.js';
 import { systemsOf } from '../system/rules.js';
 import type { AnySystem } from '../system/system.js';
 

@@ -3,7 +3,7 @@
  * all that it draws. The size of a frame does not depend on the length of the run.
  */
 
-import type { ManualRequest } from '../faults/intervention.js';
+import type { ManualRequest } from '../scenario/intervention.js';
 import type { Drawing } from '../trace/drawing.js';
 import type { PathStep } from '../trace/show.js';
 import type { ProbabilityPoint } from '../why/probability.js';

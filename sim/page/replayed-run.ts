@@ -1,6 +1,6 @@
 /** A recorded run. Its events can be shown at once. States follow, first those that the user waits for, and are verified last. */
 
-import type { Scenario } from '../faults/scenario.js';
+import type { Scenario } from '../scenario/scenario.js';
 import { nodeSubject } from '../store/trace/node-subject.js';
 import type { TraceLine } from '../trace/record.js';
 import { createReplayer, createVerifier, type Parting, type Trace } from '../trace/replay.js';

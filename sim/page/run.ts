@@ -1,12 +1,12 @@
 /** A run as the page sees it: a timeline that grows in small steps, with indexes that grow behind it. */
 
-import type { ManualRequest } from '../faults/intervention.js';
-import { machinesOf, type Scenario } from '../faults/scenario.js';
+import type { ManualRequest } from '../scenario/intervention.js';
+import { machinesOf, type Scenario } from '../scenario/scenario.js';
 import { followCauses, type Causes } from '../trace/causes.js';
 import { TRACE_FORMAT, type TraceLine } from '../trace/record.js';
 import { createObserver } from '../trace/recorder.js';
-import type { Moment, Trace } from '../trace/replay.js';
-import type { SystemSubject, TraceSubject } from '../trace/subject.js';
+import type { Trace } from '../trace/replay.js';
+import type { Moment, SystemSubject, TraceSubject } from '../trace/subject.js';
 import { stateAt, type Timeline } from '../trace/timeline.js';
 import type { Failure, Observer } from '../world/world.js';
 import type { CallRow, Mark, Position } from './protocol.js';

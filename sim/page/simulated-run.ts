@@ -1,9 +1,9 @@
 /** A run that the simulator makes while the user watches. */
 
-import type { Scenario } from '../faults/scenario.js';
+import type { Scenario } from '../scenario/scenario.js';
+import { subjectOf } from '../system/plain-subject.js';
 import { beginRun } from '../system/run.js';
 import type { AnySystem } from '../system/system.js';
-import { subjectOf } from '../trace/plain-subject.js';
 import { MAX_EVENTS, observeRecord, type Run } from './run.js';
 
 /** The simulator stays so far ahead of the user, so that the page knows when each message on its way arrives. */

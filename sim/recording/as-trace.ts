@@ -1,8 +1,9 @@
 /** Presents replayed steps as the lines of a trace, with a subject that gives the tools those steps instead of computing them again. */
 
 import type { Boot, Turn } from '../../core/machine/machine.js';
+import type { AnyEvent } from '../trace/any-machine.js';
 import type { TraceEvent, TraceLine } from '../trace/record.js';
-import type { AnyEvent, SystemSubject } from '../trace/subject.js';
+import type { SystemSubject } from '../trace/subject.js';
 import { mergeSteps, type Mergeable } from './merge.js';
 import type { Played, PlayedStart, PlayedTurn } from './playback.js';
 import { reading } from './segment.js';

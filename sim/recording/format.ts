@@ -7,11 +7,10 @@
  * The header is the first block. The state is written while the node goes on, so its blocks lie between those of the turns.
  */
 
-import type { NodeOptions } from '../../core/settings/options.js';
 import { utf8Bytes } from '../../core/data/utf8.js';
 import type { Checksum } from '../../core/wal/checksum.js';
+import type { AnyEvent } from '../trace/any-machine.js';
 import type { SystemSource } from '../trace/record.js';
-import type { AnyEvent } from '../trace/subject.js';
 
 export const RECORDING_FORMAT: number = 1;
 export const MAGIC: Uint8Array = utf8Bytes('WTRECORD');
@@ -50,7 +49,8 @@ export interface SegmentHeader {
 export type RecordedMachine =
   | {
       readonly type: 'Node';
-      readonly options: Omit<NodeOptions, 'entities'>;
+      /** The options of the store's node, without its entities. */
+      readonly options: object;
       readonly entities: readonly string[];
     }
   | { readonly type: 'Redacted' }

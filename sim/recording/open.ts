@@ -1,7 +1,6 @@
 /** Opens the files of a recording, of one node or of several, as one trace. */
 
-import type { Scenario } from '../faults/scenario.js';
-import { stormScenario } from '../store/storm.js';
+import type { Scenario } from '../scenario/scenario.js';
 import type { AnySystem } from '../system/system.js';
 import { TRACE_FORMAT, type TraceHeader } from '../trace/record.js';
 import type { Trace } from '../trace/replay.js';
@@ -11,7 +10,7 @@ import { asTrace } from './as-trace.js';
 import { chainsOf, endUsOf, type Chain } from './chains.js';
 import type { SegmentHeader } from './format.js';
 import { playChain, type Playback, type Played, type Verified } from './playback.js';
-import { playerOf } from './player.js';
+import type { Player } from './player.js';
 import { readSegment, type RecordingFile, type Segment } from './segment.js';
 import { DEFAULT_MAX_EVENTS, secondsOf, windowOf, type Window } from './window.js';
 
@@ -41,12 +40,14 @@ const END_TOGETHER_US = 2_000_000;
 /** And the last one: a node may fail at every start. */
 const TOLD_FAILURES = 5;
 
-/** Replays the recording, which takes about the CPU time that the machines took. @throws Error with the file, the cause and the remedy. */
-export function openRecording(
+/** @param base gives the fields of the trace's scenario that a recording does not have. */
+export function openWith(
   files: readonly RecordingFile[],
-  options: RecordingOptions = {},
+  options: RecordingOptions,
+  playerOf: (segment: Segment) => Player,
+  base: Scenario,
 ): OpenedRecording {
-  const { systems = [], verifiesAll = false } = options;
+  const { verifiesAll = false } = options;
   const notes: string[] = [];
   const segments = files.flatMap((file) => readSegment(file, notes) ?? []);
   const chains = chainsOf(segments, notes);
@@ -70,7 +71,7 @@ export function openRecording(
     const { node } = chain.segments[0].header;
     const isBefore = endUsOf(chain) < window.fromUs;
     if (isBefore && !verifiesAll) return;
-    const played = playChain(chain, playerOf(chain.segments[0], systems), playback);
+    const played = playChain(chain, playerOf(chain.segments[0]), playback);
     const last = played.at(-1);
     if (last?.difference !== undefined) {
       const { name, header } = last.segment;
@@ -81,7 +82,7 @@ export function openRecording(
     ofNodes.set(node, [...(ofNodes.get(node) ?? []), ...played, ...endOf(chain, chains[i + 1], window)]);
   });
 
-  const { lines, subject } = asTrace([...ofNodes.values()], playerOf(first, systems).subject, window.fromUs);
+  const { lines, subject } = asTrace([...ofNodes.values()], playerOf(first).subject, window.fromUs);
   const failure = failures.find(({ atUs }) => atUs >= window.fromUs && atUs <= window.untilUs);
   const isRedacted = first.header.machine.type === 'Redacted';
   if (isRedacted)
@@ -94,7 +95,7 @@ export function openRecording(
     version: first.header.version,
     about: `${kindOf(first.header)}, node${ofNodes.size === 1 ? '' : 's'} ${[...ofNodes.keys()].join(', ')}`,
     scenario: {
-      ...stormScenario(0),
+      ...base,
       system: systemOf(first.header),
       nodes: subject.nodes.length,
       spares: 0,

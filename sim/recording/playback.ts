@@ -2,7 +2,7 @@
 
 import type { Step, Turn } from '../../core/machine/machine.js';
 import { monotonicMs, nodeId, wallMs } from '../../core/machine/units.js';
-import type { AnyEffect, AnyEvent } from '../trace/subject.js';
+import type { AnyEffect, AnyEvent } from '../trace/any-machine.js';
 import type { Chain } from './chains.js';
 import { firstDifference } from './first-difference.js';
 import type { RecordedTurn } from './format.js';

@@ -2,7 +2,7 @@
 
 import type { Step } from '../../core/machine/machine.js';
 import { crc32 } from '../../core/wal/checksum.js';
-import type { AnyEffect } from '../trace/subject.js';
+import type { AnyEffect } from '../trace/any-machine.js';
 import {
   BLOCK_HEAD_BYTES,
   BlockKind,

@@ -1,36 +1,10 @@
-/** Hashes that a live node can afford after every turn. They cover a part of the state; whole states are compared where segments meet. */
+/** A hash that a live node can afford after every turn. It covers a part of the state; whole states are compared where segments meet. */
 
 import { mixBytes, mixText, mixWord } from '../../core/data/digest.js';
-import { radixFirstDifference, radixGet } from '../../core/collections/radix-array.js';
 import type { Step } from '../../core/machine/machine.js';
-import type { NodeEffect } from '../../core/node/host.js';
-import type { GroupState, NodeState } from '../../core/node/state.js';
-import type { AnyEffect } from '../trace/subject.js';
+import type { AnyEffect } from '../trace/any-machine.js';
 
-/** The node's counters and clock, each changed group with the digest of all that it has applied, and an outline of the effects. */
-export function hashNodeStep(before: NodeState, { state, effects }: Step<NodeState, NodeEffect>): number {
-  const { groups, lastWrite, durableWrite, requestCount, keyBytes, clock } = state;
-  let change = 0;
-  let id = radixFirstDifference(before.groups, groups, 0);
-  for (; id !== undefined; id = radixFirstDifference(before.groups, groups, id + 1)) {
-    // A difference, so that an equal copy of a group counts as no change.
-    change = (change + hashGroup(radixGet(groups, id)) - hashGroup(radixGet(before.groups, id))) | 0;
-  }
-  const counters = [lastWrite, durableWrite, requestCount, keyBytes, clock.wall, clock.counter];
-  return effects.reduce(mixEffect, counters.reduce(mixWord, change)) >>> 0;
-}
-
-function hashGroup(group: GroupState | undefined): number {
-  if (group === undefined) return 0;
-  const { term, vote, leader, commit, log, electionDeadline } = group.raft;
-  const { applied, digest } = group.partition;
-  return [term, vote, leader, commit, log.lastIndex, log.baseIndex, electionDeadline, applied].reduce(
-    mixWord,
-    digest,
-  );
-}
-
-function mixEffect(hash: number, effect: AnyEffect): number {
+export function mixEffect(hash: number, effect: AnyEffect): number {
   switch (effect.type) {
     case 'Send':
       return mixWord(mixWord(hash, effect.to), effect.messages.length);

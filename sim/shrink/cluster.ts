@@ -1,13 +1,13 @@
 /** Fewer nodes, clients and operations, and whatever a system knows to make smaller. */
 
-import type { Fault } from '../faults/fault.js';
-import type { Intervention } from '../faults/intervention.js';
+import type { Fault } from '../scenario/fault.js';
+import type { Intervention } from '../scenario/intervention.js';
 import {
   machinesOf,
   type PlannedOperation,
   type Scenario,
   type WorkloadSettings,
-} from '../faults/scenario.js';
+} from '../scenario/scenario.js';
 import { attempt, fewer, lower, type Hand, type Pass, type Steps } from './steps.js';
 
 /** Fewer clients, shorter ones, and then single operations. */

@@ -1,6 +1,6 @@
 /** Conditions made neutral: all that a storm draws besides its faults, as far as the failure can do without. */
 
-import type { Scenario } from '../faults/scenario.js';
+import type { Scenario } from '../scenario/scenario.js';
 import { fewer, type Pass } from './steps.js';
 
 type Change = <S>(scenario: Scenario<S>) => Scenario<S>;

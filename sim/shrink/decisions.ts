@@ -5,7 +5,7 @@
  * it means the same under another seed and, mostly, after the code has changed.
  */
 
-import type { Decision, Decisions, NetworkSettings, Scenario } from '../faults/scenario.js';
+import type { Decision, Decisions, NetworkSettings, Scenario } from '../scenario/scenario.js';
 import { attempt, fewer, lower, type Hand, type Pass, type Steps } from './steps.js';
 
 /** What became of every message of a run of this scenario. */

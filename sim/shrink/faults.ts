@@ -1,7 +1,7 @@
 /** Fewer and simpler faults. */
 
-import { changesMembers, type Fault, type Target } from '../faults/fault.js';
-import { machinesOf, type Scenario } from '../faults/scenario.js';
+import { changesMembers, type Fault, type Target } from '../scenario/fault.js';
+import { machinesOf, type Scenario } from '../scenario/scenario.js';
 import { attempt, fewer, lower, type Hand, type Pass, type Steps } from './steps.js';
 
 /** As few faults as possible; most of all, no change of the members. */

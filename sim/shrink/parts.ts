@@ -5,7 +5,7 @@
  * need it. Under one of many other seeds the rest fails again. Faults that wait for a step help: they find their moment in any run.
  */
 
-import type { Scenario } from '../faults/scenario.js';
+import type { Scenario } from '../scenario/scenario.js';
 import { withSmallerSize } from './cluster.js';
 import { attempt, type Hand, type Pass, type Steps } from './steps.js';
 import { endAt, mapTimes } from './times.js';

@@ -1,6 +1,6 @@
 /** From clients that draw their operations to a plan of them: the removal of one then leaves the others at their times and nodes. */
 
-import type { PlannedOperation, Scenario } from '../faults/scenario.js';
+import type { PlannedOperation, Scenario } from '../scenario/scenario.js';
 import { attempt, type Pass } from './steps.js';
 
 /** The operations that the clients of a scenario begin during the storm, and their final requests. */

@@ -1,6 +1,6 @@
 /** Shrinking with real runs of a system. */
 
-import type { Decision, Scenario } from '../faults/scenario.js';
+import type { Decision, Scenario } from '../scenario/scenario.js';
 import { operationsOf, pinFaults } from '../system/pin.js';
 import { runSystem } from '../system/run.js';
 import type { System } from '../system/system.js';

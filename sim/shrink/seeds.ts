@@ -5,7 +5,7 @@
  * so instead of keeping the coincidence a few dozen others are tried, as a sweep would.
  */
 
-import type { Scenario } from '../faults/scenario.js';
+import type { Scenario } from '../scenario/scenario.js';
 import { namesOf, withoutNode, withSmallerSize } from './cluster.js';
 import { attempt, type Pass, type Steps } from './steps.js';
 import { endAt } from './times.js';

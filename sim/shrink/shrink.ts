@@ -7,7 +7,7 @@
  * why plain delta debugging does well here. Nothing is drawn: the same scenario shrinks the same way.
  */
 
-import type { Scenario } from '../faults/scenario.js';
+import type { Scenario } from '../scenario/scenario.js';
 import { fewerNodes, fewerOperations, smallerSettings } from './cluster.js';
 import { neutralConditions } from './conditions.js';
 import { fewerDecisions, nameFates, type Fates } from './decisions.js';

@@ -1,6 +1,6 @@
 /** How big a scenario is, in the things that somebody who reads it must keep in mind. */
 
-import type { Scenario } from '../faults/scenario.js';
+import type { Scenario } from '../scenario/scenario.js';
 import { namesOf } from './cluster.js';
 import type { Found } from './steps.js';
 

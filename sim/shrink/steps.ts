@@ -5,7 +5,7 @@
  * description serves a driver that runs them one after another, and anybody who only wants the first candidates.
  */
 
-import type { Scenario } from '../faults/scenario.js';
+import type { Scenario } from '../scenario/scenario.js';
 import type { Failure } from '../world/world.js';
 
 /** A failure, and what the run that showed it cost. */

@@ -1,8 +1,8 @@
 /** A shrunk failure, told in a few lines. */
 
-import type { Scenario } from '../faults/scenario.js';
-import { tellConditions, tellDecision } from '../trace/story/conditions.js';
-import { describeFault } from '../trace/story/fault-words.js';
+import type { Scenario } from '../scenario/scenario.js';
+import { tellConditions, tellDecision } from '../story/conditions.js';
+import { describeFault } from '../story/fault-words.js';
 import { namesOf } from './cluster.js';
 import type { Shrunk } from './shrink.js';
 import { describeSize } from './size.js';

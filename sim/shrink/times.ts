@@ -1,7 +1,7 @@
 /** Shorter runs: the end is cut off, idle stretches are taken out, clients hurry. */
 
-import type { Fault } from '../faults/fault.js';
-import type { Scenario } from '../faults/scenario.js';
+import type { Fault } from '../scenario/fault.js';
+import type { Scenario } from '../scenario/scenario.js';
 import { attempt, lower, type Pass } from './steps.js';
 
 /** What a run is given after the failure, so that a candidate may fail a little later. */

@@ -9,13 +9,13 @@ import { isMuted } from '../../core/actors/identity/state.js';
 import type { Boot, Step, Turn } from '../../core/machine/machine.js';
 import type { NodeId } from '../../core/machine/units.js';
 import type { Stored } from '../../core/messages/disk.js';
-import { nodeOfMember } from '../../core/placement/member-id.js';
 import type { NodeMessage } from '../../core/messages/node-message.js';
 import type { NodeEffect, NodeEvent } from '../../core/node/host.js';
 import { delivered, isIdentityMessage } from '../../core/node/member-mail.js';
 import type { NodeState } from '../../core/node/state.js';
-import type { NodeObserver } from './check/node-rules.js';
+import { nodeOfMember } from '../../core/placement/member-id.js';
 import type { RunContext } from '../system/system.js';
+import type { NodeObserver } from './check/node-observer.js';
 
 /** The member that a node is; 0 while it is none, or does not know. */
 export function memberOn(id: NodeId, state: NodeState | undefined): number {

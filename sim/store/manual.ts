@@ -2,9 +2,10 @@
 
 import { utf8Bytes } from '../../core/data/utf8.js';
 import type { NodeRequest } from '../../core/messages/admin.js';
-import { unconditional, type KeyValueInput } from '../check/linearizability/key-value-model.js';
-import type { KeyRequest } from '../faults/intervention.js';
-import type { Scenario } from '../faults/scenario.js';
+import { unconditional } from '../check/linearizability/key-value-model.js';
+import type { KeyValueInput } from '../check/linearizability/key-value-operations.js';
+import type { KeyRequest } from '../scenario/intervention.js';
+import type { Scenario } from '../scenario/scenario.js';
 import type { Drawn } from '../workload/clients.js';
 import { toText } from './text.js';
 

@@ -5,11 +5,8 @@
 import { revision } from '../../core/machine/units.js';
 import type { ClientAnswer } from '../../core/operations/command.js';
 import { KeyValueCode, SetFlag, type KeyValueOperation } from '../../core/operations/key-value-command.js';
-import {
-  unconditional,
-  type KeyValueInput,
-  type KeyValueOutput,
-} from '../check/linearizability/key-value-model.js';
+import { unconditional } from '../check/linearizability/key-value-model.js';
+import type { KeyValueInput, KeyValueOutput } from '../check/linearizability/key-value-operations.js';
 import type { Drawn } from '../workload/clients.js';
 import { drawBelow, drawOne, type Stream } from '../world/chance.js';
 import type { KeyValueSettings } from './settings.js';

@@ -3,8 +3,8 @@
  * from the start until the calm. The run ends as soon as all is answered and level.
  */
 
-import type { Fault } from '../faults/fault.js';
-import type { Scenario, WorkloadSettings } from '../faults/scenario.js';
+import type { Fault } from '../scenario/fault.js';
+import type { Scenario, WorkloadSettings } from '../scenario/scenario.js';
 import { takeTurns } from '../faults/turns.js';
 import type { RangeSettings } from './ranges/settings.js';
 import { drawLogarithmic, streamOf } from '../world/chance.js';

@@ -9,9 +9,9 @@ import {
   TUNABLE_NAMES,
   type TunableName,
 } from '../../core/settings/tuning.js';
-import { count, milliseconds } from '../faults/fault-shapes.js';
-import type { SystemRules } from '../faults/schema.js';
-import type { Shape } from '../faults/shape.js';
+import { count, milliseconds } from '../scenario/fault-shapes.js';
+import type { SystemRules } from '../scenario/schema.js';
+import type { Shape } from '../scenario/shape.js';
 import { RANGES_SHAPE } from './ranges/settings.js';
 import {
   ALL_SERVICE_KINDS,

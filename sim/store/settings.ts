@@ -1,7 +1,7 @@
 /** What the nodes of our system and their clients are told in a run. */
 
 import type { NodeOptions } from '../../core/settings/options.js';
-import type { Scenario } from '../faults/scenario.js';
+import type { Scenario } from '../scenario/scenario.js';
 import type { RangeSettings } from './ranges/settings.js';
 import type { ThreadSettings } from './threads/settings.js';
 

@@ -1,7 +1,7 @@
 /** The kinds of storm of any system (`faults/storm-kinds.ts`), for a scenario of the store. */
 
-import { changesMembers } from '../faults/fault.js';
-import type { Scenario } from '../faults/scenario.js';
+import { changesMembers } from '../scenario/fault.js';
+import type { Scenario } from '../scenario/scenario.js';
 import { asStorm, type StormKind } from '../faults/storm-kinds.js';
 import type { KeyValueSettings } from './settings.js';
 

@@ -6,8 +6,6 @@
  */
 
 import { isMuted } from '../../core/actors/identity/state.js';
-import type { Step } from '../../core/machine/machine.js';
-import type { ChangeNotice } from '../../core/watches/change.js';
 import {
   closeWatch,
   followStep,
@@ -19,13 +17,15 @@ import {
   type Feed,
   type FeedLimits,
 } from '../../core/feed/feed.js';
-import { isTerminal, type WatchFrame, type WatchScope } from '../../core/watches/frames.js';
-import { newResumption, receiveFrame, type Resumption } from '../../core/watches/resume.js';
 import { reachedBy } from '../../core/feed/source.js';
 import type { Watcher } from '../../core/feed/watcher.js';
-import type { NodeObserver } from './check/node-rules.js';
-import type { WatchHistory } from './check/watch-rules.js';
+import type { Step } from '../../core/machine/machine.js';
+import type { ChangeNotice } from '../../core/watches/change.js';
+import { isTerminal, type WatchFrame, type WatchScope } from '../../core/watches/frames.js';
+import { newResumption, receiveFrame, type Resumption } from '../../core/watches/resume.js';
 import { drawBelow, streamOf } from '../world/chance.js';
+import type { NodeObserver } from './check/node-observer.js';
+import type { WatchHistory } from './check/watch-rules.js';
 import { createRelayNetwork } from './watch-relay.js';
 
 export interface Watchers {

@@ -3,7 +3,7 @@
  */
 
 import { mixNumber, mixWord } from '../../core/data/digest.js';
-import type { Scenario } from '../faults/scenario.js';
+import type { Scenario } from '../scenario/scenario.js';
 import { fingerprint } from '../system/fingerprint.js';
 import { runSystem, type Report } from '../system/run.js';
 import type { System } from '../system/system.js';

@@ -13,8 +13,8 @@
  * that pays for every rare thing that is reached.
  */
 
-import { changesMembers, type Fault } from '../faults/fault.js';
-import type { Scenario } from '../faults/scenario.js';
+import { changesMembers, type Fault } from '../scenario/fault.js';
+import type { Scenario } from '../scenario/scenario.js';
 import type { Report } from '../system/run.js';
 import type { System } from '../system/system.js';
 import { draw, drawBelow, drawChance, drawOne, streamOf, type Stream } from '../world/chance.js';

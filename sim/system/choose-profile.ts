@@ -1,6 +1,6 @@
 /** A system with storms of one kind. */
 
-import { suggest } from '../faults/shape.js';
+import { suggest } from '../scenario/shape.js';
 import type { System } from './system.js';
 
 /** @throws Error that names the profiles of the system, when there is none of this name. */

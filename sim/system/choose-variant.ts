@@ -1,7 +1,7 @@
 /** A system in one of its named variants. */
 
-import type { Scenario } from '../faults/scenario.js';
-import { suggest } from '../faults/shape.js';
+import type { Scenario } from '../scenario/scenario.js';
+import { suggest } from '../scenario/shape.js';
 import type { System } from './system.js';
 
 /**

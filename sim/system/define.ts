@@ -7,30 +7,23 @@ import { dataCodec } from '../../core/data/codec.js';
 import type { Machine } from '../../core/machine/machine.js';
 import type { NodeId } from '../../core/machine/units.js';
 import { losesMinority, problemWithAssumptions, type Assumptions } from '../faults/assumptions.js';
-import { machinesOf, type Scenario } from '../faults/scenario.js';
-import { plainSubject, type Description } from '../trace/plain-subject.js';
+import { machinesOf, type Scenario } from '../scenario/scenario.js';
+import { plainSubject, type Description } from './plain-subject.js';
 import { asWorkload, type ClientsOf } from '../workload/custom.js';
 import type { Workload } from '../workload/workload.js';
+import { callAuthored } from '../world/authored.js';
 import { streamOf } from '../world/chance.js';
+import { carrierOf, type Carrier, type Codec } from '../world/encoding.js';
 import type { MessageInfo } from '../world/network.js';
 import type { MachineOf } from '../world/world.js';
-import { callAuthored } from './authored.js';
-import { carrierOf, type Carrier, type Codec } from './encoding.js';
 import { createGuard, type Guard } from './guard.js';
 import { guardOutside } from './impurity.js';
-import {
-  always,
-  atEnd,
-  eventually,
-  sometimes,
-  withProperties,
-  type Property,
-  type PropertyMakers,
-} from './properties.js';
+import { always, atEnd, eventually, sometimes, withProperties, type PropertyMakers } from './properties.js';
+import type { Property } from './property.js';
 import { rulesFor } from './rules.js';
+import { createRunHooks, drawOperation } from './run-hooks.js';
 import { defaultStorm, profilesOf, type StormPlan } from './storms.js';
 import type { System, Variant } from './system.js';
-import { createRunHooks, drawOperation } from './run-hooks.js';
 import { createAnswerProbe } from './who-answers.js';
 
 export type { ClientsOf };

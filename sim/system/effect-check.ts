@@ -4,7 +4,8 @@
  */
 
 import { COLD_PREFIX } from '../../core/machine/machine.js';
-import { suggest } from '../faults/shape.js';
+import { suggest } from '../scenario/shape.js';
+import { inWords } from '../world/authored.js';
 
 type Fields = Readonly<Record<string, unknown>>;
 
@@ -92,22 +93,4 @@ function isRecord(value: unknown): value is Fields {
 
 function isWhole(value: unknown): value is number {
   return Number.isSafeInteger(value);
-}
-
-const LONGEST = 200;
-
-/** A value as it would be written down, cut off where it gets long. */
-export function inWords(value: unknown, longest = LONGEST): string {
-  let text: string | undefined;
-  try {
-    text = JSON.stringify(value, (_, part: unknown) => {
-      if (part instanceof Map) return { Map: [...part] };
-      if (part instanceof Set) return { Set: [...part] };
-      return typeof part === 'bigint' || typeof part === 'function' ? String(part) : part;
-    });
-  } catch {
-    // A value that contains itself.
-  }
-  text ??= String(value);
-  return text.length > longest ? `${text.slice(0, longest)} …` : text;
 }

@@ -12,14 +12,14 @@
 
 import { ImpossibleState } from '../../core/machine/assert.js';
 import type { Boot, HostEffect, HostEvent, Machine, Step, Turn } from '../../core/machine/machine.js';
-import { PropertyBroken } from '../world/world.js';
-import { thrownInWords } from './authored.js';
-import { inWords, wrongStep } from './effect-check.js';
-import type { Carrier } from './encoding.js';
 import { fingerprint } from './fingerprint.js';
+import { inWords, thrownInWords } from '../world/authored.js';
+import type { Carrier } from '../world/encoding.js';
+import { NotPlainData } from '../world/plain-data.js';
+import { PropertyBroken } from '../world/world.js';
+import { wrongStep } from './effect-check.js';
 import { freezeDeep, thawedCopy } from './freeze.js';
 import { ImpureCall, withoutOutside } from './impurity.js';
-import { NotPlainData } from './plain-data.js';
 
 export const INVALID_EFFECT = 'a step gives valid effects';
 export const NOT_CARRIED = 'messages and records are data';

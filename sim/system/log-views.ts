@@ -5,8 +5,8 @@
  * node has told nobody of it: a leader may count its own entry, lose it in a crash, and never have answered.
  */
 
-import { inWords } from './effect-check.js';
-import type { Cluster, Member } from './properties.js';
+import { inWords } from '../world/authored.js';
+import type { Cluster, Member } from './property.js';
 
 /** How to read a node's state. Indexes count from 1. An invariant is checked when all that it needs is described. */
 export interface LogDescription<State, Entry> {

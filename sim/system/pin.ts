@@ -1,7 +1,7 @@
 /** Turns what a run draws as it goes into data of its scenario. The pinned scenario gives the same run, and can be edited and shrunk. */
 
-import type { Fault, PlannedOperation, Scenario } from '../faults/scenario.js';
-import { rulesIn, withoutRules } from '../faults/step-rule.js';
+import type { Fault, PlannedOperation, Scenario } from '../scenario/scenario.js';
+import { rulesIn, withoutRules } from '../scenario/timed-rules.js';
 import { runSystem, type RunOptions } from './run.js';
 import type { System } from './system.js';
 

@@ -1,9 +1,9 @@
 /** A run of any system with everything that its nodes did written down. */
 
-import type { Scenario } from '../faults/scenario.js';
-import { subjectOf } from '../trace/plain-subject.js';
+import type { Scenario } from '../scenario/scenario.js';
 import type { TraceLine } from '../trace/record.js';
 import { createObserver } from '../trace/recorder.js';
+import { subjectOf } from './plain-subject.js';
 import { runSystem, type Report } from './run.js';
 import type { System } from './system.js';
 

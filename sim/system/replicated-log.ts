@@ -4,7 +4,7 @@
  * In a simulated run they remember earlier states, also of nodes that crashed. `explore` gives them one state of the cluster at a time.
  */
 
-import { inWords } from './effect-check.js';
+import { inWords } from '../world/authored.js';
 import {
   entryAt,
   firstChange,
@@ -17,7 +17,8 @@ import {
   type Rule,
   type View,
 } from './log-views.js';
-import { sometimes, type Predicate, type Property } from './properties.js';
+import { sometimes } from './properties.js';
+import type { Predicate, Property } from './property.js';
 
 /** What each invariant needs of a description. */
 const NEEDS = {

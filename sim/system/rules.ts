@@ -1,6 +1,6 @@
 /** How the scenarios of a system are checked. */
 
-import type { SystemRules, Systems } from '../faults/schema.js';
+import type { SystemRules, Systems } from '../scenario/schema.js';
 import type { StormPlan } from './storms.js';
 import type { System } from './system.js';
 

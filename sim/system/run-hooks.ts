@@ -3,15 +3,14 @@
 import { nodeId, type NodeId } from '../../core/machine/units.js';
 import type { Operation } from '../check/linearizability/history.js';
 import { limitDown, type Assumptions } from '../faults/assumptions.js';
-import type { Scenario } from '../faults/scenario.js';
+import type { Scenario } from '../scenario/scenario.js';
+import { fingerprint } from './fingerprint.js';
 import { startClients } from '../workload/clients.js';
 import type { Client, Clients, Load } from '../workload/load.js';
 import type { Judgement, Workload } from '../workload/workload.js';
+import { AUTHORED, callAuthored, inWords } from '../world/authored.js';
 import { drawBelow } from '../world/chance.js';
 import { failureBy, PropertyBroken, type Failure, type World } from '../world/world.js';
-import { AUTHORED, callAuthored } from './authored.js';
-import { inWords } from './effect-check.js';
-import { fingerprint } from './fingerprint.js';
 import type { Guard } from './guard.js';
 import type { RunContext, RunHooks } from './system.js';
 import type { AnswerProbe, WhoAnswers } from './who-answers.js';

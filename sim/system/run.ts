@@ -7,9 +7,9 @@
 
 import { mixNumber, mixWord } from '../../core/data/digest.js';
 import { endFaults } from '../faults/calm.js';
-import type { ManualRequest } from '../faults/intervention.js';
+import type { ManualRequest } from '../scenario/intervention.js';
 import { createOperator } from '../faults/operator.js';
-import type { Decision, Fault, PlannedOperation, Scenario } from '../faults/scenario.js';
+import type { Decision, Fault, PlannedOperation, Scenario } from '../scenario/scenario.js';
 import { createStepFaults } from '../faults/step-faults.js';
 import { createStepKinds } from '../faults/step-kinds.js';
 import { scheduleFaults, scheduleLosses, inject } from '../faults/inject.js';

@@ -1,8 +1,8 @@
 /** The scenarios of a system that `defineSystem` made: the kinds of storm, the default mix of them, and the clients for each. */
 
 import { keepTo, withDiskSwaps, type Assumptions } from '../faults/assumptions.js';
-import type { Fault } from '../faults/fault.js';
-import type { Scenario, WorkloadSettings } from '../faults/scenario.js';
+import type { Fault } from '../scenario/fault.js';
+import type { Scenario, WorkloadSettings } from '../scenario/scenario.js';
 import { asStorm, STORM_KINDS, withLostWrites, type StormKind } from '../faults/storm-kinds.js';
 import { drawConditions, drawFaults } from '../faults/storm.js';
 import { GENERIC_PROFILES, type GenericProfile } from '../faults/generic-profiles.js';

@@ -9,13 +9,13 @@ import type { Machine } from '../../core/machine/machine.js';
 import type { NodeId } from '../../core/machine/units.js';
 import type { Operation } from '../check/linearizability/history.js';
 import type { Orders } from '../faults/operator.js';
-import type { Scenario } from '../faults/scenario.js';
-import type { SystemRules } from '../faults/schema.js';
+import type { Scenario } from '../scenario/scenario.js';
+import type { SystemRules } from '../scenario/schema.js';
 import type { SystemSubject } from '../trace/subject.js';
 import type { Workload } from '../workload/workload.js';
 import type { MessageInfo } from '../world/network.js';
 import type { Failure, MachineOf, Observer, World } from '../world/world.js';
-import type { Property } from './properties.js';
+import type { Property } from './property.js';
 
 /** `unknown` when a checker ran out of its budget: not a pass. */
 export type Verdict = 'valid' | 'invalid' | 'unknown';

@@ -4,7 +4,7 @@
  */
 
 import { smooth } from '../faults/generic-profiles.js';
-import type { Scenario } from '../faults/scenario.js';
+import type { Scenario } from '../scenario/scenario.js';
 import { beginRun, withoutFaults } from './run.js';
 import type { System } from './system.js';
 

@@ -9,7 +9,7 @@
  */
 
 import type { TraceLine } from './record.js';
-import type { Moment } from './replay.js';
+import type { Moment } from './subject.js';
 import type { Timeline } from './timeline.js';
 
 /** A message that left a node, and where it arrived: nowhere when it was lost, more than once when repeated. */

@@ -7,7 +7,7 @@
  * differently may follow from it.
  */
 
-import type { Scenario } from '../faults/scenario.js';
+import type { Scenario } from '../scenario/scenario.js';
 import type { TraceHeader, TraceLine } from './record.js';
 import { diffStates, tellDiff } from './state-diff.js';
 import { tellHead, tellInput } from './tell.js';

@@ -5,8 +5,8 @@
 
 import type { Boot, Clocks, Turn } from '../../core/machine/machine.js';
 import { monotonicMs, nodeId, wallMs, writeNumber } from '../../core/machine/units.js';
+import type { AnyEvent } from './any-machine.js';
 import type { StartLine, TraceEvent, TurnLine } from './record.js';
-import type { AnyEvent } from './subject.js';
 
 /** What a machine says, is asked and stores, as text. Readers throw an `Error` that says what is wrong with the text. */
 export interface Script {

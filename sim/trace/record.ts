@@ -6,26 +6,16 @@
  * node can write the same format: nothing in a line is known only to the simulator.
  */
 
-import type { AdminRequest } from '../../core/messages/admin.js';
-import type { RangeRequest } from '../../core/messages/range-admin.js';
-import type { Operation } from '../../core/operations/command.js';
-import type { NodeObserver } from '../store/check/node-rules.js';
-import type { Scenario } from '../faults/scenario.js';
-import type { KeyValueScenario } from '../store/settings.js';
-import type { ThreadOrder } from '../store/threads/orders.js';
+import type { Scenario } from '../scenario/scenario.js';
 import type { Failure } from '../world/world.js';
-import { nodeNotation } from '../store/trace/node-notation.js';
-import { createObserver } from './recorder.js';
-
-export { foldStep } from './recorder.js';
 
 /** Since format 4 the scenario may name a variant, without which the lines replay on the wrong machine. The lines are as in format 3. */
 export const TRACE_FORMAT = 4;
 /** Its hashes depend on the order in which the fields of a record were written. A replay compares what effects there are. */
 export const FORMAT_WITHOUT_HASHES = 2;
 
-/** `Tried` is the scenario of the system that the trace is of; our own when nothing is said. */
-export interface TraceHeader<Tried extends Scenario = KeyValueScenario> {
+/** The first line of a trace. */
+export interface TraceHeader<Tried extends Scenario = Scenario> {
   readonly wavetank: 'trace';
   readonly format: number;
   /** The version of the program that recorded it. */
@@ -48,10 +38,7 @@ export interface SystemSource {
 }
 
 /** A header but for what makes it one. */
-export type TraceAbout<Tried extends Scenario = KeyValueScenario> = Omit<
-  TraceHeader<Tried>,
-  'wavetank' | 'format'
->;
+export type TraceAbout<Tried extends Scenario = Scenario> = Omit<TraceHeader<Tried>, 'wavetank' | 'format'>;
 
 export type TraceLine = StartLine | TurnLine | CrashLine;
 
@@ -97,48 +84,21 @@ export interface CrashLine extends LineBase {
   readonly crash: true;
 }
 
+/** The forms of a client's request in a trace. A system with a form of its own adds it by declaration merging. */
+export interface RequestEvents {
+  readonly text: { readonly token: number; readonly request: string };
+}
+
 export type TraceEvent =
   /** `sent` is the line in which the message left, where the recorder could tell. */
   | { readonly message: string; readonly from: number; readonly sent?: number }
-  | { readonly token: number; readonly admin: AdminRequest['admin'] }
-  | { readonly token: number; readonly ranges: RangeRequest['ranges'] }
-  /** A call about a transaction, as its bytes in base64. */
-  | { readonly token: number; readonly transaction: string }
-  | {
-      readonly token: number;
-      readonly requestId: string | null;
-      readonly operation: TraceOperation;
-      /** From the node's own host, not from a client. */
-      readonly isInternal?: true;
-      /** The request goes directly to a worker thread, for this group. */
-      readonly group?: number;
-    }
-  /** Which thread of a simulated node takes the turn, a post that arrives, or a move. */
-  | { readonly token: number; readonly order: ThreadOrder }
-  /** What a client asks of another system than ours, as text. */
-  | { readonly token: number; readonly request: string }
+  | RequestEvents[keyof RequestEvents]
   | { readonly timer: true }
   | { readonly written: number }
   | { readonly failed: number; readonly reason: string }
   /** What the disk gave: null for nothing. */
   | { readonly read: number; readonly value: string | null }
   | { readonly unread: number; readonly reason: string };
-
-/** An operation as JSON has it: bytes in base64. */
-export type TraceOperation = Written<Operation>;
-
-type Written<O> = O extends unknown
-  ? {
-      readonly [Field in keyof O]: Uint8Array extends O[Field]
-        ? Exclude<O[Field], Uint8Array> | string
-        : O[Field];
-    }
-  : never;
-
-/** An observer of our nodes that writes down all it sees into `lines`. */
-export function createRecorder(lines: TraceLine[], nowUs: () => number): NodeObserver {
-  return createObserver(lines, nowUs, nodeNotation);
-}
 
 /** A whole trace as text: one JSON value a line, the header first. */
 export function formatTrace(about: TraceAbout<Scenario>, lines: readonly TraceLine[]): string {

@@ -4,10 +4,10 @@ import { mixWord } from '../../core/data/digest.js';
 import type { HostEffect, Step } from '../../core/machine/machine.js';
 import type { NodeId } from '../../core/machine/units.js';
 import type { Observer } from '../world/world.js';
+import type { AnyEffect, AnyEvent } from './any-machine.js';
 import type { Notation } from './notation.js';
 import type { TraceEvent, TraceLine } from './record.js';
 import { hashValue } from './state-hash.js';
-import type { AnyEffect, AnyEvent } from './subject.js';
 
 /** How a recorder writes what it sees, for replays and for people. */
 export interface TraceWriter extends Pick<Notation, 'writeRecord' | 'writeEvent'> {

@@ -7,13 +7,10 @@
 
 import { ImpossibleState } from '../../core/machine/assert.js';
 import type { Step } from '../../core/machine/machine.js';
-import type { NodeState } from '../../core/node/state.js';
-import type { Scenario } from '../faults/scenario.js';
-import type { KeyValueScenario } from '../store/settings.js';
+import type { Scenario } from '../scenario/scenario.js';
 import { PropertyBroken } from '../world/world.js';
-import { nodeSubject } from '../store/trace/node-subject.js';
+import type { AnyEffect, AnyEvent, AnyMachine } from './any-machine.js';
 import {
-  foldStep,
   FORMAT_WITHOUT_HASHES,
   TRACE_FORMAT,
   type StartLine,
@@ -21,10 +18,11 @@ import {
   type TraceLine,
   type TurnLine,
 } from './record.js';
-import type { AnyEffect, AnyEvent, AnyMachine, TraceSubject } from './subject.js';
+import { foldStep } from './recorder.js';
+import type { Moment, TraceSubject } from './subject.js';
 
-/** `Tried` is the scenario of the system that the trace is of; our own when nothing is said. */
-export interface Trace<Tried extends Scenario = KeyValueScenario> {
+/** The record of a run: a header, and one line for each start, turn and crash of a node. */
+export interface Trace<Tried extends Scenario = Scenario> {
   readonly header: TraceHeader<Tried>;
   readonly lines: readonly TraceLine[];
 }
@@ -80,41 +78,10 @@ function whatInstead(text: string): string {
     : `this is JSON, but no trace: ${expected}`;
 }
 
-export interface Replay {
-  /** How many lines were replayed. */
-  readonly replayed: number;
-  /** The states of the nodes that run, by node, at that point. */
-  readonly states: ReadonlyMap<number, NodeState>;
-  /** Where the replay parts from the record, in words; undefined when it matches. */
-  readonly parted: Parting | undefined;
-}
-
 export interface Parting {
   readonly n: number;
   readonly node: number;
   readonly how: string;
-}
-
-/** Replays a trace of our nodes up to and including line `to` (all of it when absent). */
-export function replayTrace(trace: Trace<Scenario>, to = Number.MAX_SAFE_INTEGER): Replay {
-  const states = new Map<number, NodeState>();
-  const { replayed, parted } = walkTrace(nodeSubject, trace, to, ({ line, after }) => {
-    // The subject of the walk is our node: its states are of this type and no other.
-    if (after === undefined) states.delete(line.node);
-    else states.set(line.node, after as NodeState);
-  });
-  return { replayed, states, parted };
-}
-
-/** One line of a trace, replayed: what the node was, what it was handed, what it became and what it wanted done. */
-export interface Moment {
-  readonly line: TraceLine;
-  /** The state before the line; undefined while the node is down. */
-  readonly before: unknown;
-  readonly after: unknown;
-  /** Empty for a start and a crash. */
-  readonly events: readonly AnyEvent[];
-  readonly effects: readonly AnyEffect[];
 }
 
 export interface Walk {

@@ -6,16 +6,12 @@
  * of our node, `plain-subject.ts` makes one for any other machine.
  */
 
-import type { Boot, HostEffect, HostEvent, Machine, Turn } from '../../core/machine/machine.js';
-import type { Scenario } from '../faults/scenario.js';
+import type { Boot, Turn } from '../../core/machine/machine.js';
+import type { Scenario } from '../scenario/scenario.js';
+import type { AnyEffect, AnyEvent, AnyMachine } from './any-machine.js';
 import type { Drawing } from './drawing.js';
-import type { StartLine, TraceHeader, TurnLine } from './record.js';
+import type { StartLine, TraceHeader, TraceLine, TurnLine } from './record.js';
 import type { TraceWriter } from './recorder.js';
-import type { Moment } from './replay.js';
-
-export type AnyEvent = HostEvent<unknown, unknown>;
-export type AnyEffect = HostEffect<unknown, unknown, unknown>;
-export type AnyMachine = Machine<unknown, unknown, unknown, unknown, unknown>;
 
 /** Every `unknown` is a value of the subject's own machine: no other is ever handed in. */
 export interface TraceSubject {
@@ -64,7 +60,7 @@ export interface TraceSubject {
   learn?(moments: readonly Moment[]): Pick<TraceSubject, 'fields' | 'messageTypes'>;
   /** What programs are told of a state, as plain data; the whole state when absent. */
   summarize?(node: number, state: unknown): unknown;
-  /** Rows on the whole cluster at the end of a failing run; those of our own groups when absent. The state of a node that is down is undefined. */
+  /** Rows on the whole cluster at the end of a failing run. The state of a node that is down is undefined. */
   describeCluster?(nodes: readonly number[], stateOf: (node: number) => unknown): readonly string[];
 }
 
@@ -96,3 +92,14 @@ export type Contents =
   | { readonly type: 'Queue'; readonly items: readonly unknown[] }
   /** In no order that matters; equal items may repeat. */
   | { readonly type: 'Bag'; readonly items: readonly unknown[] };
+
+/** One line of a trace, replayed: what the node was, what it was handed, what it became and what it wanted done. */
+export interface Moment {
+  readonly line: TraceLine;
+  /** The state before the line; undefined while the node is down. */
+  readonly before: unknown;
+  readonly after: unknown;
+  /** Empty for a start and a crash. */
+  readonly events: readonly AnyEvent[];
+  readonly effects: readonly AnyEffect[];
+}

@@ -2,7 +2,7 @@
 
 import type { EventCause } from './causes.js';
 import type { TraceLine } from './record.js';
-import type { Moment } from './replay.js';
+import type { Moment } from './subject.js';
 import type { Timeline } from './timeline.js';
 
 /** Milliseconds with three digits behind the point. */

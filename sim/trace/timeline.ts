@@ -7,13 +7,11 @@
 
 import { present } from '../../core/machine/assert.js';
 import type { InternalMessage } from '../../core/machine/machine.js';
-import { machinesOf, type Scenario } from '../faults/scenario.js';
-import { nodeSubject } from '../store/trace/node-subject.js';
-import { walkTrace, type Moment, type Parting, type Trace } from './replay.js';
-import type { TraceSubject } from './subject.js';
+import { machinesOf, type Scenario } from '../scenario/scenario.js';
+import { walkTrace, type Parting, type Trace } from './replay.js';
+import type { Moment, TraceSubject } from './subject.js';
 
 export interface Timeline {
-  /** As one of our own system: of another system the settings in its scenario are others, and no tool reads them. */
   readonly trace: Trace;
   readonly subject: TraceSubject;
   /** The nodes of the cluster, in ascending order. */
@@ -26,7 +24,7 @@ export interface Timeline {
 }
 
 /** Replays a trace and keeps everything. @throws Error when a line cannot be read. */
-export function buildTimeline(trace: Trace<Scenario>, subject: TraceSubject = nodeSubject): Timeline {
+export function buildTimeline(trace: Trace<Scenario>, subject: TraceSubject): Timeline {
   const nodes = subject.nodes ?? Array.from({ length: machinesOf(trace.header.scenario) }, (_, i) => i + 1);
   const linesOf = new Map<number, number[]>(nodes.map((node) => [node, []]));
   const moments: Moment[] = [];

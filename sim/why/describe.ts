@@ -1,12 +1,12 @@
 /** The probability of a failure over time, and what happened where it jumps, as text. */
 
-import type { Scenario } from '../faults/scenario.js';
+import type { Scenario } from '../scenario/scenario.js';
+import { faultsOfRun } from '../story/facts.js';
+import { describeFault } from '../story/fault-words.js';
+import { tellSpan } from '../story/span.js';
+import { subjectOf } from '../system/plain-subject.js';
 import type { System } from '../system/system.js';
-import { subjectOf } from '../trace/plain-subject.js';
 import { TRACE_FORMAT, type TraceLine } from '../trace/record.js';
-import { faultsOfRun } from '../trace/story/facts.js';
-import { describeFault } from '../trace/story/fault-words.js';
-import { tellSpan } from '../trace/story/span.js';
 import { tellHead, tellInput, tellTime } from '../trace/tell.js';
 import { buildTimeline } from '../trace/timeline.js';
 import type { FailureProbability, ProbabilityPoint } from './probability.js';

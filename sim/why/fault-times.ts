@@ -1,8 +1,8 @@
 /** When the faults of a scenario begin. Only a run shows that of a fault which waits for a step. */
 
-import type { Scenario } from '../faults/scenario.js';
+import type { Scenario } from '../scenario/scenario.js';
 import type { System } from '../system/system.js';
-import { faultsOfRun } from '../trace/story/facts.js';
+import { faultsOfRun } from '../story/facts.js';
 
 /** In microseconds, in the order of `scenario.faults`. Infinity for a fault whose step never comes. */
 export function faultTimes<Settings, S, M, Q, A, D>(

@@ -3,7 +3,7 @@
  * continuations that break the same property is the probability of the failure at that moment. Where it jumps, its cause happened.
  */
 
-import type { Scenario } from '../faults/scenario.js';
+import type { Scenario } from '../scenario/scenario.js';
 import { runSystem } from '../system/run.js';
 import type { System } from '../system/system.js';
 import type { Branch } from '../world/branch.js';

@@ -1,10 +1,10 @@
 /** Which faults and named messages a failure needs: the scenario is run without each of them in turn. */
 
-import type { Scenario } from '../faults/scenario.js';
+import type { Scenario } from '../scenario/scenario.js';
 import { runSystem } from '../system/run.js';
 import type { System } from '../system/system.js';
-import { tellDecision } from '../trace/story/conditions.js';
-import { describeFault } from '../trace/story/fault-words.js';
+import { tellDecision } from '../story/conditions.js';
+import { describeFault } from '../story/fault-words.js';
 import { faultTimes } from './fault-times.js';
 
 /** A fault, or a message with a fate of its own. */

@@ -3,7 +3,7 @@
  */
 
 import { nodeId, type NodeId } from '../../core/machine/units.js';
-import type { PlannedOperation, WorkloadSettings } from '../faults/scenario.js';
+import type { PlannedOperation, WorkloadSettings } from '../scenario/scenario.js';
 import { drawBelow, streamOf } from '../world/chance.js';
 import { callAt, type World } from '../world/world.js';
 import { makeFinalRequests } from './final-requests.js';

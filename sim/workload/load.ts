@@ -2,7 +2,7 @@
 
 import type { NodeId } from '../../core/machine/units.js';
 import type { Operation } from '../check/linearizability/history.js';
-import type { KeyRequest } from '../faults/intervention.js';
+import type { KeyRequest } from '../scenario/intervention.js';
 import type { Stream } from '../world/chance.js';
 
 /** What clients of a system ask, and how they understand the answers. */

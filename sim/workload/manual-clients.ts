@@ -2,7 +2,7 @@
 
 import { nodeId } from '../../core/machine/units.js';
 import type { Operation } from '../check/linearizability/history.js';
-import type { ManualRequest } from '../faults/intervention.js';
+import type { ManualRequest } from '../scenario/intervention.js';
 import { streamOf } from '../world/chance.js';
 import { ask, callAt, type World } from '../world/world.js';
 import type { Client, Load } from './load.js';

@@ -1,7 +1,7 @@
 /** One operation of a simulated client: its requests, redirects and retries, and its place in the history. */
 
 import type { NodeId } from '../../core/machine/units.js';
-import type { WorkloadSettings } from '../faults/scenario.js';
+import type { WorkloadSettings } from '../scenario/scenario.js';
 import { drawChance, drawOne } from '../world/chance.js';
 import { ask, callAt, nodesInUse, type World } from '../world/world.js';
 import type { Client, Clients, Drawn, Load } from './load.js';

@@ -2,7 +2,7 @@
 
 import type { Verdict } from '../check/linearizability/check.js';
 import type { Operation } from '../check/linearizability/history.js';
-import type { WorkloadSettings } from '../faults/scenario.js';
+import type { WorkloadSettings } from '../scenario/scenario.js';
 import type { Failure } from '../world/world.js';
 
 /** What a judge says of a history. `failure.atUs` is the `answeredAt` of the wrong answer: the story leads there. */

@@ -5,7 +5,7 @@
  * its own. A draw is a function of (seed, point, node, turn).
  */
 
-import type { BuggifySettings } from '../faults/scenario.js';
+import type { BuggifySettings } from '../scenario/scenario.js';
 import { drawChance, drawOne, streamOf, type Stream } from './chance.js';
 import { countEffect, type FaultEffects } from './fault-effects.js';
 

@@ -10,7 +10,7 @@ import { createLogImage, type LogImage, type PlacedRecord } from '../../core/wal
 import type { LogChange } from '../../core/wal/record.js';
 import { readLog, type Recovery } from '../../core/wal/recovery.js';
 import { orderOf } from '../../core/wal/write-order.js';
-import type { FileDamage } from '../faults/fault.js';
+import type { FileDamage } from '../scenario/fault.js';
 import type { Disk } from './disk.js';
 
 /** A whole number from [0, n), another one for each salt. */

@@ -7,7 +7,7 @@
  * nothing.
  */
 
-import type { Decision, Decisions, NetworkSettings } from '../faults/scenario.js';
+import type { Decision, Decisions, NetworkSettings } from '../scenario/scenario.js';
 import { drawBelow, drawBetween, drawChance, streamOf, type Stream } from './chance.js';
 import { countEffect, type FaultEffects } from './fault-effects.js';
 

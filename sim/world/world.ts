@@ -21,9 +21,9 @@ import type {
 import { nodeId, type MonotonicMs, type NodeId } from '../../core/machine/units.js';
 import { orderOf } from '../../core/wal/write-order.js';
 import type { ConflictRow } from '../check/linearizability/report.js';
-import type { Fault, FileDamage } from '../faults/fault.js';
-import type { ManualRequest } from '../faults/intervention.js';
-import { machinesOf, type PlannedOperation, type Scenario } from '../faults/scenario.js';
+import type { Fault, FileDamage } from '../scenario/fault.js';
+import type { ManualRequest } from '../scenario/intervention.js';
+import { machinesOf, type PlannedOperation, type Scenario } from '../scenario/scenario.js';
 import { createBuggifiers, type Buggifiers } from './buggify.js';
 import { draw, drawBelow, drawBetween, drawChance, streamOf, type Stream } from './chance.js';
 import { changeClock, EPOCH_MS, readClocks, whenMonotonic, type NodeClock } from './clock.js';

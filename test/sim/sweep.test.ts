@@ -1,5 +1,5 @@
 import { beforeAll, describe, expect, it } from 'vitest';
-import type { Fault } from '../../sim/faults/scenario.js';
+import type { Fault } from '../../sim/scenario/scenario.js';
 import { run, stormScenario, type Report } from '../../sim/index.js';
 import { noEffects, watchEffects } from './support/effects.js';
 

@@ -4,7 +4,7 @@ import { Command, Help, InvalidArgumentError, Option } from 'commander';
 
 import type { Tunable } from '../../../core/machine/tunable.js';
 import { NODE_TUNING, problemWithSetting, type NodeTuning } from '../../../core/settings/tuning.js';
-import { suggest } from '../../../sim/faults/shape.js';
+import { suggest } from '../../../sim/scenario/shape.js';
 import { CLIENT_LIMITS, type ClientLimits } from '../../http/limits.js';
 import { KAHUNA_LIMITS } from '../../store/kahuna-limits.js';
 

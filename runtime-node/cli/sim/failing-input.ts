@@ -1,7 +1,7 @@
 /** The scenario that `shrink` and `why` start from: that of a file, or of a seed. */
 
 import { CommanderError, type Command } from 'commander';
-import type { Scenario } from '../../../sim/faults/scenario.js';
+import type { Scenario } from '../../../sim/scenario/scenario.js';
 import { pinFaults } from '../../../sim/system/pin.js';
 import { reasonOf } from '../../support/reason.js';
 import { wholeNumber } from '../shared/arguments.js';

@@ -1,15 +1,14 @@
 /** Files that outlive a failing run: its scenario, and a trace of it. */
 
 import { writeFileSync } from 'node:fs';
-import type { Scenario } from '../../../sim/faults/scenario.js';
+import type { Scenario } from '../../../sim/scenario/scenario.js';
+import { buildTimeline, parseTrace } from '../../../sim/store/defaults.js';
+import { tellFailure } from '../../../sim/story/failure.js';
 import { SAME_TWICE, type SweepFailure } from '../../../sim/sweep/report.js';
+import { subjectOf } from '../../../sim/system/plain-subject.js';
 import { recordSystem } from '../../../sim/system/record.js';
 import type { Report } from '../../../sim/system/run.js';
-import { tellFailure } from '../../../sim/trace/failure.js';
-import { subjectOf } from '../../../sim/trace/plain-subject.js';
 import { formatTrace, type TraceAbout, type TraceLine } from '../../../sim/trace/record.js';
-import { parseTrace } from '../../../sim/trace/replay.js';
-import { buildTimeline } from '../../../sim/trace/timeline.js';
 import { sourceFor } from '../../modules/trace-source.js';
 import { reasonOf } from '../../support/reason.js';
 import { packageVersion } from '../../support/version.js';

@@ -3,7 +3,7 @@
 import { copyFileSync, mkdirSync } from 'node:fs';
 import { dirname, relative } from 'node:path';
 import { Command } from 'commander';
-import { suggest } from '../../../sim/faults/shape.js';
+import { suggest } from '../../../sim/scenario/shape.js';
 import type { BugNotes } from '../../../sim/page/protocol.js';
 import { readCatalog, type ListedBug } from '../../gallery/catalog.js';
 import { wholeNumber } from '../shared/arguments.js';

@@ -5,15 +5,17 @@
 
 import { writeFileSync } from 'node:fs';
 import { Command, Option } from 'commander';
-import { openRecording, type OpenedRecording } from '../../../sim/recording/open.js';
+import type { OpenedRecording } from '../../../sim/recording/open.js';
 import { DEFAULT_MAX_EVENTS } from '../../../sim/recording/window.js';
+import { buildTimeline, parseTrace } from '../../../sim/store/defaults.js';
+import { openRecording } from '../../../sim/store/recording.js';
+import { subjectOf } from '../../../sim/system/plain-subject.js';
 import { openSession } from '../../../sim/trace/debugger/session.js';
-import { subjectOf } from '../../../sim/trace/plain-subject.js';
 import { FORMAT_WITHOUT_HASHES, type TraceLine } from '../../../sim/trace/record.js';
-import { parseTrace, walkTrace, type Trace, type Walk } from '../../../sim/trace/replay.js';
+import { walkTrace, type Trace, type Walk } from '../../../sim/trace/replay.js';
 import type { SystemSubject } from '../../../sim/trace/subject.js';
 import { tellInput } from '../../../sim/trace/tell.js';
-import { buildTimeline, lastLine, type Timeline } from '../../../sim/trace/timeline.js';
+import { lastLine, type Timeline } from '../../../sim/trace/timeline.js';
 import { hasChanged, systemFileOf } from '../../modules/trace-source.js';
 import { readRecording } from '../../recorder/files.js';
 import { reasonOf } from '../../support/reason.js';

@@ -2,9 +2,9 @@
 
 import type { Command } from 'commander';
 import { parseJsonFile } from '../../../core/data/json-file.js';
-import type { Scenario } from '../../../sim/faults/scenario.js';
-import { parseScenario } from '../../../sim/faults/schema.js';
-import { describeProblem } from '../../../sim/faults/shape.js';
+import type { Scenario } from '../../../sim/scenario/scenario.js';
+import { describeProblem } from '../../../sim/scenario/shape.js';
+import { parseScenario } from '../../../sim/store/defaults.js';
 import { systemsOf } from '../../../sim/system/rules.js';
 import { systemFileOf, type Origin } from '../../modules/trace-source.js';
 import { reasonOf } from '../../support/reason.js';

@@ -1,6 +1,6 @@
 /** A piece of a sweep, which a worker thread or the main thread runs. */
 
-import type { Scenario } from '../../../sim/faults/scenario.js';
+import type { Scenario } from '../../../sim/scenario/scenario.js';
 import { runOnceOrTwice } from '../../../sim/sweep/determinism.js';
 import type { SeedResult } from '../../../sim/sweep/report.js';
 import type { AnySystem } from '../../../sim/system/system.js';

@@ -5,9 +5,9 @@
 import { availableParallelism } from 'node:os';
 import { Command, InvalidArgumentError } from 'commander';
 import { GENERIC_PROFILES } from '../../../sim/faults/generic-profiles.js';
-import type { Scenario } from '../../../sim/faults/scenario.js';
-import { scenarioJsonSchema } from '../../../sim/faults/schema.js';
 import { STORM_KINDS } from '../../../sim/faults/storm-kinds.js';
+import type { Scenario } from '../../../sim/scenario/scenario.js';
+import { scenarioJsonSchema } from '../../../sim/store/defaults.js';
 import { ALL_PROFILES } from '../../../sim/store/profiles/profiles.js';
 import { describeProfile, profileNames } from '../../../sim/store/profiles/services.js';
 import { runOnceOrTwice } from '../../../sim/sweep/determinism.js';

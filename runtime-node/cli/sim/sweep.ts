@@ -3,7 +3,7 @@
 import { existsSync, renameSync, writeFileSync } from 'node:fs';
 import type { Command } from 'commander';
 import { parseJsonFile } from '../../../core/data/json-file.js';
-import type { Scenario } from '../../../sim/faults/scenario.js';
+import type { Scenario } from '../../../sim/scenario/scenario.js';
 import { createGuide } from '../../../sim/sweep/guide.js';
 import {
   beginSweep,

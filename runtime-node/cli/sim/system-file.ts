@@ -5,7 +5,7 @@ import { ALL_PROFILES, scenarioOf } from '../../../sim/store/profiles/profiles.j
 import { keyValueRules } from '../../../sim/store/schema.js';
 import type { KeyValueScenario } from '../../../sim/store/settings.js';
 import { keyValueSystem } from '../../../sim/store/system.js';
-import { thrownInWords } from '../../../sim/system/authored.js';
+import { thrownInWords } from '../../../sim/world/authored.js';
 import { chooseProfile } from '../../../sim/system/choose-profile.js';
 import { chooseVariant } from '../../../sim/system/choose-variant.js';
 import type { AnySystem } from '../../../sim/system/system.js';

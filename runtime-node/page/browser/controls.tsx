@@ -2,7 +2,7 @@
 
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
-import { KEY_REQUESTS, type KeyRequest } from '../../../sim/faults/intervention.js';
+import { KEY_REQUESTS, type KeyRequest } from '../../../sim/scenario/intervention.js';
 import type { NodeAction } from '../../../sim/page/actions.js';
 import type { ClusterPicture, Controls, Flight, NodePicture } from '../../../sim/page/protocol.js';
 import { act, send } from './player.js';

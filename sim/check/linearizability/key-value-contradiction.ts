@@ -9,7 +9,7 @@
  * 3. A revision has one value.
  */
 import { inInvocationOrder, type Operation } from './history.js';
-import type { KeyValueInput, KeyValueOutput } from './key-value-model.js';
+import type { KeyValueInput, KeyValueOutput } from './key-value-operations.js';
 import type { Contradiction } from './model.js';
 import { quote } from './picture.js';
 

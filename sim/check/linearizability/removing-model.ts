@@ -4,12 +4,8 @@
  * It differs from `keyValueModel` only while the key is absent. Then it may count as never written, and its next revision may be any
  * higher one.
  */
-import {
-  keyValueModel,
-  type KeyValueInput,
-  type KeyValueOutput,
-  type KeyValueState,
-} from './key-value-model.js';
+import { keyValueModel, type KeyValueState } from './key-value-model.js';
+import type { KeyValueInput, KeyValueOutput } from './key-value-operations.js';
 import type { Model } from './model.js';
 
 interface RemovingState extends KeyValueState {

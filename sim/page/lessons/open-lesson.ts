@@ -1,6 +1,6 @@
 /** Prepares a lesson, and checks a run against its goals. */
 
-import type { Scenario } from '../../faults/scenario.js';
+import type { Scenario } from '../../scenario/scenario.js';
 import { withAction, type Action } from '../actions.js';
 import { slowCluster } from '../playground.js';
 import type { LessonFrame } from '../protocol.js';

@@ -6,8 +6,8 @@
 import { radixGet } from '../../../core/collections/radix-array.js';
 import { present } from '../../../core/machine/assert.js';
 import type { GroupState, NodeState } from '../../../core/node/state.js';
-import type { KeyRequest } from '../../faults/intervention.js';
-import type { Scenario } from '../../faults/scenario.js';
+import type { KeyRequest } from '../../scenario/intervention.js';
+import type { Scenario } from '../../scenario/scenario.js';
 import { effectiveUs, withAction, type Action, type Intent } from '../actions.js';
 import { activeFaults } from '../active-faults.js';
 import { countWhile, type ManualAnswer, type RunRecord } from '../run.js';

@@ -4,8 +4,8 @@
  */
 
 import { emptyOrderedMap, mapSet } from '../../../core/collections/ordered-map.js';
-import type { KeyEntry } from '../../../core/partition/key-entry.js';
 import { describeSpan } from '../../../core/keys/key-span.js';
+import type { KeyEntry } from '../../../core/partition/key-entry.js';
 import type {
   MapHead,
   PartitionRecord,
@@ -15,7 +15,7 @@ import type {
 import { headOf, mapIn, partitionRecords, rangesOf } from '../../../core/placement/partition-map.js';
 import { PropertyBroken } from '../../world/world.js';
 import { liesIn, ownsAllAt, ownsAt } from './reference/ownership.js';
-import type { Cluster, Reference } from './reference/reference.js';
+import type { Cluster, Reference } from './reference/state.js';
 import { latest } from './reference/timeline.js';
 
 /** The newest committed version of the map. */

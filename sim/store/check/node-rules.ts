@@ -6,7 +6,6 @@
  */
 
 import { linkAlarm } from '../../../core/actors/links.js';
-import { NODE_TUNING } from '../../../core/settings/tuning.js';
 import { fifoToArray } from '../../../core/collections/fifo.js';
 import {
   emptyRadixArray,
@@ -14,27 +13,28 @@ import {
   radixForEach,
   radixGet,
 } from '../../../core/collections/radix-array.js';
+import { keySpaceOf } from '../../../core/keys/partition-of-key.js';
 import { COLD_PREFIX, type Persist, type Step, type Turn } from '../../../core/machine/machine.js';
 import type { NodeId, Term } from '../../../core/machine/units.js';
 import { isClientAnswer } from '../../../core/messages/admin.js';
-import { hasFeature } from '../../../core/versions/cluster-version.js';
 import type { Stored } from '../../../core/messages/disk.js';
 import { groupMessagesOf } from '../../../core/messages/group-messages.js';
 import type { NodeMessage } from '../../../core/messages/node-message.js';
-import { META_GROUP, ROSTER_KEY } from '../../../core/placement/roster.js';
 import { MAIN_THREAD } from '../../../core/messages/thread-post.js';
 import type { NodeEffect, NodeEvent } from '../../../core/node/host.js';
 import type { GroupState, NodeState } from '../../../core/node/state.js';
-import type { ClientAnswer, ClientCall, Operation } from '../../../core/operations/command.js';
+import type { Operation } from '../../../core/operations/command.js';
 import { groupOfOperation, nameIn } from '../../../core/operations/operation.js';
 import { EMPTY_PARTITION, type PartitionState } from '../../../core/partition/partition.js';
 import { RETRY_WINDOW } from '../../../core/partition/retry-table.js';
-import { keySpaceOf } from '../../../core/keys/partition-of-key.js';
+import { META_GROUP, ROSTER_KEY } from '../../../core/placement/roster.js';
 import type { RaftMessage } from '../../../core/raft/messages.js';
 import type { RaftState } from '../../../core/raft/state.js';
+import { NODE_TUNING } from '../../../core/settings/tuning.js';
+import { hasFeature } from '../../../core/versions/cluster-version.js';
 import { decodeCommand } from '../../../core/wire/operations/command.js';
 import type { RunContext } from '../../system/system.js';
-import { PropertyBroken, type Observer } from '../../world/world.js';
+import { PropertyBroken } from '../../world/world.js';
 import { createAnswerRules, type Served } from './answers.js';
 import { createClockRules, type ClockLimits } from './clock-rules.js';
 import { createEndRules } from './end-rules.js';
@@ -48,21 +48,13 @@ import {
   checkNodeBounds,
   type Bounds,
 } from './limit-rules.js';
-import {
-  checkCare,
-  checkHeard,
-  checkSaid,
-  createRaftHistory,
-  noteLeaders,
-  type RaftHistory,
-  type Heard,
-} from './raft/raft-history.js';
+import type { NodeObserver } from './node-observer.js';
 import { checkConfigurations, checkTold, checkTurnedAway } from './raft/configurations.js';
-import { checkAsks, checkAwake, checkDue, checkQuestions } from './raft/liveness-rules.js';
+import { createCoveragePoints } from './raft/coverage-points.js';
 import { createDurableView, noteChange, type DurableView } from './raft/durable-view.js';
 import { createGroupHistory, lastCommitted, type GroupHistory } from './raft/group-history.js';
-import { createCoveragePoints } from './raft/coverage-points.js';
 import { createLeaseRules } from './raft/lease-rules.js';
+import { checkAsks, checkAwake, checkDue, checkQuestions } from './raft/liveness-rules.js';
 import { checkLateAcceptance, checkMessage } from './raft/message-rules.js';
 import {
   checkLevel,
@@ -71,6 +63,15 @@ import {
   noteWaking,
   type QuiescenceHistory,
 } from './raft/quiescence.js';
+import {
+  checkCare,
+  checkHeard,
+  checkSaid,
+  createRaftHistory,
+  noteLeaders,
+  type Heard,
+  type RaftHistory,
+} from './raft/raft-history.js';
 import { checkRecovered } from './raft/recovery.js';
 import {
   checkLeadership,
@@ -102,8 +103,6 @@ import {
 import type { ThreadTurn } from './thread-turn.js';
 import { createTransactionRules, type TransactionRules } from './transaction-rules.js';
 import { createValueRules, newReads, valueReadsOf } from './value-rules.js';
-
-export type NodeObserver = Observer<NodeState, NodeMessage, ClientCall, ClientAnswer, Stored>;
 
 const NO_CONTEXT: RunContext = {
   nowUs: () => 0,

@@ -11,11 +11,5 @@ export {
   isPutOff,
 } from './reference/answers.js';
 export { checkForgotten, compareAll, compareChanges } from './reference/compare.js';
-export {
-  armedBy,
-  createCluster,
-  createReference,
-  type Cluster,
-  execute,
-  type Reference,
-} from './reference/reference.js';
+export { armedBy, createCluster, createReference, execute } from './reference/reference.js';
+export { type Cluster, type Reference } from './reference/state.js';

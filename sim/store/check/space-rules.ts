@@ -7,15 +7,15 @@
 
 import { radixFirstDifference, radixGet } from '../../../core/collections/radix-array.js';
 import type { NodeId } from '../../../core/machine/units.js';
-import { ROSTER_KEY } from '../../../core/placement/roster.js';
 import { MAIN_THREAD } from '../../../core/messages/thread-post.js';
 import type { NodeEvent } from '../../../core/node/host.js';
 import type { NodeState } from '../../../core/node/state.js';
 import type { Operation, Outcome } from '../../../core/operations/command.js';
+import { ROSTER_KEY } from '../../../core/placement/roster.js';
 import { decodeCommand } from '../../../core/wire/operations/command.js';
-import type { ThreadStep } from '../threads/machine.js';
 import { PropertyBroken } from '../../world/world.js';
-import type { NodeObserver } from './node-rules.js';
+import type { ThreadStep } from '../threads/machine.js';
+import type { NodeObserver } from './node-observer.js';
 import type { Raft } from './raft/group-history.js';
 import { isErrored } from './reference.js';
 

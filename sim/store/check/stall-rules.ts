@@ -3,12 +3,12 @@
  * told of, and not by what it remembers of them.
  */
 
-import type { NodeOptions } from '../../../core/settings/options.js';
 import { radixForEach } from '../../../core/collections/radix-array.js';
 import type { NodeId } from '../../../core/machine/units.js';
 import type { NodeState } from '../../../core/node/state.js';
+import type { NodeOptions } from '../../../core/settings/options.js';
 import { PropertyBroken } from '../../world/world.js';
-import type { NodeObserver } from './node-rules.js';
+import type { NodeObserver } from './node-observer.js';
 import type { Raft } from './raft/group-history.js';
 
 type Timing = Pick<NodeOptions, 'diskStallMs' | 'heartbeatIntervalMs'>;

@@ -12,7 +12,7 @@ import { NO_ENTITY_RECORD, type EntityRecord, type EntityTimer } from '../../../
 import type { HostEffect, Machine } from '../../../core/machine/machine.js';
 import { nodeId } from '../../../core/machine/units.js';
 import { valuesEqual } from '../../../core/partition/value-reference.js';
-import { AUTHORED } from '../../system/authored.js';
+import { AUTHORED } from '../../world/authored.js';
 import { defineSystem } from '../../system/define.js';
 import type { System } from '../../system/system.js';
 import { EPOCH_MS } from '../../world/clock.js';

@@ -6,9 +6,9 @@ import type { Entity, TimeLimit } from '../../../core/machine/entity.js';
 import { handleMessage, stateInRecord, type EntityInput } from '../../../core/entities/handle.js';
 import type { EntityRecord } from '../../../core/entities/record.js';
 import { MAX_EXPIRES_MS, type Value } from '../../../core/operations/key-value-command.js';
-import { callAuthored } from '../../system/authored.js';
+import { callAuthored } from '../../world/authored.js';
 import { ImpureCall, withoutOutside } from '../../system/impurity.js';
-import { showData } from '../../trace/plain-subject.js';
+import { showData } from '../../system/plain-subject.js';
 import { EPOCH_MS } from '../../world/clock.js';
 import { PropertyBroken } from '../../world/world.js';
 

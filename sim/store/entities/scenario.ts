@@ -1,10 +1,10 @@
 /** Scenarios for entities: a cluster of our own nodes, and many clients that use few entities. */
 
 import { DEFAULT_TUNING } from '../../../core/settings/tuning.js';
-import { count } from '../../faults/fault-shapes.js';
-import type { Fault, Scenario } from '../../faults/scenario.js';
-import type { SystemRules } from '../../faults/schema.js';
-import type { Shape } from '../../faults/shape.js';
+import { count } from '../../scenario/fault-shapes.js';
+import type { Fault, Scenario } from '../../scenario/scenario.js';
+import type { SystemRules } from '../../scenario/schema.js';
+import type { Shape } from '../../scenario/shape.js';
 import { STORM_KINDS, type StormKind } from '../../faults/storm-kinds.js';
 import { drawConditions, drawFaults, sizesOf } from '../../faults/storm.js';
 import { takeTurns } from '../../faults/turns.js';

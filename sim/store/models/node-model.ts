@@ -5,7 +5,6 @@
  * numbers as they are. For small bounds, and because a counterexample can be written as a trace for `wavetank replay`.
  */
 
-import { DEFAULT_NODE_OPTIONS } from '../../../core/settings/options.js';
 import { radixGet } from '../../../core/collections/radix-array.js';
 import type { StoredRecord } from '../../../core/machine/machine.js';
 import { nodeId, revision } from '../../../core/machine/units.js';
@@ -18,14 +17,16 @@ import type { GroupState, NodeState } from '../../../core/node/state.js';
 import type { ClientCall } from '../../../core/operations/command.js';
 import { SetFlag } from '../../../core/operations/key-value-command.js';
 import { nameIn } from '../../../core/operations/operation.js';
+import { DEFAULT_NODE_OPTIONS } from '../../../core/settings/options.js';
+import { machineModel } from '../../explore/machine-model.js';
+import type { Bounds, MachineAction, MachineModel } from '../../explore/machine-spec.js';
+import { sometimesHolds } from '../../explore/model.js';
+import type { TraceLine } from '../../trace/record.js';
 import { createDurableView, noteChange, type DurableView } from '../check/raft/durable-view.js';
 import { scenarioOf as profileScenario } from '../profiles/profiles.js';
 import type { KeyValueScenario } from '../settings.js';
 import { describeMessage } from '../trace/describe.js';
-import { createRecorder, type TraceLine } from '../../trace/record.js';
-import { machineModel } from '../../explore/machine-model.js';
-import type { Bounds, MachineAction, MachineModel } from '../../explore/machine-spec.js';
-import { sometimesHolds } from '../../explore/model.js';
+import { createRecorder } from '../trace/node-notation.js';
 import { createWatch, type Lens, type RaftMemory } from './raft/watch.js';
 
 export interface NodeBound {

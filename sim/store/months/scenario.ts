@@ -6,7 +6,7 @@
  */
 
 import { DEFAULT_NODE_OPTIONS } from '../../../core/settings/options.js';
-import type { Fault } from '../../faults/fault.js';
+import type { Fault } from '../../scenario/fault.js';
 import { sizesOf } from '../../faults/storm.js';
 import type { KeyValueScenario, NodeSettings } from '../settings.js';
 

@@ -3,7 +3,7 @@
  * the code. The other profiles go deeper into one feature.
  */
 
-import { changesMembers, type Fault } from '../../faults/fault.js';
+import { changesMembers, type Fault } from '../../scenario/fault.js';
 import { drawFaults, sizesOf } from '../../faults/storm.js';
 import { drawBelow, streamOf } from '../../world/chance.js';
 import { destroys, movedTo } from '../run-length.js';

@@ -3,7 +3,7 @@
 import { sweepScenario } from './default-sweep.js';
 import { profileNames, profileScenario, type ProfileName } from './services.js';
 import type { KeyValueScenario } from '../settings.js';
-import { suggest } from '../../faults/shape.js';
+import { suggest } from '../../scenario/shape.js';
 
 export { profileOfSeed } from './default-sweep.js';
 export { describeProfile, profileNames, type ProfileName } from './services.js';

@@ -1,6 +1,6 @@
 /** Changes of a storm of the store that stress one feature: other faults, settings or clients. `profiles.ts` names and combines them. */
 
-import type { Fault } from '../../faults/fault.js';
+import type { Fault } from '../../scenario/fault.js';
 import { drawConditions, drawFaults, type FaultKind, type ClusterShape } from '../../faults/storm.js';
 import { drawBetween, drawOne, streamOf } from '../../world/chance.js';
 import type { KeyValueScenario, ServiceKind } from '../settings.js';

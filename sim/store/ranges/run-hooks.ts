@@ -2,18 +2,18 @@
 
 import { mapForEach } from '../../../core/collections/ordered-map.js';
 import { radixForEach } from '../../../core/collections/radix-array.js';
+import { describeSpan } from '../../../core/keys/key-span.js';
 import { nodeId, type NodeId } from '../../../core/machine/units.js';
 import { foundingRoster } from '../../../core/placement/roster.js';
-import { describeSpan } from '../../../core/keys/key-span.js';
-import type { NodeObserver } from '../check/node-rules.js';
+import type { RunContext } from '../../system/system.js';
+import { PropertyBroken } from '../../world/world.js';
+import type { NodeObserver } from '../check/node-observer.js';
 import { createRangeRules, type RangeRules } from '../check/range-rules.js';
 import { createCluster, type Reference } from '../check/reference.js';
 import { ownsAt } from '../check/reference/ownership.js';
 import { newestRoster, unsettled } from '../members.js';
 import type { NodeWorld } from '../replicas.js';
 import type { KeyValueScenario } from '../settings.js';
-import type { RunContext } from '../../system/system.js';
-import { PropertyBroken } from '../../world/world.js';
 import { startOperator } from './operator.js';
 import { checkNoRemains, misplaced, rosterOfGroup } from './placed.js';
 import { armMoveFaults } from './step-faults.js';

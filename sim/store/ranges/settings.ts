@@ -1,8 +1,8 @@
 /** What a scenario says about key ranges and replica placement, and the same as shapes. */
 
 import { RANGE_STEPS, REPLICA_STEPS } from '../check/range-rules.js';
-import { count, milliseconds } from '../../faults/fault-shapes.js';
-import type { RecordShape, Shape } from '../../faults/shape.js';
+import { count, milliseconds } from '../../scenario/fault-shapes.js';
+import type { RecordShape, Shape } from '../../scenario/shape.js';
 
 export interface RangeSettings {
   /** In the order of time. None is given after the faults have ended. */

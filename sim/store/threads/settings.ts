@@ -1,8 +1,8 @@
 /** What a scenario says about the threads of its nodes. */
 
-import { count, microseconds, milliseconds, perMillion } from '../../faults/fault-shapes.js';
-import type { SystemRules } from '../../faults/schema.js';
-import type { Shape } from '../../faults/shape.js';
+import { count, microseconds, milliseconds, perMillion } from '../../scenario/fault-shapes.js';
+import type { SystemRules } from '../../scenario/schema.js';
+import type { Shape } from '../../scenario/shape.js';
 
 export interface ThreadSettings {
   /** At each start a node draws its number of threads from this range, the main thread included. */

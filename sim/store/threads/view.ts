@@ -17,7 +17,7 @@ import type { NodeEffect, NodeEvent } from '../../../core/node/host.js';
 import type { NodeState } from '../../../core/node/state.js';
 import { tokenOnMain } from '../../../core/node/threads/direct.js';
 import type { PostToMain, PostToWorker } from '../../../core/node/threads/posts.js';
-import type { NodeObserver } from '../check/node-rules.js';
+import type { NodeObserver } from '../check/node-observer.js';
 import type { PassedAnswer, ThreadTurn } from '../check/thread-turn.js';
 import { parcelsIn, type ThreadStep } from './machine.js';
 import { orderIn } from './orders.js';

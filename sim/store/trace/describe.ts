@@ -28,7 +28,7 @@ import type { TransactionCall } from '../../../core/transactions/calls.js';
 import { describeOrder, orderIn } from '../threads/orders.js';
 import { tellEffect, tellEvent, type Words } from '../../trace/host-words.js';
 import { tellRangeCommand, tellRangeOperation } from './range-words.js';
-import { nameOfCode, tellBytes, tellJson } from '../../trace/words.js';
+import { nameOfCode, tellBytes, tellJson } from './words.js';
 
 const WORDS: Words<NodeMessage, NodeRequest, NodeAnswer, Stored> = {
   message: describeMessage,

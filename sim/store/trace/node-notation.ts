@@ -1,22 +1,24 @@
 /** How traces hold what our nodes say, are asked and store: in their wire encoding. */
 
 import { fromBase64, toBase64 } from '../../../core/data/base64.js';
+import type { Decoded } from '../../../core/data/decoded.js';
 import { groupId } from '../../../core/machine/units.js';
 import type { NodeRequest } from '../../../core/messages/admin.js';
 import type { Stored } from '../../../core/messages/disk.js';
 import type { NodeMessage } from '../../../core/messages/node-message.js';
 import type { NodeMachine } from '../../../core/node/host.js';
 import type { Operation, RequestId } from '../../../core/operations/command.js';
-import type { Decoded } from '../../../core/data/decoded.js';
 import { decodeNodeMessage, encodeNodeMessage } from '../../../core/wire/messages/node-message.js';
 import { decodeTransactionCall, encodeTransactionCall } from '../../../core/wire/messages/session.js';
 import { decodeStored, encodeStored } from '../../../core/wire/records/stored.js';
+import { createNotation, type Notation, type RequestEvent } from '../../trace/notation.js';
+import type { StartLine, TraceLine, TurnLine } from '../../trace/record.js';
+import { createObserver, type TraceWriter } from '../../trace/recorder.js';
+import type { NodeObserver } from '../check/node-observer.js';
 import { hashOfStep } from '../threads/hash.js';
 import { asRequest, orderOfRequest, readOrder } from '../threads/orders.js';
 import { describeEffect, describeEvent } from './describe.js';
-import { createNotation, type Notation, type RequestEvent } from '../../trace/notation.js';
-import type { StartLine, TraceOperation, TurnLine } from '../../trace/record.js';
-import type { TraceWriter } from '../../trace/recorder.js';
+import type { TraceOperation } from './request-events.js';
 
 /** The fields of operations that hold bytes. */
 const BYTE_FIELDS: readonly string[] = ['value', 'compareValue', 'owner', 'message'];
@@ -95,4 +97,9 @@ function bytesOf(text: string): Uint8Array {
 function valueOf<Value>(decoded: Decoded<Value>): Value {
   if (!decoded.ok) throw new Error(decoded.reason);
   return decoded.value;
+}
+
+/** An observer of our nodes that writes down all it sees into `lines`. */
+export function createRecorder(lines: TraceLine[], nowUs: () => number): NodeObserver {
+  return createObserver(lines, nowUs, nodeNotation);
 }

@@ -8,14 +8,16 @@ import type { NodeEffect, NodeMachine } from '../../../core/node/host.js';
 import type { GroupState, NodeState } from '../../../core/node/state.js';
 import { describeNode } from '../../../core/node/status.js';
 import { encodeNodeMessage } from '../../../core/wire/messages/node-message.js';
-import { keyValueSystem } from '../system.js';
-import { hashOfStep } from '../threads/hash.js';
-import { describeEffect, describeMessage } from './describe.js';
 import { drawRaft, type Drawing } from '../../trace/drawing.js';
-import { decodeBoot, decodeTurn } from './node-notation.js';
 import type { TraceHeader } from '../../trace/record.js';
 import type { StateField, TraceSubject } from '../../trace/subject.js';
 import { unfoldCollection } from '../../trace/unfold.js';
+import type { KeyValueScenario } from '../settings.js';
+import { keyValueSystem } from '../system.js';
+import { hashOfStep } from '../threads/hash.js';
+import { describeEffect, describeMessage } from './describe.js';
+import { tellMembers } from './members.js';
+import { decodeBoot, decodeTurn } from './node-notation.js';
 
 /** The fields of a group: a path that begins with one of them means group 1. */
 const GROUP_FIELDS: ReadonlySet<string> = new Set<keyof GroupState>([
@@ -114,7 +116,8 @@ const MESSAGE_TYPES: Readonly<
 };
 
 export const nodeSubject: TraceSubject = {
-  machineOf({ scenario }: TraceHeader, node: number, version: number): NodeMachine {
+  describeCluster: tellMembers,
+  machineOf({ scenario }: TraceHeader<KeyValueScenario>, node: number, version: number): NodeMachine {
     return keyValueSystem().machineOf(scenario)(nodeId(node), version);
   },
   bootOf: decodeBoot,

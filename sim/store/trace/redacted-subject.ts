@@ -1,8 +1,9 @@
 /** A redacted recording, as the tools for traces see it. */
 
+import type { AnyEffect } from '../../trace/any-machine.js';
+import { plainSubject } from '../../system/plain-subject.js';
+import type { StateField, SystemSubject } from '../../trace/subject.js';
 import { nodeSubject } from './node-subject.js';
-import { plainSubject } from '../../trace/plain-subject.js';
-import type { AnyEffect, StateField, SystemSubject } from '../../trace/subject.js';
 import { REDACTED, type Outline, type RedactedMessage } from './redaction.js';
 
 const WORDS = {

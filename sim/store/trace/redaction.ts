@@ -17,9 +17,9 @@ import {
 import type { NodeMessage } from '../../../core/messages/node-message.js';
 import type { NodeEffect, NodeEvent } from '../../../core/node/host.js';
 import type { GroupState, NodeState } from '../../../core/node/state.js';
+import type { AnyEffect, AnyEvent } from '../../trace/any-machine.js';
 import { describeMessage } from './describe.js';
-import type { AnyEffect, AnyEvent } from '../../trace/subject.js';
-import { nameOfCode } from '../../trace/words.js';
+import { nameOfCode } from './words.js';
 
 export interface RedactedMessage {
   readonly type: string;

@@ -3,7 +3,7 @@
 import type { Stored } from '../../../core/messages/disk.js';
 import type { NodeMessage } from '../../../core/messages/node-message.js';
 import type { NodeState } from '../../../core/node/state.js';
-import type { WorkloadSettings } from '../../faults/scenario.js';
+import type { WorkloadSettings } from '../../scenario/scenario.js';
 import type { RunContext } from '../../system/system.js';
 import { drawOne, streamOf } from '../../world/chance.js';
 import { ask, callAt, nodesInUse, type World } from '../../world/world.js';

@@ -8,13 +8,13 @@
 import { mapForEach, mapGet } from '../../../core/collections/ordered-map.js';
 import { radixForEach, radixGet } from '../../../core/collections/radix-array.js';
 import type { NodeId } from '../../../core/machine/units.js';
-import { memberOf } from '../../../core/placement/roster.js';
 import type { NodeState } from '../../../core/node/state.js';
 import { transactionIdOf, type TransactionId } from '../../../core/operations/transaction-command.js';
+import { memberOf } from '../../../core/placement/roster.js';
 import { timestampOf } from '../../../core/transactions/names.js';
-import type { NodeObserver } from '../check/node-rules.js';
 import { readClocks, type NodeClock } from '../../world/clock.js';
 import { PropertyBroken } from '../../world/world.js';
+import type { NodeObserver } from '../check/node-observer.js';
 
 interface Known {
   readonly id: NodeId;

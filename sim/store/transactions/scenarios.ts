@@ -1,6 +1,6 @@
 /** Changes of a storm of the store that stress transactions. */
 
-import type { Fault } from '../../faults/fault.js';
+import type { Fault } from '../../scenario/fault.js';
 import { smooth } from '../../faults/generic-profiles.js';
 import { drawBelow, drawBetween, drawOne, streamOf } from '../../world/chance.js';
 import type { KeyValueScenario } from '../settings.js';

@@ -1,7 +1,7 @@
 /** The lines that an export shows, and the messages and leaderships among them. */
 
 import { findCauses } from '../causes.js';
-import type { Moment } from '../replay.js';
+import type { Moment } from '../subject.js';
 import { lastLine, lastOfNode, type Timeline } from '../timeline.js';
 
 /** Lines from … to, both included, both within the timeline. */

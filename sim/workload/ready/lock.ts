@@ -3,7 +3,7 @@
  * release, or until the lease may be over. The lease counts from the request, because the grant may have been made at once.
  */
 
-import { inWords } from '../../system/effect-check.js';
+import { inWords } from '../../world/authored.js';
 import type { ClientContext, Workload } from '../workload.js';
 import { firstOf, judgementOf, name, succeeded, type Violation } from './judgement.js';
 import { mappingOf, updateOf, type Call, type Mapping, type Update } from './mapping.js';

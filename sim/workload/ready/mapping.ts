@@ -4,8 +4,7 @@
  */
 
 import type { Operation } from '../../check/linearizability/history.js';
-import { callAuthored } from '../../system/authored.js';
-import { inWords } from '../../system/effect-check.js';
+import { callAuthored, inWords } from '../../world/authored.js';
 import { PropertyBroken } from '../../world/world.js';
 import type { ClientContext, ClientOptions, Workload } from '../workload.js';
 

@@ -15,8 +15,7 @@ import {
   type CasRegisterOutput,
 } from '../../check/linearizability/register-model.js';
 import { firstOf, name, succeeded, unwritten, type Violation } from './judgement.js';
-import type { Call } from './mapping.js';
-import type { RegisterOperation } from './register.js';
+import type { Call, Update } from './mapping.js';
 
 export type RegisterCall = Call<RegisterOperation, number | boolean | null>;
 type Found = Violation<RegisterCall> | undefined;
@@ -157,3 +156,21 @@ function checkUntil(
     });
   return checkLinearizable(casRegisterModel, history);
 }
+
+export interface Read {
+  readonly type: 'read';
+  readonly key: string;
+}
+export interface Write extends Update {
+  readonly type: 'write';
+  readonly key: string;
+  readonly value: number;
+}
+export interface CompareAndSet extends Update {
+  readonly type: 'compareAndSet';
+  readonly key: string;
+  /** What the client last read or wrote; null for a register that was never written. */
+  readonly from: number | null;
+  readonly value: number;
+}
+export type RegisterOperation = Read | Write | CompareAndSet;

@@ -2,26 +2,15 @@
 
 import type { ClientContext, Workload } from '../workload.js';
 import { judgementOf, succeeded } from './judgement.js';
-import { BOOLEAN, keysOf, mappingOf, uniqueValueOf, updateOf, type Mapping, type Update } from './mapping.js';
-import { checkRegisters, type RegisterCall } from './register-check.js';
-
-interface Read {
-  readonly type: 'read';
-  readonly key: string;
-}
-interface Write extends Update {
-  readonly type: 'write';
-  readonly key: string;
-  readonly value: number;
-}
-interface CompareAndSet extends Update {
-  readonly type: 'compareAndSet';
-  readonly key: string;
-  /** What the client last read or wrote; null for a register that was never written. */
-  readonly from: number | null;
-  readonly value: number;
-}
-export type RegisterOperation = Read | Write | CompareAndSet;
+import { BOOLEAN, keysOf, mappingOf, uniqueValueOf, updateOf, type Mapping } from './mapping.js';
+import {
+  checkRegisters,
+  type CompareAndSet,
+  type Read,
+  type RegisterCall,
+  type RegisterOperation,
+  type Write,
+} from './register-check.js';
 
 export interface RegisterOptions<Request, Answer> extends Mapping<Request, Answer> {
   readonly requests: {

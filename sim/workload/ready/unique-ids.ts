@@ -1,6 +1,6 @@
 /** A generator of ids that never gives the same one twice. */
 
-import { inWords } from '../../system/effect-check.js';
+import { inWords } from '../../world/authored.js';
 import type { Workload } from '../workload.js';
 import { firstOf, judgementOf, name, succeeded } from './judgement.js';
 import { mappingOf, updateOf, type Call, type Mapping, type Update } from './mapping.js';

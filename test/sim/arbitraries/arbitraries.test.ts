@@ -11,7 +11,7 @@ import {
   workload,
   type Cluster,
 } from '../../../sim/arbitraries/index.js';
-import { FAULT_KINDS } from '../../../sim/faults/fault-shapes.js';
+import { FAULT_KINDS } from '../../../sim/scenario/fault-shapes.js';
 import {
   describeProblem,
   parseScenario,

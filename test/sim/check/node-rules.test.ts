@@ -25,7 +25,7 @@ import {
 } from '../../../core/index.js';
 import { saidTo } from '../../../sim/store/check/node-rules.js';
 import { run } from '../../../sim/index.js';
-import type { Fault as InjectedFault } from '../../../sim/faults/scenario.js';
+import type { Fault as InjectedFault } from '../../../sim/scenario/scenario.js';
 import {
   changeEffects,
   changeGroups,

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { monotonicMs, writeNumber, type HostEffect, type Machine } from '../../../core/index.js';
 import { endFaults } from '../../../sim/faults/calm.js';
-import type { CalmSettings, Fault, Scenario } from '../../../sim/faults/scenario.js';
+import type { CalmSettings, Fault, Scenario } from '../../../sim/scenario/scenario.js';
 import { scheduleFaults } from '../../../sim/faults/inject.js';
 import { runSystem, type Report } from '../../../sim/system/run.js';
 import type { System } from '../../../sim/system/system.js';

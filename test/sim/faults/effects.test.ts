@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import type { Fault } from '../../../sim/faults/scenario.js';
+import type { Fault } from '../../../sim/scenario/scenario.js';
 import type { KeyValueScenario } from '../../../sim/store/settings.js';
 import { stormScenario } from '../../../sim/store/storm.js';
 import { run } from '../../../sim/store/system.js';

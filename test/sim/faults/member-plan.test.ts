@@ -1,8 +1,9 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { changesMembers, type Fault } from '../../../sim/faults/fault.js';
 import { drawMemberChanges } from '../../../sim/faults/member-plan.js';
-import { describeProblem, parseScenario } from '../../../sim/faults/schema.js';
+import { changesMembers, type Fault } from '../../../sim/scenario/fault.js';
+import { describeProblem } from '../../../sim/scenario/schema.js';
+import { parseScenario } from '../../../sim/store/defaults.js';
 import { membershipStorm, stormScenario } from '../../../sim/store/storm.js';
 
 const CALM_MS = 45_000;

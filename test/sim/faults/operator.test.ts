@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { nodeId, type HostEffect, type Machine } from '../../../core/index.js';
 import { createOperator, type Orders, type Wish } from '../../../sim/faults/operator.js';
-import type { Fault, Scenario } from '../../../sim/faults/scenario.js';
+import type { Fault, Scenario } from '../../../sim/scenario/scenario.js';
 import { scheduleFaults } from '../../../sim/faults/inject.js';
 import { callAt, createWorld, runWorld, startNode, type World } from '../../../sim/world/world.js';
 

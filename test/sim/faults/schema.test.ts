@@ -1,7 +1,8 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import type { Fault } from '../../../sim/faults/fault.js';
-import { describeProblem, parseScenario, scenarioJsonSchema } from '../../../sim/faults/schema.js';
+import type { Fault } from '../../../sim/scenario/fault.js';
+import { describeProblem } from '../../../sim/scenario/schema.js';
+import { parseScenario, scenarioJsonSchema } from '../../../sim/store/defaults.js';
 import { membershipStorm, stormScenario } from '../../../sim/store/storm.js';
 
 /** A sound scenario with little in it, as JSON that may be spoilt. */

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { destroyed } from '../../../sim/faults/fault.js';
-import { machinesOf, type Fault } from '../../../sim/faults/scenario.js';
+import { destroyed } from '../../../sim/scenario/fault.js';
+import { machinesOf, type Fault } from '../../../sim/scenario/scenario.js';
 import type { KeyValueScenario } from '../../../sim/store/settings.js';
 import { stormScenario } from '../../../sim/store/storm.js';
 

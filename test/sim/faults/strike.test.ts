@@ -8,8 +8,8 @@ import {
   type HostEvent,
   type Machine,
 } from '../../../core/index.js';
-import { FILE_DAMAGES } from '../../../sim/faults/fault.js';
-import type { Fault } from '../../../sim/faults/scenario.js';
+import { FILE_DAMAGES } from '../../../sim/scenario/fault.js';
+import type { Fault } from '../../../sim/scenario/scenario.js';
 import { endFaults } from '../../../sim/faults/calm.js';
 import { scheduleFaults } from '../../../sim/faults/inject.js';
 import {

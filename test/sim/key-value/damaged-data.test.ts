@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
-import { FILE_DAMAGES } from '../../../sim/faults/fault.js';
+import { FILE_DAMAGES } from '../../../sim/scenario/fault.js';
 import { scenarioOf } from '../../../sim/store/profiles/profiles.js';
-import type { Fault } from '../../../sim/faults/scenario.js';
+import type { Fault } from '../../../sim/scenario/scenario.js';
 import type { KeyValueScenario } from '../../../sim/store/settings.js';
 import { run } from '../../../sim/store/system.js';
 

@@ -1,6 +1,4 @@
 import { describe, expect, it } from 'vitest';
-import { rulesIn } from '../../../sim/faults/step-rule.js';
-import { changesMembers, destroyed } from '../../../sim/faults/fault.js';
 import {
   parseScenario,
   profileNames,
@@ -9,6 +7,8 @@ import {
   scenarioOf,
   type KeyValueScenario,
 } from '../../../sim/index.js';
+import { changesMembers, destroyed } from '../../../sim/scenario/fault.js';
+import { rulesIn } from '../../../sim/scenario/timed-rules.js';
 
 const seeds = (count: number, step = 1): readonly number[] =>
   Array.from({ length: count }, (_, i) => 1 + i * step);

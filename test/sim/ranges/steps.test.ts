@@ -1,13 +1,13 @@
 /** A crash after each step of a split, a merge and the move of a replica: the run is valid, and the crash did fall there. */
 
 import { describe, expect, it } from 'vitest';
-import { RANGE_STEPS, REPLICA_STEPS } from '../../../sim/store/check/range-rules.js';
-import { parseScenario } from '../../../sim/faults/schema.js';
 import { smooth } from '../../../sim/faults/generic-profiles.js';
 import { run, scenarioOf, type KeyValueScenario } from '../../../sim/index.js';
-import { smallerKeyValue } from '../../../sim/store/smaller.js';
-import type { NodeSettings } from '../../../sim/store/settings.js';
+import { RANGE_STEPS, REPLICA_STEPS } from '../../../sim/store/check/range-rules.js';
+import { parseScenario } from '../../../sim/store/defaults.js';
 import type { OperatorCommand, StepName } from '../../../sim/store/ranges/settings.js';
+import type { NodeSettings } from '../../../sim/store/settings.js';
+import { smallerKeyValue } from '../../../sim/store/smaller.js';
 
 /** No faults but one crash of the node that does the step. */
 function crashAfter(

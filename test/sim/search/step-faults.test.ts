@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
-import { asFault, rulesIn, type TimedRule } from '../../../sim/faults/step-rule.js';
 import { createStepKinds } from '../../../sim/faults/step-kinds.js';
 import { runSystem, type AnySystem, type Fault, type Scenario } from '../../../sim/index.js';
+import { asFault, rulesIn, type TimedRule } from '../../../sim/scenario/timed-rules.js';
 import { pinFaults } from '../../../sim/system/pin.js';
 import { observing, PINGS, quiet, seeds, systemOf, TELLER, type AnyActor } from './small-systems.js';
 

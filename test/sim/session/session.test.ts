@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { KEY_REQUESTS } from '../../../sim/faults/intervention.js';
+import { KEY_REQUESTS } from '../../../sim/scenario/intervention.js';
 import { parseScenario, recordRun, run, type AnySystem } from '../../../sim/index.js';
 import { LESSON_TITLES } from '../../../sim/page/lessons/titles.js';
 import type { Intent } from '../../../sim/page/actions.js';

@@ -1,8 +1,8 @@
 import { decodeText } from '../../../runtime-node/support/decode-text.js';
-import type { Intent } from '../../../sim/page/actions.js';
-import type { Frame, Position, RunFrame, Source } from '../../../sim/page/protocol.js';
-import { openSession } from '../../../sim/page/session.js';
 import { formatTrace, recordRun, type AnySystem, type KeyValueScenario } from '../../../sim/index.js';
+import type { Intent } from '../../../sim/page/actions.js';
+import { openSession } from '../../../sim/page/open-session.js';
+import type { Frame, Position, RunFrame, Source } from '../../../sim/page/protocol.js';
 
 /** A session that does all its work before it gives a frame. */
 export function view(source: Source, own?: AnySystem, actions?: unknown) {

@@ -1,11 +1,11 @@
 import { describe, expect, it } from 'vitest';
-import type { Fault } from '../../../sim/faults/fault.js';
-import { parseScenario } from '../../../sim/faults/schema.js';
+import type { Fault } from '../../../sim/scenario/fault.js';
 import { namesOf } from '../../../sim/shrink/cluster.js';
 import { fatesOf } from '../../../sim/shrink/run.js';
 import { shrink, type Fails } from '../../../sim/shrink/shrink.js';
 import type { Found } from '../../../sim/shrink/steps.js';
 import { describeShrunk } from '../../../sim/shrink/story.js';
+import { parseScenario } from '../../../sim/store/defaults.js';
 import { scenarioOf } from '../../../sim/store/profiles/profiles.js';
 import type { KeyValueScenario } from '../../../sim/store/settings.js';
 import { stormScenario } from '../../../sim/store/storm.js';

@@ -1,6 +1,6 @@
 /** Counts what the storm did to a run, as seen from the machines: a fault that leaves no trace here did nothing. */
 
-import type { NodeObserver } from '../../../sim/store/check/node-rules.js';
+import type { NodeObserver } from '../../../sim/store/check/node-observer.js';
 
 export interface Effects {
   /** Messages that were sent and never arrived, and that arrived. */

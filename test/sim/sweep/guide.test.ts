@@ -1,10 +1,10 @@
 import { describe, expect, it } from 'vitest';
-import type { Report } from '../../../sim/system/run.js';
-import { createGuide } from '../../../sim/sweep/guide.js';
+import { parseScenario } from '../../../sim/store/defaults.js';
 import { scenarioOf } from '../../../sim/store/profiles/profiles.js';
-import { parseScenario } from '../../../sim/faults/schema.js';
 import type { KeyValueScenario } from '../../../sim/store/settings.js';
 import { stormScenario } from '../../../sim/store/storm.js';
+import { createGuide } from '../../../sim/sweep/guide.js';
+import type { Report } from '../../../sim/system/run.js';
 
 const STORMS = { storm: stormScenario };
 

@@ -16,7 +16,7 @@ import {
   type Timeline,
   type TraceLine,
 } from '../../../sim/index.js';
-import { createRecorder } from '../../../sim/trace/record.js';
+import { createRecorder } from '../../../sim/store/trace/node-notation.js';
 import { recorded, shortStorm, withoutSources } from '../support/recorded.js';
 
 /** A storm whose nodes keep values apart. */

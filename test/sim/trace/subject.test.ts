@@ -17,7 +17,7 @@ import {
   type TraceLine,
   type TraceSubject,
 } from '../../../sim/index.js';
-import { foldStep } from '../../../sim/trace/record.js';
+import { foldStep } from '../../../sim/trace/recorder.js';
 import { shortStorm } from '../support/recorded.js';
 
 /** A machine that is not ours: nodes hand each other a ball, and count how often they had it. */

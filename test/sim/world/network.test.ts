@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import type { NetworkSettings } from '../../../sim/faults/scenario.js';
+import type { NetworkSettings } from '../../../sim/scenario/scenario.js';
 import {
   arrivals,
   beginSquall,

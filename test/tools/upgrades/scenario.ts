@@ -1,9 +1,9 @@
 /** Scenarios of an upgrade: those of other profiles, in which nodes also change their program, and an operator finalizes. */
 
 import type { ClusterVersion } from '../../../core/versions/cluster-version.js';
-import type { Fault } from '../../../sim/faults/fault.js';
+import type { Fault } from '../../../sim/scenario/fault.js';
 import { scenarioOf, type ProfileName } from '../../../sim/store/profiles/profiles.js';
-import type { Scenario } from '../../../sim/faults/scenario.js';
+import type { Scenario } from '../../../sim/scenario/scenario.js';
 import { sizesOf } from '../../../sim/faults/storm.js';
 import type { KeyValueScenario, KeyValueSettings } from '../../../sim/store/settings.js';
 import { reclaimSoon } from '../../../sim/store/profiles/variations.js';

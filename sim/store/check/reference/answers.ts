@@ -1,6 +1,7 @@
 /** Answers held against the reference: each is what the entry, or the state, that it names led to. */
 
 import { ZERO_TIMESTAMP, type Timestamp } from '../../../../core/clock/hybrid-clock.js';
+import { bucketNamed } from '../../../../core/keys/partition-of-key.js';
 import type { Operation, Outcome, ReadOperation } from '../../../../core/operations/command.js';
 import type { SetFloorOperation } from '../../../../core/operations/hold-command.js';
 import { KeyValueCode, type KeyValueRead } from '../../../../core/operations/key-value-command.js';
@@ -11,14 +12,14 @@ import {
   type SequenceOutcome,
   type SequenceRecord,
 } from '../../../../core/operations/sequence-command.js';
-import { bucketNamed } from '../../../../core/keys/partition-of-key.js';
 import { floorsAt } from './floors.js';
 import { hasFloorFrom, wrongFloorRead } from './holds.js';
 import { wrongRead } from './keys.js';
 import { wrongLockRead } from './locks.js';
 import { ownsAllAt, ownsAt } from './ownership.js';
-import { broken, NO_EFFECT, type Reference } from './reference.js';
+import { broken, NO_EFFECT } from './reference.js';
 import { tellSequence, wrongGift } from './sequences.js';
+import type { Reference } from './state.js';
 import { stateAt } from './timeline.js';
 import { blockedRead, wrongTransactionRead } from './transactions.js';
 

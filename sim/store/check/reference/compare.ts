@@ -14,8 +14,9 @@ import { holdsAt, wrongFloor, wrongHold } from './holds.js';
 import { unlessRemoved, wrongEntry } from './keys.js';
 import { wrongLock } from './locks.js';
 import { liesIn, ownsAt, stageAt } from './ownership.js';
-import { broken, NO_EFFECT, type Place, type Reference } from './reference.js';
+import { broken, NO_EFFECT } from './reference.js';
 import { wrongSequence } from './sequences.js';
+import type { Place, Reference } from './state.js';
 import { sameBytes, stateAt } from './timeline.js';
 import { wrongTransaction } from './transactions.js';
 

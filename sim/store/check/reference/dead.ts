@@ -9,7 +9,7 @@ import type { PartitionState } from '../../../../core/partition/partition.js';
 import { floorsAt, NO_FLOORS, type Floors } from './floors.js';
 import { unlessRemoved, type KeyFact, type Moment } from './keys.js';
 import { liesIn, ownsAt } from './ownership.js';
-import type { Place, Reference } from './reference.js';
+import type { Place, Reference } from './state.js';
 import { latest, put } from './timeline.js';
 import { intentOf } from './transactions.js';
 

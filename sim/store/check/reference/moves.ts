@@ -5,38 +5,18 @@
  * when it ceded them. So whatever the copy loses or changes shows as a difference between a replica and the model.
  */
 
-import { compareTimestamps, type Timestamp } from '../../../../core/clock/hybrid-clock.js';
-import type { Trim } from '../../../../core/operations/command.js';
-import type { ActivateRange, MovePhase, MoveWrite } from '../../../../core/operations/range-command.js';
+import { compareTimestamps } from '../../../../core/clock/hybrid-clock.js';
 import { describeSpan } from '../../../../core/keys/key-span.js';
+import type { ActivateRange, MovePhase, MoveWrite } from '../../../../core/operations/range-command.js';
 import { PropertyBroken } from '../../../world/world.js';
 import { raiseFloors } from './dead.js';
 import { writeFloor } from './holds.js';
-import { trimKeys, type KeyFact, type Keys } from './keys.js';
+import { trimKeys, type Keys } from './keys.js';
 import { mostLeft } from './lease-clock.js';
 import { liesIn, type Handover, type MoveStage } from './ownership.js';
-import type { Reference } from './reference.js';
+import type { Reference } from './state.js';
 import { latest, put, stateAt } from './timeline.js';
 import { intentOf, type Course } from './transactions.js';
-
-/** What the target of a move has done while it receives. */
-export interface Receiving {
-  sourceIndex: number;
-  /** By key: its imports. Each has what was left of its time to live (`expiry-rules.ts` checks that). */
-  readonly imports: Map<string, { readonly index: number; readonly expiresMs: number }[]>;
-  /** The times to live that came with activated ranges, and are not checked yet. */
-  readonly carried: Carried[];
-  /** They may have removed archived revisions that were already there. */
-  readonly trims: { readonly trim: Trim; readonly floor: Timestamp | undefined }[];
-}
-
-export interface Carried {
-  readonly key: string;
-  readonly source: number;
-  /** At the source, and at the target. */
-  readonly had: Pick<KeyFact, 'armedAt' | 'expiresMs'>;
-  readonly has: Pick<KeyFact, 'armedAt' | 'expiresMs'>;
-}
 
 const FIRST_PHASE = {
   BeginSending: 'sending',

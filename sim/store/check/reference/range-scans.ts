@@ -9,7 +9,7 @@ import {
 import { floorsAt, NO_FLOORS, type Floors } from './floors.js';
 import { wrongRead, type Keys } from './keys.js';
 import { arrivalOf } from './ownership.js';
-import type { Cluster } from './reference.js';
+import type { Cluster } from './state.js';
 import { latest, put, stateAt } from './timeline.js';
 
 /** The keys with the prefix, each from the partition that owns it or has last owned it. */

@@ -12,19 +12,19 @@ import {
   ZERO_TIMESTAMP,
   type Timestamp,
 } from '../../../../core/clock/hybrid-clock.js';
+import { mayMatch } from '../../../../core/keys/key-span.js';
+import { bucketNamed, partitionOfKey } from '../../../../core/keys/partition-of-key.js';
 import {
   OWN_REQUEST_ID_PREFIX,
   type Command,
   type Expiry,
   type Operation,
   type Outcome,
-  type ReadOperation,
 } from '../../../../core/operations/command.js';
 import {
   KeyValueCode,
   type KeyValueRead,
   type KeyValueWrite,
-  type Value,
 } from '../../../../core/operations/key-value-command.js';
 import { isRead, nameIn, refusalOf } from '../../../../core/operations/operation.js';
 import {
@@ -33,111 +33,21 @@ import {
   type ChangeMapOperation,
 } from '../../../../core/operations/range-command.js';
 import type { ValidateOperation } from '../../../../core/operations/transaction-command.js';
-import { mayMatch } from '../../../../core/keys/key-span.js';
-import { bucketNamed, partitionOfKey } from '../../../../core/keys/partition-of-key.js';
 import { PropertyBroken } from '../../../world/world.js';
 import { eraseDead, reclaimDead } from './dead.js';
-import { floorsAt, type Floors } from './floors.js';
-import {
-  createHistories,
-  endHold,
-  floorNow,
-  idOfHold,
-  writeFloor,
-  writeHold,
-  type Histories,
-} from './holds.js';
-import { endKey, trimKeys, writeKey, type Keys, type Moment } from './keys.js';
-import type { Ticks } from './lease-clock.js';
-import { endLock, writeLock, type Locks } from './locks.js';
-import { writeMove, type Receiving } from './moves.js';
-import {
-  canValidate,
-  isOlderThanRange,
-  isWritable,
-  ownsAllAt,
-  ownsAt,
-  type Handover,
-  type MoveStage,
-  type Owner,
-} from './ownership.js';
-import { createSequences, writeSequence, type Sequences } from './sequences.js';
-import { latest, put, stateAt, type Timeline } from './timeline.js';
-import {
-  createTransactionFacts,
-  intentOf,
-  writeTransaction,
-  type Course,
-  type PreparedFact,
-  type TransactionFacts,
-} from './transactions.js';
-
-/** What the command at an index does. */
-export interface Effect {
-  readonly requestId: string | undefined;
-  /** All that it may have changed. */
-  readonly touched: readonly Place[];
-  /** Of a write; undefined where there is no command, or it is refused as a whole, or it is a read. */
-  readonly outcome: Outcome | undefined;
-  /** Of a read whose answer stands in the log. */
-  readonly read: ReadOperation | undefined;
-  /** Where the same request took effect before, or here. */
-  readonly first: number;
-  /** The part of a transaction that it made into versions, or dropped. */
-  readonly settled?: PreparedFact;
-}
-
-export interface Place {
-  readonly space: 'key' | 'lock' | 'sequence' | 'transaction' | 'hold' | 'floor' | 'map' | 'move' | 'removed';
-  readonly name: string;
-}
-
-/** What the references of one cluster share. */
-export interface Cluster {
-  /** Keys whose values a watch may lack. */
-  readonly erased: Set<string>;
-  /** The number of hashed partitions; 0 for a partition on its own, which has all keys. */
-  readonly pool: number;
-  /** By group. */
-  readonly references: readonly (Reference | undefined)[];
-  /** By request id: the partition and the entry in which a write of a key took effect. */
-  readonly writes: Map<string, { readonly reference: Reference; readonly index: number }>;
-}
+import { floorsAt } from './floors.js';
+import { createHistories, endHold, floorNow, idOfHold, writeFloor, writeHold } from './holds.js';
+import { endKey, trimKeys, writeKey, type Moment } from './keys.js';
+import { endLock, writeLock } from './locks.js';
+import { writeMove } from './moves.js';
+import { canValidate, isOlderThanRange, isWritable, ownsAllAt, ownsAt } from './ownership.js';
+import { createSequences, writeSequence } from './sequences.js';
+import type { Cluster, Effect, Place, Reference } from './state.js';
+import { latest, put, stateAt } from './timeline.js';
+import { createTransactionFacts, intentOf, writeTransaction, type Course } from './transactions.js';
 
 export function createCluster(pool = 0, references: Cluster['references'] = []): Cluster {
   return { erased: new Set(), pool, references, writes: new Map() };
-}
-
-/** A record of the partition map; without a value when it is removed. */
-export interface MapFact {
-  readonly value: Value;
-  readonly revision: number;
-}
-
-export interface Reference extends Owner {
-  readonly group: number;
-  readonly cluster: Cluster;
-  readonly moves: Handover[];
-  readonly stages: MoveStage[];
-  readonly receiving: Receiving;
-  /** In group 0. */
-  readonly map: Timeline<MapFact>;
-  /** Whether what keys have no room for goes into pages of the past, and is not forgotten. */
-  readonly paged: boolean;
-  /** By index, from 1; place 0 is not used. */
-  readonly effects: Effect[];
-  readonly keys: Keys;
-  readonly locks: Locks;
-  readonly sequences: Sequences;
-  readonly transactions: TransactionFacts;
-  readonly pasts: Histories;
-  readonly floors: Timeline<Floors>;
-  /** By request id: where it took effect. */
-  readonly firstOf: Map<string, { readonly index: number; readonly operation: string }>;
-  /** The ticks of the lease clock, in their order. */
-  readonly ticks: Ticks;
-  /** The time of the newest change. */
-  lastModified: Timestamp;
 }
 
 export const NO_EFFECT: Effect = {

@@ -1,12 +1,11 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { checkLinearizable } from '../../../../sim/check/linearizability/check.js';
-import {
-  keyValueModel,
-  type KeyValueInput,
-  type KeyValueOutput,
-  type KeyValueState,
-} from '../../../../sim/check/linearizability/key-value-model.js';
+import { keyValueModel, type KeyValueState } from '../../../../sim/check/linearizability/key-value-model.js';
+import type {
+  KeyValueInput,
+  KeyValueOutput,
+} from '../../../../sim/check/linearizability/key-value-operations.js';
 import {
   determinize,
   type Model,

@@ -1,11 +1,11 @@
 import { describe, expect, it } from 'vitest';
 import { checkLinearizable } from '../../../../sim/check/linearizability/check.js';
 import type { Operation } from '../../../../sim/check/linearizability/history.js';
-import {
-  keyValueModel,
-  type KeyValueInput,
-  type KeyValueOutput,
-} from '../../../../sim/check/linearizability/key-value-model.js';
+import { keyValueModel } from '../../../../sim/check/linearizability/key-value-model.js';
+import type {
+  KeyValueInput,
+  KeyValueOutput,
+} from '../../../../sim/check/linearizability/key-value-operations.js';
 import {
   casRegisterModel,
   registerModel,

@@ -1,12 +1,11 @@
 /** Short ways to write a history down, and generators of random ones. */
 import fc from 'fast-check';
 import type { Operation } from '../../../../sim/check/linearizability/history.js';
-import {
-  answer,
-  unconditional,
-  type KeyValueInput,
-  type KeyValueOutput,
-} from '../../../../sim/check/linearizability/key-value-model.js';
+import { answer, unconditional } from '../../../../sim/check/linearizability/key-value-model.js';
+import type {
+  KeyValueInput,
+  KeyValueOutput,
+} from '../../../../sim/check/linearizability/key-value-operations.js';
 import type {
   CasRegisterInput,
   CasRegisterOutput,

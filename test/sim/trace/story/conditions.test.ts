@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import type { Scenario } from '../../../../sim/index.js';
-import { tellConditions } from '../../../../sim/trace/story/conditions.js';
+import { tellConditions } from '../../../../sim/story/conditions.js';
 import { quiet, systemOf } from './systems.js';
 
 const plain = quiet(systemOf({ initial: {} }), []);

@@ -1,6 +1,6 @@
 /** Steps and faults as rows of text. */
 
-import { tellTime } from '../tell.js';
+import { tellTime } from '../trace/tell.js';
 import { tellNodes } from './fault-words.js';
 
 export interface Entry {

@@ -1,9 +1,8 @@
 /** Every fault of `fault.ts` as a shape. The compiler refuses this file when a fault or one of its fields is missing. */
 
-import { DISRUPTIONS } from './disruption.js';
-import { FILE_DAMAGES, type Fault, SWAPPED_DISKS } from './fault.js';
+import { FILE_DAMAGES, SWAPPED_DISKS, type Fault } from './fault.js';
 import type { RecordShape, Shape } from './shape.js';
-import { AIMS } from './step-rule.js';
+import { AIMS, DISRUPTIONS } from './step-rule.js';
 
 const MOST = Number.MAX_SAFE_INTEGER;
 /** A year: more virtual time than any run has. */

@@ -3,7 +3,7 @@
  * something, handles a value that the failure names, gets a message in an unusual way, or is near a fault or the failure.
  */
 
-import { momentAt, stateBefore, type Timeline } from '../timeline.js';
+import { momentAt, stateBefore, type Timeline } from '../trace/timeline.js';
 import type { StateChange } from './changes.js';
 import type { Focus } from './focus.js';
 import type { Traffic } from './messages.js';

@@ -1,7 +1,7 @@
 /** What was unusual about the way of a message: it was lost, late, repeated or overtaken. */
 
-import { findCauses, type Sent } from '../causes.js';
-import { momentAt, type Timeline } from '../timeline.js';
+import { findCauses, type Sent } from '../trace/causes.js';
+import { momentAt, type Timeline } from '../trace/timeline.js';
 
 export interface Traffic {
   /** The messages that a line sent. */

@@ -1,15 +1,15 @@
 /** Codes by their names, and bytes as text. */
 
-import { utf8Text } from '../../core/data/utf8.js';
-import type { Outcome } from '../../core/operations/command.js';
-import { HoldCode } from '../../core/operations/hold-command.js';
-import { KeyValueCode } from '../../core/operations/key-value-command.js';
-import { LockCode } from '../../core/operations/lock-command.js';
-import { RangeCode } from '../../core/operations/range-command.js';
-import { SequenceCode } from '../../core/operations/sequence-command.js';
-import { TransactionCode } from '../../core/operations/transaction-command.js';
-import { ScriptCode } from '../../core/script/effects.js';
-import { SessionCode, type TransactionAnswer } from '../../core/transactions/calls.js';
+import { utf8Text } from '../../../core/data/utf8.js';
+import type { Outcome } from '../../../core/operations/command.js';
+import { HoldCode } from '../../../core/operations/hold-command.js';
+import { KeyValueCode } from '../../../core/operations/key-value-command.js';
+import { LockCode } from '../../../core/operations/lock-command.js';
+import { RangeCode } from '../../../core/operations/range-command.js';
+import { SequenceCode } from '../../../core/operations/sequence-command.js';
+import { TransactionCode } from '../../../core/operations/transaction-command.js';
+import { ScriptCode } from '../../../core/script/effects.js';
+import { SessionCode, type TransactionAnswer } from '../../../core/transactions/calls.js';
 
 type Family = NonNullable<(Outcome | TransactionAnswer)['family']> | 'key';
 

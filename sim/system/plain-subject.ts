@@ -3,16 +3,16 @@
 import { fromBase64, toBase64 } from '../../core/data/base64.js';
 import { readValue, writeValue } from '../../core/data/tagged-json.js';
 import { nodeId } from '../../core/machine/units.js';
-import type { Codec } from '../system/encoding.js';
-import { fingerprint } from '../system/fingerprint.js';
-import type { System } from '../system/system.js';
-import type { Drawing } from './drawing.js';
-import { tellEffect, tellEvent, type Words } from './host-words.js';
-import { createNotation, type Script } from './notation.js';
-import type { Moment } from './replay.js';
-import { show } from './show.js';
-import type { AnyMachine, Contents, StateField, SystemSubject } from './subject.js';
-import { unfoldCollection } from './unfold.js';
+import type { AnyMachine } from '../trace/any-machine.js';
+import type { Drawing } from '../trace/drawing.js';
+import { tellEffect, tellEvent, type Words } from '../trace/host-words.js';
+import { createNotation, type Script } from '../trace/notation.js';
+import { show } from '../trace/show.js';
+import type { Contents, Moment, StateField, SystemSubject } from '../trace/subject.js';
+import { unfoldCollection } from '../trace/unfold.js';
+import type { Codec } from '../world/encoding.js';
+import { fingerprint } from './fingerprint.js';
+import type { System } from './system.js';
 
 /** How an author wants the values of a system to be told; by default as what they hold. */
 export interface Description<State, Message, Request, Answer> {

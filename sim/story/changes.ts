@@ -1,7 +1,7 @@
 /** What a step changed in the state of its node, field by field. The cost is that of what changed, because states share the rest. */
 
-import { pathTo, show, type PathStep, type Unfold } from '../show.js';
-import type { TraceSubject } from '../subject.js';
+import { pathTo, show, type PathStep, type Unfold } from '../trace/show.js';
+import type { TraceSubject } from '../trace/subject.js';
 
 export interface StateChange {
   /** Where in the state, such as `match["2"]`. */

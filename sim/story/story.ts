@@ -1,6 +1,6 @@
 /** A failing run in order of time, in a bounded number of rows: the faults, and the steps that matter most. */
 
-import { momentAt, type Timeline } from '../timeline.js';
+import { momentAt, type Timeline } from '../trace/timeline.js';
 import type { RunFacts } from './facts.js';
 import { faultEntries, isCutAt, type FaultEntry } from './fault-entries.js';
 import type { Focus } from './focus.js';

@@ -1,8 +1,8 @@
 /** The rows of a story that are no steps: faults that begin and end, and the calm. */
 
-import { ailmentOf } from '../../faults/calm.js';
-import type { Fault } from '../../faults/fault.js';
-import { lastLine, momentAt, type Timeline } from '../timeline.js';
+import { ailmentOf } from '../faults/calm.js';
+import type { Fault } from '../scenario/fault.js';
+import { lastLine, momentAt, type Timeline } from '../trace/timeline.js';
 import type { RunFacts, InjectedFault } from './facts.js';
 import { tellFault, tellFaultEnd } from './fault-words.js';
 import type { Traffic } from './messages.js';

@@ -1,9 +1,9 @@
 /** The line of a trace that a failure is about. It is seldom the last one, because most failures are found when the run is over. */
 
-import type { Failure } from '../../world/world.js';
-import { findCauses, requestOf } from '../causes.js';
-import type { Moment } from '../replay.js';
-import { lastLine, momentAt, type Timeline } from '../timeline.js';
+import { findCauses, requestOf } from '../trace/causes.js';
+import type { Moment } from '../trace/subject.js';
+import { lastLine, momentAt, type Timeline } from '../trace/timeline.js';
+import type { Failure } from '../world/world.js';
 import type { RunFacts } from './facts.js';
 
 export interface Focus {

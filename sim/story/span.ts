@@ -1,6 +1,6 @@
 /** A short span of a run in the words of a story: its faults, its steps, and the steps that got what those sent. */
 
-import { lastLine, type Timeline } from '../timeline.js';
+import { lastLine, type Timeline } from '../trace/timeline.js';
 import type { InjectedFault } from './facts.js';
 import { tellFault } from './fault-words.js';
 import { trafficOf } from './messages.js';

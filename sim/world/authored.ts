@@ -1,8 +1,7 @@
 /** What the author of a system wrote besides its machine: where it throws, the run is broken, and the report says by what. */
 
 import { ImpossibleState } from '../../core/machine/assert.js';
-import { PropertyBroken } from '../world/world.js';
-import { inWords } from './effect-check.js';
+import { PropertyBroken } from './world.js';
 
 export const AUTHORED = 'the system throws nothing';
 
@@ -21,4 +20,22 @@ export function thrownInWords(error: unknown): string {
   if (!(error instanceof Error)) return inWords(error);
   const place = (error.stack ?? '').split('\n').find((text) => /^\s*at /.test(text));
   return `${error.name}: ${error.message}${place === undefined ? '' : `\n  ${place.trim()}`}`;
+}
+
+const LONGEST = 200;
+
+/** A value as it would be written down, cut off where it gets long. */
+export function inWords(value: unknown, longest = LONGEST): string {
+  let text: string | undefined;
+  try {
+    text = JSON.stringify(value, (_, part: unknown) => {
+      if (part instanceof Map) return { Map: [...part] };
+      if (part instanceof Set) return { Set: [...part] };
+      return typeof part === 'bigint' || typeof part === 'function' ? String(part) : part;
+    });
+  } catch {
+    // A value that contains itself.
+  }
+  text ??= String(value);
+  return text.length > longest ? `${text.slice(0, longest)} …` : text;
 }

@@ -1,10 +1,10 @@
 /** The conditions of a scenario in plain words: what is not ideal about its network, disks, clocks and hosts, and what its machines are told. */
 
-import { nodeId } from '../../../core/machine/units.js';
-import { machinesOf, type Decision, type Scenario } from '../../faults/scenario.js';
-import { EPOCH_MS } from '../../world/clock.js';
-import { drawClock } from '../../world/world.js';
-import { showData } from '../plain-subject.js';
+import { nodeId } from '../../core/machine/units.js';
+import { machinesOf, type Decision, type Scenario } from '../scenario/scenario.js';
+import { EPOCH_MS } from '../world/clock.js';
+import { drawClock } from '../world/world.js';
+import { showData } from '../system/plain-subject.js';
 import { isObject } from './changes.js';
 import { ordinal, percent, tellChances, tellRate } from './fault-words.js';
 import { wrap } from './rows.js';

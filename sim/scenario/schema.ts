@@ -5,13 +5,12 @@
  * be run: nothing in it names what is not there, or asks for what cannot be.
  */
 
-import { keyValueRules } from '../store/schema.js';
-import { changesMembers, destroyed, isOrder, type Fault } from './fault.js';
 import { count, faultShape, microseconds, milliseconds, perMillion } from './fault-shapes.js';
+import { changesMembers, destroyed, isOrder, type Fault } from './fault.js';
 import { highestNodeOf, INTERVENTION_SHAPES } from './intervention.js';
 import { machinesOf, type Scenario } from './scenario.js';
 import { checkShape, suggest, toJsonSchema, type Problem, type RecordShape, type Shape } from './shape.js';
-import { rulesIn } from './step-rule.js';
+import { rulesIn } from './timed-rules.js';
 
 export { describeProblem, type Problem } from './shape.js';
 
@@ -33,8 +32,6 @@ export interface SystemRules {
 /** Rules by name of the system. */
 export type Systems = Readonly<Record<string, SystemRules>>;
 
-const OURS: Systems = { 'key-value': keyValueRules };
-
 export type Parsed<Settings = unknown> =
   | { readonly ok: true; readonly scenario: Scenario<Settings> }
   | { readonly ok: false; readonly problems: readonly Problem[] };
@@ -42,13 +39,9 @@ export type Parsed<Settings = unknown> =
 /**
  * Checks a scenario that comes from outside.
  *
- * @param systems the systems that are known; by default ours alone.
  * @returns the scenario, or everything that is wrong with it: first the shape, and once that is right, the rules.
- * @example
- *     const parsed = parseScenario(JSON.parse(text));
- *     if (!parsed.ok) throw new Error(parsed.problems.map(describeProblem).join('\n'));
  */
-export function parseScenario<Settings = unknown>(json: unknown, systems: Systems = OURS): Parsed<Settings> {
+export function parseScenario<Settings = unknown>(json: unknown, systems: Systems): Parsed<Settings> {
   const name =
     typeof json === 'object' && json !== null && 'system' in json ? (json.system as unknown) : undefined;
   const rules = typeof name === 'string' && Object.hasOwn(systems, name) ? systems[name] : undefined;
@@ -69,7 +62,7 @@ export function parseScenario<Settings = unknown>(json: unknown, systems: System
 }
 
 /** The schema as a document (JSON Schema, draft 2020-12), for editors that complete and check. */
-export function scenarioJsonSchema(systems: Systems = OURS): Readonly<Record<string, unknown>> {
+export function scenarioJsonSchema(systems: Systems): Readonly<Record<string, unknown>> {
   const shapes = Object.entries(systems).map(([name, rules]) => toJsonSchema(scenarioShape(rules, name)));
   return {
     $schema: 'https://json-schema.org/draft/2020-12/schema',

@@ -1,10 +1,10 @@
 /** The steps of a run as a story tells them: what the node got, what that changed, and what it sent and answered. */
 
-import { findCauses } from '../causes.js';
-import { showData } from '../plain-subject.js';
-import type { TraceLine } from '../record.js';
-import type { Moment } from '../replay.js';
-import { momentAt, stateBefore, type Timeline } from '../timeline.js';
+import { findCauses } from '../trace/causes.js';
+import { showData } from '../system/plain-subject.js';
+import type { TraceLine } from '../trace/record.js';
+import type { Moment } from '../trace/subject.js';
+import { momentAt, stateBefore, type Timeline } from '../trace/timeline.js';
 import { bookkeepingFields } from './bookkeeping.js';
 import { changesOf, declaresFields, isTimer, type StateChange } from './changes.js';
 import type { Traffic } from './messages.js';

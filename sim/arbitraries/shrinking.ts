@@ -1,72 +1,22 @@
 /**
- * Storms for fast-check: the scenario of a drawn seed, which shrinks as `shrink` would shrink it.
+ * An arbitrary of scenarios that shrinks as `shrinkRun` does.
  *
  * fast-check would shrink the seed, which means nothing. Here a counterexample becomes fewer faults, fewer operations and
  * plainer conditions, in the order in which the shrinker tries them.
  */
 
 import { Arbitrary, Stream, Value, type Random } from 'fast-check';
-import { scenarioOf, type ProfileName } from '../store/profiles/profiles.js';
-import type { Scenario } from '../faults/scenario.js';
-import { parseScenario } from '../faults/schema.js';
-import { keyValueRules } from '../store/schema.js';
-import type { KeyValueScenario, KeyValueSettings } from '../store/settings.js';
-import { smallerKeyValue } from '../store/smaller.js';
+import type { Scenario } from '../scenario/scenario.js';
+import { parseScenario } from '../scenario/schema.js';
 import { passesOf } from '../shrink/shrink.js';
 import type { Hand, Steps } from '../shrink/steps.js';
-import { chooseProfile } from '../system/choose-profile.js';
 import { systemsOf } from '../system/rules.js';
 import type { System } from '../system/system.js';
 
-const LAST_SEED = 0x7fff_ffff;
-
-/**
- * The storm of a seed under a profile; by default under the one that has everything.
- *
- * @example fc.assert(fc.property(storm(), (scenario) => run(scenario).verdict === 'valid'))
- */
-export function storm(profile?: ProfileName): Arbitrary<KeyValueScenario>;
-/**
- * The same for another system.
- *
- * @example fc.assert(fc.property(storm(system), (scenario) => runSystem(system, scenario).verdict === 'valid'))
- */
-export function storm<Settings, S, M, Q, A, D>(
-  system: System<Settings, S, M, Q, A, D>,
-  profile?: string,
-): Arbitrary<Scenario<Settings>>;
-export function storm<Settings, S, M, Q, A, D>(
-  of: ProfileName | System<Settings, S, M, Q, A, D> = 'storm',
-  profile?: string,
-): Arbitrary<KeyValueScenario> | Arbitrary<Scenario<Settings>> {
-  if (typeof of === 'string') return shrinking((random) => scenarioOf(of, random.nextInt(0, LAST_SEED)));
-  const system = profile === undefined ? of : chooseProfile(of, profile);
-  return shrinking((random) => system.storm(random.nextInt(0, LAST_SEED)), system);
-}
-
-/** Any way to draw scenarios, with our way to shrink them. */
-export function shrinking(drawn: (random: Random) => KeyValueScenario): Arbitrary<KeyValueScenario>;
-export function shrinking<Settings, S, M, Q, A, D>(
-  drawn: (random: Random) => Scenario<Settings>,
-  system: System<Settings, S, M, Q, A, D>,
-): Arbitrary<Scenario<Settings>>;
-export function shrinking<Settings>(
-  drawn: (random: Random) => Scenario<Settings>,
-  system: Shrinkable<Settings> = OURS as unknown as Shrinkable<Settings>,
-): Arbitrary<Scenario<Settings>> {
-  return new ScenarioArbitrary(drawn, system);
-}
-
-type Shrinkable<Settings> = Pick<
+export type Shrinkable<Settings> = Pick<
   System<Settings, unknown, unknown, unknown, unknown, unknown>,
   'name' | 'rules' | 'smaller' | 'sizes' | 'allows'
 >;
-
-const OURS: Shrinkable<KeyValueSettings> = {
-  name: 'key-value',
-  rules: keyValueRules,
-  smaller: smallerKeyValue,
-};
 
 /** A walk through candidates that stands at one of them, and goes on from there if that one is taken. */
 interface Standing<Settings> {
@@ -74,7 +24,7 @@ interface Standing<Settings> {
   isUsed: boolean;
 }
 
-class ScenarioArbitrary<Settings> extends Arbitrary<Scenario<Settings>> {
+export class ScenarioArbitrary<Settings> extends Arbitrary<Scenario<Settings>> {
   constructor(
     private readonly drawn: (random: Random) => Scenario<Settings>,
     private readonly system: Shrinkable<Settings>,

@@ -1,6 +1,6 @@
 /** Faults as plain sentences. */
 
-import type { Fault, StepTrigger } from '../../faults/fault.js';
+import type { Fault, StepTrigger } from '../scenario/fault.js';
 
 /** A fault in one sentence: whom it strikes, how, for how long, and the step that it waits for. */
 export function describeFault(fault: Fault): string {

@@ -1,6 +1,6 @@
 /** Which fields of a state are bookkeeping. The rules look only at how a field behaves in the run, and know no protocol. */
 
-import type { Moment } from '../replay.js';
+import type { Moment } from '../trace/subject.js';
 import { isObject, isTimer, type StateChange } from './changes.js';
 
 export interface ChangedMoment {

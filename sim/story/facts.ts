@@ -1,9 +1,9 @@
 /** What a story needs and a trace does not hold: when the faults really struck, who was healed, and when a final property last held. */
 
-import type { Fault, Scenario } from '../../faults/scenario.js';
-import { runSystem } from '../../system/run.js';
-import type { System } from '../../system/system.js';
-import type { Failure, World } from '../../world/world.js';
+import type { Fault, Scenario } from '../scenario/scenario.js';
+import { runSystem } from '../system/run.js';
+import type { System } from '../system/system.js';
+import type { Failure, World } from '../world/world.js';
 
 export interface InjectedFault {
   /** With the times that it really had. */

@@ -1,0 +1,33 @@
+/** The operations of the key/value model, and their results. */
+
+/** All that are given must hold. */
+export interface SetCondition {
+  readonly ifExists: boolean;
+  readonly ifNotExists: boolean;
+  /** An absent key's value counts as null. */
+  readonly equalToValue?: string | null;
+  /** The tombstone's revision when deleted; -1 when never written. */
+  readonly equalToRevision?: number;
+}
+
+/** `mode` says how the read was confirmed, for people; the specification is the same. */
+export interface ReadInput {
+  readonly type: 'get' | 'exists';
+  readonly mode?: 'lease' | 'follower' | 'stale';
+}
+
+export type KeyValueInput =
+  | { readonly type: 'set'; readonly value: string | null; readonly condition: SetCondition }
+  | ReadInput
+  | { readonly type: 'delete' };
+
+export type KeyValueOutput =
+  /** The new revision. */
+  | { readonly type: 'set'; readonly revision: number }
+  /** The current revision, -1 when never written. */
+  | { readonly type: 'notSet'; readonly revision: number }
+  | { readonly type: 'got'; readonly value: string | null; readonly revision: number }
+  | { readonly type: 'exists'; readonly revision: number }
+  /** The tombstone's revision. */
+  | { readonly type: 'deleted'; readonly revision: number }
+  | { readonly type: 'missing' };

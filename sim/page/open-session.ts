@@ -1,0 +1,147 @@
+/** Opens the session that a page asks for. */
+
+import { keyValueRules } from '../store/schema.js';
+import { keyValueSystem } from '../store/system.js';
+import { keyValueSubject } from '../store/trace/key-value-subject.js';
+import type { AnySystem } from '../system/system.js';
+import { searchProbability, type ProbabilityPoint } from '../why/probability.js';
+import { effectiveUs, type Action } from './actions.js';
+import { act, actionsUpTo, choose, createBranches, fork, replace, type Branches } from './branches.js';
+import { notesOf, openBug, type GalleryBug } from './gallery.js';
+import { openLesson, type OpenLesson } from './lessons/open-lesson.js';
+import { liveSession } from './live-session.js';
+import { openFiles, type Decode } from './open-file.js';
+import { playgroundOf } from './playground.js';
+import { requireScenario } from './problems.js';
+import type { BugNotes, Command, Position } from './protocol.js';
+import { placeIn, runFrame } from './run-frame.js';
+import type { Session } from './session.js';
+import { simulatedRun } from './simulated-run.js';
+
+const OURS = { ...keyValueSystem(), subject: keyValueSubject, rules: keyValueRules } as unknown as AnySystem;
+const CONTINUATIONS = 20;
+
+/**
+ * @param own a system of the user.
+ * @throws Error that says what is wrong with the file or the link.
+ */
+export function openSession(
+  { source, actions }: Extract<Command, { readonly type: 'Open' }>,
+  decode: Decode,
+  own?: AnySystem,
+  gallery: readonly GalleryBug[] = [],
+): Session {
+  if (source.type === 'Live') return liveSession();
+  if (source.type === 'Files' || source.type === 'Bug') {
+    const systems = [
+      ...(own === undefined ? [] : [own]),
+      OURS,
+      ...new Set(gallery.map(({ system }) => system)),
+    ];
+    const opened =
+      source.type === 'Bug' ? openBug(source.id, gallery) : openFiles(source.files, systems, decode);
+    const branches = createBranches(opened, false);
+    const { isOver, failure } = branches.shown.run.record;
+    if (actions !== undefined) fork(branches, actions);
+    return runSession(
+      branches,
+      isOver && failure === undefined ? { atUs: 0 } : {},
+      undefined,
+      notesOf(opened, gallery),
+    );
+  }
+  const lesson = source.type === 'Lesson' ? openLesson(source.id, OURS) : undefined;
+  const system = lesson === undefined ? (own ?? OURS) : OURS;
+  const scenario = requireScenario(
+    source.type === 'Lesson' ? lesson?.scenario : playgroundOf(system, source),
+    system,
+  );
+  const variant = scenario.variant === undefined ? '' : `, variant ${scenario.variant}`;
+  const title = lesson?.title ?? `Simulated cluster: ${system.name}${variant}`;
+  const branches = createBranches(
+    { title, run: simulatedRun(system, scenario, false), origin: { system, scenario } },
+    true,
+  );
+  if (actions !== undefined) replace(branches, actions);
+  return runSession(branches, { atUs: lesson?.startUs ?? 0 }, lesson);
+}
+
+function runSession(
+  branches: Branches,
+  start: Position,
+  lesson: OpenLesson | undefined,
+  bug?: BugNotes,
+): Session {
+  return {
+    start,
+    handle(command) {
+      switch (command.type) {
+        case 'Act':
+          return perform(branches, command.action);
+        case 'Branch':
+          fork(branches, actionsUpTo(branches.shown.actions, command.atUs));
+          return undefined;
+        case 'Switch':
+        case 'Compare':
+        case 'Remove':
+          choose(branches, command.type, command.branch);
+          return undefined;
+        case 'Solve':
+          fork(branches, lesson?.solve() ?? []);
+          branches.compared = undefined;
+          return start;
+        case 'Estimate':
+          estimate(branches);
+          return undefined;
+        default:
+          return undefined;
+      }
+    },
+    approach(position) {
+      const { shown, compared } = branches;
+      return (
+        shown.run.approach(position) ||
+        compared?.run.approach({ atUs: placeIn(shown.run.record, position).atUs }) === true
+      );
+    },
+    work() {
+      const { shown, compared } = branches;
+      return (
+        shown.run.work() ??
+        compared?.run.work() ??
+        (shown.search?.next().done === false ? 'Estimating the probability of the failure' : undefined)
+      );
+    },
+    picture(view) {
+      const { shown } = branches;
+      const at = placeIn(shown.run.record, view.position);
+      shown.seenUs = Math.max(shown.seenUs, at.atUs);
+      return { ...runFrame(branches, view, lesson?.frame(shown.run.record, at.n)), ...(bug && { bug }) };
+    },
+    scenario: () => branches.shown.run.record.timeline.trace.header.scenario,
+  };
+}
+
+function perform(branches: Branches, action: Action): Position | undefined {
+  if (action.type !== 'Finish') {
+    act(branches, action);
+    return action.type === 'Lose' ? undefined : { atUs: effectiveUs(action) };
+  }
+  // Our clients repeat an operation until a node answers. So none has begun more than one that no node has received.
+  const isOurs = branches.opened.origin?.system === OURS;
+  act(branches, isOurs ? { ...action, operations: branches.shown.run.record.calls.length + 1 } : action);
+  return {};
+}
+
+function estimate({ shown, opened: { origin } }: Branches): void {
+  if (origin === undefined) return;
+  const points: ProbabilityPoint[] = [];
+  shown.probability = { runs: CONTINUATIONS, points };
+  shown.search = searchProbability(origin.system, shown.run.record.timeline.trace.header.scenario, {
+    runs: CONTINUATIONS,
+    onPoint(point) {
+      points.push(point);
+      points.sort((a, b) => a.atUs - b.atUs);
+    },
+  });
+}

@@ -1,0 +1,42 @@
+/** Step rules as the `Squall` faults that carry them. */
+
+import type { Fault } from './fault.js';
+import type { StepRule } from './step-rule.js';
+
+export interface TimedRule extends StepRule {
+  readonly atMs: number;
+  readonly untilMs: number;
+}
+
+/** A squall that does nothing but apply the rule. */
+export function asFault({ atMs, untilMs, ...stepRule }: TimedRule): Fault {
+  return {
+    type: 'Squall',
+    atMs,
+    untilMs,
+    lossChance: 0,
+    duplicateChance: 0,
+    corruptChance: 0,
+    maxDelayUs: 0,
+    stepRule,
+  };
+}
+
+export function rulesIn(faults: readonly Fault[]): readonly TimedRule[] {
+  return faults.flatMap((fault) =>
+    fault.type === 'Squall' && fault.stepRule !== undefined
+      ? { ...fault.stepRule, atMs: fault.atMs, untilMs: fault.untilMs }
+      : [],
+  );
+}
+
+/** The faults without their rules, and without the squalls that do nothing else. */
+export function withoutRules(faults: readonly Fault[]): readonly Fault[] {
+  return faults.flatMap((fault): readonly Fault[] => {
+    if (fault.type !== 'Squall' || fault.stepRule === undefined) return [fault];
+    const { stepRule: _rule, ...squall } = fault;
+    return squall.lossChance + squall.duplicateChance + squall.corruptChance + squall.maxDelayUs === 0
+      ? []
+      : [squall];
+  });
+}

@@ -1,0 +1,77 @@
+/** The simulator's tools with the store as their default system, as the public entry has them. */
+
+import type { NodeState } from '../../core/node/state.js';
+import type { Scenario } from '../scenario/scenario.js';
+import {
+  parseScenario as parseAnyScenario,
+  scenarioJsonSchema as anyScenarioSchema,
+  type Parsed,
+  type Systems,
+} from '../scenario/schema.js';
+import type { TraceAbout as AnyTraceAbout, TraceHeader as AnyTraceHeader } from '../trace/record.js';
+import {
+  parseTrace as parseAnyTrace,
+  walkTrace,
+  type Parting,
+  type Trace as AnyTrace,
+} from '../trace/replay.js';
+import type { TraceSubject } from '../trace/subject.js';
+import { buildTimeline as buildAnyTimeline, type Timeline as AnyTimeline } from '../trace/timeline.js';
+import { keyValueRules } from './schema.js';
+import type { KeyValueScenario } from './settings.js';
+import { nodeSubject } from './trace/node-subject.js';
+
+export interface Replay {
+  /** How many lines were replayed. */
+  readonly replayed: number;
+  /** The states of the nodes that run, by node, at that point. */
+  readonly states: ReadonlyMap<number, NodeState>;
+  /** Where the replay parts from the record, in words; undefined when it matches. */
+  readonly parted: Parting | undefined;
+}
+
+/** Replays a trace of our nodes up to and including line `to` (all of it when absent). */
+export function replayTrace(trace: Trace<Scenario>, to = Number.MAX_SAFE_INTEGER): Replay {
+  const states = new Map<number, NodeState>();
+  const { replayed, parted } = walkTrace(nodeSubject, trace, to, ({ line, after }) => {
+    // The subject of the walk is our node: its states are of this type and no other.
+    if (after === undefined) states.delete(line.node);
+    else states.set(line.node, after as NodeState);
+  });
+  return { replayed, states, parted };
+}
+
+export type TraceHeader<Tried extends Scenario = KeyValueScenario> = AnyTraceHeader<Tried>;
+export type TraceAbout<Tried extends Scenario = KeyValueScenario> = AnyTraceAbout<Tried>;
+
+/** The record of a run: a header, and one line for each start, turn and crash of a node. By default it is of the store. */
+export type Trace<Tried extends Scenario = KeyValueScenario> = AnyTrace<Tried>;
+
+export interface Timeline extends AnyTimeline {
+  readonly trace: Trace;
+}
+
+/** Reads a trace from its text. @throws Error that says which line is wrong, and how. */
+export function parseTrace(text: string): Trace {
+  return parseAnyTrace(text) as Trace;
+}
+
+export function buildTimeline(trace: Trace<Scenario>, subject: TraceSubject = nodeSubject): Timeline {
+  return buildAnyTimeline(trace, subject) as Timeline;
+}
+
+const STORE: Systems = { 'key-value': keyValueRules };
+
+/**
+ * Checks a scenario that comes from outside.
+ *
+ * @param systems the systems that are known; by default the store alone.
+ * @returns the scenario, or everything that is wrong with it: first the shape, and once that is right, the rules.
+ */
+export function parseScenario<Settings = unknown>(json: unknown, systems: Systems = STORE): Parsed<Settings> {
+  return parseAnyScenario(json, systems);
+}
+
+export function scenarioJsonSchema(systems: Systems = STORE): Readonly<Record<string, unknown>> {
+  return anyScenarioSchema(systems);
+}

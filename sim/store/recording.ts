@@ -1,0 +1,89 @@
+/** Plays the recordings of the store's nodes. */
+
+import { mixBytes } from '../../core/data/digest.js';
+import type { AnyEntity, TimeLimit } from '../../core/machine/entity.js';
+import type { NodeMessage } from '../../core/messages/node-message.js';
+import { createNode } from '../../core/node/node.js';
+import type { NodeOptions } from '../../core/settings/options.js';
+import { decodeFrame, encodeNodeMessage } from '../../core/wire/messages/node-message.js';
+import type { Interruptions, RecordedMachine } from '../recording/format.js';
+import { openWith, type OpenedRecording, type RecordingOptions } from '../recording/open.js';
+import { missingCode, systemPlayer, type Player } from '../recording/player.js';
+import { reading, type RecordingFile, type Segment } from '../recording/segment.js';
+import type { AnySystem } from '../system/system.js';
+import type { AnyMachine } from '../trace/any-machine.js';
+import { stormScenario } from './storm.js';
+import { keyValueSubject } from './trace/key-value-subject.js';
+import { redactedSubject } from './trace/redacted-subject.js';
+import { REDACTED, type Outline, type RedactedOutcome } from './trace/redaction.js';
+import { hashNodeStep } from './trace/step-hash.js';
+
+/** Replays the recording, which takes about the CPU time that the machines took. @throws Error with the file, the cause and the remedy. */
+export function openRecording(
+  files: readonly RecordingFile[],
+  options: RecordingOptions = {},
+): OpenedRecording {
+  return openWith(files, options, (segment) => playerOf(segment, options.systems ?? []), stormScenario(0));
+}
+
+function playerOf(segment: Segment, systems: readonly AnySystem[]): Player {
+  const { machine } = segment.header;
+  switch (machine.type) {
+    case 'Redacted':
+      return {
+        subject: redactedSubject(),
+        decode: () => ({ ok: false, reason: REDACTED }),
+        step: applyOutcome,
+        hash: () => 0,
+      };
+    case 'Node': {
+      const known = systems.flatMap(({ entities = [] }) => entities);
+      const types = machine.entities.map(
+        (entity) =>
+          known.find((one) => one.name === entity) ?? missingCode(segment, `the entity "${entity}"`),
+      );
+      return reading(segment.name, () => nodePlayer(machine, types));
+    }
+    case 'System':
+      return systemPlayer(segment, machine, systems);
+  }
+}
+
+function nodePlayer(
+  recorded: Extract<RecordedMachine, { type: 'Node' }>,
+  types: readonly AnyEntity[],
+): Player {
+  const options = recorded.options as Omit<NodeOptions, 'entities'>;
+  let counts: number[] = [];
+  const timeLimit: TimeLimit = (_, batch) => {
+    batch?.runFirst(counts.shift() ?? 0);
+    return true;
+  };
+  const machine: AnyMachine = createNode(
+    types.length === 0 ? options : { ...options, entities: { types, timeLimit } },
+  );
+  return {
+    subject: { ...keyValueSubject, messageKey },
+    decode: decodeFrame,
+    hash: hashNodeStep,
+    step(state, turn, interruptions: Interruptions = []) {
+      counts = [...interruptions];
+      return machine.step(state, turn);
+    },
+  };
+}
+
+/** A digest: real messages are large, and their text would take more time and memory than the replay. */
+function messageKey(message: NodeMessage): string {
+  const bytes = encodeNodeMessage(message);
+  return [mixBytes(0, bytes), mixBytes(1, bytes)].join();
+}
+
+export function applyOutcome(
+  state: Outline,
+  _: unknown,
+  outcome: RedactedOutcome | undefined,
+): RedactedOutcome {
+  if (outcome === undefined) throw new Error(REDACTED);
+  return { state: { ...state, ...outcome.state }, effects: outcome.effects };
+}

@@ -1,0 +1,38 @@
+/** What a property is, and what it sees of the cluster. */
+
+import type { StoredRecord } from '../../core/machine/machine.js';
+import type { NodeId } from '../../core/machine/units.js';
+import type { WriteProgress } from './write-progress.js';
+
+/** What a property may look at. */
+export interface Cluster<State, Stored> {
+  readonly nowMs: number;
+  /** The nodes that run, in ascending order. */
+  readonly up: readonly Member<State, Stored>[];
+  /** How many nodes there are, running or not. */
+  readonly size: number;
+  /** In the calm: the nodes that were healed. Before it: all. */
+  readonly healed: readonly NodeId[];
+}
+
+export interface Member<State, Stored> {
+  readonly id: NodeId;
+  readonly state: State;
+  /** What a crash now would leave, in ascending order of keys. */
+  stored(): readonly StoredRecord<Stored>[];
+  /** How far its writes have come. Only for an `always` or `sometimes` in a simulated run. */
+  readonly writes?: WriteProgress | undefined;
+}
+
+/** True when it holds. A text says what is wrong. */
+export type Predicate<State, Stored> = (cluster: Cluster<State, Stored>) => boolean | string;
+
+export interface Property<State, Stored> {
+  readonly type: 'always' | 'sometimes' | 'eventually';
+  readonly name: string;
+  readonly holds: Predicate<State, Stored>;
+  /** For an `always` that remembers earlier steps: makes the predicate of one simulated run. `explore` takes `holds`. */
+  readonly begin?: () => Predicate<State, Stored>;
+  /** For an `eventually` that also sees what the clients did; it stands for `holds`. */
+  readonly withHistory?: (cluster: Cluster<State, Stored>, history: readonly never[]) => boolean | string;
+}
