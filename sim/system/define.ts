@@ -1,5 +1,5 @@
 /**
- * A system from a machine and a few lines: what its clients ask, and what must hold. `README.md` beside this file walks
+ * A system from a machine and a few lines: what its clients ask, and what must hold. `sim/docs/own-machine.md` walks
  * through one.
  */
 

@@ -16,24 +16,25 @@ import { openWorkplace, type Workplace } from './workplace.js';
 
 const PROJECT = dirname(createRequire(import.meta.url).resolve('wavetank/package.json'));
 /**
- * Each with what must run before its first example. The examples of the client's guide and of the script language have tests of
- * their own, on an embedded node.
+ * Each with what must run before its first example. The pages on the client, transactions, scripts and recipes have tests of
+ * their own.
  */
 const GUIDES: readonly (readonly [guide: string, before: string | undefined])[] = [
   ['README.md', undefined],
-  ['runtime-node/cli/README.md', 'npm start'],
-  ['runtime-node/watches/README.md', 'npm start'],
-  ['runtime-node/retention/README.md', 'npm start'],
-  ['runtime-node/security/README.md', undefined],
-  ['core/machine/README.md', undefined],
-  ['core/entities/README.md', undefined],
-  ['runtime-node/examples/README.md', undefined],
-  ['sim/README.md', undefined],
-  ['sim/check/history-files/README.md', undefined],
-  ['sim/explore/README.md', undefined],
-  ['sim/system/README.md', undefined],
-  ['sim/trace/README.md', undefined],
-  ['sim/workload/README.md', undefined],
+  ['runtime-node/docs/getting-started.md', undefined],
+  ['runtime-node/docs/command-line.md', 'npm start'],
+  ['runtime-node/docs/entities.md', undefined],
+  ['runtime-node/docs/watches.md', 'npm start'],
+  ['runtime-node/docs/retention.md', 'npm start'],
+  ['runtime-node/docs/ranges-and-placement.md', undefined],
+  ['runtime-node/docs/security.md', undefined],
+  ['core/docs/architecture.md', undefined],
+  ['sim/docs/simulator.md', undefined],
+  ['sim/docs/own-machine.md', undefined],
+  ['sim/docs/workloads.md', undefined],
+  ['sim/docs/traces.md', undefined],
+  ['sim/docs/explorer.md', undefined],
+  ['sim/docs/history-files.md', undefined],
 ];
 
 describe.each(GUIDES)('the examples of %s', (guide, before) => {

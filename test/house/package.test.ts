@@ -7,6 +7,8 @@ import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 
+import { brokenLinksOf } from '../guides/links.js';
+
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
 const MAIN = 'dist/runtime-node/cli/main.js';
 const folder = mkdtempSync(join(tmpdir(), 'wavetank-package-'));
@@ -65,25 +67,8 @@ it('every link of its guides leads to a file of the package, and to a heading th
   const guides = readdirSync(installed, { recursive: true, encoding: 'utf8' })
     .filter((name) => name.endsWith('.md'))
     .map((name) => join(installed, name));
-  const textOf = (file: string) => readFileSync(file, 'utf8').replace(/^```[^]*?^```/gm, '');
-  const headingsOf = (file: string) =>
-    [...textOf(file).matchAll(/^#+ (.*)/gm)].map(([, title = '']) =>
-      title
-        .toLowerCase()
-        .replace(/[^\w -]/g, '')
-        .replaceAll(' ', '-'),
-    );
 
-  const broken = [...guides, join(project, 'README.md')].flatMap((guide) =>
-    [...textOf(guide).matchAll(/\]\((?!https?:)([^)#]*)(?:#([^)]+))?\)/g)].flatMap(
-      ([link, path = '', heading]) => {
-        const target = path === '' ? guide : join(dirname(guide), path);
-        return existsSync(target) && (heading === undefined || headingsOf(target).includes(heading))
-          ? []
-          : [`${guide}: ${link}`];
-      },
-    ),
-  );
+  const broken = [...guides, join(project, 'README.md')].flatMap((guide) => brokenLinksOf(guide));
 
   expect(guides.length).toBeGreaterThan(15);
   expect(broken).toEqual([]);

@@ -44,7 +44,7 @@ export function runCommand(io: CommandIo = PROCESS_IO): Command {
     .addHelpText(
       'after',
       `
-The language is described in core/script/README.md, with recipes in core/script/recipes. A script whose answer is lost is not run
+The language is described in runtime-node/docs/scripts.md, with recipes in core/script/recipes. A script whose answer is lost is not run
 again, since that could do it twice.
 
 Exit codes: 0 done; 1 the script threw, was rolled back, met another transaction, or its last statement found no key or a condition

@@ -121,5 +121,5 @@ npm start     # three real processes, data in .wavetank/
 \`\`\`
 
 Set \`PLANTED_BUG\` in \`service.ts\` to \`true\` to see the simulator find a bug.
-[Getting started](node_modules/wavetank/runtime-node/examples/README.md) goes on from there.
+[Getting started](node_modules/wavetank/runtime-node/docs/getting-started.md) goes on from there.
 `;

@@ -1,4 +1,4 @@
-# Three nodes with TLS and access rules. ../README.md says how to make the Secrets.
+# Three nodes with TLS and access rules. runtime-node/docs/deployment.md says how to make the Secrets.
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:

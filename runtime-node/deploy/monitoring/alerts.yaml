@@ -1,4 +1,4 @@
-# Alert rules for Prometheus. They expect the nodes in a job called "wavetank". ../README.md says what to do about each.
+# Alert rules for Prometheus. They expect the nodes in a job called "wavetank". runtime-node/docs/monitoring.md says what to do about each.
 groups:
   - name: wavetank
     rules:

@@ -1,5 +1,5 @@
 /**
- * Our own form of a history in JSON: one object for each operation, with both its times. `README.md` beside this file is its
+ * Our own form of a history in JSON: one object for each operation, with both its times. `sim/docs/history-files.md` is its
  * definition.
  */
 import { fieldOf, integerOf, nameOf, showForm, wordOf, type Form } from './form.js';

@@ -1,4 +1,4 @@
-/** The ready workloads. `../README.md` is their guide. */
+/** The ready workloads. `sim/docs/workloads.md` is their guide. */
 
 import { broadcast } from './broadcast.js';
 import { counter } from './counter.js';

@@ -1,4 +1,4 @@
-/** The examples of core/script/README.md give what they say, and its lists are complete. */
+/** The examples of runtime-node/docs/scripts.md give what they say, and its lists are complete. */
 
 import { readdirSync, readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
@@ -9,7 +9,7 @@ import { STATEMENT_KEYWORDS } from '../../../core/script/token.js';
 import { problemIn, resultOf } from './support/run.js';
 
 const FOLDER = fileURLToPath(new URL('../../../core/script/', import.meta.url));
-const GUIDE = readFileSync(`${FOLDER}README.md`, 'utf8');
+const GUIDE = readFileSync(new URL('../../../runtime-node/docs/scripts.md', import.meta.url), 'utf8');
 
 const examples = [...GUIDE.matchAll(/```wavetank\n(.*?)# gives: (.*?)\n```/gs)].map(
   ([, script = '', gives = '']) => ({ script, gives }),
@@ -42,13 +42,12 @@ test.each([...STATEMENT_KEYWORDS, ...OPTION_NAMES])('the guide names %s', (word)
 });
 
 test.each(readdirSync(FOLDER).filter((name) => name.endsWith('.ts') && name !== 'index.ts'))(
-  'the guide says where %s belongs, and it is not long',
+  '%s says at its top what it is for, and is not long',
   (file) => {
-    const named =
-      GUIDE.includes(`\`${file}\``) || (file.startsWith('functions-') && GUIDE.includes('`functions-*.ts`'));
+    const source = readFileSync(FOLDER + file, 'utf8');
 
-    expect(named || ['failure.ts', 'function-inputs.ts'].includes(file)).toBe(true);
-    expect(readFileSync(FOLDER + file, 'utf8').split('\n').length).toBeLessThan(300);
+    expect(source).toMatch(/^\/\*\*/);
+    expect(source.split('\n').length).toBeLessThan(300);
   },
 );
 

@@ -44,10 +44,8 @@ describe.each(FILES)('%s', (file) => {
     expect(text).toMatch(/^# [A-Z]/);
   });
 
-  it('is named in the list', () => {
-    const [folder = '', script = ''] = file.replace('.script', '').split('/');
-
-    expect(textOf('README.md')).toMatch(new RegExp(`^\\| \`${folder}/\` .*\`${script}\``, 'm'));
+  it('is on the page of recipes', () => {
+    expect(textOf('../../../runtime-node/docs/recipes.md')).toContain(`wavetank run ${file}`);
   });
 });
 

@@ -14,7 +14,7 @@ import type { WavetankClient } from '../../../runtime-node/client/index.js';
 import { startEmbedded } from '../../../runtime-node/embedded/index.js';
 
 const FOLDER = join(import.meta.dirname, '../../../core/script/recipes');
-const PAGE = readFileSync(join(FOLDER, 'README.md'), 'utf8');
+const PAGE = readFileSync(join(import.meta.dirname, '../../../runtime-node/docs/recipes.md'), 'utf8');
 
 interface Shown {
   readonly command: string;

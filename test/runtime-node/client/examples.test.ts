@@ -1,4 +1,4 @@
-/** The examples of docstrings and of READMEs are run, and say what stands behind their `//=>`. */
+/** The examples of docstrings and of the client's pages are run, and say what stands behind their `//=>`. */
 
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -18,7 +18,7 @@ interface Example {
 
 const ROOT = join(import.meta.dirname, '../../..');
 const FOLDERS = ['runtime-node/client', 'runtime-node/embedded'];
-const GUIDES = ['README.md', 'runtime-node/client/README.md'];
+const GUIDES = ['runtime-node/docs/client.md', 'runtime-node/docs/transactions.md'];
 
 function examplesOf(): readonly Example[] {
   const sources = FOLDERS.flatMap((folder) =>

@@ -23,7 +23,7 @@ const MAIN = join(ROOT, 'dist/runtime-node/cli/main.js');
 const NAMESPACE = 'wavetank';
 const run = promisify(execFile);
 const folder = mkdtempSync(join(tmpdir(), 'wavetank-pods-'));
-const guide = textOf('README.md');
+const guide = textOf('../docs/deployment.md') + textOf('../docs/monitoring.md');
 const set = manifests().find(({ kind }) => kind === 'StatefulSet');
 const ids = Array.from({ length: set.spec.replicas }, (_, i) => set.spec.ordinals.start + i);
 const secrets = new Map<string, { files: string[]; literals: Record<string, string> }>();

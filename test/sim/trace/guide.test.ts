@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { nodeSubject, parseCondition } from '../../../sim/index.js';
 
-const guide = readFileSync(new URL('../../../sim/trace/README.md', import.meta.url), 'utf8');
+const guide = readFileSync(new URL('../../../sim/docs/traces.md', import.meta.url), 'utf8');
 const table = /^\| Condition .*\n\| -.*\n((?:\|.*\n)+)/m.exec(guide)?.[1] ?? '';
 const conditions = [...table.matchAll(/^\| `([^`]+)`/gm)].map(([, condition]) => condition as string);
 

@@ -10,7 +10,30 @@
  *     1 becomes precandidate in term 0
  *     1 sends to 2, 3: PreVoteRequest term 1, last 0 of term 0
  *
- * The test compares, or records anew; the README in `scenarios/` has the commands and says how.
+ * No disk, clock or link acts without a command. The test compares the results with the file. With `WAVETANK_REWRITE=1` it
+ * records them anew; then review the difference as you would review code. A scenario that breaks a safety property cannot be recorded.
+ *
+ *     nodes 3                      start the voters 1 to 3 with empty disks
+ *     joining 4                    also start node 4, which knows no members
+ *     node 2 term 7 log 1 1 4      node 2 starts with this term and these terms in its log
+ *     campaign 1                   time passes until the election timeout of node 1
+ *     beat 1                       time passes until leader 1 sends heartbeats
+ *     wait 500                     milliseconds pass, and no timer fires
+ *     propose 1 x y                a client proposes these payloads at node 1
+ *     read 1 7                     a client asks node 1 for a read index, under the number 7
+ *     members 1 1 2 3 learners 4   ask node 1 for the voters 1, 2, 3 and the learner 4
+ *     transfer 1 2                 ask node 1 to hand its leadership to node 2
+ *     deliver 1->2 [n]             all messages on the link arrive, or the first n
+ *     drop 1->2 [n]                all messages on the link are lost, or the first n
+ *     repeat 1->2 [n]              the first or n-th message on the link is queued again
+ *     durable 1 [n]                all writes of node 1 become durable, or those up to number n
+ *     settle                       deliver and write until nothing is left; print only roles, members, commits and reads
+ *     cut 3, cut 1->2              lose all messages of a node or a link, until `heal`
+ *     crash 1                      restart node 1 from its disk
+ *     compact 1 4 [keep 2]         node 1 takes a snapshot at index 4, and keeps 2 entries before it
+ *     status                       print roles, terms, commit indexes and logs (`1c` is a configuration of term 1)
+ *     configs                      print the members as each node knows them
+ *     progress 1                   print what leader 1 knows of its followers
  */
 
 import type { NodeId } from '../../../../core/machine/units.js';

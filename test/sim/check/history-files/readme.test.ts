@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { guessFormat, readHistory } from '../../../../sim/check/history-files/read.js';
 
 const readme = readFileSync(
-  new URL('../../../../sim/check/history-files/README.md', import.meta.url),
+  new URL('../../../../sim/docs/history-files.md', import.meta.url),
   'utf8',
 );
 const formats: Readonly<Record<string, string>> = { clojure: 'edn', text: 'log', json: 'json' };

@@ -7,7 +7,7 @@ import { describe, expect, it } from 'vitest';
 import type { AnomalyName, IsolationLevel } from '../../../../sim/check/isolation/anomaly.js';
 import { aborted, during, everyLevel, forbidden, lists, registers, type Line } from './histories.js';
 
-const GUIDE = readFileSync(new URL('../../../../sim/check/history-files/README.md', import.meta.url), 'utf8');
+const GUIDE = readFileSync(new URL('../../../../sim/docs/history-files.md', import.meta.url), 'utf8');
 
 /** What Elle lists for a level, without what it lists for weaker ones. */
 const LISTED: Readonly<Record<IsolationLevel, readonly string[]>> = {

@@ -1,0 +1,38 @@
+import { existsSync, readdirSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { describe, expect, it } from 'vitest';
+
+import { brokenLinksOf, linksOf } from './links.js';
+
+const ROOT = join(import.meta.dirname, '../..');
+const README = join(ROOT, 'README.md');
+const FILES = ['core', 'sim', 'runtime-node', 'test', 'traces'].flatMap((part) =>
+  readdirSync(join(ROOT, part), { recursive: true, encoding: 'utf8' }).map((name) => join(part, name)),
+);
+const PAGES = FILES.filter((file) => file.endsWith('.md'));
+
+describe('the manual', () => {
+  it.each(['README.md', ...PAGES])('has no broken link in %s', (page) => {
+    expect(brokenLinksOf(join(ROOT, page))).toEqual([]);
+  });
+
+  it('has a link to every page in the README', () => {
+    const linked = new Set(linksOf(README).map(({ target }) => target));
+
+    expect(PAGES.length).toBeGreaterThan(30);
+    expect(PAGES.filter((page) => !linked.has(join(ROOT, page)))).toEqual([]);
+  });
+
+  it('has no page between the source files', () => {
+    expect(PAGES.filter((page) => !/^(\w[\w-]*\/docs|test|traces)\//.test(page))).toEqual([]);
+  });
+
+  it('has every page that source files, help texts and manifests name', () => {
+    const named = FILES.filter((file) => /\.(tsx?|yaml)$/.test(file)).flatMap(
+      (file) => readFileSync(join(ROOT, file), 'utf8').match(/\b(core|sim|runtime-node)\/[\w/-]+\.md\b/g) ?? [],
+    );
+
+    expect(named.length).toBeGreaterThan(0);
+    expect(named.filter((page) => !existsSync(join(ROOT, page)))).toEqual([]);
+  });
+});
