@@ -11,19 +11,19 @@ export const NODE_TUNING = {
   heartbeatIntervalMs: {
     default: 100,
     least: 1,
-    about: 'A leader sends heartbeats to its followers this often.',
+    about: 'Time between the heartbeats that a leader sends to its followers.',
   },
   electionTimeoutMs: {
     default: 600,
     least: 1,
     about:
-      'A follower that has heard nothing for a time drawn from [this, twice this) starts an election. At least twice heartbeatIntervalMs.',
+      'Shortest time without a leader after which a follower starts an election. Each wait is random, up to twice this time. At least twice heartbeatIntervalMs.',
   },
   leaseMs: {
     default: 600,
     least: 0,
     about:
-      'For so long at least a voter that heard from its leader helps nobody else to an election, so a leader may answer reads by lease for nearly as long without asking. The same on every node, and at most electionTimeoutMs; 0 for no leases: then reads by lease are confirmed like all others.',
+      'Time for which a voter supports no election after it has heard from its leader. The leader answers lease reads alone for nearly this long. The same on every node, and at most electionTimeoutMs. With 0, lease reads are confirmed by a majority.',
   },
   maxClockDriftPercent: {
     default: 1,
@@ -31,98 +31,98 @@ export const NODE_TUNING = {
     // With clocks that may be wronger than this, next to nothing would be left of a lease.
     most: 90,
     about:
-      'No monotonic clock of the cluster, or of a client that holds a lock, runs faster or slower than true time by more than this percentage. Leases of locks and times to live last longer by what two clocks may drift apart meanwhile; reads by lease may be stale if one drifts further.',
+      'Assumed limit on how fast or slow the monotonic clock of a node or of a lock holder runs. Locks and times to live last longer by the possible drift. Lease reads may be stale if a clock drifts more.',
   },
   maxClockErrorMs: {
     default: 500,
     least: 1,
     about:
-      'A node goes by its own wall clock while that is no further than this from what the clocks of a majority show, and by theirs otherwise. So timestamps are never further ahead than this.',
+      'Largest difference from the wall clocks of a majority at which a node uses its own wall clock. Beyond it, the node uses the time of the majority.',
   },
   quiesceAfterMs: {
     default: 1_500,
     least: 0,
     about:
-      'A group to which nothing has happened for so long becomes quiescent: it sends no heartbeats and has no timers until it is woken. 0 for never.',
+      'Idle time after which a partition becomes quiescent: it sends no heartbeats and has no timers until it is used again. 0 for never.',
   },
   maxAppendBytes: {
     default: 1 << 20,
     least: 1,
-    about: 'Entries of one append message, together, unless a single one is larger.',
+    about: 'Bytes of log entries in one append message. A larger entry is sent alone.',
   },
   maxInflightAppends: {
     default: 16,
     least: 1,
-    about: 'Append messages to one follower that may be unanswered at a time.',
+    about: 'Unanswered append messages from a leader to one follower.',
   },
   maxInflightBytes: {
     default: 16 << 20,
     least: 1,
-    about: 'Payload bytes of those messages, together; a single message may have more.',
+    about: 'Payload bytes of all unanswered append messages from a leader to one follower. A single message may be larger.',
   },
   maxUncommittedBytes: {
     default: 64 << 20,
     least: 1,
     about:
-      'Proposals of one group that may be uncommitted at a time; beyond it a client is told to try again.',
+      'Bytes of uncommitted proposals in one partition. Beyond it, clients are told to retry.',
   },
   maxPromotionLag: {
     default: 1_000,
     least: 0,
-    about: 'A learner becomes a voter only when it lacks no more than this many entries of its group.',
+    about: 'Log entries that a learner may lack when it becomes a voter.',
   },
   snapshotEveryEntries: {
     default: 10_000,
     least: 1,
     about:
-      'A partition takes a checkpoint (a snapshot of its own state) after this many applied entries at the earliest …',
+      'Applied log entries that a partition needs for its next checkpoint, which is a snapshot on its own disk. snapshotPercentOfRecords must be reached too.',
   },
   snapshotPercentOfRecords: {
     // Of records that are all new there are more than entries, by those of the retry table: 100 would be never.
     default: 25,
     least: 0,
     about:
-      '… and when they are this many percent of the records (keys, locks, sequences and retries) that the snapshot will hold, so that the work of writing it stays in proportion to the work that led to it.',
+      'Applied log entries that a partition needs for its next checkpoint, as a percentage of its keys, locks, sequences and retry records. This keeps the cost of checkpoints proportional to the writes. snapshotEveryEntries must be reached too.',
   },
   keepEntries: {
     default: 1_000,
     least: 0,
-    about: 'Entries kept behind a snapshot, for followers that are only a little behind.',
+    about: 'Log entries that stay behind a snapshot, for followers that lag a little.',
   },
   maxKeepEntries: {
     default: 50_000,
     least: 0,
     about:
-      'A leader keeps more of the log for followers that still read it, or that are being sent an older snapshot: so many entries behind its snapshot at most …',
+      'Most log entries that a leader keeps behind its snapshot for followers that still read them or receive an older snapshot.',
   },
   maxKeepBytes: {
     default: 64 << 20,
     least: 0,
-    about: '… and never more payload bytes than this, whoever needs them.',
+    about: 'Most payload bytes of the log entries that a replica keeps behind its snapshot, even if a follower needs more.',
   },
   persistentRevisionRetentionCount: {
     default: 0,
     least: 0,
     about:
-      'Of a persistent key so many of its newest revisions are kept at least, and not many more; the newest 16 always are, until the key is deleted or expires. 0 for all of them.',
+      'Newest revisions of a persistent key that retention keeps. The newest 16 always stay until the key is deleted or expires. 0 for no limit by count.',
   },
   persistentRevisionRetentionAgeMs: {
     default: 0,
     least: 0,
     about:
-      'A revision of a persistent key that was superseded so long ago may go. 0 for never. What a hold protects stays, whatever these two say.',
+      'Time for which retention keeps a revision of a persistent key after it is superseded. Revisions that a hold protects stay longer. 0 for no limit by age.',
   },
   persistentRevisionCleanupMs: {
     default: 300_000,
     least: 1,
     about:
-      'A leader looks this often for archived revisions and dead entries that are no longer retained. A dead entry stays at least so long.',
+      'Time between the passes in which a leader removes old revisions and dead entries. A dead entry stays at least this long.',
   },
   removeDeadEntriesAfterMs: {
     default: 0,
     least: 0,
     about:
-      'A deleted or expired key and a free lock are removed completely after this time, unless a hold or persistentRevisionRetentionAgeMs keeps them. New keys and locks then begin above all removed revisions and fencing tokens. 0 for never.',
+      'Time after which a deleted or expired key and a free lock are removed completely, unless a hold or persistentRevisionRetentionAgeMs keeps them. New keys and locks then begin above all removed revisions and fencing tokens. 0 for never.',
   },
   hotRevisions: {
     default: 1,
@@ -135,371 +135,371 @@ export const NODE_TUNING = {
     default: 512 << 20,
     least: 0,
     about:
-      'Estimated memory for keys with their small values, locks and sequences, in all partitions of a node; the rest is on the disk. Leases, ephemeral entries and references to pages take up to three quarters of it. A server lowers the default to fit its memory limit.',
+      'Estimated memory of a node for keys with small values, locks and sequences. The rest is on the disk. Leases, ephemeral entries and page references take up to three quarters of it. A server lowers the default to fit its memory limit.',
   },
   separateValuesFrom: {
     default: 512,
     least: 1,
     about:
-      'Values of at least this many bytes are separated from their keys: memory holds those that were used last, the disk all of them.',
+      'Size in bytes from which a value is stored apart from its key. The disk has all separated values, and memory has the recently used ones.',
   },
   maxValueBytesInMemory: {
     default: 256 << 20,
     least: 0,
     about:
-      'Bytes of such values that a node keeps in memory, in all its partitions. More only for as long as they are on their way to the disk.',
+      'Memory of a node for separated values and archived revisions. Values that are not yet on the disk may exceed it. A server lowers the default to fit its memory limit.',
   },
   maxValueReads: {
     default: 1_024,
     least: 1,
     about:
-      'Reads of clients that may wait on a node for values from its disk at a time; beyond it a client is told to try again.',
+      'Reads that may wait on a node for values from its disk. Beyond it, clients are told to retry.',
   },
   snapshotEveryValueBytes: {
     default: 8 << 20,
     least: 1,
     about:
-      'A partition also takes a checkpoint when this many bytes of such values were applied since the last one, if that is no less than its records take: the log, which is in memory, has them too until then.',
+      'Bytes of separated values after which a partition takes a checkpoint, unless the checkpoint would be larger. Until then the log keeps these values in memory.',
   },
   snapshotChunkBytes: {
     default: 256 << 10,
     least: 1,
     about:
-      'Snapshots are written and sent in chunks of about this many bytes, unless a single key or retry record is larger. The work of one step for a snapshot is that of a chunk.',
+      'Approximate size of the chunks in which snapshots are written and sent. One step handles one chunk. A larger key or retry record is a chunk by itself.',
   },
   maxInflightChunks: {
     default: 4,
     least: 1,
-    about: 'Chunks of one snapshot that may be on their way, unanswered, at a time.',
+    about: 'Unanswered chunks of one snapshot that a leader sends.',
   },
   maxSnapshotsSending: {
     default: 2,
     least: 1,
-    about: 'Snapshots that a node sends at a time, in all its groups.',
+    about: 'Snapshots that a node sends at the same time.',
   },
-  maxSnapshotsReceiving: { default: 2, least: 1, about: 'Snapshots that a node receives at a time.' },
+  maxSnapshotsReceiving: { default: 2, least: 1, about: 'Snapshots that a node receives at the same time.' },
   maxSnapshotsWriting: {
     default: 2,
     least: 1,
-    about: 'Checkpoints that the background writer of a node writes at a time.',
+    about: 'Checkpoints that a node writes at the same time.',
   },
   minFreeDiskBytes: {
     default: DEFAULT_MIN_FREE_DISK_BYTES,
     least: 0,
     about:
-      'While the disk of a leader has less room than this, new writes are refused; reads, deletes, releases and extensions go on. It must last for those. 0 for never; without effect on a disk that is smaller than four times this.',
+      'Free disk space below which a leader refuses new writes. Reads, deletes, releases and extensions go on, and need this space. No effect on a disk of less than four times this size. 0 for no limit.',
   },
   diskStallMs: {
     default: 10_000,
     least: 0,
     about:
-      'A disk has stalled when it ends none of its writes, or none of its reads, for this long. The node then hands over what it leads and is not ready, until the disk answers. 0 for never.',
+      'Time without a completed write, or without a completed read, after which a busy disk counts as stalled. The node then hands over its partitions, and is not ready until the disk answers. 0 for never.',
   },
   requestTimeoutMs: {
     default: DEFAULT_REQUEST_TIMEOUT_MS,
     least: 1,
-    about: "How long a client's request may wait, elections included, before it is told to try again.",
+    about: 'Longest wait of a request, elections included. Then the client is told to retry.',
   },
   forwardTimeoutMs: {
     default: 1_000,
     least: 1,
-    about: 'How long a forwarded request waits for its answer before it is sent again.',
+    about: 'Time after which a node sends a request again that it has forwarded to a leader without an answer.',
   },
   retryWindow: {
     default: RETRY_WINDOW,
     least: 1,
     about:
-      'How many of the newest writes of a partition are remembered, so that a repeated request is not executed twice. The same on every node.',
+      'Newest writes that a partition remembers, so that a repeated request takes effect only once. The same on every node.',
   },
   maxRequests: {
     default: 100_000,
     least: 1,
     about:
-      'Requests of clients that a node has under way at a time; beyond it a client is told to try again.',
+      'Unanswered requests inside a node, including those of its scripts and transactions. Beyond it, clients are told to retry.',
   },
   maxAdminRequests: {
     default: 1_000,
     least: 1,
     about:
-      'Administrative requests that a node has under way at a time; beyond it a client is told to try again.',
+      'Unanswered administrative requests on a node. Beyond it, clients are told to retry.',
   },
   maxOpenReads: {
     default: 65_536,
     least: 1,
     about:
-      'Reads, and whatever else waits for a leader to be confirmed or for keys from the disk, that a node holds at a time; beyond it a client is told to try again.',
+      'Operations that may wait on a node for the confirmation of a leader or for keys from the disk. Beyond it, clients are told to retry.',
   },
   expirySweepMs: {
     default: 1_000,
     least: 0,
     about:
-      'A leader looks this often for keys and locks that have expired and that nobody asks for. 0 for never: they then stay until they are asked for, and leaders write no ticks, so leases begin again with each leader.',
+      'Time between the passes in which a leader removes expired keys and locks. With 0, they stay until a request touches them, and each new leader starts all leases again.',
   },
   sequenceBlockSize: {
     default: 1_000,
     least: 1,
     most: 2_147_483_647,
     about:
-      'How many values of a sequence its leader reserves at a time, where the sequence itself does not say. 1 for one write for each value, without gaps.',
+      'Values of a sequence that its leader reserves with one write, unless the sequence has its own block size. With 1 there are no gaps.',
   },
   maxWaitingReservations: {
     default: 1_024,
     least: 1,
     about:
-      'Reservations of one sequence that may wait for its next block at a time; beyond it a client is told to try again.',
+      'Requests that may wait for the next block of one sequence. Beyond it, clients are told to retry.',
   },
   maxWaitingHolds: {
     default: 10_000,
     least: 1,
     about:
-      'Acquisitions of snapshot holds that may wait for the partitions at a time; beyond it a client is told to try again.',
+      'Acquisitions of snapshot holds that may wait for the partitions. Beyond it, clients are told to retry.',
   },
   maxEntityMessages: {
     default: 4_096,
     least: 1,
-    about: 'Messages that may wait for one entity at a time; beyond it a client is told to try again.',
+    about: 'Messages that may wait for one entity. Beyond it, clients are told to retry.',
   },
   entityTimeLimitMs: {
     default: 100,
     least: 1,
     most: 60_000,
     about:
-      'The handler of an entity is interrupted when it has computed for so long. The node does nothing else meanwhile, so keep it well below electionTimeoutMs.',
+      'Time after which the handler of an entity is interrupted. The node does nothing else meanwhile, so keep it well below electionTimeoutMs.',
   },
   maxBlockedOperations: {
     default: 4_096,
     least: 1,
     about:
-      'Operations on one partition that may wait for write intents of prepared transactions at a time; beyond it a client is told to try again.',
+      'Operations that may wait in one partition for the write intents of prepared transactions. Beyond it, clients are told to retry.',
   },
   intentGraceMs: {
     default: 5_000,
     least: 1,
     about:
-      'Write intents may stay unresolved for this long. Then the leader of their partition aborts the transaction if it is undecided, and settles it if it is committed.',
+      'Time for which a write intent may stay unresolved. Then the leader of its partition aborts the transaction if it is undecided, and settles it if it is committed.',
   },
   shortCommits: {
     default: 1,
     least: 0,
     most: 1,
     about:
-      'With 1 the last prepare of a transaction carries its decision where it can, and scripts that only set keys first try without locks. With 0 every step has a log entry of its own.',
+      'With 1, the last prepare of a transaction carries its decision where possible, and scripts that only set keys first run without locks. With 0, every step of a commit has its own log entry.',
   },
   detectLostLocks: {
     default: 1,
     least: 0,
     most: 1,
     about:
-      'With 1 a transaction that has lost a lock in a change of leader is aborted at its commit. With 0 it commits if all that it has read is unchanged.',
+      'With 1, a transaction that has lost a lock in a change of leader is aborted at its commit. With 0, it commits if all that it has read is unchanged.',
   },
   transactionOriginTags: {
     default: 0,
     least: 0,
     most: 1,
     about:
-      'With 1 the origin label of a transaction that begins on this node is stored with its writes, for watch events. With 0 it is ignored.',
+      'With 1, the origin label of a transaction that begins on this node is stored with its writes, for watch events. With 0, the label is ignored.',
   },
   maxUnsettledTransactions: {
     default: 16_384,
     least: 1,
     about:
-      'Transactions that may be prepared in a partition, or have a record there, and are not settled everywhere; beyond it those that come to prepare are aborted.',
+      'Transactions that may be prepared or recorded in one partition before they are settled everywhere. Beyond it, a transaction is aborted when it prepares.',
   },
   maxSessions: {
     default: 100_000,
     least: 1,
     about:
-      'Sessions that a node has at a time, those that are about to end included; beyond it a client is told to try again.',
+      'Transaction sessions on a node, including those that are ending. Beyond it, clients are told to retry.',
   },
   maxScripts: {
     default: 10_000,
     least: 1,
-    about: 'Scripts that a node runs at a time; beyond it a client is told to try again.',
+    about: 'Scripts that a node runs at the same time. Beyond it, clients are told to retry.',
   },
   maxConcurrentSessions: {
     default: 0,
     least: 0,
     about:
-      'Transactions of sessions that a node has under way at a time; more wait to be admitted. 0 for any number.',
+      'Interactive transactions that a node admits at the same time. Further ones wait. 0 for no limit.',
   },
   maxConcurrentScripts: {
     default: 0,
     least: 0,
     about:
-      'The same of scripts that are transactions; a script that is a single command always runs. 0 for any number.',
+      'Script transactions that a node admits at the same time. Further ones wait, but a script of one statement always runs. 0 for no limit.',
   },
   maxTransactionMutations: {
     default: 0,
     least: 0,
     about:
-      'Keys that one transaction may write, and locks that it may hold. Beyond it a session gets code 113 and stays open; a script is aborted. 0 for no such limit.',
+      'Keys that one transaction may write, and locks that it may hold. Beyond it, a session gets code 113 and stays open, and a script is aborted. 0 for no limit.',
   },
   maxHolds: {
     default: MAX_HOLDS,
     least: 1,
     most: MAX_HOLDS,
-    about: 'Snapshot holds in the cluster. One more is refused with code 112.',
+    about: 'Snapshot holds in the cluster. A further one is refused with code 112.',
   },
   maxHoldsPerHolder: {
     default: 0,
     least: 0,
-    about: 'Snapshot holds of one holder. One more is refused with code 112. 0 for no such limit.',
+    about: 'Snapshot holds of one holder. A further one is refused with code 112. 0 for no limit.',
   },
   reservedSlots: {
     default: 0,
     least: 0,
     about:
-      'So many places of either kind are kept for transactions of the priorities high and critical. Less than the number of places.',
+      'Places of maxConcurrentSessions and of maxConcurrentScripts that only transactions with the priority high or critical may take. It must be less than those limits.',
   },
   priorityAgingMs: {
     default: 1_000,
     least: 0,
-    about: 'Waiting for so long to be admitted counts as one priority more, up to high; 0 for never.',
+    about: 'Wait for admission that raises the priority of a transaction by one level, up to high. 0 for never.',
   },
   maxQueuedAdmissions: {
     default: 4_096,
     least: 0,
-    about: 'Transactions of either kind that may wait to be admitted; beyond it a client is refused.',
+    about: 'Interactive transactions, and likewise scripts, that may wait for admission on a node. Further ones are refused.',
   },
   placementIntervalMs: {
     default: 500,
     least: 0,
-    about: 'Leaderships move to their preferred nodes this often, some at a time; 0 for never.',
+    about: 'Time between the rounds in which a node hands leaderships over to their preferred nodes. 0 for never.',
   },
   placementSettleMs: {
     default: 5_000,
     least: 0,
-    about: '… and those only that have led for so long, with the same members.',
+    about: 'Time for which a leader must have led with the same members before it hands over to the preferred node of its partition.',
   },
   placementTransfers: {
     default: 16,
     least: 1,
-    about: 'Leaders that a node hands over in one such interval, at most.',
+    about: 'Most leaderships that a node hands over to preferred nodes within placementIntervalMs.',
   },
   rangeSplitThreshold: {
     default: 1_000,
     least: 0,
-    about: 'A range of a registered key space is split when it has this many keys; 0 for never.',
+    about: 'Keys at which a range of a registered key space is split. 0 for never.',
   },
   rangeSplitMinRangeSize: {
     default: 10,
     least: 1,
-    about: 'An automatic split leaves at least this many keys in each half.',
+    about: 'Fewest keys that an automatic split leaves in each half of a range.',
   },
   rangeMergeMinSize: {
     default: 10,
     least: 0,
     about:
-      'Two adjacent ranges are merged when each has fewer keys than this, and neither is busy; 0 for never. An automatic merge also needs each below half of rangeSplitThreshold.',
+      'Two adjacent ranges are merged when each has fewer keys than this and neither is busy. An automatic merge also needs each below half of rangeSplitThreshold. 0 for never.',
   },
   rangeCollectionIntervalMs: {
     default: 60_000,
     least: 0,
-    about: 'The sizes of all ranges are checked this often; 0 for never.',
+    about: 'Time between the checks of the sizes of all ranges, for splits and merges. 0 for never.',
   },
   rangeSplitSettleWindowMs: {
     default: 10_000,
     least: 0,
-    about: 'After a split or a merge, a range is not split or merged automatically for so long.',
+    about: 'Time after a split or merge in which a range is not split or merged automatically.',
   },
   rangeSplitLoadThreshold: {
     default: 0,
     least: 0,
     about:
-      'A range is split when it takes this many writes a second for rangeSplitLoadWindowMs; 0 for never.',
+      'Writes per second at which a range is split, if they last for rangeSplitLoadWindowMs. 0 for never.',
   },
   rangeSplitLoadMinQueueDepth: {
     default: 8,
     least: 0,
-    about: 'A split by load also needs this many entries that wait in the log of the partition.',
+    about: 'Log entries that must be waiting in a partition before its range is split because of load.',
   },
   rangeSplitLoadWindowMs: {
     default: 15_000,
     least: 1,
-    about: 'A split by load needs the load for so long without a break.',
+    about: 'Time for which a range must stay at rangeSplitLoadThreshold or above before it is split.',
   },
   rangeSplitLoadPollIntervalMs: {
     default: 5_000,
     least: 1,
-    about: 'The load of all ranges is checked this often, if rangeSplitLoadThreshold is set.',
+    about: 'Time between the checks of the load of all ranges, if rangeSplitLoadThreshold is set.',
   },
   rangeMoveSettleTimeoutMs: {
     default: 10_000,
     least: 0,
     about:
-      'A split or a merge waits so long for prepared transactions in the frozen range, and is undone then.',
+      'Longest wait of a split or merge for prepared transactions in the frozen range. Then it is undone.',
   },
   rangeMoveQuiesceTtlMs: {
     default: 30_000,
     least: 1,
-    about: 'A split or a merge is undone when it has made no progress for so long.',
+    about: 'Time without progress after which a split or merge is undone.',
   },
   rangeMoveBatchKeys: {
     default: 1_024,
     least: 1,
-    about: 'Keys that a split or a merge copies or deletes with one log entry.',
+    about: 'Keys that a split or merge copies or deletes with one log entry.',
   },
   rangeCommandTimeoutMs: {
     default: 30_000,
     least: 1,
-    about: 'A command about ranges is answered after this time at the latest. What it began continues.',
+    about: 'Longest wait for the answer to a command about ranges. A split or merge that it began continues.',
   },
   rangeRetireAfterMs: {
     default: 30_000,
     least: 0,
-    about: 'A partition that a merge has emptied stays for so long, to answer late requests.',
+    about: 'Time for which a partition stays after a merge has emptied it, to answer late requests.',
   },
   rangeMaxRangesPerKeySpace: {
     default: 0,
     least: 0,
-    about: 'No split gives a key space more ranges than this; 0 for no limit.',
+    about: 'Most ranges that splits may give one key space. 0 for no limit.',
   },
   maxPartitions: {
     default: 0,
     least: 0,
-    about: 'No split gives the cluster more data partitions than this; 0 for no limit.',
+    about: 'Most data partitions that splits may give the cluster. 0 for no limit.',
   },
   replicationFactor: {
     default: 0,
     least: 0,
-    about: 'The voters of each data partition; 0 for all voters of the cluster. The same on every node.',
+    about: 'Voters of each data partition, unless the partition has its own factor. 0 for all voters of the cluster. The same on every node.',
   },
   placementRebalancer: {
     default: 0,
     least: 0,
     most: 1,
-    about: '1: replicas are rebuilt, trimmed and evened out automatically. 0: they move only on command.',
+    about: 'With 1, lost replicas are rebuilt, extra ones are removed, and all are balanced over the nodes. With 0, replicas move only on command.',
   },
   rebalanceIntervalMs: {
     default: 5_000,
     least: 1,
-    about: 'The rebalancer plans moves this often.',
+    about: 'Time between the plans of the rebalancer. The end of a move also starts a plan. A partition that has moved is not balanced for two intervals.',
   },
   deadNodeAfterMs: {
     default: 30_000,
     least: 1,
-    about: 'The rebalancer rebuilds the replicas of a node that has been silent for so long.',
+    about: 'Silence of a node after which the rebalancer rebuilds its replicas elsewhere. A new leader of the meta partition counts from the start of its term.',
   },
   drainTimeoutMs: {
     default: 120_000,
     least: 1,
-    about: 'A leaving node waits so long for its replicas to move.',
+    about: 'Longest wait of a leaving node for its replicas to move. Then it gets replicas again, unless its removal is requested again.',
   },
   leaderBalancer: {
     default: 0,
     least: 0,
     most: 1,
-    about: '1: leaders are moved to even out the load of the nodes. 0: only their number is evened out.',
+    about: 'With 1, leaders move to balance the write load of the nodes, which splits by load need. With 0, only the number of leaders is balanced.',
   },
   loadReportIntervalMs: {
     default: 1_000,
     least: 1,
-    about: 'Where there is a partition map, each node reports its load to the leader of group 0 this often.',
+    about: 'Time between the reports of size and load that each node sends to the leader of the meta partition, if the cluster has a partition map.',
   },
   maxReplicaMoves: {
     default: 4,
     least: 1,
-    about: 'The rebalancer begins at most so many moves of replicas at a time.',
+    about: 'Most moves of replicas that the rebalancer begins in one plan.',
   },
 } as const satisfies Readonly<Record<string, Tunable>>;
 

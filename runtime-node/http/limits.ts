@@ -11,122 +11,122 @@ export const CLIENT_LIMITS = {
     default: 10_000,
     least: 1,
     about:
-      'Connections of clients that a node keeps at a time, fewer where its file descriptors do not suffice (ulimit -n). One more takes the place of the connection that has been idle for longest; if none is idle, it is refused.',
+      'Client connections of a node, or fewer if its file descriptors (ulimit -n) do not suffice. A further one replaces the connection that has been idle longest. If none is idle, it is refused with status 503.',
   },
   maxRequestsPerConnection: {
     default: 1_024,
     least: 1,
     about:
-      'Requests that one connection may have under way at a time: calls and requests of batch streams in gRPC, which wait beyond it; pipelined requests in HTTP/1.1, which are refused with status 429.',
+      'Unanswered requests on one client connection. Beyond it, gRPC requests wait, and pipelined HTTP/1.1 requests get status 429.',
   },
   maxRequestsUnderWay: {
     default: 2_048,
     least: 1,
     about:
-      'Requests that a node works on at a time, the rows of batches aside; beyond it a client is told to try again.',
+      'REST and gRPC requests that a node works on at the same time, without the rows of batches. Beyond it, clients are told to retry.',
   },
   maxBatchRowsUnderWay: {
     // With 512, single requests waited six times as long, and no more rows were written in a second.
     default: 128,
     least: 1,
     about:
-      'Rows of batches that a node works on at a time. Batches take turns, so that single requests and other batches are served in between.',
+      'Rows of batches that a node works on at the same time. Batches take turns, so that other requests are served in between.',
   },
   maxBatchRowsWaiting: {
     default: 200_000,
     least: 0,
     about:
-      'Rows of batches that may wait for their turn on a node. A batch that comes when there are more is refused as a whole.',
+      'Rows of batches that may wait for their turn on a node. Beyond it, a new batch is refused as a whole with code 101.',
   },
   maxBodyBytes: {
     default: 192 << 20,
     least: 1_024,
-    about: 'The body of a REST request for many keys. A larger one is refused by its declared length.',
+    about: 'Size of the body of a REST request for many keys. A larger one gets status 413 before it is read.',
   },
   maxDataBodyBytes: {
     default: 4 << 20,
     least: 1,
-    about: 'Bytes of a JSON message to an entity, or to a machine of your own.',
+    about: 'Size of a JSON message to an entity or to a machine of your own. A larger one gets status 413.',
   },
   maxSingleBodyBytes: {
     // One value of the largest size (64 MiB) in base64, and 2 MiB for the rest.
     default: Math.ceil((64 << 20) / 3) * 4 + (2 << 20),
     least: 1_024,
     about:
-      'The same of every other REST request. The default has room for one value of the largest size; a value and a compareValue share it.',
+      'Size of the body of a REST request that is not for many keys. A larger one gets status 413. The default has room for one value of 64 MiB, which a value and its compareValue share.',
   },
   maxReceivingBytes: {
     default: 256 << 20,
     least: 1_024,
     about:
-      'Bytes of REST requests that a node has received and not answered, together. Beyond it the slowest sender is refused.',
+      'Bytes of all REST requests that a node has received and not answered. Beyond it, the slowest sender is refused.',
   },
   maxParsedBytes: {
     default: 1 << 30,
     least: 64 << 10,
     about:
-      'Memory of parsed requests on a node, by REST and gRPC together. It is estimated before parsing: 1,024 bytes for a row and 64 for a field. A request that needs more is refused, and one that finds no room is to be retried. At most a fifth of the memory limit.',
+      'Memory of a node for parsed REST and gRPC requests, estimated as 1,024 bytes for a row and 64 for a field. A request that cannot fit gets status 413, and one that finds no room now gets 503; in gRPC both get RESOURCE_EXHAUSTED. At most a fifth of the memory limit.',
   },
   maxResponseBytes: {
     default: 64 << 20,
     least: 1_024,
     about:
-      'Keys and values in one answer of many rows. A page of a range ends there and has a cursor; other answers are refused, and say what to ask instead. One value always fits.',
+      'Bytes of keys and values in one answer with many rows. A page of a range ends there and has a cursor. Other answers are refused. One value always fits.',
   },
   maxKeyBytes: {
     default: 0,
     least: 0,
     about:
-      'UTF-8 bytes of a key that is set, and of a key, prefix or bound that a transaction locks. 0 for no such limit.',
+      'UTF-8 bytes of a key that is set, and of a key, prefix or bound that a transaction locks. A longer one gets code 100. 0 for no limit.',
   },
   maxValueBytes: {
     default: 0,
     least: 0,
-    about: 'Bytes of the value, and of the compareValue, of a set. 0 for no such limit.',
+    about: 'Bytes of the value and of the compareValue of a set. A larger one gets code 100. 0 for no limit below 64 MiB.',
   },
   maxBatchItems: {
     default: 0,
     least: 0,
-    about: 'Items of a batch. Nothing of a larger one is done. 0 for no such limit.',
+    about: 'Items of a request that sets, deletes, gets or checks many keys. A larger batch gets code 100, and nothing of it is done. 0 for no limit.',
   },
   maxPageRows: {
     default: 0,
     least: 0,
     about:
-      'Rows of a page of a range. With it, a request for fewer than 0 rows is refused. 0 for no such limit.',
+      'Rows in one page of a range. A full page has a cursor. With this limit, a request for a negative number of rows gets code 100, except for -1 in gRPC. 0 for no limit.',
   },
   maxFrameItems: {
     default: 0,
     least: 0,
     about:
-      'Requests in one frame of a gRPC batch stream. The others are told to try again. 0 for no such limit.',
+      'Requests in one frame of a gRPC batch stream. Further ones get code 101. 0 for no limit.',
   },
   maxScriptBytes: {
     default: 0,
     least: 0,
-    about: 'UTF-8 bytes of a script. 0 for no such limit.',
+    about: 'UTF-8 bytes of a script. A longer one gets code 99. 0 for no limit.',
   },
   maxHoldLeaseMs: {
     default: 0,
     least: 0,
-    about: 'The lease of a snapshot hold. 0 for no such limit.',
+    about: 'Longest lease of a snapshot hold. A longer one gets code 100. 0 for no limit.',
   },
   maxSendingBytes: {
     default: 256 << 20,
     least: 1_024,
     about:
-      'Bytes of large REST answers that clients have not read yet, together. Beyond it the slowest reader is disconnected. The default is at most a fifth of the memory limit, and at least 96 MiB.',
+      'Bytes of all large REST answers that clients have not read yet. Beyond it, the slowest reader is disconnected. The default is at most a fifth of the memory limit, and at least 96 MiB.',
   },
   transferTimeoutMs: {
     default: 30_000,
     least: 10,
     about:
-      'A client that sends less than 64 KiB of a request within this time, or reads less than that of an answer, is disconnected. The wait for an answer does not count.',
+      'Time in which a client must send 64 KiB of a request, or read 64 KiB of an answer. A slower one gets status 408 or is disconnected. The wait for an answer does not count.',
   },
   keepAliveMs: {
     default: 30_000,
     least: 1_000,
-    about: 'A silent connection is probed this often; one whose client has vanished is closed soon after.',
+    about: 'Silence after which a client connection is probed. It is closed soon afterwards if the client has vanished.',
   },
   ...WATCH_SETTINGS,
 } as const satisfies Readonly<Record<string, Tunable>>;

@@ -7,66 +7,66 @@ export const WATCH_SETTINGS = {
     default: 65_536,
     least: 1,
     about:
-      'The highest capacity that a watch may ask for: how many changes may wait for its reader before it lags.',
+      'Highest capacity that a watch may ask for. The capacity is the number of changes that may wait for its reader before the watch lags.',
   },
   watchMaxBufferedBytes: {
     default: 64 << 20,
     least: 1,
     about:
-      'Bytes of changes that may wait for the reader of one watch before it lags. One change always fits.',
+      'Bytes of changes that may wait for the reader of one watch before the watch lags. One change always fits.',
   },
   watchMaxTotalBufferedBytes: {
     default: 256 << 20,
     least: 1,
     about:
-      'The same for all watches of a node together; a change counts once. Beyond it those that are furthest behind lag. At most 1/8 of the memory limit.',
+      'Bytes of changes that may wait for the readers of all watches of a node; a change counts once. Beyond it, the watches that are furthest behind lag. At most 1/8 of the memory limit.',
   },
-  watchMaxPerNode: { default: 65_536, least: 0, about: 'Open watches of a node; 0 for no limit.' },
-  watchMaxPerCall: { default: 1_024, least: 0, about: 'Open watches of one gRPC call; 0 for no limit.' },
+  watchMaxPerNode: { default: 65_536, least: 0, about: 'Open watches of a node. A further one is refused with code 111. 0 for no limit.' },
+  watchMaxPerCall: { default: 1_024, least: 0, about: 'Open watches of one gRPC call. A further one is refused with code 111. 0 for no limit.' },
   watchHistoryBytes: {
     default: 16 << 20,
     least: 0,
     about:
-      'Memory for the recent changes from which watches resume; a change counts as its key, its value and 200 bytes. At most 1/64 of the memory limit.',
+      'Memory for the recent changes from which watches resume, relayed ones included. A change counts as its key, its value and 200 bytes. The oldest are dropped. At most 1/64 of the memory limit.',
   },
   watchHeldHistoryBytes: {
     default: 256 << 20,
     least: 0,
     about:
-      'Further memory for changes under a history hold; beyond it the oldest are dropped although they are held. At most 1/8 of the memory limit.',
+      'Memory for changes under history holds, in addition to watchHistoryBytes. Beyond it, the oldest are dropped although they are held. At most 1/8 of the memory limit.',
   },
   watchProgressMs: {
     default: 1_000,
     least: 1,
     most: 3_600_000,
-    about: 'How often watches report the partitions that have advanced.',
+    about: 'Time between the progress reports in which a watch names the partitions that have advanced.',
   },
   watchIdleTicks: {
     default: 0,
     least: 0,
     most: 1,
     about:
-      '1 makes the watermark of an idle, watched partition follow the clock. That costs a log entry for each report of progress, and the partition is never quiescent.',
+      'With 1, the watermark of an idle, watched partition follows the clock. That costs a log entry for each progress report, and the partition is never quiescent. With 0, the watermark stands still.',
   },
   watchMaxDelayMs: {
     default: 500,
     least: 0,
     most: 60_000,
     about:
-      'After sending to some connections, a node gathers further changes for a millisecond for each of them, but at most for so long.',
+      'Longest time for which a node gathers changes before it sends them to watchers. It waits one millisecond for each connection to which it has just sent.',
   },
   historyHoldMaxLeaseMs: {
     default: 86_400_000,
     least: 0,
     most: 0x7fff_ffff,
-    about: 'The longest lease of a history hold; 0 for no limit.',
+    about: 'Longest lease of a history hold. A longer one gets code 100. 0 for no limit.',
   },
   historyHoldMaxPerHolder: {
     default: 4_096,
     least: 0,
-    about: 'History holds of one holder; 0 for no limit.',
+    about: 'History holds of one holder. A further one is refused with code 110. 0 for no limit.',
   },
-  historyHoldMaxTotal: { default: 65_536, least: 0, about: 'History holds of the cluster; 0 for no limit.' },
+  historyHoldMaxTotal: { default: 65_536, least: 0, about: 'History holds in the cluster. A further one is refused with code 110. Each request about holds reads all of them. 0 for no limit.' },
 } as const satisfies Readonly<Record<string, Tunable>>;
 
 export type WatchSettings = { readonly [Name in keyof typeof WATCH_SETTINGS]: number };

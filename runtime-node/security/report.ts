@@ -58,12 +58,12 @@ export function metricsOf({ ports, certificates, files, refusals, auditFailures 
       ),
       family(
         'wavetank_certificate_expiry_timestamp_seconds',
-        'When the first certificate of a chain expires.',
+        'Time at which the first certificate of a chain expires: client-port, peer-port, client-ca or node-ca.',
         certificates.map(([use, { validTo }]) => ({ labels: { use }, value: Date.parse(validTo) / 1_000 })),
       ),
       family(
         'wavetank_certificate_lifetime_seconds',
-        'For how long that certificate was issued.',
+        'Validity period of the certificate of a chain that expires first.',
         certificates.map(([use, { validFrom, validTo }]) => ({
           labels: { use },
           value: (Date.parse(validTo) - Date.parse(validFrom)) / 1_000,

@@ -56,10 +56,10 @@ function stallFamilies({ silenceMs, isStalled }: Stall): readonly MetricFamily[]
   return [
     gauge(
       'wavetank_disk_wait_seconds',
-      'For how long the disk has had work and ended none.',
+      'Time for which the disk has had work and completed none.',
       silenceMs / 1_000,
     ),
-    gauge('wavetank_disk_stalled', 'Whether that is longer than diskStallMs.', isStalled ? 1 : 0),
+    gauge('wavetank_disk_stalled', 'Whether the disk has completed no work for diskStallMs.', isStalled ? 1 : 0),
   ];
 }
 
@@ -68,11 +68,11 @@ function diskFamilies(
   isLow: boolean,
 ): readonly MetricFamily[] {
   return [
-    gauge('wavetank_disk_free_bytes', 'Room that the disk of the data folder has left.', freeBytes),
-    gauge('wavetank_disk_size_bytes', 'The size of that disk.', totalBytes),
+    gauge('wavetank_disk_free_bytes', 'Free space on the disk of the data folder.', freeBytes),
+    gauge('wavetank_disk_size_bytes', 'Size of the disk of the data folder.', totalBytes),
     gauge(
       'wavetank_disk_full_in_seconds',
-      'When the disk will be full at the rate of the last six hours.',
+      'Time until the disk is full at the rate of the last six hours; +Inf if it does not fill, and in the first ten minutes.',
       fullInSeconds ?? Infinity,
     ),
     gauge(

@@ -13,8 +13,8 @@ export function processFamilies(): readonly MetricFamily[] {
       type: 'counter',
       samples: [{ value: (user + system) / 1_000_000 }],
     },
-    gauge('process_resident_memory_bytes', 'Memory of this process.', rss),
-    gauge('nodejs_heap_size_used_bytes', 'Of it, what JavaScript holds.', heapUsed),
+    gauge('process_resident_memory_bytes', 'Resident memory of this process.', rss),
+    gauge('nodejs_heap_size_used_bytes', 'Used JavaScript heap of the main thread.', heapUsed),
     gauge('process_start_time_seconds', 'When this process started.', performance.timeOrigin / 1_000),
   ];
 }

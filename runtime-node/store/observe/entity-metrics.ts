@@ -7,8 +7,8 @@ import { gauge, type MetricFamily, type Sample } from '../../support/exposition.
 
 const COUNTERS = [
   ['messages', 'Messages that entities have handled on this node.'],
-  ['timers', 'Those of them that came from timers.'],
-  ['errors', 'Those of them that failed: the handler threw, did not return, or gave what cannot be stored.'],
+  ['timers', 'Timer messages that entities have handled on this node.'],
+  ['errors', 'Messages whose entity handler threw, did not return, or gave a result that cannot be stored.'],
 ] as const;
 
 export function entityFamilies({ entities }: NodeState): readonly MetricFamily[] {

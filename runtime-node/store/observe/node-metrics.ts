@@ -54,7 +54,7 @@ const GROUP_GAUGES: readonly GroupGauge[] = [
   },
   {
     name: 'wavetank_raft_log_entries',
-    help: 'Entries that the log holds one by one.',
+    help: 'Entries in the log after its snapshot.',
     valueOf: ({ raft }) => raft.log.lastIndex - raft.log.baseIndex,
   },
 ];
@@ -80,7 +80,7 @@ export function nodeFamilies({ state, waiting }: NodeReadings): readonly MetricF
     ...ofGroups,
     gauge(
       'wavetank_partitions_without_leader',
-      'Groups of which this node knows no leader; for longer than an election it is worth an alert.',
+      'Partitions of this node for which it knows no leader.',
       groups.filter(({ raft }) => raft.leader === NO_NODE && isHostedBy(state, raft.group)).length,
     ),
     gauge(
@@ -113,7 +113,7 @@ export function nodeFamilies({ state, waiting }: NodeReadings): readonly MetricF
     gauge('wavetank_values_memory_bytes', 'Bytes of separated values that are in memory.', usage.valueBytes),
     gauge(
       'wavetank_values_unwritten_bytes',
-      'Of those, the bytes of which no write was asked for yet; the log has them.',
+      'Bytes of separated values that are only in memory and in the log.',
       usage.unwrittenValueBytes,
     ),
     gauge(

@@ -88,7 +88,7 @@ export function createRequestMetrics(now: () => number = () => performance.now()
         },
         {
           name: 'wavetank_request_duration_seconds',
-          help: 'How long they took, from the node that was asked to its answer.',
+          help: 'Time from the arrival of a request at this node to its answer.',
           type: 'histogram',
           samples: all.flatMap(([kind, { durations }]) => durations.samples({ kind })),
         },

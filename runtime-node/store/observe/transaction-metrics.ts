@@ -69,7 +69,7 @@ export function createTransactionMetrics(now: () => number): TransactionMetrics 
         },
         {
           name: 'wavetank_transaction_duration_seconds',
-          help: 'How long those took that were committed, aborted or rolled back, from their begin.',
+          help: 'Time from the begin of a transaction to its commit, abort or rollback.',
           type: 'histogram',
           samples: durations.samples({}),
         },

@@ -10,21 +10,21 @@ import type { RangeService } from './service.js';
 
 /** A node counts them while it leads partition 0, so the sum over all nodes is that of the cluster. */
 const RANGE_COUNTERS: readonly (readonly [event: RangeEvent, name: string, help: string])[] = [
-  ['splits', 'splits', 'Splits that this node completed as the leader of partition 0.'],
-  ['merges', 'merges', 'Merges that it completed.'],
-  ['undone', 'moves_undone', 'Splits and merges that it gave up.'],
+  ['splits', 'splits', 'Splits that this node completed as the leader of the meta partition.'],
+  ['merges', 'merges', 'Merges that this node completed as the leader of the meta partition.'],
+  ['undone', 'moves_undone', 'Splits and merges that this node undid.'],
   [
     'noReliefSkips',
     'split_no_relief_skips',
-    'Splits by load that it left out, because no other node could lead a half.',
+    'Splits by load that were skipped because no other node could lead a half.',
   ],
   [
     'indivisibleRefusals',
     'split_indivisible_refusals',
-    'Splits by load that it left out, because one key has the load.',
+    'Splits by load that were skipped because one key has the load.',
   ],
-  ['settleSkips', 'split_settle_skips', 'Ranges that it passed over, because they had just changed.'],
-  ['warmSkips', 'merge_warm_skips', 'Merges that it left out, because a range was busy.'],
+  ['settleSkips', 'split_settle_skips', 'Ranges that were not split because they had just changed.'],
+  ['warmSkips', 'merge_warm_skips', 'Merges that were skipped because a range was busy.'],
 ];
 
 export function rangeFamilies(state: NodeState, service: RangeService): readonly MetricFamily[] {
@@ -51,7 +51,7 @@ export function rangeFamilies(state: NodeState, service: RangeService): readonly
     },
     {
       name: 'wavetank_partition_bytes',
-      help: 'An estimate of their size, with their values.',
+      help: 'Estimated size of the keys and values of a partition on this node.',
       type: 'gauge',
       samples: bytes,
     },

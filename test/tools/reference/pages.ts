@@ -6,4 +6,6 @@ export const REFERENCE_FOLDER = 'runtime-node/docs/reference';
 /** The generator of each page, by file name. */
 export const PAGES: Readonly<Record<string, () => Promise<string>>> = {
   'commands.md': async () => (await import('./commands.js')).commandsPage(),
+  'settings.md': async () => (await import('./settings.js')).settingsPage(),
+  'metrics.md': async () => (await import('./metrics.js')).metricsPage(),
 };
