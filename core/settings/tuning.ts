@@ -58,13 +58,13 @@ export const NODE_TUNING = {
   maxInflightBytes: {
     default: 16 << 20,
     least: 1,
-    about: 'Payload bytes of all unanswered append messages from a leader to one follower. A single message may be larger.',
+    about:
+      'Payload bytes of all unanswered append messages from a leader to one follower. A single message may be larger.',
   },
   maxUncommittedBytes: {
     default: 64 << 20,
     least: 1,
-    about:
-      'Bytes of uncommitted proposals in one partition. Beyond it, clients are told to retry.',
+    about: 'Bytes of uncommitted proposals in one partition. Beyond it, clients are told to retry.',
   },
   maxPromotionLag: {
     default: 1_000,
@@ -98,7 +98,8 @@ export const NODE_TUNING = {
   maxKeepBytes: {
     default: 64 << 20,
     least: 0,
-    about: 'Most payload bytes of the log entries that a replica keeps behind its snapshot, even if a follower needs more.',
+    about:
+      'Most payload bytes of the log entries that a replica keeps behind its snapshot, even if a follower needs more.',
   },
   persistentRevisionRetentionCount: {
     default: 0,
@@ -152,8 +153,7 @@ export const NODE_TUNING = {
   maxValueReads: {
     default: 1_024,
     least: 1,
-    about:
-      'Reads that may wait on a node for values from its disk. Beyond it, clients are told to retry.',
+    about: 'Reads that may wait on a node for values from its disk. Beyond it, clients are told to retry.',
   },
   snapshotEveryValueBytes: {
     default: 8 << 20,
@@ -203,7 +203,8 @@ export const NODE_TUNING = {
   forwardTimeoutMs: {
     default: 1_000,
     least: 1,
-    about: 'Time after which a node sends a request again that it has forwarded to a leader without an answer.',
+    about:
+      'Time after which a node sends a request again that it has forwarded to a leader without an answer.',
   },
   retryWindow: {
     default: RETRY_WINDOW,
@@ -220,8 +221,7 @@ export const NODE_TUNING = {
   maxAdminRequests: {
     default: 1_000,
     least: 1,
-    about:
-      'Unanswered administrative requests on a node. Beyond it, clients are told to retry.',
+    about: 'Unanswered administrative requests on a node. Beyond it, clients are told to retry.',
   },
   maxOpenReads: {
     default: 65_536,
@@ -245,8 +245,7 @@ export const NODE_TUNING = {
   maxWaitingReservations: {
     default: 1_024,
     least: 1,
-    about:
-      'Requests that may wait for the next block of one sequence. Beyond it, clients are told to retry.',
+    about: 'Requests that may wait for the next block of one sequence. Beyond it, clients are told to retry.',
   },
   maxWaitingHolds: {
     default: 10_000,
@@ -319,8 +318,7 @@ export const NODE_TUNING = {
   maxConcurrentSessions: {
     default: 0,
     least: 0,
-    about:
-      'Interactive transactions that a node admits at the same time. Further ones wait. 0 for no limit.',
+    about: 'Interactive transactions that a node admits at the same time. Further ones wait. 0 for no limit.',
   },
   maxConcurrentScripts: {
     default: 0,
@@ -354,22 +352,26 @@ export const NODE_TUNING = {
   priorityAgingMs: {
     default: 1_000,
     least: 0,
-    about: 'Wait for admission that raises the priority of a transaction by one level, up to high. 0 for never.',
+    about:
+      'Wait for admission that raises the priority of a transaction by one level, up to high. 0 for never.',
   },
   maxQueuedAdmissions: {
     default: 4_096,
     least: 0,
-    about: 'Interactive transactions, and likewise scripts, that may wait for admission on a node. Further ones are refused.',
+    about:
+      'Interactive transactions, and likewise scripts, that may wait for admission on a node. Further ones are refused.',
   },
   placementIntervalMs: {
     default: 500,
     least: 0,
-    about: 'Time between the rounds in which a node hands leaderships over to their preferred nodes. 0 for never.',
+    about:
+      'Time between the rounds in which a node hands leaderships over to their preferred nodes. 0 for never.',
   },
   placementSettleMs: {
     default: 5_000,
     least: 0,
-    about: 'Time for which a leader must have led with the same members before it hands over to the preferred node of its partition.',
+    about:
+      'Time for which a leader must have led with the same members before it hands over to the preferred node of its partition.',
   },
   placementTransfers: {
     default: 16,
@@ -462,39 +464,46 @@ export const NODE_TUNING = {
   replicationFactor: {
     default: 0,
     least: 0,
-    about: 'Voters of each data partition, unless the partition has its own factor. 0 for all voters of the cluster. The same on every node.',
+    about:
+      'Voters of each data partition, unless the partition has its own factor. 0 for all voters of the cluster. The same on every node.',
   },
   placementRebalancer: {
     default: 0,
     least: 0,
     most: 1,
-    about: 'With 1, lost replicas are rebuilt, extra ones are removed, and all are balanced over the nodes. With 0, replicas move only on command.',
+    about:
+      'With 1, lost replicas are rebuilt, extra ones are removed, and all are balanced over the nodes. With 0, replicas move only on command.',
   },
   rebalanceIntervalMs: {
     default: 5_000,
     least: 1,
-    about: 'Time between the plans of the rebalancer. The end of a move also starts a plan. A partition that has moved is not balanced for two intervals.',
+    about:
+      'Time between the plans of the rebalancer. The end of a move also starts a plan. A partition that has moved is not balanced for two intervals.',
   },
   deadNodeAfterMs: {
     default: 30_000,
     least: 1,
-    about: 'Silence of a node after which the rebalancer rebuilds its replicas elsewhere. A new leader of the meta partition counts from the start of its term.',
+    about:
+      'Silence of a node after which the rebalancer rebuilds its replicas elsewhere. A new leader of the meta partition counts from the start of its term.',
   },
   drainTimeoutMs: {
     default: 120_000,
     least: 1,
-    about: 'Longest wait of a leaving node for its replicas to move. Then it gets replicas again, unless its removal is requested again.',
+    about:
+      'Longest wait of a leaving node for its replicas to move. Then it gets replicas again, unless its removal is requested again.',
   },
   leaderBalancer: {
     default: 0,
     least: 0,
     most: 1,
-    about: 'With 1, leaders move to balance the write load of the nodes, which splits by load need. With 0, only the number of leaders is balanced.',
+    about:
+      'With 1, leaders move to balance the write load of the nodes, which splits by load need. With 0, only the number of leaders is balanced.',
   },
   loadReportIntervalMs: {
     default: 1_000,
     least: 1,
-    about: 'Time between the reports of size and load that each node sends to the leader of the meta partition, if the cluster has a partition map.',
+    about:
+      'Time between the reports of size and load that each node sends to the leader of the meta partition, if the cluster has a partition map.',
   },
   maxReplicaMoves: {
     default: 4,

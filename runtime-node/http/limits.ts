@@ -41,7 +41,8 @@ export const CLIENT_LIMITS = {
   maxBodyBytes: {
     default: 192 << 20,
     least: 1_024,
-    about: 'Size of the body of a REST request for many keys. A larger one gets status 413 before it is read.',
+    about:
+      'Size of the body of a REST request for many keys. A larger one gets status 413 before it is read.',
   },
   maxDataBodyBytes: {
     default: 4 << 20,
@@ -82,12 +83,14 @@ export const CLIENT_LIMITS = {
   maxValueBytes: {
     default: 0,
     least: 0,
-    about: 'Bytes of the value and of the compareValue of a set. A larger one gets code 100. 0 for no limit below 64 MiB.',
+    about:
+      'Bytes of the value and of the compareValue of a set. A larger one gets code 100. 0 for no limit below 64 MiB.',
   },
   maxBatchItems: {
     default: 0,
     least: 0,
-    about: 'Items of a request that sets, deletes, gets or checks many keys. A larger batch gets code 100, and nothing of it is done. 0 for no limit.',
+    about:
+      'Items of a request that sets, deletes, gets or checks many keys. A larger batch gets code 100, and nothing of it is done. 0 for no limit.',
   },
   maxPageRows: {
     default: 0,
@@ -98,8 +101,7 @@ export const CLIENT_LIMITS = {
   maxFrameItems: {
     default: 0,
     least: 0,
-    about:
-      'Requests in one frame of a gRPC batch stream. Further ones get code 101. 0 for no limit.',
+    about: 'Requests in one frame of a gRPC batch stream. Further ones get code 101. 0 for no limit.',
   },
   maxScriptBytes: {
     default: 0,
@@ -126,7 +128,8 @@ export const CLIENT_LIMITS = {
   keepAliveMs: {
     default: 30_000,
     least: 1_000,
-    about: 'Silence after which a client connection is probed. It is closed soon afterwards if the client has vanished.',
+    about:
+      'Silence after which a client connection is probed. It is closed soon afterwards if the client has vanished.',
   },
   ...WATCH_SETTINGS,
 } as const satisfies Readonly<Record<string, Tunable>>;

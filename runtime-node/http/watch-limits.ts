@@ -21,8 +21,16 @@ export const WATCH_SETTINGS = {
     about:
       'Bytes of changes that may wait for the readers of all watches of a node; a change counts once. Beyond it, the watches that are furthest behind lag. At most 1/8 of the memory limit.',
   },
-  watchMaxPerNode: { default: 65_536, least: 0, about: 'Open watches of a node. A further one is refused with code 111. 0 for no limit.' },
-  watchMaxPerCall: { default: 1_024, least: 0, about: 'Open watches of one gRPC call. A further one is refused with code 111. 0 for no limit.' },
+  watchMaxPerNode: {
+    default: 65_536,
+    least: 0,
+    about: 'Open watches of a node. A further one is refused with code 111. 0 for no limit.',
+  },
+  watchMaxPerCall: {
+    default: 1_024,
+    least: 0,
+    about: 'Open watches of one gRPC call. A further one is refused with code 111. 0 for no limit.',
+  },
   watchHistoryBytes: {
     default: 16 << 20,
     least: 0,
@@ -66,7 +74,12 @@ export const WATCH_SETTINGS = {
     least: 0,
     about: 'History holds of one holder. A further one is refused with code 110. 0 for no limit.',
   },
-  historyHoldMaxTotal: { default: 65_536, least: 0, about: 'History holds in the cluster. A further one is refused with code 110. Each request about holds reads all of them. 0 for no limit.' },
+  historyHoldMaxTotal: {
+    default: 65_536,
+    least: 0,
+    about:
+      'History holds in the cluster. A further one is refused with code 110. Each request about holds reads all of them. 0 for no limit.',
+  },
 } as const satisfies Readonly<Record<string, Tunable>>;
 
 export type WatchSettings = { readonly [Name in keyof typeof WATCH_SETTINGS]: number };

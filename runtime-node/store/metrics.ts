@@ -59,7 +59,11 @@ function stallFamilies({ silenceMs, isStalled }: Stall): readonly MetricFamily[]
       'Time for which the disk has had work and completed none.',
       silenceMs / 1_000,
     ),
-    gauge('wavetank_disk_stalled', 'Whether the disk has completed no work for diskStallMs.', isStalled ? 1 : 0),
+    gauge(
+      'wavetank_disk_stalled',
+      'Whether the disk has completed no work for diskStallMs.',
+      isStalled ? 1 : 0,
+    ),
   ];
 }
 

@@ -29,7 +29,8 @@ describe('the manual', () => {
 
   it('has every page that source files, help texts and manifests name', () => {
     const named = FILES.filter((file) => /\.(tsx?|yaml)$/.test(file)).flatMap(
-      (file) => readFileSync(join(ROOT, file), 'utf8').match(/\b(core|sim|runtime-node)\/[\w/-]+\.md\b/g) ?? [],
+      (file) =>
+        readFileSync(join(ROOT, file), 'utf8').match(/\b(core|sim|runtime-node)\/[\w/-]+\.md\b/g) ?? [],
     );
 
     expect(named.length).toBeGreaterThan(0);

@@ -36,7 +36,11 @@ export function newCounts(): BackupCounts {
 
 export function backupMetrics(counts: BackupCounts): string {
   const gauges = [
-    ['last_success_timestamp_seconds', 'Start of the newest backup that this node has made or seen in the store.', counts.lastSuccessMs / 1_000],
+    [
+      'last_success_timestamp_seconds',
+      'Start of the newest backup that this node has made or seen in the store.',
+      counts.lastSuccessMs / 1_000,
+    ],
     ['last_duration_seconds', 'How long the last backup of this node took.', counts.lastDurationMs / 1_000],
     ['last_size_bytes', 'The size of the last backup of this node.', counts.lastBytes],
     ['running', '1 while this node takes a backup.', Number(counts.isRunning)],

@@ -9,7 +9,9 @@ it('the page of metrics has every metric that the source names', () => {
 
   const names = readdirSync('runtime-node', { recursive: true, encoding: 'utf8' })
     .filter((file) => file.endsWith('.ts'))
-    .flatMap((file) => readFileSync(join('runtime-node', file), 'utf8').match(/(?<=')wavetank_\w+(?=')/g) ?? []);
+    .flatMap(
+      (file) => readFileSync(join('runtime-node', file), 'utf8').match(/(?<=')wavetank_\w+(?=')/g) ?? [],
+    );
 
   expect(names.length).toBeGreaterThan(50);
   expect(names.filter((name) => !page.includes(`\`${name}\``))).toEqual([]);

@@ -5,7 +5,12 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 
-import { SILENT_LOG, startServer, type SecurityFiles, type ServerOptions } from '../../../runtime-node/index.js';
+import {
+  SILENT_LOG,
+  startServer,
+  type SecurityFiles,
+  type ServerOptions,
+} from '../../../runtime-node/index.js';
 import { issueAuthority, issueForNode, validFor } from '../../../runtime-node/tls/issue.js';
 import { defineEntity } from '../../../runtime-node/wavetank.js';
 import { code, escaped, page, table } from './markdown.js';
@@ -28,7 +33,12 @@ export async function metricsPage(): Promise<string> {
       ['Name', 'Type', 'Labels', 'Meaning'],
       [...metrics]
         .sort(([a], [b]) => (a < b ? -1 : 1))
-        .map(([name, { type, labels, help }]) => [code(name), type, labels.map(code).join(', '), escaped(help)]),
+        .map(([name, { type, labels, help }]) => [
+          code(name),
+          type,
+          labels.map(code).join(', '),
+          escaped(help),
+        ]),
     ),
     'A node that runs [a machine of your own](../../../sim/docs/own-machine.md) has only the metrics of requests and of the process. ' +
       'There, `code` is the HTTP status, and there is no `kind`.',
@@ -42,7 +52,8 @@ async function exposedMetrics(): Promise<ReadonlyMap<string, Metric>> {
   const text = texts.join('');
   for (const [, name = '', help = '', type = ''] of text.matchAll(/^# HELP (\w+) (.*)\n# TYPE \w+ (\w+)/gm)) {
     const samples = text.match(new RegExp(`^${name}(_count)?[{ ].*`, 'gm'));
-    if (samples === null) throw new Error(`${name} has no sample, so its labels are unknown: let scrape() use its feature`);
+    if (samples === null)
+      throw new Error(`${name} has no sample, so its labels are unknown: let scrape() use its feature`);
     const labels = samples.flatMap((sample) => sample.match(/\w+(?==")/g) ?? []);
     metrics.set(name, { type, help, labels: [...new Set(labels)] });
   }
@@ -88,6 +99,10 @@ async function writeCertificates(folder: string): Promise<SecurityFiles> {
   const authority = await issueAuthority(validFor(1));
   const issued = await issueForNode(authority, 1, [ANY_PORT.host], validFor(1));
   const [nodeCa, cert, key] = [join(folder, 'ca.crt'), join(folder, 'node.crt'), join(folder, 'node.key')];
-  await Promise.all([writeFile(nodeCa, authority.cert), writeFile(cert, issued.cert), writeFile(key, issued.key)]);
+  await Promise.all([
+    writeFile(nodeCa, authority.cert),
+    writeFile(cert, issued.cert),
+    writeFile(key, issued.key),
+  ]);
   return { nodeCa, nodeTls: { type: 'Pem', cert, key } };
 }

@@ -6,11 +6,17 @@ import { KAHUNA_LIMITS } from '../../../runtime-node/store/kahuna-limits.js';
 import { code, escaped, linkTo, page, table } from './markdown.js';
 
 const SETTINGS: Readonly<Record<string, Tunable>> = { ...NODE_TUNING, ...CLIENT_LIMITS };
-const KAHUNA: Readonly<Record<string, number | undefined>> = { ...KAHUNA_LIMITS.limits, ...KAHUNA_LIMITS.tuning };
+const KAHUNA: Readonly<Record<string, number | undefined>> = {
+  ...KAHUNA_LIMITS.limits,
+  ...KAHUNA_LIMITS.tuning,
+};
 
 /** The first topic whose pattern matches the name has the setting. */
 const TOPICS: readonly (readonly [title: string, names: RegExp])[] = [
-  ['Raft and clocks', /^(heartbeat|election|lease|quiesce|expiry)|Clock|Append|InflightBytes|Uncommitted|Promotion/],
+  [
+    'Raft and clocks',
+    /^(heartbeat|election|lease|quiesce|expiry)|Clock|Append|InflightBytes|Uncommitted|Promotion/,
+  ],
   ['Snapshots', /snapshot|keep(Entries|Bytes)|Chunks/i],
   ['History', /Revision|DeadEntries|^max\w*Hold/],
   ['Memory and disk', /InMemory|^separate|ValueReads|disk/i],

@@ -2,10 +2,7 @@ import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { guessFormat, readHistory } from '../../../../sim/check/history-files/read.js';
 
-const readme = readFileSync(
-  new URL('../../../../sim/docs/history-files.md', import.meta.url),
-  'utf8',
-);
+const readme = readFileSync(new URL('../../../../sim/docs/history-files.md', import.meta.url), 'utf8');
 const formats: Readonly<Record<string, string>> = { clojure: 'edn', text: 'log', json: 'json' };
 /** Commands and programs are run by the tests of the guides. */
 const blocks = [...readme.matchAll(/^```(\w+)\n([^]*?)^```/gm)]
