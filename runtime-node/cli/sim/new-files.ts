@@ -76,7 +76,7 @@ function testOf(exported: string): string {
   return `import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { ${isEntity ? 'entitySystem, ' : ''}runSystem, storm } from 'wavetank';
-import { ${exported} } from '../shared/service.js';
+import { ${exported} } from './service.js';
 ${isEntity ? `\nconst system = entitySystem([${exported}]);\n` : ''}
 test('the service is correct under crashes and faults of the network, disks and clocks', { timeout: 600_000 }, () => {
   fc.assert(
