@@ -431,8 +431,6 @@ export {
   /** @deprecated */ type LockOutcome,
 } from './operations/lock-command.js';
 export {
-  /** @deprecated */ isRead,
-  /** @deprecated */ nameIn,
   /** @deprecated */ groupOfOperation,
   /** @deprecated */ describeOperation,
   /** @deprecated */ isAboutHolds,
@@ -441,6 +439,11 @@ export {
   /** @deprecated */ refusalOf,
   /** @deprecated */ refusal,
 } from './operations/operation.js';
+export {
+  /** @deprecated */ isRangeOperation,
+  /** @deprecated */ isRead,
+  /** @deprecated */ nameIn,
+} from './operations/operation-table.js';
 export {
   /** @deprecated */ MAP_PREFIX,
   /** @deprecated */ MAP_HEAD_KEY,
@@ -451,7 +454,6 @@ export {
   /** @deprecated */ type RangeWrite,
   /** @deprecated */ type RangeRead,
   /** @deprecated */ type MoveWrite,
-  /** @deprecated */ isRangeOperation,
   /** @deprecated */ type ChangeMapOperation,
   /** @deprecated */ type MapWrite,
   /** @deprecated */ type BeginSending,

@@ -10,12 +10,12 @@ import { logIndex, monotonicMs } from '../machine/units.js';
 import { isAhead } from '../partition/transactions/blocking.js';
 import type { Expiry, Operation, RequestId } from '../operations/command.js';
 import type { Answer } from '../partition/contents.js';
-import { isRead } from '../operations/operation.js';
 import { answerRead, applyCommand } from '../partition/partition.js';
 import { newTimestamp } from './outbox.js';
 import type { Turn } from './turn.js';
 import { ephemeralExpiriesFor, leasesAfter } from './expiry.js';
 import { EPHEMERAL_CHECK_MS, presentState, withSweepTime, type LeaderActor } from './leader-state.js';
+import { isRead } from '../operations/operation-table.js';
 
 /** Executes an operation now. Must be called only where it is confirmed that this node leads. */
 export function executeEphemeral(

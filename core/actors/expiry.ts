@@ -34,6 +34,7 @@ import type { GroupView, Turn } from './turn.js';
 import { writtenBy } from './written-keys.js';
 import type { LeaderState } from './leader-state.js';
 import { purgedBy } from '../partition/ranges/purge.js';
+import { isKeyWrite } from '../operations/operation-table.js';
 
 /** What has expired of all that a persistent operation looks at; undefined for nothing. */
 export function expiriesFor(
@@ -115,14 +116,12 @@ export function leasesAfter(
           : noted(turn, next, contents, space, name, index);
     }
   }
+  if (isKeyWrite(operation)) {
+    const arms = operation.type !== 'Delete' && operation.expiresMs !== undefined;
+    if (!arms && next.armed.size === 0) return next;
+    return noted(turn, next, contents, 'key', operation.key, index);
+  }
   switch (operation.type) {
-    case 'Set':
-    case 'Delete':
-    case 'Extend': {
-      const arms = operation.type !== 'Delete' && operation.expiresMs !== undefined;
-      if (!arms && next.armed.size === 0) return next;
-      return noted(turn, next, contents, 'key', operation.key, index);
-    }
     case 'AcquireLock':
     case 'ExtendLock':
     case 'ReleaseLock':

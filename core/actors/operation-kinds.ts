@@ -3,6 +3,7 @@
 import type { LeaseOwner } from '../messages/to-consensus.js';
 import type { Operation, SpecialReadMode } from '../operations/command.js';
 import type { TransactionLockOperation, TransactionWrite } from '../operations/transaction-command.js';
+import { OPERATIONS } from '../operations/operation-table.js';
 
 /** The actor that executes an operation on the leader. Reservations go to the sequences actor instead. */
 export function actorFor(operation: Operation): LeaseOwner {
@@ -19,16 +20,8 @@ export function isTransactionLocking(operation: Operation): operation is Transac
 }
 
 export function isTransactionWrite(operation: Operation): operation is TransactionWrite {
-  switch (operation.type) {
-    case 'Prepare':
-    case 'CommitAtOnce':
-    case 'Decide':
-    case 'Settle':
-    case 'Finish':
-      return true;
-    default:
-      return false;
-  }
+  const { family, effect } = OPERATIONS[operation.type];
+  return family === 'transaction' && effect === 'write';
 }
 
 /** How a read is to be confirmed; undefined for the usual way, and for what is no read. */

@@ -6,7 +6,13 @@ import type { AskEntityOperation } from './entity-command.js';
 import type { GetFloorOperation, HoldOutcome, HoldWrite, SetFloorOperation } from './hold-command.js';
 import type { GetLockOperation, LockOutcome, LockWrite } from './lock-command.js';
 import type { GetSequenceOperation, SequenceOutcome, SequenceWrite } from './sequence-command.js';
-import type { KeyValueOutcome, KeyValueRead, KeyValueWrite, PageOutcome } from './key-value-command.js';
+import type {
+  KeyValueOutcome,
+  KeyValueWrite,
+  PageOutcome,
+  KeyRead,
+  ScanOperation,
+} from './key-value-command.js';
 import type {
   TransactionLockOperation,
   TransactionOutcome,
@@ -31,7 +37,13 @@ export type Operation = WriteOperation | ReadOperation | TransactionLockOperatio
 export type WriteOperation =
   KeyValueWrite | LockWrite | SequenceWrite | TransactionWrite | HoldWrite | SetFloorOperation | RangeWrite;
 export type ReadOperation =
-  KeyValueRead | GetLockOperation | GetSequenceOperation | TransactionRead | GetFloorOperation | RangeRead;
+  | KeyRead
+  | ScanOperation
+  | GetLockOperation
+  | GetSequenceOperation
+  | TransactionRead
+  | GetFloorOperation
+  | RangeRead;
 
 /** A client's request to a node. */
 export interface ClientCall {

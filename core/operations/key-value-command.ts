@@ -56,6 +56,8 @@ export type Value = Uint8Array | null;
 export type KeyValueOperation = KeyValueWrite | KeyValueRead;
 export type KeyValueWrite = SetOperation | DeleteOperation | ExtendOperation;
 export type KeyValueRead = GetOperation | ExistsOperation | ScanOperation;
+/** The reads of one key. Transactions support those that are also in `KeyValueRead`. */
+export type KeyRead = GetOperation | ExistsOperation;
 
 export interface SetOperation {
   readonly type: 'Set';

@@ -1,46 +1,17 @@
-/** What all operations have in common: a kind, a name, a partition, and the outcomes of a refusal. */
+/** What follows from an operation: its partition, its size, and the outcome of its refusal. */
 
 import { ZERO_TIMESTAMP } from '../clock/hybrid-clock.js';
 import { revision, type GroupId } from '../machine/units.js';
 import { bucketNamed, partitionOfKey, partitionOfKeySpace } from '../keys/partition-of-key.js';
-import type { Operation, Outcome, ReadOperation } from './command.js';
+import type { Operation, Outcome } from './command.js';
 import { KeyValueCode, type KeyValueOutcome } from './key-value-command.js';
 import { HoldCode, HOLDS_GROUP, isAboutHistoryHold } from './hold-command.js';
 import { nothing } from './hold-outcome.js';
 import { LockCode } from './lock-command.js';
 import { SEQUENCE_KEY_PREFIX, SequenceCode } from './sequence-command.js';
 import { TransactionCode } from './transaction-command.js';
-import { isRangeOperation, RangeCode, valueBytesOfBatch } from './range-command.js';
-
-/** Whether an operation changes nothing. */
-export function isRead(operation: Operation): operation is ReadOperation {
-  switch (operation.type) {
-    case 'Get':
-    case 'Exists':
-    case 'Scan':
-    case 'GetLock':
-    case 'GetSequence':
-    case 'Validate':
-    case 'GetDecision':
-    case 'GetFloor':
-    case 'ExportRange':
-    case 'MeasureRange':
-      return true;
-    default:
-      return false;
-  }
-}
-
-/** The name that an operation refers to: a key, a prefix, a resource, a sequence, a transaction or a hold. */
-export function nameIn(operation: Operation): string {
-  if ('key' in operation) return operation.key;
-  if ('prefix' in operation) return operation.prefix;
-  if ('resource' in operation) return operation.resource;
-  if ('name' in operation) return operation.name;
-  if ('transaction' in operation) return operation.transaction;
-  if ('hold' in operation) return operation.hold;
-  return operation.type === 'AcquireHold' ? operation.holder : '';
-}
+import { RangeCode, valueBytesOfBatch } from './range-command.js';
+import { isOfFamily, nameIn, OPERATIONS } from './operation-table.js';
 
 /** The partition that an operation belongs to, unless its key space is registered (`placement/routing.ts`). */
 export function groupOfOperation(operation: Operation, partitions: number): GroupId {
@@ -65,8 +36,8 @@ export function describeOperation(operation: Operation): string {
 }
 
 /** Whether an operation concerns the holds of the cluster. Its outcome depends on all of them. */
-export function isAboutHolds({ type }: Operation): boolean {
-  return type === 'AcquireHold' || type === 'RenewHold' || type === 'ReleaseHold' || type === 'GetFloor';
+export function isAboutHolds(operation: Operation): boolean {
+  return isOfFamily(operation, 'hold') && operation.type !== 'SetFloor';
 }
 
 /** The total size of an operation's values, in bytes. */
@@ -91,48 +62,27 @@ export type Refusal = 'invalidInput' | 'mustRetry' | 'errored';
 
 /** The outcome of an operation that was not executed, in the codes of its family. */
 export function refusalOf(operation: Operation, why: Refusal): Outcome {
-  switch (operation.type) {
-    case 'Set':
-    case 'Delete':
-    case 'Extend':
-    case 'Get':
-    case 'Exists':
-    case 'AskEntity':
+  const { family } = OPERATIONS[operation.type];
+  switch (family) {
+    case 'key':
       return refusal(KeyValueCode[why]);
-    case 'Scan':
-      return {
-        family: 'page',
-        code: KeyValueCode[why],
-        items: [],
-        hasMore: false,
-        lastKey: '',
-        at: ZERO_TIMESTAMP,
-      };
-    case 'AcquireLock':
-    case 'ExtendLock':
-    case 'ReleaseLock':
-    case 'GetLock':
-      return { family: 'lock', code: LockCode[why], fencingToken: 0, owner: null, expires: ZERO_TIMESTAMP };
-    case 'AcquireHold':
-    case 'RenewHold':
-    case 'ReleaseHold':
-    case 'GetFloor':
-    case 'SetFloor':
+    case 'page':
+      return { family, code: KeyValueCode[why], items: [], hasMore: false, lastKey: '', at: ZERO_TIMESTAMP };
+    case 'lock':
+      return { family, code: LockCode[why], fencingToken: 0, owner: null, expires: ZERO_TIMESTAMP };
+    case 'hold':
       return nothing(HoldCode[why]);
-    case 'CreateSequence':
-    case 'UpdateSequence':
-    case 'ReserveSequence':
-    case 'DeleteSequence':
-    case 'GetSequence':
+    case 'sequence':
       return {
-        family: 'sequence',
-        code: why === 'errored' ? SequenceCode.error : SequenceCode[why],
+        family,
+        code: SequenceCode[why === 'errored' ? 'error' : why],
         record: null,
         allocation: null,
       };
-    default:
-      if (isRangeOperation(operation)) return { family: 'range', code: RangeCode[why], phase: 'none' };
-      return { family: 'transaction', code: TransactionCode[why] };
+    case 'transaction':
+      return { family, code: TransactionCode[why] };
+    case 'range':
+      return { family, code: RangeCode[why], phase: 'none' };
   }
 }
 

@@ -59,24 +59,6 @@ export type MoveWrite =
   | CancelMove
   | PurgeRange;
 
-const RANGE_OPERATIONS: ReadonlySet<string> = new Set<RangeOperation['type']>([
-  'ChangeMap',
-  'BeginSending',
-  'BeginReceiving',
-  'ExportRange',
-  'ImportRange',
-  'FreezeRange',
-  'CedeRange',
-  'ActivateRange',
-  'CancelMove',
-  'PurgeRange',
-  'MeasureRange',
-]);
-
-export function isRangeOperation(operation: { readonly type: string }): operation is RangeOperation {
-  return RANGE_OPERATIONS.has(operation.type);
-}
-
 /** Writes and removes records of the partition map in group 0, if the map has this version. */
 export interface ChangeMapOperation {
   readonly type: 'ChangeMap';

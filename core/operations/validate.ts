@@ -6,11 +6,10 @@ import {
   ALL_SET_FLAGS,
   MAX_EXPIRES_MS,
   MAX_VALUE_BYTES,
-  type ExistsOperation,
-  type GetOperation,
-  type KeyValueOperation,
   type ScanOperation,
   type SetOperation,
+  type KeyRead,
+  type KeyValueWrite,
 } from './key-value-command.js';
 import type { LockOperation } from './lock-command.js';
 import { isEntityKey } from './entity-command.js';
@@ -20,7 +19,7 @@ import { brokenText, problemWithName, problemWithPlace } from './validate-name.j
 import { problemWithSequence } from './validate-sequence.js';
 import { problemWithTransaction } from './validate-transaction.js';
 import { isAboutHistoryHold } from './hold-command.js';
-import { isRangeOperation } from './range-command.js';
+import { isKeyRead, isOfFamily, isRangeOperation } from './operation-table.js';
 
 /** The longest request id, in UTF-16 units. */
 export const MAX_REQUEST_ID_LENGTH = 128;
@@ -42,11 +41,11 @@ export function problemWithId(requestId: RequestId): string | undefined {
 export function problemWith(operation: Operation): string | undefined {
   if (isRangeOperation(operation)) return 'only nodes may move ranges and change the partition map';
   if (operation.type === 'AskEntity') return problemWithEntityKey(operation.key);
-  if ('resource' in operation) return problemWithLock(operation);
-  if ('name' in operation) return problemWithSequence(operation);
-  if ('transaction' in operation) return problemWithTransaction(operation);
-  if ('prefix' in operation) return problemWithScan(operation);
-  return 'key' in operation ? problemWithPoint(operation) : problemWithHold(operation);
+  if (isOfFamily(operation, 'key')) return problemWithPoint(operation);
+  if (isOfFamily(operation, 'page')) return problemWithScan(operation);
+  if (isOfFamily(operation, 'lock')) return problemWithLock(operation);
+  if (isOfFamily(operation, 'sequence')) return problemWithSequence(operation);
+  return isOfFamily(operation, 'hold') ? problemWithHold(operation) : problemWithTransaction(operation);
 }
 
 /** The same outside of transactions and scripts, where the reserved keys of entities may be read. Nodes may also use those of history holds. */
@@ -54,7 +53,7 @@ export function problemWithRequest(operation: Operation, isInternal: boolean = f
   if (isInternal && isRangeOperation(operation)) return undefined;
   if (isInternal && isAboutHistoryHold(operation)) {
     if (operation.type === 'Set') return problemWithSet(operation);
-    if (operation.type === 'Exists' || operation.type === 'Get') return problemWithRead(operation);
+    if (isKeyRead(operation)) return problemWithRead(operation);
   }
   if (isInternal && operation.type === 'Delete' && operation.erases === true && operation.ephemeral !== true)
     return problemWith({ type: 'Delete', key: operation.key });
@@ -62,17 +61,15 @@ export function problemWithRequest(operation: Operation, isInternal: boolean = f
   return problemWithEntityKey(operation.key) ?? problemWithRead(operation);
 }
 
-function problemWithPoint(operation: Exclude<KeyValueOperation, ScanOperation>): string | undefined {
+function problemWithPoint(operation: KeyRead | KeyValueWrite): string | undefined {
   const problem = problemWithName('key', operation.key) ?? problemWithPlace('keys', operation.key);
   if (problem !== undefined) return problem;
+  if (isKeyRead(operation)) return problemWithRead(operation);
   switch (operation.type) {
     case 'Set':
       return problemWithSet(operation);
     case 'Extend':
       return problemWithExpiry(operation.expiresMs);
-    case 'Get':
-    case 'Exists':
-      return problemWithRead(operation);
     case 'Delete':
       return operation.erases && 'a key is erased with `wavetank erase`, or its route';
   }
@@ -92,7 +89,7 @@ function problemWithSet(operation: SetOperation): string | undefined {
   return expiresMs === undefined ? undefined : problemWithExpiry(expiresMs);
 }
 
-function problemWithRead({ revision, at, statement }: GetOperation | ExistsOperation): string | undefined {
+function problemWithRead({ revision, at, statement }: KeyRead): string | undefined {
   if (revision !== undefined && at !== undefined) return 'a read is of a revision or of a time, not of both';
   if (revision !== undefined && (!Number.isSafeInteger(revision) || revision < 0)) {
     return `revision must be a whole number of 0 or more, but is ${revision}`;

@@ -7,9 +7,9 @@ import type { HoldOutcome } from '../operations/hold-command.js';
 import type { Command, Operation, Outcome } from '../operations/command.js';
 import { SetFlag, type KeyValueOutcome } from '../operations/key-value-command.js';
 import type { LockOutcome } from '../operations/lock-command.js';
-import { nameIn } from '../operations/operation.js';
 import type { SequenceOutcome } from '../operations/sequence-command.js';
 import type { StagedWrite, TransactionOutcome } from '../operations/transaction-command.js';
+import { nameIn } from '../operations/operation-table.js';
 
 export function mixCommand(digest: number, index: LogIndex, command: Command, outcome: Outcome): number {
   let mixed = mixNumber(digest, index);

@@ -16,6 +16,7 @@ import type { HoldEntry } from './mvcc/retention.js';
 import { MAX_PAGE_BYTES, walkPage } from './scan.js';
 import { sizeOf } from './value-reference.js';
 import { mayChange } from './ranges/ownership.js';
+import { isKeyRead } from '../operations/operation-table.js';
 
 export type HasEnded = (space: Expiry['space'], name: string, entry: Expiring) => boolean;
 type Expiring = KeyEntry | LockEntry | HoldEntry;
@@ -26,8 +27,7 @@ type Expiring = KeyEntry | LockEntry | HoldEntry;
  */
 export function expiriesIn(contents: Contents, operation: Operation, hasEnded: HasEnded): readonly Expiry[] {
   if ('key' in operation) {
-    if ((operation.type === 'Get' || operation.type === 'Exists') && isHistorical(contents, operation))
-      return NONE;
+    if (isKeyRead(operation) && isHistorical(contents, operation)) return NONE;
     return expiryOfKey(contents, operation.key, mapGet(contents.keys, operation.key), hasEnded);
   }
   if ('resource' in operation) {

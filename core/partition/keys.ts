@@ -14,13 +14,12 @@ import {
   KeyValueCode,
   SetFlag,
   type DeleteOperation,
-  type ExistsOperation,
   type ExtendOperation,
-  type GetOperation,
   type KeyValueOutcome,
-  type KeyValueRead,
   type KeyValueWrite,
   type SetOperation,
+  type ScanOperation,
+  type KeyRead,
 } from '../operations/key-value-command.js';
 import { isEntityKey } from '../operations/entity-command.js';
 import { conditionsHold, type Found } from './conditions.js';
@@ -292,7 +291,7 @@ function foundAs(current: KeyEntry | undefined): Found {
     : { exists: false, revision, value: null };
 }
 
-export function readKeys(contents: Contents, operation: KeyValueRead, atHand: AtHand): Answer {
+export function readKeys(contents: Contents, operation: KeyRead | ScanOperation, atHand: AtHand): Answer {
   if (operation.type === 'Scan') return readPage(contents, operation, atHand);
   const { key, revision: wanted, at } = operation;
   const entry = mapGet(contents.keys, key);
@@ -317,7 +316,7 @@ export function readKeys(contents: Contents, operation: KeyValueRead, atHand: At
 }
 
 /** The key was never written, or its entry was removed. */
-function withoutEntry(contents: Contents, operation: GetOperation | ExistsOperation): Answer {
+function withoutEntry(contents: Contents, operation: KeyRead): Answer {
   const { key, revision: wanted, at, tombstone } = operation;
   const first = firstRevisionOf(contents, key);
   if (at === undefined ? (wanted ?? first) < first : hasRemovedAfter(contents, at))
@@ -330,24 +329,19 @@ function withoutEntry(contents: Contents, operation: GetOperation | ExistsOperat
 const PAGE_NOT_LOADED: Answer = { outcome: refusal(KeyValueCode.mustRetry), lacks: true };
 
 /** The outcome for a key that does not exist. */
-function absentOutcome({ tombstone }: GetOperation | ExistsOperation, last: number): KeyValueOutcome {
+function absentOutcome({ tombstone }: KeyRead, last: number): KeyValueOutcome {
   const outcome = refusal(KeyValueCode.doesNotExist);
   return tombstone === true ? { ...outcome, revision: revision(last) } : outcome;
 }
 
-function seen(
-  version: KeyVersion,
-  operation: GetOperation | ExistsOperation,
-  lives: boolean,
-  { valueOf }: AtHand,
-): Answer {
+function seen(version: KeyVersion, operation: KeyRead, lives: boolean, { valueOf }: AtHand): Answer {
   const { type } = operation;
   if (!lives) return { outcome: absentOutcome(operation, version.revision) };
   if (type === 'Exists') return { outcome: outcomeOf(KeyValueCode.exists, version) };
   return { outcome: outcomeOf(KeyValueCode.got, version, shownValue(version.value, valueOf)) };
 }
 
-function noLongerKnown({ key, revision: wanted, at }: GetOperation | ExistsOperation): Answer {
+function noLongerKnown({ key, revision: wanted, at }: KeyRead): Answer {
   const what = at === undefined ? `revision ${wanted}` : `what it was at ${at.wall} ms`;
   const reason = `${what} of the key "${key}" is not known: not all of its superseded versions are kept`;
   return { outcome: refusal(KeyValueCode.errored), reason };

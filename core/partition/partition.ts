@@ -22,7 +22,7 @@ import { endKey, readKeys, writeKey } from './keys.js';
 import { timeOfExpiry } from './expired.js';
 import { afterTick } from './lease-clock.js';
 import { endLock, readLock, writeLock } from './locks.js';
-import { describeOperation, isRead, nameIn, refusalOf } from '../operations/operation.js';
+import { describeOperation, refusalOf } from '../operations/operation.js';
 import {
   bytesOfPage,
   NOTHING_AT_HAND,
@@ -53,6 +53,7 @@ import { sizeOfSpan } from './ranges/size.js';
 import { RangeCode } from '../operations/range-command.js';
 import { eraseKey } from './dead/erase.js';
 import { reclaim, type Reclaimed } from './dead/reclaim.js';
+import { isKeyRead, isRangeOperation, isRead, nameIn } from '../operations/operation-table.js';
 
 export interface PartitionState extends Contents {
   readonly retries: RetryTable;
@@ -208,6 +209,11 @@ function execute(contents: Contents, moment: Moment): Change {
     // The partition's time advances although the read has to wait, so the read need not go through the log again.
     return { contents: comeTo(contents, operation), outcome: refusalOf(operation, 'mustRetry'), reason };
   }
+  if (isRead(operation)) {
+    return isRangeOperation(operation)
+      ? { contents, outcome: refusalOf(operation, 'errored'), reason: 'this read is not for the log' }
+      : { contents: comeTo(contents, operation), ...answerRead(contents, operation, WITHOUT_VALUES) };
+  }
   switch (operation.type) {
     case 'Delete':
       return (
@@ -232,18 +238,6 @@ function execute(contents: Contents, moment: Moment): Change {
       return writeHold(contents, index, command, operation);
     case 'SetFloor':
       return setFloor(contents, operation);
-    case 'Get':
-    case 'Exists':
-    case 'Scan':
-    case 'GetLock':
-    case 'GetSequence':
-    case 'GetFloor':
-    case 'Validate':
-    case 'GetDecision':
-      return {
-        contents: comeTo(contents, operation),
-        ...answerRead(contents, operation, WITHOUT_VALUES),
-      };
     case 'Prepare':
     case 'CommitAtOnce':
     case 'Decide':
@@ -261,9 +255,6 @@ function execute(contents: Contents, moment: Moment): Change {
     case 'CancelMove':
     case 'PurgeRange':
       return writeMove(contents, moment, operation);
-    case 'ExportRange':
-    case 'MeasureRange':
-      return { contents, outcome: refusalOf(operation, 'errored'), reason: 'this read is not for the log' };
     case 'AskEntity':
       return {
         contents,
@@ -299,6 +290,7 @@ export function answerRead(
 ): Answer {
   const refused = fenced(contents, operation);
   if (refused !== undefined) return refused;
+  if (isKeyRead(operation) || operation.type === 'Scan') return readKeys(contents, operation, atHand);
   switch (operation.type) {
     case 'ExportRange':
       return exportRange(contents, operation, atHand);
@@ -306,10 +298,6 @@ export function answerRead(
       const size = sizeOfSpan(contents, operation.span);
       return { outcome: { family: 'range', code: RangeCode.done, phase: 'none', size } };
     }
-    case 'Get':
-    case 'Exists':
-    case 'Scan':
-      return readKeys(contents, operation, atHand);
     case 'GetLock':
       return readLock(contents, operation);
     case 'GetSequence':

@@ -1,4 +1,4 @@
-/** What is to be known of a question before it is asked, and of a code that is no answer to it. */
+/** The facts about a client's request: its name in errors, its retry policy, and the meaning of its failure codes. */
 
 import { KeyValueCode } from '../../core/operations/command.js';
 import { describeEntityKey } from '../../core/operations/entity-command.js';
@@ -9,8 +9,41 @@ import type { LockNeed } from '../../core/operations/transaction-command.js';
 import { SessionCode } from '../../core/transactions/calls.js';
 import { WavetankError } from './error.js';
 import type { ClientRequest, SessionRequest, Settled } from './port.js';
+import {
+  nameIn,
+  OPERATIONS,
+  type Family,
+  type OperationFacts,
+} from '../../core/operations/operation-table.js';
 
-/** What is asked, for people: `Set users/17`. */
+type Facts = Pick<OperationFacts, 'effect' | 'retry'> & { readonly family?: Family };
+
+const READ: Facts = { effect: 'read', retry: 'again' };
+const WRITE_WITHOUT_ID: Facts = { effect: 'write', retry: 'again' };
+
+/**
+ * The items of a batch and a script have no request id, and a session has only one commit. The steps of a session count as
+ * reads: they take effect with the commit, and a session without one ends by itself.
+ */
+const REQUESTS: Readonly<Record<ClientRequest['type'], Facts>> = {
+  ...OPERATIONS,
+  SetMany: WRITE_WITHOUT_ID,
+  DeleteMany: WRITE_WITHOUT_ID,
+  GetMany: READ,
+  ExistsMany: READ,
+  Bucket: READ,
+  ScanAll: READ,
+  Range: READ,
+  Begin: READ,
+  InSession: { effect: 'read', retry: 'once' },
+  LockInTransaction: READ,
+  UnlockInTransaction: READ,
+  Commit: WRITE_WITHOUT_ID,
+  Rollback: READ,
+  RunScript: WRITE_WITHOUT_ID,
+};
+
+/** Names a request in an error: `Set users/17`. */
 export function describeAsk(ask: ClientRequest): string {
   switch (ask.type) {
     case 'InSession':
@@ -49,13 +82,9 @@ function beginningOf(script: Uint8Array): string {
 }
 
 function describeOther(ask: Exclude<ClientRequest, SessionRequest>): string {
-  if ('key' in ask) return `${ask.type} ${ask.key}`;
-  if ('resource' in ask) return `${ask.type} ${ask.resource}`;
-  if ('name' in ask) return `${ask.type} ${ask.name}`;
-  if ('hold' in ask) return `${ask.type} ${ask.hold}`;
-  if ('holder' in ask) return `${ask.type} ${ask.holder}`;
+  if ('items' in ask) return `${ask.type} of ${ask.items.length} keys`;
   if (ask.type === 'GetFloor') return ask.type;
-  return 'prefix' in ask ? `${ask.type} ${ask.prefix}` : `${ask.type} of ${ask.items.length} keys`;
+  return `${ask.type} ${'prefix' in ask ? ask.prefix : nameIn(ask)}`;
 }
 
 /** An answer with a code that says that the operation itself went wrong. */
@@ -106,48 +135,20 @@ function failureOf(ask: ClientRequest, code: number): keyof typeof WORDS | 'unex
 }
 
 export function isMustRetry(ask: ClientRequest, { code }: { readonly code: number }): boolean {
-  // It must be asked in other words, with the anchor that came with the answer.
+  // The retry of a commit is another request: it has the anchor key from this answer.
   if (ask.type === 'Commit') return false;
   return code === (isOfSequence(ask) ? SequenceCode.mustRetry : KeyValueCode.mustRetry);
 }
 
 function isOfSequence({ type }: ClientRequest): boolean {
-  return type.endsWith('Sequence');
+  return REQUESTS[type].family === 'sequence';
 }
 
 export function changesSomething({ type }: ClientRequest): boolean {
-  switch (type) {
-    case 'Get':
-    case 'Exists':
-    case 'GetMany':
-    case 'ExistsMany':
-    case 'Bucket':
-    case 'ScanAll':
-    case 'Range':
-    case 'GetLock':
-    case 'GetSequence':
-    case 'GetFloor':
-    // What is done in a session takes effect when it is committed, and one that is not ends by itself.
-    case 'InSession':
-    case 'LockInTransaction':
-    case 'UnlockInTransaction':
-    case 'Begin':
-    case 'Rollback':
-      return false;
-    default:
-      return true;
-  }
+  return REQUESTS[type].effect !== 'read';
 }
 
-/**
- * Whether a repetition is to find what the first attempt did, and not to be done anew. Batches cannot: their items have no
- * ids. An owner who asks for a lease again wants to know how things are now: what an earlier attempt was given may be over. A session has
- * one commit, and a script has no id. In a session everything has one, reads too.
- */
-export function isDoneOnce(ask: ClientRequest): boolean {
-  if (ask.type === 'InSession') return true;
-  if (ask.type === 'Commit' || ask.type === 'RunScript') return false;
-  return changesSomething(ask) && !LEASES.includes(ask.type) && !('items' in ask);
+/** Whether all attempts have one request id, so that a retry gets the outcome of the first one. */
+export function isDoneOnce({ type }: ClientRequest): boolean {
+  return REQUESTS[type].retry === 'once';
 }
-
-const LEASES: readonly ClientRequest['type'][] = ['AcquireLock', 'ExtendLock', 'AcquireHold', 'RenewHold'];

@@ -1,6 +1,6 @@
 /** Collects what the live page shows. It wraps the node's log and API, so a node without a page pays nothing. */
 
-import { nameIn } from '../../core/operations/operation.js';
+import { nameIn } from '../../core/operations/operation-table.js';
 import type { NodeOptions } from '../../core/settings/options.js';
 import type { TransactionCall } from '../../core/transactions/calls.js';
 import type { LiveEvent, LiveReport } from '../../sim/page/live-report.js';

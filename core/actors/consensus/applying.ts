@@ -17,7 +17,7 @@ import {
   type Outcome,
   type ReadOperation,
 } from '../../operations/command.js';
-import { isRead, nameIn, refusal } from '../../operations/operation.js';
+import { refusal } from '../../operations/operation.js';
 import type { StagedWrite } from '../../operations/transaction-command.js';
 import { NOTHING_SEPARATED, type Answer as PartitionAnswer } from '../../partition/contents.js';
 import { CHECKPOINT_NOW } from '../../partition/dead/erase.js';
@@ -48,6 +48,7 @@ import { loadForLog } from './page-faults.js';
 import { answerApplied } from './proposals.js';
 import { addKeyBytes, isLeading, setKeyBytes, type Consensus, type OpenGroup, type Waiter } from './state.js';
 import { noteApplied } from './ticks.js';
+import { isRead, nameIn } from '../../operations/operation-table.js';
 
 /** Executes the committed entries, up to one whose keys are on the disk, and answers the requests that wait for them. */
 export function applyCommitted(turn: Turn, own: Consensus, opened: OpenGroup): void {

@@ -15,7 +15,7 @@ import type { Execution } from '../../messages/execution.js';
 import { intentsIn, isAhead } from '../../partition/transactions/blocking.js';
 import type { Expiry, Outcome, ReadOperation } from '../../operations/command.js';
 import { knowsFloor, setFloor } from '../../partition/mvcc/holds.js';
-import { describeOperation, isRead, refusalOf } from '../../operations/operation.js';
+import { describeOperation, refusalOf } from '../../operations/operation.js';
 import { requestRead } from '../../raft/read-index.js';
 import { answer, executed, overloaded, tryAgain } from '../answer.js';
 import { whyFull } from '../mailbox.js';
@@ -32,6 +32,7 @@ import { fenced } from '../../partition/ranges/fence.js';
 import { mapGet } from '../../collections/ordered-map.js';
 import type { Answer as PartitionAnswer } from '../../partition/contents.js';
 import { isEnabled } from '../../versions/cluster-version.js';
+import { isRead } from '../../operations/operation-table.js';
 
 /** Starts an operation. Its result comes now or in a later turn, unless this node crashes first. */
 export function submit(turn: Turn, own: Consensus, given: Execution): void {

@@ -21,13 +21,7 @@ import {
   type Operation,
   type RequestId,
 } from '../../operations/command.js';
-import {
-  describeOperation,
-  isAboutHolds,
-  isRead,
-  refusalOf,
-  valueBytesIn,
-} from '../../operations/operation.js';
+import { describeOperation, isAboutHolds, refusalOf, valueBytesIn } from '../../operations/operation.js';
 import { problemWithId, problemWithRequest } from '../../operations/validate.js';
 import { withoutSpentAlarms } from '../alarms.js';
 import { isRefusalByDisk } from '../disk-space.js';
@@ -54,6 +48,7 @@ import { isOutdated, routeOperation } from '../../placement/routing.js';
 import { divide, isRangeScan, rangeAnswered } from './divided-requests.js';
 import { answerOfRemoved } from './removed.js';
 import { META_GROUP } from '../../placement/roster.js';
+import { isRead } from '../../operations/operation-table.js';
 
 export function receive(turn: Turn, own: Gateway, message: ToGateway): void {
   switch (message.type) {

@@ -14,7 +14,7 @@ import type { ToKeyValues } from '../../messages/to-key-values.js';
 import { intentsIn, isAhead } from '../../partition/transactions/blocking.js';
 import type { Operation, ReadOperation } from '../../operations/command.js';
 import type { Contents } from '../../partition/contents.js';
-import { isRead, refusalOf } from '../../operations/operation.js';
+import { refusalOf } from '../../operations/operation.js';
 import { isAnyDue, isAnyEnding } from '../../leases/leases.js';
 import { leadOf, readingOf } from '../../leases/timing.js';
 import { mayHaveMore } from '../../partition/expired.js';
@@ -38,6 +38,7 @@ import { intentsInSpan } from '../../partition/ranges/span-keys.js';
 import { loadOf } from './range-load.js';
 import { beginReclaiming, reclaimIfDue, reclaimNow, reclaimProposed } from './reclaiming.js';
 import { reclaimEphemeralIfDue } from '../dead-ephemeral.js';
+import { isRead } from '../../operations/operation-table.js';
 
 export function receive(turn: Turn, own: KeyValues, message: ToKeyValues): void {
   switch (message.type) {

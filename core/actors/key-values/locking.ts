@@ -12,7 +12,7 @@ import type { Execution } from '../../messages/execution.js';
 import type { Operation, Outcome } from '../../operations/command.js';
 import type { Answer } from '../../partition/contents.js';
 import { keysUnder } from '../../partition/transactions/locked-keys.js';
-import { nameIn, refusalOf } from '../../operations/operation.js';
+import { refusalOf } from '../../operations/operation.js';
 import {
   TransactionCode,
   type AcquireTransactionLocks,
@@ -34,6 +34,8 @@ import { lockAgainstRead, lockAgainstWrite, MAX_LOCKS, releaseLocks } from './tr
 import { grantLocks, grantOf, takenOver } from './yielding-locks.js';
 import { isInSpan, type KeySpan } from '../../keys/key-span.js';
 import { stretchesOf } from '../../partition/ranges/span-keys.js';
+import { isKeyWrite, isKeyRead, nameIn } from '../../operations/operation-table.js';
+import type { KeyRead, ScanOperation } from '../../operations/key-value-command.js';
 
 /** Executes an operation on locks now. Must be called only where it is confirmed that this node leads. */
 export function executeLocking(turn: Turn, own: KeyValues, operation: TransactionLockOperation): Answer {
@@ -163,34 +165,24 @@ export function refusedByLock(
   const table = takenOver(before, operation);
   if (table !== before) keep(own, operation, table);
   const now = turn.now.monotonic;
-  switch (operation.type) {
-    case 'Set':
-    case 'Delete':
-    case 'Extend':
-      return refusalBy(operation, lockAgainstWrite(table, operation.key, within, now));
-    case 'Get':
-    case 'Exists':
-    case 'Scan': {
-      const { at, mode } = operation;
-      if (at !== undefined || mode === 'follower' || mode === 'stale') return undefined;
-      const lock = lockAgainstRead(table, shownBy(operation), within, now);
-      const refused = refusalBy(operation, lock);
-      // A transaction waits for the one that excludes it, and must know which one that is.
-      return refused === undefined || within === undefined
-        ? refused
-        : { ...refused, outcome: { ...PUT_OFF, blocker: (lock as HeldLock).transaction } };
-    }
-    case 'Prepare':
-    case 'CommitAtOnce':
-      return conflictWithLock(table, operation.writes, operation.transaction, turn);
-    default:
-      return undefined;
+  if (isKeyWrite(operation)) return refusalBy(operation, lockAgainstWrite(table, operation.key, within, now));
+  if (isKeyRead(operation) || operation.type === 'Scan') {
+    const { at, mode } = operation;
+    if (at !== undefined || mode === 'follower' || mode === 'stale') return undefined;
+    const lock = lockAgainstRead(table, shownBy(operation), within, now);
+    const refused = refusalBy(operation, lock);
+    // A transaction waits for the one that excludes it, and must know which one that is.
+    return refused === undefined || within === undefined
+      ? refused
+      : { ...refused, outcome: { ...PUT_OFF, blocker: (lock as HeldLock).transaction } };
   }
+  const isCommitting = operation.type === 'Prepare' || operation.type === 'CommitAtOnce';
+  return isCommitting ? conflictWithLock(table, operation.writes, operation.transaction, turn) : undefined;
 }
 
 const PUT_OFF = { family: 'transaction', code: TransactionCode.mustRetry } as const;
 
-function shownBy(operation: Extract<Operation, { readonly type: 'Get' | 'Exists' | 'Scan' }>): Interval {
+function shownBy(operation: KeyRead | ScanOperation): Interval {
   return operation.type === 'Scan' ? intervalWithin(operation) : intervalOfKey(operation.key);
 }
 

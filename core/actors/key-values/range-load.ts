@@ -7,6 +7,7 @@ import { isInSpan, type KeySpan } from '../../keys/key-span.js';
 import { entryAt } from '../../raft/log.js';
 import { decodeCommand } from '../../wire/operations/command.js';
 import type { GroupView, Turn } from '../turn.js';
+import { isKeyWrite } from '../../operations/operation-table.js';
 
 /** At most so many entries and bytes are read, and so many keys reported. */
 const MAX_ENTRIES = 512;
@@ -46,11 +47,8 @@ export function loadOf(
 }
 
 function keysOf(operation: Operation): readonly string[] {
+  if (isKeyWrite(operation)) return [operation.key];
   switch (operation.type) {
-    case 'Set':
-    case 'Delete':
-    case 'Extend':
-      return [operation.key];
     case 'Prepare':
     case 'CommitAtOnce':
       return operation.writes.map(({ key }) => key);

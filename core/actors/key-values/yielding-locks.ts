@@ -26,6 +26,7 @@ import {
   type LockTable,
 } from './lock-table.js';
 import { acquireLocks, type Acquired } from './transaction-locks.js';
+import { isKeyWrite } from '../../operations/operation-table.js';
 
 export type Granted =
   Acquired | { readonly type: 'Lost'; readonly table: LockTable; readonly need: LockNeed };
@@ -73,11 +74,8 @@ export function takenOver(table: LockTable, operation: Operation): LockTable {
 }
 
 function claimedBy(operation: Operation): readonly Interval[] {
+  if (isKeyWrite(operation)) return [intervalOfKey(operation.key)];
   switch (operation.type) {
-    case 'Set':
-    case 'Delete':
-    case 'Extend':
-      return [intervalOfKey(operation.key)];
     case 'Prepare':
     case 'CommitAtOnce':
       return operation.writes.map(({ key }) => intervalOfKey(key));

@@ -21,6 +21,7 @@ import { mapGet, type OrderedMap } from '../../collections/ordered-map.js';
 import { mayHavePages } from '../dead/reclaim.js';
 import { forEachWantedLeaf } from '../../collections/census.js';
 import { forEachNotDead, keysNotDeadAt } from '../dead/walk.js';
+import { isKeyWrite, isKeyRead, isOfFamily } from '../../operations/operation-table.js';
 
 /** A leader's search through a partition, from a name on. */
 export type Search =
@@ -43,27 +44,14 @@ const EMPTY_HANDED: AtHand = { valueOf: () => new Uint8Array(0), versionsOf: () 
 
 export function missingForOperation(contents: Contents, operation: Operation): readonly Page[] {
   if (contents.paged === undefined || ('ephemeral' in operation && operation.ephemeral === true)) return NONE;
+  if (isKeyWrite(operation)) return forKey(contents, operation.key);
+  if (isKeyRead(operation))
+    return operation.at === undefined && operation.revision === undefined
+      ? forKey(contents, operation.key)
+      : faultOf(() => readKeys(contents, operation, EMPTY_HANDED));
+  if (isOfFamily(operation, 'lock')) return forName(contents.locks, operation.resource);
+  if (isOfFamily(operation, 'sequence')) return forName(contents.sequences, operation.name);
   switch (operation.type) {
-    case 'Set':
-    case 'Delete':
-    case 'Extend':
-      return forKey(contents, operation.key);
-    case 'Get':
-    case 'Exists':
-      return operation.at === undefined && operation.revision === undefined
-        ? forKey(contents, operation.key)
-        : faultOf(() => readKeys(contents, operation, EMPTY_HANDED));
-    case 'AcquireLock':
-    case 'ExtendLock':
-    case 'ReleaseLock':
-    case 'GetLock':
-      return forName(contents.locks, operation.resource);
-    case 'CreateSequence':
-    case 'UpdateSequence':
-    case 'ReserveSequence':
-    case 'DeleteSequence':
-    case 'GetSequence':
-      return forName(contents.sequences, operation.name);
     case 'Scan':
       return forScan(contents, operation);
     case 'Prepare':

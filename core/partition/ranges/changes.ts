@@ -8,6 +8,7 @@ import type { Contents } from '../contents.js';
 import { pageName, type HistoryChange } from '../mvcc/archived-revisions.js';
 import { preparedIn } from '../transactions/write-intents.js';
 import type { Ownership } from './ownership.js';
+import { isKeyWrite } from '../../operations/operation-table.js';
 
 export interface Executed {
   readonly before: Contents;
@@ -39,11 +40,8 @@ function withChanges(ownership: Ownership, { before, index, command, pages }: Ex
 }
 
 function keysWritten(before: Contents, { operation }: Command): readonly string[] {
+  if (isKeyWrite(operation)) return [operation.key];
   switch (operation.type) {
-    case 'Set':
-    case 'Delete':
-    case 'Extend':
-      return [operation.key];
     case 'CommitAtOnce':
       return operation.writes.map(({ key }) => key);
     case 'Settle':

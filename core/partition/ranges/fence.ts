@@ -3,7 +3,7 @@
 import { mapGet } from '../../collections/ordered-map.js';
 import type { LogIndex } from '../../machine/units.js';
 import type { Operation } from '../../operations/command.js';
-import { nameIn, refusalOf } from '../../operations/operation.js';
+import { refusalOf } from '../../operations/operation.js';
 import {
   TransactionCode,
   type LockNeed,
@@ -23,6 +23,7 @@ import {
   ownsKey,
   type Ownership,
 } from './ownership.js';
+import { isKeyRead, isKeyWrite, nameIn } from '../../operations/operation-table.js';
 
 export const RANGE_QUIESCED: TransactionOutcome = {
   family: 'transaction',
@@ -39,18 +40,14 @@ export const RANGE_QUIESCED: TransactionOutcome = {
 export function fenced(contents: Contents, operation: Operation, basis?: LogIndex): Answer | undefined {
   const { ownership } = contents;
   if (ownership === undefined || ('ephemeral' in operation && operation.ephemeral === true)) return undefined;
+  if (isKeyWrite(operation)) {
+    const { key } = operation;
+    const since = mapGet(ownership.ranges, keySpaceOf(key))?.activatedIndex ?? 0;
+    if (!ownsKey(contents, key) || (basis !== undefined && basis < since)) return moved(operation);
+    return isFrozen(contents, key) ? frozen(operation) : undefined;
+  }
+  if (isKeyRead(operation)) return ownsKey(contents, operation.key) ? undefined : moved(operation);
   switch (operation.type) {
-    case 'Set':
-    case 'Delete':
-    case 'Extend': {
-      const { key } = operation;
-      const since = mapGet(ownership.ranges, keySpaceOf(key))?.activatedIndex ?? 0;
-      if (!ownsKey(contents, key) || (basis !== undefined && basis < since)) return moved(operation);
-      return isFrozen(contents, key) ? frozen(operation) : undefined;
-    }
-    case 'Get':
-    case 'Exists':
-      return ownsKey(contents, operation.key) ? undefined : moved(operation);
     case 'Scan': {
       const { group, inRange, prefix, afterMove = 0 } = operation;
       const isOfAll = group !== undefined && inRange !== true;

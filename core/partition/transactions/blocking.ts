@@ -9,12 +9,7 @@
 import { compareTimestamps } from '../../clock/hybrid-clock.js';
 import { mapGet } from '../../collections/ordered-map.js';
 import type { Operation } from '../../operations/command.js';
-import type {
-  ExistsOperation,
-  GetOperation,
-  KeyValueRead,
-  ScanOperation,
-} from '../../operations/key-value-command.js';
+import type { ScanOperation, KeyRead } from '../../operations/key-value-command.js';
 import type { Contents } from '../contents.js';
 import { NEVER_WRITTEN } from '../key-entry.js';
 import { forEachWithin } from '../key-range.js';
@@ -22,6 +17,7 @@ import type { VersionsOf } from '../mvcc/archived-revisions.js';
 import { intentOn, mayShowAt } from './write-intents.js';
 import { visibleVersion, walkPage } from '../scan.js';
 import type { TransactionId } from '../../operations/transaction-command.js';
+import { isKeyWrite, isKeyRead } from '../../operations/operation-table.js';
 
 /**
  * The transactions that must be settled before a plain operation can be executed: each once, in the order of their
@@ -29,19 +25,9 @@ import type { TransactionId } from '../../operations/transaction-command.js';
  */
 export function intentsIn(contents: Contents, operation: Operation): readonly TransactionId[] {
   if (contents.transactions.intents.size === 0) return NONE;
-  switch (operation.type) {
-    case 'Set':
-    case 'Delete':
-    case 'Extend':
-      return oneOrNone(intentOn(contents, operation.key));
-    case 'Get':
-    case 'Exists':
-      return operation.mode === 'stale' ? NONE : beforePointRead(contents, operation);
-    case 'Scan':
-      return operation.mode === 'stale' ? NONE : beforePage(contents, operation);
-    default:
-      return NONE;
-  }
+  if (isKeyWrite(operation)) return oneOrNone(intentOn(contents, operation.key));
+  if (isKeyRead(operation)) return operation.mode === 'stale' ? NONE : beforePointRead(contents, operation);
+  return operation.type !== 'Scan' || operation.mode === 'stale' ? NONE : beforePage(contents, operation);
 }
 
 const NONE: readonly TransactionId[] = [];
@@ -50,10 +36,7 @@ function oneOrNone(transaction: TransactionId | undefined): readonly Transaction
   return transaction === undefined ? NONE : [transaction];
 }
 
-function beforePointRead(
-  contents: Contents,
-  { key, revision, at }: GetOperation | ExistsOperation,
-): readonly TransactionId[] {
+function beforePointRead(contents: Contents, { key, revision, at }: KeyRead): readonly TransactionId[] {
   const transaction = intentOn(contents, key);
   if (transaction === undefined || !mayShowAt(contents, transaction, at)) return NONE;
   // Existing revisions do not change.
@@ -97,16 +80,7 @@ export function comeTo<C extends Contents>(contents: C, operation: Operation): C
   return { ...contents, lastModified: at };
 }
 
-type Timed = Extract<Operation, { readonly type: KeyValueRead['type'] | 'Validate' }>;
-
-function timeOf(operation: Operation): Timed['at'] {
-  switch (operation.type) {
-    case 'Get':
-    case 'Exists':
-    case 'Scan':
-    case 'Validate':
-      return operation.at;
-    default:
-      return undefined;
-  }
+function timeOf(operation: Operation): KeyRead['at'] {
+  const isTimed = isKeyRead(operation) || operation.type === 'Scan' || operation.type === 'Validate';
+  return isTimed ? operation.at : undefined;
 }

@@ -11,7 +11,6 @@ import type {
   Tick,
   Trim,
 } from '../../operations/command.js';
-import { isRead } from '../../operations/operation.js';
 import type { Decoded } from '../../data/decoded.js';
 import {
   decoded,
@@ -41,6 +40,7 @@ import { keepableWrite } from './transaction-parts.js';
 import { checkedKey, checkedRequestId, readTimestamp, writeTimestamp } from '../values.js';
 import { TEXTS } from '../records/map-records.js';
 import { several } from '../schema/parts.js';
+import { isRead } from '../../operations/operation-table.js';
 
 /** The bytes of a command: the payload of its log entry. Equal commands give equal bytes. */
 export function encodeCommand(command: Command): Uint8Array {

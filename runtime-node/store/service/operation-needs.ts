@@ -11,66 +11,23 @@ import type { WatchScope } from '../../../core/watches/frames.js';
 import type { Caller } from '../../security/gate.js';
 import { allows, type Action } from '../../security/permissions.js';
 import { needsOfScript } from './script-needs.js';
+import { isKeyRead, nameIn, OPERATIONS } from '../../../core/operations/operation-table.js';
 
-export function checkOperation<ParsedRequest extends Operation>(
-  caller: Caller,
-  asked: ParsedRequest,
-): ParsedRequest {
-  const operation: Operation = asked;
-  switch (operation.type) {
-    case 'Scan':
-      if (operation.group === undefined)
-        return { ...asked, prefix: checkBucket(caller, 'keys:read', operation.prefix) };
-      caller.require('keys:read', operation.prefix);
-      break;
-    case 'Get':
-    case 'Exists':
-      if (isEntityKey(operation.key)) caller.require('entities:read', nameOfEntity(operation.key));
-      else caller.require('keys:read', operation.key);
-      break;
-    case 'Set':
-      caller.require('keys:write', operation.key);
-      // The outcome tells whether the value was guessed.
-      if ((operation.flags & SetFlag.ifEqualToValue) !== 0) caller.require('keys:read', operation.key);
-      break;
-    case 'Delete':
-    case 'Extend':
-      caller.require('keys:write', operation.key);
-      break;
-    case 'AskEntity':
-      caller.require('entities:write', nameOfEntity(operation.key));
-      break;
-    case 'GetLock':
-      caller.require('locks:read', operation.resource);
-      break;
-    case 'AcquireLock':
-    case 'ExtendLock':
-    case 'ReleaseLock':
-      caller.require('locks:write', operation.resource);
-      break;
-    case 'GetSequence':
-      caller.require('sequences:read', operation.name);
-      break;
-    case 'ReserveSequence':
-      caller.require('sequences:write', operation.name);
-      break;
-    case 'CreateSequence':
-    case 'UpdateSequence':
-    case 'DeleteSequence':
-      caller.require('sequences:manage', operation.name);
-      break;
-    case 'GetFloor':
-      caller.require('holds:read');
-      break;
-    case 'AcquireHold':
-    case 'RenewHold':
-    case 'ReleaseHold':
-      caller.require('holds:write');
-      break;
-    default:
-      throw caller.deny(`no permission allows the operation ${operation.type}`);
-  }
-  return asked;
+export function checkOperation<Checked extends Operation>(caller: Caller, checked: Checked): Checked {
+  const operation: Operation = checked;
+  const { family, permission } = OPERATIONS[operation.type];
+  if (permission === 'internal') throw caller.deny(`no permission allows the operation ${operation.type}`);
+  if (operation.type === 'Scan' && operation.group === undefined)
+    return { ...checked, prefix: checkBucket(caller, permission, operation.prefix) };
+  const name = nameIn(operation);
+  if (family === 'hold') caller.require(permission);
+  else if (operation.type === 'AskEntity') caller.require(permission, nameOfEntity(name));
+  else if (isKeyRead(operation) && isEntityKey(name)) caller.require('entities:read', nameOfEntity(name));
+  else caller.require(permission, name);
+  // The outcome shows whether the value was guessed.
+  if (operation.type === 'Set' && (operation.flags & SetFlag.ifEqualToValue) !== 0)
+    caller.require('keys:read', name);
+  return checked;
 }
 
 /** The call gets the coordinator key of its user, by which the session refuses everybody else. */

@@ -7,7 +7,7 @@ import protobuf from 'protobufjs';
 
 import type { GroupId } from '../../../core/machine/units.js';
 import type { ClientAnswer, ClientCall, Operation } from '../../../core/operations/command.js';
-import { nameIn, refusalOf } from '../../../core/operations/operation.js';
+import { refusalOf } from '../../../core/operations/operation.js';
 import { mapVersion } from '../../../core/placement/partition-map.js';
 import { routeOperation } from '../../../core/placement/routing.js';
 import { HostStopped } from '../../host/host.js';
@@ -20,6 +20,7 @@ import { mapOf } from '../ranges/service.js';
 import { hintFor, routeOf, type ApiBackend, type RouteHint } from '../service/backend.js';
 import { createDirectBatch, type DirectBatch } from './direct-batch.js';
 import type { DirectAnswers, DirectLink, Ending } from './direct-link.js';
+import { nameIn } from '../../../core/operations/operation-table.js';
 
 export interface DirectOptions {
   /** The link to thread 1 comes first. */

@@ -17,8 +17,7 @@ import { tokenOnMain } from '../../../core/node/threads/direct.js';
 import type { ClientAnswer, ClientCall, Operation, Outcome } from '../../../core/operations/command.js';
 import { HoldCode, HOLDS_GROUP } from '../../../core/operations/hold-command.js';
 import type { PageOutcome, ScanOperation } from '../../../core/operations/key-value-command.js';
-import { groupOfOperation, isRead, nameIn } from '../../../core/operations/operation.js';
-import { isRangeOperation } from '../../../core/operations/range-command.js';
+import { groupOfOperation } from '../../../core/operations/operation.js';
 import { TransactionCode } from '../../../core/operations/transaction-command.js';
 import { answerRead } from '../../../core/partition/partition.js';
 import { bucketNamed, keySpaceOf } from '../../../core/keys/partition-of-key.js';
@@ -44,6 +43,7 @@ import { floorNow, holdNow } from './reference/holds.js';
 import { wrongRangePage } from './reference/range-scans.js';
 import { isRefusedForSpace, placeInLog } from './space-rules.js';
 import type { PassedAnswer } from './thread-turn.js';
+import { isRead, nameIn, isRangeOperation } from '../../../core/operations/operation-table.js';
 
 /** What was asked, and when the node came to know of it. */
 interface Asked {

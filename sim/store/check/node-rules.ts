@@ -24,7 +24,7 @@ import { MAIN_THREAD } from '../../../core/messages/thread-post.js';
 import type { NodeEffect, NodeEvent } from '../../../core/node/host.js';
 import type { GroupState, NodeState } from '../../../core/node/state.js';
 import type { Operation } from '../../../core/operations/command.js';
-import { groupOfOperation, nameIn } from '../../../core/operations/operation.js';
+import { groupOfOperation } from '../../../core/operations/operation.js';
 import { EMPTY_PARTITION, type PartitionState } from '../../../core/partition/partition.js';
 import { RETRY_WINDOW } from '../../../core/partition/retry-table.js';
 import { META_GROUP, ROSTER_KEY } from '../../../core/placement/roster.js';
@@ -103,6 +103,7 @@ import {
 import type { ThreadTurn } from './thread-turn.js';
 import { createTransactionRules, type TransactionRules } from './transaction-rules.js';
 import { createValueRules, newReads, valueReadsOf } from './value-rules.js';
+import { nameIn } from '../../../core/operations/operation-table.js';
 
 const NO_CONTEXT: RunContext = {
   nowUs: () => 0,

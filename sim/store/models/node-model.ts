@@ -16,7 +16,6 @@ import { createNode } from '../../../core/node/node.js';
 import type { GroupState, NodeState } from '../../../core/node/state.js';
 import type { ClientCall } from '../../../core/operations/command.js';
 import { SetFlag } from '../../../core/operations/key-value-command.js';
-import { nameIn } from '../../../core/operations/operation.js';
 import { DEFAULT_NODE_OPTIONS } from '../../../core/settings/options.js';
 import { machineModel } from '../../explore/machine-model.js';
 import type { Bounds, MachineAction, MachineModel } from '../../explore/machine-spec.js';
@@ -28,6 +27,7 @@ import type { KeyValueScenario } from '../settings.js';
 import { describeMessage } from '../trace/describe.js';
 import { createRecorder } from '../trace/node-notation.js';
 import { createWatch, type Lens, type RaftMemory } from './raft/watch.js';
+import { nameIn } from '../../../core/operations/operation-table.js';
 
 export interface NodeBound {
   readonly nodes: number;

@@ -20,7 +20,6 @@ import type { NodeEffect, NodeEvent } from '../../../core/node/host.js';
 import type { Operation, Outcome } from '../../../core/operations/command.js';
 import { describeEntityKey } from '../../../core/operations/entity-command.js';
 import { KeyValueCode, SetFlag, type SetOperation } from '../../../core/operations/key-value-command.js';
-import { isRangeOperation } from '../../../core/operations/range-command.js';
 import { TransactionCode } from '../../../core/operations/transaction-command.js';
 import type { PartitionState } from '../../../core/partition/partition.js';
 import type { RaftMessage } from '../../../core/raft/messages.js';
@@ -29,6 +28,7 @@ import { describeOrder, orderIn } from '../threads/orders.js';
 import { tellEffect, tellEvent, type Words } from '../../trace/host-words.js';
 import { tellRangeCommand, tellRangeOperation } from './range-words.js';
 import { nameOfCode, tellBytes, tellJson } from './words.js';
+import { isKeyRead, isRangeOperation } from '../../../core/operations/operation-table.js';
 
 const WORDS: Words<NodeMessage, NodeRequest, NodeAnswer, Stored> = {
   message: describeMessage,
@@ -302,6 +302,16 @@ export function tellOperation(operation: Operation): string {
 
 function tellAsked(operation: Operation): string {
   if (isRangeOperation(operation)) return tellRangeOperation(operation);
+  if (isKeyRead(operation)) {
+    const { type, key, mode, revision, at } = operation;
+    const which = [
+      mode,
+      revision === undefined ? undefined : `revision ${revision}`,
+      at && `as of ${at.wall}`,
+    ];
+    const said = which.filter((word) => word !== undefined);
+    return `${type.toLowerCase()} ${key}${said.length === 0 ? '' : ` (${said.join(', ')})`}`;
+  }
   switch (operation.type) {
     case 'Set':
       return tellSet(operation);
@@ -311,17 +321,6 @@ function tellAsked(operation: Operation): string {
       return `delete ${operation.key}`;
     case 'Extend':
       return `extend ${operation.key} by ${operation.expiresMs} ms`;
-    case 'Get':
-    case 'Exists': {
-      const { type, key, mode, revision, at } = operation;
-      const which = [
-        mode,
-        revision === undefined ? undefined : `revision ${revision}`,
-        at && `as of ${at.wall}`,
-      ];
-      const said = which.filter((word) => word !== undefined);
-      return `${type.toLowerCase()} ${key}${said.length === 0 ? '' : ` (${said.join(', ')})`}`;
-    }
     case 'Scan':
       return `scan ${operation.prefix}, ${operation.limit} keys`;
     case 'AcquireLock':

@@ -5,8 +5,6 @@ import { LockCode } from '../../../core/operations/lock-command.js';
 import {
   describeOperation,
   groupOfOperation,
-  isRead,
-  nameIn,
   refusalOf,
   type Refusal,
 } from '../../../core/operations/operation.js';
@@ -24,6 +22,7 @@ import {
   remove,
   set,
 } from './support.js';
+import { isRead, nameIn } from '../../../core/operations/operation-table.js';
 
 const scan: Operation = { type: 'Scan', prefix: 'a/b', limit: 1 };
 const onKeys: readonly Operation[] = [

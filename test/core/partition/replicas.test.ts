@@ -2,7 +2,6 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { ImpossibleState } from '../../../core/machine/assert.js';
 import type { Operation } from '../../../core/operations/command.js';
-import { isRead } from '../../../core/operations/operation.js';
 import { problemWith } from '../../../core/operations/validate.js';
 import { executeRead } from '../../../core/partition/partition.js';
 import { decodeCommand, encodeCommand } from '../../../core/wire/operations/command.js';
@@ -26,6 +25,7 @@ import {
   stamp,
   type PartitionUnderTest,
 } from './support.js';
+import { isRead } from '../../../core/operations/operation-table.js';
 
 /** A replica that was sent a snapshot, in chunks of that size. */
 function restored(partition: PartitionUnderTest, maxBytes: number): PartitionUnderTest {

@@ -9,7 +9,6 @@ import { nodeId, logIndex, monotonicMs, wallMs, type GroupId } from '../../../co
 import { intentsIn, isAhead } from '../../../core/partition/transactions/blocking.js';
 import type { Operation, Outcome, RequestId } from '../../../core/operations/command.js';
 import { keysUnder } from '../../../core/partition/transactions/locked-keys.js';
-import { isRead } from '../../../core/operations/operation.js';
 import {
   applyCommand,
   EMPTY_PARTITION,
@@ -34,6 +33,7 @@ import type {
 } from '../../../core/transactions/session-state.js';
 import { effectiveOptions } from '../../../core/transactions/start.js';
 import { pureStep } from '../support/pure.js';
+import { isRead } from '../../../core/operations/operation-table.js';
 
 export const OPTIMISTIC: SessionOptions = {
   locking: 'optimistic',

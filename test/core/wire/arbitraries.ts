@@ -49,7 +49,6 @@ import {
   type ArchivedHistory,
 } from '../../../core/partition/mvcc/archived-revisions.js';
 import { HoldCode, type HoldOutcome } from '../../../core/operations/hold-command.js';
-import { isRead } from '../../../core/operations/operation.js';
 import type { HoldEntry } from '../../../core/partition/mvcc/retention.js';
 import { LockCode, type LockOperation, type LockOutcome } from '../../../core/operations/lock-command.js';
 import type { LockEntry } from '../../../core/partition/lock-entry.js';
@@ -102,6 +101,7 @@ import {
   placementReport,
   storedReplica,
 } from './placement-arbitraries.js';
+import { isRead } from '../../../core/operations/operation-table.js';
 
 const MAX = Number.MAX_SAFE_INTEGER;
 

@@ -13,7 +13,6 @@ import {
 } from '../../../core/machine/units.js';
 import type { NodeMessage } from '../../../core/messages/node-message.js';
 import { KeyValueCode, type Command, type RequestId, type Value } from '../../../core/operations/command.js';
-import { nameIn } from '../../../core/operations/operation.js';
 import type { KeyEntry } from '../../../core/partition/key-entry.js';
 import { applyCommand, EMPTY_PARTITION, type PartitionState } from '../../../core/partition/partition.js';
 import { findRetry } from '../../../core/partition/retry-table.js';
@@ -43,6 +42,7 @@ import {
   storedObject,
 } from './schema-objects.js';
 import * as any from './arbitraries.js';
+import { nameIn } from '../../../core/operations/operation-table.js';
 
 // Properties try hundreds of values each; a busy machine may need longer than the usual five seconds.
 vi.setConfig({ testTimeout: 60_000 });

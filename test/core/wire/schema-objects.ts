@@ -49,7 +49,6 @@ import type {
 import { isReference, type KeptValue, type ValueReference } from '../../../core/partition/value-reference.js';
 import {
   EXPORT_PARTS,
-  isRangeOperation,
   MOVE_PHASES,
   type Batch,
   type MovedRetry,
@@ -58,6 +57,7 @@ import {
 } from '../../../core/operations/range-command.js';
 import type { KeyEntry } from '../../../core/partition/key-entry.js';
 import { placementField, placementReportObject } from './placement-arbitraries.js';
+import { isRangeOperation } from '../../../core/operations/operation-table.js';
 
 type SchemaObject = Record<string, unknown>;
 

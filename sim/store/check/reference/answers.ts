@@ -5,7 +5,7 @@ import { bucketNamed } from '../../../../core/keys/partition-of-key.js';
 import type { Operation, Outcome, ReadOperation } from '../../../../core/operations/command.js';
 import type { SetFloorOperation } from '../../../../core/operations/hold-command.js';
 import { KeyValueCode, type KeyValueRead } from '../../../../core/operations/key-value-command.js';
-import { describeOperation, isRead, nameIn } from '../../../../core/operations/operation.js';
+import { describeOperation } from '../../../../core/operations/operation.js';
 import {
   SequenceCode,
   type ReserveSequenceOperation,
@@ -22,6 +22,7 @@ import { tellSequence, wrongGift } from './sequences.js';
 import type { Reference } from './state.js';
 import { stateAt } from './timeline.js';
 import { blockedRead, wrongTransactionRead } from './transactions.js';
+import { isRead, nameIn } from '../../../../core/operations/operation-table.js';
 
 /** What is wrong with what the command at an index is said to have led to; undefined for nothing. */
 export function wrongOutcome(reference: Reference, index: number, told: Outcome): string | undefined {

@@ -26,12 +26,8 @@ import {
   type KeyValueRead,
   type KeyValueWrite,
 } from '../../../../core/operations/key-value-command.js';
-import { isRead, nameIn, refusalOf } from '../../../../core/operations/operation.js';
-import {
-  isRangeOperation,
-  MAP_HEAD_KEY,
-  type ChangeMapOperation,
-} from '../../../../core/operations/range-command.js';
+import { refusalOf } from '../../../../core/operations/operation.js';
+import { MAP_HEAD_KEY, type ChangeMapOperation } from '../../../../core/operations/range-command.js';
 import type { ValidateOperation } from '../../../../core/operations/transaction-command.js';
 import { PropertyBroken } from '../../../world/world.js';
 import { eraseDead, reclaimDead } from './dead.js';
@@ -45,6 +41,7 @@ import { createSequences, writeSequence } from './sequences.js';
 import type { Cluster, Effect, Place, Reference } from './state.js';
 import { latest, put, stateAt } from './timeline.js';
 import { createTransactionFacts, intentOf, writeTransaction, type Course } from './transactions.js';
+import { isRead, nameIn, isRangeOperation } from '../../../../core/operations/operation-table.js';
 
 export function createCluster(pool = 0, references: Cluster['references'] = []): Cluster {
   return { erased: new Set(), pool, references, writes: new Map() };

@@ -20,7 +20,7 @@ import {
 } from '../../../../core/machine/units.js';
 import type { Operation, Outcome, ReadOperation, RequestId } from '../../../../core/operations/command.js';
 import { SetFlag } from '../../../../core/operations/key-value-command.js';
-import { groupOfOperation, isRead } from '../../../../core/operations/operation.js';
+import { groupOfOperation } from '../../../../core/operations/operation.js';
 import {
   TransactionCode,
   transactionIdOf,
@@ -47,6 +47,7 @@ import { newSession, stepSession } from '../../../../core/transactions/session.j
 import { putValue, type Fingerprint } from '../../../explore/fingerprint.js';
 import { sometimesHolds, type Breach, type Property, type StateModel } from '../../../explore/model.js';
 import { misunderstood, type Mistake } from './mistakes.js';
+import { isRead } from '../../../../core/operations/operation-table.js';
 
 /** How much may go wrong. */
 export interface TransactionBound {

@@ -281,8 +281,8 @@ export const SERVICES: readonly Bug[] = [
     'a read of the present does not look whether the key is over',
     edit(
       LAPSE,
-      "if ((operation.type === 'Get' || operation.type === 'Exists') && isHistorical(contents, operation))",
-      "if (operation.type === 'Get' || operation.type === 'Exists')",
+      'if (isKeyRead(operation) && isHistorical(contents, operation))',
+      'if (isKeyRead(operation))',
     ),
   ),
   bug(

@@ -78,8 +78,8 @@ const MISTAKES: readonly Bug[] = [
     'a plain write does not wait for an intent on its key',
     edit(
       BLOCKING,
-      '      return oneOrNone(intentOn(contents, operation.key));',
-      "      return operation.key === '' ? oneOrNone(intentOn(contents, operation.key)) : NONE;",
+      'return oneOrNone(intentOn(contents, operation.key));',
+      "return operation.key === '' ? oneOrNone(intentOn(contents, operation.key)) : NONE;",
     ),
   ),
   bug(
