@@ -9,7 +9,7 @@ export type Tier = (typeof TIERS)[number];
 /** Unit tests of pure code, and the import rules. They need no process, socket or build. */
 const QUICK = [
   /^test\/core\/(?!node\/|recovery\/|threads\/)/,
-  /^test\/sim\/(world|recording|check\/[^/]+)\//,
+  /^test\/sim\/(world|recording|check\/(?!history-files)[^/]+)\//,
   /\/imports\.test\.ts$/,
 ];
 

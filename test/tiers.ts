@@ -4,7 +4,7 @@
  * The long tier runs every test file that imports this module once more, in full. So only test files may import it.
  */
 
-import { describe, it } from 'vitest';
+import { describe, it, type TestFunction } from 'vitest';
 import { TIERS, type Tier } from './tier-files.js';
 
 /** `vitest.config.ts` sets the variable. Outside the tiers, as in an editor, a file runs in full. */
@@ -24,7 +24,7 @@ export function runs(full: number, standard = Math.min(full, 100)): number {
 }
 
 type Definer<Api extends typeof it | typeof describe> = Pick<Api, 'each'> &
-  ((name: string, body: Api extends typeof it ? () => unknown : () => void) => void);
+  ((name: string, body: Api extends typeof it ? TestFunction : () => void) => void);
 
 interface Definers {
   readonly it: Definer<typeof it>;

@@ -12,6 +12,7 @@ import { createRealCluster } from '../integration/real-cluster.js';
 import { temporaryFolder } from '../runtime-node/support/temporary-folder.js';
 import { staleRead, traceOf } from '../sim/session/viewing.js';
 import { choose, click, launch, leaders, PAGE_URL, panel, playUntil, settled, visit } from './driving.js';
+import { long, runs } from '../tiers.js';
 
 const COMMAND = fileURLToPath(new URL('../cli/main.js', PAGE_URL));
 const MARKUP = '<img src=x onerror=alert(1)>';
@@ -112,7 +113,7 @@ describe('a simulated cluster', () => {
     await expectStatesOfCommandLine([first, second], 'saved.jsonl');
   });
 
-  it('branches at a lost message, compares both branches, and links to the branch', async () => {
+  long.it('branches at a lost message, compares both branches, and links to the branch', async () => {
     await visit(page, `${PAGE_URL}#lesson=figure-8`);
     await page
       .getByRole('button', { name: /^Lose AppendAccepted/ })
@@ -130,7 +131,7 @@ describe('a simulated cluster', () => {
   });
 });
 
-describe('a failure', () => {
+long.describe('a failure', () => {
   it('is explained as on the command line, and stepped through by keyboard', async () => {
     await visit(page, await served('stale.jsonl'));
     await panel(page, 'Violated: linearizability').waitFor();
@@ -206,7 +207,7 @@ describe('a failure', () => {
   });
 });
 
-describe('wavetank view', () => {
+long.describe('wavetank view', () => {
   const counter = (more: string) => `
     import { defineSystem } from '${new URL('../wavetank.js', PAGE_URL).href}';
     export const system = defineSystem({
@@ -271,60 +272,68 @@ describe('wavetank view', () => {
   });
 });
 
-it('a real cluster is shown live, and its recording has the states of the command line after kill -9', async () => {
-  const cluster = await createRealCluster(3, 3, [
-    '--page',
-    '127.0.0.1:0',
-    '--partitions',
-    '1',
-    '--record',
-    join(folder, 'recording'),
-  ]);
-  onTestFinished(() => cluster.destroy());
-  const nodes = [1, 2, 3];
-  nodes.forEach(cluster.start);
-  const groupOf = async (node: number) => (await cluster.status(node))?.groups.find((one) => one.group === 1);
-  await expect
-    .poll(async () => (await Promise.all(nodes.map(groupOf))).every((one) => one?.leader), PATIENCE)
-    .toBe(true);
-  // With two groups, at least one node leads nothing and has no such event to show.
-  const leading = /"node":(\d).*now leads/;
-  await expect.poll(cluster.logs, PATIENCE).toMatch(leading);
-  const node = Number(leading.exec(cluster.logs())?.[1]);
-  const [, url = ''] =
-    new RegExp(`"node":${node}.*page is at (http[^\\s"]+)`).exec(cluster.logs()) ??
-    expect.fail(cluster.logs());
-  const endpoint = ['--endpoints', cluster.endpoints[node - 1] ?? ''];
-  await visit(page, url);
+long.it(
+  'a real cluster is shown live, and its recording has the states of the command line after kill -9',
+  async () => {
+    const cluster = await createRealCluster(3, 3, [
+      '--page',
+      '127.0.0.1:0',
+      '--partitions',
+      '1',
+      '--record',
+      join(folder, 'recording'),
+    ]);
+    onTestFinished(() => cluster.destroy());
+    const nodes = [1, 2, 3];
+    nodes.forEach(cluster.start);
+    const groupOf = async (node: number) =>
+      (await cluster.status(node))?.groups.find((one) => one.group === 1);
+    await expect
+      .poll(async () => (await Promise.all(nodes.map(groupOf))).every((one) => one?.leader), PATIENCE)
+      .toBe(true);
+    // With two groups, at least one node leads nothing and has no such event to show.
+    const leading = /"node":(\d).*now leads/;
+    await expect.poll(cluster.logs, PATIENCE).toMatch(leading);
+    const node = Number(leading.exec(cluster.logs())?.[1]);
+    const [, url = ''] =
+      new RegExp(`"node":${node}.*page is at (http[^\\s"]+)`).exec(cluster.logs()) ??
+      expect.fail(cluster.logs());
+    const endpoint = ['--endpoints', cluster.endpoints[node - 1] ?? ''];
+    await visit(page, url);
 
-  await wavetank('set', MARKUP, 'value', ...endpoint);
+    await wavetank('set', MARKUP, 'value', ...endpoint);
 
-  await panel(page, 'Hot keys').getByText(MARKUP).waitFor();
-  await click(page, 'Pause');
-  expect(await page.locator('main').innerText()).toMatch(/p99 ms[^]*GiB free[^]*Recent events[^]*now leads/);
-  await click(page, 'Play');
-  const isAsReported = async () => {
-    const { leader, term, lastIndex, commit } = (await groupOf(node)) ?? {};
-    return (await group('Partitions').innerText()).includes([1, leader, term, lastIndex, commit].join('\t'));
-  };
-  await expect.poll(isAsReported, PATIENCE).toBe(true);
-  await expectAccessible();
-  // Nodes write their recordings in batches.
-  await expect
-    .poll(
-      async () => (await wavetank('replay', 'recording', '--state')).match(/group 1: .* 1 keys/g)?.length,
-      PATIENCE,
-    )
-    .toBe(3);
-  await Promise.all(nodes.map(cluster.kill));
-  await page.getByRole('alert').getByText('sends no report').waitFor();
+    await panel(page, 'Hot keys').getByText(MARKUP).waitFor();
+    await click(page, 'Pause');
+    expect(await page.locator('main').innerText()).toMatch(
+      /p99 ms[^]*GiB free[^]*Recent events[^]*now leads/,
+    );
+    await click(page, 'Play');
+    const isAsReported = async () => {
+      const { leader, term, lastIndex, commit } = (await groupOf(node)) ?? {};
+      return (await group('Partitions').innerText()).includes(
+        [1, leader, term, lastIndex, commit].join('\t'),
+      );
+    };
+    await expect.poll(isAsReported, PATIENCE).toBe(true);
+    await expectAccessible();
+    // Nodes write their recordings in batches.
+    await expect
+      .poll(
+        async () => (await wavetank('replay', 'recording', '--state')).match(/group 1: .* 1 keys/g)?.length,
+        PATIENCE,
+      )
+      .toBe(3);
+    await Promise.all(nodes.map(cluster.kill));
+    await page.getByRole('alert').getByText('sends no report').waitFor();
 
-  await visit(page, await served('recording'));
-  await page.getByText('The replay matches').waitFor();
-  await press('End');
-  await expectStatesOfCommandLine(nodes, 'recording');
-  expect(await group('Summary').innerText()).toMatch(/group 1: .* 1 keys/);
-});
+    await visit(page, await served('recording'));
+    await page.getByText('The replay matches').waitFor();
+    await press('End');
+    await expectStatesOfCommandLine(nodes, 'recording');
+    expect(await group('Summary').innerText()).toMatch(/group 1: .* 1 keys/);
+  },
+);
 
 /** For each goal: what a user clicks, given the nodes that its text names and the first leader. */
 type Clicks = (named: [number, number], leader: number) => (string | number)[];
@@ -354,7 +363,9 @@ const LESSONS: Record<string, Clicks[]> = {
 describe('a lesson is solved by following its task', () => {
   beforeAll(() => visit(page, `${PAGE_URL}#us=0`));
 
-  it.each(Object.entries(LESSONS))('%s', async (title, goals) => {
+  const lessons = Object.entries(LESSONS);
+
+  it.each(lessons.slice(0, runs(lessons.length, 1)))('%s', async (title, goals) => {
     await page.getByText('Lessons').click();
     await page.getByRole('link', { name: title }).click();
     await page.getByRole('heading', { name: title }).waitFor();

@@ -5,8 +5,9 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { run, stormScenario } from '../../sim/index.js';
 import { bundleSim } from '../sim/support/bundle.js';
 import { CHROMIUM_FLAGS, findChromium, needChromium } from './chromium.js';
+import { runs } from '../tiers.js';
 
-const SEEDS = [1, 2, 3, 7, 42];
+const SEEDS = [2, 1, 3, 7, 42].slice(0, runs(5, 1));
 
 let browser: Browser;
 let server: Server;

@@ -3,6 +3,7 @@
 import { execFileSync } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import { expect, test } from 'vitest';
+import { long } from '../tiers.js';
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
 
@@ -19,7 +20,7 @@ test.each([
   expect(JSON.parse(printed.toString())).toEqual(expect.arrayContaining(expected));
 });
 
-test('every part comes with its types', () => {
+long.it('every part comes with its types', () => {
   const source = [
     "import type { NodeState } from 'wavetank/core';",
     "import { run, stormScenario, type Report } from 'wavetank/sim';",

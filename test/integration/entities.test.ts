@@ -7,6 +7,7 @@ import { createClient, defineEntity } from '../../runtime-node/wavetank.js';
 import { transferLeader } from '../../runtime-node/client/index.js';
 import { temporaryFolder } from '../runtime-node/support/temporary-folder.js';
 import { createRealCluster } from './real-cluster.js';
+import { long } from '../tiers.js';
 
 const CORE = new URL('../../dist/core/index.js', import.meta.url).href;
 const source = (version: number, field: string) => `
@@ -24,7 +25,7 @@ const counter = defineEntity<object, null, number>({
 });
 const PATIENT = { timeout: 60_000 };
 
-it('every message takes effect once through kill -9 of the owner and a partial upgrade', async () => {
+long.it('every message takes effect once through kill -9 of the owner and a partial upgrade', async () => {
   const file = join(await temporaryFolder(), 'counter.mjs');
   writeFileSync(file, source(1, 'count'));
   const cluster = await createRealCluster(3, 3, [

@@ -2,6 +2,7 @@ import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { EXAMPLES } from '../../runtime-node/cli/sim/new-files.js';
 import { openWorkplace } from '../guides/workplace.js';
+import { long } from '../tiers.js';
 
 describe.each(Object.keys(EXAMPLES))('the example %s', (name) => {
   const source = readFileSync(new URL(`../../runtime-node/examples/${name}.ts`, import.meta.url), 'utf8');
@@ -10,17 +11,18 @@ describe.each(Object.keys(EXAMPLES))('the example %s', (name) => {
     expect(source.split('\n').length).toBeLessThan(100);
   });
 
-  it('fails within 100 seeds, and passes the same scenario without its planted bug', async ({
-    onTestFinished,
-  }) => {
-    const { save, run, close } = await openWorkplace();
-    onTestFinished(close);
-    save('service.ts', source);
+  long.it(
+    'fails within 100 seeds, and passes the same scenario without its planted bug',
+    async ({ onTestFinished }) => {
+      const { save, run, close } = await openWorkplace();
+      onTestFinished(close);
+      save('service.ts', source);
 
-    const planted = await run('wavetank sim --system service.ts --seeds 100 --jobs 1 --json');
-    save('service.ts', source.replace('boolean = true', 'boolean = false'));
-    const fixed = await run('wavetank sim --system service.ts --scenario wavetank-failure-*.json --json');
+      const planted = await run('wavetank sim --system service.ts --seeds 100 --jobs 1 --json');
+      save('service.ts', source.replace('boolean = true', 'boolean = false'));
+      const fixed = await run('wavetank sim --system service.ts --scenario wavetank-failure-*.json --json');
 
-    expect([planted, fixed].map(({ output }) => JSON.parse(output).verdict)).toEqual(['invalid', 'valid']);
-  });
+      expect([planted, fixed].map(({ output }) => JSON.parse(output).verdict)).toEqual(['invalid', 'valid']);
+    },
+  );
 });

@@ -6,6 +6,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { run, stormScenario, type Report } from '../../sim/index.js';
 import { loadSim } from './support/bare-realm.js';
 import { bundleSim } from './support/bundle.js';
+import { long } from '../tiers.js';
 
 const SEEDS = [7, 42];
 
@@ -39,7 +40,7 @@ async function reportsInWorker(): Promise<readonly string[]> {
 }
 
 describe('the same seed gives the same report', () => {
-  it('in two runs, with another seed in between', () => {
+  long.it('in two runs, with another seed in between', () => {
     run(stormScenario(77));
 
     const again = reportsHere().toReversed();
@@ -47,7 +48,7 @@ describe('the same seed gives the same report', () => {
     expect(again).toEqual(expected.toReversed());
   });
 
-  it('in a worker thread', async () => {
+  long.it('in a worker thread', async () => {
     const there = await reportsInWorker();
 
     expect(there).toEqual(expected);

@@ -5,8 +5,9 @@ import { run, stormScenario, type Report } from '../../sim/index.js';
 import { createBareRealm, loadSim } from './support/bare-realm.js';
 import { bundleSim } from './support/bundle.js';
 import { changedBytes, openProof, pureMachine } from './support/pure-machine.js';
+import { long } from '../tiers.js';
 
-describe('a node under a storm', () => {
+long.describe('a node under a storm', () => {
   it.each([1, 5])('takes only pure steps, under seed %i', (seed) => {
     const proof = openProof();
 
@@ -96,7 +97,7 @@ describe('a bare realm', () => {
     script = await bundleSim('iife');
   });
 
-  it('is enough for the core and the simulator', () => {
+  long.it('is enough for the core and the simulator', () => {
     const sim = loadSim(script);
 
     const there = sim.run(sim.stormScenario(9));

@@ -7,6 +7,7 @@ import {
   type KeyValueScenario,
   type NodeObserver,
 } from '../../sim/index.js';
+import { long } from '../tiers.js';
 
 const STORM = stormScenario(3);
 
@@ -82,7 +83,7 @@ const blind: NodeObserver = {
 };
 
 describe('an observer', () => {
-  it('changes nothing of the run', () => {
+  long.it('changes nothing of the run', () => {
     const watched = run(SHORT, { observer: () => blind });
 
     expect(watched).toEqual(run(SHORT));
@@ -103,7 +104,7 @@ describe('an observer', () => {
     expect(events).toBe(report.events);
   });
 
-  it('sees each state follow from the one before', () => {
+  long.it('sees each state follow from the one before', () => {
     const states = new Map<number, number>();
     let steps = 0;
 
@@ -138,7 +139,7 @@ describe('a scenario', () => {
     expect(report.answered).toBe(20);
   });
 
-  it('runs the same from JSON', () => {
+  long.it('runs the same from JSON', () => {
     const parsed = JSON.parse(JSON.stringify(SHORT)) as KeyValueScenario;
 
     expect(run(parsed)).toEqual(run(SHORT));

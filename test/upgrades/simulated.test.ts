@@ -11,8 +11,9 @@ import { encodeChunk, FIRST_CHUNK } from '../../core/wire/records/snapshot-chunk
 import { runSystem } from '../../sim/index.js';
 import { upgradeSystem } from '../tools/upgrades/system.js';
 import { importRelease, loadRelease } from './release.js';
+import { long } from '../tiers.js';
 
-test.each([
+long.it.each([
   { newestVersion: 1, seeds: [3, 15, 16] },
   { newestVersion: 2, seeds: [3, 9, 14] },
 ] as const)(

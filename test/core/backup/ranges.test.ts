@@ -41,6 +41,7 @@ import { finishTask, memoryHost } from '../../../sim/store/backups/memory-host.j
 import { restoreAndStart } from '../../../sim/store/backups/restored.js';
 import { idOf, refusalOf, stamp } from './made-up.js';
 import { FIRST_FULL, GROUPS, KEYS, MOMENTS, type Moment } from './moving-history.js';
+import { IS_FULL, runs } from '../../tiers.js';
 
 const clocks = (ms: number) => ({ monotonic: monotonicMs(0), wall: wallMs(ms) });
 const options = { ...DEFAULT_NODE_OPTIONS, node: nodeId(1), voters: [nodeId(1), nodeId(2)], partitions: 1 };
@@ -143,10 +144,10 @@ describe('a backup of key ranges', () => {
           KEYS.filter((key) => (revisions.get(key) ?? -1) < (momentAt(begun).revisions.get(key) ?? 0)),
         ).toEqual([]);
       }),
-      { seed: 1, numRuns: 250 },
+      { seed: 1, numRuns: runs(250) },
     );
 
-    expect(taken).toBeGreaterThan(40);
+    if (IS_FULL) expect(taken).toBeGreaterThan(40);
   });
 
   it('continues a chain across splits and merges, and restores the borders of the backup that covers the time', () => {

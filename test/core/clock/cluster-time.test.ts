@@ -11,6 +11,7 @@ import {
 } from '../../../core/clock/cluster-time.js';
 import type { Clocks } from '../../../core/machine/machine.js';
 import { monotonicMs, nodeId, wallMs } from '../../../core/machine/units.js';
+import { runs } from '../../tiers.js';
 
 const MAX_ERROR_MS = 500;
 const DAY_MS = 86_400_000;
@@ -156,7 +157,7 @@ describe('whatever a minority shows', () => {
         const time = hear(startClusterTime(clocks(0, own)), now, readings);
         expect(Math.abs(errorOf(time, now, 10))).toBeLessThanOrEqual(MAX_ERROR_MS + 50);
       }),
-      { seed: 18, numRuns: 500 },
+      { seed: 18, numRuns: runs(500) },
     );
   });
 });

@@ -11,6 +11,7 @@ import {
   type OrderedMap,
 } from '../../../core/collections/ordered-map.js';
 import { deepFreeze } from '../support/pure.js';
+import { runs } from '../../tiers.js';
 
 type Change =
   | { readonly type: 'set'; readonly key: string; readonly value: number }
@@ -76,7 +77,7 @@ describe('an ordered map is a map whose keys are in order', () => {
         expect(mapFloor(map, from)).toEqual(floor && { key: floor[0], value: floor[1] });
         for (const change of changes) expect(mapGet(map, change.key)).toBe(model.get(change.key));
       }),
-      { numRuns: 100 },
+      { numRuns: runs(100, 20) },
     );
   });
 
@@ -95,7 +96,7 @@ describe('an ordered map is a map whose keys are in order', () => {
 
         for (const [version, expected] of versions) expect(contents(version)).toEqual(expected);
       }),
-      { numRuns: 40 },
+      { numRuns: runs(40, 8) },
     );
   });
 
@@ -182,7 +183,7 @@ describe('an ordered map in detail', () => {
 
         expect(appended).toEqual(expected);
       }),
-      { numRuns: 60 },
+      { numRuns: runs(60, 12) },
     );
   });
 

@@ -19,6 +19,7 @@ import {
   withLoaded,
 } from '../../../core/collections/paged-map.js';
 import { forEachLeaf, isPage, PageFault, type Leaf, type Page } from '../../../core/collections/tree-node.js';
+import { runs } from '../../tiers.js';
 
 const weigh = () => 1;
 const keyOf = (i: number) => String(i).padStart(5, '0');
@@ -85,7 +86,7 @@ it('a map whose leaves come and go has the entries of a plain one, and reports e
         0,
       ]);
     }),
-    { numRuns: 60 },
+    { numRuns: runs(60) },
   );
 });
 

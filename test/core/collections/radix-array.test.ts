@@ -11,6 +11,7 @@ import {
   type RadixArray,
 } from '../../../core/collections/radix-array.js';
 import { deepFreeze } from '../support/pure.js';
+import { runs } from '../../tiers.js';
 
 /** Positions around the places where digits, bit operators and safe integers change their nature. */
 const positions = fc.oneof(
@@ -102,7 +103,7 @@ describe('a radix array is a map from positions to values', () => {
 
         expectLikeModel(array, model);
       }),
-      { numRuns: 150 },
+      { numRuns: runs(150) },
     );
   });
 
@@ -120,7 +121,7 @@ describe('a radix array is a map from positions to values', () => {
 
         for (const [array, model] of versions) expectLikeModel(array, model);
       }),
-      { numRuns: 60 },
+      { numRuns: runs(60) },
     );
   });
 });
@@ -138,7 +139,7 @@ describe('a filtered radix array', () => {
 
         expect(radixFilter(array, (value) => value >= least)).toStrictEqual(expected);
       }),
-      { seed: 1, numRuns: 100 },
+      { seed: 1, numRuns: runs(100) },
     );
   });
 

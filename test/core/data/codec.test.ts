@@ -2,6 +2,7 @@ import { isUtf8 } from 'node:buffer';
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { dataCodec, utf8Bytes, utf8Text } from '../../../core/index.js';
+import { runs } from '../../tiers.js';
 
 const { encode, decode } = dataCodec();
 
@@ -34,7 +35,7 @@ it('UTF-8 is read as Node reads it', () => {
       bytes,
       (given) => void expect(utf8Text(given)).toBe(isUtf8(given) ? given.toString() : undefined),
     ),
-    { numRuns: 2_000 },
+    { numRuns: runs(2_000) },
   );
 });
 
@@ -48,7 +49,7 @@ it('any JSON with tags is read, or refused with what the tag takes', () => {
       if (decoded.ok) expect(decode(encode(decoded.value))).toEqual(decoded);
       else expect(decoded.reason).toMatch(/^the value of "\$\w+" must be/);
     }),
-    { numRuns: 1_000 },
+    { numRuns: runs(1_000) },
   );
 });
 

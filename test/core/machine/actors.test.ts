@@ -8,6 +8,7 @@ import {
   type HostEvent,
   type StoredRecord,
 } from '../../../core/index.js';
+import { standard } from '../../tiers.js';
 
 type Message = { to: 'store'; token: number };
 
@@ -83,7 +84,7 @@ it('the debugger gets the messages between actors', () => {
   ]);
 });
 
-it.each([
+standard.it.each([
   ['echo', 'messages in one turn'],
   ['nobody', '`to` must be one of echo'],
 ])('a message to %s is reported', (to, problem) => {

@@ -22,6 +22,7 @@ import {
   type TestNode,
 } from './support.js';
 import { bytesOfReferences } from '../../../core/partition/paging/paged-maps.js';
+import { long } from '../../tiers.js';
 
 const NO_MEMORY = { maxKeyBytesInMemory: 0 };
 const keyOf = (i: number) => `k/${String(i).padStart(4, '0')}`;
@@ -222,7 +223,7 @@ it('a long log is applied over several turns', () => {
   expect(node.group().applied).toBe(node.group().commit);
 });
 
-it.each([
+long.it.each([
   ['cold', NO_MEMORY, true],
   ['hot', {}, false],
 ])('only cold keys bring a checkpoint forward: 2,600 writes of a %s key', (_, options, isTaken) => {

@@ -17,6 +17,7 @@ import { ask, execute, pass } from './kept-apart.js';
 import { call } from './operations.js';
 import { groupOf, restartNode, set, startReadyNode, type TestNode } from './support.js';
 import { MAX_BLOCKS } from '../../../core/actors/sequences/sequences.js';
+import { long } from '../../tiers.js';
 
 const NO_MEMORY = { maxKeyBytesInMemory: 0 };
 const OFTEN = { snapshotEveryEntries: 100, snapshotPercentOfRecords: 0, keepEntries: 0 };
@@ -60,22 +61,25 @@ describe('locks and sequences', () => {
     expect(groupOf(node.state, 1).partition.sequences.size).toBe(32);
   });
 
-  it('a leader holds the blocks of a limited number of sequences, and repeats no value of one that it drops', () => {
-    const node = startReadyNode();
-    const reserve = (i: number) => ({ type: 'ReserveSequence', name: nameOf(i), count: 1 }) as const;
-    execute(node, MAX_BLOCKS + 1, (i) => ({
-      type: 'CreateSequence',
-      name: nameOf(i),
-      initialValue: 0,
-      increment: 1,
-    }));
-    execute(node, MAX_BLOCKS, reserve);
+  long.it(
+    'a leader holds the blocks of a limited number of sequences, and repeats no value of one that it drops',
+    () => {
+      const node = startReadyNode();
+      const reserve = (i: number) => ({ type: 'ReserveSequence', name: nameOf(i), count: 1 }) as const;
+      execute(node, MAX_BLOCKS + 1, (i) => ({
+        type: 'CreateSequence',
+        name: nameOf(i),
+        initialValue: 0,
+        increment: 1,
+      }));
+      execute(node, MAX_BLOCKS, reserve);
 
-    answer(node, reserve(MAX_BLOCKS));
+      answer(node, reserve(MAX_BLOCKS));
 
-    expect(groupOf(node.state, 1).sequences?.size).toBe(MAX_BLOCKS);
-    expect(answer(node, reserve(0))).toMatchObject({ allocation: { start: 1_001 } });
-  });
+      expect(groupOf(node.state, 1).sequences?.size).toBe(MAX_BLOCKS);
+      expect(answer(node, reserve(0))).toMatchObject({ allocation: { start: 1_001 } });
+    },
+  );
 
   it('a new leader ends the lease of a lock that is on the disk', () => {
     const first = startReadyNode({ ...NO_MEMORY, snapshotEveryEntries: 1, snapshotPercentOfRecords: 0 });

@@ -33,6 +33,7 @@ import { openTurn } from '../../../core/raft/turn.js';
 import { encodeChunk, FIRST_CHUNK } from '../../../core/wire/records/snapshot-chunk.js';
 import { deepFreeze, pureStep } from '../support/pure.js';
 import { applyChanges } from './support.js';
+import { IS_FULL, runs } from '../../tiers.js';
 
 type Write = RaftWrite<PartitionState>;
 
@@ -500,8 +501,8 @@ describe('a journal gives back what was written', () => {
           });
         },
       ),
-      { numRuns: 200 },
+      { numRuns: runs(200) },
     );
-    expect(Math.min(overwritten, compacted)).toBeGreaterThan(200);
+    if (IS_FULL) expect(Math.min(overwritten, compacted)).toBeGreaterThan(200);
   });
 });

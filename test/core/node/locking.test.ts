@@ -24,6 +24,7 @@ import {
   type TestCluster,
 } from './support.js';
 import { asker, FIRST, followerOf, keyIn, lock, prepare, SECOND, staged, tx, unlock } from './transacting.js';
+import { long } from '../../tiers.js';
 
 const K = keyIn(FIRST);
 const OTHER = keyIn(FIRST, 'other');
@@ -153,7 +154,7 @@ describe('a lock of a transaction', () => {
     expect(cluster.node(leader).state.requests.root).toBeUndefined();
   });
 
-  it('is refused where there are too many', () => {
+  long.it('is refused where there are too many', () => {
     const { tell } = start();
     const many = Array.from({ length: MAX_LOCKS / 16 }, (_, i): LockNeed => ({
       type: 'KeyLock',

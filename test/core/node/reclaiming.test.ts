@@ -5,6 +5,7 @@ import { forEachLeaf, type NodeOptions } from '../../../core/index.js';
 import { ask, coldKeys, execute, pass } from './kept-apart.js';
 import { call } from './operations.js';
 import { groupOf, set, startReadyNode, type TestNode } from './support.js';
+import { long } from '../../tiers.js';
 
 const CLEANUP_MS = 1_000;
 const RETENTION = { persistentRevisionRetentionCount: 1, persistentRevisionCleanupMs: CLEANUP_MS };
@@ -38,16 +39,19 @@ it('under retention the values of dead keys leave memory and disk, although noth
   expect([coldKeys(node), node.state.values?.heldBytes]).toEqual([[], 0]);
 });
 
-it('one pass removes all that is due, in several commands, and then the group needs no alarm for it', () => {
-  const node = withDeadKeys(5_000, 1, { ...REMOVAL, snapshotEveryEntries: 1_000_000 });
-  const { applied } = groupOf(node.state, 1).partition;
+long.it(
+  'one pass removes all that is due, in several commands, and then the group needs no alarm for it',
+  () => {
+    const node = withDeadKeys(5_000, 1, { ...REMOVAL, snapshotEveryEntries: 1_000_000 });
+    const { applied } = groupOf(node.state, 1).partition;
 
-  pass(node, 2 * CLEANUP_MS + 10);
+    pass(node, 2 * CLEANUP_MS + 10);
 
-  const { partition, keyValues } = groupOf(node.state, 1);
-  expect([partition.keys.size, partition.applied - applied]).toEqual([0, 3]);
-  expect(keyValues?.reclaiming?.type).toBe('Idle');
-});
+    const { partition, keyValues } = groupOf(node.state, 1);
+    expect([partition.keys.size, partition.applied - applied]).toEqual([0, 3]);
+    expect(keyValues?.reclaiming?.type).toBe('Idle');
+  },
+);
 
 it('free locks are removed too', () => {
   const node = startReadyNode(REMOVAL);

@@ -18,6 +18,7 @@ import { encodePolicies, nextBorder, type RetentionPolicy } from '../../../core/
 import { ask as begin, coldKeys, newToken, pass } from './kept-apart.js';
 import { call } from './operations.js';
 import { groupOf, set, startNode, startReadyNode, type TestNode } from './support.js';
+import { long } from '../../tiers.js';
 
 const CLEANUP_MS = 1_000;
 const OPTIONS = { meta: true, partitions: 1, persistentRevisionCleanupMs: CLEANUP_MS };
@@ -140,7 +141,7 @@ describe('retention policies', () => {
 describe('the records of dead keys', () => {
   const SEPARATED = { separateValuesFrom: 100, maxValueBytesInMemory: 0 };
 
-  it('leave an idle partition also when they are more than one write drops', () => {
+  long.it('leave an idle partition also when they are more than one write drops', () => {
     const node = start({ ...SEPARATED, persistentRevisionRetentionCount: 1, snapshotEveryValueBytes: 8 });
     const keys = Array.from({ length: 3_000 }, (_, i) => `k/${i}`);
     for (const requests of [

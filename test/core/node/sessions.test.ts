@@ -8,6 +8,7 @@ import { ScriptCode } from '../../../core/script/effects.js';
 import { SessionCode } from '../../../core/transactions/calls.js';
 import { Driver, keyIn, OPTIONS, put } from './driver.js';
 import { get, set, textOf } from './support.js';
+import { long } from '../../tiers.js';
 
 describe('a transaction', () => {
   it('writes in one partition, and nobody sees it before it is committed', () => {
@@ -193,7 +194,7 @@ describe('a script', () => {
     expect(answer).toMatchObject({ code: ScriptCode.got });
   });
 
-  it('gives way after each slice, also to many others like it', () => {
+  long.it('gives way after each slice, also to many others like it', () => {
     const { cluster } = new Driver(1);
     const text = 'let n = 0  for i in 1..20000 do let n = n + i end  return n';
     const script = new TextEncoder().encode(text);

@@ -14,6 +14,7 @@ import type { KeyBound } from '../../../core/keys/key-span.js';
 import { monotonicMs } from '../../../core/machine/units.js';
 import { LINE_MS, type LockNeed, type TransactionId } from '../../../core/operations/transaction-command.js';
 import { deepFreeze } from '../support/pure.js';
+import { IS_FULL, long, runs } from '../../tiers.js';
 
 const tx = (name: string): TransactionId => name as TransactionId;
 const key = (name: string): LockNeed => ({ type: 'KeyLock', key: name });
@@ -265,7 +266,7 @@ describe('operations outside of transactions', () => {
 });
 
 describe('the bound', () => {
-  it('turns away what is too much, and takes it when there is room', () => {
+  long.it('turns away what is too much, and takes it when there is room', () => {
     const locks = table();
     const many = Array.from({ length: MAX_LOCKS - 1 }, (_, i) => key(`k${i}`));
     expect(locks.acquire('A', many)).toBe('Locked');
@@ -332,7 +333,7 @@ describe('the table', () => {
           }
         }
       }),
-      { numRuns: 500 },
+      { numRuns: runs(500) },
     );
   });
 
@@ -377,9 +378,9 @@ describe('the table', () => {
           for (const one of act.needs) held.push({ who: act.who, need: one, until: locks.now + 2_000 });
         }
       }),
-      { numRuns: 500 },
+      { numRuns: runs(500) },
     );
-    expect(overtaken).toBeGreaterThan(0);
+    if (IS_FULL) expect(overtaken).toBeGreaterThan(0);
   });
 
   it('keeps a place in line for an exclusive lock of a range whose shared lock was asked for before', () => {

@@ -29,6 +29,7 @@ import {
   stamp,
   type PartitionUnderTest,
 } from './support.js';
+import { standard } from '../../tiers.js';
 
 const LEASE = 1_000;
 
@@ -254,18 +255,21 @@ describe('the past under a floor', () => {
     });
   });
 
-  it('has the boundary also where the floor lies between two versions, the older one the last of its page', () => {
-    for (let revision = 0; revision < 40; revision += 1) {
-      const partition = pagedPartition();
-      write(partition, LONG);
-      // The write at index i has the time of 1,000 ms + i.
-      const between = stamp(1_001 + revision, 5);
-      partition.apply(floorAt(between, 1));
-      trim(partition);
+  standard.it(
+    'has the boundary also where the floor lies between two versions, the older one the last of its page',
+    () => {
+      for (let revision = 0; revision < 40; revision += 1) {
+        const partition = pagedPartition();
+        write(partition, LONG);
+        // The write at index i has the time of 1,000 ms + i.
+        const between = stamp(1_001 + revision, 5);
+        partition.apply(floorAt(between, 1));
+        trim(partition);
 
-      expect(partition.read(get('k', { at: between }))).toMatchObject({ code: KeyValueCode.got, revision });
-    }
-  });
+        expect(partition.read(get('k', { at: between }))).toMatchObject({ code: KeyValueCode.got, revision });
+      }
+    },
+  );
 
   it('goes once nothing is held', () => {
     const partition = pagedPartition();

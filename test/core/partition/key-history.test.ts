@@ -7,6 +7,7 @@ import { KeyValueCode, SetFlag, type KeyValueOutcome, type Value } from '../../.
 import { MAX_HISTORY, MAX_HISTORY_BYTES } from '../../../core/partition/key-entry.js';
 import { answerRead } from '../../../core/partition/partition.js';
 import { bytes, emptyPartition, get, remove, set, stamp, type PartitionUnderTest } from './support.js';
+import { IS_FULL, runs } from '../../tiers.js';
 
 const { noRevision } = SetFlag;
 const ABSENT = { code: KeyValueCode.doesNotExist };
@@ -202,9 +203,9 @@ describe('a read as of a time', () => {
           }
         }
       }),
-      { numRuns: 200 },
+      { numRuns: runs(200, 40) },
     );
-    expect(Math.min(known, unknown)).toBeGreaterThan(100);
+    if (IS_FULL) expect(Math.min(known, unknown)).toBeGreaterThan(100);
   });
 });
 
@@ -238,6 +239,7 @@ describe('revisions', () => {
           last = partition.state.lastModified;
         }
       }),
+      { numRuns: runs(100, 20) },
     );
   });
 });

@@ -16,6 +16,7 @@ import {
   stamp,
   type PartitionUnderTest,
 } from './support.js';
+import { IS_FULL, runs } from '../../tiers.js';
 
 const me = bytes(1, 2);
 const other = bytes(1, 3);
@@ -308,9 +309,9 @@ describe('fencing tokens', () => {
           grants += 1;
         }
       }),
-      { numRuns: 200 },
+      { numRuns: runs(200) },
     );
-    expect(grants).toBeGreaterThan(200);
+    if (IS_FULL) expect(grants).toBeGreaterThan(200);
   });
 
   it('are what a model without a log says', () => {
@@ -365,7 +366,7 @@ describe('fencing tokens', () => {
           }
         }
       }),
-      { numRuns: 300 },
+      { numRuns: runs(300) },
     );
   });
 });

@@ -16,6 +16,7 @@ import {
 } from '../../../core/partition/mvcc/archived-revisions.js';
 import { bytes, get, pagedPartition, remove, set, stamp, type PartitionUnderTest } from './support.js';
 import { atOnce, commit, decide, drop, prepareHere, put, settle } from './transaction-support.js';
+import { IS_FULL, runs, standard } from '../../tiers.js';
 
 const { noRevision } = SetFlag;
 
@@ -64,7 +65,7 @@ describe('the superseded versions of a key', () => {
     expect('past' in partition.state).toBe(false);
   });
 
-  it('are all found, by their numbers and by their times, however many there are', () => {
+  standard.it('are all found, by their numbers and by their times, however many there are', () => {
     const partition = pagedPartition();
     write(partition, 500);
 
@@ -95,7 +96,7 @@ describe('the superseded versions of a key', () => {
     }
   });
 
-  it('go sooner where they are large: a key with its history must fit into one message', () => {
+  standard.it('go sooner where they are large: a key with its history must fit into one message', () => {
     const partition = pagedPartition();
     write(partition, 4, 'k', MAX_HISTORY_BYTES / 2);
 
@@ -104,7 +105,7 @@ describe('the superseded versions of a key', () => {
     expect(partition.read(get('k', { revision: 0 })).value).toHaveLength(MAX_HISTORY_BYTES / 2);
   });
 
-  it('go even at once where one alone is too large', () => {
+  standard.it('go even at once where one alone is too large', () => {
     const partition = pagedPartition();
     write(partition, 2, 'k', MAX_HISTORY_BYTES + 1);
 
@@ -150,7 +151,7 @@ describe('the superseded versions of a key', () => {
     expect(hasMore).toBe(false);
   });
 
-  it('where one is missing by a wish between two pages, what was then is not known', () => {
+  standard.it('where one is missing by a wish between two pages, what was then is not known', () => {
     for (let gap = 1; gap < 60; gap += 1) {
       const partition = pagedPartition();
       write(partition, gap);
@@ -318,8 +319,8 @@ describe('a read of the past', () => {
           }
         }
       }),
-      { numRuns: 150 },
+      { numRuns: runs(150, 30) },
     );
-    expect(known).toBeGreaterThan(5_000);
+    if (IS_FULL) expect(known).toBeGreaterThan(5_000);
   });
 });

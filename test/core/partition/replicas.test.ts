@@ -26,6 +26,7 @@ import {
   type PartitionUnderTest,
 } from './support.js';
 import { isRead } from '../../../core/operations/operation-table.js';
+import { IS_FULL, runs } from '../../tiers.js';
 
 /** A replica that was sent a snapshot, in chunks of that size. */
 function restored(partition: PartitionUnderTest, maxBytes: number): PartitionUnderTest {
@@ -64,7 +65,7 @@ describe('replicas that applied the same commands', () => {
         expect(other.state.digest).toBe(one.state.digest);
         expect(other.state.lastModified).toEqual(one.state.lastModified);
       }),
-      { numRuns: 200 },
+      { numRuns: runs(200) },
     );
   });
 
@@ -121,7 +122,7 @@ describe('a read that is a command', () => {
         }
       }),
     );
-    expect(some).toBeGreaterThan(50);
+    if (IS_FULL) expect(some).toBeGreaterThan(50);
   });
 });
 

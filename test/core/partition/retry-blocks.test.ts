@@ -14,6 +14,7 @@ import {
 import { RETRY_CODEC } from '../../../core/wire/records/retry-blocks.js';
 import { encodeChunk, FIRST_CHUNK } from '../../../core/wire/records/snapshot-chunk.js';
 import { set } from '../node/support.js';
+import { runs } from '../../tiers.js';
 
 const WINDOW = 200;
 
@@ -60,6 +61,6 @@ it('a retry table with blocks gives the outcomes and the snapshots of one withou
         expect(chunksOf(packed, size)).toEqual(chunksOf(plain, size));
       },
     ),
-    { numRuns: 20 },
+    { numRuns: runs(20) },
   );
 });

@@ -6,6 +6,7 @@ import { KeyValueCode, SetFlag, type RequestId } from '../../../core/operations/
 import { executeRead } from '../../../core/partition/partition.js';
 import { findRetry, type RetryTable } from '../../../core/partition/retry-table.js';
 import { bytes, emptyPartition, remove, set } from './support.js';
+import { IS_FULL, runs } from '../../tiers.js';
 
 function remembered(table: RetryTable): readonly string[] {
   const ids: string[] = [];
@@ -172,8 +173,8 @@ describe('at most once', () => {
 
         for (const [requestId, times] of effects) expect([requestId, times]).toEqual([requestId, 1]);
       }),
-      { numRuns: 300 },
+      { numRuns: runs(300) },
     );
-    expect(Math.min(refusedForAge, recognised)).toBeGreaterThan(100);
+    if (IS_FULL) expect(Math.min(refusedForAge, recognised)).toBeGreaterThan(100);
   });
 });

@@ -16,6 +16,7 @@ import { MAX_HISTORY } from '../../../core/partition/key-entry.js';
 import { answerRead } from '../../../core/partition/partition.js';
 import { keysLookedAt, MAX_PAGE_BYTES, MAX_PAGE_ITEMS } from '../../../core/partition/scan.js';
 import { bytes, emptyPartition, get, remove, set, stamp, type PartitionUnderTest } from './support.js';
+import { runs, standard } from '../../tiers.js';
 
 function scan(prefix: string, limit: number, others: Partial<ScanOperation> = {}): ScanOperation {
   return { type: 'Scan', prefix, limit, ...others };
@@ -141,7 +142,7 @@ describe('a page', () => {
     });
   });
 
-  it('shows so many keys and no more, however many are asked for', () => {
+  standard.it('shows so many keys and no more, however many are asked for', () => {
     const partition = withKeys(Array.from({ length: MAX_PAGE_ITEMS + 1 }, (_, i) => `k${i + 10_000}`));
 
     const page = partition.read(scan('k', Number.MAX_SAFE_INTEGER));
@@ -270,7 +271,7 @@ describe('pages', () => {
           expect(keysOf(allPages(partition, scan(prefix, limit, bounds)))).toEqual(wanted);
         },
       ),
-      { numRuns: 300 },
+      { numRuns: runs(300) },
     );
   });
 });

@@ -21,6 +21,7 @@ import {
 } from '../../../core/operations/sequence-command.js';
 import type { SequenceEntry } from '../../../core/partition/sequence-entry.js';
 import { emptyPartition, stamp, type PartitionUnderTest } from './support.js';
+import { IS_FULL, runs } from '../../tiers.js';
 
 const MAX = Number.MAX_SAFE_INTEGER;
 const { success, notFound, alreadyExists, invalidInput, maxValueExceeded } = SequenceCode;
@@ -502,7 +503,7 @@ describe('values', () => {
   );
 
   it('are unique, contiguous in a run, above all that an earlier leader had, and below the mark', () => {
-    let runs = 0;
+    let reserved = 0;
     fc.assert(
       fc.property(
         fc.array(step, { minLength: 10, maxLength: 60 }),
@@ -540,14 +541,14 @@ describe('values', () => {
               expect(start).toBeGreaterThan(highest);
               highest = end;
               expect(recordIn(partition)?.currentValue).toBeGreaterThanOrEqual(end);
-              runs += 1;
+              reserved += 1;
             }
           }
         },
       ),
-      { numRuns: 200 },
+      { numRuns: runs(200) },
     );
-    expect(runs).toBeGreaterThan(500);
+    if (IS_FULL) expect(reserved).toBeGreaterThan(500);
   });
 
   it('of a block are handed out to the last one', () => {

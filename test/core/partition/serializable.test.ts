@@ -19,6 +19,7 @@ import {
 } from '../../../core/operations/transaction-command.js';
 import { bytes, emptyPartition, get, stamp, type PartitionUnderTest } from './support.js';
 import { abort, put, saw, txn } from './transaction-support.js';
+import { IS_FULL, runs } from '../../tiers.js';
 
 vi.setConfig({ testTimeout: 60_000 });
 
@@ -262,7 +263,7 @@ function run(plans: readonly Plan[], order: readonly number[], repeats: boolean,
   return { world, committed };
 }
 
-const runs = [
+const cases = [
   fc.array(plan, { minLength: 2, maxLength: 5 }),
   fc.array(fc.nat(10), { maxLength: 60 }),
   fc.boolean(),
@@ -273,7 +274,7 @@ describe('transactions over two partitions', () => {
   it('that commit are serializable', () => {
     let several = 0;
     fc.assert(
-      fc.property(...runs, (plans, order, repeats, ahead) => {
+      fc.property(...cases, (plans, order, repeats, ahead) => {
         const { world, committed } = run(plans, order, repeats, ahead);
         if (committed.length > 1) several += 1;
 
@@ -283,14 +284,14 @@ describe('transactions over two partitions', () => {
           expect(state.transactions.open.size).toBe(0);
         }
       }),
-      { numRuns: 1_000 },
+      { numRuns: runs(1_000) },
     );
-    expect(several).toBeGreaterThan(200);
+    if (IS_FULL) expect(several).toBeGreaterThan(200);
   });
 
   it('are in the order of the times of their commits, as reads at a time show', () => {
     fc.assert(
-      fc.property(...runs, (plans, order, repeats, ahead) => {
+      fc.property(...cases, (plans, order, repeats, ahead) => {
         const { world, committed } = run(plans, order, repeats, ahead);
         const inTime = committed.toSorted((a, b) => compareTimestamps(a.at, b.at));
         let database: Database = new Map();
@@ -304,7 +305,7 @@ describe('transactions over two partitions', () => {
           expect(found(world, at)).toBe(shown(database));
         });
       }),
-      { numRuns: 1_000 },
+      { numRuns: runs(1_000) },
     );
   });
 });

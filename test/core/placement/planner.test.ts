@@ -8,6 +8,7 @@ import {
   type PlannerPartition,
 } from '../../../core/planner/types.js';
 import { GIB, node, nodes, partition, partitions, replicaCounts, settle } from './planner-support.js';
+import { runs } from '../../tiers.js';
 
 const LOST = { liveness: 'lost' } as const;
 const DOWN = { liveness: 'down' } as const;
@@ -325,7 +326,7 @@ describe('in any cluster', () => {
       partitions: all.map(({ on, ...rest }, i) => partition(i + 1, on, rest)),
     }));
   });
-  const runs = { numRuns: 150 };
+  const parameters = { numRuns: runs(150) };
 
   it('plans end, and no state occurs twice', () => {
     fc.assert(
@@ -333,7 +334,7 @@ describe('in any cluster', () => {
         const states = settle(start).passes.map(({ cluster }) => JSON.stringify(cluster.partitions));
         expect(new Set(states).size).toBe(states.length);
       }),
-      runs,
+      parameters,
     );
   });
 
@@ -364,7 +365,7 @@ describe('in any cluster', () => {
         }
         expect(faults).toEqual([]);
       }),
-      runs,
+      parameters,
     );
   });
 
@@ -385,7 +386,7 @@ describe('in any cluster', () => {
           expect(replicas.filter((each) => end.nodes[each - 1]?.isLeaving ?? true)).toEqual([]);
         }
       }),
-      runs,
+      parameters,
     );
   });
 
@@ -404,7 +405,7 @@ describe('in any cluster', () => {
           );
         }
       }),
-      runs,
+      parameters,
     );
   });
 

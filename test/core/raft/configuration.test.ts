@@ -16,6 +16,7 @@ import {
   type Configuration,
 } from '../../../core/raft/configuration.js';
 import { configuration } from './support/member.js';
+import { runs } from '../../tiers.js';
 
 /** Any configuration that a group can come into, of nodes 1 to 7. */
 const anyConfiguration: fc.Arbitrary<Configuration> = fc
@@ -100,7 +101,7 @@ describe('a quorum', () => {
 
         expect(wrong).toEqual([]);
       }),
-      { numRuns: 60 },
+      { numRuns: runs(60) },
     );
   });
 
@@ -118,7 +119,7 @@ describe('a quorum', () => {
 
         expect(apart).toEqual([]);
       }),
-      { numRuns: 25 },
+      { numRuns: runs(25) },
     );
   });
 });
@@ -141,7 +142,7 @@ describe('the number that a quorum reaches', () => {
           expect(reached).toBe(expected);
         },
       ),
-      { numRuns: 500 },
+      { numRuns: runs(500) },
     );
   });
 

@@ -9,6 +9,7 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { nextDeadline } from '../../../core/raft/state.js';
 import { startCluster, type Cluster } from './support/cluster.js';
+import { IS_FULL, runs, standard } from '../../tiers.js';
 
 type Command =
   | { readonly type: 'timeout' | 'crash' | 'propose' | 'durable' | 'compact' | 'read'; readonly node: number }
@@ -184,11 +185,11 @@ describe('whatever the network and the disks do', () => {
 
         play(cluster, commands, tally);
       }),
-      { numRuns },
+      { numRuns: runs(numRuns, 10) },
     );
 
-    expect(tally.elections).toBeGreaterThan(5);
-    expect(tally.commits).toBeGreaterThan(2);
+    if (IS_FULL) expect(tally.elections).toBeGreaterThan(5);
+    if (IS_FULL) expect(tally.commits).toBeGreaterThan(2);
   });
 
   it.each([2, 3, 5])('%i nodes that are left in peace agree on everything that was committed', (nodes) => {
@@ -213,12 +214,12 @@ describe('whatever the network and the disks do', () => {
           ]);
         }
       }),
-      { numRuns: 30 },
+      { numRuns: runs(30, 6) },
     );
   });
 });
 
-describe('whoever the members are', () => {
+standard.describe('whoever the members are', () => {
   /** Nodes 1 to 3 vote at first; the others have empty disks and know nobody. */
   const startGroup = (): Cluster =>
     startCluster(
@@ -247,13 +248,13 @@ describe('whoever the members are', () => {
       });
     const tally = emptyTally();
 
-    fc.assert(property(emptyTally()), { numRuns: 40 });
+    fc.assert(property(emptyTally()), { numRuns: runs(40, 8) });
     // What such commands bring about is looked at under one seed, or it would be a matter of luck.
-    fc.assert(property(tally), { numRuns: 40, seed: 7 });
+    fc.assert(property(tally), { numRuns: runs(40, 8), seed: 7 });
 
-    expect(tally.changes).toBeGreaterThan(50);
-    expect(tally.joint).toBeGreaterThan(10);
-    expect(tally.handedOver).toBeGreaterThan(5);
+    if (IS_FULL) expect(tally.changes).toBeGreaterThan(50);
+    if (IS_FULL) expect(tally.joint).toBeGreaterThan(10);
+    if (IS_FULL) expect(tally.handedOver).toBeGreaterThan(5);
   });
 
   it('those who are left in peace agree, out of any joint configuration', () => {
@@ -278,7 +279,7 @@ describe('whoever the members are', () => {
             expect([commit, config, term]).toEqual([leader?.log.lastIndex, leader?.config, leader?.term]);
         }
       }),
-      { numRuns: 10 },
+      { numRuns: runs(10, 2) },
     );
   });
 });

@@ -19,6 +19,7 @@ import { planRecovery, statesOf } from '../../../core/recovery/plan.js';
 import type { Folder } from '../../../core/recovery/survivors.js';
 import { FIRST_FULL, GROUPS, KEYS, LOGS, MOMENTS, type Moment } from '../backup/moving-history.js';
 import { perform } from './simulated-disks.js';
+import { IS_FULL, runs } from '../../tiers.js';
 
 const VOTERS = [1, 2, 3].map(nodeId);
 const LAST = MOMENTS.length - 1;
@@ -100,10 +101,10 @@ describe('a recovery of key ranges', () => {
         }
         for (const { result } of report.ranges) results.add(result);
       }),
-      { seed: 1, numRuns: 250 },
+      { seed: 1, numRuns: runs(250, 50) },
     );
 
-    expect([...results].sort()).toEqual(['lost', 'older', 'partial']);
+    if (IS_FULL) expect([...results].sort()).toEqual(['lost', 'older', 'partial']);
   });
 
   it('names a partition without a replica, and takes its keys from the log of their earlier owner if it can', () => {

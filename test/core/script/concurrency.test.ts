@@ -5,6 +5,7 @@ import { describe, expect, it, test } from 'vitest';
 import { conflict } from '../../../core/script/independence.js';
 import { emptyShelf } from './support/shelf.js';
 import { resultOf, runScript, said } from './support/run.js';
+import { runs } from '../../tiers.js';
 
 /** How many operations each step asks for. */
 function rows(script: string, maxConcurrent = 64): readonly number[] {
@@ -84,7 +85,7 @@ test('whether operations conflict does not depend on which is first', () => {
     fc.property(operation, operation, (a, b) => {
       expect(conflict(a, b)).toBe(conflict(b, a));
     }),
-    { numRuns: 1_000 },
+    { numRuns: runs(1_000) },
   );
 });
 
@@ -129,6 +130,6 @@ test('a script that is asked one by one ends as one that is asked at once', () =
       });
       expect(many.committed).toEqual(one.committed);
     }),
-    { numRuns: 400 },
+    { numRuns: runs(400) },
   );
 });

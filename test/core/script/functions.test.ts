@@ -6,6 +6,7 @@ import { SCRIPT_FUNCTIONS } from '../../../core/index.js';
 import { power } from '../../../core/script/power.js';
 import { emptyShelf } from './support/shelf.js';
 import { resultOf, valueOf } from './support/run.js';
+import { runs } from '../../tiers.js';
 
 const MIN = '-9223372036854775808';
 const MAX = '9223372036854775807';
@@ -214,7 +215,7 @@ describe('powers', () => {
       fc.property(fc.double({ min: 1e-300, max: 1e300, noNaN: true }), (x) => {
         expect(power(x, 0.5)).toBe(Math.sqrt(x));
       }),
-      { numRuns: 500 },
+      { numRuns: runs(500) },
     );
   });
 
@@ -223,7 +224,7 @@ describe('powers', () => {
       fc.property(fc.integer({ min: 2, max: 1_000_000 }), fc.integer({ min: 1, max: 100 }), (x, y) => {
         expect(power(x, y)).toBe(Number(BigInt(x) ** BigInt(y)));
       }),
-      { numRuns: 500 },
+      { numRuns: runs(500) },
     );
   });
 });

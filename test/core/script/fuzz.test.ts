@@ -16,6 +16,7 @@ import {
 } from '../../../core/index.js';
 import { emptyShelf, type Shelf } from './support/shelf.js';
 import { resultOf, runScript } from './support/run.js';
+import { runs } from '../../tiers.js';
 
 const name = fc.constantFrom('a', 'b', 'c', '`x y`', 'total', 'deleted', '`a\\tb`');
 const key = fc.oneof(name, fc.constantFrom('`b/1`', '`b/2`', '"b/c/3"', '@k', '@none', '""', '`__kahuna:x`'));
@@ -163,7 +164,7 @@ test('what the grammar makes is a script, and ends well or changes nothing', () 
       expect(prepareScript(source).type).toBe('Prepared');
       survive(source);
     }),
-    { numRuns: 2_000 },
+    { numRuns: runs(2_000) },
   );
 });
 
@@ -203,7 +204,7 @@ test('a script with changed bytes is refused, or ends well, or changes nothing',
       }
       survive(new TextDecoder().decode(bytes));
     }),
-    { numRuns: 2_000 },
+    { numRuns: runs(2_000) },
   );
 });
 
@@ -254,7 +255,7 @@ test('words in any order are refused, or end well, or change nothing', () => {
     fc.property(fc.array(word, { maxLength: 15 }), (words) => {
       survive(words.join(' '));
     }),
-    { numRuns: 2_000 },
+    { numRuns: runs(2_000) },
   );
 });
 

@@ -3,6 +3,7 @@
 import { describe, expect, it, test } from 'vitest';
 import { parseScript } from '../../../core/index.js';
 import { problemIn, resultOf, runScript, valueOf } from './support/run.js';
+import { standard } from '../../tiers.js';
 
 describe('depth', () => {
   const deep = 60_000;
@@ -58,7 +59,7 @@ describe('length', () => {
 });
 
 describe('steps', () => {
-  it('of a loop are bounded', () => {
+  standard.it('of a loop are bounded', () => {
     const nested = 'for a in 1..1000 do for b in 1..1000 do let x = a end end';
 
     expect(resultOf(nested, { limits: { maxStepsPerTurn: 1_000_000_000 } })).toBe(
@@ -122,7 +123,7 @@ describe('steps', () => {
   });
 });
 
-describe('memory', () => {
+standard.describe('memory', () => {
   it.each([
     ['a text that doubles', 'let s = "x" for i in 1..60 do let s = concat(s, s) end'],
     [

@@ -5,6 +5,7 @@ import { describe, expect, it, test } from 'vitest';
 import { nextToken } from '../../../core/script/lexer.js';
 import { describeProblem, parseScript, SCRIPT_KEYWORDS } from '../../../core/index.js';
 import { problemIn, resultOf, valueOf } from './support/run.js';
+import { runs } from '../../tiers.js';
 
 function problemOf(source: string): {
   found: string;
@@ -264,7 +265,7 @@ describe('what is said of a text that is no script', () => {
         expect(described.isWellFormed()).toBe(true);
         expect(described.split('\n').length).toBe(3);
       }),
-      { numRuns: 500 },
+      { numRuns: runs(500) },
     );
   });
 });

@@ -6,6 +6,7 @@ import { describe, expect, it, test } from 'vitest';
 import { nextToken } from '../../../core/script/lexer.js';
 import { emptyShelf, type Shelf } from './support/shelf.js';
 import { resultOf } from './support/run.js';
+import { standard } from '../../tiers.js';
 
 const FOLDER = fileURLToPath(new URL('../../../core/script/recipes/', import.meta.url));
 
@@ -162,7 +163,7 @@ describe('rate limiting', () => {
     expect(ask()).toBe('got true 2');
   });
 
-  it('with a sliding window, never lets more than the limit pass in a window, nor much less', () => {
+  standard.it('with a sliding window, never lets more than the limit pass in a window, nor much less', () => {
     const shelf = emptyShelf(1_000_000);
     const run = recipes('rate-limiting', shelf);
     const passed: number[] = [];

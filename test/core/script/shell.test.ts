@@ -3,6 +3,7 @@
 import fc from 'fast-check';
 import { describe, expect, it, test } from 'vitest';
 import { complete, highlight } from '../../../core/index.js';
+import { runs } from '../../tiers.js';
 
 function coloured(source: string): readonly string[] {
   return highlight(source).map(({ kind, start, end }) => `${kind} ${source.slice(start, end)}`);
@@ -93,7 +94,7 @@ describe('colours', () => {
         }
         expect(source.slice(at)).toMatch(/^[ \t\r\n;]*$/);
       }),
-      { numRuns: 500 },
+      { numRuns: runs(500) },
     );
   });
 });

@@ -6,6 +6,7 @@ import { formatFloat, integerOf, readFloat, readInteger } from '../../../core/sc
 import { textOfBytes } from '../../../core/script/text.js';
 import { emptyShelf } from './support/shelf.js';
 import { resultOf, runScript, said, valueOf } from './support/run.js';
+import { runs } from '../../tiers.js';
 
 describe('a value is stored as text', () => {
   it.each([
@@ -55,7 +56,7 @@ test('bytes are read as every decoder of UTF-8 reads them', () => {
     fc.property(bytes, (each) => {
       expect(textOfBytes(each)).toBe(decoder.decode(each));
     }),
-    { numRuns: 500 },
+    { numRuns: runs(500) },
   );
 });
 
@@ -87,7 +88,7 @@ describe('a float is the shortest text that reads back', () => {
         expect(readFloat(text)).toBe(value);
         expect(text.replace(/E.*|\D/g, '').replace(/^0+|0+$/g, '').length).toBeLessThanOrEqual(17);
       }),
-      { numRuns: 1_000 },
+      { numRuns: runs(1_000) },
     );
   });
 });

@@ -11,6 +11,7 @@ import type { TransactionId } from '../../../core/operations/transaction-command
 import { partitionOfKey } from '../../../core/keys/partition-of-key.js';
 import { SessionCode } from '../../../core/transactions/calls.js';
 import { call, crash, emptyWorld, execute, goOn, recover, startSession, type World } from './world.js';
+import { IS_FULL, runs } from '../../tiers.js';
 
 vi.setConfig({ testTimeout: 120_000 });
 
@@ -223,8 +224,8 @@ describe('transactions over several partitions', () => {
           committed += all.filter(({ verdict }) => verdict === 'committed').length;
         },
       ),
-      { numRuns: 200 },
+      { numRuns: runs(200) },
     );
-    expect(committed).toBeGreaterThan(100);
+    if (IS_FULL) expect(committed).toBeGreaterThan(100);
   });
 });

@@ -41,6 +41,7 @@ import {
   startSession,
   type World,
 } from './world.js';
+import { standard } from '../../tiers.js';
 
 const PARTITIONS = 3;
 const [A = '', B = ''] = [1, 2].map((group) => {
@@ -167,7 +168,7 @@ describe('operations', () => {
     expect(second).toEqual(first);
   });
 
-  it('are put off when too many are under way', () => {
+  standard.it('are put off when too many are under way', () => {
     const session = start();
     for (let i = 0; i < MAX_PENDING_OPERATIONS; i += 1) ask(session, { type: 'Get', key: `x${i}` });
     expect(world.replies.get(ask(session, { type: 'Get', key: A }))?.code).toBe(SessionCode.mustRetry);

@@ -8,6 +8,7 @@ import type { KeyChange } from '../../../core/watches/change.js';
 import { BEGINNING } from '../../../core/watches/cursor.js';
 import type { RelayMessage } from '../../../core/watches/relay-messages.js';
 import { decodeRelayFrame, encodeRelayFrame, isRelayFrame } from '../../../core/wire/messages/relay.js';
+import { runs } from '../../tiers.js';
 
 const time = { node: nodeId(2), wall: wallMs(1_790_000_000_000), counter: 3 };
 const cursor = { partition: 5, timestamp: BEGINNING, index: 9 };
@@ -83,6 +84,6 @@ it('damaged frames give a reason, or messages that can be written again', () => 
       if (read.ok) expect(decodeRelayFrame(encodeRelayFrame(read.value))).toEqual(read);
       else expect(read.reason).toContain('relay');
     }),
-    { numRuns: 1_000, seed: 1 },
+    { numRuns: runs(1_000), seed: 1 },
   );
 });

@@ -4,6 +4,7 @@ import { expect, it } from 'vitest';
 import { isInSpan } from '../../../core/keys/key-span.js';
 import type { WatchScope } from '../../../core/watches/frames.js';
 import { covers, touches } from '../../../core/watches/scope.js';
+import { runs } from '../../tiers.js';
 
 /** All texts of these characters, up to the length. */
 function texts(length: number): string[] {
@@ -31,7 +32,7 @@ it('a span touches every scope with which it has a key in common', () => {
       if (KEYS.some((key) => covers(scope, key) && isInSpan(span, key)))
         expect(touches(scope, span)).toBe(true);
     }),
-    { numRuns: 1_000, seed: 1 },
+    { numRuns: runs(1_000), seed: 1 },
   );
 });
 

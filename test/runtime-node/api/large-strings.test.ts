@@ -3,6 +3,7 @@ import { describe, expect, it } from 'vitest';
 
 import { readBody } from '../../../runtime-node/store/rest/fields.js';
 import { createLifter, type LargeStrings } from '../../../runtime-node/http/large-strings.js';
+import { runs } from '../../tiers.js';
 
 function lift(
   body: Buffer,
@@ -44,7 +45,7 @@ describe('the large strings of a body', () => {
         const read = readBody(text, strings);
         texts.forEach((sent, at) => expect(read.optionalText(`v${at}`) === sent).toBe(true));
       }),
-      { numRuns: 60 },
+      { numRuns: runs(60) },
     );
   });
 

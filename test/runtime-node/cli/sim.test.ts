@@ -6,6 +6,7 @@ import { beforeEach, describe, expect, it } from 'vitest';
 import { scenarioOf, type SweepFailure } from '../../../sim/index.js';
 import { againBySeed } from '../../../runtime-node/cli/sim/reproduce.js';
 import { temporaryFolder } from '../support/temporary-folder.js';
+import { long } from '../../tiers.js';
 
 const ROOT = fileURLToPath(new URL('../../../', import.meta.url));
 const COMMAND = join(ROOT, 'dist/runtime-node/cli/main.js');
@@ -92,7 +93,7 @@ export const system = defineSystem({
 }
 
 describe('wavetank sim', () => {
-  it('runs a scenario from a file as it runs its seed', async () => {
+  long.it('runs a scenario from a file as it runs its seed', async () => {
     const saved = join(folder, 'seven.json');
 
     const bySeed = await json('sim', '--seed', '7', '--save', saved);
@@ -112,14 +113,14 @@ describe('wavetank sim', () => {
     expect(errors).toContain('nodes is "three", but must be');
   });
 
-  it('sums up a sweep, and runs a share of it twice', async () => {
+  long.it('sums up a sweep, and runs a share of it twice', async () => {
     const swept = await json('sim', '--profile', 'idle', '--seeds', '3', '--jobs', '2', '--recheck', '100');
 
     expect(swept).toMatchObject({ verdict: 'valid', seeds: 3, rechecked: 3, failures: [] });
     expect(swept['done']).toEqual([{ from: 1, count: 3 }]);
   });
 
-  describe('with the report of half a sweep', () => {
+  long.describe('with the report of half a sweep', () => {
     const sweep = ['sim', '--profile', 'idle', '--seeds', '4', '--jobs', '1'];
     let half: string | undefined;
     let report: string;
@@ -158,7 +159,7 @@ describe('wavetank sim', () => {
     });
   });
 
-  it('lets a guide choose, the same whatever the number of workers', async () => {
+  long.it('lets a guide choose, the same whatever the number of workers', async () => {
     const guided = ['sim', '--system', writeSystem('sound'), '--seeds', '120', '--guided'];
     const [one, two] = [await json(...guided, '--jobs', '1'), await json(...guided, '--jobs', '2')];
 
@@ -180,7 +181,7 @@ describe('wavetank sim', () => {
     expect(existsSync(join(folder, 'wavetank-failure-1.json'))).toBe(true);
   });
 
-  it('tells at length of a sweep whose only failure is that two runs of a seed differ', async () => {
+  long.it('tells at length of a sweep whose only failure is that two runs of a seed differ', async () => {
     const file = writeSystem('misled');
     const sweep = ['sim', '--system', file, '--from', '3', '--seeds', '1', '--recheck', '100'];
 
@@ -201,7 +202,7 @@ describe('wavetank sim', () => {
     expect(output).toContain('broken     steps are pure');
   });
 
-  it('stops at the first failure of a sweep, unless it is told to go on', async () => {
+  long.it('stops at the first failure of a sweep, unless it is told to go on', async () => {
     const sweep = ['sim', '--system', writeSystem('unsound'), '--seeds', '20', '--jobs', '1'];
 
     expect(await json(...sweep)).toMatchObject({ seeds: 1, verdict: 'invalid' });
@@ -218,7 +219,7 @@ describe('wavetank sim', () => {
     expect(output).toContain(`reproduce  npx wavetank sim --seed 1 --system ${file}`);
   });
 
-  it('gives a command that fails again in the same way for each failure of a guided sweep', async () => {
+  long.it('gives a command that fails again in the same way for each failure of a guided sweep', async () => {
     const file = writeSystem('shaky');
 
     const swept = await json('sim', '--system', file, '--seeds', '60', '--guided', '--keep-going');
@@ -232,7 +233,7 @@ describe('wavetank sim', () => {
     }
   });
 
-  it('runs the same guided sweep with any number of jobs, and in shards', async () => {
+  long.it('runs the same guided sweep with any number of jobs, and in shards', async () => {
     const sweep = ['sim', '--system', writeSystem('shaky'), '--seeds', '300', '--guided', '--keep-going'];
     const parts = [1, 2].map((index) => join(folder, `part-${index}`));
 
@@ -246,7 +247,7 @@ describe('wavetank sim', () => {
     expect(merged).toMatchObject({ seeds, events, verdicts, reached, missing: 0 });
   });
 
-  it('says what it checked, and does not pass a system that has nothing to check', async () => {
+  long.it('says what it checked, and does not pass a system that has nothing to check', async () => {
     const file = writeSystem('sound');
     const checked = await wavetank('sim', '--system', file, '--seeds', '2');
     writeFileSync(
@@ -263,7 +264,7 @@ describe('wavetank sim', () => {
     });
   });
 
-  it('names the guide where a guided sweep fails so often that not every scenario is kept', async () => {
+  long.it('names the guide where a guided sweep fails so often that not every scenario is kept', async () => {
     const file = writeSystem('unsound');
 
     const swept = await json('sim', '--system', file, '--seeds', '24', '--guided', '--keep-going');

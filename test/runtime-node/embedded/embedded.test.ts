@@ -8,6 +8,7 @@ import {
 } from '../../../runtime-node/embedded/index.js';
 import { failureOf } from '../client/support.js';
 import { temporaryFolder } from '../support/temporary-folder.js';
+import { long } from '../../tiers.js';
 
 async function embedded(options: EmbeddedOptions = {}): Promise<EmbeddedNode> {
   const node = await startEmbedded(options);
@@ -25,7 +26,7 @@ describe('a node in this process', () => {
     expect(await keys.getText('k')).toBe('y'.repeat(1_000));
   });
 
-  it('commits 20,000 writes to one bucket after it has refused one more', async () => {
+  long.it('commits 20,000 writes to one bucket after it has refused one more', async () => {
     const { keys, begin } = await embedded({
       tuning: { maxTransactionMutations: 20_000 },
       timeoutMs: 120_000,

@@ -9,12 +9,13 @@ import { envelopesOf, itemKinds, type ItemKind } from '../../../runtime-node/sto
 import { readMessage, type Message } from '../../../runtime-node/store/grpc/message-reader.js';
 import { createSplit, RawItem } from '../../../runtime-node/store/grpc/raw-items.js';
 import { varintBytes, writeVarint } from '../../../runtime-node/store/grpc/varint.js';
+import { IS_FULL, runs } from '../../tiers.js';
 
 const MAP = mapIn(16);
 const route = (operation: Operation) => routeOperation(MAP, operation);
 const NAMES = ['', 'k', 'a/b', 'a|x/b', 'größe/😀', '\ufeffmark', `${'long'.repeat(40)}/k`];
 const NUMBERS = [0, 1, 1, 2, -1, 127, 128, 2 ** 31 - 1, 2 ** 32, 2 ** 40];
-const ROUNDS = Number(process.env.FUZZ_ROUNDS ?? 2_500);
+const ROUNDS = Number(process.env.FUZZ_ROUNDS ?? runs(2_500, 250));
 
 function generator(stream: string, seed: string) {
   const random = seedrandom(seed);
@@ -113,7 +114,7 @@ describe.each(Object.keys(BATCH_STREAMS))('the look at raw messages of %s', (str
       });
       expect(JSON.stringify(told), bytes.toString('hex')).toBe(JSON.stringify(expected));
     }
-    for (const count of Object.values(seen)) expect(count).toBeGreaterThan(ROUNDS / 20);
+    if (IS_FULL) for (const count of Object.values(seen)) expect(count).toBeGreaterThan(ROUNDS / 20);
   });
 
   it('decodes what no worker has, and large values', () => {

@@ -2,6 +2,7 @@ import fc from 'fast-check';
 import { expect, it } from 'vitest';
 
 import { createTurns, type Turns } from '../../../runtime-node/http/turns.js';
+import { runs } from '../../tiers.js';
 
 const turn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
 
@@ -64,7 +65,7 @@ it('works on a bounded number of rows and bytes, and gives every result its plac
     expect(done).toEqual(shapes.map(([rows]) => Array.from({ length: rows }, (_, at) => at)));
     expect([turns.underWay(), turns.waiting()]).toEqual([0, 0]);
   };
-  await fc.assert(fc.asyncProperty(batches, check), { numRuns: 30, seed: 1 });
+  await fc.assert(fc.asyncProperty(batches, check), { numRuns: runs(30), seed: 1 });
 });
 
 it('does no more than was begun when nobody waits any longer', async () => {

@@ -24,6 +24,7 @@ import {
 } from '../../../sim/index.js';
 import { ANY_PORT, loneOptions, loneServer, setCall } from '../support/lone-server.js';
 import { temporaryFolder } from '../support/temporary-folder.js';
+import { runs } from '../../tiers.js';
 
 const FIRST_BLOCK = 9;
 
@@ -143,7 +144,7 @@ it.each([false, true])(
         }
         findCauses(buildTimeline(opened.trace, opened.subject));
       }),
-      { numRuns: 300 },
+      { numRuns: runs(300) },
     );
   },
 );

@@ -31,6 +31,7 @@ import { ANY_PORT } from '../support/lone-server.js';
 import { recordingLog } from '../support/recording-log.js';
 import { temporaryFolder } from '../support/temporary-folder.js';
 import { accessJson, AUTHORITY, tokenOf, writeFiles, YEAR } from './secure-node.js';
+import { runs } from '../../tiers.js';
 
 describe('a permission', () => {
   it('allows its actions for the names that begin with its prefix, which may hold colons', () => {
@@ -100,7 +101,7 @@ describe('an access file', () => {
         expect(rulesOf(parseAccessFile(formatAccessFile(file)))).toEqual(rulesOf(file));
         return true;
       }),
-      { numRuns: 1_000 },
+      { numRuns: runs(1_000) },
     );
   });
 

@@ -10,6 +10,7 @@ import { beforeAll, describe, expect, it } from 'vitest';
 
 import { crc32c } from '../../../runtime-node/storage/crc32c.js';
 import { checkDatabase, readJournal } from '../../../runtime-node/storage/leveldb-check.js';
+import { runs } from '../../tiers.js';
 
 it('the checksum is that of the RFC', () => {
   // RFC 3720, B.4.
@@ -72,7 +73,7 @@ describe('a journal that LevelDB wrote', () => {
         if (records.length === sizes.length) expect(32_768 - (at % 32_768)).toBeLessThan(7);
         else expect(damage).toBeDefined();
       }),
-      { numRuns: 40 },
+      { numRuns: runs(40) },
     );
   });
 

@@ -11,6 +11,7 @@ import type { LogChange } from '../../../core/wal/record.js';
 import { createLog, recoverLog } from '../../../runtime-node/storage/log-folder.js';
 import { createLogWriter, type LogWriter } from '../../../runtime-node/storage/log-writer.js';
 import { temporaryFolder } from '../support/temporary-folder.js';
+import { runs } from '../../tiers.js';
 
 const SEGMENT_BYTES = 4_096;
 
@@ -67,7 +68,7 @@ it('a log has what was written, over any number of starts, and lets go of files 
       }
       await log.close();
     }),
-    { numRuns: 12 },
+    { numRuns: runs(12) },
   );
 });
 

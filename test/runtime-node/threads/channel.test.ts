@@ -5,6 +5,7 @@ import fc from 'fast-check';
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { emptyOrderedMap, mapSet } from '../../../core/index.js';
 import { openChannel } from '../../../runtime-node/store/threads/channel.js';
+import { runs } from '../../tiers.js';
 
 const LARGE = 16 << 10;
 const ports: MessagePort[] = [];
@@ -108,7 +109,7 @@ describe('a channel', () => {
         for (const message of messages) near.send(message);
         for (const message of messages) expect(difference(message, (await next())[0])).toBeUndefined();
       }),
-      { numRuns: 150 },
+      { numRuns: runs(150) },
     );
   });
 
@@ -240,7 +241,7 @@ describe('copying ahead', () => {
 
         expect(got.map((one) => difference(nodes, one, true))).toEqual([undefined, undefined]);
       }),
-      { numRuns: 60 },
+      { numRuns: runs(60) },
     );
   });
 

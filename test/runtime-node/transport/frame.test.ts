@@ -2,6 +2,7 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 
 import { createFrameReader, frameHeader, type FrameResult } from '../../../runtime-node/transport/frame.js';
+import { runs } from '../../tiers.js';
 
 const LIMIT = 1_000;
 
@@ -81,7 +82,7 @@ describe('a frame reader', () => {
         const given = results.flatMap((result) => (result.type === 'Frame' ? [[...result.body]] : []));
         expect(given).toEqual(frames.slice(0, whole).map((body) => [...body]));
       }),
-      { numRuns: 1_000 },
+      { numRuns: runs(1_000) },
     );
   });
 

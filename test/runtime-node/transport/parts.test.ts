@@ -6,6 +6,7 @@ import { createBulkQueue, PART_BYTES, type Part } from '../../../runtime-node/tr
 import { createFrameReader } from '../../../runtime-node/transport/frame.js';
 import { createLateness } from '../../../runtime-node/transport/lateness.js';
 import { packetFrame, PacketKind, readPacket } from '../../../runtime-node/transport/packet.js';
+import { runs } from '../../tiers.js';
 
 const MOST = 8 * PART_BYTES;
 
@@ -69,7 +70,7 @@ describe('large frames', () => {
         }
         expect(queue.waitingBytes()).toBe(0);
       }),
-      { numRuns: 40 },
+      { numRuns: runs(40, 8) },
     );
   });
 
@@ -153,6 +154,7 @@ describe('an assembly', () => {
           if (result.type === 'Whole') expect(result.body.length).toBe(total);
         }
       }),
+      { numRuns: runs(100, 20) },
     );
   });
 });
@@ -165,7 +167,7 @@ describe('a packet', () => {
 
         expect(typeof packet === 'string' ? packet.length : packet.sentAt).toBeGreaterThanOrEqual(0);
       }),
-      { numRuns: 500 },
+      { numRuns: runs(500, 100) },
     );
   });
 

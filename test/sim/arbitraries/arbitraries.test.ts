@@ -21,6 +21,7 @@ import {
   type KeyValueScenario,
 } from '../../../sim/index.js';
 import { chatterSystem } from '../support/chatter.js';
+import { runs } from '../../tiers.js';
 
 const cluster = { nodes: 3, groups: 1, versions: 2, calmMs: 2_000 };
 
@@ -45,29 +46,42 @@ function faint(options: NodeOptions): NodeMachine {
 
 describe('what the examples of the documentation say holds', () => {
   it('of faults', () => {
-    fc.assert(fc.property(fault(cluster, 'Split'), ({ side }) => side.length < cluster.nodes));
-    fc.assert(fc.property(faultSchedule(cluster, { maxLength: 5 }), (faults) => faults.length <= 5));
+    fc.assert(
+      fc.property(fault(cluster, 'Split'), ({ side }) => side.length < cluster.nodes),
+      { numRuns: runs(100, 2) },
+    );
+    fc.assert(
+      fc.property(faultSchedule(cluster, { maxLength: 5 }), (faults) => faults.length <= 5),
+      { numRuns: runs(100, 2) },
+    );
   });
 
   it('of conditions, workloads and decisions', () => {
-    fc.assert(fc.property(networkConditions(), ({ minDelayUs, maxDelayUs }) => minDelayUs <= maxDelayUs));
-    fc.assert(fc.property(workload({ maxClients: 3 }), ({ clients }) => clients <= 3));
+    fc.assert(
+      fc.property(networkConditions(), ({ minDelayUs, maxDelayUs }) => minDelayUs <= maxDelayUs),
+      { numRuns: runs(100, 2) },
+    );
+    fc.assert(
+      fc.property(workload({ maxClients: 3 }), ({ clients }) => clients <= 3),
+      { numRuns: runs(100, 2) },
+    );
     fc.assert(
       fc.property(decisions({ nodes: 3, kinds: ['Append'] }), ({ list }) => list.every(({ to }) => to <= 3)),
+      { numRuns: runs(100, 2) },
     );
   });
 
   it('of scenarios', () => {
     fc.assert(
       fc.property(scenario({ nodes: 3, calmMs: 2_000 }), (drawn) => run(drawn).verdict === 'valid'),
-      { numRuns: 4 },
+      { numRuns: runs(4, 1) },
     );
   });
 
   it('of storms', () => {
     fc.assert(
       fc.property(storm(), (drawn) => run(drawn).verdict === 'valid'),
-      { numRuns: 2 },
+      { numRuns: runs(2, 1) },
     );
   });
 });
@@ -81,7 +95,7 @@ describe('what is drawn is a scenario that can be run', () => {
         const node = { ...settings.node, meta: true };
         expect(problemsOf({ ...drawn, spares: 2, settings: { ...settings, node } })).toEqual([]);
       }),
-      { numRuns: 3 },
+      { numRuns: runs(3, 1) },
     );
   });
 
@@ -93,7 +107,7 @@ describe('what is drawn is a scenario that can be run', () => {
       fc.property(scenario({ nodes: 3, network }), (drawn) => {
         expect(problemsOf(drawn)).toEqual([]);
       }),
-      { numRuns: 15 },
+      { numRuns: runs(15, 2) },
     );
   });
 
@@ -105,7 +119,7 @@ describe('what is drawn is a scenario that can be run', () => {
         expect(steps.length).toBeGreaterThan(0);
         expect(steps.flatMap(problemsOf)).toEqual([]);
       }),
-      { numRuns: 2 },
+      { numRuns: runs(2, 1) },
     );
   });
 });

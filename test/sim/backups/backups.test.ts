@@ -1,9 +1,10 @@
 import { expect, it } from 'vitest';
 
 import { run, scenarioOf } from '../../../sim/index.js';
+import { long } from '../../tiers.js';
 
 // A short run. `npm run bank -- --category backups` shows that its checks can fail.
-it('backups under faults restore to the store at their time, and at times between', () => {
+long.it('backups under faults restore to the store at their time, and at times between', () => {
   const { verdict, failure, reached } = run(scenarioOf('backups', 6));
 
   expect(failure ?? verdict).toBe('valid');

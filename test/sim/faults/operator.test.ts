@@ -5,6 +5,7 @@ import { createOperator, type Orders, type Wish } from '../../../sim/faults/oper
 import type { Fault, Scenario } from '../../../sim/scenario/scenario.js';
 import { scheduleFaults } from '../../../sim/faults/inject.js';
 import { callAt, createWorld, runWorld, startNode, type World } from '../../../sim/world/world.js';
+import { runs } from '../../tiers.js';
 
 /** A machine that does nothing but hear orders, and answers each of them as it is told to. */
 type Reply = 'yes' | 'no' | 'later';
@@ -298,7 +299,7 @@ describe('the ledger', () => {
           }
         },
       ),
-      { numRuns: 60 },
+      { numRuns: runs(60) },
     );
   });
 });

@@ -4,6 +4,7 @@ import type { Fault } from '../../../sim/scenario/fault.js';
 import { describeProblem } from '../../../sim/scenario/schema.js';
 import { parseScenario, scenarioJsonSchema } from '../../../sim/store/defaults.js';
 import { membershipStorm, stormScenario } from '../../../sim/store/storm.js';
+import { runs } from '../../tiers.js';
 
 /** A sound scenario with little in it, as JSON that may be spoilt. */
 // eslint-disable-next-line @typescript-eslint/no-explicit-any
@@ -45,7 +46,7 @@ describe('a scenario passes', () => {
 
         expect(parsed).toEqual({ ok: true, scenario: storm });
       }),
-      { numRuns: 150 },
+      { numRuns: runs(150) },
     );
   });
 

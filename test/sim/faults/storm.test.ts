@@ -4,6 +4,7 @@ import { destroyed } from '../../../sim/scenario/fault.js';
 import { machinesOf, type Fault } from '../../../sim/scenario/scenario.js';
 import type { KeyValueScenario } from '../../../sim/store/settings.js';
 import { stormScenario } from '../../../sim/store/storm.js';
+import { runs } from '../../tiers.js';
 
 const SCENARIOS = Array.from({ length: 600 }, (_, i) => stormScenario(i + 1));
 
@@ -115,7 +116,7 @@ describe('of any seed, a storm', () => {
         const isMinority = 2 * destroyed(faults).length < nodes + spares;
         expect(isMinority).toBe(expected === 'service');
       }),
-      { numRuns: 1_000 },
+      { numRuns: runs(1_000) },
     );
   });
 

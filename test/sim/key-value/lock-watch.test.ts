@@ -6,6 +6,7 @@ import { scenarioOf } from '../../../sim/store/profiles/profiles.js';
 import { run } from '../../../sim/store/system.js';
 import type { Attempt } from '../../../sim/store/transactions/attempt.js';
 import { watchLocks } from '../../../sim/store/transactions/lock-watch.js';
+import { long } from '../../tiers.js';
 
 const attempt = (id: number): Attempt => ({
   id,
@@ -103,7 +104,7 @@ describe('whoever waits for a lock', () => {
 });
 
 describe('a sea without faults', () => {
-  it.each([1, 2])('where clients lock keys in any order, nobody waits in a circle: seed %d', (seed) => {
+  long.it.each([1, 2])('where clients lock keys in any order, nobody waits in a circle: seed %d', (seed) => {
     const { verdict, failure, reached } = run(scenarioOf('knots', seed));
 
     expect([verdict, failure]).toEqual(['valid', undefined]);

@@ -10,6 +10,7 @@ import {
 import { pinFaults } from '../../../sim/system/pin.js';
 import { drawLogarithmic, streamOf } from '../../../sim/world/chance.js';
 import { ECHO, observing, PINGS, quiet, seeds, systemOf, TELLER } from './small-systems.js';
+import { long } from '../../tiers.js';
 
 const assuming = (assumes: Assumptions, nodes = [3]) => systemOf(TELLER, { ...PINGS, assumes, nodes });
 const ofAllProfiles = (system: ReturnType<typeof systemOf>, count: number) =>
@@ -154,7 +155,7 @@ describe('a system that assumes', () => {
     expect(worstMs).toBeLessThanOrEqual(20);
   });
 
-  it.each([
+  long.it.each([
     [{}, 3],
     [{ maxDown: 'minority' }, 1],
     [{ maxDown: 0 }, 0],

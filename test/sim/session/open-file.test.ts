@@ -9,6 +9,7 @@ import {
   traceOf as exploredTrace,
 } from '../../../sim/index.js';
 import { fileOf, staleRead, traceOf, view } from './viewing.js';
+import { runs } from '../../tiers.js';
 
 const scenario = staleRead();
 const trace = traceOf(scenario);
@@ -137,6 +138,6 @@ it('a trace with any field changed is shown or explained', () => {
         for (const position of [{ n: row }, {}]) expect(opened.at(position).count).toBe(29);
       },
     ),
-    { numRuns: 300 },
+    { numRuns: runs(300) },
   );
 });

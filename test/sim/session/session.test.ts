@@ -8,6 +8,7 @@ import { MAX_BRANCHES } from '../../../sim/page/branches.js';
 import { withoutNode } from '../../../sim/shrink/cluster.js';
 import { paxos } from '../../machines/paxos.js';
 import { staleRead, view } from './viewing.js';
+import { runs } from '../../tiers.js';
 
 const playground = () => view({ type: 'Playground', nodes: 3 });
 const write = (id: number, node = 1): Intent => ({
@@ -68,7 +69,7 @@ describe('actions', () => {
           expect(at({})).toMatchObject({ count: lines.length, run: { verdict: 'valid' } });
         },
       ),
-      { numRuns: 12 },
+      { numRuns: runs(12, 2) },
     );
   });
 

@@ -15,6 +15,7 @@ import {
 import { smallerKeyValue } from '../../../sim/store/smaller.js';
 import { copyOf } from '../../../sim/store/threads/copy.js';
 import { readOrder } from '../../../sim/store/threads/orders.js';
+import { runs } from '../../tiers.js';
 
 const THREADS: ThreadSettings = {
   least: 2,
@@ -90,7 +91,7 @@ describe('the threads of a scenario', () => {
 
         expect(parse({ ...THREADS, [name]: value }).ok && !isRightKind).toBe(false);
       }),
-      { seed: 1, numRuns: 100 },
+      { seed: 1, numRuns: runs(100) },
     );
   });
 });
@@ -114,7 +115,7 @@ it('reads an order of a trace as it was written, or says that it is none', () =>
       expect(given).toMatchObject(order);
       expect(Object.values(order).filter((value) => !Number.isSafeInteger(value))).toEqual([order.type]);
     }),
-    { seed: 1, numRuns: 200 },
+    { seed: 1, numRuns: runs(200) },
   );
 });
 

@@ -13,6 +13,7 @@ import {
   type Timeline,
 } from '../../../sim/index.js';
 import { recorded, shortStorm } from '../support/recorded.js';
+import { runs } from '../../tiers.js';
 
 let timeline: Timeline;
 
@@ -247,7 +248,7 @@ describe('the language of conditions', () => {
           }
         },
       ),
-      { numRuns: 500 },
+      { numRuns: runs(500) },
     );
   });
 

@@ -2,6 +2,7 @@ import fc from 'fast-check';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { buildTimeline, findCauses, happenedBefore, vectorClocks, type Causes } from '../../../sim/index.js';
 import { recorded, shortStorm } from '../support/recorded.js';
+import { runs } from '../../tiers.js';
 
 let causes: Causes;
 let last: number;
@@ -42,7 +43,7 @@ describe('happened before', () => {
 
         for (let a = 1; a <= last; a += 1) expect(happenedBefore(clocks, a, b)).toBe(before.has(a));
       }),
-      { numRuns: 10 },
+      { numRuns: runs(10) },
     );
   });
 

@@ -10,6 +10,7 @@ import {
   scenarioOf,
   type KeyValueScenario,
 } from '../../../sim/index.js';
+import { runs } from '../../tiers.js';
 
 const CALM_AT_MS = 1_200;
 
@@ -29,14 +30,17 @@ function beginningOf(storm: KeyValueScenario): KeyValueScenario {
   };
 }
 
-it.each(profileNames)('a trace of the profile %s replays bit for bit', (profile) => {
-  const scenario = beginningOf(scenarioOf(profile, 2));
-  const { report, lines } = recordRun(scenario);
-  const text = formatTrace({ version: 'test', about: profile, scenario, failure: null }, lines);
+it.each(profileNames.slice(0, runs(profileNames.length, 6)))(
+  'a trace of the profile %s replays bit for bit',
+  (profile) => {
+    const scenario = beginningOf(scenarioOf(profile, 2));
+    const { report, lines } = recordRun(scenario);
+    const text = formatTrace({ version: 'test', about: profile, scenario, failure: null }, lines);
 
-  const { replayed, parted } = replayTrace(parseTrace(text));
+    const { replayed, parted } = replayTrace(parseTrace(text));
 
-  expect(report.answered).toBeGreaterThan(profile === 'idle' ? -1 : 0);
-  expect(parted).toBeUndefined();
-  expect(replayed).toBe(lines.length);
-});
+    expect(report.answered).toBeGreaterThan(profile === 'idle' ? -1 : 0);
+    expect(parted).toBeUndefined();
+    expect(replayed).toBe(lines.length);
+  },
+);

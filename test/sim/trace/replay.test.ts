@@ -16,6 +16,7 @@ import {
   type TraceLine,
 } from '../../../sim/index.js';
 import type { TurnLine } from '../../../sim/trace/record.js';
+import { long } from '../../tiers.js';
 
 /** Seed 5 crashes nodes, and is short enough to be replayed many times. */
 const SCENARIO: KeyValueScenario = {
@@ -66,7 +67,7 @@ function parting(of: Trace): Parting {
 
 describe('a run in which disks give rotten records', () => {
   // In this storm a rotten record is of no kind, and the node that is not healed would be kept from reading in the calm for ever.
-  it('is recorded like any other, and comes to rest', () => {
+  long.it('is recorded like any other, and comes to rest', () => {
     const storm = stormScenario(3_578);
     const { report, lines } = recordRun(storm);
 

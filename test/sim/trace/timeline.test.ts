@@ -14,6 +14,7 @@ import {
   type Trace,
 } from '../../../sim/index.js';
 import { recorded, shortStorm } from '../support/recorded.js';
+import { runs } from '../../tiers.js';
 
 let trace: Trace;
 let timeline: Timeline;
@@ -40,7 +41,7 @@ describe('a timeline', () => {
           expect(hashValue(stateAt(timeline, node, n))).toBe(hashValue(states.get(node)));
         }
       }),
-      { numRuns: 12 },
+      { numRuns: runs(12, 2) },
     );
   });
 
@@ -71,6 +72,7 @@ describe('a timeline', () => {
         expect(lastOfNode(timeline, node, n)?.line.n).toBe(own.filter((line) => line <= n).pop());
         expect(nextOfNode(timeline, node, n)?.line.n).toBe(own.find((line) => line > n));
       }),
+      { numRuns: runs(100, 20) },
     );
   });
 

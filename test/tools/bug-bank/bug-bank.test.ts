@@ -1,9 +1,10 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
-import { BUGS, LEGAL } from './bugs.js';
+import { BUGS, FALSE_ALARMS, LEGAL } from './bugs.js';
 import { applyEdits, hunt, transpile } from './mutant.js';
 import { sweep } from './sweep.js';
 import { DEFAULT_SWEEP, foundBy } from './sweep-record.js';
+import { long } from '../../tiers.js';
 
 /**
  * Every twelfth mistake, if the first ten seeds of the default sweep find it. So a new record of one mistake does not change the others.
@@ -16,7 +17,7 @@ const SAMPLE = BUGS.filter(
 const MOST_SEEDS = 60;
 const upTo = (count: number): readonly number[] => Array.from({ length: count }, (_, i) => i + 1);
 
-describe('the simulator', () => {
+long.describe('the simulator', () => {
   it('finds planted mistakes with their recorded seeds', async () => {
     const seedOf = ({ id }: { readonly id: string }): number => foundBy(DEFAULT_SWEEP, id) ?? 0;
     const seeds = [...new Set(SAMPLE.map(seedOf))].sort((a, b) => a - b);
@@ -38,7 +39,7 @@ describe('the simulator', () => {
 
 describe('the bank', () => {
   // An exception counts as a find, so a broken hunt would find every mistake.
-  it.each(['idle', 'entities', 'upgrades'])(
+  long.it.each(['idle', 'entities', 'upgrades'])(
     'finds nothing in the unchanged source, under %s',
     async (profile) => {
       expect(await hunt({ name: 'nothing', edits: [], profile }, { seeds: [1] })).toBeUndefined();
@@ -46,7 +47,7 @@ describe('the bank', () => {
   );
 
   // Also those without a recorded seed, which nothing else here would miss.
-  it.each([...BUGS, ...LEGAL].map((bug) => [bug.id, bug] as const))('can plant %s', (_id, { edits }) => {
+  it.each([...BUGS, ...LEGAL, ...FALSE_ALARMS].map((bug) => [bug.id, bug] as const))('can plant %s', (_id, { edits }) => {
     for (const file of new Set(edits.map((edit) => edit.file))) {
       const source = readFileSync(new URL(`../../../${file}`, import.meta.url), 'utf8');
 
@@ -58,7 +59,7 @@ describe('the bank', () => {
   });
 
   it('names every bug once', () => {
-    const ids = [...BUGS, ...LEGAL].map(({ id }) => id);
+    const ids = [...BUGS, ...LEGAL, ...FALSE_ALARMS].map(({ id }) => id);
 
     expect(new Set(ids).size).toBe(ids.length);
   });

@@ -2,6 +2,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 
 import type { Driver, Fields } from './driver.js';
 import { FACES, freshName, sayable, startService, type Service } from './start.js';
+import { long } from '../../../tiers.js';
 
 let service: Service;
 beforeAll(async () => {
@@ -69,7 +70,7 @@ describe.each(FACES)('sequences by %s', (nodeService) => {
     expect(await record(name)).toMatchObject({ initialValue: 0 });
   });
 
-  it('hand out every value once, in order, when there are many who ask', async () => {
+  long.it('hand out every value once, in order, when there are many who ask', async () => {
     const name = await created();
 
     const answers = await Promise.all(Array.from({ length: 1_000 }, () => next(name)));

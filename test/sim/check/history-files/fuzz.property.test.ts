@@ -2,6 +2,7 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { judgeHistory } from '../../../../sim/check/history-files/judge.js';
 import { UnreadableHistory } from '../../../../sim/check/history-files/unreadable.js';
+import { runs } from '../../../tiers.js';
 
 const histories = [
   '{:type :invoke, :f :cas, :value [1 2], :process 0, :error [:a "b\\n" \\c #{1} 2N 1/2]}\n{:type :fail, :f :cas, :value [1 2], :process 0}\n',
@@ -73,7 +74,7 @@ describe('a damaged history', () => {
             }
           },
         ),
-        { numRuns: 2_000 },
+        { numRuns: runs(2_000) },
       );
     },
   );
@@ -91,7 +92,7 @@ describe('a damaged history', () => {
           }
         },
       ),
-      { numRuns: 2_000 },
+      { numRuns: runs(2_000) },
     );
   });
 });

@@ -3,6 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { checkIsolation } from '../../../../sim/check/isolation/check.js';
 import type { HistoryModel, MicroOperation, Transaction } from '../../../../sim/check/isolation/history.js';
 import { isPossible, type Guarantee } from './brute-force.js';
+import { IS_FULL, runs } from '../../../tiers.js';
 
 const keys = ['a', 'b'] as const;
 
@@ -132,11 +133,11 @@ describe.each(guarantees)('against every possible order, at %s', (level) => {
           if (possible) expect(verdict).not.toBe('invalid');
           counts[possible ? 'possible' : verdict === 'invalid' ? 'caught' : 'missed']++;
         }),
-        { numRuns: 300 },
+        { numRuns: runs(300) },
       );
 
-      expect(Math.min(counts.possible, counts.caught)).toBeGreaterThan(10);
-      expect(counts.missed).toBeLessThan(counts.caught / 4);
+      if (IS_FULL) expect(Math.min(counts.possible, counts.caught)).toBeGreaterThan(10);
+      if (IS_FULL) expect(counts.missed).toBeLessThan(counts.caught / 4);
     },
   );
 
@@ -152,9 +153,9 @@ describe.each(guarantees)('against every possible order, at %s', (level) => {
         expect(verdict === 'invalid' ? 'invalid' : 'valid').toBe(expected);
         counts[expected]++;
       }),
-      { numRuns: 300 },
+      { numRuns: runs(300) },
     );
 
-    expect(Math.min(counts.valid, counts.invalid)).toBeGreaterThan(10);
+    if (IS_FULL) expect(Math.min(counts.valid, counts.invalid)).toBeGreaterThan(10);
   });
 });

@@ -3,6 +3,7 @@ import { checkIsolation } from '../../../../sim/check/isolation/check.js';
 import type { MicroOperation, Transaction } from '../../../../sim/check/isolation/history.js';
 import { explainAnomalies } from '../../../../sim/check/isolation/report.js';
 import { broken, during, forbidden, historyOf, lists, registers, type Line } from './histories.js';
+import { standard } from '../../../tiers.js';
 
 /** Transactions of published reports, whose elements have more than one digit. */
 function published(...transactions: readonly (readonly MicroOperation[])[]): readonly Transaction[] {
@@ -199,7 +200,7 @@ describe('an explanation', () => {
 });
 
 describe('a large history', () => {
-  it('with a long cycle needs no recursion', () => {
+  standard.it('with a long cycle needs no recursion', () => {
     const size = 20_000;
     const history = Array.from({ length: size }, (_, index): Transaction => {
       const next = (index + 1) % size;
@@ -223,7 +224,7 @@ describe('a large history', () => {
     ]);
   });
 
-  it('with one key that all read and write at once costs no square of edges', () => {
+  standard.it('with one key that all read and write at once costs no square of edges', () => {
     const size = 3_000;
     const history = historyOf(
       'rw-register',

@@ -5,6 +5,7 @@ import { checkIsolation } from '../../../../sim/check/isolation/check.js';
 import { explainAnomalies } from '../../../../sim/check/isolation/report.js';
 import { forbidden } from './histories.js';
 import { runStore, type Discipline, type Plan } from './stores.js';
+import { runs, standard } from '../../../tiers.js';
 
 const plans: fc.Arbitrary<Plan> = fc.record({
   model: fc.constantFrom('list-append' as const, 'rw-register' as const),
@@ -28,7 +29,7 @@ function isNeverInvalid(discipline: Discipline, levels: readonly IsolationLevel[
         expect(result.verdict === 'invalid' ? explainAnomalies(result) : '').toBe('');
       }
     }),
-    { numRuns },
+    { numRuns: runs(numRuns) },
   );
 }
 
@@ -65,7 +66,7 @@ describe('a store that runs one transaction after another', () => {
     );
   });
 
-  it('is found valid, not merely unknown, when it has something to do', () => {
+  standard.it('is found valid, not merely unknown, when it has something to do', () => {
     for (const model of ['list-append', 'rw-register'] as const) {
       const history = runStore('serial', {
         model,
@@ -92,7 +93,7 @@ describe('a store with snapshots, in which the first committer wins', () => {
     isNeverInvalid('snapshot', ['read-uncommitted', 'read-committed', 'snapshot-isolation'], 500);
   });
 
-  it.each(['list-append', 'rw-register'] as const)('is caught in write skew: %s', (model) => {
+  standard.it.each(['list-append', 'rw-register'] as const)('is caught in write skew: %s', (model) => {
     const counts = countNames('snapshot', model, 'serializable');
 
     expect(counts.get('G2-item')).toBeGreaterThan(10);
@@ -106,10 +107,13 @@ describe('a store that reads what is committed', () => {
     isNeverInvalid('committed', ['read-uncommitted', 'read-committed'], 500);
   });
 
-  it.each(['list-append', 'rw-register'] as const)('is caught in lost updates and read skew: %s', (model) => {
-    const counts = countNames('committed', model, 'snapshot-isolation');
+  standard.it.each(['list-append', 'rw-register'] as const)(
+    'is caught in lost updates and read skew: %s',
+    (model) => {
+      const counts = countNames('committed', model, 'snapshot-isolation');
 
-    expect(counts.get('lost-update')).toBeGreaterThan(10);
-    expect(counts.get('G-single')).toBeGreaterThan(10);
-  });
+      expect(counts.get('lost-update')).toBeGreaterThan(10);
+      expect(counts.get('G-single')).toBeGreaterThan(10);
+    },
+  );
 });

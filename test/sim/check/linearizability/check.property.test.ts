@@ -20,6 +20,7 @@ import {
   wildHistories,
   type KeyValueOperation,
 } from './histories.js';
+import { IS_FULL, runs } from '../../../tiers.js';
 
 /** The same model without any of the functions that shorten the search. */
 function bare<S extends NonNullable<unknown>, I, O>(model: Model<S, I, O>): Model<S, I, O> {
@@ -82,7 +83,7 @@ function countVerdicts<T>(
     fc.property(arbitrary, (value) => {
       counts[judge(value)]++;
     }),
-    { numRuns },
+    { numRuns: runs(numRuns) },
   );
   return counts;
 }
@@ -93,7 +94,7 @@ describe('the checker against every possible order', () => {
       agreesWithBruteForce(keyValueModel, operations),
     );
 
-    expect(Math.min(counts.valid, counts.invalid)).toBeGreaterThan(300);
+    if (IS_FULL) expect(Math.min(counts.valid, counts.invalid)).toBeGreaterThan(300);
   });
 
   it('agrees on histories of a correct store with one answer replaced', () => {
@@ -101,7 +102,7 @@ describe('the checker against every possible order', () => {
       agreesWithBruteForce(keyValueModel, operations),
     );
 
-    expect(Math.min(counts.valid, counts.invalid)).toBeGreaterThan(300);
+    if (IS_FULL) expect(Math.min(counts.valid, counts.invalid)).toBeGreaterThan(300);
   });
 
   it('agrees on wild histories of a register with compare-and-set', () => {
@@ -109,7 +110,7 @@ describe('the checker against every possible order', () => {
       agreesWithBruteForce(casRegisterModel, operations),
     );
 
-    expect(Math.min(counts.valid, counts.invalid)).toBeGreaterThan(300);
+    if (IS_FULL) expect(Math.min(counts.valid, counts.invalid)).toBeGreaterThan(300);
   });
 
   it('agrees when the model offers nothing to shorten the search', () => {
@@ -117,7 +118,7 @@ describe('the checker against every possible order', () => {
       agreesWithBruteForce(bare(keyValueModel), operations),
     );
 
-    expect(Math.min(counts.valid, counts.invalid)).toBeGreaterThan(100);
+    if (IS_FULL) expect(Math.min(counts.valid, counts.invalid)).toBeGreaterThan(100);
   });
 
   it('agrees for a nondeterministic model', () => {
@@ -125,7 +126,7 @@ describe('the checker against every possible order', () => {
       agreesWithBruteForce(determinize(forgetful), operations),
     );
 
-    expect(Math.min(counts.valid, counts.invalid)).toBeGreaterThan(100);
+    if (IS_FULL) expect(Math.min(counts.valid, counts.invalid)).toBeGreaterThan(100);
   });
 });
 
@@ -140,7 +141,7 @@ describe('a history recorded from a correct store', () => {
           result.keys.every((key) => provesLinearizable(keyValueModel, operations, key.order ?? [])),
         ).toBe(true);
       }),
-      { numRuns: 500 },
+      { numRuns: runs(500) },
     );
   });
 
@@ -152,7 +153,7 @@ describe('a history recorded from a correct store', () => {
 
         expect(second).toEqual(first);
       }),
-      { numRuns: 200 },
+      { numRuns: runs(200) },
     );
   });
 
@@ -169,7 +170,7 @@ describe('a history recorded from a correct store', () => {
 
         expect(verdict).toBe(checkLinearizable(keyValueModel, operations).verdict);
       }),
-      { numRuns: 300 },
+      { numRuns: runs(300) },
     );
   });
 });

@@ -28,6 +28,7 @@ import {
   wasSet,
   type Line,
 } from './histories.js';
+import { standard } from '../../../tiers.js';
 
 const verdictOf = (operations: ReturnType<typeof kv>): string =>
   checkLinearizable(keyValueModel, operations).verdict;
@@ -265,7 +266,7 @@ describe('keys and budgets', () => {
     expect(result.keys.map(({ key }) => key)).toEqual(['x', 'y']);
   });
 
-  it('a history of a hundred thousand operations on one key overflows nothing', () => {
+  standard.it('a history of a hundred thousand operations on one key overflows nothing', () => {
     const lines = Array.from({ length: 100_000 }, (_, index): Line<RegisterInput, RegisterOutput> => {
       const value = `${index - (index % 2)}`;
       const at = 10 * index;

@@ -9,6 +9,7 @@ import {
   type TextOutput,
 } from '../../../../sim/check/linearizability/text-model.js';
 import { isLinearizable } from './brute-force.js';
+import { IS_FULL, runs } from '../../../tiers.js';
 
 /** Few and short texts, so that puts repeat, begin each other and are appended too. */
 const texts = fc.constantFrom('', 'a', 'b', 'ab');
@@ -52,10 +53,10 @@ describe('the model of a text', () => {
           expected ? 'valid' : 'invalid',
         );
       }),
-      { numRuns: 1_500 },
+      { numRuns: runs(1_500) },
     );
 
-    expect(seen).toEqual(new Set([true, false]));
+    if (IS_FULL) expect(seen).toEqual(new Set([true, false]));
   });
 
   it('knows an answer as impossible once its only beginning is lost', () => {

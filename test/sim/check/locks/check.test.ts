@@ -3,6 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { checkLocks, explainLocks, type LockOptions } from '../../../../sim/check/locks/check.js';
 import type { LockAnswer, LockOperation, LockRequest } from '../../../../sim/check/locks/history.js';
 import { drawBelow, streamOf } from '../../../../sim/world/chance.js';
+import { IS_FULL, runs } from '../../../tiers.js';
 
 type Step = readonly [
   owner: string,
@@ -385,10 +386,10 @@ describe('a lock that keeps its promises', () => {
         certainHolds += checkLocks(operations).certainHolds;
         expect(rulesBroken(operations)).toEqual([]);
       }),
-      { numRuns: 400 },
+      { numRuns: runs(400) },
     );
 
-    expect(certainHolds).toBeGreaterThan(500);
+    if (IS_FULL) expect(certainHolds).toBeGreaterThan(500);
   });
 
   it('is accused when a grant is given to another owner within a certain hold', () => {

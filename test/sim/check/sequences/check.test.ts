@@ -11,6 +11,7 @@ import type {
   SequenceRequest,
 } from '../../../../sim/check/sequences/history.js';
 import { drawBelow, streamOf } from '../../../../sim/world/chance.js';
+import { IS_FULL, runs } from '../../../tiers.js';
 
 type Step = readonly [
   request: SequenceRequest | number | readonly [count: number, key: string],
@@ -315,9 +316,9 @@ describe('a sequence that keeps its promises', () => {
         judged += checkSequences(operations).allocations;
         expect(rulesBroken(operations, { isContiguous: true })).toEqual([]);
       }),
-      { numRuns: 400 },
+      { numRuns: runs(400) },
     );
 
-    expect(judged).toBeGreaterThan(1_000);
+    if (IS_FULL) expect(judged).toBeGreaterThan(1_000);
   });
 });

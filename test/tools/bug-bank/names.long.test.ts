@@ -8,7 +8,7 @@ import { cpSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { temporaryFolder } from '../../runtime-node/support/temporary-folder.js';
-import { BUGS, LEGAL } from './bugs.js';
+import { BUGS, FALSE_ALARMS, LEGAL } from './bugs.js';
 import { applyEdits, ROOT, type Edit } from './mutant.js';
 
 /** The compiler's errors for an unknown name, export, module or property, and for a wrong number of arguments. */
@@ -69,7 +69,7 @@ it('planted mistakes use only names that the code has', async () => {
     ],
   };
 
-  const unknown = await unknownNames([...BUGS, ...LEGAL, outdated]);
+  const unknown = await unknownNames([...BUGS, ...LEGAL, ...FALSE_ALARMS, outdated]);
 
   expect(unknown).toEqual([expect.stringMatching(/assert\.outdated\.ts.*Cannot find name 'gone'/)]);
 });
