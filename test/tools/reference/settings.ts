@@ -1,6 +1,7 @@
 /** The page of settings, generated from the tables that also give `wavetank settings`. */
 
-import { NODE_TUNING, type Tunable } from '../../../core/settings/tuning.js';
+import type { Tunable } from '../../../core/machine/tunable.js';
+import { NODE_TUNING } from '../../../core/settings/tuning.js';
 import { CLIENT_LIMITS } from '../../../runtime-node/http/limits.js';
 import { KAHUNA_LIMITS } from '../../../runtime-node/store/kahuna-limits.js';
 import { code, escaped, linkTo, page, table } from './markdown.js';
