@@ -47,16 +47,19 @@ describe('the bank', () => {
   );
 
   // Also those without a recorded seed, which nothing else here would miss.
-  it.each([...BUGS, ...LEGAL, ...FALSE_ALARMS].map((bug) => [bug.id, bug] as const))('can plant %s', (_id, { edits }) => {
-    for (const file of new Set(edits.map((edit) => edit.file))) {
-      const source = readFileSync(new URL(`../../../${file}`, import.meta.url), 'utf8');
+  it.each([...BUGS, ...LEGAL, ...FALSE_ALARMS].map((bug) => [bug.id, bug] as const))(
+    'can plant %s',
+    (_id, { edits }) => {
+      for (const file of new Set(edits.map((edit) => edit.file))) {
+        const source = readFileSync(new URL(`../../../${file}`, import.meta.url), 'utf8');
 
-      const planted = applyEdits(file, source, edits);
+        const planted = applyEdits(file, source, edits);
 
-      expect(planted).not.toBe(source);
-      expect(() => transpile(planted)).not.toThrow();
-    }
-  });
+        expect(planted).not.toBe(source);
+        expect(() => transpile(planted)).not.toThrow();
+      }
+    },
+  );
 
   it('names every bug once', () => {
     const ids = [...BUGS, ...LEGAL, ...FALSE_ALARMS].map(({ id }) => id);

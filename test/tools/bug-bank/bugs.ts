@@ -37,6 +37,7 @@ import { WAL } from './bugs/wal.js';
 import { WATCHES } from './bugs/watches.js';
 
 export type { Bug } from './bugs/bug.js';
+export { FALSE_ALARMS } from './bugs/false-alarms.js';
 export { LEGAL } from './bugs/legal.js';
 
 export const BUGS: readonly Bug[] = [

@@ -33,7 +33,8 @@ export type Category =
   | 'placement'
   | 'threads'
   | 'upgrades'
-  | 'legal';
+  | 'legal'
+  | 'false alarm';
 
 /** One replacement in a file: `find` stands there exactly once. */
 export function edit(file: string, find: string, replace: string): Edit {

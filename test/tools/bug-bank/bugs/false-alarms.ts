@@ -1,0 +1,59 @@
+/** Mistakes that our checks once had: with them, a correct run fails. They do not count for the bank's results. */
+
+import { bugsOf, edit, type Bug } from './bug.js';
+
+const falseAlarm = bugsOf('false alarm');
+
+export const FALSE_ALARMS: readonly Bug[] = [
+  falseAlarm(
+    'check-misses-early-timer',
+    'the checks do not see a timer that a node set while it checked its identity',
+    edit('sim/store/identities.ts', '    if (earlier !== undefined) effects.unshift(earlier);\n', ''),
+  ),
+  falseAlarm(
+    'check-misses-early-read',
+    'the checks do not see a stale read that a node accepted while it checked its identity',
+    edit(
+      'sim/store/check/node-rules.ts',
+      "answers.heard(node, { type: 'RequestReceived', token, request: { requestId, operation } })",
+      'undefined',
+    ),
+  ),
+  falseAlarm(
+    'check-ignores-purged-log',
+    'a node is expected to campaign although its log is behind one that it has purged',
+    edit(
+      'sim/store/check/raft/liveness-rules.ts',
+      'if (purged !== undefined && (lastTerm',
+      'if (false && (lastTerm',
+    ),
+  ),
+  falseAlarm(
+    'check-expects-move-to-dead-node',
+    'without the rebalancer, a move is expected to end although its target stays down',
+    edit('sim/store/ranges/placed.ts', ' && !isAwaited', ''),
+  ),
+  falseAlarm(
+    'check-expects-release-by-removed-node',
+    'a node that has left the cluster is expected to release the locks of its transactions',
+    edit('sim/store/transactions/lock-owners.ts', ' || isRemoved(state, stamp.node)', ''),
+  ),
+  falseAlarm(
+    'check-expects-expired-value',
+    'a hold is expected to protect a value that retention removed before the hold began',
+    edit(
+      'sim/store/check/histories.ts',
+      "  if (mayHaveExpired && reclaims === 'histories') return false;\n",
+      '',
+    ),
+  ),
+  falseAlarm(
+    'check-forbids-tick-at-pre-vote',
+    'a leader may not write a due tick in the turn in which it receives a pre-vote request',
+    edit(
+      'sim/store/check/node-rules.ts',
+      'radixGet(before.groups, event.message.group)?.timing?.lead?.tickAt ?? Infinity',
+      'Infinity',
+    ),
+  ),
+];
