@@ -14,11 +14,12 @@ import { createFingerprint, put, restart, seal, type Fingerprint } from './finge
 import type { Breach, Checks, StateModel, Property } from './model.js';
 import { addSeen, createSeen, seenBytes, wayTo, type Seen } from './seen.js';
 
+/** The search order and the limits of `explore`. */
 export interface ExploreOptions {
   readonly order: 'breadth' | 'depth';
   /** Stop when so many distinct states were found. */
   readonly maxStates?: number;
-  /** Look at nothing deeper than so many states on a way, the initial one counted. */
+  /** The longest path to follow, in states, the initial one included. */
   readonly maxDepth?: number;
   /** Called now and then; ends the exploration when it returns false. */
   readonly onProgress?: (progress: Progress) => boolean;
@@ -37,9 +38,10 @@ export interface Progress {
 /** `holds`: everything within the bound was seen. `unknown`: a limit came first, or nothing was checked. */
 export type ExploreVerdict = 'holds' | 'broken' | 'unknown';
 
+/** The verdict of `explore`, with a counterexample if a property broke. */
 export interface ExploreResult<Action> extends Progress {
   readonly verdict: ExploreVerdict;
-  /** What ended an `unknown` exploration early. */
+  /** The limit that ended an `unknown` exploration. */
   readonly limit: 'states' | 'depth' | 'interrupted' | undefined;
   readonly breach: Breach | undefined;
   /** From an initial state to the breach; shortest of all when breadth-first. */
@@ -57,7 +59,7 @@ export interface ExploreResult<Action> extends Progress {
 /** Between two reports of progress. */
 const STATES_PER_REPORT = 4_096;
 
-/** Looks at all that the model can do, until something breaks, everything was seen, or a limit is reached. */
+/** Visits every state of a model, until a property breaks, all states are seen, or a limit is reached. */
 export function explore<State, Action>(
   model: StateModel<State, Action>,
   options: ExploreOptions,

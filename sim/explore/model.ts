@@ -7,12 +7,14 @@
 import type { Fingerprint } from './fingerprint.js';
 
 /**
+ * A finite state machine for `explore`. States are immutable, and actions are plain data.
+ *
  * @typeParam State an immutable value.
  * @typeParam Action one of the things that can happen in a state; plain data.
  */
 export interface StateModel<State, Action> {
   readonly initial: readonly State[];
-  /** What can happen in this state, in an order that depends on nothing but the state. */
+  /** The actions that are possible in this state, in an order that depends on nothing but the state. */
   actions(state: State): readonly Action[];
   /** The state after the action; undefined when it cannot happen here, or changes nothing worth a state. */
   next(state: State, action: Action): State | undefined;

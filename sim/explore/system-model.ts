@@ -49,7 +49,7 @@ export type SystemModel<State, Message, Request, Answer, Stored> = MachineModel<
   ClientHistory<Answer>
 >;
 
-/** Every schedule of a system within a bound. */
+/** Makes a model for `explore` from a system: every schedule within a bound. */
 export function systemModel<Settings, State, Message, Request, Answer, Stored>(
   system: System<Settings, State, Message, Request, Answer, Stored>,
   bound: SystemBound,

@@ -25,7 +25,8 @@ import {
   type Told,
 } from '../../../core/index.js';
 import { encodeCommand } from '../../../core/wire/operations/command.js';
-import { createAnswerRules, type AnswerRules, type Served } from '../../../sim/store/check/answers.js';
+import type { Served } from '../../../sim/store/check/answer-context.js';
+import { createAnswerRules, type AnswerRules } from '../../../sim/store/check/answers.js';
 import { createReference, execute } from '../../../sim/store/check/reference.js';
 import { leader, raft, verdictOf } from './support/states.js';
 

@@ -1,11 +1,11 @@
 import { describe, expect, it } from 'vitest';
 import {
-  isClientAnswer,
   EMPTY_PARTITION,
   executeRead,
   fifoFrom,
   groupId,
   ImpossibleState,
+  isClientAnswer,
   KeyValueCode,
   logIndex,
   mapSet,
@@ -23,9 +23,9 @@ import {
   type NodeOptions,
   type SpokenMessage,
 } from '../../../core/index.js';
-import { saidTo } from '../../../sim/store/check/node-rules.js';
 import { run } from '../../../sim/index.js';
 import type { Fault as InjectedFault } from '../../../sim/scenario/scenario.js';
+import { saidTo } from '../../../sim/store/check/effect-rules.js';
 import {
   changeEffects,
   changeGroups,

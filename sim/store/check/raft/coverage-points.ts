@@ -1,5 +1,5 @@
 /**
- * Landmarks: the rules, states and turns of events of Raft that a run came by, for the coverage table.
+ * Coverage points: the rules, states and events of Raft that a run reached, for the coverage table.
  *
  * Nothing is judged here. A sweep that never truncates a conflicting entry has not tested the rule that does it.
  */

@@ -134,7 +134,7 @@ export function checkAwake(
     );
   }
   const { heartbeatIntervalMs, electionTimeoutMs } = limits;
-  // When the leader of sleeping groups is lost, the others come forward one after the other.
+  // When the leader of quiescent groups is lost, the others come forward one after the other.
   const turns = Math.max(
     4 * electionTimeoutMs,
     heartbeatIntervalMs + raft.config.voters.length * electionTimeoutMs,

@@ -1,5 +1,5 @@
 /**
- * Sleeping groups (design notes, section 10 and invariant 22): whoever sleeps is level, is counted where its node looks
+ * Quiescent groups (design notes, section 10 and invariant 22): whoever sleeps is level, is counted where its node looks
  * after it, and does not sleep on when the other side is no longer heard.
  */
 
@@ -91,7 +91,7 @@ function compareSleepers(one: Raft, other: Raft): void {
   }
 }
 
-/** What one node heard of others for its sleeping groups, in one run of it; times by its own clock. */
+/** What one node heard of others for its quiescent groups, in one run of it; times by its own clock. */
 export interface QuiescenceHistory {
   readonly beatsMs: Map<number, number>;
   readonly answersMs: Map<number, number>;
@@ -146,13 +146,13 @@ export function checkQuiescenceHistory(
       broken('nobody oversleeps', raft, `it sleeps although node ${peer} has been silent for ${silentMs} ms`);
     }
   });
-  // The tallies were right before, unless the links or the sleeping groups changed.
+  // The tallies were right before, unless the links or the quiescent groups changed.
   if (state.links.length > 0 && (haveChanged || state.links !== quiescenceHistory.links))
     checkCounted(node, state);
   quiescenceHistory.links = state.links;
 }
 
-/** The tallies by which two nodes compare their sleeping groups count just those that sleep. */
+/** The tallies by which two nodes compare their quiescent groups count just those that sleep. */
 function checkCounted(node: NodeId, state: NodeState): void {
   const covers = new Map<number, number>();
   const under = new Map<number, number>();

@@ -96,7 +96,7 @@ export function checkHeard(
   limits: GroupLimits,
 ): void {
   const only = heard[0];
-  // A sleeping group takes over what its node heard meanwhile, or is woken by its node in the very turn.
+  // A quiescent group takes over what its node heard meanwhile, or is woken by its node in the very turn.
   if (turn.events === 1 && only !== undefined && only.message.term < before.term && !before.rest.asleep) {
     checkOlderTerm(before, after, only.message);
   }
@@ -500,7 +500,7 @@ export function checkCare(
   for (const { peer, match, mode } of leader.peers) {
     const care = careOf(raftHistory, leader, peer, nowMs);
     if (care === undefined) continue;
-    // Of the followers of a sleeping group its node takes care, and of those that are behind nobody.
+    // Of the followers of a quiescent group its node takes care, and of those that are behind nobody.
     if (leader.rest.asleep || care.slept) {
       care.heartbeatAtMs = nowMs;
       care.neglectedSinceMs = nowMs;

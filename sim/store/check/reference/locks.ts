@@ -108,7 +108,7 @@ export function tellLock(fact: LockFact | undefined): string {
   return `held by [${owner.join(' ')}] with token ${token} (${lease})`;
 }
 
-/** What is wrong with an answer to a question for the holder at an index; undefined for nothing. */
+/** What is wrong with an answer to a request for the holder at an index; undefined for nothing. */
 export function wrongLockRead(
   locks: Locks,
   index: number,

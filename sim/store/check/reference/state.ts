@@ -57,7 +57,7 @@ export interface Reference extends Owner {
   readonly moves: Handover[];
   readonly stages: MoveStage[];
   readonly receiving: Receiving;
-  /** In group 0. */
+  /** In the meta partition. */
   readonly map: Timeline<MapFact>;
   /** Whether what keys have no room for goes into pages of the past, and is not forgotten. */
   readonly paged: boolean;

@@ -294,7 +294,7 @@ export function blockedRead(
   return undefined;
 }
 
-/** What is wrong with the answer to a question about the state at an index; undefined for nothing. */
+/** What is wrong with the answer to a request about the state at an index; undefined for nothing. */
 export function wrongTransactionRead(
   facts: HasFacts,
   index: number,
@@ -358,7 +358,7 @@ export function wrongTransaction(
     }
   }
   const record = stateAt(records, name, applied);
-  // Who asks so late that it may be forgotten is turned away by the age of the question.
+  // Who asks so late that it may be forgotten is turned away by the age of the request.
   if (record?.closed === true && record.closedAt <= retries.forgotten) return undefined;
   const open = mapGet(transactions.open, name);
   const known = open ?? mapGet(transactions.closed, name);

@@ -1,0 +1,114 @@
+/** The parts of an explored state, with their fingerprints under every permutation of the nodes. Equal parts become one object. */
+
+import type { Persist } from '../../core/machine/machine.js';
+import type { NodeId } from '../../core/machine/units.js';
+import { createFingerprint, put, putNumber, putText, putValue, restart, seal } from './fingerprint.js';
+import type { Flight, MachineSpec, Names, Place, Remembered } from './machine-spec.js';
+import { permutations } from './permutations.js';
+import { createPool, pooled } from './pool.js';
+
+export interface Parts<State, Message, Request, Stored, History> {
+  readonly namings: readonly Names[];
+  readonly numberOfAsk: (token: number, request: Request) => number;
+  readonly flightOf: (from: NodeId, to: NodeId, message: Message) => Flight<Message>;
+  readonly placeOf: (known: Omit<Place<State, Stored>, 'prints' | 'outcomes'>) => Place<State, Stored>;
+  readonly historyOf: (value: History) => Remembered<History>;
+}
+
+export function createParts<State, Message, Request, Answer, Stored, History>(
+  spec: MachineSpec<State, Message, Request, Answer, Stored, History>,
+): Parts<State, Message, Request, Stored, History> {
+  type P = Place<State, Stored>;
+  const { projection, watch } = spec;
+  const namings: readonly Names[] = permutations(spec.nodes, spec.symmetry === true);
+  const scratch = createFingerprint();
+
+  const printsOf = (write: (names: Names) => void): Int32Array => {
+    const prints = new Int32Array(namings.length * 2);
+    namings.forEach((names, i) => {
+      restart(scratch);
+      write(names);
+      seal(scratch);
+      prints[2 * i] = scratch.low;
+      prints[2 * i + 1] = scratch.high;
+    });
+    return prints;
+  };
+
+  const flights = createPool<Flight<Message>>();
+  const places = createPool<P>();
+  const histories = createPool<Remembered<History>>();
+
+  const asks = createPool<{ readonly prints: Int32Array; readonly number: number }>();
+
+  /** Different for different requests. Where `asks` chooses them, one token may stand for several. */
+  const numberOfAsk = (token: number, request: Request): number => {
+    if (spec.asks === undefined) return token;
+    const prints = printsOf(() => putValue(scratch, [token, request]));
+    return pooled(asks, prints, (number) => ({ prints, number })).number;
+  };
+
+  const flightOf = (from: NodeId, to: NodeId, message: Message): Flight<Message> => {
+    const prints = printsOf((names) => {
+      put(scratch, names[from] as number);
+      put(scratch, names[to] as number);
+      if (projection === undefined) putValue(scratch, message);
+      else projection.message(scratch, message, names);
+    });
+    return pooled(flights, prints, (number) => ({ from, to, message, prints, number }));
+  };
+
+  const putWrite = (names: Names, { changes, write }: Persist<Stored>): void => {
+    if (projection === undefined) return putValue(scratch, [write, changes]);
+    put(scratch, changes.length);
+    for (const change of changes) {
+      if (change.type === 'DropRange') {
+        putText(scratch, change.from);
+        putText(scratch, change.before);
+      } else if (change.type === 'Drop') putText(scratch, change.key);
+      else {
+        putText(scratch, change.key);
+        projection.stored(scratch, change.value, names);
+      }
+    }
+  };
+
+  const placeOf = (known: Omit<P, 'prints' | 'outcomes'>): P => {
+    const { node, state, now, timerAt, run, stored, pending } = known;
+    const prints = printsOf((names) => {
+      put(scratch, names[node] as number);
+      put(scratch, stored.length);
+      for (const { key, value } of stored) {
+        putText(scratch, key);
+        if (projection === undefined) putValue(scratch, value);
+        else projection.stored(scratch, value, names);
+      }
+      put(scratch, state === undefined ? -1 : pending.length);
+      for (const write of pending) putWrite(names, write);
+      if (projection === undefined) {
+        putValue(scratch, state);
+        putNumber(scratch, now);
+        putNumber(scratch, timerAt ?? -1);
+        put(scratch, run);
+      } else if (state !== undefined) projection.state(scratch, state, now, names);
+    });
+    return pooled(places, prints, () => ({
+      node,
+      state,
+      now,
+      timerAt,
+      run,
+      stored,
+      pending,
+      prints,
+      outcomes: new Map(),
+    }));
+  };
+
+  const historyOf = (value: History): Remembered<History> => {
+    const prints = printsOf((names) => watch?.fingerprint(scratch, value, names));
+    return pooled(histories, prints, () => ({ value, prints }));
+  };
+
+  return { namings, numberOfAsk, flightOf, placeOf, historyOf };
+}

@@ -1,0 +1,206 @@
+/** What one node of an explored state does with one event. */
+
+import { ImpossibleState } from '../../core/machine/assert.js';
+import type { HostEffect, HostEvent, Machine, Persist, Step, Turn } from '../../core/machine/machine.js';
+import { monotonicMs, nodeId, wallMs, type NodeId } from '../../core/machine/units.js';
+import { PropertyBroken, type Observer } from '../world/world.js';
+import { afterWrite } from './durable-records.js';
+import type { Parts } from './machine-parts.js';
+import type { Flight, Happened, MachineSpec, Place } from './machine-spec.js';
+import type { Breach } from './model.js';
+
+/** What a step threw, if that says something of the system and not of the model. */
+export function breachOf(error: unknown): Breach {
+  if (error instanceof PropertyBroken) return { property: error.property, detail: error.message };
+  if (error instanceof ImpossibleState) return { property: 'assertions hold', detail: error.message };
+  throw error;
+}
+
+function clocksAt(now: number): Turn<never>['now'] {
+  return { monotonic: monotonicMs(now), wall: wallMs(now) };
+}
+
+/** Something that happens to one node. */
+export type LocalEvent<Message, Request> =
+  | { readonly type: 'Deliver'; readonly flight: Flight<Message> }
+  | { readonly type: 'Ask'; readonly token: number; readonly request: Request }
+  | { readonly type: 'SetClock'; readonly now: number }
+  | { readonly type: 'Sync' | 'Crash'; readonly writes: number }
+  | { readonly type: 'FireTimer' | 'PassTime' | 'Start' };
+
+interface Outcome<State, Message, Request, Answer, Stored> {
+  readonly place: Place<State, Stored>;
+  readonly sends: readonly Flight<Message>[];
+  /** What the machine did; undefined when it took no step. */
+  readonly happened: Happened<State, Message, Request, Answer, Stored> | undefined;
+  readonly breach: Breach | undefined;
+}
+
+/** Without an observer, the outcome of an event at a place is computed once. */
+type LocalStep<State, Message, Request, Answer, Stored> = (
+  known: Place<State, Stored>,
+  event: LocalEvent<Message, Request>,
+  observer: Observer<State, Message, Request, Answer, Stored> | undefined,
+) => Outcome<State, Message, Request, Answer, Stored>;
+
+export function createLocalStep<State, Message, Request, Answer, Stored, History>(
+  spec: MachineSpec<State, Message, Request, Answer, Stored, History>,
+  { numberOfAsk, flightOf, placeOf }: Parts<State, Message, Request, Stored, History>,
+): LocalStep<State, Message, Request, Answer, Stored> {
+  type P = Place<State, Stored>;
+  type Look = Observer<State, Message, Request, Answer, Stored>;
+  type Event = LocalEvent<Message, Request>;
+  type Result = Outcome<State, Message, Request, Answer, Stored>;
+  const machines = Array.from({ length: spec.nodes }, (_, i) => spec.machineOf(nodeId(i + 1)));
+
+  const keyOf = (event: Event): number => {
+    switch (event.type) {
+      case 'Deliver':
+        return event.flight.number * 8;
+      case 'Ask':
+        return numberOfAsk(event.token, event.request) * 8 + 1;
+      case 'SetClock':
+        return -1 - event.now;
+      case 'Sync':
+        return event.writes * 8 + 2;
+      case 'Crash':
+        return event.writes * 8 + 3;
+      case 'FireTimer':
+        return 4;
+      case 'PassTime':
+        return 5;
+      case 'Start':
+        return 6;
+    }
+  };
+
+  const outcomeOf = (known: P, event: Event): Result => {
+    const key = keyOf(event);
+    let outcome = known.outcomes.get(key) as Result | undefined;
+    if (outcome === undefined) known.outcomes.set(key, (outcome = workOut(known, event, undefined)));
+    return outcome;
+  };
+
+  const workOut = (known: P, event: Event, observer: Look | undefined): Result => {
+    const { node, stored, pending } = known;
+    const quiet = { sends: [], happened: undefined, breach: undefined };
+    switch (event.type) {
+      case 'Deliver': {
+        const { from, message } = event.flight;
+        return turn(known, { type: 'MessageReceived', from, message }, observer);
+      }
+      case 'Ask':
+        return turn(known, { type: 'RequestReceived', token: event.token, request: event.request }, observer);
+      case 'FireTimer': {
+        const now = Math.max(known.now, known.timerAt ?? 0);
+        return turn({ ...known, now, timerAt: undefined }, { type: 'TimerFired' }, observer);
+      }
+      case 'SetClock':
+        return { place: placeOf({ ...known, now: event.now }), ...quiet };
+      case 'PassTime': {
+        const now = spec.passTo?.(known.state as State, known.now) ?? known.now;
+        return { place: placeOf({ ...known, now }), ...quiet };
+      }
+      case 'Sync': {
+        const done = pending.slice(0, event.writes);
+        observer?.synced(node, done);
+        const { write } = done.at(-1) as Persist<Stored>;
+        const synced = { stored: done.reduce(afterWrite, stored), pending: pending.slice(event.writes) };
+        return turn({ ...known, ...synced }, { type: 'WriteCompleted', write }, observer);
+      }
+      case 'Crash': {
+        const surviving = pending.slice(0, event.writes);
+        observer?.synced(node, surviving);
+        observer?.crashed(node);
+        const left = { stored: surviving.reduce(afterWrite, stored), pending: [] };
+        return { place: placeOf({ ...known, ...left, state: undefined, timerAt: undefined }), ...quiet };
+      }
+      case 'Start': {
+        const run = known.run + 1;
+        const now = spec.commonClock === true ? known.now : 0;
+        const boot = { now: clocksAt(now), entropy: 0, incarnation: `${node}.${run}`, stored };
+        const fresh = { ...known, now, timerAt: undefined, run, pending: [] };
+        return perform(fresh, undefined, [], () => {
+          const step = machineAt(node).start(boot);
+          observer?.started(node, boot, step, 0);
+          return step;
+        });
+      }
+    }
+  };
+
+  const turn = (
+    known: Omit<P, 'prints' | 'outcomes'>,
+    event: HostEvent<Message, Request, Stored>,
+    observer: Look | undefined,
+  ): Result => {
+    const before = known.state as State;
+    const input: Turn<HostEvent<Message, Request, Stored>> = {
+      now: clocksAt(known.now),
+      entropy: 0,
+      events: [event],
+    };
+    return perform(known, before, input.events, () => {
+      const step = machineAt(known.node).step(before, input);
+      observer?.stepped(known.node, before, input, step, []);
+      return step;
+    });
+  };
+
+  const machineAt = (node: NodeId): Machine<State, Message, Request, Answer, Stored> =>
+    machines[node - 1] as Machine<State, Message, Request, Answer, Stored>;
+
+  /** Takes the step, and does what it wants done. */
+  const perform = (
+    known: Omit<P, 'prints' | 'outcomes'>,
+    before: State | undefined,
+    events: readonly HostEvent<Message, Request, Stored>[],
+    take: () => Step<State, HostEffect<Message, Answer, Stored>>,
+  ): Result => {
+    let step: Step<State, HostEffect<Message, Answer, Stored>>;
+    try {
+      step = take();
+    } catch (error) {
+      const breach = breachOf(error);
+      return { place: placeOf(known), sends: [], happened: undefined, breach };
+    }
+    const { state, effects } = step;
+    const sends: Flight<Message>[] = [];
+    const pending = known.pending.slice();
+    let { timerAt } = known;
+    let halted = false;
+    for (const effect of effects) {
+      switch (effect.type) {
+        case 'Persist':
+          pending.push(effect);
+          break;
+        case 'SetTimer':
+          timerAt = effect.at;
+          break;
+        case 'Send':
+          for (const message of effect.messages) sends.push(flightOf(known.node, effect.to, message));
+          break;
+        case 'Halt':
+          halted = true;
+          break;
+        case 'Reply':
+          break;
+        case 'Read':
+          throw new Error(`node ${known.node} reads ${effect.key}: machines that read are not explored`);
+      }
+    }
+    const running = { ...known, state, timerAt, pending };
+    const place = placeOf(
+      halted ? { ...running, state: undefined, timerAt: undefined, pending: [] } : running,
+    );
+    return {
+      place,
+      sends,
+      happened: { node: known.node, before, after: state, events, effects },
+      breach: undefined,
+    };
+  };
+
+  return (known, event, observer) =>
+    observer === undefined ? outcomeOf(known, event) : workOut(known, event, observer);
+}

@@ -1,0 +1,192 @@
+/** The rules for the messages, replies and writes of a step. */
+
+import { fifoToArray } from '../../../core/collections/fifo.js';
+import { radixGet } from '../../../core/collections/radix-array.js';
+import { COLD_PREFIX, type Persist, type Step, type Turn } from '../../../core/machine/machine.js';
+import type { NodeId, Term } from '../../../core/machine/units.js';
+import { isClientAnswer } from '../../../core/messages/admin.js';
+import type { Stored } from '../../../core/messages/disk.js';
+import { groupMessagesOf } from '../../../core/messages/group-messages.js';
+import type { NodeMessage } from '../../../core/messages/node-message.js';
+import type { NodeEffect, NodeEvent } from '../../../core/node/host.js';
+import type { GroupState, NodeState } from '../../../core/node/state.js';
+import { EMPTY_PARTITION, type PartitionState } from '../../../core/partition/partition.js';
+import type { RaftMessage } from '../../../core/raft/messages.js';
+import type { RaftState } from '../../../core/raft/state.js';
+import { PropertyBroken } from '../../world/world.js';
+import type { Served } from './answer-context.js';
+import { checkMessageBounds } from './limit-rules.js';
+import type { Changed, NodeLimits, NodeRuleState } from './node-rule-state.js';
+import type { DurableView } from './raft/durable-view.js';
+import type { GroupHistory } from './raft/group-history.js';
+import { checkLateAcceptance, checkMessage } from './raft/message-rules.js';
+import { checkSaid } from './raft/raft-history.js';
+import type { GroupLimits } from './raft/state-rules.js';
+import type { ThreadTurn } from './thread-turn.js';
+import { newReads, valueReadsOf } from './value-rules.js';
+
+export function checkEffects(
+  rules: NodeRuleState,
+  node: NodeId,
+  before: NodeState | undefined,
+  state: NodeState,
+  changed: readonly Changed[],
+  events: readonly NodeEvent[],
+  effects: readonly NodeEffect[],
+  nowMs: number,
+  thread?: ThreadTurn,
+): void {
+  const { limits, leases, answers, replicas, historyOf, viewOf, raftHistoryOf } = rules;
+  const turn: Served = {
+    events,
+    before: (group) => (before === undefined ? undefined : radixGet(before.groups, group)?.raft),
+    after: (group) => radixGet(state.groups, group)?.raft,
+    nowMs,
+  };
+  if (state.openReads > 0 || (thread !== undefined && thread.left.length > 0)) {
+    for (const { known, group } of changed) {
+      for (const { work } of group.paging?.waits ?? []) {
+        const isNew = known?.paging?.waits.some((wait) => wait.work === work) !== true;
+        if (isNew && work.type === 'Confirmed') answers.waitsForKeys(node, work, turn);
+      }
+    }
+  }
+  for (const wait of newReads(before?.values, state.values)) answers.waits(node, wait, turn);
+  if (thread !== undefined) {
+    for (const wait of thread.left.flatMap(valueReadsOf)) answers.waits(node, wait, turn);
+    for (const answer of thread.passed) answers.passed(node, answer, turn);
+  }
+
+  for (const effect of effects) {
+    if (effect.type === 'Send') {
+      for (const message of effect.messages) {
+        answers.said(node, effect.to, message, turn);
+        checkMessageBounds(node, message, limits.get(node) as NodeLimits);
+        for (const { group, message: said } of inTermsOfRaft(message)) {
+          const raft = radixGet(state.groups, group)?.raft;
+          if (raft === undefined) {
+            checkLastWords(
+              historyOf(group),
+              viewOf(node, group),
+              replicas.lastOf(node, group),
+              effect.to,
+              said,
+            );
+            continue;
+          }
+          leases?.said(node, group, effect.to, said);
+          checkLateAcceptance(viewOf(node, group), raft, said);
+          checkMessage(historyOf(group), viewOf(node, group), raft, effect.to, said, turn.before(group));
+          const ofNode = limits.get(node) as GroupLimits;
+          checkSaid(raftHistoryOf(node, group), turn.before(group), raft, effect.to, said, nowMs, ofNode);
+        }
+      }
+      checkWindows(effect, state, limits.get(node) as GroupLimits);
+    } else if (effect.type === 'Reply' && isClientAnswer(effect.answer)) {
+      answers.replied(node, effect.token, effect.answer, turn);
+    }
+  }
+}
+
+/**
+ * What a message says in the words of Raft, which knows snapshots only whole: a chunk is the word of a leader that has a
+ * snapshot to give, an answer to one that of a follower that lives.
+ */
+export function inTermsOfRaft(said: NodeMessage): ReturnType<typeof groupMessagesOf> {
+  if (said.type === 'SnapshotChunk') {
+    const { group, term, index, snapshotTerm, config } = said;
+    const snapshot = { index, term: snapshotTerm, config, state: EMPTY_PARTITION };
+    return [{ group, message: { type: 'InstallSnapshot', term, snapshot } }];
+  }
+  if (said.type === 'SnapshotAnswer') {
+    return [{ group: said.group, message: { type: 'HeartbeatAnswer', term: said.term, round: 0 } }];
+  }
+  return groupMessagesOf(said);
+}
+
+/** What a node says to another one about a group: what a turn sends, and what waits until a write is durable. */
+export function saidTo(
+  to: number,
+  group: number,
+  { state, effects }: Step<Pick<NodeState, 'held'>, NodeEffect>,
+): readonly RaftMessage<PartitionState>[] {
+  const sent = effects.flatMap((effect) =>
+    effect.type === 'Send' && effect.to === to ? effect.messages : [],
+  );
+  const waiting = fifoToArray(state.held)
+    .flatMap(({ messages }) => messages)
+    .flatMap((held) => (held.to === to ? [held.message] : []));
+  return [...sent, ...waiting]
+    .flatMap(groupMessagesOf)
+    .flatMap((said) => (said.group === group ? [said.message] : []));
+}
+
+/** A message of a replica that was purged while the message waited for the disk. */
+function checkLastWords(
+  history: GroupHistory,
+  view: DurableView,
+  raft: RaftState<PartitionState> | undefined,
+  to: NodeId,
+  message: RaftMessage<PartitionState>,
+): void {
+  if (raft === undefined)
+    throw new PropertyBroken(
+      'only replicas speak',
+      `${message.type} to node ${to} is of a group that its sender never had`,
+    );
+  if (message.type === 'AppendAccepted')
+    checkLateAcceptance(view, { ...raft, term: Infinity as Term }, message);
+  else checkMessage(history, view, raft, to, message);
+}
+
+/** No follower is sent more at once than its window, and one append to find out whether any of them was lost. */
+function checkWindows(
+  { to, messages }: Extract<NodeEffect, { readonly type: 'Send' }>,
+  state: NodeState,
+  { maxInflightAppends }: GroupLimits,
+): void {
+  if (messages.length <= maxInflightAppends + 1) return;
+  const appends = new Map<number, number>();
+  for (const message of messages) {
+    if (message.type !== 'Group' || message.message.type !== 'Append') continue;
+    const count = (appends.get(message.group) ?? 0) + 1;
+    appends.set(message.group, count);
+    if (count <= maxInflightAppends + 1) continue;
+    const { raft } = radixGet(state.groups, message.group) as GroupState;
+    throw new PropertyBroken(
+      'windows',
+      `group ${message.group}, node ${raft.self}: it sends ${count} appends to node ${to} at once`,
+    );
+  }
+}
+
+/** Being asked for a pre-vote leaves no trace on the disk. */
+export function checkPreVoteChangesNothing(
+  node: NodeId,
+  before: NodeState,
+  turn: Turn<NodeEvent>,
+  effects: readonly NodeEffect[],
+  thread: ThreadTurn | undefined,
+): void {
+  const asksOnly =
+    turn.events.length > 0 &&
+    turn.events.every(
+      (event) =>
+        event.type === 'MessageReceived' &&
+        event.message.type === 'Group' &&
+        event.message.message.type === 'PreVoteRequest' &&
+        // A leader proposes a tick that is due in whatever turn opens its group.
+        turn.now.monotonic < (radixGet(before.groups, event.message.group)?.timing?.lead?.tickAt ?? Infinity),
+    );
+  if (!asksOnly) return;
+  // A thread whose part of the memory has shrunk writes values and pages in whatever turn comes next.
+  const isEviction = ({ changes }: Persist<Stored>): boolean =>
+    thread !== undefined &&
+    changes.every((change) => change.type === 'Put' && change.key.startsWith(COLD_PREFIX));
+  if (effects.some((effect) => effect.type === 'Persist' && !isEviction(effect))) {
+    throw new PropertyBroken(
+      'a pre-vote changes nothing',
+      `node ${node} wrote to its disk when asked for one`,
+    );
+  }
+}

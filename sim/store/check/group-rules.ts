@@ -1,0 +1,242 @@
+/** The rules for the groups that a step has changed: their Raft states, and what they have applied. */
+
+import {
+  emptyRadixArray,
+  radixFirstDifference,
+  radixForEach,
+  radixGet,
+} from '../../../core/collections/radix-array.js';
+import { keySpaceOf } from '../../../core/keys/partition-of-key.js';
+import type { GroupState, NodeState } from '../../../core/node/state.js';
+import type { Operation } from '../../../core/operations/command.js';
+import { nameIn } from '../../../core/operations/operation-table.js';
+import { groupOfOperation } from '../../../core/operations/operation.js';
+import { META_GROUP, ROSTER_KEY } from '../../../core/placement/roster.js';
+import { hasFeature } from '../../../core/versions/cluster-version.js';
+import { decodeCommand } from '../../../core/wire/operations/command.js';
+import { PropertyBroken } from '../../world/world.js';
+import type { KeyPages } from './key-pages.js';
+import { checkGroupBounds } from './limit-rules.js';
+import type { Changed, NodeLimits, NodeRuleState } from './node-rule-state.js';
+import { checkConfigurations } from './raft/configurations.js';
+import { lastCommitted, type GroupHistory } from './raft/group-history.js';
+import { checkDue } from './raft/liveness-rules.js';
+import { checkLevel } from './raft/quiescence.js';
+import { checkStates, checkVoteAsked } from './raft/state-rules.js';
+import type { RangeRules } from './range-rules.js';
+import { checkForgotten, compareAll, compareChanges, execute, type Reference } from './reference.js';
+import type { ThreadTurn } from './thread-turn.js';
+import type { TransactionRules } from './transaction-rules.js';
+
+export function checkGroups(
+  rules: NodeRuleState,
+  changed: readonly Changed[],
+  after: NodeState,
+  nowMs: number,
+  thread?: ThreadTurn,
+): void {
+  const {
+    retryWindow,
+    pages,
+    ranges,
+    limits,
+    coveragePoints,
+    ends,
+    clocks,
+    expiries,
+    transactions,
+    keeping,
+    replicas,
+    historyOf,
+    referenceOf,
+    contextOf,
+  } = rules;
+  for (const { id, known, group } of changed) {
+    if (known?.raft !== group.raft) coveragePoints.changed(known?.raft, group.raft);
+    checkStates(contextOf(id), known?.raft, group.raft);
+    const ofNode = limits.get(group.raft.self) as NodeLimits;
+    const { maxPromotionLag } = ofNode;
+    checkGroupBounds(known, group, ofNode);
+    checkConfigurations(
+      historyOf(id),
+      known?.raft,
+      group.raft,
+      maxPromotionLag,
+      nowMs - ofNode.electionTimeoutMs,
+    );
+    replicas.noteChanges(historyOf(id), id);
+    checkVoteAsked(historyOf(id), known?.raft, group.raft);
+    checkDue(known?.raft, group.raft);
+    if (known?.raft !== group.raft && group.raft.rest.asleep) {
+      checkLevel(group.raft, contextOf(id).everywhere());
+    }
+    checkApplied(historyOf(id), known, group);
+    if (!after.halted && thread?.has(id) !== false) checkUpToDate(group, after, nowMs);
+    checkWaiting(known, group);
+    const reference = referenceOf(id);
+    catchUp(reference, historyOf(id), retryWindow, transactions, ranges);
+    keeping.check(known, group);
+    if (known?.partition !== group.partition) clocks?.checkPartition(group.raft.self, id, group.partition);
+    ends.noted(known, group, nowMs, ofNode.expirySweepMs !== 0 && hasFeature(after.membership, 'leaseClock'));
+    expiries.executed(reference);
+    expiries.checkProposed(reference, known?.raft, group.raft);
+    checkPartition(reference, known, group, retryWindow, pages);
+  }
+}
+
+/** The groups that a step changed: the others cost nothing, however many there are. */
+export function changedGroups(
+  before: NodeState | undefined,
+  { groups }: NodeState,
+  purged?: GroupState[],
+): readonly Changed[] {
+  const changed: Changed[] = [];
+  if (before?.groups === groups) return changed;
+  const known = before === undefined ? emptyRadixArray<GroupState>() : before.groups;
+  let id = radixFirstDifference(known, groups, 0);
+  for (; id !== undefined; id = radixFirstDifference(known, groups, id + 1)) {
+    const group = radixGet(groups, id);
+    if (group !== undefined) changed.push({ id, known: radixGet(known, id), group });
+    else purged?.push(radixGet(known, id) as GroupState);
+  }
+  return changed;
+}
+
+/** Replicas that applied the same entries are in the same state; a snapshot is the state that it claims to be. */
+function checkApplied(history: GroupHistory, before: GroupState | undefined, after: GroupState): void {
+  const { raft, partition } = after;
+  if (before?.partition === partition && before.raft.snapshot === raft.snapshot) return;
+  const broken = (property: string, detail: string): never => {
+    throw new PropertyBroken(property, `group ${raft.group}, node ${raft.self}: ${detail}`);
+  };
+  const { applied, digest } = partition;
+  if (before?.partition !== partition) {
+    if (before !== undefined && applied < before.partition.applied) {
+      broken('applied never falls', `it fell from ${before.partition.applied} to ${applied}`);
+    }
+    if (applied > raft.commit) broken('applied is committed', `applied ${applied}, commit ${raft.commit}`);
+    const known = history.digests.get(applied);
+    if (known === undefined) history.digests.set(applied, digest);
+    else if (known !== digest) {
+      broken('replicas agree', `its state at index ${applied} is not the one that another replica had there`);
+    }
+  }
+  const { snapshot } = raft;
+  if (snapshot !== undefined && snapshot !== before?.raft.snapshot) {
+    if (snapshot.index > applied)
+      broken('snapshots are applied', `snapshot ${snapshot.index}, applied ${applied}`);
+    const committed = history.committed[snapshot.index];
+    if (committed === undefined || committed.term !== snapshot.term) {
+      broken('snapshots are committed', `term ${snapshot.term} at index ${snapshot.index} is not committed`);
+    }
+    const known = history.digests.get(snapshot.index);
+    if (known !== undefined && known !== snapshot.state.digest) {
+      broken('snapshots are true', `the snapshot at index ${snapshot.index} is not the state there`);
+    }
+  }
+}
+
+/** A turn applies all that is committed by its end, unless it waits for keys from the disk or goes on at once: what it left would wait for another event. */
+function checkUpToDate(
+  { raft, partition, alarmAt }: GroupState,
+  { values, durableWrite }: NodeState,
+  nowMs: number,
+): void {
+  if (partition.applied === raft.commit) return;
+  const disk =
+    values === undefined || partition.paged === undefined ? undefined : radixGet(values.groups, raft.group);
+  if (
+    disk !== undefined &&
+    (disk.loading.root !== undefined || disk.readableFrom > durableWrite || (alarmAt ?? Infinity) <= nowMs)
+  )
+    return;
+  throw new PropertyBroken(
+    'what is committed is applied',
+    `group ${raft.group}, node ${raft.self}: a turn ends with ${raft.commit} committed and ${partition.applied} applied`,
+  );
+}
+
+/** Requests wait only at the leader that proposed them, in the term in which it did. */
+function checkWaiting(before: GroupState | undefined, { raft, waiting }: GroupState): void {
+  if (before?.waiting === waiting && before.raft.role === raft.role && before.raft.term === raft.term) return;
+  radixForEach(waiting, ({ requestId, term }, index) => {
+    if (raft.role === 'leader' && term === raft.term) return;
+    throw new PropertyBroken(
+      'requests wait at leaders',
+      `group ${raft.group}, node ${raft.self}, ${raft.role} of term ${raft.term}: request ${requestId} waits for index ${index} of term ${term}`,
+    );
+  });
+}
+
+/** Executes what is newly committed. */
+function catchUp(
+  reference: Reference,
+  history: GroupHistory,
+  window: number,
+  transactions: TransactionRules,
+  ranges: RangeRules,
+): void {
+  for (let index = reference.effects.length; index <= lastCommitted(history); index += 1) {
+    const payload = history.committed[index]?.payload;
+    const command = payload === undefined || payload.length === 0 ? undefined : decodeCommand(payload);
+    if (command !== undefined && !command.ok) {
+      throw new PropertyBroken(
+        'commands can be read',
+        `group ${reference.group}: index ${index}: ${command.reason}`,
+      );
+    }
+    // A command that only reclaims, ticks or allows a checkpoint carries a read of the floor, in whichever partition.
+    const isOwn =
+      command?.value.operation.type === 'GetFloor' &&
+      ((command.value.reclaim ?? command.value.tick) !== undefined ||
+        command.value.requestId.startsWith('n:checkpoint-'));
+    if (command !== undefined && !isOwn && !mayCommit(reference, command.value.operation, ranges)) {
+      throw new PropertyBroken(
+        'keys have one place',
+        `group ${reference.group} has committed a write of ${nameIn(command.value.operation)}, which is not its own`,
+      );
+    }
+    if (command !== undefined && 'ephemeral' in command.value.operation) {
+      throw new PropertyBroken(
+        'ephemeral things stay in memory',
+        `group ${reference.group} has committed an ephemeral ${command.value.operation.type} at index ${index}`,
+      );
+    }
+    execute(reference, command?.value, window);
+    if (command === undefined) continue;
+    transactions.executed(reference, index, command.value);
+    ranges.executed(reference, index, command.value);
+  }
+}
+
+/** A key of a registered space may reach any log. The reference knows whether it has an effect there. */
+function mayCommit({ group, cluster }: Reference, operation: Operation, { spaces }: RangeRules): boolean {
+  if (nameIn(operation) === ROSTER_KEY) return group === META_GROUP;
+  const isOfRanges = group !== META_GROUP && 'key' in operation && spaces.has(keySpaceOf(operation.key));
+  return isOfRanges || groupOfOperation(operation, cluster.pool) === group;
+}
+
+const WHOLE_CHECKPOINT_EVERY = 8;
+
+/** What a replica and its snapshot hold is what the committed commands led to. */
+function checkPartition(
+  reference: Reference,
+  before: GroupState | undefined,
+  { raft, partition }: GroupState,
+  window: number,
+  { whole }: KeyPages,
+): void {
+  if (before?.partition !== partition) {
+    if (before === undefined || before.partition.applied < raft.log.baseIndex) {
+      compareAll(reference, raft.self, whole(partition));
+    } else compareChanges(reference, raft.self, before.partition.applied, whole(partition));
+    checkForgotten(reference, raft.self, partition, window);
+  }
+  const { snapshot } = raft;
+  if (snapshot !== undefined && snapshot !== before?.raft.snapshot && snapshot.state !== partition) {
+    // A checkpoint is a state whose changes were compared step by step, so only some are compared as a whole.
+    const isCheckpoint = before !== undefined && snapshot.index <= before.partition.applied;
+    if (isCheckpoint && snapshot.index % WHOLE_CHECKPOINT_EVERY !== 0) return;
+    compareAll(reference, raft.self, whole(snapshot.state));
+  }
+}

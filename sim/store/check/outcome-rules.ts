@@ -1,0 +1,213 @@
+/** The rules for the content of an answer: it rests on a committed entry, and says what that entry led to. */
+
+import { compareTimestamps } from '../../../core/clock/hybrid-clock.js';
+import { bucketNamed, keySpaceOf } from '../../../core/keys/partition-of-key.js';
+import type { ClientAnswer, Operation, Outcome } from '../../../core/operations/command.js';
+import { HoldCode, HOLDS_GROUP } from '../../../core/operations/hold-command.js';
+import type { PageOutcome, ScanOperation } from '../../../core/operations/key-value-command.js';
+import { isRangeOperation, isRead, nameIn } from '../../../core/operations/operation-table.js';
+import { groupOfOperation } from '../../../core/operations/operation.js';
+import { TransactionCode } from '../../../core/operations/transaction-command.js';
+import { PropertyBroken } from '../../world/world.js';
+import { isEphemeral, type AnswerContext, type SeenRequest, type Served } from './answer-context.js';
+import {
+  checkGift,
+  checkKnownFloor,
+  checkRead,
+  checkWritten,
+  isInvalid,
+  isOfRequest,
+  isPutOff,
+} from './reference.js';
+import { floorNow, holdNow } from './reference/holds.js';
+import { wrongRangePage } from './reference/range-scans.js';
+import { isRefusedForSpace, placeInLog } from './space-rules.js';
+
+/** Locks of transactions only keep contenders apart: nothing rests on who gives them. */
+export function isLocking({ type }: Operation): boolean {
+  return type === 'AcquireTransactionLocks' || type === 'ReleaseTransactionLocks';
+}
+
+/**
+ * What kept a commit away before anything of it stood in the log: a leader turns away who writes what another transaction has
+ * locked, and who would prepare where too many have.
+ */
+function keptAwayBy(operation: Operation, told: Outcome): string | undefined {
+  if (told.family !== 'transaction' || told.code !== TransactionCode.aborted) return undefined;
+  const { type } = operation;
+  const isPrepared = type === 'Prepare' || (type === 'CommitAtOnce' && operation.participants !== undefined);
+  if (told.blocker !== undefined) {
+    return isPrepared || type === 'CommitAtOnce' ? 'a lock kept a commit away' : undefined;
+  }
+  return isPrepared ? 'a crowd kept a commit away' : undefined;
+}
+
+/** Whether an answer that does not stand in the log may come only from who leads for certain. */
+export function mustBeLed(operation: Operation, told: Outcome): boolean {
+  if (isPutOff(told) || isInvalid(told) || isLocking(operation)) return false;
+  return isRead(operation) || isEphemeral(operation) || operation.type === 'ReserveSequence';
+}
+
+/** The keys of a space that was ever registered may be in any partition. */
+export function isOfRanges(context: AnswerContext, operation: Operation): boolean {
+  if (context.ranges === undefined || context.ranges.spaces.size === 0 || isEphemeral(operation))
+    return false;
+  if (operation.type === 'Scan')
+    return operation.group === undefined && context.ranges.spaces.has(bucketNamed(operation.prefix));
+  return 'key' in operation && context.ranges.spaces.has(keySpaceOf(operation.key));
+}
+
+export function floorsFor(context: AnswerContext, operation: Operation): SeenRequest['floors'] {
+  if (context.ranges !== undefined && isOfRanges(context, operation))
+    return context.ranges.cluster.references.map((_, group) => context.lastCommitted(group));
+  const floors: number[] = [];
+  const group = groupOfOperation(operation, context.partitions);
+  floors[group] = context.lastCommitted(group);
+  return floors;
+}
+
+/** Who is granted a hold that still stands can rely on every partition to keep what it protects. */
+export function checkGranted(
+  context: AnswerContext,
+  node: number,
+  operation: Operation,
+  told: ClientAnswer,
+): void {
+  if (operation.type !== 'AcquireHold' || told.family !== 'hold' || told.code !== HoldCode.set) return;
+  const hold = holdNow(context.referenceOf(HOLDS_GROUP).pasts, told.hold);
+  if (hold === undefined) return;
+  for (const group of context.ranges?.serving() ??
+    Array.from({ length: context.partitions }, (_, i) => i + 1)) {
+    const floor = floorNow(context.referenceOf(group).pasts);
+    if (floor !== undefined && compareTimestamps(floor, hold.timestamp) <= 0) continue;
+    throw new PropertyBroken(
+      'holds are granted with their floors',
+      `node ${node} grants hold ${told.hold}, but group ${group} has ${floor === undefined ? 'no floor' : 'a floor above it'}`,
+    );
+  }
+  context.reach('hold granted');
+}
+
+export function checkOutcome(
+  context: AnswerContext,
+  node: number,
+  known: SeenRequest,
+  group: number,
+  index: number,
+  told: Outcome,
+  isRelayed: boolean,
+  turn: Served,
+): void {
+  const { operation, requestId } = known;
+  if (index > context.lastCommitted(group)) {
+    throw new PropertyBroken(
+      'answers are committed',
+      `node ${node} answered from index ${index}, not committed`,
+    );
+  }
+  if (!isOfRanges(context, operation) && groupOfOperation(operation, context.partitions) !== group) {
+    throw new PropertyBroken(
+      'keys have one place',
+      `node ${node} answers for ${nameIn(operation)} from group ${group}`,
+    );
+  }
+  if (isEphemeral(operation) || isLocking(operation) || isPutOff(told)) return;
+  // The steps of a move are judged by what they lead to.
+  if (isRangeOperation(operation))
+    return isRead(operation) ? checkFresh(context, node, known, group, index) : undefined;
+  const reference = context.referenceOf(group);
+  const isLogged = isOfRequest(reference, index, requestId, operation);
+  if (isInvalid(told) && !isLogged) return;
+  if ((reference.cluster.writes.get(requestId ?? '')?.reference ?? reference) !== reference)
+    context.reach('a write was repeated after its key had moved');
+  // A relayed refusal was judged when its leader gave it.
+  if (!isLogged && isRefusedForSpace(operation, told) && (isRelayed || context.isDiskLow())) {
+    if (!isRelayed) checkRefused(node, known, group, index, turn);
+    return context.reach('new data refused for want of disk space');
+  }
+  if (told.family === 'transaction' && told.refusal === 'lostLock' && 'lockTerm' in operation) {
+    const isSameLeader = !isRelayed && turn.after(group)?.term === operation.lockTerm;
+    // Locks do not move with their keys.
+    const hasCeded = reference.moves.some((one) => one.type === 'left' && one.index <= index);
+    if (!isSameLeader || hasCeded) return context.reach('a commit found its locks lost');
+  }
+  if (told.family === 'transaction' && told.refusal === 'rangeQuiesced' && !isLogged && !isRead(operation)) {
+    if (reference.stages.length > 0) return context.reach('a commit met a moving range');
+  }
+  const obstacle = keptAwayBy(operation, told);
+  if (obstacle !== undefined && !isLogged) return context.reach(obstacle);
+  if (isRead(operation)) {
+    if (isLogged) context.reach('read answered from the log');
+    else checkFresh(context, node, known, group, index);
+    checkRead(reference, node, operation, index, told);
+  } else if (operation.type === 'ReserveSequence' && !isLogged && told.family === 'sequence') {
+    // A relayed answer was judged when its leader gave it.
+    if (isRelayed) return;
+    context.reach('values served from a block');
+    checkFresh(context, node, known, group, index);
+    checkGift(reference, node, requestId, operation, index, told);
+  } else if (operation.type === 'SetFloor' && !isLogged) {
+    checkKnownFloor(reference, node, operation, index);
+  } else checkWritten(reference, node, requestId, index, told);
+}
+
+/** Who is told that nothing was written can rely on it: the request does not wait in the log to be committed. */
+function checkRefused(
+  node: number,
+  { requestId, operation }: SeenRequest,
+  group: number,
+  applied: number,
+  turn: Served,
+): void {
+  const [place, later] = [turn.before(group), turn.after(group)].map((raft) =>
+    raft === undefined ? undefined : placeInLog(raft, applied, requestId),
+  );
+  if (place === undefined || later !== place) return;
+  throw new PropertyBroken(
+    'refused writes have no effect',
+    `group ${group}, node ${node} refuses ${operation.type} of ${nameIn(operation)}, which stands in its log at index ${place}`,
+  );
+}
+
+function mayBeOld(context: AnswerContext, operation: Operation): boolean {
+  const mode = 'mode' in operation ? operation.mode : undefined;
+  return mode === 'stale' || (mode === 'lease' && !context.trustsLeases);
+}
+
+/** The gateway puts such a page together from the pages of partitions. */
+export function checkRangePage(
+  context: AnswerContext,
+  node: number,
+  { floors }: SeenRequest,
+  operation: ScanOperation,
+  page: PageOutcome,
+): void {
+  if (context.ranges === undefined || operation.mode === 'stale' || isPutOff(page) || isInvalid(page)) return;
+  const wrong = wrongRangePage(
+    context.ranges.cluster,
+    operation,
+    page,
+    mayBeOld(context, operation) ? undefined : floors,
+  );
+  if (wrong === undefined) return context.reach('a page of a registered key space');
+  const shown = page.items.map(({ key, revision }) => `${key} at revision ${revision}`).join(', ');
+  throw new PropertyBroken(
+    'scans are of one time',
+    `node ${node} answers a scan of ${operation.prefix} with code ${page.code} and [${shown}]; ${wrong}`,
+  );
+}
+
+function checkFresh(
+  context: AnswerContext,
+  node: number,
+  { operation, floors }: SeenRequest,
+  group: number,
+  index: number,
+): void {
+  const floor = floors[group] ?? 0;
+  if (index >= floor || mayBeOld(context, operation)) return;
+  throw new PropertyBroken(
+    'reads are fresh',
+    `node ${node} answered a read from index ${index}, but ${floor} was committed before it was asked`,
+  );
+}
