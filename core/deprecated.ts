@@ -138,16 +138,6 @@ export {
 export { /** @deprecated */ writeValue, /** @deprecated */ readValue } from './data/tagged-json.js';
 export { /** @deprecated */ utf8Bytes, /** @deprecated */ utf8Text } from './data/utf8.js';
 export {
-  /** @deprecated */ type EntityStep,
-  /** @deprecated */ type AnyEntity,
-  /** @deprecated */ type TimeLimit,
-  /** @deprecated */ type HandlerBatch,
-  /** @deprecated */ type HostedEntities,
-  /** @deprecated */ isEntity,
-  /** @deprecated */ entityNamed,
-  /** @deprecated */ problemWithEntities,
-} from './machine/entity.js';
-export {
   /** @deprecated */ type EntityInput,
   /** @deprecated */ handleMessage,
   /** @deprecated */ failMessage,
@@ -159,6 +149,7 @@ export {
   /** @deprecated */ NO_ENTITY_RECORD,
 } from './entities/record.js';
 export {
+  /** @deprecated */ type KeyBound,
   /** @deprecated */ type KeySpan,
   /** @deprecated */ type Bounded,
   /** @deprecated */ isBetween,
@@ -190,6 +181,18 @@ export {
   /** @deprecated Use `buggify`. */ buggify as isBent,
 } from './machine/bend.js';
 export {
+  /** @deprecated */ type EntityStep,
+  /** @deprecated */ type AnyEntity,
+  /** @deprecated */ type TimeLimit,
+  /** @deprecated */ type HandlerBatch,
+  /** @deprecated */ type HostedEntities,
+  /** @deprecated */ isEntity,
+  /** @deprecated */ entityNamed,
+  /** @deprecated */ problemWithEntities,
+  /** @deprecated */ ENTITY_NAME,
+  /** @deprecated */ MAX_ENTITY_BYTES,
+} from './machine/entity.js';
+export {
   /** @deprecated */ type InternalMessage,
   /** @deprecated */ type MessageReceived,
   /** @deprecated */ type RequestReceived,
@@ -206,6 +209,7 @@ export {
   /** @deprecated */ type Halt,
   /** @deprecated */ COLD_PREFIX,
 } from './machine/machine.js';
+export type { /** @deprecated */ Tunable } from './machine/tunable.js';
 export {
   /** @deprecated */ type GroupId,
   /** @deprecated */ type Term,
@@ -379,7 +383,6 @@ export {
   /** @deprecated */ parseEntityKey,
   /** @deprecated */ describeEntityKey,
 } from './operations/entity-command.js';
-export { /** @deprecated */ ENTITY_NAME, /** @deprecated */ MAX_ENTITY_BYTES } from './machine/entity.js';
 export {
   /** @deprecated */ HoldCode,
   /** @deprecated */ HOLDS_GROUP,
@@ -419,7 +422,6 @@ export {
   /** @deprecated */ type PageOutcome,
   /** @deprecated */ type PageItem,
 } from './operations/key-value-command.js';
-export { /** @deprecated */ type KeyBound } from './keys/key-span.js';
 export {
   /** @deprecated */ LockCode,
   /** @deprecated */ type LockWrite,
@@ -431,6 +433,11 @@ export {
   /** @deprecated */ type LockOutcome,
 } from './operations/lock-command.js';
 export {
+  /** @deprecated */ isRead,
+  /** @deprecated */ nameIn,
+  /** @deprecated */ isRangeOperation,
+} from './operations/operation-table.js';
+export {
   /** @deprecated */ groupOfOperation,
   /** @deprecated */ describeOperation,
   /** @deprecated */ isAboutHolds,
@@ -439,11 +446,6 @@ export {
   /** @deprecated */ refusalOf,
   /** @deprecated */ refusal,
 } from './operations/operation.js';
-export {
-  /** @deprecated */ isRangeOperation,
-  /** @deprecated */ isRead,
-  /** @deprecated */ nameIn,
-} from './operations/operation-table.js';
 export {
   /** @deprecated */ MAP_PREFIX,
   /** @deprecated */ MAP_HEAD_KEY,
@@ -922,7 +924,6 @@ export {
   /** @deprecated */ problemWithTunable,
   /** @deprecated */ problemWithSetting,
 } from './settings/tuning.js';
-export { /** @deprecated */ type Tunable } from './machine/tunable.js';
 export {
   /** @deprecated */ type TransactionRequest,
   /** @deprecated */ type TransactionCall,

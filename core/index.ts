@@ -1,11 +1,11 @@
 /** `wavetank/core`: pure state machines. Write your own, or drive the node of the store from your own host. */
 
 export { dataCodec, type DataCodec } from './data/codec.js';
-export { defineEntity, type Entity, type EntityContext, type EntityDefinition } from './machine/entity.js';
 export { createMachine, type ActorsState, type MachineOptions } from './machine/actor-machine.js';
 export type { Actor, ActorContext, ProtocolContext } from './machine/actor.js';
 export { assert } from './machine/assert.js';
 export { buggify } from './machine/bend.js';
+export { defineEntity, type Entity, type EntityContext, type EntityDefinition } from './machine/entity.js';
 export type {
   Boot,
   Clocks,

@@ -13,6 +13,10 @@ export type {
   /** @deprecated */ TransportPort,
 } from './host/host.js';
 export type { /** @deprecated */ PageOptions } from './page/live-server.js';
+export type {
+  /** @deprecated */ HealthStatus,
+  /** @deprecated */ ServerStatus,
+} from './protocol/server-status.js';
 export { /** @deprecated */ recordingFiles } from './recorder/files.js';
 export type { /** @deprecated */ RecordOptions } from './recorder/options.js';
 export { /** @deprecated */ FolderDamaged } from './storage/damage.js';
@@ -30,10 +34,6 @@ export type { /** @deprecated */ Storage, /** @deprecated */ PinnedStorage } fro
 export { /** @deprecated */ setAside } from './storage/set-aside.js';
 export type { /** @deprecated */ S3Options } from './store/backups/options.js';
 export type { /** @deprecated */ TracingOptions } from './store/observe/tracing.js';
-export type {
-  /** @deprecated */ HealthStatus,
-  /** @deprecated */ ServerStatus,
-} from './protocol/server-status.js';
 export {
   /** @deprecated */ formatAddress,
   /** @deprecated */ parseAddress,

@@ -1,9 +1,9 @@
 /** `wavetank`: all that is needed to write a service, test it and call it. It loads the simulator; `wavetank/client` does not. */
 
 export { dataCodec, type DataCodec } from '../core/data/codec.js';
-export { defineEntity, type Entity, type EntityContext } from '../core/machine/entity.js';
 export { createMachine } from '../core/machine/actor-machine.js';
 export type { Actor, ActorContext, ProtocolContext } from '../core/machine/actor.js';
+export { defineEntity, type Entity, type EntityContext } from '../core/machine/entity.js';
 export type { Machine } from '../core/machine/machine.js';
 export { createClient } from './client/client.js';
 export { WavetankError } from './client/error.js';

@@ -68,10 +68,10 @@ export {
   /** @deprecated */ keyValueModel,
   /** @deprecated */ type KeyValueState,
 } from './check/linearizability/key-value-model.js';
-export {
-  /** @deprecated */ type KeyValueInput,
-  /** @deprecated */ type KeyValueOutput,
-  /** @deprecated */ type SetCondition,
+export type {
+  /** @deprecated */ KeyValueInput,
+  /** @deprecated */ KeyValueOutput,
+  /** @deprecated */ SetCondition,
 } from './check/linearizability/key-value-operations.js';
 export {
   /** @deprecated */ determinize,
@@ -171,6 +171,23 @@ export {
   /** @deprecated */ type SystemBound,
   /** @deprecated */ type SystemModel,
 } from './explore/system-model.js';
+export {
+  /** @deprecated */ GENERIC_PROFILES as WEATHERS,
+  /** @deprecated */ type GenericProfile as Weather,
+} from './faults/generic-profiles.js';
+export {
+  /** @deprecated */ drawConditions,
+  /** @deprecated */ drawFaults,
+  /** @deprecated */ sizesOf,
+  /** @deprecated */ type FaultKind,
+  /** @deprecated */ type ClusterShape as Shore,
+} from './faults/storm.js';
+export { /** @deprecated */ isRecording } from './recording/format.js';
+export type {
+  /** @deprecated */ OpenedRecording,
+  /** @deprecated */ RecordingOptions,
+} from './recording/open.js';
+export type { /** @deprecated */ RecordingFile } from './recording/segment.js';
 export type {
   /** @deprecated */ Target,
   /** @deprecated */ NetworkFault,
@@ -186,10 +203,6 @@ export type {
   /** @deprecated */ changesMembers,
   /** @deprecated */ destroyed,
 } from './scenario/fault.js';
-export {
-  /** @deprecated */ GENERIC_PROFILES as WEATHERS,
-  /** @deprecated */ type GenericProfile as Weather,
-} from './faults/generic-profiles.js';
 export type {
   /** @deprecated */ NetworkSettings,
   /** @deprecated */ Decisions,
@@ -203,27 +216,12 @@ export type {
   /** @deprecated */ Budgets,
   /** @deprecated */ machinesOf,
 } from './scenario/scenario.js';
-export {
-  /** @deprecated */ type SystemRules,
-  /** @deprecated */ type Systems,
-  /** @deprecated */ type Parsed,
+export type {
+  /** @deprecated */ SystemRules,
+  /** @deprecated */ Systems,
+  /** @deprecated */ Parsed,
 } from './scenario/schema.js';
-export { /** @deprecated */ scenarioJsonSchema } from './store/defaults.js';
 export { /** @deprecated */ describeProblem, /** @deprecated */ type Problem } from './scenario/shape.js';
-export {
-  /** @deprecated */ drawConditions,
-  /** @deprecated */ drawFaults,
-  /** @deprecated */ sizesOf,
-  /** @deprecated */ type FaultKind,
-  /** @deprecated */ type ClusterShape as Shore,
-} from './faults/storm.js';
-export { /** @deprecated */ isRecording } from './recording/format.js';
-export {
-  /** @deprecated */ type OpenedRecording,
-  /** @deprecated */ type RecordingOptions,
-} from './recording/open.js';
-export { /** @deprecated */ openRecording } from './store/recording.js';
-export type { /** @deprecated */ RecordingFile } from './recording/segment.js';
 export { /** @deprecated */ failureOf, /** @deprecated */ fatesOf } from './shrink/run.js';
 export {
   /** @deprecated */ passesOf,
@@ -247,11 +245,17 @@ export type {
   /** @deprecated */ Steps,
 } from './shrink/steps.js';
 export { /** @deprecated */ describeShrunk } from './shrink/story.js';
+export type { /** @deprecated */ NodeObserver } from './store/check/node-observer.js';
+export { /** @deprecated */ createNodeRules } from './store/check/node-rules.js';
+export { /** @deprecated */ type RuleSettings } from './store/check/node-rule-state.js';
 export {
-  /** @deprecated */ createNodeRules,
-  /** @deprecated */ type RuleSettings,
-} from './store/check/node-rules.js';
-export { /** @deprecated */ type NodeObserver } from './store/check/node-observer.js';
+  /** @deprecated */ scenarioJsonSchema,
+  /** @deprecated */ type TraceAbout,
+  /** @deprecated */ type TraceHeader,
+  /** @deprecated */ type Replay,
+  /** @deprecated */ buildTimeline,
+  /** @deprecated */ type Timeline,
+} from './store/defaults.js';
 export {
   /** @deprecated */ DEFAULT_NODE_BOUND,
   /** @deprecated */ nodeModel,
@@ -311,6 +315,8 @@ export {
 } from './store/trace/describe.js';
 export { /** @deprecated */ keyValueSubject } from './store/trace/key-value-subject.js';
 export { /** @deprecated */ nodeSubject } from './store/trace/node-subject.js';
+export { /** @deprecated */ tellFailure } from './story/failure.js';
+export { /** @deprecated */ describeFault } from './story/fault-words.js';
 export {
   /** @deprecated */ divergenceOf,
   /** @deprecated */ firstDivergence,
@@ -337,9 +343,14 @@ export {
   /** @deprecated */ verdictOf,
   /** @deprecated */ wouldHaveShown,
 } from './sweep/report.js';
-export { /** @deprecated */ thrownInWords } from './world/authored.js';
 export { /** @deprecated */ chooseProfile } from './system/choose-profile.js';
-export type { /** @deprecated */ Property, /** @deprecated */ Predicate } from './system/property.js';
+export {
+  /** @deprecated */ plainSubject,
+  /** @deprecated */ subjectOf,
+  /** @deprecated */ type Description,
+  /** @deprecated */ type PlainSubjectSettings,
+} from './system/plain-subject.js';
+export type { /** @deprecated */ Predicate } from './system/property.js';
 export { /** @deprecated */ systemsOf } from './system/rules.js';
 export type {
   /** @deprecated */ Verdict,
@@ -347,6 +358,11 @@ export type {
   /** @deprecated Use `RunContext`. */ RunContext as Desk,
   /** @deprecated Use `RunHooks`. */ RunHooks as Trial,
 } from './system/system.js';
+export type {
+  /** @deprecated */ AnyEffect,
+  /** @deprecated */ AnyEvent,
+  /** @deprecated */ AnyMachine,
+} from './trace/any-machine.js';
 export {
   /** @deprecated */ findCauses,
   /** @deprecated */ inFlight,
@@ -388,32 +404,22 @@ export {
 export { /** @deprecated */ rangeOf, /** @deprecated */ type Range } from './trace/export/range.js';
 export { /** @deprecated */ SHIVIZ_PATTERN, /** @deprecated */ toShiViz } from './trace/export/shiviz.js';
 export { /** @deprecated */ toSpaceTime } from './trace/export/space-time.js';
-export { /** @deprecated */ tellFailure } from './story/failure.js';
 export {
   /** @deprecated */ happenedBefore,
   /** @deprecated */ vectorClocks,
   /** @deprecated */ type VectorClocks,
 } from './trace/happened-before.js';
 export {
-  /** @deprecated */ plainSubject,
-  /** @deprecated */ type Description,
-  /** @deprecated */ type PlainSubjectSettings,
-} from './system/plain-subject.js';
-export { /** @deprecated */ subjectOf } from './system/plain-subject.js';
-export {
   /** @deprecated */ formatTrace,
   /** @deprecated */ TRACE_FORMAT,
   /** @deprecated */ type SystemSource,
   /** @deprecated */ type TraceLine,
 } from './trace/record.js';
-export { /** @deprecated */ type TraceAbout, /** @deprecated */ type TraceHeader } from './store/defaults.js';
 export {
   /** @deprecated */ type Parting,
   /** @deprecated */ walkTrace,
   /** @deprecated */ type Walk,
 } from './trace/replay.js';
-export { /** @deprecated */ type Replay } from './store/defaults.js';
-export { /** @deprecated */ type Moment } from './trace/subject.js';
 export {
   /** @deprecated */ diffStates,
   /** @deprecated */ tellDiff,
@@ -422,18 +428,13 @@ export {
   /** @deprecated */ type StateDiff,
 } from './trace/state-diff.js';
 export { /** @deprecated */ hashText, /** @deprecated */ hashValue } from './trace/state-hash.js';
-export { /** @deprecated */ describeFault } from './story/fault-words.js';
 export type {
+  /** @deprecated */ Moment,
   /** @deprecated */ Contents,
   /** @deprecated */ StateField,
   /** @deprecated */ SystemSubject,
   /** @deprecated */ TraceSubject,
 } from './trace/subject.js';
-export type {
-  /** @deprecated */ AnyEffect,
-  /** @deprecated */ AnyEvent,
-  /** @deprecated */ AnyMachine,
-} from './trace/any-machine.js';
 export { /** @deprecated */ tellMoment } from './trace/tell.js';
 export {
   /** @deprecated */ lastLine,
@@ -443,7 +444,6 @@ export {
   /** @deprecated */ stateAt,
   /** @deprecated */ stateBefore,
 } from './trace/timeline.js';
-export { /** @deprecated */ buildTimeline, /** @deprecated */ type Timeline } from './store/defaults.js';
 export { /** @deprecated */ unfoldCollection } from './trace/unfold.js';
 export {
   /** @deprecated */ chainTo,
@@ -470,6 +470,7 @@ export type {
   /** @deprecated */ Drawn,
   /** @deprecated */ Load,
 } from './workload/load.js';
+export { /** @deprecated */ thrownInWords } from './world/authored.js';
 export { /** @deprecated */ streamOf, /** @deprecated */ draw } from './world/chance.js';
 export {
   /** @deprecated */ type WorldSettings,

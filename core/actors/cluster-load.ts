@@ -1,4 +1,4 @@
-/** The cluster as the planner sees it: the partition map and the roster, with the load that nodes have reported to the leader of group 0. */
+/** The cluster as the planner sees it: the partition map and the roster, with the load that nodes have reported to the leader of the meta partition. */
 
 import { radixGet } from '../collections/radix-array.js';
 import { groupId, NO_NODE, type GroupId, type NodeId } from '../machine/units.js';
@@ -18,7 +18,7 @@ import type { FullNodeOptions } from '../settings/options.js';
 import type { PartitionLoad, Turn } from './turn.js';
 import { groupView, mapOf, rosterOf } from './views.js';
 
-/** The newest report on a partition; undefined for none, and on other nodes than the leader of group 0. */
+/** The newest report on a partition; undefined for none, and on other nodes than the leader of the meta partition. */
 export function loadOf({ published }: Turn, partition: GroupId): PartitionLoad | undefined {
   const survey = published.placement.state?.survey;
   return survey === undefined ? undefined : radixGet(survey.loads, partition);
@@ -119,7 +119,7 @@ function plannerPartition(
   const survey = published.placement.state?.survey;
   const changedAt = survey === undefined ? undefined : radixGet(survey.changedAt, id);
   const isRecent = changedAt !== undefined && now.monotonic - changedAt < 2 * options.rebalanceIntervalMs;
-  // A new leader of group 0 knows the load only from the second report on.
+  // A new leader of the meta partition knows the load only from the second report on.
   const isUnmeasured = load === undefined || (balancesLeaders(options) && load.sample.isFirst === true);
   const [preferred] = currentMembers(rosterOf(turn), [record.leader]);
   const candidates = isRecent ? [preferred, load?.leader] : [load?.leader, preferred];
@@ -135,7 +135,7 @@ function plannerPartition(
   };
 }
 
-/** It follows from the map and the reports, so a new leader of group 0 knows it too. */
+/** It follows from the map and the reports, so a new leader of the meta partition knows it too. */
 function changeUnderWay(
   nodes: readonly PlannerNode[],
   replicas: readonly NodeId[],
@@ -155,7 +155,7 @@ export type NewReplicas = Pick<
 >;
 
 /**
- * The members of a partition that a split creates. Only the leader of group 0 may ask.
+ * The members of a partition that a split creates. Only the leader of the meta partition may ask.
  *
  * @param source the partition that is split: the new one gets its replication factor, and is expected to take half of its load.
  */
@@ -173,7 +173,7 @@ export function replicasForNew(turn: Turn, source: GroupId): NewReplicas {
   };
   const cluster = plannerCluster(turn);
   const [placed] = placePartitions(cluster, [wanted]);
-  // A member that is still joining may never come, so only those found the group that vote in group 0.
+  // A member that is still joining may never come, so only those found the group that vote in the meta partition.
   const voters = rosterVoters(roster);
   const running = groupView(turn, META_GROUP).raft.config.voters.filter((node) => voters.includes(node));
   const founders = running.length > 0 ? running : voters;

@@ -203,12 +203,12 @@ export interface Route {
   readonly replica: NodeId;
   /** When it was last needed, to within a heartbeat interval; undefined while it is not kept up to date. */
   readonly usedAt: MonotonicMs | undefined;
-  /** Questions since the last answer of a leader. */
+  /** Requests since the last answer of a leader. */
   readonly unanswered: number;
 }
 
 export interface PlacementView {
-  /** Only on the leader of group 0. */
+  /** Only on the leader of the meta partition. */
   readonly survey: SurveyView | undefined;
 }
 

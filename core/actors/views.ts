@@ -78,13 +78,13 @@ export function memberHeardAt(
   return Math.max(heardAt, link?.answeredAt ?? 0);
 }
 
-/** Whether this node leads group 0 and has applied all that earlier leaders may have committed. */
+/** Whether this node leads the meta partition and has applied all that earlier leaders may have committed. */
 export function leadsMeta(turn: Turn): boolean {
   const { raft, partition } = groupView(turn, META_GROUP);
   return raft.role === 'leader' && partition.applied >= raft.termStart;
 }
 
-/** The partition map as far as this node has applied group 0. */
+/** The partition map as far as this node has applied the meta partition. */
 export function mapOf(turn: Turn): PartitionMap {
   const { partitions, meta } = turn.options;
   return mapIn(partitions, meta ? groupView(turn, META_GROUP).partition : undefined);

@@ -42,7 +42,7 @@ import { hasRemovedAfter, mergeRemoved, type Removed } from '../partition/dead/r
 export interface CutOptions {
   /** The size of the hash pool. */
   readonly partitions: number;
-  /** Whether group 0 is read too. Only then is it certain that the backup has every registered key space. */
+  /** Whether the meta partition is read too. Only then is it certain that the backup has every registered key space. */
   readonly readsMap: boolean;
 }
 

@@ -47,7 +47,7 @@ export interface FoundingMap {
   readonly factors?: ReadonlyMap<GroupId, number>;
 }
 
-/** Writes the first map into a group 0 that has none. It does nothing if all keys are placed by their hash, without overrides. */
+/** Writes the first map into a meta partition that has none. It does nothing if all keys are placed by their hash, without overrides. */
 export function withFoundingMap(meta: PartitionState, founding: FoundingMap): PartitionState {
   const { layout, voters, factors } = founding;
   const groups = [...rangesByPartition(layout).keys()];

@@ -93,7 +93,7 @@ function end({ layout, owned, voters, removed }: LayoutBuilder, builder: Partiti
   );
 }
 
-/** Group 0 begins empty unless a key space is registered. */
+/** The meta partition begins empty unless a key space is registered. */
 export function* writeMap({ layout, at, voters }: LayoutBuilder): Task<void> {
   const meta = withFoundingMap({ ...EMPTY_PARTITION, lastModified: at }, { layout, voters });
   for (const { changes } of snapshotChanges(META_GROUP, meta, voters)) yield { type: 'Write', changes };

@@ -9,6 +9,7 @@
 import type { NodeId, WallMs } from '../machine/units.js';
 import { NO_NODE } from '../machine/units.js';
 
+/** A reading of the hybrid logical clock. */
 export interface Timestamp {
   /** The node that made it; 0 in the zero timestamp. */
   readonly node: NodeId;

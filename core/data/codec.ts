@@ -4,6 +4,7 @@ import { utf8Bytes, utf8Text } from './utf8.js';
 import type { Decoded } from './decoded.js';
 import { readValue, writeValue } from './tagged-json.js';
 
+/** Encodes values as bytes, and decodes them again. */
 export interface DataCodec<Value = unknown> {
   /** @throws Error for a value that it cannot encode. */
   encode(value: Value): Uint8Array;

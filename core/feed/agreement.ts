@@ -1,4 +1,4 @@
-/** Whether a replica owns what the partition map says. Group 0 and the replica apply a move at different times. */
+/** Whether a replica owns what the partition map says. The meta partition and the replica apply a move at different times. */
 
 import type { KeySpan } from '../keys/key-span.js';
 import { partitionOfKeySpace } from '../keys/partition-of-key.js';

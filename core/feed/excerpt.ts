@@ -1,4 +1,4 @@
-/** The part of a history that answers another node's question. */
+/** The part of a history that answers another node's request. */
 
 import { firstWhere } from '../collections/binary-search.js';
 import { advanced, BEGINNING, type WatchCursor } from '../watches/cursor.js';

@@ -91,9 +91,9 @@ export interface Feed {
   /** By partition: the node's replicas, and those that it had of partitions which have ceded all their keys. */
   replicas: Map<number, Source>;
   readonly mirrors: Mirrors;
-  /** By partition: the questions of other nodes' mirrors that wait for a change. */
+  /** By partition: the requests of other nodes' mirrors that wait for a change. */
   readonly waiting: Map<number, readonly WaitingRequest[]>;
-  /** The partitions whose waiting questions are to be answered. */
+  /** The partitions whose waiting requests are to be answered. */
   readonly grown: Set<number>;
   bytesSinceTrim: number;
   held: HeldTimes | undefined;

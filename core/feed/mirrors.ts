@@ -23,7 +23,7 @@ export interface Mirror extends Source {
   phase: 'loading' | 'following' | 'failed';
   /** The newest answer had all that its sender had, and `standing.owned` belongs to it. */
   isUpToDate: boolean;
-  /** The question that waits for its answer. */
+  /** The request that waits for its answer. */
   asked: { readonly id: string; readonly node: number; ticksLeft: number } | undefined;
   /** The node that answered last, which is asked first. */
   host: number | undefined;
@@ -49,7 +49,7 @@ export interface Asker {
   readonly layout: Layout;
 }
 
-/** A node answers a question that may wait after so many ticks at the latest. */
+/** A node answers a request that may wait after so many ticks at the latest. */
 export const WAIT_TICKS = 5;
 const ANSWER_TICKS = 4;
 
@@ -149,7 +149,7 @@ function turned(nodes: readonly number[], by: number): readonly number[] {
   return nodes.map((_, i) => nodes[(i + by) % nodes.length] as number);
 }
 
-/** A later answer to the open question is ignored. */
+/** A later answer to the open request is ignored. */
 export function endRequest({ byQuestion }: Mirrors, mirror: Mirror): void {
   if (mirror.asked !== undefined) byQuestion.delete(mirror.asked.id);
   mirror.asked = undefined;

@@ -22,6 +22,7 @@ import type {
 } from './machine.js';
 import { monotonicMs, nodeId, writeNumber } from './units.js';
 
+/** The state of a machine from `createMachine`. Properties read `actors`; the other fields belong to the machine. */
 export interface ActorsState<States, Message, Answer> {
   /** By the name of the actor. */
   readonly actors: States;
@@ -51,6 +52,7 @@ export type ActorMachine<Given extends Actors> = Machine<
   unknown
 >;
 
+/** The argument of `createMachine`. */
 export interface MachineOptions<Given> {
   readonly actors: Given;
   /** This node, and how many nodes there are. Needed where actors use them. */
@@ -85,7 +87,11 @@ interface Member {
 const MAX_DELIVERIES = 100_000;
 const RANDOM_VALUES = 0x1_0000_0000;
 
-/** @throws TypeError when several actors take requests, or `durableFields` does not fit an actor. */
+/**
+ * Builds a machine from actors. It delivers their messages, runs their timers and stores their durable state.
+ *
+ * @throws TypeError when several actors take requests, or `durableFields` does not fit an actor.
+ */
 export function createMachine<Given extends Actors>({
   actors,
   node = 0,

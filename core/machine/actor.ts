@@ -8,7 +8,11 @@ export interface Addressable {
   readonly to: string;
 }
 
-/** @typeParam Timer the names of its timers. An actor that gives them has a `ProtocolContext`. */
+/**
+ * A part of a machine: a state, and handlers that change it through an immer draft. Give actors to `createMachine`.
+ *
+ * @typeParam Timer the names of its timers. An actor that gives them has a `ProtocolContext`.
+ */
 export interface Actor<
   State,
   Message extends Addressable,
@@ -45,6 +49,7 @@ type ContextOf<Message, Answer, Timer extends string> = [Timer] extends [never]
 /** `durable`, the default: when all changes so far are on the disk. */
 export type SendTime = 'durable' | 'now';
 
+/** The last argument of an actor's handlers: the node, the time, and the functions that send and reply. */
 export interface ActorContext<Message, Answer> {
   readonly node: number;
   /** All nodes, this one included. */
@@ -65,7 +70,7 @@ export interface ActorContext<Message, Answer> {
   readonly after: (ms: number, message: Message) => void;
 }
 
-/** The context with what most protocols need besides: named timers, random numbers and the other nodes. */
+/** An `ActorContext` with named timers, random numbers and the list of the other nodes. */
 export interface ProtocolContext<Message, Answer, Timer extends string = string> extends ActorContext<
   Message,
   Answer

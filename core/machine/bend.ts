@@ -8,7 +8,10 @@
 
 export type Buggifier = (point: string) => boolean;
 
-/** Whether to force the unusual behaviour at this point. Always false in production, where there is no `bend`. */
+/**
+ * Tells whether the simulator forces the unusual behaviour at this point of the code. Pass the `bend` of the turn. It is always
+ * false in production.
+ */
 export function buggify(bend: Buggifier | undefined, point: string): boolean {
   return bend !== undefined && bend(point);
 }

@@ -4,6 +4,7 @@ import type { Arbitrary } from 'fast-check';
 import { isDraftable, type Draft } from 'immer';
 import { dataCodec, type DataCodec } from '../data/codec.js';
 
+/** The argument of `defineEntity`. */
 export interface EntityDefinition<State, Message, Reply> {
   /** 1 to 64 letters, digits, `-` and `_`. The state is stored under it. */
   readonly name: string;
@@ -19,14 +20,15 @@ export interface EntityDefinition<State, Message, Reply> {
   readonly codec?: DataCodec;
   /** The limit for the encoded state with its timers, for a message, and for a reply. Default 256 KiB, at most 4 MiB. */
   readonly maxBytes?: number;
-  /** For the simulator: what clients send. A function gets a recent state, for messages that refer to something in it. */
+  /** For the simulator: the messages that clients send. A function gets a recent state, for messages that refer to something in it. */
   readonly messages?: Arbitrary<Message> | ((state: State) => Arbitrary<Message>);
-  /** For the simulator: what must hold after every message, by name. A text instead of `false` says what is wrong. */
+  /** For the simulator: the conditions that must hold after every message, by name. A text instead of `false` says what is wrong. */
   readonly invariants?: Readonly<
     Record<string, (state: State, step: EntityStep<State, Message, Reply>) => boolean | string>
   >;
 }
 
+/** The last argument of an entity's `receive`: its id, the time, and the functions that reply and set timers. */
 export interface EntityContext<Message, Reply> {
   readonly id: string;
   /** Milliseconds since 1970. For one entity it never goes back, and for a timer it is at least the time that the timer was set for. */
@@ -54,6 +56,7 @@ export interface AnyEntity {
   readonly maxBytes: number;
 }
 
+/** A type of entity, as `defineEntity` returns it. Give it to a node, a client and the simulator. */
 export type Entity<State = unknown, Message = unknown, Reply = unknown> = EntityDefinition<
   State,
   Message,
@@ -82,7 +85,11 @@ export interface HostedEntities {
 
 const DEFAULT_MAX_BYTES = 256 << 10;
 
-/** @throws TypeError that says what is wrong with the definition. */
+/**
+ * Defines a type of entity: a replicated state that handles one message at a time.
+ *
+ * @throws TypeError that says what is wrong with the definition.
+ */
 export function defineEntity<State, Message, Reply = undefined>(
   definition: EntityDefinition<State, Message, Reply>,
 ): Entity<State, Message, Reply> {

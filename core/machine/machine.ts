@@ -15,7 +15,7 @@
 import type { Buggifier } from './bend.js';
 import type { MonotonicMs, NodeId, WallMs, WriteNumber } from './units.js';
 
-/** One reading of both clocks of a machine. */
+/** One reading of the monotonic clock and the wall clock of a node. */
 export interface Clocks {
   readonly monotonic: MonotonicMs;
   readonly wall: WallMs;
@@ -44,7 +44,7 @@ export interface Step<State, Effect> {
   readonly effects: readonly Effect[];
   /** The messages between the parts of the machine, in the order in which they were sent; only where `isTraced` asks for them. */
   readonly messages?: readonly InternalMessage[];
-  /** Plain data about what happened, for whoever follows the machine. A host may ignore it; absent for nothing. */
+  /** Plain data about what happened, for observers of the machine. A host may ignore it; absent for nothing. */
   readonly notices?: readonly unknown[];
 }
 
@@ -178,7 +178,7 @@ export type StorageChange<Stored> =
 /** Records with this prefix are not passed to a machine when it starts; it reads them one by one (`Read`). */
 export const COLD_PREFIX = 'cold/';
 
-/** What a machine gets when it starts. */
+/** The input of a machine's `start`: the time, randomness and the stored records. */
 export interface Boot<Stored> {
   readonly now: Clocks;
   /** 32 fresh random bits. */
@@ -189,6 +189,7 @@ export interface Boot<Stored> {
   readonly stored: readonly StoredRecord<Stored>[];
 }
 
+/** One key and its value in a machine's storage. */
 export interface StoredRecord<Stored> {
   readonly key: string;
   readonly value: Stored;

@@ -7,6 +7,7 @@
 import type { Persist, Send, StorageChange } from './machine.js';
 import { writeNumber, type NodeId, type WriteNumber } from './units.js';
 
+/** Holds messages back until the writes before them are durable. Use it with `writeThenSend` and `release`. */
 export interface Outbox<Message> {
   /** The number of writes so far. */
   readonly writes: number;
@@ -14,6 +15,7 @@ export interface Outbox<Message> {
   readonly held: readonly { readonly write: number; readonly to: NodeId; readonly message: Message }[];
 }
 
+/** The outbox of a machine that has just started. */
 export const EMPTY_OUTBOX: Outbox<never> = { writes: 0, held: [] };
 
 /** Makes a durable write, and a message that waits for it and all earlier ones. Without a message only the write. */
@@ -31,7 +33,7 @@ export function writeThenSend<Message, Stored>(
   };
 }
 
-/** The messages that may be sent once this write and all earlier ones are durable. */
+/** Takes the messages out of an outbox that may be sent, now that this write and all earlier ones are durable. */
 export function release<Message>(
   outbox: Outbox<Message>,
   through: WriteNumber,

@@ -36,13 +36,18 @@ function integer(value: number, what: string): number {
   return value;
 }
 
+/** Marks a number as a node id. */
 export const nodeId = (value: number): NodeId => integer(value, 'a node id') as NodeId;
 export const groupId = (value: number): GroupId => integer(value, 'a group id') as GroupId;
 export const term = (value: number): Term => integer(value, 'a term') as Term;
 export const logIndex = (value: number): LogIndex => integer(value, 'a log index') as LogIndex;
+/** Marks a number as the number of a write. A machine counts its writes from 1. */
 export const writeNumber = (value: number): WriteNumber => integer(value, 'a write number') as WriteNumber;
+/** Marks a number as the revision of a key. */
 export const revision = (value: number): Revision => integer(value, 'a revision') as Revision;
+/** Marks a number as a reading of the monotonic clock, in milliseconds. */
 export const monotonicMs = (value: number): MonotonicMs => integer(value, 'a monotonic time') as MonotonicMs;
+/** Marks a number as a reading of the wall clock, in milliseconds since 1970. */
 export const wallMs = (value: number): WallMs => integer(value, 'a wall time') as WallMs;
 
 /** Stands for "no node": no vote given, no leader known. */

@@ -13,7 +13,7 @@ import type { PlacementCommand, PlacementReport } from './placement-admin.js';
 
 /** What a client hands to a node. */
 export type NodeRequest = ClientCall | AdminRequest | TransactionRequest | RangeRequest | DirectCall;
-/** What a client is told. */
+/** An answer of the store's node to a client or an operator. */
 export type NodeAnswer = ClientAnswer | AdminAnswer | TransactionAnswer | RangeAnswer;
 
 /** A client's request that the host gives to a worker thread (`node/threads/direct.ts`). */
@@ -156,7 +156,7 @@ export interface AdminAnswer {
 export interface MembersReport {
   readonly roster: Roster;
   readonly members: readonly MemberReport[];
-  /** All groups of the cluster, group 0 included. */
+  /** All groups of the cluster, the meta partition included. */
   readonly groups: number;
   /** Groups that nobody is known to lead. */
   readonly leaderless: readonly GroupId[];

@@ -25,7 +25,7 @@ export type ReplyAddress =
   | { readonly type: 'Node'; readonly node: NodeId; readonly requestId: RequestId }
   /** To the administrative request that changes the roster; `summary` describes the change. */
   | { readonly type: 'Admin'; readonly task: number; readonly summary: string }
-  /** To the leader of group 0, which has set the floor of a partition. */
+  /** To the leader of the meta partition, which has set the floor of a partition. */
   | { readonly type: 'Floor'; readonly position: LogIndex }
   | EntityAddress;
 

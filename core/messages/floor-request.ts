@@ -1,4 +1,4 @@
-/** The request ids under which the leader of group 0 sends floors to partitions: their answers are recognized by them. */
+/** The request ids under which the leader of the meta partition sends floors to partitions: their answers are recognized by them. */
 
 import type { GroupId, LogIndex } from '../machine/units.js';
 import { OWN_REQUEST_ID_PREFIX, type RequestId } from '../operations/command.js';

@@ -219,7 +219,7 @@ export interface Executed {
   readonly reason?: string;
 }
 
-/** Do you know of a newer roster than this one? Asked by a node to which no leader of group 0 speaks any more. */
+/** Do you know of a newer roster than this one? Asked by a node to which no leader of the meta partition speaks any more. */
 export interface RosterAsk {
   readonly type: 'RosterAsk';
   /** The sender hands over all that it leads, and is not to be given anything to lead. */
@@ -236,7 +236,7 @@ export interface RosterNews {
 /** How are the groups that you lead? */
 export interface SurveyAsk {
   readonly type: 'SurveyAsk';
-  /** The asker's name for the question. */
+  /** The asker's name for the request. */
   readonly survey: string;
   /** The asker's cluster has an upgrade, so the answer shall have the versions. */
   readonly asksVersions?: true;

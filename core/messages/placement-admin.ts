@@ -1,5 +1,5 @@
 /**
- * What operators ask about the placement of replicas, and what they are told. The leader of group 0 answers; any node takes the request.
+ * What operators ask about the placement of replicas, and what they are told. The leader of the meta partition answers; any node takes the request.
  *
  * Nodes go by their own ids here, never by member ids.
  */

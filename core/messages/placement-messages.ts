@@ -25,7 +25,7 @@ export interface ReplicaStatus {
   readonly removedAt: LogIndex;
 }
 
-/** The leader of group 0 asks a node for its load. */
+/** The leader of the meta partition asks a node for its load. */
 export interface LoadAsk {
   readonly type: 'LoadAsk';
 }

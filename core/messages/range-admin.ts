@@ -7,7 +7,7 @@ export interface RangeRequest {
   readonly ranges: RangeCommand;
 }
 
-/** Any node registers and unregisters. Only the leader of group 0 splits, merges and measures. */
+/** Any node registers and unregisters. Only the leader of the meta partition splits, merges and measures. */
 export type RangeCommand =
   | { readonly type: 'RegisterKeySpace'; readonly keySpace: string }
   /** Merges all ranges of the space into its hashed partition first. */
@@ -42,7 +42,7 @@ export interface RangeAnswer {
   readonly status: RangeStatus;
   /** For people: why it was not done, and what to do. Empty after a success. */
   readonly reason: string;
-  /** With `NotLeader`: the node that leads group 0, if it is known. */
+  /** With `NotLeader`: the node that leads the meta partition, if it is known. */
   readonly leader?: NodeId;
   /** After a split: the partition of the upper half, and the generation of both halves. */
   readonly partition?: GroupId;

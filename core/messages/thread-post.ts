@@ -2,7 +2,7 @@
 
 import type { NodeId } from '../machine/units.js';
 
-/** The thread that has the node's sockets, its storage and group 0. The others are worker threads, numbered from 1. */
+/** The thread that has the node's sockets, its storage and the meta partition. The others are worker threads, numbered from 1. */
 export const MAIN_THREAD = 0;
 export const MAX_THREADS = 128;
 

@@ -41,6 +41,6 @@ export type ToGateway =
     }
   /** This node knows a new leader of the group. */
   | { readonly to: 'gateway'; readonly type: 'LeaderLearnt'; readonly group: GroupId }
-  /** Group 0 has applied a new version of the partition map. */
+  /** The meta partition has applied a new version of the partition map. */
   | { readonly to: 'gateway'; readonly type: 'MapChanged' }
   | { readonly to: 'gateway'; readonly type: 'TimerDue' };

@@ -1,11 +1,11 @@
-/** Messages to the holds actor of group 0, which makes every partition keep the history that snapshot holds protect. */
+/** Messages to the holds actor of the meta partition, which makes every partition keep the history that snapshot holds protect. */
 
 import type { GroupId } from '../machine/units.js';
 import type { ReplyAddress } from './execution.js';
 import type { Executed, ForwardResult } from './node-message.js';
 
 export type ToHolds =
-  /** Group 0 has applied what was committed. */
+  /** The meta partition has applied what was committed. */
   | { readonly to: 'holds'; readonly type: 'MetaSettled' }
   /** A hold was acquired. Its holder is answered when every partition has a floor for it. */
   | {

@@ -3,7 +3,7 @@
 import type { GroupId, LogIndex, Term } from '../machine/units.js';
 
 export type ToHosting =
-  /** Group 0, which has a partition map, has applied a change of its keys. */
+  /** The meta partition, which has a partition map, has applied a change of its keys. */
   | { readonly to: 'hosting'; readonly type: 'MetaApplied' }
   /** The leader of the group has committed this entry, and this node is no member there. */
   | {

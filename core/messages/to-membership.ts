@@ -22,7 +22,7 @@ export type ToMembership =
       readonly from: NodeId;
       readonly message: ClusterMessage;
     }
-  /** Group 0 has applied a change of its keys: there may be a new roster. */
+  /** The meta partition has applied a change of its keys: there may be a new roster. */
   | { readonly to: 'membership'; readonly type: 'MetaApplied' }
   /** This node leads the group anew, or its members have changed. */
   | { readonly to: 'membership'; readonly type: 'GroupChanged'; readonly group: GroupId }
@@ -36,14 +36,14 @@ export type ToMembership =
       readonly task: number;
       readonly answer: AdminAnswer;
     }
-  /** No leader of group 0 is known any more. */
+  /** No leader of the meta partition is known any more. */
   | { readonly to: 'membership'; readonly type: 'MetaLeaderLost' }
   /** The answer to `Reconcile`. Settled: the members are what the roster says. */
   | {
       readonly to: 'membership';
       readonly type: 'Reconciled';
       readonly group: GroupId;
-      /** That of the question. A worker thread may answer after the roster has changed. */
+      /** That of the request. A worker thread may answer after the roster has changed. */
       readonly roster: Roster;
       readonly isSettled: boolean;
     }

@@ -1,11 +1,11 @@
-/** Messages to the placement actor. On the leader of group 0 it decides where replicas and leaders are to be; elsewhere it only reports. */
+/** Messages to the placement actor. On the leader of the meta partition it decides where replicas and leaders are to be; elsewhere it only reports. */
 
 import type { MonotonicMs, NodeId } from '../machine/units.js';
 import type { PlacementCommand } from './placement-admin.js';
 import type { LoadAsk, LoadReport } from './placement-messages.js';
 
 export type ToPlacement =
-  /** Group 0 has applied what was committed, in a cluster with a partition map or with settings for placement. */
+  /** The meta partition has applied what was committed, in a cluster with a partition map or with settings for placement. */
   | { readonly to: 'placement'; readonly type: 'MetaSettled' }
   /** An administrative request, which began at `since`. It is repeated until membership gets `PlacementAnswered`. */
   | {

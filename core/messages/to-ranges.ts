@@ -11,6 +11,6 @@ export type ToRanges =
       readonly command: RangeCommand;
     }
   | ({ readonly to: 'ranges'; readonly type: 'Answered' } & AskerAnswer)
-  /** Group 0, which has a partition map, has applied what was committed. */
+  /** The meta partition, which has a partition map, has applied what was committed. */
   | { readonly to: 'ranges'; readonly type: 'MetaSettled' }
   | { readonly to: 'ranges'; readonly type: 'TimerDue' };

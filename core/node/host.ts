@@ -6,6 +6,7 @@ import type { Stored } from '../messages/disk.js';
 import type { NodeMessage } from '../messages/node-message.js';
 import type { NodeState } from './state.js';
 
+/** An input of the store's node. */
 export type NodeEvent = HostEvent<NodeMessage, NodeRequest, Stored>;
 export type NodeEffect = HostEffect<NodeMessage, NodeAnswer, Stored>;
 export type NodeMachine = Machine<NodeState, NodeMessage, NodeRequest, NodeAnswer, Stored>;

@@ -115,7 +115,7 @@ export function restoreNode(options: NodeOptions, boot: Boot<Stored>): NodeState
 
 type Recovered = ReadonlyMap<GroupId, RecoveredGroup>;
 
-/** The storage says which groups the node has. The partition map cannot: group 0 may not have applied all of it again. */
+/** The storage says which groups the node has. The partition map cannot: the meta partition may not have applied all of it again. */
 function groupsToRestore({ meta, partitions }: NodeOptions, recovered: Recovered): readonly GroupId[] {
   const first = meta ? 0 : 1;
   const pool = Array.from({ length: partitions + 1 - first }, (_, i) => groupId(first + i));
@@ -204,7 +204,7 @@ function restoreMembership(
   const partition = radixGet(groups, META_GROUP)?.partition ?? EMPTY_PARTITION;
   const roster = meta ? rosterIn(partition) : undefined;
   const book = meta ? (rosterInLog(entries) ?? roster) : undefined;
-  // By then a leader of group 0 has sent something, or is asked for: this node may have been removed while it was away.
+  // By then a leader of the meta partition has sent something, or is asked for: this node may have been removed while it was away.
   const maintenanceAt = meta ? monotonicMs(now.monotonic + electionTimeoutMs) : undefined;
   const restored = { ...emptyMembership(book, isReluctant(false, book, node)), roster, maintenanceAt };
   const upgrade = recoverUpgrade(options, stored);

@@ -76,7 +76,7 @@ export function describeNode(options: Pick<NodeOptions, 'node'>, state: NodeStat
   return { node: options.node, groups, values };
 }
 
-/** The partition map as far as the node has applied group 0. */
+/** The partition map as far as the node has applied the meta partition. */
 export function mapOfNode(
   { partitions }: Pick<NodeOptions, 'partitions'>,
   state: Pick<NodeState, 'groups'>,

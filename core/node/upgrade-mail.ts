@@ -82,7 +82,7 @@ export function openUpgradedMail(turn: NodeTurn, mail: MemberMessage): NodeMessa
   return mailed(from, { to, message }).message;
 }
 
-/** A node with the folder of another cluster asks who it is, and answers such questions. */
+/** A node with the folder of another cluster asks who it is, and answers such requests. */
 function isOfOwnCluster({ identity: { state } }: NodeTurn, message: NodeMessage): boolean {
   if (state === undefined) return true;
   if (state.phase === 'refused') return false;

@@ -32,7 +32,7 @@ export type RequestId = string & { readonly requestId: unique symbol };
 /** The prefix of request ids that a node makes for clients which give none. */
 export const OWN_REQUEST_ID_PREFIX = 'n:';
 
-/** All operations of clients, and of the coordinators of their transactions. */
+/** An operation of the store: that of a client, or of the coordinator of a transaction. */
 export type Operation = WriteOperation | ReadOperation | TransactionLockOperation | AskEntityOperation;
 export type WriteOperation =
   KeyValueWrite | LockWrite | SequenceWrite | TransactionWrite | HoldWrite | SetFloorOperation | RangeWrite;

@@ -37,7 +37,7 @@ const BACKUP_LEARNER_KEY_PREFIX = `${RESERVED_KEY_PREFIX}backup-learner:`;
 /** The key of that group with the retention policies (`partition/mvcc/policies.ts`). */
 export const RETENTION_POLICIES_KEY: string = `${RESERVED_KEY_PREFIX}retention`;
 
-/** Whether the key is one of those in group 0. */
+/** Whether the key is one of those in the meta partition. */
 export function isAboutHistoryHold({ key }: { readonly type: string; readonly key?: string }): boolean {
   if (key?.startsWith(RESERVED_KEY_PREFIX) !== true) return false;
   return (

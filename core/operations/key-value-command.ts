@@ -50,7 +50,7 @@ export const MAX_EXPIRES_MS = 3_155_760_000_000;
 /** The longest lease of a hold and of a transaction's lock: 24.8 days. */
 export const MAX_SHORT_LEASE_MS = 0x7fff_ffff;
 
-/** `null` means "no value" and differs from an empty array. */
+/** The value of a key. `null` means "no value" and differs from an empty array. */
 export type Value = Uint8Array | null;
 
 export type KeyValueOperation = KeyValueWrite | KeyValueRead;

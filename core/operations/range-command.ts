@@ -1,5 +1,5 @@
 /**
- * What the leader of group 0 asks of partitions to move a range, and the changes of the partition map.
+ * What the leader of the meta partition asks of partitions to move a range, and the changes of the partition map.
  *
  * Every step names its move and may be repeated, also much later or by an earlier leader. So none is in the retry table.
  */
@@ -59,7 +59,7 @@ export type MoveWrite =
   | CancelMove
   | PurgeRange;
 
-/** Writes and removes records of the partition map in group 0, if the map has this version. */
+/** Writes and removes records of the partition map in the meta partition, if the map has this version. */
 export interface ChangeMapOperation {
   readonly type: 'ChangeMap';
   readonly version: number;

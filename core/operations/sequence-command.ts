@@ -78,6 +78,7 @@ export interface GetSequenceOperation {
   readonly name: string;
 }
 
+/** The stored state of a sequence. */
 export interface SequenceRecord {
   readonly name: string;
   /** The highest value of any durable block; not the last value that was allocated. */
@@ -94,6 +95,7 @@ export interface SequenceRecord {
   readonly updatedAt: Timestamp;
 }
 
+/** The values that `sequences.reserve` gave, from `start` to `end` inclusive. */
 export interface SequenceAllocation {
   readonly start: number;
   readonly end: number;

@@ -1,7 +1,7 @@
 /**
  * The partition map: the ranges of registered key spaces, and where partitions are to be.
  *
- * Each record is a reserved key of group 0, so a lookup and a change cost the height of a tree, and the map is replicated, versioned and
+ * Each record is a reserved key of the meta partition, so a lookup and a change cost the height of a tree, and the map is replicated, versioned and
  * checkpointed with that group. The map only routes: a partition decides by its own state which keys it serves.
  */
 
@@ -32,14 +32,14 @@ import type { MapHead, PartitionRecord, RangeDescriptor } from './map-records.js
 export interface PartitionMap {
   /** The number of hashed partitions: 1 … pool. */
   readonly pool: number;
-  /** The keys of group 0. */
+  /** The keys of the meta partition. */
   readonly keys: OrderedMap<KeyEntry>;
 }
 
 const RANGES = `${MAP_PREFIX}range/`;
 const PARTITIONS = `${MAP_PREFIX}partition/`;
 
-/** @param meta the state of group 0; absent where the cluster has none. */
+/** @param meta the state of the meta partition; absent where the cluster has none. */
 export function mapIn(pool: number, meta?: Pick<PartitionMap, 'keys'>): PartitionMap {
   return { pool, keys: meta?.keys ?? emptyOrderedMap() };
 }

@@ -1,7 +1,7 @@
 /**
  * The roster: who belongs to the cluster, under which address, in which role.
  *
- * It is one reserved key of group 0, written by compare-and-set, so that there is one agreed order of rosters. What
+ * It is one reserved key of the meta partition, written by compare-and-set, so that there is one agreed order of rosters. What
  * it says is a wish: each group's leader moves its own configuration towards it (`reconcile.ts`). A cluster whose
  * members never changed has none; then the voters that every node was started with are the members.
  */

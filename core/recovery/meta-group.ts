@@ -1,4 +1,4 @@
-/** What ties the partitions to the old cluster's group 0, and must not reach the new one. */
+/** What ties the partitions to the old cluster's meta partition, and must not reach the new one. */
 
 import { mapDelete, mapForEach } from '../collections/ordered-map.js';
 import { logIndex } from '../machine/units.js';
@@ -8,7 +8,7 @@ import type { PartitionState } from '../partition/partition.js';
 import { EMPTY_RETRY_TABLE } from '../partition/retry-table.js';
 import { BACKUP_LEARNER_KEY_PREFIX } from '../placement/backup-learners.js';
 
-/** Group 0 without all that names old members, and without the records of the requests that wrote it. Holds stay. */
+/** The meta partition without all that names old members, and without the records of the requests that wrote it. Holds stay. */
 export function withoutMembers(meta: PartitionState): PartitionState {
   const retries = { ...EMPTY_RETRY_TABLE, forgotten: meta.retries.forgotten };
   let keys = mapDelete(meta.keys, ROSTER_KEY);
@@ -18,7 +18,7 @@ export function withoutMembers(meta: PartitionState): PartitionState {
   return { ...meta, keys, retries };
 }
 
-/** A floor that follows from lost entries of group 0 would count as newer than the next ones. So it loses its position. */
+/** A floor that follows from lost entries of the meta partition would count as newer than the next ones. So it loses its position. */
 export function withFloorOf(meta: PartitionState, state: PartitionState): PartitionState {
   const { retention: floor, ...rest } = state;
   const changedAt = meta.retention?.type === 'Holds' ? meta.retention.changedAt : 0;

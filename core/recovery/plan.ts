@@ -40,7 +40,7 @@ export interface RecoveryOptions {
 }
 
 export interface RecoveryPlan {
-  /** In ascending order of groups, from 0. No transaction and no move is under way in them. Group 0 lacks the map: see `statesOf`. */
+  /** In ascending order of groups, from 0. No transaction and no move is under way in them. The meta partition lacks the map: see `statesOf`. */
   readonly partitions: readonly Replayed[];
   readonly layout: Layout;
   /** The replication factors that operators have set for single partitions. */

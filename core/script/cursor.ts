@@ -1,7 +1,7 @@
 /**
  * Where a parser stands, and what it could have gone on with.
  *
- * Every question that the grammar asks of the present token is noted; a token that is taken wipes the notes. So when none fits, the
+ * Every request that the grammar asks of the present token is noted; a token that is taken wipes the notes. So when none fits, the
  * notes are all that could have stood there: that is what an error says and what completion offers. A cursor is written to, and
  * belongs to one call of one parser.
  */

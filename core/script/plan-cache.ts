@@ -49,7 +49,7 @@ export interface PlanCacheLimits {
   readonly maxSourceLength: number;
   /** How long a plan is kept after its latest use, in milliseconds. */
   readonly lifetimeMs: number;
-  /** How often those that lapsed are dropped, in milliseconds. */
+  /** How often the plans that expired are dropped, in milliseconds. */
   readonly sweepEveryMs: number;
 }
 
@@ -130,7 +130,7 @@ function without(cache: PlanCache, digest: string): PlanCache {
   return { ...cache, plans: mapDelete(cache.plans, digest), sourceLength };
 }
 
-/** Drops all that lapsed. */
+/** Drops all plans that expired. */
 function sweep(cache: PlanCache, now: MonotonicMs): PlanCache {
   const lapsed: string[] = [];
   mapForEach(cache.plans, (digest, entry) => {

@@ -44,7 +44,7 @@ export function problemAt(source: string, token: Token, expected: readonly strin
   };
 }
 
-/** For people: the place, what is wrong, the line with a caret under the place. */
+/** Formats a syntax error of a script: its place, its cause, and the line with a caret under the place. */
 export function describeProblem(problem: SyntaxProblem): string {
   const { found, expected, line, column, excerpt, caret } = problem;
   const wanted = expected.length === 0 ? '' : `; expected ${listed(expected)}`;

@@ -43,7 +43,7 @@ export interface ScriptRequest {
   readonly limits?: ScriptLimits;
 }
 
-/** The first step of a run. */
+/** Starts a prepared script, and gives its first effects. */
 export function startScript(request: ScriptRequest): ScriptStep {
   const { plan, now, limits = DEFAULT_SCRIPT_LIMITS, hlcMs = now.wall, hlcCounter = 0 } = request;
   const { parameters, bytes } = parametersOf(request.parameters ?? []);
@@ -117,7 +117,7 @@ function locksOf({ keys }: Plan, parameters: OrderedMap<ScriptValue>): readonly 
   return locks;
 }
 
-/** The next step of a run, given what happened since the last one. */
+/** Continues a script with the result of its last effects. */
 export function stepScript(evaluation: Evaluation, input: ScriptInput): ScriptStep {
   const run = openRun(evaluation, input.now);
   const { phase, deadline } = evaluation;

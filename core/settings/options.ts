@@ -16,7 +16,7 @@ import {
 } from './tuning.js';
 import { MAX_THREADS } from '../messages/thread-post.js';
 
-/** Who a node is, and its timeouts and limits (`tuning.ts`). */
+/** The identity of a store's node, and its settings. `wavetank settings` lists the settings. */
 export interface NodeOptions extends NodeTuning {
   readonly node: NodeId;
   /**
@@ -39,7 +39,7 @@ export interface NodeOptions extends NodeTuning {
    */
   readonly bootstrapWithout?: readonly NodeId[];
   /**
-   * Whether the cluster keeps its roster, in a group 0 beside the data partitions: then its members can be changed and
+   * Whether the cluster keeps its roster, in a meta partition beside the data partitions: then its members can be changed and
    * its leaders are spread. The same on every node.
    */
   readonly meta: boolean;
@@ -65,6 +65,7 @@ export interface ThreadedNodeOptions extends NodeOptions {
 /** Options that have every setting. */
 export type FullNodeOptions = ThreadedNodeOptions & FullTuning;
 
+/** The defaults for `createNode`. Add `node` and `voters`. */
 export const DEFAULT_NODE_OPTIONS: Omit<FullNodeOptions, 'node' | 'voters' | 'addresses'> = {
   partitions: 8,
   meta: true,

@@ -5,7 +5,7 @@ import { NO_NODE, wallMs, type NodeId } from '../machine/units.js';
 import type { PartitionState } from '../partition/partition.js';
 import { forEachPrepared } from '../partition/transactions/write-intents.js';
 
-/** The watcher needs no change up to the timestamp, and none up to the log index. */
+/** The position of a watch in one partition: it needs no change up to the timestamp, and none up to the log index. */
 export interface WatchCursor {
   readonly partition: number;
   readonly timestamp: Timestamp;

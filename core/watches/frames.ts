@@ -5,6 +5,7 @@ import { KeyValueCode } from '../operations/key-value-command.js';
 import type { KeyChange } from './change.js';
 import type { WatchCursor } from './cursor.js';
 
+/** The keys that a watch follows: one key, a prefix or a range. */
 export type WatchScope =
   | { readonly key: string }
   | { readonly prefix: string }

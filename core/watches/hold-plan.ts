@@ -1,4 +1,4 @@
-/** The rules of history holds: which conditional writes a request needs, given the state of group 0. */
+/** The rules of history holds: which conditional writes a request needs, given the state of the meta partition. */
 
 import { compareTimestamps, ZERO_TIMESTAMP, type Timestamp } from '../clock/hybrid-clock.js';
 import { MAX_HOLDER_LENGTH } from '../operations/hold-command.js';

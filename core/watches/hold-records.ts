@@ -1,5 +1,5 @@
 /**
- * How history holds are stored: each is a reserved key of group 0, whose time to live is its lease. So every node has all of them in
+ * How history holds are stored: each is a reserved key of the meta partition, whose time to live is its lease. So every node has all of them in
  * memory. The keys are numbered slots and are used again, because the entry of a key is never removed.
  */
 
@@ -14,7 +14,7 @@ import { isLive } from '../partition/mvcc/key-history.js';
 import type { KeySpan } from '../keys/key-span.js';
 import { partitionOfKeySpace } from '../keys/partition-of-key.js';
 
-/** Keeps the changes of a partition that are later than the timestamp. */
+/** A lease that keeps the changes of a partition after its timestamp, so that a watch can resume from there. */
 export interface HistoryHold extends HoldRecord {
   /** When the lease ends, by the clock of the node that granted it. */
   readonly expires: Timestamp;
@@ -87,7 +87,7 @@ function revisionOf({ keys }: Contents, slot: number): SetOperation['compareRevi
 export interface HeldTimes {
   /** Earliest first. A hold on a partition that a split has made counts for the hashed partition of its key space too. */
   readonly byPartition: ReadonlyMap<number, readonly Timestamp[]>;
-  /** The keys of group 0 from which they follow. */
+  /** The keys of the meta partition from which they follow. */
   readonly keys: Contents['keys'];
 }
 

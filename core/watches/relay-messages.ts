@@ -1,5 +1,5 @@
 /**
- * What feeds say to each other. A node that lacks a partition's history asks a node that has it, one question at a time. Each question
+ * What feeds say to each other. A node that lacks a partition's history asks a node that has it, one request at a time. Each request
  * says where to continue, so any replica can answer it, and lost or repeated messages do no harm.
  */
 
@@ -11,7 +11,7 @@ export type RelayMessage = HistoryAsk | HistoryAnswer | HistoryRefusal;
 
 export interface HistoryAsk {
   readonly type: 'HistoryAsk';
-  /** No other question of any run of the node has it. */
+  /** No other request of any run of the node has it. */
   readonly id: string;
   readonly cluster: string;
   readonly partition: number;
@@ -26,7 +26,7 @@ export interface HistoryAsk {
 export interface HistoryAnswer {
   readonly type: 'HistoryAnswer';
   readonly id: string;
-  /** As in a history; only when the question does not continue. */
+  /** As in a history; only when the request does not continue. */
   readonly lost?: WatchCursor;
   /** Whole log entries. */
   readonly items: readonly HistoryItem[];

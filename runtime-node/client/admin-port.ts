@@ -3,6 +3,7 @@
 import type { CallOptions } from './call-options.js';
 import type { Fields } from './rest-fields.js';
 
+/** The options of the calls about key ranges and placement. */
 export interface AdminOptions extends CallOptions {
   /** The base URL of the only node to ask. Without it the client finds one that takes the call. */
   readonly nodeUrl?: string;

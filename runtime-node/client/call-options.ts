@@ -1,6 +1,6 @@
 /** The options of every call. */
 
-/** What every method of a client takes. */
+/** The options that every method of a client takes. */
 export interface CallOptions {
   /** How long to try, repetitions included. */
   readonly timeoutMs?: number;

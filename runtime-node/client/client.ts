@@ -1,4 +1,4 @@
-/** The client: locks, key/values, sequences, holds, transactions and scripts, over whatever port its questions go. */
+/** The client: locks, key/values, sequences, holds, transactions and scripts, over whatever port its requests go. */
 
 import { createEntities, type Entities } from './entities.js';
 import { createHistoryHolds, type HistoryHolds } from './history-holds.js';
@@ -14,6 +14,7 @@ import { createScripts, type Scripts } from './scripts.js';
 import { createSequences, type Sequences } from './sequences.js';
 import { createTransactions, type Transactions } from './transactions.js';
 
+/** The options of `createClient`. */
 export interface ClientOptions extends CommonOptions {
   /** Base URLs of some nodes; any of them takes any operation. */
   readonly endpoints: readonly string[];
@@ -50,16 +51,15 @@ export interface WavetankClient extends Transactions, Scripts, Entities, Partiti
   readonly sequences: Sequences;
   readonly holds: Holds;
   readonly historyHolds: HistoryHolds;
-  /** Lets go of all connections; what is under way ends with the code `closed`. Harmless when repeated. */
+  /** Closes all connections. Calls that are under way end with the code `closed`. It may be called again. */
   close(): Promise<void>;
 }
 
 /**
- * A client of a cluster.
+ * Creates a client of a cluster. It connects at the first operation.
  *
- * Every operation goes to the node that leads what it asks for, where that is known and among the endpoints, and otherwise to the
- * node that answered last; and to the next one when that does not answer. Nodes find the leader themselves, so none of this must
- * be right. Nothing is connected before the first operation.
+ * An operation goes to the leader of its partition, if that is known and among the endpoints. Otherwise it goes to the node
+ * that answered last, and then to the next one. Any node forwards an operation to the leader.
  *
  * @example
  * ```ts

@@ -7,12 +7,13 @@ import { exchange, openConnections, type Connections, type TlsOptions } from './
 import { messageIn, parseObject } from './rest-fields.js';
 import { tellTroubles } from './troubles.js';
 
+/** The nodes, the timeout and the credentials for a request about members or leaders. */
 export interface ClusterRequest {
   /** Nodes to ask, in this order, until one gives a final answer. */
   readonly endpoints: readonly string[];
   /** How long to try, repetitions included. */
   readonly timeoutMs: number;
-  /** How nodes behind `https:` are known. */
+  /** The certificates for endpoints with `https:`. */
   readonly tls?: TlsOptions;
   /** For nodes with an access file. They refuse as `Unauthorized`, or as `Forbidden` for lack of a permission. */
   readonly token?: string | undefined;
@@ -20,6 +21,7 @@ export interface ClusterRequest {
   readonly adminApiKey?: string | undefined;
 }
 
+/** The result of a request about members or leaders. */
 export type ClusterResult<Answer extends ChangeAnswer = ChangeAnswer> =
   /** Done, unchanged, or refused: final either way. */
   | { readonly type: 'Answered'; readonly answer: Answer; readonly endpoint: string }
@@ -28,7 +30,7 @@ export type ClusterResult<Answer extends ChangeAnswer = ChangeAnswer> =
   /** It may have been done, or may still be. */
   | { readonly type: 'Unknown'; readonly reason: string };
 
-/** What a change of members is made of, as `/v1/cluster/change` takes it. */
+/** A change of the cluster's members, as `/v1/cluster/change` takes it. */
 export interface MembersChange {
   readonly add?: readonly {
     readonly nodeId: number;
@@ -44,16 +46,24 @@ const PAUSE_MS = 200;
 /** A node itself tries for up to ten seconds; a little longer, so that it is the one to say what is wrong. */
 const ATTEMPT_TIMEOUT_MS = 12_000;
 
+/** Lists the members of a cluster, and the leaders of its partitions. */
 export function listMembers(ask: ClusterRequest): Promise<ClusterResult<MembersAnswer>> {
   return operate<MembersAnswer>(ask, 'GET', '/v1/cluster/members', undefined);
 }
 
-/** A change is repeated until its outcome is known; that is harmless, since it names what shall be. */
+/**
+ * Adds, promotes or removes members. It repeats the request until the outcome is known; that is safe, because the request names
+ * the goal.
+ */
 export function changeMembers(ask: ClusterRequest, change: MembersChange): Promise<ClusterResult> {
   return operate(ask, 'POST', '/v1/cluster/change', change);
 }
 
-/** @param nodeId 0 for whoever is best placed. */
+/**
+ * Moves the leadership of a partition to a node.
+ *
+ * @param nodeId 0 for whoever is best placed.
+ */
 export function transferLeader(
   ask: ClusterRequest,
   transfer: { readonly partitionId: number; readonly nodeId: number },

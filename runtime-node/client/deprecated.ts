@@ -26,8 +26,12 @@ export type {
   /** @deprecated */ setOperation,
 } from './key-options.js';
 export type { /** @deprecated */ createKeys } from './keys.js';
-export type { /** @deprecated */ acquiredLock, /** @deprecated */ refusedLock } from './lock.js';
-export type { /** @deprecated */ Owner } from './lock.js';
+export type {
+  /** @deprecated */ AcquiredLock,
+  /** @deprecated */ acquiredLock,
+  /** @deprecated */ refusedLock,
+  /** @deprecated */ Owner,
+} from './lock.js';
 export type { /** @deprecated */ ItemOutcome, /** @deprecated */ createManyKeys } from './many-keys.js';
 export type { /** @deprecated */ ReplicaMove } from './partitioning.js';
 export type { /** @deprecated */ createRanges } from './ranges.js';
@@ -37,11 +41,11 @@ export type {
   /** @deprecated */ ScriptParameters,
 } from './scripts.js';
 export type { /** @deprecated */ SetAllResult } from './session-batch.js';
-export type { /** @deprecated */ SessionState } from './session.js';
 export type {
   /** @deprecated */ RangeLockOptions,
   /** @deprecated */ SessionLockOptions,
 } from './session-needs.js';
+export type { /** @deprecated */ SessionState } from './session.js';
 export { /** @deprecated */ type NodeReport, /** @deprecated */ askStatus } from './status-client.js';
 export type { /** @deprecated */ EntityRevision } from '../protocol/entity-revision.js';
 export type {

@@ -13,6 +13,7 @@ import { describeAsk, unexpectedAnswer } from './request.js';
 import { persist, signalOf, type RetryPolicy } from './retry-policy.js';
 import { atOf, type Moment } from './values.js';
 
+/** The client's method for entities. */
 export interface Entities {
   /** One entity. It exists from its first message on; every node must host its type. */
   entity<State, Message, Reply>(
@@ -21,6 +22,7 @@ export interface Entities {
   ): EntityClient<State, Message, Reply>;
 }
 
+/** Sends messages to one entity, and reads its state. */
 export interface EntityClient<State, Message, Reply> {
   /**
    * Sends a message, and repeats it until it is answered. It takes effect once.

@@ -61,7 +61,7 @@ export interface WavetankErrorDetails {
 }
 
 /**
- * Every failure of a client's operation.
+ * The error of every failed client operation. `code` says why it failed.
  *
  * @example
  * ```ts
@@ -77,15 +77,15 @@ export interface WavetankErrorDetails {
 export class WavetankError extends Error {
   override readonly name = 'WavetankError';
   readonly code: WavetankErrorCode;
-  /** What was asked, and of what, such as `Set users/17`. */
+  /** The operation and its subject, such as `Set users/17`. */
   readonly operation: string;
-  /** Why, as the node or the network said it. */
+  /** The reason that the node or the network gave. */
   readonly reason: string;
   /** True for a write that may have taken effect, or may still do so. */
   readonly isOutcomeUnknown: boolean;
   /** How often it was tried. */
   readonly attempts: number;
-  /** Who gave the last word; absent where nobody did. */
+  /** The node that answered last; absent if none did. */
   readonly endpoint?: string;
   /** Only from a commit: why it was refused, such as `conflict` or `lostLock`. */
   readonly refusal?: CommitRefusal;
@@ -104,6 +104,7 @@ export class WavetankError extends Error {
   }
 }
 
+/** Tells whether an error is a `WavetankError`. */
 export function isWavetankError(error: unknown): error is WavetankError {
   return error instanceof WavetankError;
 }

@@ -14,7 +14,7 @@ import type { HoldOptions } from './holds.js';
 import type { ClientPort } from './port.js';
 import { timestampOf, type Moment } from './values.js';
 
-/** All throw `WavetankError`. */
+/** The client's methods for history holds. All throw `WavetankError`. */
 export interface HistoryHolds {
   /**
    * One hold for each partition, on the changes after the moment. What was dropped before does not come back. A hold that the holder has

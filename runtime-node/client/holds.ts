@@ -8,11 +8,13 @@ import { unexpectedAnswer } from './request.js';
 import { persist } from './retry-policy.js';
 import { timestampOf, type Moment } from './values.js';
 
+/** The options for acquiring or renewing a hold. */
 export interface HoldOptions extends CallOptions {
   /** The lease, in milliseconds: 1 … 2^31 - 1. It may last longer, never shorter. */
   readonly leaseMs: number;
 }
 
+/** A lease that keeps old versions of keys readable. */
 export interface Hold {
   /** 32 hexadecimal digits: the same for the same holder and time. */
   readonly id: string;
@@ -28,10 +30,9 @@ export interface SnapshotFloor {
 }
 
 /**
- * Holds. Of every persistent key, the versions that are newer than the earliest time that is held stay, and the newest one by then:
- * so reads with `at` find them. What was forgotten earlier, and what a write with `keepsRevision: false` has replaced, is
- * not brought back; a key that is written thousands of times under a hold, or with megabytes, loses its oldest versions, and a read of
- * them fails and says so.
+ * The client's methods for holds. A hold keeps the versions of all persistent keys from a moment on, so that reads with `at`
+ * find them. It does not bring back what retention has removed, or what a write with `noRevision` has replaced. A key that gets
+ * thousands of versions or megabytes under a hold loses its oldest versions; a read of those fails and says so.
  *
  * @example
  * ```ts

@@ -1,6 +1,6 @@
 /**
  * Connections that are kept from one request to the next, each for one request at a time. Node's own client does the same
- * at three times the cost: it is made for every kind of HTTP, and this one for short questions to a few nodes.
+ * at three times the cost: it is made for every kind of HTTP, and this one for short requests to a few nodes.
  */
 
 import { connect as connectPlain, isIP, type Socket } from 'node:net';
@@ -14,11 +14,11 @@ import { readCertificates, trustedPem } from '../tls/pem-files.js';
 import { problemWithToken } from '../support/token-text.js';
 import { createAnswerReader, type AnswerReader, type HttpAnswer } from './http-answer.js';
 
-/** How nodes behind `https:` are known. */
+/** The certificates of a client for endpoints with `https:`. */
 export interface TlsOptions {
   /** Certificates, as PEM, of the authorities to trust beside those of the system. */
   readonly ca?: string | readonly string[];
-  /** Take any certificate: for trials alone. */
+  /** Accepts any certificate. Use it only for tests. */
   readonly insecure?: boolean;
   /** A client certificate and its private key, as PEM. */
   readonly cert?: string;

@@ -1,5 +1,5 @@
 /**
- * Questions over HTTP, to any of several nodes. Each operation goes to the node that leads what it asks for, where that is known
+ * Requests over HTTP, to any of several nodes. Each operation goes to the node that leads what it asks for, where that is known
  * (`routes.ts`), and otherwise to the node that answered last; and from there in turn. So all operations leave a node that
  * is down as soon as one of them has found out.
  */
@@ -37,7 +37,7 @@ export interface HttpPortOptions {
 const MAP_TIMEOUT_MS = 10_000;
 /** A node that has not answered by then may be gone; another one is asked, under the same id. */
 const ATTEMPT_TIMEOUT_MS = 3_000;
-/** What a large body may take beyond that, and beyond the patience for this attempt. */
+/** What a large body may take beyond that, and beyond the timeout of this attempt. */
 const SLOWEST_BYTES_PER_MS = 10_000;
 /** About as long as a node takes to stop. */
 const LEAVING_MS = 5_000;

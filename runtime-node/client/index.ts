@@ -8,6 +8,7 @@ export type { WatchCursor } from '../../core/watches/cursor.js';
 export type { WatchScope } from '../../core/watches/frames.js';
 export type { HistoryHold } from '../../core/watches/hold-records.js';
 export type { AdminOptions } from './admin-port.js';
+export type { CallOptions } from './call-options.js';
 export { createClient, type ClientOptions, type WavetankClient } from './client.js';
 export {
   changeMembers,
@@ -24,8 +25,7 @@ export type { Hold, HoldOptions, Holds } from './holds.js';
 export type { TlsOptions } from './http-connections.js';
 export type { KeyInfo, ReadOptions, SetOptions, WriteOptions } from './key-options.js';
 export type { DeleteResult, ExtendResult, Keys, KeyValue, SetResult } from './keys.js';
-export type { AcquiredLock, Lock } from './lock.js';
-export type { AcquireOptions, LockInfo, LockOptions, Locks } from './lock.js';
+export type { AcquireOptions, Lock, LockInfo, LockOptions, Locks } from './lock.js';
 export { createMachineClient, type MachineClient } from './machine-client.js';
 export type {
   ItemResult,
@@ -38,11 +38,10 @@ export type {
 } from './many-keys.js';
 export type { Partitioning } from './partitioning.js';
 export type { Page, RangeOptions, Ranges, Row, RowsOptions } from './ranges.js';
-export type { CallOptions } from './call-options.js';
 export type { RunOptions, Script, ScriptResult, Scripts } from './scripts.js';
 export type { CreateSequenceOptions, ReserveOptions, Sequences, UpdateSequenceOptions } from './sequences.js';
-export type { Session } from './session.js';
 export type { SessionKeys } from './session-needs.js';
+export type { Session } from './session.js';
 export type { BeginOptions, TransactionOptions, Transactions } from './transactions.js';
 export type { Moment, ValueInput } from './values.js';
 export type { Watch, WatchOptions } from './watch.js';

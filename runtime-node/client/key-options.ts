@@ -27,15 +27,18 @@ export interface SetConditions {
   readonly ifRevision?: number;
 }
 
+/** The conditions and the time to live of a write. */
 export interface WriteOptions extends SetConditions {
   /** How long the key lives, in milliseconds: 1 … 100 years; for ever when absent, whatever it had before. */
   readonly expiresMs?: number;
-  /** Do not keep what is replaced in the key's history. */
+  /** Does not keep the replaced version in the key's history. */
   readonly noRevision?: boolean;
 }
 
+/** The options of `keys.set`: conditions, the time to live and the durability. */
 export interface SetOptions extends SpaceOptions, WriteOptions {}
 
+/** The options of the reads of one key. */
 export interface ReadOptions extends SpaceOptions {
   /**
    * Default `linearizable`: sees everything that was acknowledged before it was asked. `lease` too, and without asking the
@@ -44,13 +47,13 @@ export interface ReadOptions extends SpaceOptions {
    * shows its own writes too.
    */
   readonly read?: ReadMode | 'statement';
-  /** This revision, of the present or of the history. */
+  /** Reads this revision, the current one or an older one. */
   readonly revision?: number;
-  /** As it was then. */
+  /** Reads the key as it was at this moment. */
   readonly at?: Moment;
 }
 
-/** All that is known of a key but its value. */
+/** The revision and the times of a key, without its value. */
 export interface KeyInfo {
   readonly revision: number;
   readonly lastModified: Timestamp;

@@ -21,14 +21,16 @@ import { persist } from './retry-policy.js';
 import { jsonOf, textOf, type ValueInput } from './values.js';
 import { startWatch, type Watch, type WatchOptions } from './watch.js';
 
+/** The result of `keys.set`. */
 export interface SetResult {
   /** False when a condition refused. */
   readonly written: boolean;
-  /** Of the new value, or of the present one when nothing was written; -1 for a key that was never written. */
+  /** The revision of the new value, or of the present one when nothing was written; -1 for a key that was never written. */
   readonly revision: number;
   readonly lastModified: Timestamp;
 }
 
+/** The result of `keys.delete`. */
 export interface DeleteResult {
   /** False when there was no such key. */
   readonly deleted: boolean;
@@ -36,6 +38,7 @@ export interface DeleteResult {
   readonly lastModified: Timestamp;
 }
 
+/** The result of `keys.extend`. */
 export interface ExtendResult {
   /** False when there is no such key. */
   readonly extended: boolean;
@@ -43,13 +46,14 @@ export interface ExtendResult {
   readonly lastModified: Timestamp;
 }
 
+/** A key's value with its revision and times. */
 export interface KeyValue extends KeyInfo {
   /** Null is a value, and not the same as no bytes. */
   readonly value: Value;
 }
 
 /**
- * Key/values. Each write carries an operation id, so that it takes effect once, however often it had to be sent.
+ * The client's methods for keys. Each write carries an operation id, so it takes effect once, however often it is sent.
  *
  * @example
  * ```ts

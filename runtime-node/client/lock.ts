@@ -11,12 +11,13 @@ import type { CallOptions } from './call-options.js';
 import { isWavetankError, WavetankError } from './error.js';
 import { suspendedMs } from './suspension.js';
 
+/** The result of `locks.acquire`. Look at `isAcquired` first. Disposing of it releases the lock. */
 export interface Lock extends AsyncDisposable {
   readonly resource: string;
   readonly isAcquired: boolean;
   /** @throws Error unless it is acquired, as `fencingToken` does too. */
   readonly owner: Owner;
-  /** Higher than that of every earlier holder: who writes to what the lock protects can be told apart by it. */
+  /** Higher than the token of every earlier holder. A protected resource can refuse writes with a lower token. */
   readonly fencingToken: number;
   /** Aborted when the lock is released, lost, or its lease over by this process's clock; at once where it is not acquired. */
   readonly signal: AbortSignal;
@@ -192,24 +193,27 @@ function leaseOver(resource: string): WavetankError {
 /** Who holds a lock: bytes, or text as UTF-8. */
 export type Owner = string | Uint8Array;
 
+/** The options of every call about a lock. */
 export interface LockOptions extends CallOptions {
-  /** In the leader's memory alone, and lost with it: its fencing tokens may begin again. */
+  /** Keeps the lock only in the leader's memory. It is lost with the leader, and its fencing tokens may begin again. */
   readonly ephemeral?: boolean;
 }
 
+/** The options of `locks.acquire`. */
 export interface AcquireOptions extends LockOptions {
   /** The lease, in milliseconds: 1 … 100 years. */
   readonly expiresMs: number;
   /** How long to wait for a lock that somebody else holds. Default 0: one attempt. */
   readonly waitMs?: number;
-  /** Between two attempts, 50 more or less, and never less than 100. Default 250. */
+  /** Milliseconds between two attempts, with a jitter of 50, and at least 100. Default 250. */
   readonly retryMs?: number;
-  /** Default: 32 random hex characters. Whoever gives the owner of a lock that is held has it too. */
+  /** Default: 32 random hex characters. A caller that names the owner of a held lock gets that lock too. */
   readonly owner?: Owner;
   /** Extends the lease again and again, as long as the lock is not released and the process lives. */
   readonly autoExtend?: boolean;
 }
 
+/** The holder of a lock. */
 export interface LockInfo {
   readonly owner: Uint8Array;
   readonly fencingToken: number;
@@ -218,7 +222,7 @@ export interface LockInfo {
 }
 
 /**
- * Locks.
+ * The client's methods for locks.
  *
  * @example
  * ```ts

@@ -13,6 +13,7 @@ import { messageIn } from './rest-fields.js';
 import { signalOf, sleepUnlessAborted } from './retry-policy.js';
 import { tellTroubles } from './troubles.js';
 
+/** A client of a cluster of your own machine. */
 export interface MachineClient<Request, Answer> extends AsyncDisposable {
   /**
    * Asks the node that answered last, and the next one when that cannot be reached. A request whose answer was lost is repeated only
@@ -26,7 +27,11 @@ export interface MachineClient<Request, Answer> extends AsyncDisposable {
 
 const PAUSE_MS = 100;
 
-/** @throws TypeError for no endpoint, or one that is no URL. */
+/**
+ * Creates a client of a running cluster of your own machine.
+ *
+ * @throws TypeError for no endpoint, or one that is no URL.
+ */
 export function createMachineClient<Settings, State, Message, Request, Answer, Stored>(
   system: System<Settings, State, Message, Request, Answer, Stored>,
   {

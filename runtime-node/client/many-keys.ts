@@ -11,23 +11,27 @@ import { unexpectedAnswer } from './request.js';
 import { persist } from './retry-policy.js';
 import { atOf, type Moment, type ValueInput } from './values.js';
 
+/** One key and value of a batch of writes. */
 export interface SetItem extends WriteOptions {
   readonly key: string;
   readonly value: ValueInput;
   readonly ephemeral?: boolean;
 }
 
+/** One key of a batch. */
 export interface KeyItem {
   readonly key: string;
   readonly ephemeral?: boolean;
 }
 
+/** One key of a batch of reads. */
 export interface ReadItem extends KeyItem {
   readonly revision?: number;
 }
 
+/** The options of `keys.getMany` and `keys.existsMany`. */
 export interface ReadManyOptions extends CallOptions {
-  /** As they were then. */
+  /** Reads the keys as they were at this moment. */
   readonly at?: Moment;
 }
 
@@ -44,6 +48,7 @@ export type ItemOutcome =
   | 'mustRetry'
   | 'errored';
 
+/** The result for one key of a batch. */
 export interface ItemResult {
   readonly key: string;
   readonly outcome: ItemOutcome;
@@ -51,6 +56,7 @@ export interface ItemResult {
   readonly lastModified: Timestamp;
 }
 
+/** The result for one key of `keys.getMany`. */
 export interface ValueResult extends ItemResult {
   /** Null for a key without a value, undefined for no key. */
   readonly value: Value | undefined;

@@ -23,9 +23,10 @@ export interface ReplicaMove {
 }
 
 /**
- * A refusal is an answer with `success: false`, a `status` and a `reason`. Calls throw a `WavetankError` when no node answers, and when
- * the credentials do not allow them. The client finds the leader of partition 0 for those that need it. Calls that move keys
- * wait up to a minute for the node that took them, unless they have a `timeoutMs` of their own.
+ * The client's methods for key ranges and placement. A refusal is an answer with `success: false`, a `status` and a `reason`. A
+ * call throws a `WavetankError` when no node answers, or when the credentials do not allow it. The client finds the leader of
+ * the meta partition where a call needs it. A call that moves keys waits up to a minute, unless it has a `timeoutMs` of its
+ * own.
  *
  * @example
  * ```ts

@@ -1,9 +1,9 @@
 /**
- * Where a client's questions go: over HTTP to the nodes of a cluster, or straight into a node of this process. Above this
+ * Where a client's requests go: over HTTP to the nodes of a cluster, or straight into a node of this process. Above this
  * port stands all that both have in common (repetition, deadlines, errors, the typed methods); below it is only how one
- * question is asked once.
+ * request is asked once.
  *
- * Questions and answers are the core's own operations and outcomes, and beside them what concerns several keys at once.
+ * Requests and answers are the core's own operations and outcomes, and beside them what concerns several keys at once.
  */
 
 import type { Timestamp } from '../../core/clock/hybrid-clock.js';
@@ -160,7 +160,7 @@ export interface RangeOutcome extends RowsOutcome {
   readonly cursor: string | null;
 }
 
-/** The answer to a question, with a reason for people where it is a refusal. */
+/** The answer to a request, with a reason for people where it is a refusal. */
 export type AnswerTo<A extends ClientRequest> = OutcomeOf<A> & { readonly reason?: string };
 
 type OutcomeOf<A extends ClientRequest> = A extends InSessionRequest
@@ -191,7 +191,7 @@ export interface ClientPort {
   /** What is asked takes effect only when a session is committed. */
   readonly isTentative?: true;
   /**
-   * A question that can be asked again and again, always under the same operation id.
+   * A request that can be asked again and again, always under the same operation id.
    *
    * @param near the endpoint to ask first.
    */
@@ -211,7 +211,7 @@ export interface Prepared<A extends ClientRequest> {
 export interface AttemptLimits {
   /** No attempt lasts longer; one that may be repeated elsewhere ends sooner where nobody answers. */
   readonly timeoutMs: number;
-  /** How long to wait for a node that says nothing, where the question may be repeated elsewhere. */
+  /** How long to wait for a node that says nothing, where the request may be repeated elsewhere. */
   readonly patienceMs: number;
   readonly mayRepeat: boolean;
   readonly signal?: AbortSignal;

@@ -8,17 +8,20 @@ import { persist } from './retry-policy.js';
 import type { ClientPort, RangeReadRequest, RowsRequest } from './port.js';
 import { atOf, type Moment } from './values.js';
 
+/** One key of a bucket, a scan or a range. */
 export interface Row extends KeyInfo {
   readonly key: string;
   readonly value: Value;
 }
 
+/** The options of `keys.getByBucket` and `keys.scan`. */
 export interface RowsOptions extends SpaceOptions {
   readonly read?: ReadMode | 'statement';
-  /** As they were then. */
+  /** Reads the keys as they were at this moment. */
   readonly at?: Moment;
 }
 
+/** The options of `keys.range` and `keys.iterate`. */
 export interface RangeOptions extends RowsOptions {
   /** The first key; from the prefix on when absent. */
   readonly start?: string;
@@ -30,10 +33,11 @@ export interface RangeOptions extends RowsOptions {
   readonly endInclusive?: boolean;
   /** Rows on a page, at most. Default 100. */
   readonly limit?: number;
-  /** Of the page before: the next one shows the same moment. */
+  /** The cursor of the page before. All pages show the same moment. */
   readonly cursor?: string;
 }
 
+/** One page of `keys.range`. */
 export interface Page {
   readonly items: readonly Row[];
   /** For the next page; undefined after the last one. A page may be short, or empty, and yet not the last. */

@@ -1,5 +1,5 @@
 /**
- * How long a client stays with one question: through nodes that are down, elections and overload, until there is a final
+ * How long a client stays with one request: through nodes that are down, elections and overload, until there is a final
  * answer, its time is over, or the caller wants no more. It keeps count of whether a write may have happened, so that no
  * failure is told as more, or less, than is known.
  */

@@ -1,5 +1,5 @@
 /**
- * Which node leads what: learned from the hints that answers carry, and from the routing map, so that a question goes where it
+ * Which node leads what: learned from the hints that answers carry, and from the routing map, so that a request goes where it
  * is answered without being handed on (gRPC specification, section 7). All of it is advice: nodes find the leader
  * themselves, and a wrong route costs one hop. A hint that contradicts the map shows that ranges have changed, and the map is read again.
  */
@@ -18,7 +18,7 @@ import { asObject, asObjects, numberIn, textIn, type Fields } from './rest-field
 export interface Routes {
   /** The place of the node that is best asked, among the endpoints; undefined where nobody has said. */
   placeOf(ask: ClientRequest): number | undefined;
-  /** Takes the hints out of an answer to that question. */
+  /** Takes the hints out of an answer to that request. */
   learn(answer: Fields, ask?: ClientRequest): void;
   /** The node at that place does not answer: others are asked for a while. */
   avoid(place: number): void;
@@ -152,7 +152,7 @@ function hashedPartitionOf(ask: ClientRequest, partitions: number): number | und
   }
 }
 
-/** The key by which a range space places a question; of many keys, the first. Only persistent keys are placed by ranges. */
+/** The key by which a range space places a request; of many keys, the first. Only persistent keys are placed by ranges. */
 function rangedNameOf(ask: ClientRequest): { readonly keySpace: string; readonly key: string } | undefined {
   if ('ephemeral' in ask && ask.ephemeral === true) return undefined;
   if (ask.type === 'Bucket') return { keySpace: bucketNamed(ask.prefix), key: ask.prefix };

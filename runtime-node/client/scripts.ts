@@ -16,6 +16,7 @@ import { textOf } from './values.js';
 /** Values by name, with or without the `@`. In the script they are text. */
 export type ScriptParameters = Readonly<Record<string, string | number | bigint | boolean | null>>;
 
+/** The options of `script.run`. */
 export interface RunOptions extends CallOptions {
   /** Default `normal`. */
   readonly priority?: TransactionPriority;
@@ -34,8 +35,9 @@ export interface ScriptEntry {
   readonly lastModified?: Timestamp;
 }
 
+/** The result of `script.run`. */
 export interface ScriptResult {
-  /** Of the last statement that has one. */
+  /** The outcome of the last statement that has one. */
   readonly outcome: ScriptOutcomeName;
   readonly entries: readonly ScriptEntry[];
   /** The first entry as text; undefined where there is none, or no value in it. @throws TypeError for bytes that are no UTF-8 */
@@ -44,9 +46,10 @@ export interface ScriptResult {
   texts(): readonly (string | undefined)[];
 }
 
+/** A script that can be run many times. Each run is one transaction. */
 export interface Script {
   readonly source: string;
-  /** By which nodes find what they made of it: BLAKE3 of its UTF-8, in lower-case hex. */
+  /** The key of its plan in the nodes' caches: BLAKE3 of its UTF-8, in lower-case hex. */
   readonly hash: string;
   /**
    * Runs it once. A script whose answer is lost is not run again, since that could do it twice: the error says that the outcome is unknown.
@@ -58,6 +61,8 @@ export interface Script {
 }
 
 /**
+ * The client's method for scripts.
+ *
  * @example
  * ```ts
  * const take = client.script(`
@@ -75,7 +80,7 @@ export interface Script {
  * ```
  */
 export interface Scripts {
-  /** Nothing is asked before it is run. */
+  /** Prepares a script. Nothing is sent before it runs. */
   script(source: string): Script;
 }
 

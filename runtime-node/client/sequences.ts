@@ -11,6 +11,7 @@ import type { ClientPort, PointRequest, Settled } from './port.js';
 import { describeAsk, unexpectedAnswer } from './request.js';
 import { persist } from './retry-policy.js';
 
+/** The options of `sequences.create`. */
 export interface CreateSequenceOptions extends CallOptions {
   /** The first value is the one after it. Default 0. */
   readonly initialValue?: number;
@@ -22,7 +23,7 @@ export interface CreateSequenceOptions extends CallOptions {
   readonly blockSize?: number;
 }
 
-/** What is absent stays as it is. */
+/** The changes of `sequences.update`. An absent field stays as it is. */
 export interface UpdateSequenceOptions extends CallOptions {
   /** The next value is the one after it. */
   readonly currentValue?: number;
@@ -34,6 +35,7 @@ export interface UpdateSequenceOptions extends CallOptions {
   readonly blockSize?: number | null;
 }
 
+/** The options of `sequences.next` and `sequences.reserve`. */
 export interface ReserveOptions extends CallOptions {
   /**
    * The same key gives the same values again: for ten minutes, and for the newest 256 keys of a sequence. Without one,
@@ -43,7 +45,7 @@ export interface ReserveOptions extends CallOptions {
 }
 
 /**
- * Sequences. All values are whole numbers within ±(2^53 - 1).
+ * The client's methods for sequences. All values are whole numbers within ±(2^53 - 1).
  *
  * @example
  * ```ts

@@ -59,7 +59,7 @@ export function keysOf(keys: Keys, signal: AbortSignal | undefined): SessionKeys
   };
 }
 
-/** What can be done with keys in a session, as outside of one. */
+/** The methods for keys that a session has too. */
 export type SessionKeys = Pick<
   Keys,
   | 'set'

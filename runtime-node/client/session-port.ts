@@ -1,5 +1,5 @@
 /**
- * Where the questions of a session go: to the port of its client, as part of the transaction, and first to the node that began it.
+ * Where the requests of a session go: to the port of its client, as part of the transaction, and first to the node that began it.
  *
  * What somebody else has locked is asked for again, for a while: under the same operation id, so that it keeps its place in line. What
  * says that the transaction cannot go on is thrown, as the error that its caller gets.
@@ -96,7 +96,7 @@ export function createSessionPort(port: ClientPort, options: SessionPortOptions)
         const failed = FAILURES[code];
         if (failed !== undefined) throw failure(failed[0], why ?? failed[1], got.endpoint);
         const told = { ...answer, code, ...(why === undefined ? {} : { reason: why }) };
-        // Each kind of question has its own kind of answer.
+        // Each kind of request has its own kind of answer.
         return { type: 'Answered', answer: told as unknown as AnswerTo<A>, endpoint: got.endpoint };
       }
     }

@@ -30,11 +30,11 @@ import { createSessionPort } from './session-port.js';
 export type SessionState = 'open' | 'committed' | 'rolledBack' | 'aborted' | 'unknown';
 
 /**
- * A transaction. Its reads see its own writes; nobody else sees them before it is committed.
+ * A transaction. Its reads see its own writes; nobody else sees them before the commit.
  *
- * In a pessimistic session what is read or written is locked first: a key, a bucket, a range. Somebody else's lock is waited for, and then
- * refused with the code `alreadyLocked`. An optimistic session locks nothing. In both, all that was read is checked when it commits, also
- * that what was not there is still not there: where it is otherwise, `commit` fails with `aborted` and nothing was done.
+ * A pessimistic session locks a key, a bucket or a range before it reads or writes it. It waits for the lock of another
+ * transaction, and then fails with `alreadyLocked`. An optimistic session locks nothing. Both kinds check all their reads at
+ * the commit, also those that found no key. If a read is out of date, `commit` fails with `aborted` and writes nothing.
  */
 export interface Session extends SessionKeys, AsyncDisposable {
   readonly id: Timestamp;
@@ -54,7 +54,7 @@ export interface Session extends SessionKeys, AsyncDisposable {
   unlockBucket(prefix: string, options?: SpaceOptions): Promise<void>;
   /** All keys between two bounds, also those that are not there. @throws WavetankError */
   lockRange(prefix: string, options?: RangeLockOptions): Promise<void>;
-  /** What was locked with the same bounds. */
+  /** Releases the range lock that has the same bounds. */
   unlockRange(prefix: string, options?: RangeLockOptions): Promise<void>;
   /**
    * All of it takes effect, or nothing: then it fails with `aborted`, and may be done again from the beginning. Any other failure may

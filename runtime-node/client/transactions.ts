@@ -11,7 +11,7 @@ import { persist, sleepUnlessAborted } from './retry-policy.js';
 import { createSession, type Session } from './session.js';
 import { timestampOf, type Moment } from './values.js';
 
-/** `timeoutMs` and `signal` count for each operation of the session. */
+/** The options of `client.begin`. `timeoutMs` and `signal` count for each operation of the session. */
 export interface BeginOptions extends CallOptions {
   /** Default `pessimistic`: what is read or written is locked first. */
   readonly locking?: 'pessimistic' | 'optimistic';
@@ -35,6 +35,7 @@ export interface BeginOptions extends CallOptions {
   readonly origin?: string;
 }
 
+/** The options of `client.transaction`. */
 export interface TransactionOptions extends BeginOptions {
   /** How often it is tried. Default 10. */
   readonly attempts?: number;
@@ -71,8 +72,8 @@ export interface Transactions {
    * Does the work in a session and commits it, unless the work did so itself or rolled it back. Where it is aborted, or somebody else's
    * lock is in its way, all of it is done again in a new session, after a pause; so the work should do nothing else that counts.
    *
-   * @returns what the work gave, of the attempt that came through.
-   * @throws WavetankError with `aborted` when no attempt came through; and whatever else the work throws.
+   * @returns the result of the attempt that committed.
+   * @throws WavetankError with `aborted` when no attempt committed; and whatever else the work throws.
    */
   transaction<T>(work: (session: Session) => Promise<T>, options?: TransactionOptions): Promise<T>;
 }

@@ -4,7 +4,7 @@ import type { Timestamp } from '../../core/clock/hybrid-clock.js';
 import type { NodeId, WallMs } from '../../core/machine/units.js';
 import type { Value } from '../../core/operations/command.js';
 
-/** What can be written: text is written as UTF-8. */
+/** A value to write. Text is written as UTF-8. */
 export type ValueInput = Uint8Array | string | null;
 
 /** A moment: milliseconds since 1970, where the whole millisecond counts; a `Date`; or a `lastModified` that was answered. */

@@ -19,6 +19,7 @@ import { WavetankError, type WavetankErrorCode } from './error.js';
 import type { ClientPort } from './port.js';
 import { timestampOf, type Moment } from './values.js';
 
+/** The options of `keys.watch`. */
 export interface WatchOptions {
   /** Changes come without their values. */
   readonly keysOnly?: boolean;
@@ -34,7 +35,10 @@ export interface WatchOptions {
   readonly signal?: AbortSignal;
 }
 
-/** Iteration gives each change once, and those of a key in commit order. Leaving the loop closes the watch. */
+/**
+ * The changes of some keys. Iteration gives each change once, and those of a key in commit order. Leaving the loop closes the
+ * watch.
+ */
 export interface Watch extends AsyncIterableIterator<KeyChange>, AsyncDisposable {
   /** Every change that is committed after this has resolved is delivered. Rejects as the iteration would. */
   readonly opened: Promise<void>;

@@ -7,6 +7,7 @@ import type { Decoded } from '../../core/data/decoded.js';
 
 export type { Decoded };
 
+/** Encodes the messages or the records of a machine for sockets and disks. */
 export interface Codec<Value> {
   encode(value: Value): Uint8Array;
   /** The same bytes in pieces, which spares copies of large ones. They must not change as long as they are in use. */

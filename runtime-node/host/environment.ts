@@ -5,6 +5,7 @@ import { getRandomValues, randomBytes } from 'node:crypto';
 import type { Clocks } from '../../core/machine/machine.js';
 import { monotonicMs, wallMs } from '../../core/machine/units.js';
 
+/** The clocks and the randomness that a host gives to its machine. */
 export interface HostEnvironment {
   clocks(): Clocks;
   /** 32 fresh random bits, as an unsigned integer. */

@@ -46,6 +46,7 @@ export interface TransportPort<Message> {
   send(to: NodeId, messages: readonly Message[]): void;
 }
 
+/** The options of `startHost`. */
 export interface HostOptions<State, Message, Request, Answer, Stored> {
   readonly machine: Machine<State, Message, Request, Answer, Stored>;
   /** All that the storage holds but what is cold, in ascending order of keys. */
@@ -60,20 +61,21 @@ export interface HostOptions<State, Message, Request, Answer, Stored> {
   readonly watch?: (state: State) => void;
 }
 
+/** A running machine, as `startHost` returns it. */
 export interface Host<State, Request, Answer> {
   /** The answer of the machine; rejects with `HostStopped` when there will be none, or with the signal's reason. */
   request(request: Request, signal?: AbortSignal): Promise<Answer>;
   /** The machine's newest state, to be described and never to be changed. */
   state(): State;
-  /** The time by which the machine goes. */
+  /** The machine's monotonic time. */
   now(): MonotonicMs;
   /** Requests that have no answer yet. */
   waiting(): number;
-  /** Performs nothing more from here on, and turns away all who wait. Harmless when repeated. */
+  /** Stops the machine, and rejects all requests that wait. It may be called again. */
   stop(): void;
 }
 
-/** Why a request got no answer. Whether it took effect is not known. */
+/** Thrown for a request that got no answer because the host stopped. The request may have taken effect. */
 export class HostStopped extends Error {
   override readonly name = 'HostStopped';
 }
@@ -87,7 +89,7 @@ interface Waiting<Answer> {
 const LONGEST_TIMEOUT_MS = 2 ** 31 - 1;
 
 /**
- * Starts the machine.
+ * Runs a machine with real timers, and with the given storage and transport.
  *
  * @throws whatever the machine throws at its start, such as `ImpossibleState` for records that contradict themselves.
  */

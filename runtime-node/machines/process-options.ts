@@ -31,7 +31,7 @@ export interface ProcessOptions {
   readonly log: Log;
   /** Called when the node can go on no longer; it has stopped by then. */
   readonly onFatal: (reason: string) => void;
-  /** What clients may ask of it; see `wavetank settings`. */
+  /** The limits of the port for clients; see `wavetank settings`. */
   readonly limits?: Partial<ClientLimits>;
   /** With it, the node keeps its recent inputs for `wavetank replay`; `{}` for the defaults. */
   readonly record?: RecordOptions;

@@ -34,7 +34,11 @@ export interface MachineServer {
   stop(): Promise<void>;
 }
 
-/** @throws StartRefused with what is wrong and what to do. */
+/**
+ * Starts one node of your own machine, with a data folder, sockets to its peers, and HTTP for clients.
+ *
+ * @throws StartRefused with what is wrong and what to do.
+ */
 export async function startMachineServer<Settings, State, Message, Request, Answer, Stored>(
   { name, deployment }: System<Settings, State, Message, Request, Answer, Stored>,
   options: MachineServerOptions,

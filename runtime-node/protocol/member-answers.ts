@@ -13,7 +13,7 @@ export interface ChangeAnswer {
 /** What `/v1/cluster/members` answers. */
 export interface MembersAnswer extends ChangeAnswer {
   readonly members: readonly MemberAnswer[];
-  /** Raft groups, group 0 with the roster among them. */
+  /** Raft groups, the meta partition with the roster among them. */
   readonly groups: number;
   /** Groups that nobody is known to lead. */
   readonly leaderless: readonly number[];

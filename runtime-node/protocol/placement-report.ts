@@ -2,6 +2,7 @@
 
 import type { PartitionState, RangeDescriptor, ReplicaRole } from './range-answers.js';
 
+/** The ranges, replicas, sizes, load and moves of a cluster. */
 export interface PlacementReport {
   /** 0 for a cluster without range spaces and placed replicas. */
   readonly mapVersion: number;
@@ -12,13 +13,13 @@ export interface PlacementReport {
   readonly nodes: readonly ReportedNode[];
   readonly partitions: readonly ReportedPartition[];
   readonly ranges: readonly ReportedRange[];
-  /** Under way. */
+  /** The moves that are under way. */
   readonly moves: readonly Move[];
   /** The last 50 that the asked node has seen since its start, oldest first. */
   readonly recentMoves: readonly PastMove[];
-  /** Of a dry run: what would begin next. */
+  /** In a dry run, the moves that would begin next. */
   readonly plannedMoves: readonly Move[];
-  /** Needed, and not possible. */
+  /** The moves that are needed but not possible. */
   readonly blockedMoves: readonly { readonly partitionId: number; readonly reason: string }[];
 }
 

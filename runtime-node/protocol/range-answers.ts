@@ -31,7 +31,7 @@ interface Outcome<Status extends string> {
   readonly reason: string | null;
 }
 
-/** Of the calls that only the leader of partition 0 takes. */
+/** Of the calls that only the leader of the meta partition takes. */
 export interface LeaderOnly {
   /** Only from a node that does not lead: the base URL of the one that does, or null while it is unknown. */
   readonly leaderUrl?: string | null;

@@ -49,7 +49,7 @@ export function recordingFiles(path: string): string[] {
   );
 }
 
-/** Reads them for `openRecording`. A file that a running node deletes meanwhile is passed over. */
+/** Reads the files of a recording for `openRecording`. It skips a file that a running node deletes meanwhile. */
 export function readRecording(paths: readonly string[]): readonly RecordingFile[] {
   return paths.flatMap(recordingFiles).flatMap((name) => {
     try {

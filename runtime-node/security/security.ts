@@ -16,7 +16,7 @@ import { clientPortTls, expiringOf, fixedTls, peerPortTls, type PortTls } from '
 import { metricsOf, warningsOf, type SecurityState } from './report.js';
 import { systemUser } from './system-user.js';
 
-/** Paths. All files but the audit log are read again when they change. */
+/** The paths of a node's certificates, access file and audit log. All but the audit log are read again when they change. */
 export interface SecurityFiles {
   /** The certificate for clients and the page. */
   readonly tls?: TlsFiles | undefined;

@@ -81,6 +81,7 @@ export interface PinnedStorage<Stored> {
   release(): Promise<void>;
 }
 
+/** The options of `openStorage`. */
 export interface StorageOptions<Stored> extends PreviousFormatOptions {
   readonly folder: string;
   readonly identity: DataIdentity;
@@ -103,7 +104,11 @@ const RECORDS_PER_READ = 1_000;
 /** Folders that this process has open: the lock of a file keeps out other processes alone. */
 const openFolders = new Set<string>();
 
-/** @throws StartRefused */
+/**
+ * Opens the data folder of a machine, or creates it.
+ *
+ * @throws StartRefused
+ */
 export async function openStorage<Stored>(options: StorageOptions<Stored>): Promise<Storage<Stored>> {
   const folder = resolve(options.folder);
   if (openFolders.has(folder)) throw folderInUse(folder);

@@ -1,6 +1,6 @@
 /**
  * The face of a node to its clients: JSON over HTTP/1.1 as the REST specification says, on fastify, and gRPC over HTTP/2,
- * on one port (`door.ts`).
+ * on one port (`http/shared-port.ts`).
  *
  * Business outcomes are HTTP 200 with a `type`; other statuses mean that the request itself could not be read or
  * routed, and their body is `{error, message}`. Bodies are read and answers are written by hand (`fields.ts`,

@@ -3,7 +3,7 @@
 import type { NodeTuning } from '../../core/settings/tuning.js';
 import type { ClientLimits } from '../http/limits.js';
 
-/** Options of `startServer`; the same as `--set limits=kahuna`. */
+/** Kahuna's stricter limits, as options of `startServer`. They are the same as `--set limits=kahuna`. */
 export const KAHUNA_LIMITS: { readonly limits: Partial<ClientLimits>; readonly tuning: Partial<NodeTuning> } =
   {
     limits: {

@@ -90,7 +90,7 @@ export interface ServerOptions extends ProcessOptions {
   readonly memoryBytes?: number;
   /** One thread without it. A node with entities or a recorder has no more. */
   readonly threads?: ThreadOptions | undefined;
-  /** Beside the defaults; for tests. */
+  /** Settings that replace the defaults; see `wavetank settings`. */
   readonly tuning?: Partial<Omit<NodeOptions, 'node' | 'voters' | 'partitions'>>;
   /** With it, the node serves a read-only page that shows the cluster. */
   readonly page?: PageOptions;
@@ -100,6 +100,7 @@ export interface ServerOptions extends ProcessOptions {
   readonly tracing?: TracingOptions | undefined;
 }
 
+/** A running node of the store, as `startServer` returns it. */
 export interface Server {
   readonly clientAddress: Address;
   readonly peerAddress: Address;
@@ -114,7 +115,7 @@ export interface Server {
    * and says that it is leaving.
    */
   handOver(): Promise<void>;
-  /** Finishes what is under way, for a bounded time, then lets go of everything. Harmless when repeated. */
+  /** Finishes the requests under way, for a bounded time, and then closes everything. It may be called again. */
   stop(): Promise<void>;
 }
 
@@ -126,7 +127,11 @@ const HAND_OVER_MS = 3_000;
 /** After that the others have heard who leads now, and clients that this node is leaving. */
 const AFTER_HAND_OVER_MS = 200;
 
-/** @throws StartRefused with what is wrong and what to do. */
+/**
+ * Starts one node of the store, with REST and gRPC for clients.
+ *
+ * @throws StartRefused with what is wrong and what to do.
+ */
 export async function startServer(options: ServerOptions): Promise<Server> {
   const { cluster, partitions } = options;
   const monitor = options.page && createMonitor(options.log);

@@ -14,7 +14,7 @@ import { timeLimitOf } from '../host/time-limit.js';
 /** Far above what a correct handler takes, so that a busy machine changes no verdict. */
 const SIMULATED_LIMIT_MS = 1_000;
 
-/** Entities on a simulated cluster, with all checks. A handler that does not return is interrupted, and fails the run. */
+/** Makes a system that runs entities on a simulated cluster, with all checks. A handler that does not return fails the run. */
 export function entitySystem(
   entities: readonly AnyEntity[],
   options: EntitySystemOptions = {},
@@ -22,7 +22,10 @@ export function entitySystem(
   return pureEntitySystem(entities, { timeLimit: timeLimitOf(SIMULATED_LIMIT_MS), ...options });
 }
 
-/** A machine of your own with its clients and properties. Messages and records go through `dataCodec()`, unless it names other codecs. */
+/**
+ * Defines a system: your machine with its clients and properties. Messages and records use `dataCodec()`, unless it names other
+ * codecs.
+ */
 export function defineSystem<Settings, State, Message, Request, Answer, Stored, Input = Request>(
   definition: Definition<Settings, State, Message, Request, Answer, Stored, Input>,
 ): System<Settings, State, Message, Request, Answer, Stored> {

@@ -11,6 +11,7 @@ import type { LogLevel } from './log-level.js';
 
 export type LogFields = Readonly<Record<string, unknown>>;
 
+/** A structured log. A pino logger fits. */
 export interface Log {
   debug(fields: LogFields, message: string): void;
   info(fields: LogFields, message: string): void;
@@ -19,7 +20,7 @@ export interface Log {
   fatal(fields: LogFields, message: string): void;
 }
 
-/** A log whose every line carries `fields`, such as the node's id. */
+/** Creates a log of JSON lines. Every line carries `fields`, such as the node's id. */
 export function createLog(level: LogLevel, fields: LogFields): Log {
   const formatters = { level: (label: string) => ({ level: label }) };
   return pino({ level, base: { ...fields }, formatters }, pino.destination({ fd: 2, sync: true }));

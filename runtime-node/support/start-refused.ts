@@ -1,7 +1,6 @@
 /**
- * Thrown when a node does not start because of something outside of it that a person can put right: a port in use,
- * a data folder of another cluster. Its message says what was seen, what was expected, and the way out; whoever
- * shows it needs no stack trace.
+ * Thrown when a node cannot start for a reason that an operator can remove, such as a port in use or the data folder of another
+ * cluster. The message has the cause and the remedy, so show it without a stack trace.
  */
 export class StartRefused extends Error {
   override readonly name = 'StartRefused';

@@ -41,6 +41,7 @@ export interface Transport<Message> extends TransportPort<Message> {
   close(): Promise<void>;
 }
 
+/** The options of `openTransport`. */
 export interface TransportOptions<Message> {
   readonly cluster: string;
   readonly node: NodeId;
@@ -57,9 +58,9 @@ export interface TransportOptions<Message> {
   readonly isOpen?: boolean;
   /** Addresses of nodes whose ids are not known: for one that joins. */
   readonly seeds?: readonly Address[];
-  /** What peers are told to reach this node at; `listen` unless given. */
+  /** The address at which peers reach this node; `listen` unless given. */
   readonly advertised?: Address;
-  /** What peers are told where clients reach this node; asked whenever one is greeted. */
+  /** Gives the URL at which clients reach this node. It is sent in every handshake. */
   readonly clientUrl?: () => string;
   readonly codec: Codec<readonly Message[]>;
   /** Without it all messages to a peer keep their order, and wait for a large one before them. */
@@ -79,7 +80,7 @@ export interface TransportOptions<Message> {
   readonly onPendingPeer?: (peer: NodeId) => void;
   /** Larger frames are neither sent nor read. */
   readonly maxFrameBytes?: number;
-  /** What may wait for one slow peer; one frame may always wait. */
+  /** The bytes that may wait for one slow peer; one frame may always wait. */
   readonly maxQueuedBytes?: number;
   /** The first wait before a lost connection is tried again; it doubles from there. */
   readonly firstReconnectMs?: number;
@@ -113,7 +114,8 @@ const SETTLED_MS = 3_000;
 const NO_SERIES = -1;
 
 /**
- * Listens at once, so that a port in use is known early; peers are spoken to from `start` on.
+ * Opens the TCP connections between nodes. It listens at once, so that a port in use shows early, and connects to its peers at
+ * `start`.
  *
  * @throws StartRefused when the address cannot be listened on.
  */

@@ -3,7 +3,7 @@
 import fc, { type Arbitrary } from 'fast-check';
 import { FILE_DAMAGES, type Fault, type Target, SWAPPED_DISKS } from '../scenario/fault.js';
 
-/** The cluster that faults may strike. */
+/** The cluster into which faults are injected. */
 export interface Cluster {
   /** Two at least. */
   readonly nodes: number;
@@ -17,7 +17,7 @@ export interface Cluster {
 }
 
 /**
- * One fault of a kind, or of any kind.
+ * An arbitrary of one fault of a kind, or of any kind.
  *
  * @example fc.assert(fc.property(fault(cluster, 'Split'), ({ side }) => side.length < cluster.nodes))
  */
@@ -31,8 +31,8 @@ export function fault<T extends Fault['type'] = Fault['type']>(
 }
 
 /**
- * Faults of these kinds (all by default), in the order in which they strike. Disks are not destroyed, and
- * members not changed, unless the kinds say so.
+ * An arbitrary of faults of these kinds (all by default), in order of time. It destroys disks and changes members only if
+ * `kinds` says so.
  *
  * @example fc.assert(fc.property(faultSchedule(cluster, { maxLength: 5 }), (faults) => faults.length <= 5))
  */

@@ -2,7 +2,6 @@
 
 export { fault, faultSchedule } from './faults.js';
 export { networkConditions, workload } from './scenario.js';
-export { scenario, type Constraints } from '../store/arbitraries.js';
-export { storm } from '../store/arbitraries.js';
+export { scenario, storm, type Constraints } from '../store/arbitraries.js';
 export { entitySystem, type EntitySystemOptions } from '../store/entities/system.js';
 export * from './deprecated.js';

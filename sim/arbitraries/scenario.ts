@@ -4,7 +4,7 @@ import fc, { type Arbitrary } from 'fast-check';
 import type { Decisions, NetworkSettings, WorkloadSettings } from '../scenario/scenario.js';
 
 /**
- * A network that delays, loses, repeats and damages.
+ * An arbitrary of networks that delay, lose, repeat and damage messages.
  *
  * @example fc.assert(fc.property(networkConditions(), ({ minDelayUs, maxDelayUs }) => minDelayUs <= maxDelayUs))
  */
@@ -30,7 +30,7 @@ export function networkConditions(): Arbitrary<NetworkSettings> {
 }
 
 /**
- * A few clients with a few operations each.
+ * An arbitrary of small workloads: a few clients with a few operations each.
  *
  * @example fc.assert(fc.property(workload({ maxClients: 3 }), ({ clients }) => clients <= 3))
  */

@@ -7,7 +7,7 @@ import type { Scenario } from '../scenario/scenario.js';
 import { checkShape, describeProblem, type Shape } from '../scenario/shape.js';
 import { drawNodes } from './storm.js';
 
-/** Storms and the shrinker never go beyond these. */
+/** The faults that a system is built to survive. Storms and the shrinker never go beyond them. */
 export interface Assumptions {
   /** The most that a clock runs fast or slow, in percent. Default 1. */
   readonly clockDriftPercent?: number;

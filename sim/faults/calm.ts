@@ -1,5 +1,5 @@
 /**
- * The end of the storm: who is healed, and what ails the others for ever.
+ * The end of the storm: which nodes are healed, and which stay faulty.
  *
  * A protocol that claims to survive the failure of a minority must serve again when only a bare majority is well,
  * whatever state the rest is stuck in (the liveness mode of TigerBeetle's VOPR).

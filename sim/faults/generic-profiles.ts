@@ -1,4 +1,4 @@
-/** Kinds of storm that make sense for any system: which faults strike, and what the conditions are. */
+/** Kinds of storm that make sense for any system: which faults occur, and what the conditions are. */
 
 import type { Fault } from '../scenario/fault.js';
 import type { Scenario } from '../scenario/scenario.js';

@@ -1,7 +1,7 @@
 /**
  * Carries out the faults of a scenario in a world.
  *
- * Each fault is counted when it strikes ("Isolate struck") and where it is felt (see `felt.ts`).
+ * Each fault is counted when it is injected ("Isolate struck") and where it has an effect (see `world/fault-effects.ts`).
  */
 
 import { nodeId, type NodeId } from '../../core/machine/units.js';
@@ -61,7 +61,7 @@ export function scheduleLosses<S, M, Q, A, D>(world: World<S, M, Q, A, D>): void
   }
 }
 
-/** Carries out a fault now. One that cannot act on the system is counted as refused, and not as struck. */
+/** Carries out a fault now. One that cannot act on the system is counted as refused, and not as injected. */
 export function inject<S, M, Q, A, D>(
   world: World<S, M, Q, A, D>,
   fault: Fault,

@@ -55,7 +55,7 @@ export function drawMemberChanges(harbour: Harbour, calmAtMs: number): readonly 
 }
 
 /**
- * What befalls leaders while they carry a change out: it is over so soon that a storm which does not care when it strikes
+ * What befalls leaders while they carry a change out: it is over so soon that a storm which injects faults at random times
  * seldom meets it.
  */
 function drawTroubles(

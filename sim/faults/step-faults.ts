@@ -1,7 +1,7 @@
 /**
- * Faults that strike at a step of a node: those of the scenario that wait for one, and those that its step rules draw.
+ * Faults that are injected at a step of a node: those of the scenario that wait for one, and those that its step rules draw.
  *
- * A fault of the network strikes before the step's effects, so it meets what the step sends. All others strike after them.
+ * A fault of the network is injected before the step's effects, so it meets what the step sends. All others come after them.
  * A drawn fault is reported as one that waits for its step. With those in place of the rules, a scenario gives the same run.
  */
 
@@ -25,7 +25,7 @@ const US_PER_MS = 1_000;
 /**
  * Undefined for a scenario without such faults.
  *
- * @param strike carries out a fault now.
+ * @param inject carries out a fault now.
  * @param onDrawn hears every fault that a rule draws.
  */
 export function createStepFaults<S, M, Q, A, D>(

@@ -1,4 +1,4 @@
-/** Applies step rules: watches which kinds of step are rare and which node is busy, and draws the faults that strike at a step. */
+/** Applies step rules: watches which kinds of step are rare and which node is busy, and draws the faults for a step. */
 
 import type { Fault } from '../scenario/fault.js';
 import type { Scenario } from '../scenario/scenario.js';
@@ -7,7 +7,7 @@ import { drawBelow, drawChance, drawLogarithmic, drawOne, streamOf, type Stream 
 import { nodeOf, type World } from '../world/world.js';
 import { disrupt } from './disruption.js';
 
-/** Hears every step that has a kind, and gives the faults that strike at it. `rivalInUs` is as `races.ts` gives it. */
+/** Hears every step that has a kind, and gives the faults to inject at it. `rivalInUs` is as `races.ts` gives it. */
 export type StepInjector = (
   node: number,
   kinds: readonly string[],
@@ -35,11 +35,11 @@ interface Watched {
   /** The kinds of its steps in the millisecond `atMs`. */
   recent: (readonly string[])[];
   atMs: number;
-  /** The rule that strikes it after so many more steps. */
+  /** The rule that injects a fault at it after so many more steps. */
   due: { readonly by: Applied; steps: number; readonly mostMs: number } | undefined;
 }
 
-/** A rule strikes at most so often: a restart is itself a step. */
+/** A rule injects at most so many faults: a restart is itself a step. */
 const MAX_STRIKES = 40;
 /** For each node, so many of the latest steps decide which is the busiest. */
 const LATEST_STEPS = 6;
@@ -92,7 +92,7 @@ export function createStepInjector<S, M, Q, A, D>(
   };
 
   return (node, names, atMs, rivalInUs) => {
-    /** The longest fault with which a rule strikes this step; 0 when it does not. */
+    /** The longest fault that a rule injects at this step; 0 for none. */
     const faultsFor = (one: Applied, name: string, kind: Kind, salt: number): number => {
       const { aim, maxMs } = one.rule;
       if (atMs < one.rule.atMs || atMs >= one.rule.untilMs || one.strikes >= MAX_STRIKES) return 0;

@@ -14,8 +14,8 @@ import { disrupt } from './disruption.js';
 
 export const STORM_KINDS = {
   rounds: 'One partition, crash or pause after another, and otherwise a quiet network.',
-  'slow-network': 'Messages take a good part of a timeout, and faults strike at steps.',
-  steps: 'Faults strike right at steps of some kinds, such as the sending of a vote.',
+  'slow-network': 'Messages take a good part of a timeout, and faults come at steps.',
+  steps: 'Faults come right at steps of some kinds, such as the sending of a vote.',
 } as const;
 
 export type StormKind = keyof typeof STORM_KINDS;
@@ -214,7 +214,7 @@ function drawRounds(phase: Phase, nodes: number, paceMs: number): readonly Fault
   return faults;
 }
 
-/** One rule makes the system change its leader, one fault at a time. The others strike at the rare steps and the races that follow. */
+/** One rule makes the system change its leader, one fault at a time. The others inject faults at the rare steps and the races that follow. */
 function drawStepRules({ atMs, untilMs, stream }: Phase, paceMs: number): readonly TimedRule[] {
   const during = { atMs, untilMs, paceMs, maxLaterSteps: 0 } as const;
   const steady: TimedRule = {
@@ -231,7 +231,7 @@ function drawStepRules({ atMs, untilMs, stream }: Phase, paceMs: number): readon
     0,
     10,
   );
-  // Few kinds are struck often, or many seldom. More faults than this stop a system from getting anywhere.
+  // Few kinds get faults often, or many seldom. More faults than this stop a system from getting anywhere.
   const kindChance = drawOne(stream, [125_000, 500_000, 500_000], 0, 11);
   const atRareSteps: TimedRule = {
     ...during,

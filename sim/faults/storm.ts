@@ -2,7 +2,7 @@
  * Storms: conditions and faults drawn from a seed, for clusters of any kind of machine.
  *
  * Swarm testing (Groce et al., 2012): each seed leaves some kinds of fault out altogether and draws how often and how
- * long the others strike, and draws sizes and timeouts too, so that no constant becomes load-bearing. What destroys a
+ * long the others last, and draws sizes and timeouts too, so that no constant becomes load-bearing. What destroys a
  * disk for good is planned: never more than a minority of disks, unless the scenario says that it expects silence.
  */
 
@@ -11,7 +11,7 @@ import { FILE_DAMAGES, type Fault, type Target, SWAPPED_DISKS } from '../scenari
 import { drawMemberChanges, type MemberChange } from './member-plan.js';
 import { machinesOf, type Scenario } from '../scenario/scenario.js';
 
-/** What a storm must know of the cluster that it strikes. */
+/** The facts about a cluster that a storm needs. */
 export interface ClusterShape {
   readonly seed: number;
   readonly nodes: number;
@@ -38,7 +38,7 @@ export function sizesOf(seed: number): <T>(name: string, choices: readonly T[]) 
   return (name, choices) => drawOne(streamOf(seed, 'size', name), choices, 0);
 }
 
-/** The weather, disks and clocks of a seed. */
+/** The network, disks and clocks of a seed. */
 export function drawConditions({ seed, paceMs }: ClusterShape): Conditions {
   const pick = sizesOf(seed);
   return {
@@ -82,12 +82,12 @@ export function drawConditions({ seed, paceMs }: ClusterShape): Conditions {
 }
 
 /**
- * The kinds of fault that are drawn. A `Depose` is two that strike together: a leader that still hears old answers,
+ * The kinds of fault that are drawn. A `Depose` is two at once: a leader that still hears old answers,
  * but is heard no more, so that another is elected while it believes that it leads.
  */
 export type FaultKind = Exclude<Fault['type'], 'BitRot' | 'LoseDisk' | 'SwapDisk' | MemberChange> | 'Depose';
 
-/** Of a million seeds, so many leave the kind out: what brings protocols down most often strikes most often. */
+/** Of a million seeds, so many leave the kind out: the faults that break most protocols are the most frequent. */
 const LEFT_OUT: Readonly<Record<FaultKind, number>> = {
   Isolate: 400_000,
   Deafen: 400_000,
@@ -128,7 +128,7 @@ const DESTROYS = 60_000;
 const DESTROYS_TOO_MUCH = 200_000;
 
 /**
- * The faults of a seed until the calm, and what may be expected of a system that they strike.
+ * The faults of a seed until the calm, and what may be expected of a system under them.
  *
  * @param only these kinds, none of them left out, and no disk destroyed; all with their chances when absent.
  */
@@ -379,7 +379,7 @@ function drawFault(
   }
 }
 
-/** Leaders are where the interesting state is, so they are struck as often as all others together. */
+/** Leaders are where the interesting state is, so they get as many faults as all other nodes together. */
 function drawTarget(stream: Stream, strike: number, shape: ClusterShape): Target {
   const { groups } = shape;
   const nodes = machinesOf(shape);

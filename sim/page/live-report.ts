@@ -8,9 +8,9 @@ export interface LiveReport {
   /** The node's wall clock. */
   readonly atMs: number;
   readonly members: readonly LiveMember[];
-  /** Those of this node. Partition 0 holds the list of members. */
+  /** Those of this node. The meta partition holds the list of members. */
   readonly partitions: readonly LivePartition[];
-  /** Ranges, replicas and moves of the whole cluster. Empty until the leader of partition 0 has answered. */
+  /** Ranges, replicas and moves of the whole cluster. Empty until the leader of the meta partition has answered. */
   readonly placement?: readonly LiveTable[];
   /** Of recent requests of this node's own clients, the most frequent first. */
   readonly hotKeys: readonly HotKey[];

@@ -26,14 +26,14 @@ export function count(about: string, least = 0, most = MOST): Shape {
 
 const nodeNumber: Shape = count('A node of the scenario, by number from 1.', 1);
 
-const atMs = milliseconds('When it strikes, in milliseconds of virtual time.');
+const atMs = milliseconds('When it begins, in milliseconds of virtual time.');
 const untilMs = milliseconds('When it ends, later than it begins.', 1);
 const downMs = milliseconds('How long the node stays down.');
 const stopAfterMs = milliseconds('How long its machine goes on after that.');
 const nodesOf = (about: string): Shape => ({ type: 'list', about, of: nodeNumber });
 const target: Shape = {
   type: 'either',
-  about: 'Whom it strikes: {"node": 2}, or {"leaderOf": 1} for whoever leads group 1 at that moment.',
+  about: 'Its target: {"node": 2}, or {"leaderOf": 1} for whoever leads group 1 at that moment.',
   of: { node: nodeNumber, leaderOf: count('A group, by number from 1.', 1) },
 };
 const side: Shape = {
@@ -49,13 +49,13 @@ const stepRule: Shape = {
   fields: {
     disruptions: {
       type: 'list',
-      about: 'Each strike draws one of these.',
+      about: 'Each injected fault is one of these.',
       least: 1,
       of: { type: 'choice', about: 'What happens around the node that took the step.', of: DISRUPTIONS },
     },
-    aim: { type: 'choice', about: 'Which steps are struck.', of: AIMS },
+    aim: { type: 'choice', about: 'Which steps get faults.', of: AIMS },
     kindChance: perMillion('The kinds of step for which the rule is on.'),
-    strikeChance: perMillion('The steps that are struck, of those that the rule aims at.'),
+    strikeChance: perMillion('The steps that get a fault, of those that the rule aims at.'),
     maxLaterSteps: count('The fault comes up to so many steps of the node later.', 0, 1_000),
     paceMs: milliseconds('The time by which a kind of step counts as rare or frequent.', 1),
     minMs: milliseconds('The shortest fault.', 1),

@@ -1,10 +1,10 @@
 /**
- * What can go wrong, as data. Each fault says when it begins, how long it lasts and whom it strikes.
+ * What can go wrong, as data. Each fault says when it begins, how long it lasts and which nodes it affects.
  */
 
 import type { StepRule } from './step-rule.js';
 
-/** Whom a fault strikes: a node by number, or whoever leads a group at that moment (if anybody does). */
+/** The target of a fault: a node by number, or whoever leads a group at that moment (if anybody does). */
 export type Target = { readonly node: number } | { readonly leaderOf: number };
 
 interface Window {
@@ -17,6 +17,7 @@ interface TimedFault extends Window {
   readonly target: Target;
 }
 
+/** One fault of a scenario: of the network, a disk, a clock or a process, or a change of members. */
 export type Fault = (NetworkFault | DiskFault | ClockFault | ProcessFault | ClusterFault | MemberFault) & {
   /** The fault waits for this step from `atMs` on. It then lasts as long as it would have, but not into the calm. */
   readonly atStep?: StepTrigger;

@@ -10,7 +10,10 @@ import type { Intervention } from './intervention.js';
 
 export type { Fault, Target } from './fault.js';
 
-/** `Settings` are what the machines and their clients are told; the system that is tried defines them. */
+/**
+ * All that decides one run: the seed, the cluster, the workload and the faults. It is plain JSON. The system defines
+ * `Settings`.
+ */
 export interface Scenario<Settings = unknown> {
   /** Which system is tried, by name; `key-value` is ours. */
   readonly system: string;
@@ -163,7 +166,7 @@ export interface PlannedOperation {
 
 /**
  * Rare points that machines name in their own code (`Turn.bend`). Two-level chances: for each run a point is on or
- * off, and one that is on is bent at its own rate.
+ * off, and one that is on is taken at its own rate.
  */
 export interface BuggifySettings {
   readonly onChance: number;
@@ -175,7 +178,7 @@ export interface BuggifySettings {
 /** The end of the storm: no new fault begins, and those who are healed are healed for good. */
 export interface CalmSettings {
   readonly atMs: number;
-  /** `quorum`: a drawn bare majority is healed, and what ails the others lasts for ever. */
+  /** `quorum`: a drawn bare majority is healed, and the other nodes stay faulty. */
   readonly heal: 'all' | 'quorum';
   /** From then on everything must be answered, and the healed nodes level, within this time. */
   readonly limitMs: number;

@@ -66,7 +66,7 @@ export function scenarioJsonSchema(systems: Systems): Readonly<Record<string, un
   const shapes = Object.entries(systems).map(([name, rules]) => toJsonSchema(scenarioShape(rules, name)));
   return {
     $schema: 'https://json-schema.org/draft/2020-12/schema',
-    title: 'A scenario of the tank',
+    title: 'A scenario of the simulator',
     ...(shapes.length === 1 ? shapes[0] : { oneOf: shapes }),
   };
 }
@@ -203,9 +203,9 @@ function scenarioShape(rules: SystemRules | undefined, name?: string): RecordSha
         },
         ['untilCalm', 'operations', 'seed', 'finalRequests'],
       ),
-      bends: record('Rare points of the code that are bent.', {
-        onChance: perMillion('How likely a point is bent at all in this run.'),
-        fireChance: perMillion('How often one is bent that is.'),
+      bends: record('Buggify: points of the code where an unusual behaviour is forced.', {
+        onChance: perMillion('How likely a point is on in this run.'),
+        fireChance: perMillion('How often a point that is on is taken.'),
         off: { type: 'list', about: 'Points that stay straight.', of: { type: 'text', about: 'A point.' } },
       }),
       faults: { type: 'list', about: 'What goes wrong, and when.', of: faultShape },
@@ -334,12 +334,12 @@ function checkFault(
       'atMs',
       fault.atMs,
       `before the calm at ${calm.atMs}`,
-      'Let it strike earlier, or move calm.atMs.',
+      'Let it begin earlier, or move calm.atMs.',
     );
   }
   if ('untilMs' in fault) {
     if (fault.untilMs <= fault.atMs) {
-      refuse('untilMs', fault.untilMs, `later than atMs (${fault.atMs})`, 'A fault must last to be felt.');
+      refuse('untilMs', fault.untilMs, `later than atMs (${fault.atMs})`, 'A fault must last to have an effect.');
     }
     if (fault.untilMs > calm.atMs) {
       const expected = `at most ${calm.atMs}, when the calm begins`;

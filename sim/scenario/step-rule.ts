@@ -3,19 +3,19 @@
 export const AIMS = ['rare steps', 'races', 'unsynced writes', 'any node', 'the busiest node'] as const;
 
 export interface StepRule {
-  /** Each strike draws one of these. */
+  /** Each injected fault is one of these. */
   readonly disruptions: readonly Disruption[];
   /**
-   * - `rare steps`: steps of a kind that a node takes at most once in a pace are struck, and others seldom.
+   * - `rare steps`: steps of a kind that a node takes at most once in a pace get faults, and others seldom.
    * - `races`: the same for steps that answer one node while a rival message is on its way. The fault ends before that arrives.
    * - `unsynced writes`: steps that send or answer while a write is not durable yet, each kind about once in a pace.
-   * - `any node`: each kind is struck about once in a pace, but only while no drawn fault lasts.
+   * - `any node`: each kind gets a fault about once in a pace, but only while no drawn fault lasts.
    * - `the busiest node`: the same for the node that took the most steps lately. Mostly that is the leader.
    */
   readonly aim: (typeof AIMS)[number];
   /** Of a million kinds of step, the rule is on for so many. The seed decides which. */
   readonly kindChance: number;
-  /** Of a million steps that the rule aims at, so many are struck. */
+  /** Of a million steps that the rule aims at, so many get a fault. */
   readonly strikeChance: number;
   /** The fault comes up to so many steps of the node later. */
   readonly maxLaterSteps: number;

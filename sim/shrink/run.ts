@@ -9,7 +9,7 @@ import { sizeOf } from './size.js';
 import type { Found } from './steps.js';
 
 /**
- * Makes a failing scenario of a system small, by running it.
+ * Shrinks a failing scenario: it removes faults and operations for as long as the run still fails.
  *
  * @returns undefined when the scenario does not fail.
  */

@@ -21,7 +21,7 @@ const MAX_FAULTS = 8;
 /** Nothing fails much earlier than this: a cluster must come up first. */
 const MIN_END_MS = 2_000;
 
-/** The same storm, but half as long: under some seed it may strike earlier. A failure that comes early shrinks well. */
+/** The same storm, but half as long: under some seed it may fail earlier. A failure that comes early shrinks well. */
 export function earlierSeeds<S>(): Pass<S> {
   return {
     name: 'an earlier failure',

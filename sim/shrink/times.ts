@@ -43,7 +43,7 @@ export function cutEnd<S>(slackMs = SLACK_MS): Pass<S> {
   };
 }
 
-/** The calm begins at `atMs`, and what would strike later never does. */
+/** The calm begins at `atMs`, and later faults are dropped. */
 export function endAt<S>(scenario: Scenario<S>, atMs: number): Scenario<S> {
   const calmMs = Math.min(atMs, scenario.calm.atMs);
   const faults = scenario.faults

@@ -58,7 +58,7 @@ const OURS: Shrinkable<KeyValueSettings> = {
   smaller: smallerKeyValue,
 };
 
-/** What is fixed beforehand; everything else is drawn. */
+/** The fixed parts of a `scenario`. All other parts are drawn. */
 export interface Constraints {
   readonly nodes?: number;
   readonly partitions?: number;

@@ -30,7 +30,7 @@ export interface Replay {
   readonly parted: Parting | undefined;
 }
 
-/** Replays a trace of our nodes up to and including line `to` (all of it when absent). */
+/** Replays a trace of the store up to and including line `to`, by default to its end. The result says where the replay differs. */
 export function replayTrace(trace: Trace<Scenario>, to = Number.MAX_SAFE_INTEGER): Replay {
   const states = new Map<number, NodeState>();
   const { replayed, parted } = walkTrace(nodeSubject, trace, to, ({ line, after }) => {

@@ -18,7 +18,11 @@ import { redactedSubject } from './trace/redacted-subject.js';
 import { REDACTED, type Outline, type RedactedOutcome } from './trace/redaction.js';
 import { hashNodeStep } from './trace/step-hash.js';
 
-/** Replays the recording, which takes about the CPU time that the machines took. @throws Error with the file, the cause and the remedy. */
+/**
+ * Replays the files of a recording, and gives them as one trace. That takes about the CPU time that the machines took.
+ *
+ * @throws Error with the file, the cause and the remedy.
+ */
 export function openRecording(
   files: readonly RecordingFile[],
   options: RecordingOptions = {},

@@ -13,7 +13,7 @@ import { hashContents } from './contents-hash.js';
 
 export type NodeWorld = World<NodeState, NodeMessage, NodeRequest, NodeAnswer, Stored>;
 
-/** Every replica has applied everything there is, and follows a leader that is there, awake or asleep. */
+/** Every replica has applied everything there is, and follows a leader that is there, quiescent or not. */
 export function isSettled(nodes: NodeWorld['nodes'], healed: readonly NodeId[], partitions: number): boolean {
   for (let group = 1; group <= partitions; group += 1) {
     let applied: number | undefined;

@@ -30,7 +30,7 @@ const tuning = Object.fromEntries(TUNABLE_NAMES.map((name) => [name, shapeOf(nam
 
 const node: Readonly<Record<keyof NodeSettings, Shape>> = {
   ...tuning,
-  meta: { type: 'truth', about: 'Whether the cluster keeps its roster, in a group 0.' },
+  meta: { type: 'truth', about: 'Whether the cluster keeps its roster, in a meta partition.' },
   checksIdentity: {
     type: 'truth',
     about:

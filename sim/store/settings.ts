@@ -26,7 +26,7 @@ export interface KeyValueSettings {
   readonly erases?: boolean;
   /** An operator changes ranges and replicas; absent for none. */
   readonly ranges?: RangeSettings;
-  /** Rounds of churn over months replace the clients and their checks (`months/trial.ts`); absent for an ordinary run. */
+  /** Rounds of churn over months replace the clients and their checks (`months/run-hooks.ts`); absent for an ordinary run. */
   readonly months?: boolean;
   /** Absent for one thread on every node. */
   readonly threads?: ThreadSettings;
@@ -63,7 +63,7 @@ export type SessionKind = Exclude<TransactionKind, 'scripts'>;
 
 /** Those that a mix is of. */
 export const SERVICE_KINDS = ['locks', 'sequences', 'timed keys'] as const;
-/** Of `held pasts` clients hold the past of a few keys, and read it; only where the cluster has a group 0. */
+/** Of `held pasts` clients hold the past of a few keys, and read it; only where the cluster has a meta partition. */
 export const ALL_SERVICE_KINDS = [
   ...SERVICE_KINDS,
   'held pasts',

@@ -45,7 +45,7 @@ export function smallerKeyValue(scenario: KeyValueScenario): readonly KeyValueSc
   ];
 }
 
-/** No strikes, no automatic moves, and one command or strike fewer. */
+/** No faults at steps, no automatic moves, and one command or fault fewer. */
 function plainerRanges({ ranges, node }: KeyValueSettings): readonly Partial<KeyValueSettings>[] {
   if (ranges === undefined) return [];
   const { commands, strikes } = ranges;
@@ -77,7 +77,7 @@ function plainerTransactions({
   ];
 }
 
-/** One group, which every fault that struck a leader now strikes the leader of. */
+/** One group. Every fault that aimed at a leader now aims at its leader. */
 function onePartition(scenario: KeyValueScenario): KeyValueScenario {
   const faults = scenario.faults.map((fault) =>
     'target' in fault && 'leaderOf' in fault.target ? { ...fault, target: { leaderOf: 1 } } : fault,

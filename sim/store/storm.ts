@@ -76,7 +76,7 @@ function stormOver(seed: number, nodes: number, spares = 0): KeyValueScenario {
   const heartbeatIntervalMs = pick('heartbeat', [40, 60, 100, 150]);
   const electionTimeoutMs = heartbeatIntervalMs * pick('election', [3, 4, 6, 10]);
   const clients = pick('clients', [4, 6, 8, 14, 24]);
-  // Nodes that check who they are need a group 0, and take their time to come back.
+  // Nodes that check who they are need a meta partition, and take their time to come back.
   const checksIdentity = pick('identity', [false, false, false, false, true]);
   const shape = {
     seed,

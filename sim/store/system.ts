@@ -1,5 +1,5 @@
 /**
- * Our own system under the tank: the nodes of `core/node`, their clients, and everything that must hold of them.
+ * The store as a system for the simulator: the nodes of `core/node`, their clients, and everything that must hold of them.
  */
 
 import { isStateKey } from '../../core/actors/background-writer/journal.js';
@@ -89,7 +89,7 @@ const NO_OBSERVER: NodeObserver = { started: ignore, stepped: ignore, synced: ig
 /** A leader refuses to read at a time that is so far ahead of its clock. */
 const MAX_AHEAD_MS = 10_000;
 
-/** Runs a scenario of our own system. */
+/** Runs one scenario of the store. */
 export function run(scenario: KeyValueScenario, options: KeyValueRunOptions = {}): Report {
   const { observer, machineOf } = options;
   return runSystem(keyValueSystem(machineOf), scenario, observer === undefined ? {} : { observer });
@@ -133,6 +133,7 @@ function foundersOf(nodes: number): readonly NodeId[] {
   return Array.from({ length: nodes }, (_, i) => nodeId(i + 1));
 }
 
+/** Makes the store as a system. `makeMachine` replaces `createNode`, for instance to test a changed node. */
 export function keyValueSystem(
   makeMachine: (options: NodeOptions) => NodeMachine = createNode,
 ): KeyValueSystem {

@@ -1,4 +1,4 @@
-/** What a story needs and a trace does not hold: when the faults really struck, who was healed, and when a final property last held. */
+/** What a story needs and a trace does not hold: when the faults were really injected, who was healed, and when a final property last held. */
 
 import type { Fault, Scenario } from '../scenario/scenario.js';
 import { runSystem } from '../system/run.js';

@@ -2,7 +2,7 @@
 
 import type { Fault, StepTrigger } from '../scenario/fault.js';
 
-/** A fault in one sentence: whom it strikes, how, for how long, and the step that it waits for. */
+/** A fault in one sentence: which nodes it affects, how, for how long, and the step that it waits for. */
 export function describeFault(fault: Fault): string {
   return tellFault(fault);
 }

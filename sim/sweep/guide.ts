@@ -9,7 +9,7 @@
  * as many runs as otherwise.
  *
  * Most of what a storm reaches hangs on its settings, which neighbours share. So where a system has storms of several
- * flavours, a third of the scenarios are of those, each as often as it has been worth it: a bandit with an arm for each,
+ * focused profiles, a third of the scenarios are of those, each as often as it has been worth it: a bandit with an arm for each,
  * that pays for every rare thing that is reached.
  */
 
@@ -30,7 +30,7 @@ export interface Guide<Settings> {
 const WARM_UP = 32;
 /** Of a million scenarios after them, so many are fresh storms. */
 const FRESH = 350_000;
-/** Where there are flavours, so many are of those, and of the others so many are fresh storms: a third each. */
+/** Where there are focused profiles, so many are of those, and of the others so many are fresh storms: a third each. */
 const FOCUSED_SHARE = 333_333;
 const FRESH_OF_THE_OTHERS = 500_000;
 /** What fewer than one of so many runs reached is rare. */
@@ -52,7 +52,7 @@ interface Feature<Settings> {
   readonly bearers: Scenario<Settings>[];
 }
 
-/** Storms of one flavour, and what came of them. */
+/** The runs of one profile, and their results. */
 interface Arm<Settings> {
   readonly storm: (seed: number) => Scenario<Settings>;
   runs: number;
@@ -227,7 +227,7 @@ function skewsClocks({ type }: Fault): boolean {
 }
 
 /**
- * The faults of another scenario that may strike in this one: they find the nodes and groups that they name, are over
+ * The faults of another scenario that fit into this one: they find the nodes and groups that they name, are over
  * before the calm, and destroy nothing, so that the schedule does not come to ask the impossible.
  */
 function strangers(from: Scenario, to: Scenario): readonly Fault[] {
@@ -243,7 +243,7 @@ function endOf(fault: Fault): number {
   return 'untilMs' in fault ? fault.untilMs : fault.atMs + 1;
 }
 
-/** The group whose leader a fault strikes; 0 for one that strikes nobody for leading. */
+/** The group whose leader a fault aims at; 0 if it aims at no leader. */
 function ledGroup(fault: Fault): number {
   if (fault.type === 'Transfer') return fault.group;
   return 'target' in fault && 'leaderOf' in fault.target ? fault.target.leaderOf : 0;

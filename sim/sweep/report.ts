@@ -36,7 +36,7 @@ export interface SweepReport {
   readonly rechecked: number;
   /** Valid seeds in which the faults left no client an answer; absent in reports of older versions. */
   readonly vacuous?: number;
-  /** In how many seeds each effect of the storm was felt, and each landmark reached. */
+  /** In how many seeds each fault had an effect, and each coverage point was reached. */
   readonly felt: Readonly<Record<string, number>>;
   readonly reached: Readonly<Record<string, number>>;
   /** By the name of each check: in how many seeds it had something to look at. Absent in reports of older versions. */
@@ -103,7 +103,7 @@ export function beginSweep(plan: SweepPlan): SweepReport {
   };
 }
 
-/** The property that is broken when two runs of one scenario differ: some of the system is hidden from the tank. */
+/** The property that is broken when two runs of one scenario differ: some of the system is hidden from the simulator. */
 export const SAME_TWICE = 'the same run twice';
 
 /** What came of one seed. */

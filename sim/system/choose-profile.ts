@@ -10,7 +10,7 @@ export function chooseProfile<Settings, S, M, Q, A, D>(
 ): System<Settings, S, M, Q, A, D> {
   const { profiles = [] } = system;
   const chosen = profiles.find((profile) => profile.name === name);
-  // A guide chooses among other flavours only where none was asked for.
+  // A guide chooses among other profiles only where none was asked for.
   if (chosen !== undefined) return { ...system, storm: (seed) => chosen.storm(seed), flavours: [] };
   const names = profiles.map((profile) => profile.name);
   const known = names.length === 0 ? 'It has none.' : suggest(name, names);

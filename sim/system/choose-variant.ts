@@ -5,7 +5,7 @@ import { suggest } from '../scenario/shape.js';
 import type { System } from './system.js';
 
 /**
- * The same system, whose scenarios name this variant.
+ * Gives the same system with scenarios that name this variant.
  *
  * @throws Error that names the variants of the system, when there is none of this name.
  */

@@ -28,12 +28,15 @@ import { createAnswerProbe } from './who-answers.js';
 
 export type { ClientsOf };
 
-/** `Input` is the type of the operations in a history: the requests, or the operations of a ready workload. */
+/**
+ * The argument of `defineSystem`. `Input` is the type of the operations in a history: the requests, or the operations of a
+ * ready workload.
+ */
 export interface Definition<Settings, State, Message, Request, Answer, Stored, Input = Request> {
   readonly name: string;
   /** How many nodes a scenario has: one of these, also after shrinking. */
   readonly nodes: readonly number[];
-  /** What machines and clients are told, drawn for a seed: `below(name, n)` gives a whole number from [0, n). */
+  /** Draws the settings of machines and clients for a seed: `below(name, n)` gives a whole number from [0, n). */
   readonly settings: (below: (name: string, n: number) => number) => Settings;
   /** The settings under `wavetank serve`; by default what `settings` gives when every draw is 0. */
   readonly production?: Settings;
@@ -42,19 +45,19 @@ export interface Definition<Settings, State, Message, Request, Answer, Stored, I
   readonly laterVersions?: readonly MachineMaker<Settings, State, Message, Request, Answer, Stored>[];
   /** Other forms of the system by name, such as known bugs. `machine` is told which one runs. */
   readonly variants?: Readonly<Record<string, Variant>>;
-  /** What the system needs of clocks, disks and links. */
+  /** The assumptions of the system about clocks, disks and links. */
   readonly assumes?: Assumptions;
   /** Made with the given `always`, `sometimes`, `eventually` and `atEnd`, which know the types of this system. */
   readonly properties: (
     make: PropertyMakers<State, Stored, Input, Answer>,
   ) => readonly Property<State, Stored>[];
-  /** In what time the system reacts, in milliseconds, as its longest timeout: faults last about so long. */
+  /** The reaction time of the system in milliseconds, such as its longest timeout. Faults last about so long. */
   paceMs(settings: Settings): number;
-  /** What clients do; absent when nobody asks anything. */
+  /** The simulated clients; absent for none. */
   readonly clients?: ClientsOf<Settings, Request, Answer>;
   /** Instead of `clients`: a ready workload with its checker, one of `workloads`. */
   readonly workload?: Workload<NoInfer<Settings>, Request, Answer, Input>;
-  /** Whether a node leads group 1, for faults that strike leaders; absent where nobody leads. */
+  /** Whether a node leads group 1, for faults that aim at leaders; absent where nobody leads. */
   leads?(state: State): boolean;
   readonly parcels?: MessageInfo;
   /**
@@ -63,7 +66,7 @@ export interface Definition<Settings, State, Message, Request, Answer, Stored, I
    */
   readonly messageCodec?: Codec<readonly Message[]>;
   readonly storedCodec?: Codec<Stored>;
-  /** How traces, diagrams and the debugger tell messages and states; what is left out is told as the value itself. */
+  /** The words of traces, diagrams and the debugger for messages and states. By default they show the value itself. */
   readonly describe?: Description<State, Message, Request, Answer>;
 }
 

@@ -114,7 +114,7 @@ function watchMachine<S, M, Q, A, D>(
   };
 }
 
-/** The same turn, in which asking again whether to bend changes nothing. */
+/** The same turn, in which asking again whether to buggify changes nothing. */
 function bendsOnce<Event>(turn: Turn<Event>): Turn<Event> {
   const { bend } = turn;
   if (bend === undefined) return turn;

@@ -12,7 +12,7 @@ import type { Cluster, Member, Predicate, Property } from './property.js';
 import type { RunHooks, System } from './system.js';
 import { progressAfter, progressAtStart, type WriteProgress } from './write-progress.js';
 
-/** Must hold after every step of every node. */
+/** Makes an invariant: a property that must hold after every step of every node. */
 export function always<State, Stored>(
   name: string,
   holds: Predicate<State, Stored>,
@@ -20,7 +20,7 @@ export function always<State, Stored>(
   return { type: 'always', name, holds };
 }
 
-/** Must be reached by some run of a sweep: a test that never gets there has tested nothing of it. */
+/** Makes a coverage goal: some run of a sweep must reach it, or the sweep is not `valid`. */
 export function sometimes<State, Stored>(
   name: string,
   holds: Predicate<State, Stored>,
@@ -28,7 +28,7 @@ export function sometimes<State, Stored>(
   return { type: 'sometimes', name, holds };
 }
 
-/** Must hold at the end, within the time that the scenario's calm allows. */
+/** Makes a liveness property: it must hold at the end of a run, within the time that the calm allows. */
 export function eventually<State, Stored>(
   name: string,
   holds: Predicate<State, Stored>,
@@ -37,8 +37,8 @@ export function eventually<State, Stored>(
 }
 
 /**
- * Must hold of the final states and the history of the clients, such as "no acknowledged write is lost". As for `eventually`, the nodes
- * have the time of the calm to get there. The failure has the name of the property.
+ * Makes a property of the final states and the history of the clients, such as "no acknowledged write is lost". The nodes have
+ * the time of the calm to get there. A failure has the name of the property.
  */
 export function atEnd<State, Stored, Input, Answer>(
   name: string,
@@ -59,7 +59,7 @@ export interface PropertyMakers<State, Stored, Input, Answer> extends Makers<Sta
   readonly atEnd: typeof atEnd<State, Stored, Input, Answer>;
 }
 
-/** The same system, with more that must hold of it. */
+/** Gives the same system with more properties. */
 export function withProperties<Settings, State, Message, Request, Answer, Stored>(
   system: System<Settings, State, Message, Request, Answer, Stored>,
   properties: readonly Property<State, Stored>[],

@@ -4,7 +4,7 @@ import type { StoredRecord } from '../../core/machine/machine.js';
 import type { NodeId } from '../../core/machine/units.js';
 import type { WriteProgress } from './write-progress.js';
 
-/** What a property may look at. */
+/** The nodes of a simulated cluster, as a property sees them. */
 export interface Cluster<State, Stored> {
   readonly nowMs: number;
   /** The nodes that run, in ascending order. */
@@ -15,10 +15,11 @@ export interface Cluster<State, Stored> {
   readonly healed: readonly NodeId[];
 }
 
+/** One running node, as a property sees it. */
 export interface Member<State, Stored> {
   readonly id: NodeId;
   readonly state: State;
-  /** What a crash now would leave, in ascending order of keys. */
+  /** The records that a crash now would leave, in ascending order of keys. */
   stored(): readonly StoredRecord<Stored>[];
   /** How far its writes have come. Only for an `always` or `sometimes` in a simulated run. */
   readonly writes?: WriteProgress | undefined;
@@ -27,6 +28,7 @@ export interface Member<State, Stored> {
 /** True when it holds. A text says what is wrong. */
 export type Predicate<State, Stored> = (cluster: Cluster<State, Stored>) => boolean | string;
 
+/** A named condition on a cluster. Make one with `always`, `sometimes`, `eventually` or `atEnd`. */
 export interface Property<State, Stored> {
   readonly type: 'always' | 'sometimes' | 'eventually';
   readonly name: string;

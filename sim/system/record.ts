@@ -8,7 +8,7 @@ import { runSystem, type Report } from './run.js';
 import type { System } from './system.js';
 
 /**
- * Slower than `runSystem`, with the same report.
+ * Runs a scenario as `runSystem` does, and also gives the lines of its trace. It is slower.
  *
  * @throws Error where a request is no data, such as a function: a trace cannot hold it.
  */

@@ -28,6 +28,7 @@ import {
 import { createStepCoverage } from './step-coverage.js';
 import type { System, RunHooks, Verdict } from './system.js';
 
+/** The result of one simulated run. */
 export interface Report {
   readonly verdict: Verdict;
   readonly seed: number;
@@ -37,13 +38,13 @@ export interface Report {
   readonly operations: number;
   readonly answered: number;
   readonly virtualMs: number;
-  /** Of everything that happened and the final states of all nodes. */
+  /** A hash of all events and of the final states of all nodes. */
   readonly hash: string;
-  /** What broke; undefined unless the verdict is `invalid`. */
+  /** The property that broke; undefined unless the verdict is `invalid`. */
   readonly failure: Failure | undefined;
   /** Why the verdict is `unknown`, or why a stall is no failure; undefined for neither. */
   readonly excuse: string | undefined;
-  /** What the storm did: how often each fault struck, and where it was felt. */
+  /** How often each fault was injected, and how often it had an effect. */
   readonly felt: Readonly<Record<string, number>>;
   /** Rules, states and combinations that were reached, and how often. */
   readonly reached: Readonly<Record<string, number>>;
@@ -51,18 +52,19 @@ export interface Report {
   readonly checked?: Readonly<Record<string, boolean>>;
 }
 
+/** Callbacks that follow a simulated run. */
 export interface RunOptions<State, Message, Request, Answer, Stored> {
   /** Sees everything that happens, before the rules do. */
   readonly observer?: (nowUs: () => number) => Observer<State, Message, Request, Answer, Stored>;
-  /** Hears what became of every message, as a decision that would make it so again. */
+  /** Called with the fate of every message, as a decision that would repeat it. */
   readonly onFate?: (fate: Decision) => void;
-  /** Hears every fault that a step rule draws. */
+  /** Called with every fault that a step rule draws. */
   readonly onStepFault?: (fault: Fault) => void;
-  /** Hears every operation that a client begins, and whether it is one of the final requests. */
+  /** Called with every operation that a client begins, and whether it is one of the final requests. */
   readonly onOperation?: (operation: PlannedOperation, isFinal: boolean) => void;
   /** From this moment on, the network, disks and nodes make other random choices. */
   readonly branch?: Branch;
-  /** Hears the answers that reach the clients of interventions. */
+  /** Called with the answers that reach the clients of interventions. */
   readonly onAnswer?: (ask: ManualRequest, answer: Answer) => void;
 }
 
@@ -71,7 +73,7 @@ const US_PER_MS = 1_000;
 /** How the excuse of a run begins in which clients asked and none got an answer. */
 export const VACUOUS = 'vacuous';
 
-/** Runs a scenario of any system. */
+/** Runs one scenario of a system, and reports whether all properties held. The same scenario always gives the same report. */
 export function runSystem<Settings, State, Message, Request, Answer, Stored>(
   system: System<Settings, State, Message, Request, Answer, Stored>,
   scenario: Scenario<Settings>,

@@ -1,5 +1,5 @@
 /**
- * A system: everything that the tank must know of what it tries. Ours is `key-value/system.ts`; `define.ts` makes one
+ * A system: all that the simulator knows of what it tests. The store's is `store/system.ts`; `define.ts` makes one
  * from a machine and a few lines.
  */
 
@@ -20,12 +20,13 @@ import type { Property } from './property.js';
 /** `unknown` when a checker ran out of its budget: not a pass. */
 export type Verdict = 'valid' | 'invalid' | 'unknown';
 
+/** All that the simulator knows of a system under test. `defineSystem` makes one. */
 export interface System<Settings, State, Message, Request, Answer, Stored> {
-  /** What a scenario calls it. */
+  /** The name by which scenarios refer to it. */
   readonly name: string;
   /** The default scenario of a seed. */
   storm(seed: number): Scenario<Settings>;
-  /** Storms of other flavours, among which a guided sweep chooses besides; absent for none. */
+  /** Further kinds of scenario, among which a guided sweep chooses too; absent for none. */
   readonly flavours?: readonly ((seed: number) => Scenario<Settings>)[];
   /** Kinds of storm that can be asked for by name; none when absent. */
   readonly profiles?: readonly Profile<Settings>[];
@@ -43,11 +44,11 @@ export interface System<Settings, State, Message, Request, Answer, Stored> {
   readonly paceMs?: (settings: Settings) => number;
   /** The type of a message. With it, every run counts the kinds of its steps as reached; `parcels` serves for faults at steps too. */
   readonly messageType?: (message: unknown) => string;
-  /** What the clients of a user's system do, and their judge. */
+  /** The operations of the clients of a user's system, and their checker. */
   readonly workload?: Workload<Settings, Request, Answer>;
-  /** What its scenarios may say; by default anything may stand in their settings. */
+  /** The rules for its scenarios; by default any settings are accepted. */
   readonly rules?: SystemRules;
-  /** What some run of a long enough sweep must reach, as named to `Desk.reach`. */
+  /** The goals that some run of a long enough sweep must reach, as named to `RunContext.reach`. */
   readonly sometimes: readonly string[];
   /** How the machines of a scenario are built; versions count from 0, the one that all nodes begin with. */
   machineOf(scenario: Scenario<Settings>): MachineOf<State, Message, Request, Answer, Stored>;
@@ -55,21 +56,21 @@ export interface System<Settings, State, Message, Request, Answer, Stored> {
   readonly parcels?: MessageInfo;
   /** Whether a record lies in the state store, and not in the log; only cold ones when absent. */
   readonly isState?: (key: string) => boolean;
-  /** Whether a node leads a group, for faults that strike leaders. */
+  /** Whether a node leads a group, for faults that aim at leaders. */
   leads(state: State, group: number): boolean;
   /** Scenarios with plainer settings, the most promising first, for shrinking a failure. */
   readonly smaller?: (scenario: Scenario<Settings>) => Iterable<Scenario<Settings>>;
-  /** Runs a whole run inside of whatever must be in place meanwhile; absent for nothing. */
+  /** Wraps a whole run, for instance to set up guards and remove them afterwards. */
   readonly surround?: <Result>(run: () => Result) => Result;
-  /** What must hold, as single conditions on the cluster: `explore` checks them in every state. */
+  /** The properties, as single conditions on the cluster: `explore` checks them in every state. */
   readonly properties?: readonly Property<State, Stored>[];
-  /** What a client asks as its `number`th operation, for `explore`; absent when nobody asks anything. */
+  /** The request of a client's `number`th operation, for `explore`; absent without clients. */
   readonly ask?: (scenario: Scenario<Settings>, client: number, number: number) => Request;
-  /** How traces hold and tell what its machines do; by default as `plainSubject` does for any machine. */
+  /** How traces store and describe its messages and states; by default as plain data. */
   readonly subject?: SystemSubject;
   /** A simpler system that `explore` takes instead, where this one has too many states. */
   readonly abstraction?: AnySystem;
-  /** What `wavetank serve` runs: our node with these entities, or a machine of the user. */
+  /** `wavetank serve` runs the store's node with these entities, or the machine of `deployment`. */
   readonly entities?: readonly AnyEntity[];
   readonly deployment?: Deployment<State, Message, Request, Answer, Stored>;
   /** Checks and clients of one run. */
@@ -98,7 +99,7 @@ export interface Variant {
   readonly about: string;
 }
 
-/** A kind of storm. */
+/** A named kind of scenario, for `wavetank sim --profile`. */
 export interface Profile<Settings> {
   readonly name: string;
   /** What it is, in a sentence. */
@@ -106,37 +107,37 @@ export interface Profile<Settings> {
   storm(seed: number): Scenario<Settings>;
 }
 
-/** What the checks of a run may use. */
+/** The clock and the coverage counter that the checks of a run may use. */
 export interface RunContext {
   nowUs(): number;
   /** Notes that a rule, a state or a combination was reached; also under which faults. */
   reach(feature: string): void;
 }
 
-/** One run of a system, as the tank drives it. */
+/** The clients and checks of one run. `System.begin` makes them, and the simulator calls them. */
 export interface RunHooks<State, Message, Request, Answer, Stored> {
   readonly observer: Observer<State, Message, Request, Answer, Stored>;
   /** How operators change members and leaders; absent where they cannot. */
   readonly orders?: Orders<Request, Answer>;
   /** How a host tells a node whether its disk has little free space; absent where nodes do not care. */
   readonly reportSpace?: (isLow: boolean) => Request;
-  /** Puts the clients into the world. */
+  /** Starts the simulated clients. */
   startClients(world: World<State, Message, Request, Answer, Stored>): void;
-  /** Clients that still have something to do. */
+  /** The number of clients that still have something to do. */
   unfinished(): number;
-  /** The nodes that were healed are level: nothing is left to happen among them. */
+  /** Whether the healed nodes have converged. */
   settled(nodes: readonly NodeId[]): boolean;
-  /** What is not level, in words. */
+  /** Says how the nodes differ, if they have not converged. */
   describe(nodes: readonly NodeId[]): string;
   /** Judges what the clients saw and what the nodes hold at the end of a run in which nothing broke. */
   judge(): { readonly verdict: Verdict; readonly failure: Failure | undefined };
   /** Why a run that did not complete is wrong, where there is a better answer than that it stalled. */
   explainStall?(): Failure | undefined;
-  /** What the clients did so far, for properties that look at it. */
+  /** The operations of the clients so far, for properties that look at it. */
   history?(): readonly Operation<unknown, unknown>[];
   /** By name, whether each check had anything to look at. Called after `judge`. */
   checked?(): Readonly<Record<string, boolean>>;
   operations(): { readonly asked: number; readonly answered: number };
-  /** Of all that the nodes hold at the end. */
+  /** A hash of all that the nodes hold at the end. */
   finalHash(): number;
 }

@@ -71,7 +71,7 @@ export interface TurnLine extends LineBase {
     readonly monotonic: number;
     readonly wall: number;
     readonly entropy: number;
-    /** The rare points of the code that were bent; absent for none. */
+    /** The buggify points that were taken; absent for none. */
     readonly bent?: readonly string[];
     readonly events: readonly TraceEvent[];
   };

@@ -10,7 +10,7 @@ import { faultTimes } from './fault-times.js';
 /** A fault, or a message with a fate of its own. */
 export interface Suspect {
   readonly text: string;
-  /** When the fault struck; absent for a message. */
+  /** When the fault was injected; absent for a message. */
   readonly atUs?: number;
   /** The property that breaks without it; null when all holds. */
   readonly without: string | null;

@@ -15,7 +15,7 @@ export interface Judgement {
   readonly unchecked?: string;
 }
 
-/** What a client knows when it chooses its next operation. */
+/** The facts from which a simulated client chooses its next operation. */
 export interface ClientContext<Settings, Input, Answer> {
   /** The client, from 1. */
   readonly client: number;
@@ -51,13 +51,13 @@ export interface ClientOptions<Request, Answer> {
 
 /** Operations of the type `Input`, the requests that stand for them, and their checker. */
 export interface Workload<Settings, Request, Answer, Input = unknown> extends ClientOptions<Request, Answer> {
-  /** What `judge` checks, in a few words, such as `linearizability`. */
+  /** The name of the property that `judge` checks, such as `linearizability`. */
   readonly checks: string;
   next(context: ClientContext<Settings, Input, Answer>): Input;
   toRequest(input: Input): Request;
   /** The `key` of an operation in the history; empty by default. */
   key?(input: Input): string;
-  /** What every healed node is asked after the faults, when it has answered again and no other operation is under way. */
+  /** The reads that every healed node gets after the faults, when it has answered again and no other operation is under way. */
   finalReads?(settings: Settings): readonly Input[];
   /** For systems that converge in the end: while this is false, the final reads are made again, for half of the calm's time. */
   converged?(history: readonly Operation<Input, Answer>[]): boolean;

@@ -1,7 +1,7 @@
 /**
- * Bends: which of the rare points that machines name in their own code are taken in a turn (`Turn.bend`).
+ * Buggify: which of the rare points that machines name in their own code are taken in a turn (`Turn.bend`).
  *
- * Two-level chances, as in FoundationDB's buggify: for each run a point is on or off, and one that is on is bent at a rate of
+ * Two-level chances, as in FoundationDB's buggify: for each run a point is on or off, and one that is on is taken at a rate of
  * its own. A draw is a function of (seed, point, node, turn).
  */
 
@@ -9,7 +9,7 @@ import type { BuggifySettings } from '../scenario/scenario.js';
 import { drawChance, drawOne, streamOf, type Stream } from './chance.js';
 import { countEffect, type FaultEffects } from './fault-effects.js';
 
-/** What a turn of a node is given; the points that it bends are added to `bent`. */
+/** What a turn of a node is given; the points that it takes are added to `bent`. */
 export type Buggifiers = (node: number, turn: number, bent: string[]) => (point: string) => boolean;
 
 interface Point {
@@ -18,7 +18,7 @@ interface Point {
   readonly rate: number;
 }
 
-/** Undefined where nothing is ever bent. */
+/** Undefined where no point is ever taken. */
 export function createBuggifiers(
   seed: number,
   settings: BuggifySettings,

@@ -27,22 +27,22 @@ export function draw(stream: Stream, counter: number, salt = 0): number {
   return finish(mixNumber(mixNumber(stream.low, counter), salt) ^ stream.high);
 }
 
-/** A whole number from [0, below). */
+/** Draws a whole number from [0, below). The same stream, counter and salt give the same number. */
 export function drawBelow(stream: Stream, below: number, counter: number, salt = 0): number {
   return Math.floor((draw(stream, counter, salt) / 0x1_0000_0000) * below);
 }
 
-/** A whole number from [least, most]. */
+/** Draws a whole number from [least, most]. The same stream, counter and salt give the same number. */
 export function drawBetween(stream: Stream, least: number, most: number, counter: number, salt = 0): number {
   return least + drawBelow(stream, most - least + 1, counter, salt);
 }
 
-/** True in `perMillion` of a million draws. */
+/** Draws true with a chance of `perMillion` in a million. */
 export function drawChance(stream: Stream, perMillion: number, counter: number, salt = 0): boolean {
   return perMillion > 0 && drawBelow(stream, 1_000_000, counter, salt) < perMillion;
 }
 
-/** One of `choices`. */
+/** Draws one of `choices`. */
 export function drawOne<T>(stream: Stream, choices: readonly T[], counter: number, salt = 0): T {
   return choices[drawBelow(stream, choices.length, counter, salt)] as T;
 }

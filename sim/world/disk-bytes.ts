@@ -1,7 +1,7 @@
 /**
  * The log of a simulated disk as the bytes that a real one would hold.
  *
- * The disk keeps values (`disk.ts`). Only when a fault strikes bytes are its records laid out in files, damaged, and read back by the
+ * The disk keeps values (`disk.ts`). Only when a fault damages bytes are its records laid out in files, damaged, and read back by the
  * core's own recovery. A value is its number in a list there, followed by some filling.
  */
 

@@ -1,5 +1,5 @@
 /**
- * What the storm did, counted where it was felt: a fault that leaves nothing here did nothing, and a run whose faults
+ * The effects of faults, counted where they occur: a fault that leaves nothing here did nothing, and a run whose faults
  * did nothing proves nothing.
  */
 

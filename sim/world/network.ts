@@ -3,7 +3,7 @@
  *
  * A message is lost, repeated, damaged and delayed by draws under the key (link, time of sending, place among the
  * messages of that moment), so changing one message changes nothing about another that was sent at another time.
- * Which links are cut, and how rough the weather is, is set by the faults; a scenario with decisions of its own draws
+ * Which links are cut, and how bad the network is, is set by the faults; a scenario with decisions of its own draws
  * nothing.
  */
 

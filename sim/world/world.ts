@@ -81,20 +81,20 @@ export interface World<State, Message, Request, Answer, Stored> {
   reportSpace: ((isLow: boolean) => Request) | undefined;
   /** Takes a request to another thread of its node than the main one, and says whether it did. */
   divert?: ((node: NodeId, request: Request, answered: (answer: Answer) => void) => boolean) | undefined;
-  /** Hears the answers that reach the clients of interventions. */
+  /** Called with the answers that reach the clients of interventions. */
   onAnswer?: ((ask: ManualRequest, answer: Answer) => void) | undefined;
   /** Hears every operation that a client begins. */
   onOperation?: ((operation: PlannedOperation, isFinal: boolean) => void) | undefined;
   /** Sees a step or a start before its effects are performed. What it returns is called after them. */
   onStep?: StepListener<State, Message, Request, Answer, Stored> | undefined;
-  /** Hears every fault that begins, and the node that its target is. */
+  /** Called with every fault that begins, and the node that its target is. */
   onInjected?: ((fault: Fault, node: number | undefined) => void) | undefined;
   /** Asked before a fault stops a node. False holds the fault back. */
   mayStop?: ((node: NodeId) => boolean) | undefined;
   /** The kinds of the faults that last just now, one for each. */
   readonly underWay: string[];
   nowUs: number;
-  /** Numbers the questions of clients. */
+  /** Numbers the requests of clients. */
   nextQuestion: number;
   /** Events handed to machines. */
   events: number;
@@ -147,7 +147,7 @@ export interface SimNode<State, Message, Request, Answer, Stored> {
   /** Counts starts; events meant for an earlier run are dropped. */
   run: number;
   clock: NodeClock;
-  /** How its clock runs while no fault bends it. */
+  /** How its clock runs while no fault changes it. */
   readonly driftPpm: number;
   /** The rates that faults give its clock just now; the newest counts. */
   readonly drifts: number[];
@@ -175,7 +175,7 @@ export interface SimNode<State, Message, Request, Answer, Stored> {
   mayHalt: boolean;
   /** Why it will never start again; undefined while it may. */
   refuses: string | undefined;
-  /** It takes part in the calm: nothing ails it any more. */
+  /** It takes part in the calm: it has no fault any more. */
   calm: boolean;
   /** A spare that nobody has started yet. */
   idle: boolean;
@@ -215,7 +215,7 @@ export interface Observer<State, Message, Request, Answer, Stored> {
   /**
    * Called before the effects of the step are performed.
    *
-   * @param bent the points of the code that were bent in this turn.
+   * @param bent the buggify points that were taken in this turn.
    */
   stepped(
     node: NodeId,
@@ -229,7 +229,7 @@ export interface Observer<State, Message, Request, Answer, Stored> {
   crashed(node: NodeId): void;
 }
 
-/** Thrown by observers: a property does not hold. */
+/** Throw it from an observer when a property does not hold. It ends the run as `invalid`. */
 export class PropertyBroken extends Error {
   override readonly name = 'PropertyBroken';
   constructor(
@@ -905,7 +905,7 @@ export function wakeNode<S, M, Q, A, D>(world: AnyWorld<S, M, Q, A, D>, node: Si
  * A client asks a node, over a link that delays and loses like the others. `onAnswer` is called when the answer
  * arrives, unless the request or the answer is lost or the node crashes: then it never is.
  *
- * @returns a number that no other question of the run has.
+ * @returns a number that no other request of the run has.
  */
 export function ask<S, M, Q, A, D>(
   world: AnyWorld<S, M, Q, A, D>,

@@ -239,7 +239,7 @@ export function forgetReads(own: Consensus, id: GroupId, group: Pick<ConsensusGr
   });
 }
 
-/** A part of a snapshot arrived, or the question how much has arrived. It counts if it comes from the leader and the group lacks it. */
+/** A part of a snapshot arrived, or the request how much has arrived. It counts if it comes from the leader and the group lacks it. */
 function chunkReceived(turn: Turn, own: Consensus, from: NodeId, chunk: SnapshotChunk): void {
   if (radixGet(own.groups, chunk.group) === undefined) return;
   const { raftTurn } = openGroup(turn, own, chunk.group);

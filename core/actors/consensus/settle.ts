@@ -121,7 +121,7 @@ function announceLeader(turn: Turn, opened: OpenGroup): void {
   }
 }
 
-/** Group 0 may have applied a new roster. */
+/** The meta partition may have applied a new roster. */
 function tellOfRoster(turn: Turn, { partition, before }: OpenGroup): void {
   if (partition.keys !== before.partition.keys) send(turn, { to: 'membership', type: 'MetaApplied' });
 }
@@ -132,7 +132,7 @@ function tellOfMap(turn: Turn, opened: OpenGroup): void {
   if (version > 0 || configuresPlacement(turn.options)) send(turn, { to: 'placement', type: 'MetaSettled' });
   if (version === 0) return;
   if (partition.keys !== before.partition.keys) send(turn, { to: 'hosting', type: 'MetaApplied' });
-  // Once for each version: the gateway repeats its waiting requests, and one that group 0 refuses again settles the group again.
+  // Once for each version: the gateway repeats its waiting requests, and one that the meta partition refuses again settles the group again.
   if (version !== (opened.announcedMap ?? mapVersion(before.partition)))
     send(turn, { to: 'gateway', type: 'MapChanged' });
   opened.announcedMap = version;

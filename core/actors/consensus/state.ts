@@ -68,7 +68,7 @@ export interface ConsensusGroup {
   readonly alarmAt: MonotonicMs | undefined;
   /** See `reach.ts`. */
   readonly silenceCountsFrom: MonotonicMs | undefined;
-  /** The estimated memory of its entries, its references to pages and its leader's tables: as last measured, and all that came since. 0 for group 0, which stays in memory. */
+  /** The estimated memory of its entries, its references to pages and its leader's tables: as last measured, and all that came since. 0 for the meta partition, which stays in memory. */
   readonly keyBytes: number;
   /** Undefined while the partition is small. */
   readonly paging: Paging | undefined;
@@ -128,7 +128,7 @@ export interface OpenGroup {
   stage: Stage;
   /** The leader and the term of which the gateway knows. */
   announced: Pick<RaftState<PartitionState>, 'leader' | 'term'>;
-  /** Of group 0: the version of the partition map that this turn has announced. */
+  /** Of the meta partition: the version of the partition map that this turn has announced. */
   announcedMap: number | undefined;
   /** The quiescence that the links count. */
   counted: Rest;

@@ -236,7 +236,7 @@ function keysMoved(turn: Turn, own: Gateway, known: ClientRequest, { index }: Fe
   else keep(turn, own, request, { ...request, redirects: 0 });
 }
 
-/** A request to group 0 does not depend on the map. To submit it would make that group settle, and tell of the map again. */
+/** A request to the meta partition does not depend on the map. To submit it would make that group settle, and tell of the map again. */
 function mapChanged(turn: Turn, own: Gateway): void {
   const waiting: ClientRequest[] = [];
   forEachRequest(own, (request) => {

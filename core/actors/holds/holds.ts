@@ -1,7 +1,7 @@
 /**
- * The holds actor of group 0: it makes every partition keep the history that snapshot holds protect (`partition/mvcc/holds.ts`).
+ * The holds actor of the meta partition: it makes every partition keep the history that snapshot holds protect (`partition/mvcc/holds.ts`).
  *
- * From all holds follows one time, the floor: no partition may forget what is newer. A floor carries the position in group 0's history from
+ * From all holds follows one time, the floor: no partition may forget what is newer. A floor carries the position in the meta partition's history from
  * which it follows. Partitions write it into their own logs, so they can tell which of two floors is newer, whichever node sends them and in
  * whatever order they come. An acquisition is answered when every partition has a floor that is not above the time that is held: from then on
  * nothing is forgotten that it protects.
@@ -51,7 +51,7 @@ import { basisOf, groupView, isHosted, leaderOf, mapOf, useRoute } from '../view
 import { headOf, mapVersion, partitionsOf } from '../../placement/partition-map.js';
 
 export interface Holds {
-  /** What the leader of group 0 knows of the floors of the partitions; undefined where there is nothing, and on other nodes. */
+  /** What the leader of the meta partition knows of the floors of the partitions; undefined where there is nothing, and on other nodes. */
   floors: Floors | undefined;
   /** Acquisitions that are done, but not answered yet. */
   acquired: readonly Acquired[] | undefined;
@@ -112,7 +112,7 @@ export function receive(turn: Turn, own: Holds, message: ToHolds): void {
   }
 }
 
-/** The leader of group 0 looks whether the holds need another floor, and answers those who wait for nothing more. */
+/** The leader of the meta partition looks whether the holds need another floor, and answers those who wait for nothing more. */
 function metaSettled(turn: Turn, own: Holds): void {
   const { raft, partition } = groupView(turn, META_GROUP);
   if (raft.role !== 'leader') return endFloors(turn, own);
@@ -165,7 +165,7 @@ function isNone(timestamp: Timestamp): boolean {
   return compareTimestamps(timestamp, ZERO_TIMESTAMP) === 0;
 }
 
-/** This node does not lead group 0: clients that wait turn to the node that does. */
+/** This node does not lead the meta partition: clients that wait turn to the node that does. */
 function endFloors(turn: Turn, own: Holds): void {
   own.floors = undefined;
   const { acquired = EMPTY_LIST } = own;
@@ -176,7 +176,7 @@ function endFloors(turn: Turn, own: Holds): void {
   for (const { replyTo } of acquired) answer(turn, { group: META_GROUP, replyTo }, result);
 }
 
-/** The acquisition waits until group 0 settles, and perhaps longer. */
+/** The acquisition waits until the meta partition settles, and perhaps longer. */
 function holdAcquired(turn: Turn, own: Holds, replyTo: ReplyAddress, result: Executed): void {
   const { now, options } = turn;
   const others = (own.acquired ?? EMPTY_LIST).filter(

@@ -81,7 +81,7 @@ function allPartitions(turn: Turn): ReadonlySet<GroupId> {
 function lookAt(turn: Turn, own: HostingActor, group: GroupId): void {
   const map = mapOf(turn);
   const known = radixGet((own.state ?? NO_HOSTING).replicas, group);
-  // After a restart group 0 passes through old versions of the map again.
+  // After a restart the meta partition passes through old versions of the map again.
   if (mapVersion(map) < (known?.record.mapVersion ?? 0)) return lookAgain(turn, own, group);
   if (isRemoved(map, group)) return purge(turn, own, group);
   const record = partitionRecord(map, group);

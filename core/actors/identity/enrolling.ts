@@ -1,9 +1,9 @@
 /**
- * What the leader of group 0 does about the data folders of members: it records them in the roster, and gives a new member id to a node that
+ * What the leader of the meta partition does about the data folders of members: it records them in the roster, and gives a new member id to a node that
  * came back without its data.
  *
  * The new member replaces the old one as `members replace` would do it: it learns first, and votes when it is level. The old member's vote is
- * never needed for that. If so many members lost their data that the rest is no majority, group 0 has no leader, and nothing happens here.
+ * never needed for that. If so many members lost their data that the rest is no majority, the meta partition has no leader, and nothing happens here.
  */
 
 import { NO_NODE, type NodeId } from '../../machine/units.js';
@@ -13,7 +13,7 @@ import { memberOfNode, META_GROUP, type Member } from '../../placement/roster.js
 import { send, type Turn } from '../turn.js';
 import { groupView, leadsMeta, memberHeardAt, rosterOf } from '../views.js';
 
-/** Looks at what a node says of its data folder, if this node leads group 0. A repetition finds it done. */
+/** Looks at what a node says of its data folder, if this node leads the meta partition. A repetition finds it done. */
 export function enrol(turn: Turn, node: NodeId, ask: IdentityAsk): void {
   if (!turn.options.meta || !leadsMeta(turn)) return;
   const roster = rosterOf(turn);

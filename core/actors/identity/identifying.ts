@@ -134,7 +134,7 @@ function askOthers(turn: Turn, own: IdentityActor): void {
   if (isDone) return;
   const ask: IdentityAsk = { type: 'IdentityAsk', storage, cluster, member, progress, address };
   for (const other of othersOf(turn, state)) sendWhenDurable(turn, other, ask);
-  // The leader of group 0 may be this node.
+  // The leader of the meta partition may be this node.
   if (!turn.isMuted) enrol(turn, state.node, ask);
 }
 

@@ -12,7 +12,7 @@
  * - `refused`: the folder is that of another node, and is left as it is.
  *
  * Only a running node takes part in Raft. `identifying.ts` moves a node from one phase to the next, and `enrolling.ts` is the part of the
- * leader of group 0.
+ * leader of the meta partition.
  */
 
 import type { StoredRecord } from '../../machine/machine.js';

@@ -68,7 +68,7 @@ export interface ResolverState {
 /** How long to wait after a failure, in milliseconds. */
 const TRY_AGAIN_MS = 500;
 
-/** The milliseconds between two questions about the same transaction, while something waits for it. */
+/** The milliseconds between two requests about the same transaction, while something waits for it. */
 const ASK_AGAIN_MS = 200;
 
 /** So many items are looked at in one turn; the next turn comes at once. */

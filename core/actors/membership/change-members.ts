@@ -1,4 +1,4 @@
-/** Changing the members: the leader of group 0 writes the next roster. After that each group reconciles itself with it. */
+/** Changing the members: the leader of the meta partition writes the next roster. After that each group reconciles itself with it. */
 
 import { unreachable } from '../../machine/assert.js';
 import { monotonicMs } from '../../machine/units.js';

@@ -32,7 +32,7 @@ import { hasEphemeral } from '../group-contents.js';
 
 // The roster.
 
-/** Group 0 may have applied a new roster. Its leader tells all whom it concerns, those who leave included. */
+/** The meta partition may have applied a new roster. Its leader tells all whom it concerns, those who leave included. */
 export function metaApplied(turn: Turn, own: MembershipActor): void {
   const { partition, raft } = groupView(turn, META_GROUP);
   const roster = rosterIn(partition);
@@ -89,7 +89,7 @@ function tellOfDraining(turn: Turn, own: MembershipActor): void {
   }
 }
 
-/** A node that hears from no leader of group 0 may have been removed without having heard of it. */
+/** A node that hears from no leader of the meta partition may have been removed without having heard of it. */
 function askForNews(turn: Turn, own: MembershipActor): void {
   const { options, now } = turn;
   if (!options.meta || leaderOf(turn, META_GROUP) !== NO_NODE) return;
@@ -115,7 +115,7 @@ function isBusy(work: RadixArray<GroupWork>): boolean {
   return busy;
 }
 
-/** All nodes that are in a group with this one: for a node that took part in others before it had anything of group 0, and was removed. */
+/** All nodes that are in a group with this one: for a node that took part in others before it had anything of the meta partition, and was removed. */
 function companions({ published }: Turn): readonly NodeId[] {
   const met = new Set<NodeId>();
   radixForEach(published.consensus.groups, ({ raft }) => {
@@ -172,7 +172,7 @@ function lookAtGroup(turn: Turn, own: MembershipActor, group: GroupId): void {
   send(turn, { to: 'consensus', type: 'Reconcile', group, roster });
 }
 
-/** After a restart group 0 may not have applied the newest record of the partition again. */
+/** After a restart the meta partition may not have applied the newest record of the partition again. */
 function isAheadOfMap(turn: Turn, group: GroupId): boolean {
   const { state } = turn.published.hosting;
   return (

@@ -1,4 +1,4 @@
-/** Finding the roster in group 0: in its state, or in its log. */
+/** Finding the roster in the meta partition: in its state, or in its log. */
 
 import { mapGet } from '../../collections/ordered-map.js';
 import { assert } from '../../machine/assert.js';
@@ -9,7 +9,7 @@ import type { Entry } from '../../raft/messages.js';
 import { decodeCommand } from '../../wire/operations/command.js';
 import { decodeRoster } from '../../wire/records/roster.js';
 
-/** The roster in a state of group 0; undefined when none was ever written. */
+/** The roster in a state of the meta partition; undefined when none was ever written. */
 export function rosterIn(partition: PartitionState): Roster | undefined {
   const entry = mapGet(partition.keys, ROSTER_KEY);
   if (entry?.value === undefined || entry.value === null) return undefined;
@@ -20,7 +20,7 @@ export function rosterIn(partition: PartitionState): Roster | undefined {
   return decoded.value;
 }
 
-/** The newest roster in these entries of group 0, committed or not. */
+/** The newest roster in these entries of the meta partition, committed or not. */
 export function rosterInLog(entries: readonly Entry[]): Roster | undefined {
   for (let i = entries.length - 1; i >= 0; i -= 1) {
     const { payload } = entries[i] as Entry;

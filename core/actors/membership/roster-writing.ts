@@ -11,7 +11,7 @@ import { groupView, rosterOf } from '../views.js';
 import type { MembershipActor } from './state.js';
 import { takeNumber } from './tasks.js';
 
-/** Whether this node, the leader of group 0, has applied the newest roster that may be agreed. */
+/** Whether this node, the leader of the meta partition, has applied the newest roster that may be agreed. */
 export function knowsNewestRoster(turn: Turn): boolean {
   const { partition } = groupView(turn, META_GROUP);
   return (mapGet(partition.keys, ROSTER_KEY)?.revision ?? -1) === rosterOf(turn).version - 1;

@@ -15,7 +15,7 @@ export interface MembershipActor {
 
 export interface Membership {
   /**
-   * The newest roster that this node knows to be agreed: applied by its own group 0, or heard from a node that has applied it. Undefined as long as
+   * The newest roster that this node knows to be agreed: applied by its own meta partition, or heard from a node that has applied it. Undefined as long as
    * the members never changed, and on a node that has not joined yet.
    */
   readonly roster: Roster | undefined;
@@ -43,7 +43,7 @@ export interface Membership {
   readonly movesLeft: number;
   /** Absent in a cluster that began at the current version. */
   readonly upgrade?: Upgrade;
-  /** As group 0 has applied them; absent if none was ever set. */
+  /** As the meta partition has applied them; absent if none was ever set. */
   readonly retention?: RetentionPolicies;
 }
 

@@ -21,7 +21,7 @@ import type { MemberSurvey } from './state.js';
 /**
  * The roster without the change that the command calls off; undefined where it is a change of its own.
  *
- * @param state of group 0, which has the earlier rosters.
+ * @param state of the meta partition, which has the earlier rosters.
  */
 export function undoneChange(
   roster: Roster,

@@ -1,4 +1,4 @@
-/** Load reports: the leader of group 0 asks, and every node says how large and busy the partitions are that it leads. */
+/** Load reports: the leader of the meta partition asks, and every node says how large and busy the partitions are that it leads. */
 
 import { radixGet, radixSet } from '../../collections/radix-array.js';
 import type { MonotonicMs, NodeId } from '../../machine/units.js';

@@ -1,8 +1,8 @@
 /**
- * Placement: the leader of group 0 collects load reports, and decides where replicas and leaders are to be.
+ * Placement: the leader of the meta partition collects load reports, and decides where replicas and leaders are to be.
  *
  * It only writes wishes into the partition map. Each node creates and purges its groups by the map (`hosting/`), and each group's leader changes
- * its members (`consensus/reconcile.ts`). So a move continues under any leader of group 0, and under none.
+ * its members (`consensus/reconcile.ts`). So a move continues under any leader of the meta partition, and under none.
  *
  * Nodes are asked for reports only while there is a map, while settings need them, or for a moment after an operator has asked.
  */
@@ -50,7 +50,7 @@ export function receive(turn: Turn, own: PlacementActor, message: ToPlacement): 
   }
 }
 
-/** The survey of this leadership, which begins now if there is none; undefined on a node that does not lead group 0. */
+/** The survey of this leadership, which begins now if there is none; undefined on a node that does not lead the meta partition. */
 function surveyOf(turn: Turn, own: PlacementActor): Survey | undefined {
   const known = own.state?.survey;
   if (!leadsMeta(turn)) {

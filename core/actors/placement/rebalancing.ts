@@ -108,7 +108,7 @@ export function nextRecords(turn: Turn): readonly PartitionRecord[] {
 /** A partition with a shorter log than this counts as new: it is placed at once, also without the rebalancer. */
 const NEW_PARTITION_ENTRIES = 1_000;
 
-/** The hashed partitions of a new cluster begin on every node, because the map can only be written when group 0 runs. */
+/** The hashed partitions of a new cluster begin on every node, because the map can only be written when the meta partition runs. */
 function firstPlacement(turn: Turn, { nodes, partitions }: PlannerCluster): readonly PartitionRecord[] {
   const { replicationFactor } = turn.options;
   if (replicationFactor === 0 || nodes.some(({ liveness }) => liveness !== 'alive')) return [];

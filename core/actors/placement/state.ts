@@ -16,7 +16,7 @@ export interface Placement extends PlacementView {
   readonly wakeAt: MonotonicMs | undefined;
 }
 
-/** What the leader of group 0 knows in one term. Nothing of it must outlast the term. */
+/** What the leader of the meta partition knows in one term. Nothing of it must outlast the term. */
 export interface Survey extends SurveyView {
   readonly term: Term;
   readonly since: MonotonicMs;

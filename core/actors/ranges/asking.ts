@@ -34,7 +34,7 @@ export function ask(turn: Turn, own: Ranges, operation: Operation): Asking {
   return { ask: number, pausedUntil: undefined, awaitedIndex: undefined };
 }
 
-/** After an answer of group 0 the next request waits until this node's map is as new. After no answer it waits for some time. */
+/** After an answer of the meta partition the next request waits until this node's map is as new. After no answer it waits for some time. */
 export function afterAnswer(turn: Turn, { servedAt, code }: ClientAnswer): Asking {
   const hasFailed = code >= RangeCode.errored;
   return {

@@ -119,7 +119,7 @@ function advance(turn: Turn, own: Ranges, pending: PendingCommand): Result | und
   if (!mayAsk(turn, own, pending)) return undefined;
   const request = (operation: Operation): undefined =>
     void changeCommand(own, token, ask(turn, own, operation));
-  // Any read of group 0 says how far it is. An older map could give a wrong answer.
+  // Any read of the meta partition says how far it is. An older map could give a wrong answer.
   if (!pending.isCurrent) return request({ type: 'GetFloor' });
   if (command.type !== 'RegisterKeySpace' && command.type !== 'UnregisterKeySpace') return undefined;
   const { keySpace } = command;

@@ -1,8 +1,8 @@
 /**
  * Carries out the move that the partition map has, one request at a time.
  *
- * The source decides between ceding and cancelling, in its log. So two leaders of group 0 may drive the same move, and whatever is unexpected
- * leads to the question whether the move can still be cancelled.
+ * The source decides between ceding and cancelling, in its log. So two leaders of the meta partition may drive the same move, and whatever is unexpected
+ * leads to the request whether the move can still be cancelled.
  */
 
 import { ZERO_TIMESTAMP } from '../../clock/hybrid-clock.js';

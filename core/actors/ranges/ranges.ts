@@ -1,5 +1,5 @@
 /**
- * The ranges actor: it registers key spaces, and on the leader of group 0 it splits and merges their ranges.
+ * The ranges actor: it registers key spaces, and on the leader of the meta partition it splits and merges their ranges.
  *
  * After every message it looks at the partition map and does what is next. So a new leader continues wherever the old one has stopped.
  */

@@ -1,4 +1,4 @@
-/** What the ranges actor owns: the commands of this node's clients, and on the leader of group 0 the work on ranges. */
+/** What the ranges actor owns: the commands of this node's clients, and on the leader of the meta partition the work on ranges. */
 
 import type { Timestamp } from '../../clock/hybrid-clock.js';
 import type { OrderedMap } from '../../collections/ordered-map.js';
@@ -16,12 +16,12 @@ export interface Ranges {
   nextAsk: number;
   /** In the order of their arrival. */
   commands: readonly PendingCommand[];
-  /** Undefined unless this node leads group 0. A new leader needs nothing of it. */
+  /** Undefined unless this node leads the meta partition. A new leader needs nothing of it. */
   lead: Lead | undefined;
   counts: RangeCounts;
 }
 
-/** What this node has done and left out as the leader of group 0, since it started. */
+/** What this node has done and left out as the leader of the meta partition, since it started. */
 export type RangeCounts = Readonly<Partial<Record<RangeEvent, number>>>;
 export type RangeEvent =
   'splits' | 'merges' | 'undone' | 'noReliefSkips' | 'indivisibleRefusals' | 'settleSkips' | 'warmSkips';
@@ -43,7 +43,7 @@ export interface Asking {
   readonly ask?: number | undefined;
   /** No new request is made before this time, */
   readonly pausedUntil?: MonotonicMs | undefined;
-  /** or before this node has applied this index of group 0. */
+  /** or before this node has applied this index of the meta partition. */
   readonly awaitedIndex?: LogIndex | undefined;
 }
 
@@ -51,7 +51,7 @@ export interface PendingCommand extends Asking {
   readonly token: number;
   readonly command: RangeCommand;
   readonly deadline: MonotonicMs;
-  /** It is known how far group 0 was when the command came. */
+  /** It is known how far the meta partition was when the command came. */
   readonly isCurrent: boolean;
   /** The command has changed the map, or may have. */
   readonly wrote: boolean;

@@ -73,7 +73,7 @@ export function withArrived(state: NodeState, transfer: GroupTransfer): NodeStat
   return { ...next, hosting: { ...NO_HOSTING, replicas: radixSet(replicas, raft.group, replica) } };
 }
 
-/** Gives the rest of a parcel to this thread's actors. */
+/** Gives the rest of a group transfer to this thread's actors. */
 export function unpack(turn: NodeTurn, transfer: GroupTransfer): void {
   const { writer } = turn;
   const { group, term, vote } = transfer.group.raft;

@@ -55,7 +55,7 @@ export interface MoveOrder {
 }
 
 /**
- * Asks the machine of the main thread to move a group to a worker, or back. It does nothing for group 0, a quiescent group or one that is
+ * Asks the machine of the main thread to move a group to a worker, or back. It does nothing for the meta partition, a quiescent group or one that is
  * on its way, nor before the node takes part in the cluster and has left the first cluster version.
  */
 export function moveEvent(group: GroupId, thread: number): NodeEvent {

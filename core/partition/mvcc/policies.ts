@@ -2,7 +2,7 @@
  * Retention policies: how long the history and the dead entries of names with a prefix are kept. The longest prefix counts, and the settings
  * of the node apply where none matches.
  *
- * All policies are one reserved key of group 0. Only leaders read them, to choose the rules that they put into commands.
+ * All policies are one reserved key of the meta partition. Only leaders read them, to choose the rules that they put into commands.
  */
 
 import { mapGet } from '../../collections/ordered-map.js';
@@ -39,7 +39,7 @@ export function decodePolicies(bytes: Uint8Array): readonly RetentionPolicy[] {
   return decodeOrThrow(CODEC, bytes, RETENTION_POLICIES_KEY);
 }
 
-/** Those in a state of group 0; `known` itself if they have not changed. */
+/** Those in a state of the meta partition; `known` itself if they have not changed. */
 export function policiesIn({ keys }: Contents, known?: RetentionPolicies): RetentionPolicies | undefined {
   const entry = mapGet(keys, RETENTION_POLICIES_KEY);
   if (!(entry?.value instanceof Uint8Array) || entry.revision === known?.revision) return known;

@@ -4,7 +4,7 @@ import type { Timestamp } from '../../clock/hybrid-clock.js';
 import type { OrderedMap } from '../../collections/ordered-map.js';
 import type { LogIndex } from '../../machine/units.js';
 
-/** Group 0 has the holds of the whole cluster; each partition has the resulting floor. */
+/** The meta partition has the holds of the whole cluster; each partition has the resulting floor. */
 export type Retention = Holds | Floor;
 
 export interface Holds {

@@ -1,4 +1,4 @@
-/** Changes of the partition map in group 0. Its records have no history, and a removed one leaves no tombstone. */
+/** Changes of the partition map in the meta partition. Its records have no history, and a removed one leaves no tombstone. */
 
 import { ZERO_TIMESTAMP } from '../../clock/hybrid-clock.js';
 import { mapDelete, mapGet, mapSet } from '../../collections/ordered-map.js';

@@ -72,7 +72,7 @@ async function plan(client: WavetankClient, keySpace: string): Promise<CommandRe
   return resultOf(shown, text.trimEnd());
 }
 
-/** The report needs a leader of partition 0 and a permission, and the ranges need neither. */
+/** The report needs a leader of the meta partition and a permission, and the ranges need neither. */
 export function reportIfAny(
   client: WavetankClient,
   timeoutMs: number = REPORT_TIMEOUT_MS,

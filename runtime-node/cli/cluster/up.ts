@@ -63,7 +63,7 @@ const ASK_EVERY_MS = 100;
 const TELL_AFTER_MS = 5_000;
 /** Longer than a node gives itself to stop. */
 const STOP_TIMEOUT_MS = 15_000;
-/** This command has started them itself, on this machine: whose certificate they have is no question. */
+/** This command has started them itself, on this machine: whose certificate they have is no request. */
 const OWN_NODES = { insecure: true };
 
 export function upCommand(): Command {

@@ -45,7 +45,7 @@ export interface Shell {
 const SAID_ONCE = ['--endpoints', '--ca', '--insecure', '--timeout'];
 const RELEASE_TIMEOUT_MS = 5_000;
 const WAYS_OUT = ['exit', 'quit'];
-/** The seat has the client; nothing else is asked of them. */
+/** The CommandIo has the client, so these flags are not used. */
 const SCRIPT_FLAGS: ServiceFlags = { endpoints: [], timeout: 0 };
 
 export function createShell({ client, out, complain }: ShellOptions): Shell {

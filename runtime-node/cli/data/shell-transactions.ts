@@ -32,7 +32,7 @@ interface BeginFlags {
 
 /** People type more slowly than programs. */
 const LIFETIME_MS = 300_000;
-/** The seat has the client; nothing else is asked of them. */
+/** The CommandIo has the client, so these flags are not used. */
 const NO_FLAGS: ServiceFlags = { endpoints: [], timeout: 0 };
 
 export function createShellTransactions(client: WavetankClient): ShellTransactions {

@@ -1,6 +1,6 @@
 /**
  * What all commands on locks, keys, sequences and holds have in common: their options, how an outcome is told, and the exit codes
- * that it comes with. They run by themselves or in the shell; the seat is what differs.
+ * that it comes with. They run by themselves or in the shell; only their CommandIo differs.
  */
 
 import type { Command } from 'commander';

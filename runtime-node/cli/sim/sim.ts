@@ -174,7 +174,7 @@ async function runOne(given: SimFlags, command: Command): Promise<number> {
     flags.scenario === undefined
       ? system.storm(flags.seed ?? 0)
       : readScenario(flags.scenario, system, command, flags.variant);
-  // What is written lists the faults that struck at steps.
+  // What is written lists the faults that were injected at steps.
   const scenario = (flags.save ?? flags.trace) === undefined ? drawn : pinFaults(system, drawn);
   if (flags.save !== undefined) writeScenario(flags.save, scenario);
   const startedAt = performance.now();

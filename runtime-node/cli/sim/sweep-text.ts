@@ -114,7 +114,7 @@ function rows(counts: readonly (readonly [string, number])[], seeds: number): re
     });
 }
 
-/** A line for each landmark: the faults under which it was reached, most often first. */
+/** A line for each coverage point: the faults under which it was reached, most often first. */
 function combinations(reached: Readonly<Record<string, number>>): readonly string[] {
   const byCoveragePoint = new Map<string, [string, number][]>();
   for (const [name, count] of Object.entries(reached)) {

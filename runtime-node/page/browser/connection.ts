@@ -1,4 +1,4 @@
-/** The way from the page to its session. It carries one question at a time. */
+/** The way from the page to its session. It carries one request at a time. */
 
 import type { PageRequest, Reply } from '../driver.js';
 

@@ -140,7 +140,7 @@ async function run(): Promise<void> {
   isRunning = false;
 }
 
-/** One question and its reply. Gives false when asking again makes no sense. */
+/** One request and its reply. Gives false when asking again makes no sense. */
 async function exchange(isIdle: boolean): Promise<boolean> {
   const command = orders[0]?.command();
   const order = command && orders.shift();

@@ -35,6 +35,7 @@ export interface S3Options extends S3Settings {
   readonly secretAccessKey: string;
 }
 
+/** Where a node stores backups, and for how long. */
 export interface BackupOptions extends StoreOptions {
   readonly retention?: RetentionPolicy | undefined;
   /** Clients may have backups restored into folders below this one. */

@@ -8,6 +8,7 @@ import { startNode, type EmbeddedOptions, type RunningNode } from './start-node.
 
 export type { EmbeddedOptions } from './start-node.js';
 
+/** A node in this process, with the methods of a client. Dispose of it to stop it. */
 export interface EmbeddedNode extends WavetankClient, Omit<RunningNode, 'port'> {}
 
 /**

@@ -1,4 +1,4 @@
-/** Questions straight into a node of this process: no socket, no JSON, and the same answers. */
+/** Requests straight into a node of this process: no socket, no JSON, and the same answers. */
 
 import { randomBytes } from 'node:crypto';
 
@@ -50,7 +50,7 @@ export function createInProcessPort(node: InProcessNode): ClientPort {
     const requestId = `e:${questions}:${run}` as RequestId;
     return {
       async attempt({ timeoutMs, signal }: AttemptLimits): Promise<Attempt<A>> {
-        // Each kind of question has its own kind of answer; the compiler cannot follow that through the parameter.
+        // Each kind of request has its own kind of answer; the compiler cannot follow that through the parameter.
         const answer = answerTo(node, turns, ask, requestId) as Promise<AnswerTo<A>>;
         const answered = answer.then(
           (given) => ({ type: 'Answered', answer: given, endpoint: HERE }) as const,
@@ -92,7 +92,7 @@ async function firstOf<A extends ClientRequest>(
   const cancelled = (): void => ended('cancelled by the caller');
   const timeout = setTimeout(() => ended(`no answer within ${Math.round(timeoutMs)} ms`), timeoutMs);
   signal?.addEventListener('abort', cancelled, { once: true });
-  // The question was asked before anybody listened.
+  // The request was asked before anybody listened.
   if (signal?.aborted === true) cancelled();
   try {
     return await Promise.race([answered, end]);

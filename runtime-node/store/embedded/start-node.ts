@@ -35,6 +35,7 @@ import { createInProcessPort } from './in-process-port.js';
 import { createMemoryStorage } from './memory-storage.js';
 import { createInProcessWatchPort } from './watch-port.js';
 
+/** The options of `startEmbedded`. */
 export interface EmbeddedOptions extends CommonOptions {
   /** Where LevelDB keeps all that is not ephemeral; nothing outlives the process when absent. */
   readonly folder?: string;
@@ -42,9 +43,9 @@ export interface EmbeddedOptions extends CommonOptions {
   readonly partitions?: number;
   /** The name of the cluster in the folder. Default `embedded`. */
   readonly cluster?: string;
-  /** Beside the defaults; see `wavetank settings`. */
+  /** Settings that replace the defaults; see `wavetank settings`. */
   readonly tuning?: Partial<NodeTuning>;
-  /** Beside the defaults of watches and history holds; see `wavetank settings`. */
+  /** Settings of watches and history holds that replace the defaults; see `wavetank settings`. */
   readonly watches?: Partial<WatchSettings>;
   /** The user-defined entities that it hosts. */
   readonly entities?: readonly AnyEntity[];

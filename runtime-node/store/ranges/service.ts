@@ -20,7 +20,7 @@ export interface RangeService {
   map(): PartitionMap;
   /** Never rejects because the node stops. */
   ask(command: RangeCommand): Promise<RangeAnswer>;
-  /** Who leads partition 0; undefined if this node does. */
+  /** Who leads the meta partition; undefined if this node does. */
   otherLeader(): OtherLeader | undefined;
   readonly replicationFactor: number;
   readonly rebalancerEnabled: boolean;

@@ -1,4 +1,4 @@
-/** The routes under `/v1/retention`. They answer like those of the cluster's members (`api/cluster.ts`). */
+/** The routes under `/v1/retention`. They answer like those of the cluster's members (`service/cluster.ts`). */
 
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 

@@ -1,4 +1,4 @@
-/** Reads and changes the retention policies: one key of group 0, written by compare-and-set. */
+/** Reads and changes the retention policies: one key of the meta partition, written by compare-and-set. */
 
 import { defaultPolicy } from '../../../core/actors/policies.js';
 import { revision } from '../../../core/machine/units.js';

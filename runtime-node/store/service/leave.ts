@@ -89,7 +89,7 @@ export async function leave(backend: ClusterBackend): Promise<Left> {
   }
 }
 
-/** An election in partition 0 does not end a drain, and neither do its own last moves. */
+/** An election in the meta partition does not end a drain, and neither do its own last moves. */
 function mayContinue({ outcome, refusal }: AdminAnswer): boolean {
   return (
     outcome === 'Unavailable' ||

@@ -1,4 +1,4 @@
-/** The placement report: what the leader of partition 0 has collected, with the ranges and the past moves that this node knows. */
+/** The placement report: what the leader of the meta partition has collected, with the ranges and the past moves that this node knows. */
 
 import type { AdminAnswer } from '../../../core/messages/admin.js';
 import type {

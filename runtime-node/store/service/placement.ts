@@ -43,7 +43,7 @@ export function stateOf({ isRetiring, isMoving }: Pick<Reported, 'isRetiring' | 
   return isMoving ? 'Moving' : 'Active';
 }
 
-/** Without a leader of partition 0 a node would wait for the report as long as for any request. */
+/** Without a leader of the meta partition a node would wait for the report as long as for any request. */
 const REPORT_TIMEOUT_MS = 2_000;
 
 function reportInTime(backend: PlacementBackend): Promise<AdminAnswer | undefined> {

@@ -47,7 +47,7 @@ export interface ThreadsOptions extends ThreadOptions {
   readonly onFatal: (reason: string) => void;
 }
 
-/** As that of the main thread (`cli/engine.ts`). */
+/** As that of the main thread (`cli/cluster/engine.ts`). */
 const YOUNG_MEGABYTES = 192;
 const PING_EVERY_MS = 1_000;
 /** Counted in pings and not in time, because the whole process may have been paused. */

@@ -14,7 +14,7 @@ export interface WorkerLink extends Pick<Channel<ToWorker>, 'send' | 'copyAhead'
   start(): Promise<void>;
   /** How long it has not been waiting for work; 0 before its start. */
   busyMs(): number;
-  /** Asks for a sign of life, and says how many of these questions are unanswered. */
+  /** Asks for a sign of life, and says how many of these requests are unanswered. */
   ping(): number;
   stop(): Promise<void>;
 }

@@ -1,4 +1,4 @@
-/** Carries out requests about history holds: brings this node's copy of group 0 up to date, plans the writes, and sends them. */
+/** Carries out requests about history holds: brings this node's copy of the meta partition up to date, plans the writes, and sends them. */
 
 import type { NodeOptions } from '../../../core/settings/options.js';
 import { ZERO_TIMESTAMP } from '../../../core/clock/hybrid-clock.js';

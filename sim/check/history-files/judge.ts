@@ -74,7 +74,11 @@ export interface JudgedKey {
   readonly steps: number;
 }
 
-/** @throws UnreadableHistory, and nothing else for any text. */
+/**
+ * Reads a history file and checks it, as `wavetank check` does.
+ *
+ * @throws UnreadableHistory, and nothing else for any text.
+ */
 export function judgeHistory(text: string, options: JudgeOptions): Judgement {
   const format = options.format === 'auto' ? guessFormat(text) : options.format;
   const recording = readHistory(text, format);

@@ -10,7 +10,11 @@ import { refuseAt } from './unreadable.js';
 
 export type HistoryFormat = 'edn' | 'json' | 'log';
 
-/** @throws UnreadableHistory, and nothing else for any text. */
+/**
+ * Parses the text of a history file.
+ *
+ * @throws UnreadableHistory, and nothing else for any text.
+ */
 export function readHistory(text: string, format: HistoryFormat): Recording {
   switch (format) {
     case 'log':

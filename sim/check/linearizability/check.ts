@@ -13,7 +13,7 @@ import { search } from './search.js';
 import { prepareSubhistory, type Subhistory } from './subhistory.js';
 
 export interface CheckOptions {
-  /** For each key: how many questions the search may put to the model in one round; at least 1. Default 4,000,000. */
+  /** For each key: how many requests the search may put to the model in one round; at least 1. Default 4,000,000. */
   readonly maxSteps?: number;
 }
 
@@ -24,7 +24,7 @@ export interface KeyResult<I, O> {
   readonly verdict: Verdict;
   readonly answered: number;
   readonly unanswered: number;
-  /** Questions put to the model, over all rounds. */
+  /** Requests put to the model, over all rounds. */
   readonly steps: number;
   /** When valid: a legal order of all answered operations and of those unanswered ones that had to take effect. */
   readonly order: readonly Operation<I, O>[] | undefined;
@@ -48,9 +48,8 @@ const firstRoundSteps = 10_000;
 const problemsShown = 5;
 
 /**
- * Checks a history. When a round of budgets finds an illegal key, no further round is begun, and keys still undecided then
- * are `unknown`. Throws an Error for a malformed history (`findHistoryProblems` tells beforehand): it is the recorder that is
- * wrong then, and no verdict about the system would be worth having.
+ * Checks that a history is linearizable. The search runs in rounds of growing budgets. It ends after a round that finds an
+ * illegal key, and the keys that are undecided then are `unknown`. It throws an Error for a malformed history.
  *
  * @example
  * const set = { type: 'set', value: 'a', condition: unconditional } as const;

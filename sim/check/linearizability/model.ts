@@ -9,6 +9,7 @@
  */
 import type { Operation } from './history.js';
 
+/** A sequential specification for `checkLinearizable`. `S` is its state, `I` the input of an operation and `O` its output. */
 export interface Model<S extends NonNullable<unknown>, I, O> {
   readonly initial: S;
   /**
@@ -31,7 +32,7 @@ export interface Model<S extends NonNullable<unknown>, I, O> {
   readOnly?(input: I, output: O | undefined): boolean;
   /** True only when `output` is illegal in `state` and in every state that any operations can lead to from there. */
   impossibleFrom?(state: S, input: I, output: O): boolean;
-  /** What the rest of one key's history tells about its unanswered operations. */
+  /** Gives hints about the unanswered operations of one key, from the rest of its history. */
   hints?(operations: readonly Operation<I, O>[]): (operation: Operation<I, O>) => Hint<O>;
   /**
    * A few operations of one key that no legal order can hold together, if a look at the answers alone shows some; found

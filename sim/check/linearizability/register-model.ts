@@ -31,6 +31,7 @@ export const casRegisterModel: Model<RegisterState, CasRegisterInput, CasRegiste
   hints,
 };
 
+/** The specification of a register with reads and writes, for `checkLinearizable`. */
 export const registerModel: Model<RegisterState, RegisterInput, RegisterOutput> = {
   initial: casRegisterModel.initial,
   step,

@@ -11,7 +11,7 @@
  * 6. A branch ends as soon as a pending answer has become impossible for ever.
  * 7. An unanswered operation does not follow another one whose effect it would erase: alone it does the same, and uses up less.
  *
- * Given the same operations and budget it takes the same steps on every machine: the budget counts questions put to the
+ * Given the same operations and budget it takes the same steps on every machine: the budget counts requests put to the
  * model, not time.
  */
 import { isCall, listHead, operationAt } from './event-list.js';

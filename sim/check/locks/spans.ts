@@ -1,4 +1,4 @@
-/** Operations by invocation, with the questions about their times that the rules ask; each answered in logarithmic time. */
+/** Operations by invocation, with the requests about their times that the rules ask; each answered in logarithmic time. */
 import { endOf, type LockOperation } from './history.js';
 
 export interface Spans {

@@ -45,6 +45,7 @@ import {
 
 export type EntitySystem = System<EntitySettings, NodeState, NodeMessage, NodeRequest, NodeAnswer, Stored>;
 
+/** The options of `entitySystem`. */
 export interface EntitySystemOptions {
   /** Older versions of some of the entities. Nodes begin with these, and are upgraded one by one during the run. */
   readonly previous?: readonly AnyEntity[];
@@ -54,7 +55,11 @@ export interface EntitySystemOptions {
   readonly timeLimit?: TimeLimit;
 }
 
-/** @throws TypeError when the entities cannot be simulated, with what to add. */
+/**
+ * Makes a system that runs entities on a simulated cluster, with all checks.
+ *
+ * @throws TypeError when the entities cannot be simulated, with what to add.
+ */
 export function entitySystem(given: readonly AnyEntity[], options: EntitySystemOptions = {}): EntitySystem {
   const entities = given as readonly Entity[];
   const previous = (options.previous ?? []) as readonly Entity[];

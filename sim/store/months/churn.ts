@@ -58,7 +58,7 @@ export function* workOfRound(round: number): Work {
   yield* sequences(name);
   yield* holds(name);
   yield* sessions(name);
-  // With the timer and the question of `lifetimes.ts` these are 16 revisions, which is one page of history.
+  // With the timer and the request of `lifetimes.ts` these are 16 revisions, which is one page of history.
   yield* tellAlarm(HOUR_MS);
   for (let i = 0; i < 13; i += 1) yield* tellAlarm(null);
   if (round >= CHURN.first && round <= CHURN.last) yield* keep(name);

@@ -122,7 +122,7 @@ const PROFILES = {
   },
   'held-pasts': {
     about:
-      'Clients hold the past of a few keys and read it, while it is written over, and those who lead change often.',
+      'Clients hold the history of a few keys and read it, while it is written over, and those who lead change often.',
     kinds: UNSEATING,
     change: holdHistories,
   },
@@ -158,7 +158,7 @@ const PROFILES = {
   },
   'commit-steps': {
     about:
-      'A few transactions over three partitions in fair weather, and some blows that fall between any two steps of them.',
+      'A few transactions over three partitions on a good network, and some faults between any two steps of them.',
     kinds: [],
     change: faultsAtCommits,
     isPlanned: true,
@@ -187,7 +187,7 @@ const PROFILES = {
   },
   ranges: {
     about:
-      'Ranges are split and merged under writes, expiries, held pasts and scans, with crashes between the steps.',
+      'Ranges are split and merged under writes, expiries, holds and scans, with crashes between the steps.',
     change: splitAndMerge,
   },
   'range-transactions': {

@@ -150,7 +150,7 @@ export function letExpire(storm: KeyValueScenario): KeyValueScenario {
   };
 }
 
-/** Group 0 has the holds. Who reads the past means to do so for longer than it would be kept, and it lies on the disk. */
+/** The meta partition has the holds. Who reads the past means to do so for longer than it would be kept, and it lies on the disk. */
 export function holdHistories(storm: KeyValueScenario): KeyValueScenario {
   const crowded = crowd(storm, 'held pasts');
   const { settings, workload, seed, calm } = crowded;

@@ -1,4 +1,4 @@
-/** The part of a run that is about ranges and replicas: its operator, its strikes, and what must be true at its end. */
+/** The part of a run that is about ranges and replicas: its operator, its faults, and what must be true at its end. */
 
 import { mapForEach } from '../../../core/collections/ordered-map.js';
 import { radixForEach } from '../../../core/collections/radix-array.js';

@@ -26,11 +26,11 @@ export const VICTIMS = ['actor', 'driver', 'all'] as const;
 
 /** A fault that waits for a step of a move. */
 export interface MoveFault {
-  /** It strikes at the first such step from this time on. */
+  /** It is injected at the first such step from this time on. */
   readonly atMs: number;
   readonly after: StepName;
   readonly how: 'crash' | 'pause';
-  /** The node that did the step, the leader of group 0, or every node. */
+  /** The node that did the step, the leader of the meta partition, or every node. */
   readonly victim: (typeof VICTIMS)[number];
   readonly downMs: number;
 }
@@ -63,12 +63,12 @@ const COMMANDS: Readonly<Record<OperatorCommand['type'], RecordShape>> = {
 };
 
 const MOVE_FAULT: Readonly<Record<keyof MoveFault, Shape>> = {
-  atMs: milliseconds('It strikes at the first such step from this time on.'),
+  atMs: milliseconds('It is injected at the first such step from this time on.'),
   after: { type: 'choice', about: 'A step of a split, a merge or the move of a replica.', of: STEPS },
   how: { type: 'choice', about: 'What happens to the victim.', of: ['crash', 'pause'] },
   victim: {
     type: 'choice',
-    about: 'The node that did the step, the leader of group 0, or every node.',
+    about: 'The node that did the step, the leader of the meta partition, or every node.',
     of: VICTIMS,
   },
   downMs: milliseconds('How long the victim stays away.'),

@@ -122,7 +122,7 @@ export class ScaleModel {
     this.totals.leaderMoves += leaderMoves.length;
   }
 
-  /** What the leader of group 0 would know. */
+  /** What the leader of the meta partition would know. */
   private reports(): PlannerCluster {
     const { cluster, now } = this;
     const { replicationFactor } = this.settings;

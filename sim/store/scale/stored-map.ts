@@ -1,4 +1,4 @@
-/** The real partition map, changed as group 0 would change it, but without Raft. */
+/** The real partition map, changed as the meta partition would change it, but without Raft. */
 
 import { ZERO_TIMESTAMP } from '../../../core/clock/hybrid-clock.js';
 import { assert } from '../../../core/machine/assert.js';

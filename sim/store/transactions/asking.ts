@@ -24,7 +24,7 @@ export interface ClientRequest {
   readonly request: () => AnyRequest;
   /** Chooses the nodes, with how often was asked. */
   readonly salt: number;
-  /** The first question is asked of two nodes at once. */
+  /** The first request is asked of two nodes at once. */
   readonly twice: boolean;
   /** For how long it is asked, in microseconds; five times as long in the calm. */
   readonly patienceUs: number;

@@ -56,7 +56,7 @@ export function contend(storm: KeyValueScenario): KeyValueScenario {
   };
 }
 
-/** Runs so short that a thousand of them cost what a few storms of transactions do: the blows fall where transactions are. */
+/** Runs so short that a thousand of them cost what a few storms of transactions do: the faults come during transactions. */
 export function faultsAtCommits(storm: KeyValueScenario): KeyValueScenario {
   const fair = smooth(storm);
   const { seed, settings, workload, calm } = fair;

@@ -74,7 +74,7 @@ function stepBy(direction: 1 | -1): DebuggerCommand['run'] {
   };
 }
 
-/** Goes on until a breakpoint strikes. */
+/** Goes on until a breakpoint is hit. */
 function runTo(direction: 1 | -1): DebuggerCommand['run'] {
   return (session) => {
     const { timeline, breaks } = session;
@@ -89,7 +89,7 @@ function runTo(direction: 1 | -1): DebuggerCommand['run'] {
       ]);
     }
     const moved = { ...session, at: direction === 1 ? lastLine(timeline) : 0 };
-    const none = breaks.length === 0 ? 'no breakpoint is set' : 'no breakpoint struck on the way';
+    const none = breaks.length === 0 ? 'no breakpoint is set' : 'no breakpoint was hit on the way';
     return shows(moved, [none, ...tellPlace(moved)]);
   };
 }
@@ -199,10 +199,10 @@ export const MOVES: readonly DebuggerCommand[] = [
   {
     names: ['continue', 'c'],
     usage: '',
-    about: 'go on until a breakpoint strikes, or to the end',
+    about: 'go on until a breakpoint is hit, or to the end',
     run: runTo(1),
   },
-  { names: ['rcontinue', 'rc'], usage: '', about: 'go back until a breakpoint strikes', run: runTo(-1) },
+  { names: ['rcontinue', 'rc'], usage: '', about: 'go back until a breakpoint is hit', run: runTo(-1) },
   {
     names: ['break'],
     usage: '[CONDITION]',

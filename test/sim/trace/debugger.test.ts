@@ -166,7 +166,7 @@ describe('breakpoints', () => {
     const never = after('break node 1 halts', 'continue');
 
     expect(never.session.at).toBe(last);
-    expect(never.lines[0]).toBe('no breakpoint struck on the way');
+    expect(never.lines[0]).toBe('no breakpoint was hit on the way');
     expect(after('goto 50', 'rcontinue').session.at).toBe(0);
     expect(text('continue')).toContain('no breakpoint is set');
   });

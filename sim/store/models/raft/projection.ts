@@ -5,7 +5,7 @@
  *
  * - Times of a node that does not lead, but for one bit: whether it heard from a leader within an election timeout.
  *   Its clock moves only when its timer fires, and then straight to the election deadline, which is never before that
- *   bit changes; or when time passes until it does. Deadlines and the drawn patience are only ever jumped to.
+ *   bit changes; or when time passes until it does. Deadlines and the drawn election timeout are only ever jumped to.
  * - Of a leader: everything of elections. Its own times count from now, in steps of its heartbeats, and what is
  *   older than anything asks for is equally old.
  * - Numbers of writes: counted from the newest durable one, for they are only compared with each other.
