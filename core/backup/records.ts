@@ -5,12 +5,14 @@
  * sequences.
  */
 
+import type { Decoded } from '../data/decoded.js';
 import type { Revision } from '../machine/units.js';
+import type { Removed } from '../partition/dead/removed.js';
 import type { KeyVersion } from '../partition/key-entry.js';
 import type { SequenceEntry } from '../partition/sequence-entry.js';
 import { isReference } from '../partition/value-reference.js';
-import type { Decoded } from '../data/decoded.js';
 import { decoded, encoded, malformed, positive } from '../wire/fields.js';
+import { REMOVED } from '../wire/records/removed.js';
 import { SEQUENCE_ENTRY } from '../wire/records/sequence-records.js';
 import { KEY_VERSION } from '../wire/records/state-records.js';
 import { text, unsigned } from '../wire/schema/kinds.js';
@@ -19,8 +21,6 @@ import { oneOf } from '../wire/schema/one-of.js';
 import { explicitUnsigned } from '../wire/schema/optional.js';
 import { optionalPart, part } from '../wire/schema/parts.js';
 import { checkedKey } from '../wire/values.js';
-import type { Removed } from '../partition/dead/removed.js';
-import { REMOVED } from '../wire/records/removed.js';
 
 export type BackupRecord = PartitionRecord | KeyRecord | VersionRecord | LockRecord | SequenceRecord;
 
@@ -98,9 +98,11 @@ const RECORD = oneOf<BackupRecord>({
   Sequence: [5, message<SequenceRecord>('Sequence', { type: 'Sequence', entry: part(1, SEQUENCE_ENTRY) })],
 });
 
+const RECORDS = message<{ readonly record: BackupRecord }>('BackupRecord', { record: RECORD });
+
 export function encodeRecords(records: readonly BackupRecord[]): Uint8Array {
   return encoded(records, (writer) => {
-    for (const record of records) RECORD.write(writer, record);
+    for (const record of records) RECORDS.write(writer, { record });
   });
 }
 
@@ -111,7 +113,8 @@ export function decodeRecord(
 ): Decoded<{ readonly record: BackupRecord; readonly end: number }> {
   return decoded(bytes, 'a record', (reader) => {
     reader.pos = offset;
-    const record = RECORD.read(reader, reader.tag()) ?? malformed(reader, 'its kind is unknown');
-    return { record, end: reader.pos };
+    const tag = reader.tag();
+    const kind = RECORD.readings.find((each) => each.tag === tag) ?? malformed(reader, 'its kind is unknown');
+    return { record: kind.read(reader, 'a record', undefined) as BackupRecord, end: reader.pos };
   });
 }

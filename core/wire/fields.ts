@@ -1,14 +1,11 @@
 /**
- * Reading and writing the fields of messages: what all codecs of this folder are made of.
+ * Reads and writes single fields. The kinds of fields in `schema/` are made of these functions.
  *
- * Fields are named by their protobuf tags: eight times the field number, plus the wire type. So 8, 16, 24 … are the
- * varints number 1, 2, 3 …, and 10, 18, 26 … are the length-prefixed ones. `wavetank.proto` has the same fields, and
- * the tests hold the two together.
+ * A tag is eight times the field number, plus the wire type of Protocol Buffers.
  *
- * What must always hold: equal values give equal bytes, everywhere. So fields are written in ascending order, a field
- * that has its default (0, false, empty text) is left out, and the plain `Writer` does it, never Node's own.
- * And reading must survive any bytes: `reader.len` is the end of the message being read, so that no read passes it,
- * and whatever is wrong ends in one `catch`.
+ * Equal values must give equal bytes on every host. So a field that has its default (0, false, empty text) is left out, and the plain
+ * `Writer` is used, never Node's own. Reading must survive any bytes: `reader.len` is the end of the current message, so no read passes
+ * it, and every error ends in one `catch`.
  */
 
 import { Reader, Writer } from 'protobufjs/minimal.js';
@@ -153,16 +150,23 @@ function plain(bytes: Uint8Array): Uint8Array {
 /** Writes a whole number of 0 or more. */
 export function writeUnsigned(writer: Writer, tag: number, value: number): void {
   if (value === 0) return;
-  writer.uint32(tag);
-  if (value >>> 0 === value) {
-    writer.uint32(value);
-    return;
-  }
+  const { buf } = writer;
+  let { pos } = writer;
+  // Most fields have a tag of one byte and at most five bytes of a number. They need no calls of the library.
+  if (value >>> 0 !== value || tag >= 0x80 || pos + 6 > buf.length)
+    return writeAnyUnsigned(writer, tag, value);
+  buf[pos++] = tag;
+  for (; value >= 0x80; value >>>= 7) buf[pos++] = (value & 0x7f) | 0x80;
+  buf[pos] = value;
+  writer.pos = pos + 1;
+}
+
+function writeAnyUnsigned(writer: Writer, tag: number, value: number): void {
   assert(
     Number.isSafeInteger(value) && value > 0,
     () => `field ${tag >>> 3} must be 0 or more, but is ${value}`,
   );
-  writer.uint64(value);
+  writer.uint32(tag).uint64(value);
 }
 
 /** Writes a whole number that may be below 0, zigzag: small ones take few bytes whatever their sign. */
@@ -211,9 +215,15 @@ export function writeNested<T>(
   value: T,
   write: (writer: Writer, value: T) => void,
 ): void {
-  writer.uint32(tag).fork();
+  // One byte is reserved for the length, as `fork` does. It is enough for most messages.
+  const start = writer.uint32(tag).bool(false).pos;
   write(writer, value);
-  writer.ldelim();
+  const length = writer.pos - start;
+  if (length < 0x80 && (writer as FieldWriter).large.length === 0) writer.buf[start - 1] = length;
+  else {
+    (writer.states ??= []).push(start - 1);
+    writer.ldelim();
+  }
 }
 
 /** How many bytes a varint of this value takes. */
@@ -323,21 +333,6 @@ export function readNested<T>(reader: Reader, read: (reader: Reader) => T): T {
   const value = read(reader);
   reader.len = outerEnd;
   return value;
-}
-
-/**
- * Reads a message all of whose fields are varints with the numbers 1, 2, 3 …; `names[i]` names field i + 1.
- * Most messages between nodes are of this kind.
- */
-export function readNumbers(reader: Reader, names: readonly string[]): readonly number[] {
-  const values = [0, 0, 0, 0, 0, 0];
-  while (reader.pos < reader.len) {
-    const tag = reader.tag();
-    const name = names[(tag >>> 3) - 1];
-    if (name !== undefined && (tag & 7) === 0) values[(tag >>> 3) - 1] = readUnsigned(reader, name);
-    else skipField(reader, tag);
-  }
-  return values;
 }
 
 /** Writes whole numbers of 0 or more as one packed field, which is left out when there are none. */

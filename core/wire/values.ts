@@ -1,61 +1,12 @@
-/** The small parts that messages, log entries and snapshots have in common: timestamps, request ids, keys, values. */
+/** Checks of the small parts that messages, log entries and snapshots have in common: request ids, keys, values. */
 
-import { ZERO_TIMESTAMP, type Timestamp } from '../clock/hybrid-clock.js';
-import type { NodeId, WallMs } from '../machine/units.js';
 import type { RequestId } from '../operations/command.js';
-import { MAX_VERSIONS_BYTES } from '../partition/key-entry.js';
+import { MAX_EXPIRES_MS, MAX_VALUE_BYTES } from '../operations/key-value-command.js';
 import type { TransactionId } from '../operations/transaction-command.js';
 import { MAX_TRANSACTION_ID_LENGTH } from '../operations/validate-transaction.js';
-import { MAX_EXPIRES_MS, MAX_REQUEST_ID_LENGTH, MAX_VALUE_BYTES } from '../operations/validate.js';
-import {
-  malformed,
-  positive,
-  readNested,
-  readUnsigned,
-  skipField,
-  writeNested,
-  writeUnsigned,
-  type Reader,
-  type Writer,
-} from './fields.js';
-
-/** Counters fit an unsigned 32-bit number (`hybrid-clock.ts`). */
-const MAX_COUNTER = 0xffff_ffff;
-
-/** Writes a timestamp; the zero timestamp, which means "none", is left out. */
-export function writeTimestamp(writer: Writer, tag: number, timestamp: Timestamp): void {
-  const { node, wall, counter } = timestamp;
-  if (node !== 0 || wall !== 0 || counter !== 0) writeNested(writer, tag, timestamp, writeTimestampFields);
-}
-
-function writeTimestampFields(writer: Writer, { node, wall, counter }: Timestamp): void {
-  writeUnsigned(writer, 8, node);
-  writeUnsigned(writer, 16, wall);
-  writeUnsigned(writer, 24, counter);
-}
-
-export function readTimestamp(reader: Reader): Timestamp {
-  return readNested(reader, readTimestampFields);
-}
-
-function readTimestampFields(reader: Reader): Timestamp {
-  let node = 0;
-  let wall = 0;
-  let counter = 0;
-  while (reader.pos < reader.len) {
-    const tag = reader.tag();
-    if (tag === 8) node = readUnsigned(reader, 'Timestamp.node');
-    else if (tag === 16) wall = readUnsigned(reader, 'Timestamp.wall');
-    else if (tag === 24) counter = readUnsigned(reader, 'Timestamp.counter');
-    else skipField(reader, tag);
-  }
-  if (node === 0) {
-    if (wall !== 0 || counter !== 0) malformed(reader, 'Timestamp.node is missing, but its time is not zero');
-    return ZERO_TIMESTAMP;
-  }
-  if (counter > MAX_COUNTER) malformed(reader, `Timestamp.counter is ${counter}, above ${MAX_COUNTER}`);
-  return { node: node as NodeId, wall: wall as WallMs, counter };
-}
+import { MAX_REQUEST_ID_LENGTH } from '../operations/validate.js';
+import { MAX_VERSIONS_BYTES } from '../partition/key-entry.js';
+import { malformed, positive, type Reader } from './fields.js';
 
 /** The text as a request id; an empty one also stands for a missing field. */
 export function checkedRequestId(reader: Reader, text: string, what: string): RequestId {

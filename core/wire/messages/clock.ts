@@ -5,4 +5,9 @@ import { unsigned } from '../schema/kinds.js';
 import { message } from '../schema/message.js';
 import { explicitUnsigned } from '../schema/optional.js';
 
-export const CLOCK = message<ClockReading>('Clock', { wall: unsigned(1), estimate: explicitUnsigned(2) });
+/** The sender's wall clock, in milliseconds since 1970. */
+export const CLOCK = message<ClockReading>('Clock', {
+  wall: unsigned(1),
+  /** The time of a majority of clocks, as far as the sender knows them. */
+  estimate: explicitUnsigned(2),
+});

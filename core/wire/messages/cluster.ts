@@ -25,68 +25,77 @@ import { positive } from '../fields.js';
 import { ROSTER } from '../records/roster.js';
 import { bool, called, choice, either, list, text, unsigned } from '../schema/kinds.js';
 import { message } from '../schema/message.js';
-import { one, oneOf, type Alternatives } from '../schema/one-of.js';
+import { oneOf, type Alternatives } from '../schema/one-of.js';
 import { explicitUnsigned, optional, orElse } from '../schema/optional.js';
 import { optionalPart, part, repeated } from '../schema/parts.js';
 import { checkedRequestId } from '../values.js';
 import { PLACEMENT_COMMANDS, PLACEMENT_REPORT } from './placement.js';
 
+/** Asks for a roster that is newer than this version. */
 const ROSTER_ASK = message<RosterAsk>('RosterAsk', {
   type: 'RosterAsk',
   version: unsigned(1),
-  draining: bool(2),
+  draining: bool(2), // The sender transfers all its leaderships.
 });
 
+/** A committed roster. */
 const ROSTER_NEWS = message<RosterNews>('RosterNews', { type: 'RosterNews', roster: part(1, ROSTER) });
 
+/** Asks for the state of the groups that the receiver leads. */
 const SURVEY_ASK = message<SurveyAsk>('SurveyAsk', {
   type: 'SurveyAsk',
-  survey: text(1, checkedRequestId),
-  asksVersions: optional(bool(2)),
+  survey: text(1, checkedRequestId), // The sender's name for the request.
+  asksVersions: optional(bool(2)), // The answer shall have the versions.
 });
 
+/** What a leader knows of another member. */
 const PEER_REPORT = message<PeerReport>('PeerReport', {
   node: unsigned(1, positive),
-  match: unsigned(2),
+  match: unsigned(2), // The last index that it is known to have.
   heardMsAgo: unsigned(3),
 });
 
+/** A leader's report on its group. */
 const GROUP_REPORT = message<GroupReport>('GroupReport', {
   group: unsigned(1),
   term: unsigned(2),
   voters: list(3),
-  outgoing: list(4),
+  outgoing: list(4), // The old voters of a joint configuration.
   learners: list(5),
-  committed: bool(6),
-  lastIndex: unsigned(7),
+  committed: bool(6), // The configuration is committed.
+  lastIndex: unsigned(7), // Of the leader's log.
   peers: repeated(8, PEER_REPORT),
 });
 
 const SURVEY_ANSWER = message<SurveyAnswer>('SurveyAnswer', {
   type: 'SurveyAnswer',
-  survey: text(1, checkedRequestId),
+  survey: text(1, checkedRequestId), // As in the request.
   groups: repeated(2, GROUP_REPORT),
-  isMuted: called('SurveyAnswer.muted', bool(3)),
+  isMuted: called('muted', bool(3)), // The sender takes no part in the cluster yet.
+  /** Only in a cluster that began at cluster version 1: whether it has left that version. */
   upgrade: optional(choice(4, ['pending', 'finalized'], 1)),
-  clusterVersion: optional(unsigned(5)),
+  clusterVersion: optional(unsigned(5)), // If requested: the cluster version on its disk, and the newest that its program knows.
   newestVersion: optional(unsigned(6)),
 });
 
+/** A node that joins. */
 const NEW_MEMBER = message<NewMember>('NewMember', {
   node: unsigned(1, positive),
-  address: text(2),
-  role: called('NewMember.voter', either(3, 'learner', 'voter')),
+  address: text(2), // HOST:PORT, or empty.
+  role: called('voter', either(3, 'learner', 'voter')), // False for one that stays a learner.
 });
 
+/** A node's priority in elections. */
 const NODE_PRIORITY = message<NodePriority>('NodePriority', {
   node: unsigned(1, positive),
   priority: unsigned(2),
 });
 
+/** Changes of the roster, in one step. */
 const CHANGE_MEMBERS = message<ChangeMembers>('ChangeMembers', {
   type: 'ChangeMembers',
   add: repeated(1, NEW_MEMBER),
-  promote: list(2),
+  promote: list(2), // Learners that are to vote.
   remove: list(3),
   priorities: repeated(4, NODE_PRIORITY),
 });
@@ -94,34 +103,40 @@ const CHANGE_MEMBERS = message<ChangeMembers>('ChangeMembers', {
 const TRANSFER_LEADERSHIP = message<TransferLeadership>('TransferLeadership', {
   type: 'TransferLeadership',
   group: unsigned(1),
-  target: unsigned(2),
+  target: unsigned(2), // 0 lets the leader choose.
 });
 
-const COMMAND = oneOf<ForwardedCommand>({
-  ChangeMembers: [2, CHANGE_MEMBERS],
-  TransferLeadership: [3, TRANSFER_LEADERSHIP],
-  ...PLACEMENT_COMMANDS,
-});
+const COMMAND = oneOf<ForwardedCommand>(
+  {
+    ChangeMembers: [2, CHANGE_MEMBERS],
+    TransferLeadership: [3, TRANSFER_LEADERSHIP],
+    ...PLACEMENT_COMMANDS,
+  },
+  'AdminForward holds no command that this version knows',
+);
 
+/** An administrative command, handed on to the node that is believed to lead the group that it concerns. */
 const ADMIN_FORWARD = message<AdminForward>('AdminForward', {
   type: 'AdminForward',
-  id: text(1, checkedRequestId),
-  command: one(COMMAND, 'AdminForward holds no command that this version knows'),
+  id: text(1, checkedRequestId), // The sender's name for the request.
+  command: COMMAND,
 });
 
-/** Reports of the members stay on the node that makes them. */
+// A report of the members stays on the node that makes it.
+/** The answer to an administrative command. */
 const ADMIN_ANSWER = message<Omit<AdminAnswer, 'report'>>('AdminAnswer', {
   outcome: choice(1, ADMIN_OUTCOMES),
-  refusal: optional(choice(2, ADMIN_REFUSALS, 1)),
-  reason: text(3),
-  version: unsigned(4),
+  refusal: optional(choice(2, ADMIN_REFUSALS, 1)), // Absent unless it was refused.
+  reason: text(3), // Text for people.
+  version: unsigned(4), // The version of the roster that the answer refers to.
   placement: optionalPart(5, PLACEMENT_REPORT),
-  generation: explicitUnsigned(6),
+  generation: explicitUnsigned(6), // Of the record of the partition that the command concerns.
 });
 
+/** The answer; without an outcome from a node that does not lead the group. */
 const ADMIN_FORWARDED = message<AdminForwarded>('AdminForwarded', {
   type: 'AdminForwarded',
-  id: text(1, checkedRequestId),
+  id: text(1, checkedRequestId), // As in the request.
   answer: orElse(optionalPart(2, ADMIN_ANSWER), undefined),
 });
 

@@ -1,139 +1,66 @@
-/** The heartbeats of many groups in one message, and the answers to them. Written by hand: they go on all the time. */
+/** The heartbeats of many groups in one message, and the answers to them. */
 
-import type { ClockReading } from '../../clock/cluster-time.js';
-import type { GroupId } from '../../machine/units.js';
 import type {
   Beat,
   GroupHeartbeat,
   GroupHeartbeatAnswer,
   HeartbeatAnswers,
   Heartbeats,
+  Tally,
 } from '../../messages/node-message.js';
-import {
-  malformed,
-  readNested,
-  readUnsigned,
-  skipField,
-  writeBool,
-  writeNested,
-  writeUnsigned,
-  type Reader,
-  type Writer,
-} from '../fields.js';
+import type { Heartbeat, HeartbeatAnswer } from '../../raft/messages.js';
+import { hotMessage } from '../schema/hot-message.js';
+import { atMost, bool, unsigned } from '../schema/kinds.js';
+import { message, within } from '../schema/message.js';
+import { explicitBool, optional, orElse } from '../schema/optional.js';
+import { optionalPart, repeated } from '../schema/parts.js';
 import { CLOCK } from './clock.js';
-import type { Codec } from '../schema/field.js';
-import { heartbeatAnswerOf, heartbeatOf, nestedNumbers } from './raft-message.js';
 
-export const HEARTBEATS: Codec<Heartbeats> = { write: writeHeartbeats, read: readHeartbeats };
+/** A Heartbeat, with its group. */
+const GROUP_HEARTBEAT = hotMessage<GroupHeartbeat>('GroupHeartbeat', {
+  group: unsigned(1),
+  message: within<Heartbeat>({
+    type: 'Heartbeat',
+    term: unsigned(2),
+    commit: unsigned(3),
+    round: unsigned(4),
+    sleep: optional(bool(5)),
+  }),
+});
 
-function writeHeartbeats(writer: Writer, { items, beat, clock }: Heartbeats): void {
-  for (const item of items) writeNested(writer, 10, item, writeHeartbeat);
-  if (beat !== undefined) writeNested(writer, 18, beat, writeBeat);
-  if (clock !== undefined) writeNested(writer, 26, clock, CLOCK.write);
-}
+/** Replaces the heartbeats of all groups that the sender leads and that are quiescent at the receiver. */
+const BEAT = message<Beat>('Beat', {
+  covers: within<Tally>({
+    /** The number of groups, and the 32-bit sum of digests of their numbers and terms; 0 when they are listed. */
+    count: unsigned(1),
+    sum: unsigned(2, atMost(0xffff_ffff)),
+  }),
+  listed: bool(3), // The heartbeats list these groups. The receiver must not be quiescent in any other.
+});
 
-function writeHeartbeat(writer: Writer, { group, message }: GroupHeartbeat): void {
-  writeUnsigned(writer, 8, group);
-  writeUnsigned(writer, 16, message.term);
-  writeUnsigned(writer, 24, message.commit);
-  writeUnsigned(writer, 32, message.round);
-  writeBool(writer, 40, message.sleep === true);
-}
+/** The heartbeats that one node sends to another at a time. It proves nothing for a group that it does not name. */
+export const HEARTBEATS = hotMessage<Heartbeats>('Heartbeats', {
+  type: 'Heartbeats',
+  items: repeated(1, GROUP_HEARTBEAT),
+  beat: orElse(optionalPart(2, BEAT), undefined), // Absent when the sender leads no quiescent group that concerns the receiver.
+  clock: optionalPart(3, CLOCK),
+});
 
-function writeBeat(writer: Writer, { covers, listed }: Beat): void {
-  writeUnsigned(writer, 8, covers.count);
-  writeUnsigned(writer, 16, covers.sum);
-  writeBool(writer, 24, listed);
-}
+/** A HeartbeatAnswer, with its group. */
+const GROUP_HEARTBEAT_ANSWER = hotMessage<GroupHeartbeatAnswer>('GroupHeartbeatAnswer', {
+  group: unsigned(1),
+  message: within<HeartbeatAnswer>({
+    type: 'HeartbeatAnswer',
+    term: unsigned(2),
+    round: unsigned(3),
+    asleep: optional(bool(4)),
+  }),
+});
 
-const HEARTBEAT = [
-  'GroupHeartbeat.group',
-  'GroupHeartbeat.term',
-  'GroupHeartbeat.commit',
-  'GroupHeartbeat.round',
-  'GroupHeartbeat.sleep',
-];
-const BEAT = ['Beat.count', 'Beat.sum', 'Beat.listed'];
-
-function readHeartbeats(reader: Reader): Heartbeats {
-  const items: GroupHeartbeat[] = [];
-  let beat: Beat | undefined;
-  let clock: ClockReading | undefined;
-  while (reader.pos < reader.len) {
-    const tag = reader.tag();
-    switch (tag) {
-      case 10: {
-        const [group, term, commit, round, sleep] = nestedNumbers(reader, HEARTBEAT);
-        items.push({ group: group as GroupId, message: heartbeatOf(term, commit, round, sleep) });
-        break;
-      }
-      case 18:
-        beat = readBeat(reader);
-        break;
-      case 26:
-        clock = readNested(reader, CLOCK.read);
-        break;
-      default:
-        skipField(reader, tag);
-    }
-  }
-  const heartbeats: Heartbeats = { type: 'Heartbeats', items, beat };
-  return clock === undefined ? heartbeats : { ...heartbeats, clock };
-}
-
-function readBeat(reader: Reader): Beat {
-  const [count = 0, sum = 0, listed = 0] = nestedNumbers(reader, BEAT);
-  if (sum > 0xffff_ffff) malformed(reader, 'Beat.sum has more than 32 bits');
-  return { covers: { count, sum }, listed: listed !== 0 };
-}
-
-export const HEARTBEAT_ANSWERS: Codec<HeartbeatAnswers> = {
-  write: writeHeartbeatAnswers,
-  read: readHeartbeatAnswers,
-};
-
-function writeHeartbeatAnswers(writer: Writer, { items, agrees, clock }: HeartbeatAnswers): void {
-  for (const item of items) writeNested(writer, 10, item, writeHeartbeatAnswer);
-  if (agrees !== undefined) writer.uint32(16).bool(agrees);
-  if (clock !== undefined) writeNested(writer, 26, clock, CLOCK.write);
-}
-
-function writeHeartbeatAnswer(writer: Writer, { group, message }: GroupHeartbeatAnswer): void {
-  writeUnsigned(writer, 8, group);
-  writeUnsigned(writer, 16, message.term);
-  writeUnsigned(writer, 24, message.round);
-  writeBool(writer, 32, message.asleep === true);
-}
-
-const ANSWER = [
-  'GroupHeartbeatAnswer.group',
-  'GroupHeartbeatAnswer.term',
-  'GroupHeartbeatAnswer.round',
-  'GroupHeartbeatAnswer.asleep',
-];
-
-function readHeartbeatAnswers(reader: Reader): HeartbeatAnswers {
-  const items: GroupHeartbeatAnswer[] = [];
-  let agrees: boolean | undefined;
-  let clock: ClockReading | undefined;
-  while (reader.pos < reader.len) {
-    const tag = reader.tag();
-    switch (tag) {
-      case 10: {
-        const [group, term, round, asleep] = nestedNumbers(reader, ANSWER);
-        items.push({ group: group as GroupId, message: heartbeatAnswerOf(term, round, asleep) });
-        break;
-      }
-      case 16:
-        agrees = readUnsigned(reader, 'HeartbeatAnswers.agrees') !== 0;
-        break;
-      case 26:
-        clock = readNested(reader, CLOCK.read);
-        break;
-      default:
-        skipField(reader, tag);
-    }
-  }
-  const answers: HeartbeatAnswers = { type: 'HeartbeatAnswers', items, agrees };
-  return clock === undefined ? answers : { ...answers, clock };
-}
+export const HEARTBEAT_ANSWERS = hotMessage<HeartbeatAnswers>('HeartbeatAnswers', {
+  type: 'HeartbeatAnswers',
+  items: repeated(1, GROUP_HEARTBEAT_ANSWER),
+  /** Whether the receiver of a Beat is quiescent in exactly the groups that it covers; absent when there was none. */
+  agrees: orElse(explicitBool(2), undefined),
+  clock: optionalPart(3, CLOCK),
+});

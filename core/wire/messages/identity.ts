@@ -9,13 +9,13 @@ import type {
   ProgressNote,
   StoredIdentity,
 } from '../../messages/identity.js';
-import { malformed, positive, readText, writePresentText, writeText, type Reader } from '../fields.js';
+import { malformed, positive, readText, writeText, type Reader } from '../fields.js';
 import { ROSTER } from '../records/roster.js';
-import { lengthTag, type Field } from '../schema/field.js';
+import { lengthTag, type Field, type Table } from '../schema/field.js';
 import { bool, field, list, needed, text, unsigned } from '../schema/kinds.js';
 import { message } from '../schema/message.js';
-import { explicit } from '../schema/optional.js';
 import type { Alternatives } from '../schema/one-of.js';
+import { explicit, PRESENT_TEXT } from '../schema/optional.js';
 import { optionalPart, repeated } from '../schema/parts.js';
 
 const MAX_ID_LENGTH = 64;
@@ -30,45 +30,41 @@ function readId(reader: Reader, what: string): string {
 
 /** The id of a cluster or of a data folder; empty for none. */
 const id = (number: number): Field<string> =>
-  field(lengthTag(number), '', { read: readId, write: writeText });
+  field(lengthTag(number), '', { type: 'string', read: readId, write: writeText });
 
+/** Sent by a node that wants to take part in a cluster. Ids of folders and clusters have at most 64 characters. */
 const IDENTITY_ASK = message<IdentityAsk>('IdentityAsk', {
   type: 'IdentityAsk',
-  storage: needed(id(1)),
-  cluster: id(2),
-  member: unsigned(3),
-  progress: unsigned(4),
-  address: text(5),
+  storage: needed(id(1)), // The id of the sender's data folder.
+  cluster: id(2), // Empty for none.
+  member: unsigned(3), // The member whose data the folder holds; 0 for none.
+  progress: unsigned(4), // A number that grows with every write of the member.
+  address: text(5), // HOST:PORT, or empty.
 });
 
+/** A node with which the cluster was founded. */
 const FOUNDER = message<Founder>('Founder', {
   node: unsigned(1, positive),
-  storage: explicit(lengthTag(2), { read: readId, write: writePresentText }),
+  storage: explicit(lengthTag(2), { ...PRESENT_TEXT, read: readId }),
 });
 
 const IDENTITY_ANSWER = message<IdentityAnswer>('IdentityAnswer', {
   type: 'IdentityAnswer',
-  storage: needed(id(1)),
+  storage: needed(id(1)), // Fields 1 to 3 are as in IdentityAsk, for the node that answers.
   cluster: id(2),
   member: unsigned(3),
   holdsData: bool(4),
-  progress: unsigned(5),
-  isInUse: bool(6),
-  without: list(7),
+  progress: unsigned(5), // The highest progress that the node has heard of the asking member.
+  isInUse: bool(6), // The member that the asking node would replace is running.
+  without: list(7), // Nodes for which the operator does not want to wait.
   founders: repeated(8, FOUNDER),
   roster: optionalPart(9, ROSTER),
 });
 
-const MEMBER_PROGRESS = message<MemberProgress>('MemberProgress', {
-  member: unsigned(1, positive),
-  progress: unsigned(2),
-});
-
-const PROGRESS_NOTE = message<ProgressNote>('MemberProgress', {
-  type: 'ProgressNote',
-  member: unsigned(1, positive),
-  progress: unsigned(2),
-});
+const PROGRESS: Table<MemberProgress> = { member: unsigned(1, positive), progress: unsigned(2) };
+/** How far a member has written. */
+const MEMBER_PROGRESS = message<MemberProgress>('ProgressNote', PROGRESS);
+const PROGRESS_NOTE = message<ProgressNote>('ProgressNote', { type: 'ProgressNote', ...PROGRESS });
 
 export const IDENTITY_MESSAGES: Alternatives<IdentityMessage> = {
   IdentityAsk: [80, IDENTITY_ASK],
@@ -76,14 +72,15 @@ export const IDENTITY_MESSAGES: Alternatives<IdentityMessage> = {
   ProgressNote: [82, PROGRESS_NOTE],
 };
 
+/** The owner of a data folder. */
 export const STORED_IDENTITY = message<StoredIdentity>('StoredIdentity', {
   type: 'Identity',
   node: unsigned(1, positive),
   storage: needed(id(2)),
   cluster: id(3),
-  member: unsigned(4),
+  member: unsigned(4), // 0 until a cluster has accepted the folder.
   founders: repeated(5, FOUNDER),
-  heard: repeated(6, MEMBER_PROGRESS),
-  since: unsigned(8),
-  isStale: bool(7),
+  heard: repeated(6, MEMBER_PROGRESS), // The latest progress of other members.
+  since: unsigned(8), // The version of the roster that accepted the folder.
+  isStale: bool(7), // The other records are an older copy, and belong to no member.
 });

@@ -1,57 +1,37 @@
-/** What crosses a node-to-node socket: frames of messages. Written by hand: every message goes through here. */
+/** The frames of messages that nodes send to each other. */
 
 import type { ClockReading } from '../../clock/cluster-time.js';
-import type { GroupId, NodeId } from '../../machine/units.js';
-import type { IdentityMessage } from '../../messages/identity.js';
-import type { MemberMessage } from '../../messages/node-message.js';
-import type {
-  ClusterMessage,
-  Forward,
-  ForwardAnswer,
-  HeartbeatAnswers,
-  Heartbeats,
-  NodeMessage,
-  SessionMessage,
-  SnapshotAnswer,
-  SnapshotChunk,
-  SpokenMessage,
-} from '../../messages/node-message.js';
+import type { Decoded } from '../../data/decoded.js';
+import { ImpossibleState } from '../../machine/assert.js';
+import type { GroupId } from '../../machine/units.js';
+import type { GroupMessage, MemberMessage, NodeMessage, SpokenMessage } from '../../messages/node-message.js';
+import type { ThreadPost } from '../../messages/thread-post.js';
+import { decoded, encoded, encodedPieces, malformed, positive, type Reader } from '../fields.js';
+import type { Codec } from '../schema/field.js';
+import { hotMessage } from '../schema/hot-message.js';
+import { choice, unsigned } from '../schema/kinds.js';
+import { emptyLayout } from '../schema/layout.js';
+import { oneOf } from '../schema/one-of.js';
+import { optional, orElse } from '../schema/optional.js';
+import { optionalPart, part, repeated } from '../schema/parts.js';
 import { CLOCK } from './clock.js';
 import { CLUSTER_MESSAGES } from './cluster.js';
-import type { Decoded } from '../../data/decoded.js';
-import {
-  decoded,
-  encoded,
-  encodedPieces,
-  malformed,
-  positive,
-  readNested,
-  readUnsigned,
-  skipField,
-  writeNested,
-  writeUnsigned,
-  type Reader,
-  type Writer,
-} from '../fields.js';
-import { readForward, readForwardAnswer, writeForward, writeForwardAnswer } from './forward.js';
+import { FORWARD, FORWARD_ANSWER } from './forward.js';
 import { HEARTBEAT_ANSWERS, HEARTBEATS } from './heartbeats.js';
 import { IDENTITY_MESSAGES } from './identity.js';
-import { readRaftMessage, writeRaftMessage } from './raft-message.js';
-import { oneOf } from '../schema/one-of.js';
+import { PLACEMENT_MESSAGES } from './placement.js';
+import { RAFT_MESSAGES } from './raft-message.js';
 import { SESSION_MESSAGES } from './session.js';
 import { SNAPSHOT_ANSWER, SNAPSHOT_CHUNK } from './snapshot-message.js';
-import type { PlacementMessage } from '../../messages/placement-messages.js';
-import { PLACEMENT_MESSAGES } from './placement.js';
-import { ImpossibleState } from '../../machine/assert.js';
 
 /** The bytes of one message. Equal messages give equal bytes. */
 export function encodeNodeMessage(message: NodeMessage): Uint8Array {
-  return encoded(message, writeNodeMessage);
+  return encoded(message, NODE_MESSAGE.write);
 }
 
 /** The message that the bytes hold, or why they hold none; never throws. */
 export function decodeNodeMessage(bytes: Uint8Array): Decoded<NodeMessage> {
-  return decoded(bytes, 'a message', readNodeMessage);
+  return decoded(bytes, 'a message', NODE_MESSAGE.read);
 }
 
 /**
@@ -63,12 +43,12 @@ export function decodeNodeMessage(bytes: Uint8Array): Decoded<NodeMessage> {
  *     if (frame.ok) for (const message of frame.value) receive(message);
  */
 export function encodeFrame(messages: readonly NodeMessage[]): Uint8Array {
-  return encoded(messages, writeFrame);
+  return encoded({ messages }, FRAME.write);
 }
 
 /** The same bytes in pieces: large values in the messages are not copied. */
 export function encodeFramePieces(messages: readonly NodeMessage[]): readonly Uint8Array[] {
-  return encodedPieces(messages, writeFrame);
+  return encodedPieces({ messages }, FRAME.write);
 }
 
 /** The messages of a frame, or why it holds none: one bad message makes the whole frame bad. Never throws. */
@@ -76,203 +56,98 @@ export function decodeFrame(bytes: Uint8Array): Decoded<readonly NodeMessage[]> 
   return decoded(bytes, 'a frame', readFrame);
 }
 
-function writeFrame(writer: Writer, messages: readonly NodeMessage[]): void {
-  for (const message of messages) writeNested(writer, 10, message, writeNodeMessage);
-}
-
 function readFrame(reader: Reader): readonly NodeMessage[] {
-  const messages: NodeMessage[] = [];
-  while (reader.pos < reader.len) {
-    const tag = reader.tag();
-    if (tag === 10) messages.push(readNested(reader, readNodeMessage));
-    else skipField(reader, tag);
-  }
-  return messages;
+  return FRAME.read(reader).messages;
 }
 
-function writeNodeMessage(writer: Writer, message: NodeMessage): void {
-  if (message.type === 'Heartbeats') return writeNested(writer, 322, message, HEARTBEATS.write);
-  if (message.type === 'HeartbeatAnswers') return writeNested(writer, 330, message, HEARTBEAT_ANSWERS.write);
-  if ('group' in message) writeUnsigned(writer, 8, message.group);
-  switch (message.type) {
-    case 'Group':
-      writeRaftMessage(writer, message.message);
-      if (message.clock !== undefined) writeNested(writer, 562, message.clock, CLOCK.write);
-      return;
-    case 'Forward':
-      writeNested(writer, 98, message, writeForward);
-      return;
-    case 'ForwardAnswer':
-      writeNested(writer, 106, message, writeForwardAnswer);
-      return;
-    case 'SnapshotChunk':
-      writeNested(writer, 242, message, SNAPSHOT_CHUNK.write);
-      return;
-    case 'SnapshotAnswer':
-      writeNested(writer, 250, message, SNAPSHOT_ANSWER.write);
-      return;
-    case 'MemberMessage':
-      writeNested(writer, 666, message, writeMemberMessage);
-      return;
-    case 'ThreadPost':
-      throw new ImpossibleState('a post between threads is sent to another node');
-    default:
-      OF_NODES.write(writer, message);
-  }
+type Body = SpokenMessage | Exclude<NodeMessage, GroupMessage | ThreadPost>;
+
+interface Envelope {
+  readonly group: GroupId;
+  readonly body: Body;
+  readonly clock: ClockReading | undefined;
 }
 
-/** What is about no group. */
-const OF_NODES = oneOf<ClusterMessage | SessionMessage | IdentityMessage | PlacementMessage>({
-  ...CLUSTER_MESSAGES,
-  ...SESSION_MESSAGES,
-  ...IDENTITY_MESSAGES,
-  ...PLACEMENT_MESSAGES,
+/** One message. The sender is known from the connection. */
+function nodeMessageWith(memberMessage: Codec<MemberMessage>): Codec<NodeMessage> {
+  const { read, write, layout } = hotMessage<Envelope>('NodeMessage', {
+    group: unsigned(1), // The Raft group that the message is about; 0 is the meta partition. Absent from field 40 on.
+    body: oneOf<Body>(
+      {
+        ...RAFT_MESSAGES,
+        Forward: [12, FORWARD],
+        ForwardAnswer: [13, FORWARD_ANSWER],
+        SnapshotChunk: [30, SNAPSHOT_CHUNK],
+        SnapshotAnswer: [31, SNAPSHOT_ANSWER],
+        Heartbeats: [40, HEARTBEATS],
+        HeartbeatAnswers: [41, HEARTBEAT_ANSWERS],
+        ...CLUSTER_MESSAGES,
+        ...SESSION_MESSAGES,
+        ...IDENTITY_MESSAGES,
+        MemberMessage: [83, memberMessage],
+        ...PLACEMENT_MESSAGES,
+      },
+      'NodeMessage holds no message that this version knows',
+    ),
+    clock: orElse(optionalPart(70, CLOCK), undefined), // Only with answers to requests for votes.
+  });
+  return {
+    write: (writer, message) => write(writer, envelopeOf(message)),
+    read: (reader) => messageIn(reader, read(reader)),
+    layout,
+  };
+}
+
+function envelopeOf(message: NodeMessage): Envelope {
+  if (message.type === 'Group') return { group: message.group, body: message.message, clock: message.clock };
+  if (message.type === 'ThreadPost')
+    throw new ImpossibleState('a post between threads is sent to another node');
+  return { group: 'group' in message ? message.group : (0 as GroupId), body: message, clock: undefined };
+}
+
+const RAFT_TYPES: ReadonlySet<string> = new Set(Object.keys(RAFT_MESSAGES));
+
+function isOfRaft(body: Body): body is SpokenMessage {
+  return RAFT_TYPES.has(body.type);
+}
+
+function messageIn(reader: Reader, { group, body, clock }: Envelope): NodeMessage {
+  if (isOfRaft(body)) {
+    const message: GroupMessage = { type: 'Group', group, message: body };
+    return clock === undefined ? message : { ...message, clock };
+  }
+  if (group === 0) return body;
+  // The body was just made, so nobody sees the change.
+  if ('group' in body) (body as { group: GroupId }).group = group;
+  else if (body.type === 'Heartbeats' || body.type === 'HeartbeatAnswers')
+    malformed(reader, `NodeMessage.group is ${group} in a message that is about no one group`);
+  return body;
+}
+
+// Refused before it is read, so that bytes cannot nest messages without limit.
+const INNER_MEMBER_MESSAGE: Codec<MemberMessage> = {
+  write: (writer, message) => MEMBER_MESSAGE.write(writer, message),
+  read: (reader) => malformed(reader, 'MemberMessage.message is a MemberMessage'),
+  layout: emptyLayout('MemberMessage'),
+};
+
+/** A message between members whose ids are not those of their nodes. */
+const MEMBER_MESSAGE = hotMessage<MemberMessage>('MemberMessage', {
+  type: 'MemberMessage',
+  from: unsigned(1, positive),
+  to: unsigned(2, positive),
+  message: part(3, nodeMessageWith(INNER_MEMBER_MESSAGE)), // Not another MemberMessage.
+  /**
+   * A sender that has finalized an upgrade sends all messages in this form, with this field, the next one, or both. Present if its
+   * cluster began at cluster version 1; `recorded` if its roster also names a folder of the receiver.
+   */
+  upgrade: optional(choice(4, ['finalized', 'recorded'], 1)),
+  clusterVersion: optional(unsigned(5)), // The version that it has finalized, from 3 on.
 });
 
-/** A message without its group. */
-type Body =
-  | SpokenMessage
-  | Omit<Forward, 'group'>
-  | Omit<ForwardAnswer, 'group'>
-  | Omit<SnapshotChunk, 'group'>
-  | Omit<SnapshotAnswer, 'group'>
-  | Heartbeats
-  | HeartbeatAnswers
-  | ClusterMessage
-  | SessionMessage
-  | IdentityMessage
-  | PlacementMessage
-  | MemberMessage;
+const NODE_MESSAGE = nodeMessageWith(MEMBER_MESSAGE);
 
-/** @param isWithin another message, which none that holds a message itself may be. */
-function readNodeMessage(reader: Reader, isWithin = false): NodeMessage {
-  let group = 0;
-  let body: Body | undefined;
-  let clock: ClockReading | undefined;
-  while (reader.pos < reader.len) {
-    const tag = reader.tag();
-    switch (tag) {
-      case 8:
-        group = readUnsigned(reader, 'NodeMessage.group');
-        break;
-      case 98:
-        body = readNested(reader, readForward);
-        break;
-      case 106:
-        body = readNested(reader, readForwardAnswer);
-        break;
-      case 242:
-        body = readNested(reader, SNAPSHOT_CHUNK.read);
-        break;
-      case 250:
-        body = readNested(reader, SNAPSHOT_ANSWER.read);
-        break;
-      case 322:
-        body = readNested(reader, HEARTBEATS.read);
-        break;
-      case 330:
-        body = readNested(reader, HEARTBEAT_ANSWERS.read);
-        break;
-      case 562:
-        clock = readNested(reader, CLOCK.read);
-        break;
-      case 666:
-        if (isWithin) malformed(reader, 'MemberMessage.message is a MemberMessage');
-        body = readNested(reader, readMemberMessage);
-        break;
-      default: {
-        const message = tag < 400 ? readRaftMessage(reader, tag) : OF_NODES.read(reader, tag);
-        if (message === undefined) skipField(reader, tag);
-        else body = message;
-      }
-    }
-  }
-  if (body === undefined) malformed(reader, 'NodeMessage holds no message that this version knows');
-  if (body.type === 'Heartbeats' || body.type === 'HeartbeatAnswers') {
-    if (group !== 0)
-      malformed(reader, `NodeMessage.group is ${group} in a message that is about no one group`);
-    return body;
-  }
-  const message = inGroup(group as GroupId, body);
-  return clock === undefined || message.type !== 'Group' ? message : { ...message, clock };
-}
-
-const UPGRADES: readonly MemberMessage['upgrade'][] = [undefined, 'finalized', 'recorded'];
-
-function writeMemberMessage(
-  writer: Writer,
-  { from, to, message, upgrade, clusterVersion = 0 }: MemberMessage,
-): void {
-  writeUnsigned(writer, 8, from);
-  writeUnsigned(writer, 16, to);
-  writeNested(writer, 26, message, writeNodeMessage);
-  writeUnsigned(writer, 32, UPGRADES.indexOf(upgrade));
-  writeUnsigned(writer, 40, clusterVersion);
-}
-
-function readMemberMessage(reader: Reader): MemberMessage {
-  let from = 0;
-  let to = 0;
-  let message: NodeMessage | undefined;
-  let place = 0;
-  let clusterVersion = 0;
-  while (reader.pos < reader.len) {
-    const tag = reader.tag();
-    if (tag === 8) from = readUnsigned(reader, 'MemberMessage.from');
-    else if (tag === 16) to = readUnsigned(reader, 'MemberMessage.to');
-    else if (tag === 26) message = readNested(reader, (inner) => readNodeMessage(inner, true));
-    else if (tag === 32) place = readUnsigned(reader, 'MemberMessage.upgrade');
-    else if (tag === 40) clusterVersion = readUnsigned(reader, 'MemberMessage.cluster_version');
-    else skipField(reader, tag);
-  }
-  positive(reader, from, 'MemberMessage.from');
-  positive(reader, to, 'MemberMessage.to');
-  if (message === undefined) malformed(reader, 'MemberMessage.message is missing');
-  if (place >= UPGRADES.length) malformed(reader, `MemberMessage.upgrade ${place} is unknown`);
-  const upgrade = UPGRADES[place];
-  const mail: MemberMessage = { type: 'MemberMessage', from: from as NodeId, to: to as NodeId, message };
-  if (upgrade !== undefined) Object.assign(mail, { upgrade });
-  return clusterVersion === 0 ? mail : Object.assign(mail, { clusterVersion });
-}
-
-function inGroup(group: GroupId, body: Exclude<Body, Heartbeats | HeartbeatAnswers>): NodeMessage {
-  switch (body.type) {
-    case 'Forward': {
-      const { type, requestId, basis, operation, within } = body;
-      const forward = { type, group, requestId, basis, operation };
-      return within === undefined ? forward : { ...forward, within };
-    }
-    case 'ForwardAnswer':
-      return { type: 'ForwardAnswer', group, requestId: body.requestId, result: body.result };
-    case 'SnapshotChunk': {
-      const { type, term, index, snapshotTerm, config, number, bytes, digest, last, values } = body;
-      const chunk = { type, group, term, index, snapshotTerm, config, number, bytes, digest, last };
-      return values === undefined ? chunk : { ...chunk, values };
-    }
-    case 'SnapshotAnswer': {
-      const { type, term, index, snapshotTerm, chunks, asked, busy } = body;
-      return { type, group, term, index, snapshotTerm, chunks, asked, busy };
-    }
-    case 'RosterAsk':
-    case 'RosterNews':
-    case 'SurveyAsk':
-    case 'SurveyAnswer':
-    case 'AdminForward':
-    case 'AdminForwarded':
-    case 'SessionForward':
-    case 'SessionForwarded':
-    case 'WaitProbe':
-    case 'Condemn':
-    case 'IdentityAsk':
-    case 'IdentityAnswer':
-    case 'ProgressNote':
-    case 'RouteAsk':
-    case 'RouteAnswer':
-    case 'LoadAsk':
-    case 'LoadReport':
-    case 'MemberMessage':
-      return body;
-    default:
-      return { type: 'Group', group, message: body };
-  }
-}
+/** The messages that one node sends to another at once. The transport says where a frame ends. */
+export const FRAME = hotMessage<{ readonly messages: readonly NodeMessage[] }>('Frame', {
+  messages: repeated(1, NODE_MESSAGE), // In the order of sending. A frame has either these or messages of the relay.
+});

@@ -30,49 +30,61 @@ import { message } from '../schema/message.js';
 import type { Alternatives } from '../schema/one-of.js';
 import { repeated } from '../schema/parts.js';
 
+/** The state of one replica. */
 const REPLICA_STATUS = message<ReplicaStatus>('ReplicaStatus', {
   group: unsigned(1, positive),
   term: unsigned(2),
   isLeader: bool(3),
   applied: unsigned(4),
-  removedAt: unsigned(5),
+  removedAt: unsigned(5), // A committed entry of this term, at which the asker is no member; 0 while it may be one.
 });
 
+/** A data partition that the sender leads. */
 const LED_PARTITION = message<LedPartition>('LedPartition', {
   group: unsigned(1, positive),
   term: unsigned(2),
   commit: unsigned(3),
   keys: unsigned(4),
   bytes: unsigned(5),
-  voters: list(6),
+  voters: list(6), // Those of both halves of a joint configuration.
   learners: list(7),
-  isCommitted: bool(8),
+  isCommitted: bool(8), // The configuration is simple and committed.
 });
 
 const LOAD_REPORT = message<LoadReport>('LoadReport', {
   type: 'LoadReport',
   zone: text(1),
-  diskBytes: unsigned(2),
+  diskBytes: unsigned(2), // Both are 0 when they are not known.
   freeDiskBytes: unsigned(3),
   partitions: repeated(4, LED_PARTITION),
 });
 
+/** Asks whether the receiver leads these groups. The sender has no replica of them, or is to give up its replica. */
+const ROUTE_ASK = message<RouteAsk>('RouteAsk', { type: 'RouteAsk', groups: list(1) });
+
+/** The requested groups of which the sender has a readable replica. */
+const ROUTE_ANSWER = message<RouteAnswer>('RouteAnswer', {
+  type: 'RouteAnswer',
+  replicas: repeated(1, REPLICA_STATUS),
+});
+
+/** The leader of the meta partition asks a node for its load. */
+const LOAD_ASK = message<LoadAsk>('LoadAsk', { type: 'LoadAsk' });
+
 export const PLACEMENT_MESSAGES: Alternatives<PlacementMessage> = {
-  RouteAsk: [90, message<RouteAsk>('RouteAsk', { type: 'RouteAsk', groups: list(1) })],
-  RouteAnswer: [
-    91,
-    message<RouteAnswer>('RouteAnswer', { type: 'RouteAnswer', replicas: repeated(1, REPLICA_STATUS) }),
-  ],
-  LoadAsk: [92, message<LoadAsk>('LoadAsk', { type: 'LoadAsk' })],
+  RouteAsk: [90, ROUTE_ASK],
+  RouteAnswer: [91, ROUTE_ANSWER],
+  LoadAsk: [92, LOAD_ASK],
   LoadReport: [93, LOAD_REPORT],
 };
 
 const SET_REPLICATION_FACTOR = message<SetReplicationFactor>('SetReplicationFactor', {
   type: 'SetReplicationFactor',
   partition: unsigned(1),
-  replicationFactor: unsigned(2),
+  replicationFactor: unsigned(2), // 0 for that of the cluster.
 });
 
+/** An operator moves a replica. Both nodes go by their own ids. */
 const MOVE_REPLICA = message<MoveReplica>('MoveReplica', {
   type: 'MoveReplica',
   partition: unsigned(1),
@@ -80,16 +92,20 @@ const MOVE_REPLICA = message<MoveReplica>('MoveReplica', {
   to: unsigned(3),
 });
 
+/** An operator asks for a PlacementReport. A dry run also plans the next moves. */
+const REPORT_PLACEMENT = message<ReportPlacement>('ReportPlacement', {
+  type: 'ReportPlacement',
+  isDryRun: bool(1),
+});
+
 /** Fields of an `AdminForward`. */
 export const PLACEMENT_COMMANDS: Alternatives<PlacementCommand> = {
   SetReplicationFactor: [4, SET_REPLICATION_FACTOR],
   MoveReplica: [5, MOVE_REPLICA],
-  ReportPlacement: [
-    6,
-    message<ReportPlacement>('ReportPlacement', { type: 'ReportPlacement', isDryRun: bool(1) }),
-  ],
+  ReportPlacement: [6, REPORT_PLACEMENT],
 };
 
+/** A node in a PlacementReport. */
 const NODE_PLACEMENT = message<NodePlacement>('NodePlacement', {
   node: unsigned(1, positive),
   liveness: choice(2, NODE_LIVENESSES),
@@ -99,11 +115,13 @@ const NODE_PLACEMENT = message<NodePlacement>('NodePlacement', {
   freeDiskBytes: unsigned(6),
 });
 
+/** A replica in a PlacementReport. */
 const REPLICA_PLACEMENT = message<ReplicaPlacement>('ReplicaPlacement', {
   node: unsigned(1, positive),
   role: choice(2, REPLICA_ROLES),
 });
 
+/** Where one partition is, how large and how busy. */
 const PARTITION_PLACEMENT = message<PartitionPlacement>('PartitionPlacement', {
   partition: unsigned(1, positive),
   generation: unsigned(2),
@@ -119,6 +137,7 @@ const PARTITION_PLACEMENT = message<PartitionPlacement>('PartitionPlacement', {
   reason: text(12),
 });
 
+/** A move that the planner would make next. */
 const PLANNED_MOVE = message<PlannedMove>('PlannedMove', {
   partition: unsigned(1, positive),
   kind: choice(2, PLANNED_MOVE_KINDS),
@@ -127,11 +146,13 @@ const PLANNED_MOVE = message<PlannedMove>('PlannedMove', {
   reason: text(5),
 });
 
+/** A move that is needed and not possible. */
 const BLOCKED_MOVE = message<BlockedMove>('BlockedMove', {
   partition: unsigned(1, positive),
   reason: text(2),
 });
 
+/** See `messages/placement-admin.ts`. */
 export const PLACEMENT_REPORT = message<PlacementReport>('PlacementReport', {
   mapVersion: unsigned(1),
   replicationFactor: unsigned(2),

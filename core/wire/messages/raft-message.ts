@@ -1,269 +1,155 @@
-/**
- * What the members of a Raft group say to each other; the message types are described in `core/raft/messages.ts`.
- *
- * Appends, heartbeats, questions for the read index and the answers to them are written by hand: they are most of what nodes say.
- */
+/** The messages between the members of a Raft group. `core/raft/messages.ts` describes their types. */
 
-import type { LogIndex, Term } from '../../machine/units.js';
 import type { SpokenMessage } from '../../messages/node-message.js';
 import type {
   Append,
+  AppendAccepted,
   AppendRefused,
   CampaignNow,
-  Entry,
   Heartbeat,
   HeartbeatAnswer,
   NotMember,
   PreVoteAnswer,
   PreVoteRequest,
+  ReadIndexAnswer,
+  ReadIndexRefused,
+  ReadIndexRequest,
   VoteAnswer,
   VoteRequest,
 } from '../../raft/messages.js';
-import {
-  malformed,
-  readNested,
-  readNumbers,
-  readUnsigned,
-  skipField,
-  writeBool,
-  writeNested,
-  writeUnsigned,
-  type Reader,
-  type Writer,
-} from '../fields.js';
-import { payloadHome, readEntry, writeEntries, type PayloadHome } from '../records/log-entries.js';
+import { malformed } from '../fields.js';
+import { logEntries } from '../records/log-entries.js';
+import { hotMessage } from '../schema/hot-message.js';
 import { bool, unsigned } from '../schema/kinds.js';
 import { message } from '../schema/message.js';
-import { oneOf } from '../schema/one-of.js';
+import type { Alternatives } from '../schema/one-of.js';
+import { optional } from '../schema/optional.js';
 
+/** Asks whether the receiver would vote for the sender. It changes nothing there (Raft thesis, section 9.6). */
 const PRE_VOTE_REQUEST = message<PreVoteRequest>('PreVoteRequest', {
   type: 'PreVoteRequest',
-  term: unsigned(1),
-  lastIndex: unsigned(2),
+  term: unsigned(1), // The term that the sender would campaign in: one more than its own.
+  lastIndex: unsigned(2), // The index and term of the last entry of the sender's log.
   lastTerm: unsigned(3),
 });
 
 const PRE_VOTE_ANSWER = message<PreVoteAnswer>('PreVoteAnswer', {
   type: 'PreVoteAnswer',
-  term: unsigned(1),
+  term: unsigned(1), // The requested term if granted, else the sender's own term.
   granted: bool(2),
 });
 
+/** RequestVote (Raft section 5.2). */
 const VOTE_REQUEST = message<VoteRequest>('VoteRequest', {
   type: 'VoteRequest',
   term: unsigned(1),
-  lastIndex: unsigned(2),
+  lastIndex: unsigned(2), // The index and term of the last entry of the sender's log.
   lastTerm: unsigned(3),
-  handedOver: bool(4),
+  handedOver: bool(4), // The leader itself asked for this election.
 });
 
+/** The answer to a VoteRequest. */
 const VOTE_ANSWER = message<VoteAnswer>('VoteAnswer', {
   type: 'VoteAnswer',
   term: unsigned(1),
   granted: bool(2),
 });
 
+/** The entry before those offered does not match. */
 const APPEND_REFUSED = message<AppendRefused>('AppendRefused', {
   type: 'AppendRefused',
   term: unsigned(1),
-  refused: unsigned(2),
-  hintIndex: unsigned(3),
+  refused: unsigned(2), // The previous_index that did not match. It identifies late refusals.
+  hintIndex: unsigned(3), // The last index at which the logs could still agree, and its term.
   hintTerm: unsigned(4),
 });
 
+/** The leader transfers leadership: the receiver campaigns at once (Raft thesis, section 3.10). */
 const CAMPAIGN_NOW = message<CampaignNow>('CampaignNow', { type: 'CampaignNow', term: unsigned(1) });
 
+/** The receiver is no member since the committed configuration at `index`, and must not ask for votes. */
 const NOT_MEMBER = message<NotMember>('NotMember', {
   type: 'NotMember',
   term: unsigned(1),
   index: unsigned(2),
 });
 
-/** Those that are rare. */
-const RARE = oneOf<
-  PreVoteRequest | PreVoteAnswer | VoteRequest | VoteAnswer | AppendRefused | CampaignNow | NotMember
->(
+/** AppendEntries with entries, or an empty one that finds where the logs diverge (Raft section 5.3). */
+const APPEND = hotMessage<Append>(
+  'Append',
   {
-    PreVoteRequest: [2, PRE_VOTE_REQUEST],
-    PreVoteAnswer: [3, PRE_VOTE_ANSWER],
-    VoteRequest: [4, VOTE_REQUEST],
-    VoteAnswer: [5, VOTE_ANSWER],
-    AppendRefused: [8, APPEND_REFUSED],
-    CampaignNow: [14, CAMPAIGN_NOW],
-    NotMember: [15, NOT_MEMBER],
+    type: 'Append',
+    term: unsigned(1),
+    previousIndex: unsigned(2), // The index and term of the entry before the first one here.
+    previousTerm: unsigned(3),
+    entries: logEntries(4), // From previous_index + 1 on.
+    commit: unsigned(5), // The sender's commit index.
   },
-  (reader, read, type) => nested(reader, read, `${type}.term`),
+  (reader, { previousIndex, entries: { length } }) => {
+    if (!Number.isSafeInteger(previousIndex + length))
+      malformed(reader, `Append has ${length} entries after index ${previousIndex}, which passes 2^53 - 1`);
+  },
 );
 
-/** Writes the message as field 2 … 10, 14, 15 or 20 … 22 of a `NodeMessage`: which field it is says what kind it is. */
-export function writeRaftMessage(writer: Writer, message: SpokenMessage): void {
-  switch (message.type) {
-    case 'Append':
-      writeNested(writer, 50, message, writeAppend);
-      return;
-    case 'AppendAccepted':
-      writer.uint32(58).fork();
-      writeUnsigned(writer, 8, message.term);
-      writeUnsigned(writer, 16, message.index);
-      writer.ldelim();
-      return;
-    case 'Heartbeat':
-      writer.uint32(74).fork();
-      writeUnsigned(writer, 8, message.term);
-      writeUnsigned(writer, 16, message.commit);
-      writeUnsigned(writer, 24, message.round);
-      writeBool(writer, 32, message.sleep === true);
-      writer.ldelim();
-      return;
-    case 'HeartbeatAnswer':
-      writer.uint32(82).fork();
-      writeUnsigned(writer, 8, message.term);
-      writeUnsigned(writer, 16, message.round);
-      writeBool(writer, 24, message.asleep === true);
-      writer.ldelim();
-      return;
-    case 'ReadIndexRequest':
-    case 'ReadIndexRefused':
-      writer.uint32(message.type === 'ReadIndexRequest' ? 162 : 178).fork();
-      writeUnsigned(writer, 8, message.term);
-      writeUnsigned(writer, 16, message.batch);
-      writer.ldelim();
-      return;
-    case 'ReadIndexAnswer':
-      writer.uint32(170).fork();
-      writeUnsigned(writer, 8, message.term);
-      writeUnsigned(writer, 16, message.batch);
-      writeUnsigned(writer, 24, message.index);
-      writer.ldelim();
-      return;
-    default:
-      RARE.write(writer, message);
-  }
-}
+/** Everything up to `index` is in the sender's log as the leader has it, and durable. */
+const APPEND_ACCEPTED = hotMessage<AppendAccepted>('AppendAccepted', {
+  type: 'AppendAccepted',
+  term: unsigned(1),
+  index: unsigned(2),
+});
 
-const APPEND_ACCEPTED = ['AppendAccepted.term', 'AppendAccepted.index'];
-const HEARTBEAT = ['Heartbeat.term', 'Heartbeat.commit', 'Heartbeat.round', 'Heartbeat.sleep'];
-const HEARTBEAT_ANSWER = ['HeartbeatAnswer.term', 'HeartbeatAnswer.round', 'HeartbeatAnswer.asleep'];
-const READ_INDEX_REQUEST = ['ReadIndexRequest.term', 'ReadIndexRequest.batch'];
-const READ_INDEX_ANSWER = ['ReadIndexAnswer.term', 'ReadIndexAnswer.batch', 'ReadIndexAnswer.index'];
-const READ_INDEX_REFUSED = ['ReadIndexRefused.term', 'ReadIndexRefused.batch'];
+/** The leader asks whether the receiver still follows it. */
+const HEARTBEAT = hotMessage<Heartbeat>('Heartbeat', {
+  type: 'Heartbeat',
+  term: unsigned(1),
+  commit: unsigned(2), // Never above what the receiver is known to match.
+  round: unsigned(3), // The number of a read-confirmation round.
+  sleep: optional(bool(4)), // The follower becomes quiescent if its log ends at `commit`.
+});
 
-/** Reads the message behind this tag of a `NodeMessage`; undefined, with nothing read, when it is not one of Raft's. */
-export function readRaftMessage(reader: Reader, tag: number): SpokenMessage | undefined {
-  switch (tag) {
-    case 50:
-      return readNested(reader, readAppend);
-    case 58: {
-      const [term, index] = nestedNumbers(reader, APPEND_ACCEPTED);
-      return { type: 'AppendAccepted', term: term as Term, index: index as LogIndex };
-    }
-    case 74: {
-      const [term, commit, round, sleep] = nestedNumbers(reader, HEARTBEAT);
-      return heartbeatOf(term, commit, round, sleep);
-    }
-    case 82: {
-      const [term, round, asleep] = nestedNumbers(reader, HEARTBEAT_ANSWER);
-      return heartbeatAnswerOf(term, round, asleep);
-    }
-    case 162: {
-      const [term, batch] = nestedNumbers(reader, READ_INDEX_REQUEST);
-      return { type: 'ReadIndexRequest', term: term as Term, batch: batch as number };
-    }
-    case 170: {
-      const [term, batch, index] = nestedNumbers(reader, READ_INDEX_ANSWER);
-      return {
-        type: 'ReadIndexAnswer',
-        term: term as Term,
-        batch: batch as number,
-        index: index as LogIndex,
-      };
-    }
-    case 178: {
-      const [term, batch] = nestedNumbers(reader, READ_INDEX_REFUSED);
-      return { type: 'ReadIndexRefused', term: term as Term, batch: batch as number };
-    }
-    default:
-      return RARE.read(reader, tag);
-  }
-}
+const HEARTBEAT_ANSWER = hotMessage<HeartbeatAnswer>('HeartbeatAnswer', {
+  type: 'HeartbeatAnswer',
+  term: unsigned(1),
+  round: unsigned(2), // 0 if it answers no heartbeat.
+  asleep: optional(bool(3)), // The follower is quiescent, as this round has asked.
+});
 
-/** The parts are as `readNumbers` gives them. */
-export function heartbeatOf(term = 0, commit = 0, round = 0, sleep = 0): Heartbeat {
-  const heartbeat = { type: 'Heartbeat', term: term as Term, commit: commit as LogIndex, round } as const;
-  return sleep === 0 ? heartbeat : { ...heartbeat, sleep: true };
-}
+/** A follower asks which index it must apply before it answers reads (Raft thesis, section 6.4). */
+const READ_INDEX_REQUEST = hotMessage<ReadIndexRequest>('ReadIndexRequest', {
+  type: 'ReadIndexRequest',
+  term: unsigned(1),
+  batch: unsigned(2), // The sender's number for the reads that it asks for.
+});
 
-export function heartbeatAnswerOf(term = 0, round = 0, asleep = 0): HeartbeatAnswer {
-  const answer = { type: 'HeartbeatAnswer', term: term as Term, round } as const;
-  return asleep === 0 ? answer : { ...answer, asleep: true };
-}
+/** Everything that was committed anywhere when the batch was asked for lies at or below `index`. */
+const READ_INDEX_ANSWER = hotMessage<ReadIndexAnswer>('ReadIndexAnswer', {
+  type: 'ReadIndexAnswer',
+  term: unsigned(1),
+  batch: unsigned(2),
+  index: unsigned(3),
+});
 
-export function nestedNumbers(reader: Reader, names: readonly string[]): readonly number[] {
-  return nested(reader, (numbers) => readNumbers(numbers, names), names[0] as string);
-}
+/** The sender is not the leader. */
+const READ_INDEX_REFUSED = message<ReadIndexRefused>('ReadIndexRefused', {
+  type: 'ReadIndexRefused',
+  term: unsigned(1),
+  batch: unsigned(2),
+});
 
-/** Reads a message within a message; `first` is the name of its first field. */
-function nested<T>(reader: Reader, read: (reader: Reader) => T, first: string): T {
-  const outerEnd = reader.len;
-  const end = reader.size() + reader.pos;
-  if (end > outerEnd) malformed(reader, `the message of ${first} does not fit into what is left`);
-  reader.len = end;
-  const value = read(reader);
-  reader.len = outerEnd;
-  return value;
-}
-
-function writeAppend(writer: Writer, message: Append): void {
-  writeUnsigned(writer, 8, message.term);
-  writeUnsigned(writer, 16, message.previousIndex);
-  writeUnsigned(writer, 24, message.previousTerm);
-  writeEntries(writer, 34, message.entries);
-  writeUnsigned(writer, 40, message.commit);
-}
-
-function readAppend(reader: Reader): Append {
-  const start = reader.pos;
-  let home: PayloadHome | undefined;
-  let term = 0;
-  let previousIndex = 0;
-  let previousTerm = 0;
-  const entries: Entry[] = [];
-  let commit = 0;
-  while (reader.pos < reader.len) {
-    const tag = reader.tag();
-    switch (tag) {
-      case 8:
-        term = readUnsigned(reader, 'Append.term');
-        break;
-      case 16:
-        previousIndex = readUnsigned(reader, 'Append.previous_index');
-        break;
-      case 24:
-        previousTerm = readUnsigned(reader, 'Append.previous_term');
-        break;
-      case 34:
-        home ??= payloadHome(reader, start);
-        entries.push(readEntry(reader, home));
-        break;
-      case 40:
-        commit = readUnsigned(reader, 'Append.commit');
-        break;
-      default:
-        skipField(reader, tag);
-    }
-  }
-  if (!Number.isSafeInteger(previousIndex + entries.length)) {
-    malformed(
-      reader,
-      `Append has ${entries.length} entries after index ${previousIndex}, which passes 2^53 - 1`,
-    );
-  }
-  return {
-    type: 'Append',
-    term: term as Term,
-    previousIndex: previousIndex as LogIndex,
-    previousTerm: previousTerm as Term,
-    entries,
-    commit: commit as LogIndex,
-  };
-}
+/** Fields of a `NodeMessage`. */
+export const RAFT_MESSAGES: Alternatives<SpokenMessage> = {
+  Append: [6, APPEND],
+  AppendAccepted: [7, APPEND_ACCEPTED],
+  AppendRefused: [8, APPEND_REFUSED],
+  PreVoteRequest: [2, PRE_VOTE_REQUEST],
+  PreVoteAnswer: [3, PRE_VOTE_ANSWER],
+  VoteRequest: [4, VOTE_REQUEST],
+  VoteAnswer: [5, VOTE_ANSWER],
+  Heartbeat: [9, HEARTBEAT],
+  HeartbeatAnswer: [10, HEARTBEAT_ANSWER],
+  CampaignNow: [14, CAMPAIGN_NOW],
+  NotMember: [15, NOT_MEMBER],
+  ReadIndexRequest: [20, READ_INDEX_REQUEST],
+  ReadIndexAnswer: [21, READ_INDEX_ANSWER],
+  ReadIndexRefused: [22, READ_INDEX_REFUSED],
+};

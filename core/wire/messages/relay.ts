@@ -1,6 +1,7 @@
 /** The messages of the relay of watches. They travel in frames of their own (field 2 of a `Frame`), and never reach a node's machine. */
 
 import type { Timestamp } from '../../clock/hybrid-clock.js';
+import type { Decoded } from '../../data/decoded.js';
 import type { KeyChange } from '../../watches/change.js';
 import type { WatchCursor } from '../../watches/cursor.js';
 import { CHANGE_KINDS } from '../../watches/frames.js';
@@ -13,44 +14,30 @@ import type {
   HistoryRefusal,
   RelayMessage,
 } from '../../watches/relay-messages.js';
-import type { Decoded } from '../../data/decoded.js';
 import { decoded, encoded, positive } from '../fields.js';
-import { lengthTag, type Codec, type Field } from '../schema/field.js';
+import { lengthTag, type Codec } from '../schema/field.js';
 import { bool, choice, needed, signed, text, unsigned } from '../schema/kinds.js';
-import { message } from '../schema/message.js';
-import { one, oneOf } from '../schema/one-of.js';
+import { message, wrapper } from '../schema/message.js';
+import { oneOf } from '../schema/one-of.js';
+import { optional, orElse } from '../schema/optional.js';
 import { optionalPart, part, repeated } from '../schema/parts.js';
 import { keptValue, timestamp } from '../schema/values.js';
 
-/** Unlike a `Timestamp`, a watermark may have node 0: it can lie between the timestamps of two nodes. */
+/** Unlike a Timestamp, it may have node 0: it can lie between the timestamps of two nodes. */
 const WATERMARK = message<Timestamp>('Watermark', {
   node: signed(1),
   wall: unsigned(2),
   counter: unsigned(3),
 });
 
+/** A position in a partition's changes. */
 const CURSOR = message<Omit<WatchCursor, 'cluster'>>('WatchCursor', {
   partition: unsigned(1, positive),
   timestamp: part(2, WATERMARK),
   index: unsigned(3),
 });
 
-/** A label is never empty. */
-function label(number: number): Field<string | null> {
-  return (what) => {
-    const { readings, writings } = text<string>(number)(what);
-    return {
-      readings,
-      writings: writings.map(({ tag, write }) => ({
-        tag,
-        write: (writer, _, value) => write(writer, tag, value ?? ''),
-      })),
-      initial: '',
-      value: (_, found) => (found as string) || null,
-    };
-  };
-}
-
+/** A change of one key. */
 const CHANGE = message<KeyChange>('KeyChange', {
   type: 'Change',
   kind: choice(1, CHANGE_KINDS),
@@ -60,7 +47,7 @@ const CHANGE = message<KeyChange>('KeyChange', {
   expires: timestamp(5),
   commitTimestamp: timestamp(6),
   transactionId: timestamp(7),
-  origin: label(8),
+  origin: orElse(optional(text<string>(8)), null),
   partition: unsigned(9, positive),
   index: unsigned(10, positive),
 });
@@ -73,80 +60,80 @@ function handover(type: RangeHandover['type']): Codec<RangeHandover> {
     ...SPAN,
     move: unsigned(4, positive),
     partition: unsigned(5, positive),
-    other: unsigned(6, positive),
+    other: unsigned(6, positive), // The target of a range that was ceded, or the source of one that was activated.
     index: unsigned(7, positive),
     commitTimestamp: timestamp(8),
     cededAt: timestamp(9),
   });
 }
 
-/** The message that is nothing but one of several. */
-function wrapped<V extends object>(name: string, field: Field<V>): Codec<V> {
-  const { read, write } = message<{ readonly body: V }>(name, { body: field });
-  return { read: (reader) => read(reader).body, write: (writer, body) => write(writer, { body }) };
-}
-
-const ITEM = wrapped(
+/** One event of a partition's log. */
+const ITEM = wrapper(
   'HistoryItem',
-  one(
-    oneOf<HistoryItem>({
-      Change: [1, CHANGE],
-      Ceded: [2, handover('Ceded')],
-      Activated: [3, handover('Activated')],
-    }),
+  'body',
+  oneOf<HistoryItem>(
+    { Change: [1, CHANGE], Ceded: [2, handover('Ceded')], Activated: [3, handover('Activated')] },
     'HistoryItem is empty',
   ),
 );
 
+/** The interval of one key space. */
 const OWNED_SPAN = message<OwnedSpan>('OwnedSpan', { ...SPAN, isEmpty: bool(4), move: unsigned(5) });
-const OWNED_LIST = wrapped('OwnedSpans', repeated(1, OWNED_SPAN));
+/** The key ranges that a partition serves. */
+const OWNED_LIST = wrapper('OwnedSpans', 'spans', repeated(1, OWNED_SPAN));
 
 const ASK = message<HistoryAsk>('HistoryAsk', {
   type: 'HistoryAsk',
-  id: needed(text(1)),
+  id: needed(text(1)), // The answer repeats it.
   cluster: text(2),
   partition: unsigned(3, positive),
-  after: optionalPart(4, CURSOR),
-  continues: bool(5),
-  mayWait: bool(6),
+  after: optionalPart(4, CURSOR), // Absent to start at the present.
+  continues: bool(5), // The sender has all changes up to the cursor's index.
+  mayWait: bool(6), // The answer may wait for a change.
 });
 
 const ANSWER = message<HistoryAnswer>('HistoryAnswer', {
   type: 'HistoryAnswer',
   id: needed(text(1)),
-  lost: optionalPart(2, CURSOR),
+  lost: optionalPart(2, CURSOR), // The history has all later changes. Only if the request does not continue.
   items: repeated(3, ITEM),
   reached: part(4, CURSOR),
   hasMore: bool(5),
-  owned: optionalPart(6, OWNED_LIST),
+  owned: optionalPart(6, OWNED_LIST), // Absent while there is more, or when the asker knows it.
 });
 
 const REFUSAL = message<HistoryRefusal>('HistoryRefusal', {
   type: 'HistoryRefusal',
   id: needed(text(1)),
-  isLost: bool(2),
+  isLost: bool(2), // The node's history does not reach back so far. Otherwise it has none, or cannot serve now.
 });
 
-const RELAY_MESSAGE = wrapped(
+/** A message of the relay of watches: a node reads the recent changes of a partition from a node that has them. */
+const RELAY_MESSAGE = wrapper(
   'RelayMessage',
-  one(
-    oneOf<RelayMessage>({ HistoryAsk: [1, ASK], HistoryAnswer: [2, ANSWER], HistoryRefusal: [3, REFUSAL] }),
+  'body',
+  oneOf<RelayMessage>(
+    {
+      HistoryAsk: [1, ASK, 'ask'],
+      HistoryAnswer: [2, ANSWER, 'answer'],
+      HistoryRefusal: [3, REFUSAL, 'refusal'],
+    },
     'RelayMessage holds no message that this version knows',
   ),
 );
 
 const FIELD_IN_FRAME = 2;
-const FRAME = wrapped('Frame', repeated(FIELD_IN_FRAME, RELAY_MESSAGE));
+export const RELAY_FRAME = wrapper('Frame', 'relay', repeated(FIELD_IN_FRAME, RELAY_MESSAGE));
 
 export function isRelayFrame(bytes: Uint8Array): boolean {
   return bytes[0] === lengthTag(FIELD_IN_FRAME);
 }
 
 export function encodeRelayFrame(all: readonly RelayMessage[]): Uint8Array {
-  return encoded(all, FRAME.write);
+  return encoded(all, RELAY_FRAME.write);
 }
 
 /** Never throws. */
 export function decodeRelayFrame(bytes: Uint8Array): Decoded<readonly RelayMessage[]> {
-  return decoded(bytes, 'a frame of the relay of watches', FRAME.read);
+  return decoded(bytes, 'a frame of the relay of watches', RELAY_FRAME.read);
 }

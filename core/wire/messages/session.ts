@@ -1,6 +1,7 @@
 /** Calls about transactions, the answers of sessions, and the search for deadlocks: between nodes they are fields 60 to 63 of a `NodeMessage`. */
 
 import { ZERO_TIMESTAMP, type Timestamp } from '../../clock/hybrid-clock.js';
+import type { Decoded } from '../../data/decoded.js';
 import {
   MAX_PATH,
   type Condemn,
@@ -9,8 +10,8 @@ import {
   type SessionMessage,
   type WaitProbe,
 } from '../../messages/node-message.js';
-import type { KeyValueOutcome, Operation, PageOutcome } from '../../operations/command.js';
 import { COMMIT_REFUSALS } from '../../operations/commit-refusal.js';
+import type { KeyValueOutcome, PageOutcome, SetOperation } from '../../operations/key-value-command.js';
 import type { TransactionId } from '../../operations/transaction-command.js';
 import type { Parameter } from '../../script/step.js';
 import {
@@ -29,18 +30,17 @@ import {
   type UnlockInTransaction,
 } from '../../transactions/calls.js';
 import type { SessionCall } from '../../transactions/session-state.js';
-import type { Decoded } from '../../data/decoded.js';
-import { decoded, encoded, keepable, malformed, readText, writePresentText, type Reader } from '../fields.js';
-import { OPERATION } from '../operations/operations.js';
+import { decoded, encoded, malformed, readText, writePresentText, type Reader } from '../fields.js';
+import { keepableSet, KEY_OPERATIONS, SET } from '../operations/key-operations.js';
 import { OUTCOME, PAGE } from '../operations/outcomes.js';
+import { LOCK_NEED } from '../operations/transaction-parts.js';
 import type { Codec, Field } from '../schema/field.js';
-import { bool, choice, known, signed, text, unsigned } from '../schema/kinds.js';
+import { bool, called, choice, code, declared, signed, text } from '../schema/kinds.js';
 import { message, messages, within } from '../schema/message.js';
-import { one, oneOf, optionalOne, type Alternatives, type OneOf } from '../schema/one-of.js';
+import { oneOf, type Alternatives } from '../schema/one-of.js';
 import { explicitText, optional, orElse } from '../schema/optional.js';
 import { part, repeated, several } from '../schema/parts.js';
 import { bytes, readKeptValue, timestamp } from '../schema/values.js';
-import { LOCK_NEED } from '../operations/transaction-parts.js';
 import { checkedRequestId, checkedTransaction } from '../values.js';
 
 /** The bytes of a call. Equal calls give equal bytes. */
@@ -53,13 +53,12 @@ export function decodeTransactionCall(bytes: Uint8Array): Decoded<TransactionCal
   return decoded(bytes, 'a call about a transaction', CALL.read);
 }
 
-// Calls.
-
+/** A lock for a session, or to be given up by it. */
 const LOCKS = messages<Omit<LockInTransaction, 'also' | 'once'> | UnlockInTransaction>('LockInTransaction', {
   LockInTransaction: {
     type: 'LockInTransaction',
     need: part(1, LOCK_NEED),
-    leaseMs: signed(2),
+    leaseMs: signed(2), // Only to lock.
     ephemeral: optional(bool(3)),
   },
   UnlockInTransaction: {
@@ -69,41 +68,20 @@ const LOCKS = messages<Omit<LockInTransaction, 'also' | 'once'> | UnlockInTransa
   },
 });
 
-const LOCK = oneOf<LockInTransaction | UnlockInTransaction>({
-  LockInTransaction: [2, LOCKS.LockInTransaction],
-  UnlockInTransaction: [3, LOCKS.UnlockInTransaction],
-});
+// A session keeps the value that it will write, and that must not keep the whole frame alive.
+const KEPT_SET: Codec<SetOperation> = { ...SET, read: (reader) => keepableSet(SET.read(reader)) };
 
-/** A session keeps what it is to write: that must not keep the whole frame. */
-function inSession(reader: Reader, operation: Operation): SessionOperation {
-  switch (operation.type) {
-    case 'Set':
-      return operation.value === null ? operation : { ...operation, value: keepable(operation.value) };
-    case 'Delete':
-    case 'Extend':
-    case 'Get':
-    case 'Exists':
-    case 'Scan':
-      return operation;
-    default:
-      return malformed(reader, `a session does no ${operation.type}`);
-  }
-}
-
-/** Locks, and operations as they are anywhere else. */
-const SESSION_OPERATION: OneOf<SessionOperation> = {
-  tags: [...LOCK.tags, ...OPERATION.tags],
-  write: (writer, operation) => {
-    if (operation.type === 'LockInTransaction' || operation.type === 'UnlockInTransaction') {
-      LOCK.write(writer, operation);
-    } else OPERATION.write(writer, operation);
+const SESSION_OPERATION = oneOf<SessionOperation>(
+  {
+    LockInTransaction: [2, LOCKS.LockInTransaction, 'lock'],
+    UnlockInTransaction: [3, LOCKS.UnlockInTransaction, 'unlock'],
+    ...KEY_OPERATIONS,
+    Set: [KEY_OPERATIONS.Set[0], KEPT_SET],
   },
-  read: (reader, tag) => {
-    const operation = OPERATION.read(reader, tag);
-    return operation === undefined ? LOCK.read(reader, tag) : inSession(reader, operation);
-  },
-};
+  'OperateInTransaction holds no operation that this version knows',
+);
 
+/** A parameter of a script. */
 const PARAMETER = message<Parameter>('Parameter', { name: text(1), value: orElse(explicitText(2), null) });
 
 /** What a call says beside the session that it is for. */
@@ -115,58 +93,60 @@ type Body =
   | RunScript;
 type BodyOf<Type> = Extract<Body, { readonly type: Type }>;
 
-const BODY = oneOf<Body>({
-  StartTransaction: [
-    3,
-    message<BodyOf<'StartTransaction'>>('StartTransaction', {
-      type: 'StartTransaction',
-      options: within<Omit<SessionOptions, 'onlySets'>>({
-        locking: choice(1, ['pessimistic', 'optimistic']),
-        timeoutMs: signed(2),
-        admissionWaitMs: signed(3),
-        readValidation: choice(4, ['none', 'trackAndValidate']),
-        decisionDurability: choice(5, ['bestEffort', 'durable']),
-        readTimestamp: optional(timestamp(6)),
-        asyncRelease: bool(7),
-        priority: choice(8, TRANSACTION_PRIORITIES),
-        conflictPolicy: optional(choice(9, ['normal', 'yield'])),
-        origin: optional(text(10)),
-      }),
-    }),
-  ],
-  OperateInTransaction: [
-    4,
-    message<BodyOf<'OperateInTransaction'>>('OperateInTransaction', {
-      type: 'OperateInTransaction',
-      operationId: text(1),
-      operation: one(SESSION_OPERATION, 'OperateInTransaction holds no operation that this version knows'),
-    }),
-  ],
-  CommitTransaction: [
-    5,
-    message<BodyOf<'CommitTransaction'>>('EndTransaction', {
-      type: 'CommitTransaction',
-      anchorKey: explicitText(1),
-    }),
-  ],
-  RollbackTransaction: [
-    6,
-    message<BodyOf<'RollbackTransaction'>>('EndTransaction', {
-      type: 'RollbackTransaction',
-      anchorKey: explicitText(1),
-    }),
-  ],
-  RunScript: [
-    7,
-    message<RunScript>('RunScript', {
-      type: 'RunScript',
-      script: bytes(1, readKeptValue),
-      parameters: repeated(3, PARAMETER),
-      priority: choice(4, TRANSACTION_PRIORITIES),
-      hash: explicitText(2),
-    }),
-  ],
+/** The options of a new session. */
+const START = message<BodyOf<'StartTransaction'>>('StartTransaction', {
+  type: 'StartTransaction',
+  options: within<Omit<SessionOptions, 'onlySets'>>({
+    locking: choice(1, ['pessimistic', 'optimistic']),
+    timeoutMs: signed(2),
+    admissionWaitMs: signed(3),
+    readValidation: choice(4, ['none', 'trackAndValidate']),
+    decisionDurability: choice(5, ['bestEffort', 'durable']),
+    readTimestamp: optional(timestamp(6)), // Absent to read the current state.
+    asyncRelease: bool(7),
+    priority: choice(8, TRANSACTION_PRIORITIES),
+    conflictPolicy: optional(choice(9, ['normal', 'yield'])),
+    origin: optional(text(10)),
+  }),
 });
+
+/** An operation of a session. */
+const OPERATE = message<BodyOf<'OperateInTransaction'>>('OperateInTransaction', {
+  type: 'OperateInTransaction',
+  operationId: text(1),
+  operation: SESSION_OPERATION,
+});
+
+/** A commit or a rollback. */
+const COMMIT = message<BodyOf<'CommitTransaction'>>('EndTransaction', {
+  type: 'CommitTransaction',
+  anchorKey: explicitText(1),
+});
+
+const ROLLBACK = message<BodyOf<'RollbackTransaction'>>('EndTransaction', {
+  type: 'RollbackTransaction',
+  anchorKey: explicitText(1),
+});
+
+/** A script, to be run by the node that is asked. */
+const RUN = message<RunScript>('RunScript', {
+  type: 'RunScript',
+  script: bytes(1, readKeptValue),
+  parameters: repeated(3, PARAMETER),
+  priority: choice(4, TRANSACTION_PRIORITIES),
+  hash: explicitText(2),
+});
+
+const BODY = oneOf<Body>(
+  {
+    StartTransaction: [3, START, 'start'],
+    OperateInTransaction: [4, OPERATE, 'operate'],
+    CommitTransaction: [5, COMMIT, 'commit'],
+    RollbackTransaction: [6, ROLLBACK, 'rollback'],
+    RunScript: [7, RUN, 'run'],
+  },
+  'TransactionCall holds no call that this version knows',
+);
 
 interface CallFields {
   readonly id: Timestamp;
@@ -174,13 +154,15 @@ interface CallFields {
   readonly body: Body;
 }
 
+/** A client's call about a transaction. */
 const CALL_FIELDS = message<CallFields>('TransactionCall', {
-  id: timestamp(1),
-  coordinatorKey: text(2),
-  body: one(BODY, 'TransactionCall holds no call that this version knows'),
+  id: called('session', timestamp(1)), // Which session; not with `start` and `run`.
+  coordinatorKey: text(2), // Not with `run`.
+  body: declared({ oneof: 'call' }, BODY),
 });
 
 const CALL: Codec<TransactionCall> = {
+  layout: CALL_FIELDS.layout,
   write: (writer, call) => {
     const { id, coordinatorKey } =
       'handle' in call ? call.handle : { id: ZERO_TIMESTAMP, coordinatorKey: '' };
@@ -199,38 +181,40 @@ const CALL: Codec<TransactionCall> = {
   },
 };
 
-// Messages between nodes.
+const NO_CALL = 'SessionForward holds no call for a session';
 
-/** The others are for whoever is asked, and are not handed on. */
-const sessionCall: Field<SessionCall> = (what) => {
-  const { readings, writings } = part(2, CALL)(what);
-  const missing = 'SessionForward holds no call for a session';
-  return {
-    readings,
-    writings,
-    missing,
-    value: (reader, call: TransactionCall) =>
-      call.type === 'StartTransaction' || call.type === 'RunScript' ? malformed(reader, missing) : call,
-  };
+// The other calls are executed by the node that gets them, and are not handed on.
+/** A call for a session that exists. */
+const sessionCall: Field<SessionCall> = {
+  ...part(2, CALL),
+  missing: NO_CALL,
+  value: (reader, call: TransactionCall) =>
+    call.type === 'StartTransaction' || call.type === 'RunScript' ? malformed(reader, NO_CALL) : call,
 };
 
+/** A session's answer to a call. */
 const SESSION_ANSWER = message<Omit<SessionAnswer, 'revision'>>('SessionAnswer', {
   family: 'session',
-  code: unsigned(1, known(SessionCode)),
+  code: code(1, SessionCode),
   id: optional(timestamp(2)),
   holder: optional(timestamp(3)),
   anchorKey: explicitText(4),
-  outcome: optionalOne(oneOf<KeyValueOutcome | PageOutcome>({ key: [5, OUTCOME], page: [6, PAGE] })),
+  outcome: optional(
+    declared(
+      { oneof: 'result' },
+      oneOf<KeyValueOutcome | PageOutcome>({ key: [5, OUTCOME, 'outcome'], page: [6, PAGE] }),
+    ),
+  ),
   reason: explicitText(7),
-  refusal: optional(choice(8, COMMIT_REFUSALS)),
+  refusal: optional(choice(8, COMMIT_REFUSALS)), // Kahuna's class of a refused commit.
   commitTimestamp: optional(timestamp(9)),
 });
 
-/** Transactions of which each waits for the next one: so many at least. */
+/** At least `least` transactions, each of which waits for the next one. */
 function way(number: number, least: number): Field<readonly TransactionId[]> {
   const read = (reader: Reader, what: string): TransactionId =>
     checkedTransaction(reader, readText(reader, what), what);
-  return several(number, { read, write: writePresentText }, (reader, transactions, what) => {
+  return several(number, { type: 'string', read, write: writePresentText }, (reader, transactions, what) => {
     const { length } = transactions;
     if (length < least || length > MAX_PATH) {
       malformed(reader, `${what} must name ${least} to ${MAX_PATH} transactions, but names ${length}`);
@@ -239,26 +223,40 @@ function way(number: number, least: number): Field<readonly TransactionId[]> {
   });
 }
 
+/** A client's call for a session, handed on to the node that keeps it. */
+const SESSION_FORWARD = message<SessionForward>('SessionForward', {
+  type: 'SessionForward',
+  id: text(1, checkedRequestId), // The sender's name for the call.
+  call: sessionCall,
+});
+
+/** The answer of the session. */
+const SESSION_FORWARDED = message<SessionForwarded>('SessionForwarded', {
+  type: 'SessionForwarded',
+  id: text(1, checkedRequestId),
+  answer: part(2, SESSION_ANSWER),
+});
+
+/** Asks which transaction `on` waits for. The probe follows the waits until it returns to the first of its path. */
+const WAIT_PROBE = message<WaitProbe>('WaitProbe', {
+  type: 'WaitProbe',
+  path: way(1, 1), // 1 to 64 transactions. Each waits for the next one, and the last one for `on`.
+  on: text(2, checkedTransaction),
+});
+
+/**
+ * There is a deadlock. The first of these transactions is one of the receiver, and is to be aborted if it still waits for the
+ * second.
+ */
+const CONDEMN = message<Condemn>('Condemn', {
+  type: 'Condemn',
+  /** 2 to 64 transactions. Each waits for the next one, and the last one for the first. */
+  cycle: way(1, 2),
+});
+
 export const SESSION_MESSAGES: Alternatives<SessionMessage> = {
-  SessionForward: [
-    60,
-    message<SessionForward>('SessionForward', {
-      type: 'SessionForward',
-      id: text(1, checkedRequestId),
-      call: sessionCall,
-    }),
-  ],
-  SessionForwarded: [
-    61,
-    message<SessionForwarded>('SessionForwarded', {
-      type: 'SessionForwarded',
-      id: text(1, checkedRequestId),
-      answer: part(2, SESSION_ANSWER),
-    }),
-  ],
-  WaitProbe: [
-    62,
-    message<WaitProbe>('WaitProbe', { type: 'WaitProbe', path: way(1, 1), on: text(2, checkedTransaction) }),
-  ],
-  Condemn: [63, message<Condemn>('Condemn', { type: 'Condemn', cycle: way(1, 2) })],
+  SessionForward: [60, SESSION_FORWARD],
+  SessionForwarded: [61, SESSION_FORWARDED],
+  WaitProbe: [62, WAIT_PROBE],
+  Condemn: [63, CONDEMN],
 };

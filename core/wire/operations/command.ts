@@ -1,6 +1,6 @@
-/** Log entry payloads: an operation as it is replicated. What all of them have is written by hand: every write is one. */
+/** The payload of a log entry: an operation as it is replicated. */
 
-import { ZERO_TIMESTAMP } from '../../clock/hybrid-clock.js';
+import type { Decoded } from '../../data/decoded.js';
 import type { LogIndex } from '../../machine/units.js';
 import type {
   Command,
@@ -11,40 +11,24 @@ import type {
   Tick,
   Trim,
 } from '../../operations/command.js';
-import type { Decoded } from '../../data/decoded.js';
-import {
-  decoded,
-  encoded,
-  keepable,
-  malformed,
-  positive,
-  readNested,
-  readText,
-  readUnsigned,
-  skipField,
-  writeBool,
-  writeNested,
-  writeText,
-  writeUnsigned,
-  type Reader,
-  type Writer,
-} from '../fields.js';
-import { OPERATION } from './operations.js';
-import { bool, needed, readBool, signed, text, unsigned } from '../schema/kinds.js';
-import type { Codec } from '../schema/field.js';
-import { message } from '../schema/message.js';
-import { optional } from '../schema/optional.js';
-import { oneOf } from '../schema/one-of.js';
-import { timestamp } from '../schema/values.js';
-import { keepableWrite } from './transaction-parts.js';
-import { checkedKey, checkedRequestId, readTimestamp, writeTimestamp } from '../values.js';
-import { TEXTS } from '../records/map-records.js';
-import { several } from '../schema/parts.js';
 import { isRead } from '../../operations/operation-table.js';
+import { decoded, encoded, malformed, positive, type Reader } from '../fields.js';
+import type { Codec } from '../schema/field.js';
+import { hotMessage } from '../schema/hot-message.js';
+import { bool, needed, signed, text, unsigned, writtenAs } from '../schema/kinds.js';
+import { message } from '../schema/message.js';
+import { oneOf } from '../schema/one-of.js';
+import { optional, PRESENT_TEXT } from '../schema/optional.js';
+import { optionalPart, repeated, several } from '../schema/parts.js';
+import { timestamp } from '../schema/values.js';
+import { checkedKey, checkedRequestId } from '../values.js';
+import { keepableSet } from './key-operations.js';
+import { OPERATIONS } from './operations.js';
+import { keepableWrite } from './transaction-parts.js';
 
 /** The bytes of a command: the payload of its log entry. Equal commands give equal bytes. */
 export function encodeCommand(command: Command): Uint8Array {
-  return encoded(command, writeCommand);
+  return encoded(fieldsOf(command), COMMAND.write);
 }
 
 /**
@@ -57,125 +41,6 @@ export function decodeCommand(bytes: Uint8Array): Decoded<Command> {
   return decoded(bytes, 'a command', readCommand);
 }
 
-function writeCommand(writer: Writer, command: Command): void {
-  writeText(writer, 10, command.requestId);
-  writeUnsigned(writer, 16, command.basis);
-  writeTimestamp(writer, 26, command.stampedAt);
-  OPERATION.write(writer, command.operation);
-  for (const expiry of command.lapsed ?? []) writeNested(writer, 162, expiry, EXPIRY.write);
-  if (command.take !== undefined) TAKE.write(writer, command.take);
-  if (command.trim !== undefined) writeNested(writer, 442, command.trim, TRIM.write);
-  writeBool(writer, 456, command.isUpgraded === true);
-  writeBool(writer, 736, command.keepsExpiry === true);
-  if (command.reclaim !== undefined) writeNested(writer, 722, command.reclaim, RECLAIM.write);
-  if (command.tick !== undefined) writeNested(writer, 762, command.tick, TICK.write);
-  if (command.operation.type === 'Scan') writeBool(writer, 728, command.operation.countsDead !== true);
-}
-
-function readCommand(reader: Reader): Command {
-  let requestId = '';
-  let basis = 0;
-  let stampedAt = ZERO_TIMESTAMP;
-  let operation: Operation | undefined;
-  const lapsed: Expiry[] = [];
-  let take: SequenceTake | undefined;
-  let trim: Trim | undefined;
-  let reclaim: Reclaim | undefined;
-  let tick: Tick | undefined;
-  let isUpgraded = false;
-  let keepsExpiry = false;
-  let skipsDead = false;
-  while (reader.pos < reader.len) {
-    const tag = reader.tag();
-    switch (tag) {
-      case 10:
-        requestId = readText(reader, 'Command.request_id');
-        break;
-      case 16:
-        basis = readUnsigned(reader, 'Command.basis');
-        break;
-      case 26:
-        stampedAt = readTimestamp(reader);
-        break;
-      case 162:
-        lapsed.push(readNested(reader, EXPIRY.read));
-        break;
-      case 170:
-      case 178:
-        take = TAKE.read(reader, tag);
-        break;
-      case 442:
-        trim = readNested(reader, TRIM.read);
-        break;
-      case 728:
-        skipsDead = readBool(reader, 'Command.skips_dead');
-        break;
-      case 722:
-        reclaim = readNested(reader, RECLAIM.read);
-        break;
-      case 456:
-        isUpgraded = readBool(reader, 'Command.is_upgraded');
-        break;
-      case 736:
-        keepsExpiry = readBool(reader, 'Command.keeps_expiry');
-        break;
-      case 762:
-        tick = readNested(reader, TICK.read);
-        break;
-      default: {
-        const read = OPERATION.read(reader, tag);
-        if (read === undefined) skipField(reader, tag);
-        else operation = read;
-      }
-    }
-  }
-  if (operation === undefined) malformed(reader, 'Command holds no operation that this version knows');
-  if (stampedAt.node === 0) malformed(reader, 'Command.stamped_at is missing');
-  if (take !== undefined && operation.type !== 'ReserveSequence') {
-    malformed(reader, `Command.take is there, but the operation is ${operation.type}`);
-  }
-  if (trim !== undefined && !isRead(operation)) {
-    malformed(reader, `Command.trim is there, but the operation is ${operation.type}`);
-  }
-  if (reclaim !== undefined && !isRead(operation)) {
-    malformed(reader, `Command.reclaim is there, but the operation is ${operation.type}`);
-  }
-  operation = keepableOperation(operation);
-  if (operation.type === 'Scan' && !skipsDead) operation = { ...operation, countsDead: true };
-  const plain = {
-    requestId: checkedRequestId(reader, requestId, 'Command.request_id'),
-    basis: basis as LogIndex,
-    stampedAt,
-    operation,
-  };
-  if (lapsed.length === 0 && (take ?? trim ?? reclaim ?? tick) === undefined && !isUpgraded && !keepsExpiry)
-    return plain;
-  return {
-    ...plain,
-    ...(lapsed.length === 0 ? {} : { lapsed }),
-    ...(take === undefined ? {} : { take }),
-    ...(trim === undefined ? {} : { trim }),
-    ...(reclaim === undefined ? {} : { reclaim }),
-    ...(tick === undefined ? {} : { tick }),
-    ...(isUpgraded ? { isUpgraded } : {}),
-    ...(keepsExpiry ? { keepsExpiry } : {}),
-  };
-}
-
-/** The operation with the values that it sets where they may stay. */
-function keepableOperation(operation: Operation): Operation {
-  switch (operation.type) {
-    case 'Set':
-      return operation.value === null ? operation : { ...operation, value: keepable(operation.value) };
-    case 'Prepare':
-    case 'CommitAtOnce':
-      return { ...operation, writes: operation.writes.map(keepableWrite) };
-    default:
-      return operation;
-  }
-}
-
-/** Whether it is a lock or a hold that has come to its end; of neither, a key. */
 interface ExpiryFields {
   readonly name: string;
   readonly armedAt: LogIndex;
@@ -184,15 +49,17 @@ interface ExpiryFields {
   readonly agoMs: number;
 }
 
+/** A key, a lock or a hold has expired, unless it was extended since. */
 const EXPIRY_FIELDS = message<ExpiryFields>('Lapse', {
   name: text(1, checkedKey),
-  armedAt: unsigned(2, positive),
-  lock: bool(3),
+  armedAt: unsigned(2, positive), // The entry that gave it its time to live.
+  lock: bool(3), // If neither this nor `hold` is set, it is a key.
   hold: bool(50),
-  agoMs: unsigned(51),
+  agoMs: unsigned(51), // Of a key: how long before the command's time it expired. From cluster version 3 on.
 });
 
 const EXPIRY: Codec<Expiry> = {
+  layout: EXPIRY_FIELDS.layout,
   write: (writer, { space, name, armedAt, agoMs = 0 }) =>
     EXPIRY_FIELDS.write(writer, { name, armedAt, lock: space === 'lock', hold: space === 'hold', agoMs }),
   read: (reader) => {
@@ -202,36 +69,115 @@ const EXPIRY: Codec<Expiry> = {
   },
 };
 
-const TICK = message<Tick>('Tick', { nowMs: unsigned(1), committed: unsigned(2), forgets: bool(3) });
-
-const TRIM = message<Trim>('Trim', {
-  from: text(1),
-  to: text(2),
-  keep: unsigned(3),
-  before: timestamp(4),
-  keys: optional(several(5, TEXTS)),
+/** A leader's reading of the lease clock, when it proposed the command. */
+const TICK = message<Tick>('Tick', {
+  nowMs: unsigned(1),
+  /** An index that was committed by then, and that gets a mark; 0 for none. */
+  committed: unsigned(2),
+  /** No lease is left that needs the earlier marks. */
+  forgets: bool(3),
 });
 
+/** Removes pages of history, unless a hold protects a time that they cover. */
+const TRIM = message<Trim>('Trim', {
+  /** The range of page names (key length, key, oldest revision; numbers in hexadecimal), without `to`. Empty is an open end. */
+  from: text(1),
+  to: text(2),
+  keep: unsigned(3), // Removes pages with at least this many newer revisions; 0 for none.
+  before: timestamp(4), // Also removes pages that were superseded before this time.
+  keys: optional(several(5, PRESENT_TEXT)), // Only the pages of these keys; none for all.
+});
+
+/** Dead keys and locks whose space is given back, unless a hold, a write intent or a move protects them. */
 const RECLAIM = message<Reclaim>('Reclaim', {
-  keys: several(1, TEXTS),
-  locks: several(2, TEXTS),
-  stripBeforeMs: unsigned(3),
-  removeBeforeMs: unsigned(4),
+  keys: several(1, PRESENT_TEXT),
+  locks: several(2, PRESENT_TEXT),
+  stripBeforeMs: unsigned(3), // A key that died before this wall time loses its value and its history; 0 for none.
+  removeBeforeMs: unsigned(4), // A key or a lock that died before this wall time loses its entry; 0 for none.
 });
 
 type Block = Extract<SequenceTake, { type: 'Block' }>;
 type Part = Extract<SequenceTake, { type: 'Part' }>;
 
-const TAKE = oneOf<SequenceTake>({
-  Block: [21, message<Block>('Block', { type: 'Block', window: unsigned(1, positive) })],
-  Part: [
-    22,
-    message<Part>('Part', {
-      type: 'Part',
-      start: signed(1),
-      revision: unsigned(2),
-      incarnation: unsigned(3),
-      createdAt: needed(timestamp(4)),
-    }),
-  ],
+/** A new block, of which the first values are for the caller. */
+const BLOCK = message<Block>('SequenceBlock', {
+  type: 'Block',
+  window: unsigned(1, positive), // The number of values.
 });
+
+/** Values of the block that the leader holds. */
+const PART = message<Part>('SequencePart', {
+  type: 'Part',
+  start: signed(1),
+  revision: unsigned(2), // The record's, since the block was taken.
+  incarnation: unsigned(3),
+  createdAt: needed(timestamp(4)), // The record's.
+});
+
+/** The bytes say that a scan skips dead keys, and its operation says that it counts them. */
+type CommandFields = Command & { readonly skipsDead?: true };
+
+/**
+ * An operation in the log, with its request and its time. A read is logged only if it found something expired, or reads a time
+ * that the partition had not reached.
+ */
+export const COMMAND = hotMessage<CommandFields>(
+  'Command',
+  {
+    requestId: text(1, checkedRequestId),
+    basis: unsigned(2), // The request cannot have been applied at or below this index.
+    stampedAt: needed(timestamp(3)),
+    operation: oneOf<Operation>(OPERATIONS, 'Command holds no operation that this version knows'),
+    lapsed: optional(repeated(20, EXPIRY)), // What had expired by the clock of the leader that proposed the command.
+    /** What a reservation takes, as its leader planned it. Only with ReserveSequence. */
+    take: optional(oneOf<SequenceTake>({ Block: [21, BLOCK], Part: [22, PART] })),
+    trim: optionalPart(55, TRIM), // The history to remove. Only with a read.
+    reclaim: optionalPart(90, RECLAIM), // Only with a read.
+    tick: optionalPart(95, TICK), // Advances the lease clock. From cluster version 3 on.
+    /** In a cluster that began at cluster version 1: proposed after it. Commands without it are applied by the rules of version 1. */
+    isUpgraded: optional(bool(57)),
+    /** A key that this command extends remembers its expiry. From cluster version 3 on. */
+    keepsExpiry: writtenAs(58, optional(bool(92))),
+    skipsDead: writtenAs(96, optional(bool(91))), // Only with a scan: dead keys do not count towards the keys that it examines.
+  },
+  (reader, { operation, take, trim, reclaim }) => {
+    if (take !== undefined && operation.type !== 'ReserveSequence') refuse(reader, 'take', operation);
+    if (trim !== undefined && !isRead(operation)) refuse(reader, 'trim', operation);
+    if (reclaim !== undefined && !isRead(operation)) refuse(reader, 'reclaim', operation);
+  },
+);
+
+function refuse(reader: Reader, name: string, { type }: Operation): never {
+  return malformed(reader, `Command.${name} is there, but the operation is ${type}`);
+}
+
+function fieldsOf(command: Command): CommandFields {
+  const { operation } = command;
+  return operation.type === 'Scan' && operation.countsDead !== true
+    ? { ...command, skipsDead: true }
+    : command;
+}
+
+function readCommand(reader: Reader): Command {
+  const fields = COMMAND.read(reader);
+  const { operation } = fields;
+  // The command was just made, so nobody sees the change.
+  (fields as { operation: Operation }).operation = keepableOperation(operation);
+  if (fields.skipsDead === undefined)
+    return operation.type === 'Scan' ? { ...fields, operation: { ...operation, countsDead: true } } : fields;
+  const { skipsDead, ...command } = fields;
+  return command;
+}
+
+/** The operation with values that may stay in memory for long. */
+function keepableOperation(operation: Operation): Operation {
+  switch (operation.type) {
+    case 'Set':
+      return keepableSet(operation);
+    case 'Prepare':
+    case 'CommitAtOnce':
+      return { ...operation, writes: operation.writes.map(keepableWrite) };
+    default:
+      return operation;
+  }
+}

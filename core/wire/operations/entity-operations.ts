@@ -6,8 +6,9 @@ import { message } from '../schema/message.js';
 import { bytes, readKeptValue } from '../schema/values.js';
 import { checkedKey } from '../values.js';
 
+/** A message to an entity. The log gets its result, as a Set of the key. */
 export const ASK_ENTITY = message<AskEntityOperation>('AskEntity', {
   type: 'AskEntity',
-  key: text(1, checkedKey),
+  key: text(1, checkedKey), // "__kahuna:entity:", the name, ":" and the id.
   message: bytes(2, readKeptValue),
 });

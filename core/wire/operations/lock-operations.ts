@@ -3,8 +3,7 @@
 import { LockCode, type LockOperation, type LockOutcome } from '../../operations/lock-command.js';
 import type { LockEntry } from '../../partition/lock-entry.js';
 import { malformed, type Reader } from '../fields.js';
-import type { Field } from '../schema/field.js';
-import { bool, called, known, needed, text, unsigned } from '../schema/kinds.js';
+import { bool, called, code, declared, needed, text, unsigned } from '../schema/kinds.js';
 import { message, messages, within, type Named } from '../schema/message.js';
 import { bytes, EPHEMERAL, keptValue, readKeptValue, timestamp } from '../schema/values.js';
 import { checkArmed, checkedExpiry, checkedKey } from '../values.js';
@@ -14,38 +13,42 @@ function checkedOwner(reader: Reader, owner: Uint8Array, what: string): Uint8Arr
   return owner;
 }
 
-const RESOURCE: Field<string> = called('the resource of a lock', text(1, checkedKey));
-/** It outlives the entry by as long as the lock is held, so it never keeps a large buffer alive. */
-const OWNER = called('the owner of a lock', bytes(2, readKeptValue, checkedOwner));
-const LEASE: Field<number> = called('the lease of a lock', unsigned(3, checkedExpiry));
-const ephemeral = called('ephemeral of a lock', EPHEMERAL);
+const resource = text<string>(1, checkedKey);
+// It is kept for as long as the lock is held, so it must not keep a large buffer alive.
+/** Needed, and not empty, unless the lock is only read. */
+const owner = declared({ label: 'optional' }, bytes(2, readKeptValue, checkedOwner));
+const expiresMs = unsigned<number>(3, checkedExpiry); // The lease.
 
+/** Acquires, extends, releases or reads a lock; the field that holds it says which. */
 export const LOCK_OPERATIONS = messages<LockOperation>('LockOperation', {
-  AcquireLock: { type: 'AcquireLock', resource: RESOURCE, owner: OWNER, expiresMs: LEASE, ephemeral },
-  ExtendLock: { type: 'ExtendLock', resource: RESOURCE, owner: OWNER, expiresMs: LEASE, ephemeral },
-  ReleaseLock: { type: 'ReleaseLock', resource: RESOURCE, owner: OWNER, ephemeral },
-  GetLock: { type: 'GetLock', resource: RESOURCE, ephemeral },
+  AcquireLock: { type: 'AcquireLock', resource, owner, expiresMs, ephemeral: EPHEMERAL },
+  ExtendLock: { type: 'ExtendLock', resource, owner, expiresMs, ephemeral: EPHEMERAL },
+  ReleaseLock: { type: 'ReleaseLock', resource, owner, ephemeral: EPHEMERAL },
+  GetLock: { type: 'GetLock', resource, ephemeral: EPHEMERAL },
 });
 
+/** The outcome of an operation on a lock. */
 export const LOCK_OUTCOME = message<LockOutcome>('LockOutcome', {
   family: 'lock',
-  code: unsigned(1, known(LockCode)),
-  fencingToken: unsigned(2),
-  owner: keptValue(3),
-  expires: timestamp(4),
+  code: code(1, LockCode, 'LockCode'),
+  fencingToken: unsigned(2), // Of this grant.
+  owner: keptValue(3), // Only of a lock that was read.
+  expires: timestamp(4), // When the lease ends, by the clock of the leader that granted it.
 });
 
+/** A lock, free or held. */
 export const LOCK_ENTRY = message<Named<LockEntry>>(
   'LockEntry',
   {
-    name: called('LockEntry.resource', text(1, checkedKey)),
+    name: called('resource', text(1, checkedKey)),
     record: within<LockEntry>({
-      owner: keptValue(2),
-      fencingToken: unsigned(3),
+      owner: keptValue(2), // The holder, also after the lease has expired; absent after a release.
+      fencingToken: unsigned(3), // Of the last grant.
+      /** The lease in milliseconds, and the entry from which it counts: both there if, and only if, somebody holds it. */
       expiresMs: unsigned(4),
       armedAt: unsigned(5),
-      expires: timestamp(6),
-      lapsed: bool(7),
+      expires: timestamp(6), // When it ends by the clock that granted it.
+      lapsed: bool(7), // The lease has expired.
       lastModified: needed(timestamp(8)),
     }),
   },

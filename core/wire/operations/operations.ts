@@ -1,11 +1,12 @@
-/** Operations, as a field of the message around them: which field it is says what kind it is. */
+/** The field numbers of operations. They are the same in `Command` and `Forward`. */
 
 import type { Operation } from '../../operations/command.js';
+import type { Alternatives } from '../schema/one-of.js';
 import { ASK_ENTITY } from './entity-operations.js';
-import { GET_FLOOR, HOLD_WRITES, SET_FLOOR } from './hold-operations.js';
-import { DELETE, EXISTS, EXTEND, GET, SCAN, SET } from './key-operations.js';
+import { ACQUIRE_HOLD, GET_FLOOR, RELEASE_HOLD, RENEW_HOLD, SET_FLOOR } from './hold-operations.js';
+import { KEY_OPERATIONS } from './key-operations.js';
 import { LOCK_OPERATIONS } from './lock-operations.js';
-import { oneOf } from '../schema/one-of.js';
+import { CHANGE_MAP, MOVE_OPERATIONS } from './range-operations.js';
 import {
   CREATE_SEQUENCE,
   DELETE_SEQUENCE,
@@ -14,15 +15,9 @@ import {
   UPDATE_SEQUENCE,
 } from './sequence-operations.js';
 import { TRANSACTION_OPERATION } from './transaction-operations.js';
-import { CHANGE_MAP, MOVE_OPERATIONS } from './range-operations.js';
 
-export const OPERATION = oneOf<Operation>({
-  Set: [4, SET],
-  Delete: [5, DELETE],
-  Get: [6, GET],
-  Exists: [7, EXISTS],
-  Extend: [8, EXTEND],
-  Scan: [9, SCAN],
+export const OPERATIONS: Alternatives<Operation> = {
+  ...KEY_OPERATIONS,
   AcquireLock: [10, LOCK_OPERATIONS.AcquireLock],
   ExtendLock: [11, LOCK_OPERATIONS.ExtendLock],
   ReleaseLock: [12, LOCK_OPERATIONS.ReleaseLock],
@@ -32,7 +27,7 @@ export const OPERATION = oneOf<Operation>({
   ReserveSequence: [16, RESERVE_SEQUENCE],
   DeleteSequence: [17, DELETE_SEQUENCE],
   GetSequence: [18, GET_SEQUENCE],
-  Prepare: [19, TRANSACTION_OPERATION],
+  Prepare: [19, TRANSACTION_OPERATION, 'transaction'],
   CommitAtOnce: [19, TRANSACTION_OPERATION],
   Validate: [19, TRANSACTION_OPERATION],
   Decide: [19, TRANSACTION_OPERATION],
@@ -41,9 +36,9 @@ export const OPERATION = oneOf<Operation>({
   GetDecision: [19, TRANSACTION_OPERATION],
   AcquireTransactionLocks: [19, TRANSACTION_OPERATION],
   ReleaseTransactionLocks: [19, TRANSACTION_OPERATION],
-  AcquireHold: [50, HOLD_WRITES.AcquireHold],
-  RenewHold: [51, HOLD_WRITES.RenewHold],
-  ReleaseHold: [52, HOLD_WRITES.ReleaseHold],
+  AcquireHold: [50, ACQUIRE_HOLD],
+  RenewHold: [51, RENEW_HOLD],
+  ReleaseHold: [52, RELEASE_HOLD],
   GetFloor: [53, GET_FLOOR],
   SetFloor: [54, SET_FLOOR],
   AskEntity: [56, ASK_ENTITY],
@@ -58,4 +53,4 @@ export const OPERATION = oneOf<Operation>({
   CancelMove: [78, MOVE_OPERATIONS.CancelMove],
   PurgeRange: [79, MOVE_OPERATIONS.PurgeRange],
   MeasureRange: [80, MOVE_OPERATIONS.MeasureRange],
-});
+};

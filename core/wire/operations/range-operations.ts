@@ -1,7 +1,6 @@
 /** The steps of a move, changes of the partition map, and their outcomes. */
 
 import type { GroupId } from '../../machine/units.js';
-import { NEVER_WRITTEN } from '../../partition/key-entry.js';
 import {
   EXPORT_PARTS,
   MAP_PREFIX,
@@ -19,47 +18,54 @@ import {
   type RangeOutcome,
   type RangeSize,
 } from '../../operations/range-command.js';
+import { NEVER_WRITTEN } from '../../partition/key-entry.js';
 import { isReference } from '../../partition/value-reference.js';
 import { malformed, positive } from '../fields.js';
-import { KEY_SPAN, TEXTS } from '../records/map-records.js';
-import { KEY_VERSION, readKeyEntry, writeKeyEntry } from '../records/state-records.js';
-import type { Codec } from '../schema/field.js';
-import { bool, choice, known, needed, text, unsigned } from '../schema/kinds.js';
+import { KEY_SPAN } from '../records/map-records.js';
+import { REMOVED } from '../records/removed.js';
+import { KEY_ENTRY, KEY_VERSION } from '../records/state-records.js';
+import { bool, choice, code, needed, text, unsigned } from '../schema/kinds.js';
 import { message, messages } from '../schema/message.js';
-import { explicitUnsigned, optional, orElse } from '../schema/optional.js';
+import { explicitUnsigned, optional, orElse, PRESENT_TEXT } from '../schema/optional.js';
 import { optionalPart, part, repeated, several } from '../schema/parts.js';
 import { keptValue, timestamp } from '../schema/values.js';
 import { checkedKey, checkedRequestId } from '../values.js';
 import { FLOOR } from './hold-operations.js';
 import { KEPT_OUTCOME } from './outcomes.js';
-import { REMOVED } from '../records/removed.js';
 
-const MAP_WRITE = message<MapWrite>('MapWrite', { key: text(1), value: keptValue(2) }, (reader, { key }) => {
-  if (!key.startsWith(MAP_PREFIX)) malformed(reader, 'MapWrite.key is no key of the partition map');
-});
+const MAP_WRITE = message<MapWrite>(
+  'MapWrite',
+  {
+    key: text(1), // Begins with "__kahuna:map/".
 
+    /** A MapHead, a RangeDescriptor or a PartitionRecord. Absent to remove the record. */
+    value: keptValue(2),
+  },
+  (reader, { key }) => {
+    if (!key.startsWith(MAP_PREFIX)) malformed(reader, 'MapWrite.key is no key of the partition map');
+  },
+);
+
+/** Changes the partition map in the meta partition, if the map has this version. */
 export const CHANGE_MAP = message<ChangeMapOperation>('ChangeMap', {
   type: 'ChangeMap',
   version: unsigned(1),
   records: repeated(2, MAP_WRITE),
 });
 
+/** Where an export or a purge continues. */
 const CURSOR = message<Cursor>('Cursor', { name: text(1), number: unsigned(2) });
 
 const MOVED_PAGE = message<MovedPage>('MovedPage', {
-  versions: repeated(1, KEY_VERSION),
+  versions: repeated(1, KEY_VERSION), // At least one, newest first.
   before: orElse(explicitUnsigned<number>(2), NEVER_WRITTEN),
   until: needed(timestamp(3)),
 });
 
-const STORED_KEY: Codec<MovedKey['stored']> = {
-  read: (reader) => readKeyEntry(reader),
-  write: (writer, { key, entry }) => writeKeyEntry(writer, key, entry),
-};
-
+/** No version in it has a separated value. */
 const MOVED_KEY = message<MovedKey>(
   'MovedKey',
-  { stored: part(1, STORED_KEY), pages: repeated(2, MOVED_PAGE) },
+  { stored: part(1, KEY_ENTRY), pages: repeated(2, MOVED_PAGE) },
   (reader, { stored: { entry }, pages }) => {
     if (pages.some(({ versions }) => versions.length === 0)) malformed(reader, 'a MovedPage has no versions');
     const all = [entry, ...entry.history, ...pages.flatMap(({ versions }) => versions)];
@@ -68,6 +74,7 @@ const MOVED_KEY = message<MovedKey>(
   },
 );
 
+/** A retry record that moves with its key. */
 export const MOVED_RETRY = message<MovedRetry>('MovedRetry', {
   requestId: text(1, checkedRequestId),
   operation: text(2, checkedKey),
@@ -81,6 +88,7 @@ const cursor = part(4, CURSOR);
 const other = unsigned<GroupId>(14, positive);
 const limit = unsigned(5, positive);
 
+/** A step of a move. Each kind of step has some of these fields. */
 export const MOVE_OPERATIONS = messages<Exclude<RangeOperation, ChangeMapOperation>>('MoveOperation', {
   BeginSending: { type: 'BeginSending', group, move, span },
   BeginReceiving: {
@@ -117,8 +125,10 @@ export const MOVE_OPERATIONS = messages<Exclude<RangeOperation, ChangeMapOperati
   MeasureRange: { type: 'MeasureRange', group, span },
 });
 
+/** What the source of a move has exported. */
 const BATCH = message<Batch>('Batch', { keys: repeated(1, MOVED_KEY), retries: repeated(2, MOVED_RETRY) });
 
+/** The live keys of a range, and the unfinished transactions of its partition. */
 const RANGE_SIZE = message<RangeSize>('RangeSize', {
   keys: unsigned(1),
   middle: text(2),
@@ -126,15 +136,17 @@ const RANGE_SIZE = message<RangeSize>('RangeSize', {
   unfinished: unsigned(4),
 });
 
+/** The newest writes of a range. */
 const RANGE_LOAD = message<RangeLoad>('RangeLoad', {
   writesPerSecond: unsigned(1),
   queue: unsigned(2),
-  written: several(3, TEXTS),
+  written: several(3, PRESENT_TEXT),
 });
 
+/** The outcome of a step of a move. */
 export const RANGE_OUTCOME = message<RangeOutcome>('RangeOutcome', {
   family: 'range',
-  code: unsigned(1, known(RangeCode)),
+  code: code(1, RangeCode),
   phase: choice(2, MOVE_PHASES),
   at: optional(timestamp(3)),
   floor: optionalPart(4, FLOOR),

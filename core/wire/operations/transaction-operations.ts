@@ -1,6 +1,6 @@
 /** What coordinators ask of partitions: one kind of message for all of it, in which each operation has its own fields. */
 
-import type { Timestamp } from '../../clock/hybrid-clock.js';
+import { ZERO_TIMESTAMP, type Timestamp } from '../../clock/hybrid-clock.js';
 import type { GroupId, Term } from '../../machine/units.js';
 import type {
   Decision,
@@ -9,50 +9,48 @@ import type {
   TransactionOperation,
 } from '../../operations/transaction-command.js';
 import { positive } from '../fields.js';
-import { lengthTag, type Field } from '../schema/field.js';
-import { bool, list, text, unsigned } from '../schema/kinds.js';
+import type { Field } from '../schema/field.js';
+import { bool, called, declared, list, text, unsigned } from '../schema/kinds.js';
 import { numbered } from '../schema/message.js';
 import { explicitUnsigned, optional } from '../schema/optional.js';
 import { repeated } from '../schema/parts.js';
 import { EPHEMERAL as ephemeral, timestamp } from '../schema/values.js';
+import { checkedExpiry, checkedTransaction } from '../values.js';
 import { PARTICIPANT } from './transaction-outcomes.js';
 import { LOCK_NEED, OBSERVATION, STAGED_WRITE } from './transaction-parts.js';
-import { checkedExpiry, checkedTransaction, writeTimestamp } from '../values.js';
 
-/** The time of a commit; that of an abort is absent. */
-function decision(number: number): Field<Decision> {
-  return (what) => {
-    const { readings, initial } = timestamp(number)(what);
-    return {
-      readings,
-      writings: [
-        {
-          tag: lengthTag(number),
-          write: (writer, tag, made) => {
-            if (made.type === 'Commit') writeTimestamp(writer, tag, made.at);
-          },
-        },
-      ],
-      initial,
-      value: (_, at) => (at === initial ? { type: 'Abort' } : { type: 'Commit', at: at as Timestamp }),
-    };
-  };
-}
+const COMMIT_TIME = timestamp(8);
 
-/** What all of them have. */
+// The time of a commit. An abort has none.
+const decision: Field<Decision> = {
+  ...called('at', COMMIT_TIME),
+  writings: COMMIT_TIME.writings.map(({ tag, write }) => ({
+    tag,
+    write: (writer, _, made) => write(writer, tag, made.type === 'Commit' ? made.at : ZERO_TIMESTAMP),
+  })),
+  value: (_, at: Timestamp) => (at === ZERO_TIMESTAMP ? { type: 'Abort' } : { type: 'Commit', at }),
+};
+
 const common = {
   group: unsigned<GroupId>(2, positive),
   transaction: text<TransactionId>(3, checkedTransaction),
 } as const;
+/** Only to prepare, to decide, and to commit at once what the others have prepared. */
 const participants = optional(repeated(5, PARTICIPANT));
-const writes = repeated(6, STAGED_WRITE);
-const reads = repeated(7, OBSERVATION);
+const writes = repeated(6, STAGED_WRITE); // Only to prepare and to commit at once.
+const reads = repeated(7, OBSERVATION); // Only to prepare, to commit at once and to validate.
+/** The group's applied index before the first request of this commit. Only to prepare, to commit at once and to decide. */
 const since = explicitUnsigned<Since>(9);
-const needs = repeated(10, LOCK_NEED);
+const needs = repeated(10, LOCK_NEED); // Only of locks; to release, absent for all.
+/**
+ * To prepare, to commit at once, to validate and to acquire locks: the term in which the transaction got its locks; 0 for no
+ * check.
+ */
 const lockTerm = optional(unsigned<Term>(15));
-const origin = optional(text(16));
+const origin = optional(text(16)); // To prepare and to commit at once: the label of the transaction.
 
-/** The values in it are views of the input. */
+// The values in it are views of the input.
+/** A request of a transaction's coordinator to a partition. */
 export const TRANSACTION_OPERATION = numbered<TransactionOperation>(
   'TransactionOperation',
   [
@@ -70,7 +68,7 @@ export const TRANSACTION_OPERATION = numbered<TransactionOperation>(
     Prepare: {
       type: 'Prepare',
       ...common,
-      anchor: unsigned(4, positive),
+      anchor: unsigned(4, positive), // The group that holds the record.
       participants,
       writes,
       reads,
@@ -87,34 +85,40 @@ export const TRANSACTION_OPERATION = numbered<TransactionOperation>(
       since,
       ephemeral,
       participants,
-      notBefore: optional(timestamp(8)),
+      /**
+       * The time of the commit. To decide and to settle: absent for an abort. To validate: when it is to be committed. To commit at
+       * once: the earliest time.
+       */
+      notBefore: called('at', optional(COMMIT_TIME)),
+      /** Only to commit at once, with participants: another transaction whose record is finished. */
       finishes: optional(text<TransactionId>(14, checkedTransaction)),
       lockTerm,
       origin,
     },
-    Validate: { type: 'Validate', ...common, reads, at: optional(timestamp(8)), ephemeral, lockTerm },
+    Validate: { type: 'Validate', ...common, reads, at: optional(COMMIT_TIME), ephemeral, lockTerm },
     Decide: {
       type: 'Decide',
       ...common,
-      decision: decision(8),
+      decision,
       participants,
       since,
+      /** Return the committed state of the locked keys, or with a decision the revisions of a commit at once. */
       show: optional(bool(13)),
     },
-    Settle: { type: 'Settle', ...common, decision: decision(8), ephemeral },
+    Settle: { type: 'Settle', ...common, decision, ephemeral },
     Finish: { type: 'Finish', ...common },
     GetDecision: { type: 'GetDecision', group: common.group, transaction: text(3, checkedTransaction) },
     AcquireTransactionLocks: {
       type: 'AcquireTransactionLocks',
       ...common,
       needs,
-      leaseMs: unsigned(11, checkedExpiry),
-      once: optional(bool(12)),
+      leaseMs: declared({ type: 'uint32' }, unsigned(11, checkedExpiry)),
+      once: optional(bool(12)), // The request for locks does not wait in line.
       show: optional(bool(13)),
       ephemeral,
       lockTerm,
-      yields: optional(bool(17)),
-      grants: optional(list(18)),
+      yields: optional(bool(17)), // To acquire locks: other writers may take them over.
+      grants: optional(list(18)), // To acquire locks: the number under which each of them must still be held.
     },
     ReleaseTransactionLocks: {
       type: 'ReleaseTransactionLocks',

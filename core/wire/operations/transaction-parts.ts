@@ -15,15 +15,23 @@ import { checkedExpiry, checkedKey } from '../values.js';
 import { KEY_BOUND } from './key-operations.js';
 
 const key = text(2, checkedKey);
-const revisions = unsigned(4, positive);
-const expiresMs: Optional<number> = optional(unsigned(6, checkedExpiry));
+const revisions = unsigned(4, positive); // How much the revision grows.
+const expiresMs: Optional<number> = optional(unsigned(6, checkedExpiry)); // Only to set and to extend. Absent for no expiry.
 
-/** The value is a view of the input. */
+// The value is a view of the input.
+/** A transaction's write of one key. */
 export const STAGED_WRITE = numbered<StagedWrite>(
   'StagedWrite',
   ['Set', 'Delete', 'Extend'],
   {
-    Set: { type: 'Set', key, value: value(3), revisions, noRevision: optional(bool(5)), expiresMs },
+    Set: {
+      type: 'Set',
+      key,
+      value: value(3), // Only to set.
+      revisions,
+      noRevision: optional(bool(5)), // Only to set.
+      expiresMs,
+    },
     Delete: { type: 'Delete', key, revisions },
     Extend: { type: 'Extend', key, expiresMs },
   },
@@ -32,7 +40,7 @@ export const STAGED_WRITE = numbered<StagedWrite>(
 
 /** The same with its value where it may stay. */
 export const KEPT_WRITE: Codec<StagedWrite> = {
-  write: STAGED_WRITE.write,
+  ...STAGED_WRITE,
   read: (reader) => keepableWrite(STAGED_WRITE.read(reader)),
 };
 
@@ -51,18 +59,23 @@ interface ObservationFields {
   readonly at?: Timestamp;
 }
 
+/** A transaction's read of a key or of a range. */
 const OBSERVATION_FIELDS = message<ObservationFields>('Observation', {
-  key: optional(text(1)),
+  key: optional(text(1)), // Needed, not empty, for a key; absent for a range.
   exists: optional(bool(2)),
-  revision: optional(signed(3)),
-  prefix: optional(text(4)),
+  revision: optional(signed(3)), // -1 for a key that was never written.
+  prefix: optional(text(4)), // Needed, not empty, for a range; absent for a key.
   from: optionalPart(5, KEY_BOUND),
   to: optionalPart(6, KEY_BOUND),
+  /**
+   * When the range was read; absent where nothing had ever been changed. Of a key: only if it had no entry, and keys had been
+   * removed.
+   */
   at: optional(timestamp(7)),
 });
 
 /** A key that was seen has a key; a range has a prefix. */
-export const OBSERVATION: Codec<Observation> = { write: OBSERVATION_FIELDS.write, read: readObservation };
+export const OBSERVATION: Codec<Observation> = { ...OBSERVATION_FIELDS, read: readObservation };
 
 function readObservation(reader: Reader): Observation {
   const fields = OBSERVATION_FIELDS.read(reader);
@@ -88,10 +101,11 @@ interface NeedFields {
   readonly to?: KeyBound;
 }
 
+/** A lock that a transaction needs. */
 const NEED_FIELDS = message<NeedFields>('LockNeed', {
-  number: called('LockNeed.type', unsigned(1)),
-  name: text(2, checkedKey),
-  from: optionalPart(3, KEY_BOUND),
+  number: called('type', unsigned(1)), // 1 a key, 2 a prefix, 3 a range, 4 a shared range. Others are refused.
+  name: text(2, checkedKey), // The key, or the prefix.
+  from: optionalPart(3, KEY_BOUND), // Only of ranges.
   to: optionalPart(4, KEY_BOUND),
 });
 
@@ -99,7 +113,7 @@ const NEED_FIELDS = message<NeedFields>('LockNeed', {
 const NEEDS: readonly LockNeed['type'][] = ['KeyLock', 'PrefixLock', 'RangeLock'];
 const SHARED = NEEDS.length + 1;
 
-export const LOCK_NEED: Codec<LockNeed> = { write: writeNeed, read: readNeed };
+export const LOCK_NEED: Codec<LockNeed> = { write: writeNeed, read: readNeed, layout: NEED_FIELDS.layout };
 
 function writeNeed(writer: Writer, need: LockNeed): void {
   const isShared = need.type === 'RangeLock' && need.mode === 'shared';

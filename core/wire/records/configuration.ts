@@ -15,9 +15,10 @@ function ascending(reader: Reader, nodes: readonly number[], what: string): read
   return nodes;
 }
 
+/** The members of a group. All lists in ascending order, without repeats. */
 export const CONFIGURATION = message<Configuration>('Configuration', {
-  voters: list(1, ascending),
-  outgoing: list(2, ascending),
-  learners: list(3, ascending),
-  learnersNext: list(4, ascending),
+  voters: list(1, ascending), // In a joint configuration, the new voters.
+  outgoing: list(2, ascending), // The old voters; empty in a simple configuration.
+  learners: list(3, ascending), // Members that get the log, but do not vote.
+  learnersNext: list(4, ascending), // Members that become learners when the joint configuration ends.
 });

@@ -1,43 +1,29 @@
-/** Leaves of a partition's maps as pages on the disk (`partition/paging/paged-maps.ts`), and what a snapshot says of a page. */
+/** Leaves of a partition's maps as pages on the disk (`partition/paging/paged-maps.ts`). */
 
+import { censusOfValues } from '../../collections/census.js';
 import { measuredLeaf, memoryOf, missingPageOf, withLoaded } from '../../collections/paged-map.js';
 import { sha256 } from '../../collections/sha256.js';
-import type { Census, Leaf, Page } from '../../collections/tree-node.js';
+import type { Leaf, Page } from '../../collections/tree-node.js';
+import type { Decoded } from '../../data/decoded.js';
 import { assert, present } from '../../machine/assert.js';
 import { logIndex } from '../../machine/units.js';
+import type { NewPage, PageRecord } from '../../messages/disk.js';
 import { isEntityKey } from '../../operations/entity-command.js';
 import type { Contents } from '../../partition/contents.js';
 import type { KeyEntry } from '../../partition/key-entry.js';
+import type { LockEntry } from '../../partition/lock-entry.js';
 import { FIRST_LEAF_PAGE, pageName, type HistoryPage } from '../../partition/mvcc/archived-revisions.js';
 import { KEYS, LOCKS, PAST, SEQUENCES, type PagedMap } from '../../partition/paging/paged-maps.js';
+import type { SequenceEntry } from '../../partition/sequence-entry.js';
 import { sizeOf, type ValueReference } from '../../partition/value-reference.js';
-import type { Decoded } from '../../data/decoded.js';
-import {
-  decoded,
-  encoded,
-  malformed,
-  positive,
-  readNested,
-  skipField,
-  type Reader,
-  type Writer,
-} from '../fields.js';
-import type { Codec, Field } from '../schema/field.js';
-import { bool, text, unsigned } from '../schema/kinds.js';
-import { message } from '../schema/message.js';
-import { optionalPart, part } from '../schema/parts.js';
-import { checkedKey, readValue } from '../values.js';
+import { decoded, encoded, malformed, readNested, skipField, type Reader, type Writer } from '../fields.js';
+import { LOCK_ENTRY } from '../operations/lock-operations.js';
 import { HISTORY_PAGE } from './archived-revisions.js';
 import { hasTimers } from './entity-record.js';
-import { readKeyEntry, writeKeyEntry } from './state-records.js';
-import { PAGE_REFERENCE } from './value-reference.js';
-import type { NewPage, PageRecord } from '../../messages/disk.js';
-import { censusOfValues, NEVER_MS } from '../../collections/census.js';
-import { explicitUnsigned, orElse } from '../schema/optional.js';
-import type { LockEntry } from '../../partition/lock-entry.js';
-import type { SequenceEntry } from '../../partition/sequence-entry.js';
-import { LOCK_ENTRY } from '../operations/lock-operations.js';
+import { pageOf } from './page-record.js';
 import { SEQUENCE_ENTRY } from './sequence-records.js';
+import { CHUNK_TAGS } from './state-chunk.js';
+import { KEY_ENTRY, KEY_ENTRY_WITH_VIEWS } from './state-records.js';
 
 /** The record of a page is a `StateChunk` with entries of one kind. */
 export interface StoredMap<V> extends PagedMap<V> {
@@ -49,16 +35,16 @@ export interface StoredMap<V> extends PagedMap<V> {
 
 export const STORED_KEYS: StoredMap<KeyEntry> = {
   ...KEYS,
-  tag: 10,
-  write: writeKeyEntry,
+  tag: CHUNK_TAGS.keys,
+  write: (writer, key, entry) => KEY_ENTRY.write(writer, { key, entry }),
   // The values are views of the page: they leave memory together.
-  read: (reader) => readKeyEntry(reader, readValue),
+  read: KEY_ENTRY_WITH_VIEWS.read,
   isTimed: (key, { expiresMs, value }) => expiresMs > 0 || (isEntityKey(key) && hasTimers(sizeOf(value))),
 };
 
 export const STORED_HISTORY: StoredMap<HistoryPage> = {
   ...PAST,
-  tag: 410,
+  tag: CHUNK_TAGS.past,
   write: (writer, _, page) => HISTORY_PAGE.write(writer, page),
   read(reader) {
     const entry = HISTORY_PAGE.read(reader);
@@ -69,7 +55,7 @@ export const STORED_HISTORY: StoredMap<HistoryPage> = {
 
 export const STORED_LOCKS: StoredMap<LockEntry> = {
   ...LOCKS,
-  tag: 34,
+  tag: CHUNK_TAGS.locks,
   write: (writer, name, record) => LOCK_ENTRY.write(writer, { name, record }),
   read(reader) {
     const { name, record } = LOCK_ENTRY.read(reader);
@@ -80,7 +66,7 @@ export const STORED_LOCKS: StoredMap<LockEntry> = {
 
 export const STORED_SEQUENCES: StoredMap<SequenceEntry> = {
   ...SEQUENCES,
-  tag: 42,
+  tag: CHUNK_TAGS.sequences,
   write: (writer, _, entry) => SEQUENCE_ENTRY.write(writer, entry),
   read(reader) {
     const entry = SEQUENCE_ENTRY.read(reader);
@@ -214,68 +200,3 @@ export function withPageLoaded<C extends Contents>(
     return { contents: kind.with(contents, withLoaded(kind.of(contents), leaf)), memory: memoryOf(leaf) };
   });
 }
-
-interface PageFields extends Pick<Page, 'map' | 'first' | 'count' | 'referredBytes' | 'timed' | 'census'> {
-  readonly reference: ValueReference;
-}
-
-/** One flat object, because a node has one for every leaf. */
-function pageOf({
-  reference: { index, bytes, digest },
-  map,
-  first,
-  count,
-  referredBytes,
-  timed,
-  census,
-}: PageFields): Page {
-  if (census === undefined) return { index, bytes, digest, map, first, count, referredBytes, timed };
-  return { index, bytes, digest, map, first, count, referredBytes, timed, census };
-}
-
-const CENSUS = message<Census>('Census', {
-  live: unsigned(1),
-  firstDeathMs: timeOrNever(2),
-  lastDeathMs: unsigned(3),
-  firstRemainsMs: timeOrNever(4),
-});
-
-function timeOrNever(number: number): Field<number> {
-  return orElse(explicitUnsigned<number>(number), NEVER_MS);
-}
-
-const PAGE_FIELDS = message<PageFields>(
-  'LeafPage',
-  {
-    reference: part(1, PAGE_REFERENCE),
-    map: unsigned(2),
-    first: text(3, checkedKey),
-    count: unsigned(4, positive),
-    referredBytes: unsigned(5),
-    timed: bool(6),
-    census: optionalPart(20, CENSUS),
-  },
-  (reader, { reference, map, count, census }) => {
-    if (census !== undefined && census.live > count)
-      malformed(reader, `a LeafPage has ${census.live} live entries of ${count}`);
-    if (map >= STORED_MAPS.length) malformed(reader, `LeafPage.map ${map} is unknown`);
-    if (reference.index < FIRST_LEAF_PAGE)
-      malformed(reader, `a LeafPage has the number ${reference.index}, below 2^49`);
-  },
-);
-
-export const LEAF_PAGE: Codec<Page> = {
-  write(writer, page) {
-    const { map, first, count, referredBytes, timed, census } = page;
-    PAGE_FIELDS.write(writer, {
-      reference: page,
-      map,
-      first,
-      count,
-      referredBytes,
-      timed,
-      ...(census && { census }),
-    });
-  },
-  read: (reader) => pageOf(PAGE_FIELDS.read(reader)),
-};

@@ -7,11 +7,16 @@ import { unsigned } from '../schema/kinds.js';
 import { message } from '../schema/message.js';
 import { repeated } from '../schema/parts.js';
 
+/** All entries up to this index were committed when the lease clock had this reading. */
 const MARK = message<Mark>('LeaseMark', { index: unsigned(1, positive), atMs: unsigned(2) });
 
+/** A lower bound of the time that has passed in a partition. */
 export const LEASE_CLOCK: Codec<LeaseClock> = message<LeaseClock>(
   'LeaseClock',
-  { nowMs: unsigned(1), marks: repeated(2, MARK) },
+  {
+    nowMs: unsigned(1), // The reading of the newest tick.
+    marks: repeated(2, MARK), // In ascending order of their indexes.
+  },
   (reader, { marks }) => {
     if (marks.some(({ index }, i) => index <= (marks[i - 1]?.index ?? 0)))
       malformed(reader, 'LeaseClock.marks are not in ascending order');

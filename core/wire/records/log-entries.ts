@@ -9,7 +9,6 @@
 import type { Term } from '../../machine/units.js';
 import type { Configuration } from '../../raft/configuration.js';
 import type { Entry } from '../../raft/messages.js';
-import { CONFIGURATION } from './configuration.js';
 import {
   malformed,
   positive,
@@ -22,10 +21,35 @@ import {
   type Reader,
   type Writer,
 } from '../fields.js';
+import { lengthTag, type Field } from '../schema/field.js';
+import { unsigned } from '../schema/kinds.js';
+import { message } from '../schema/message.js';
+import { optionalPart } from '../schema/parts.js';
+import { bytes } from '../schema/values.js';
+import { CONFIGURATION } from './configuration.js';
 
 const NO_BYTES = new Uint8Array(0);
 
-export function writeEntries(writer: Writer, tag: number, entries: readonly Entry[]): void {
+// Only for the schema file and for a test. The functions below do the same faster: they know the sizes before they write, and share a buffer.
+/** One entry of a log. Its index follows from its position. */
+export const ENTRY = message<Entry>('Entry', {
+  term: unsigned(1, positive),
+  /** An encoded Command; empty in the entry with which a new leader opens its term (Raft section 8). */
+  payload: bytes(2, (reader) => reader.bytes()),
+  config: optionalPart(3, CONFIGURATION), // The members from this entry on. An entry that has it has no payload.
+});
+
+/** The field that has the entries. */
+export function logEntries(number: number): Field<readonly Entry[]> {
+  const tag = lengthTag(number);
+  return {
+    readings: [{ tag, type: ENTRY.layout, label: 'repeated', read: readInto }],
+    writings: [{ tag, write: writeEntries }],
+    value: (_, run: Run | undefined) => run?.entries ?? [],
+  };
+}
+
+function writeEntries(writer: Writer, tag: number, entries: readonly Entry[]): void {
   for (const { term, payload, config } of entries) {
     if (config !== undefined) {
       writer.uint32(tag).fork();
@@ -47,23 +71,29 @@ export function writeEntries(writer: Writer, tag: number, entries: readonly Entr
   }
 }
 
-/** Where the payloads of one message live: byte `i` of the input is byte `i + shift` of `buffer`. */
-export interface PayloadHome {
+/** The entries of one message, and where their payloads are: byte `i` of the input is byte `i + shift` of `buffer`. */
+interface Run {
+  readonly entries: Entry[];
   readonly buffer: ArrayBufferLike;
   readonly shift: number;
 }
 
-/** The home for the payloads in the message being read, which began at `start`. */
-export function payloadHome(reader: Reader, start: number): PayloadHome {
-  const { buf, len } = reader;
-  const mostlyThis = (len - start) * 2 >= buf.buffer.byteLength;
-  return mostlyThis
-    ? { buffer: buf.buffer, shift: buf.byteOffset }
-    : { buffer: buf.slice(start, len).buffer, shift: -start };
+function readInto(reader: Reader, _what: string, run: Run = runFrom(reader)): Run {
+  run.entries.push(readEntry(reader, run));
+  return run;
+}
+
+/** The fields and lengths before the first entry take about so many bytes. They do not count as foreign bytes of a buffer. */
+const HEAD_BYTES = 16;
+
+function runFrom({ buf, pos, len }: Reader): Run {
+  return (len - pos + HEAD_BYTES) * 2 >= buf.buffer.byteLength
+    ? { entries: [], buffer: buf.buffer, shift: buf.byteOffset }
+    : { entries: [], buffer: buf.slice(pos, len).buffer, shift: -pos };
 }
 
 /** Reads one entry, its length included. Written out, not by `readNested`: there are many of them. */
-export function readEntry(reader: Reader, home: PayloadHome): Entry {
+function readEntry(reader: Reader, run: Run): Entry {
   const outerEnd = reader.len;
   const end = reader.size() + reader.pos;
   if (end > outerEnd) malformed(reader, 'an Entry does not fit into what is left');
@@ -79,10 +109,10 @@ export function readEntry(reader: Reader, home: PayloadHome): Entry {
         break;
       case 18: {
         const size = reader.size();
-        const from = reader.pos + home.shift;
+        const from = reader.pos + run.shift;
         reader.skip(size);
         // Not `subarray`, which takes twice as long.
-        payload = size === 0 ? NO_BYTES : new Uint8Array(home.buffer, from, size);
+        payload = size === 0 ? NO_BYTES : new Uint8Array(run.buffer, from, size);
         break;
       }
       case 26:

@@ -2,18 +2,19 @@
 
 import type { KeySpan } from '../../keys/key-span.js';
 import type { MapHead, PartitionRecord, RangeDescriptor, RangeMove } from '../../placement/map-records.js';
-import { positive, readText, writePresentText } from '../fields.js';
+import { positive } from '../fields.js';
 import { choice, list, text, unsigned } from '../schema/kinds.js';
 import { message } from '../schema/message.js';
+import { PRESENT_TEXT } from '../schema/optional.js';
 import { optionalPart, part, several } from '../schema/parts.js';
 import { checkedKey } from '../values.js';
 
 export const SPAN_FIELDS = { keySpace: text(1, checkedKey), start: text(2), end: text(3) };
 
+/** The keys of a key space from `start` up to but not including `end`. An empty text is an open end. */
 export const KEY_SPAN = message<KeySpan>('KeySpan', SPAN_FIELDS);
 
-export const TEXTS = { read: readText, write: writePresentText };
-
+/** A split or a merge in progress. */
 const RANGE_MOVE = message<RangeMove>('RangeMove', {
   number: unsigned(1, positive),
   kind: choice(2, ['split', 'merge']),
@@ -24,6 +25,7 @@ const RANGE_MOVE = message<RangeMove>('RangeMove', {
   reason: text(7),
 });
 
+/** The version of the partition map, and the move in progress. */
 export const MAP_HEAD = message<MapHead>('MapHead', {
   version: unsigned(1, positive),
   nextPartition: unsigned(2, positive),
@@ -31,15 +33,17 @@ export const MAP_HEAD = message<MapHead>('MapHead', {
   lastMove: unsigned(4),
   changed: list(5),
   retiring: list(6),
-  unregistering: several(7, TEXTS),
+  unregistering: several(7, PRESENT_TEXT),
 });
 
+/** A key range and its partition. */
 export const RANGE_DESCRIPTOR = message<RangeDescriptor>('RangeDescriptor', {
   ...SPAN_FIELDS,
   partition: unsigned(4, positive),
   generation: unsigned(5, positive),
 });
 
+/** Where a partition is to be. A hashed partition without a record is on every member. */
 export const PARTITION_RECORD = message<PartitionRecord>('PartitionRecord', {
   id: unsigned(1, positive),
   generation: unsigned(2),

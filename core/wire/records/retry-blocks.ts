@@ -5,14 +5,15 @@ import type { RequestId } from '../../operations/command.js';
 import type { RetryCodec, RetryRecord } from '../../partition/retry-blocks.js';
 import { findRetry, type RetryTable } from '../../partition/retry-table.js';
 import { decoded, encoded, lengthSoFar, readNested, writeNested } from '../fields.js';
-import { readRetryRecord, writeRetryRecord } from './state-records.js';
+import { CHUNK_TAGS } from './state-chunk.js';
+import { RETRY_RECORD } from './state-records.js';
 
 export const RETRY_CODEC: RetryCodec = {
   encode(records) {
     const offsets = new Array<number>(records.length + 1).fill(0);
     const bytes = encoded(records, (writer) =>
       records.forEach((record, i) => {
-        writeNested(writer, 18, record, writeRetryRecord);
+        writeNested(writer, CHUNK_TAGS.retries, record, RETRY_RECORD.write);
         offsets[i + 1] = lengthSoFar(writer);
       }),
     );
@@ -20,7 +21,7 @@ export const RETRY_CODEC: RetryCodec = {
   },
   decode(bytes) {
     const record = decoded(bytes.subarray(1), 'a record of the retry table', (reader) =>
-      readNested(reader, readRetryRecord),
+      readNested(reader, RETRY_RECORD.read),
     );
     assert(record.ok, () => (record.ok ? '' : record.reason));
     return record.value;

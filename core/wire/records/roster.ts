@@ -1,7 +1,7 @@
 /** The roster: the value of a reserved key, and part of messages. */
 
-import { problemWithRoster, type Member, type Roster } from '../../placement/roster.js';
 import type { Decoded } from '../../data/decoded.js';
+import { problemWithRoster, type Member, type Roster } from '../../placement/roster.js';
 import { decoded, encoded, malformed, positive } from '../fields.js';
 import { called, either, text, unsigned } from '../schema/kinds.js';
 import { message } from '../schema/message.js';
@@ -20,16 +20,21 @@ export function decodeRoster(bytes: Uint8Array): Decoded<Roster> {
 
 const MEMBER = message<Member>('Member', {
   node: unsigned(1, positive),
-  address: text(2),
-  role: called('Member.voter', either(3, 'learner', 'voter')),
-  priority: unsigned(4),
-  since: unsigned(5),
-  storage: explicitText(6),
+  address: text(2), // HOST:PORT, or empty. At most 300 characters.
+  role: called('voter', either(3, 'learner', 'voter')), // False for a learner.
+  priority: unsigned(4), // 0 … 1000: leaders are chosen among the voters with the highest.
+  since: unsigned(5), // The first version of the roster that had the member.
+  storage: explicitText(6), // The id of its data folder; empty until the member has joined.
 });
 
+/** The members of the cluster: the value of a reserved key of the meta partition. */
 export const ROSTER = message<Roster>(
   'Roster',
-  { version: unsigned(1), members: repeated(2, MEMBER), cluster: explicitText(3) },
+  {
+    version: unsigned(1), // One more with each change; 0 for the one that the nodes were started with.
+    members: repeated(2, MEMBER), // In ascending order of nodes.
+    cluster: explicitText(3), // The cluster's random id.
+  },
   (reader, roster) => {
     const problem = problemWithRoster(roster);
     if (problem !== undefined) malformed(reader, `Roster.members: ${problem}`);

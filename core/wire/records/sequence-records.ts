@@ -8,7 +8,7 @@ import {
 } from '../../operations/sequence-command.js';
 import type { KeyedAllocation, SequenceEntry } from '../../partition/sequence-entry.js';
 import { positive } from '../fields.js';
-import { known, signed, text, unsigned } from '../schema/kinds.js';
+import { code, signed, text, unsigned } from '../schema/kinds.js';
 import { message } from '../schema/message.js';
 import { explicitSigned, optional, orElse } from '../schema/optional.js';
 import { optionalPart, part, repeated } from '../schema/parts.js';
@@ -17,39 +17,41 @@ import { checkedKey } from '../values.js';
 
 const RECORD = message<SequenceRecord>('SequenceRecord', {
   name: text(1, checkedKey),
-  currentValue: signed(2),
+  currentValue: signed(2), // The highest value that any block covers.
   initialValue: signed(3),
   increment: unsigned(4, positive),
-  maxValue: orElse(explicitSigned(5), null),
-  revision: unsigned(6),
-  blockSize: orElse(optional(unsigned(7)), null),
-  incarnation: unsigned(8),
+  maxValue: orElse(explicitSigned(5), null), // Absent for none.
+  revision: unsigned(6), // Every change of the record adds 1.
+  blockSize: orElse(optional(unsigned(7)), null), // Absent for the nodes' setting.
+  incarnation: unsigned(8), // Every update adds 1.
   createdAt: timestamp(9),
   updatedAt: timestamp(10),
 });
 
+/** A run of values. */
 const ALLOCATION = message<SequenceAllocation>('SequenceAllocation', {
   start: signed(1),
   end: signed(2),
   count: unsigned(3, positive),
-  revision: unsigned(4),
+  revision: unsigned(4), // The record's, since the block was taken that the values are from.
 });
 
+/** The outcome of an operation on a sequence. */
 export const SEQUENCE_OUTCOME = message<SequenceOutcome>('SequenceOutcome', {
   family: 'sequence',
-  code: unsigned(1, known(SequenceCode)),
+  code: code(1, SequenceCode, 'SequenceCode'),
   record: orElse(optionalPart(2, RECORD), null),
-  allocation: orElse(optionalPart(3, ALLOCATION), null),
+  allocation: orElse(optionalPart(3, ALLOCATION), null), // Only of a reservation.
 });
 
 const KEYED_ALLOCATION = message<KeyedAllocation>('KeyedAllocation', {
-  key: text(1, checkedKey),
+  key: text(1, checkedKey), // The idempotency key.
   allocation: part(2, ALLOCATION),
-  at: timestamp(3),
+  at: timestamp(3), // When it was made.
 });
 
-/** Its name stands in its record. */
+/** A sequence, and its allocations that can be replayed. */
 export const SEQUENCE_ENTRY = message<SequenceEntry>('SequenceEntry', {
   record: part(1, RECORD),
-  keyed: repeated(2, KEYED_ALLOCATION),
+  keyed: repeated(2, KEYED_ALLOCATION), // Oldest first.
 });

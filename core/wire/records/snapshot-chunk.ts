@@ -12,32 +12,34 @@
  * their keys are, so none keeps a chunk's buffer alive.
  */
 
-import type { Timestamp } from '../../clock/hybrid-clock.js';
 import { emptyOrderedMap, mapGet, mapSet, type OrderedMap } from '../../collections/ordered-map.js';
+import { appendEntries, appendLeaf, forEachLoaded, missingPageOf } from '../../collections/paged-map.js';
 import { radixVisitFrom } from '../../collections/radix-array.js';
-import type { LogIndex } from '../../machine/units.js';
-import { liveHolds } from '../../partition/mvcc/holds.js';
+import type { Page } from '../../collections/tree-node.js';
+import type { Decoded } from '../../data/decoded.js';
 import { NEVER_WRITTEN, type KeyEntry } from '../../partition/key-entry.js';
-import { forEachReference } from '../../partition/mvcc/key-history.js';
 import type { LockEntry } from '../../partition/lock-entry.js';
-import type { PartitionState } from '../../partition/partition.js';
 import {
   forEachOfPage,
   isPageName,
   pageName,
   type HistoryPage,
 } from '../../partition/mvcc/archived-revisions.js';
+import { liveHolds } from '../../partition/mvcc/holds.js';
+import { forEachReference } from '../../partition/mvcc/key-history.js';
+import type { HoldEntry, Retention } from '../../partition/mvcc/retention.js';
+import { KEYS, LOCKS, SEQUENCES } from '../../partition/paging/paged-maps.js';
+import type { PartitionState } from '../../partition/partition.js';
+import { countUpTo } from '../../partition/retry-blocks.js';
 import {
   EMPTY_RETRY_TABLE,
   packRetries,
-  RETRY_WINDOW,
   rememberRequest,
+  RETRY_WINDOW,
   type RetryTable,
 } from '../../partition/retry-table.js';
-import type { Floor, HoldEntry, Retention } from '../../partition/mvcc/retention.js';
 import type { SequenceEntry } from '../../partition/sequence-entry.js';
 import type { ValueReference } from '../../partition/value-reference.js';
-import type { Decoded } from '../../data/decoded.js';
 import {
   decoded,
   encoded,
@@ -48,17 +50,18 @@ import {
   type Reader,
   type Writer,
 } from '../fields.js';
-import { FLOOR, HOLD_ENTRY } from '../operations/hold-operations.js';
+import { HOLD_ENTRY } from '../operations/hold-operations.js';
 import { LOCK_ENTRY } from '../operations/lock-operations.js';
-import { HISTORY_PAGE } from './archived-revisions.js';
+import { MOVED_RETRY } from '../operations/range-operations.js';
 import type { Codec } from '../schema/field.js';
-import { digest, unsigned } from '../schema/kinds.js';
-import { message, type Named } from '../schema/message.js';
-import { optional } from '../schema/optional.js';
-import { optionalPart } from '../schema/parts.js';
-import { timestamp } from '../schema/values.js';
+import type { Named } from '../schema/message.js';
+import { HISTORY_PAGE } from './archived-revisions.js';
+import { CHANGED_KEY, NO_OWNERSHIP_RECORDS, OWNED_RANGE, type OwnershipRecords } from './ownership.js';
+import { LEAF_PAGE } from './page-record.js';
+import { findStoredRetry, RETRY_CODEC } from './retry-blocks.js';
 import { SEQUENCE_ENTRY } from './sequence-records.js';
-import { readKeyEntry, readRetryRecord, writeKeyEntry, writeRetryRecord } from './state-records.js';
+import { CHUNK_TAGS, STATE_HEAD, type StateHead } from './state-chunk.js';
+import { KEY_ENTRY, RETRY_RECORD } from './state-records.js';
 import {
   addClosed,
   addOpen,
@@ -69,27 +72,6 @@ import {
   TRANSACTION_RECORD,
   type ReadTransactions,
 } from './transaction-records.js';
-import { appendEntries, appendLeaf, forEachLoaded, missingPageOf } from '../../collections/paged-map.js';
-import type { Page } from '../../collections/tree-node.js';
-import type { LeaseClock } from '../../partition/lease-clock.js';
-import { LEASE_CLOCK } from './lease-clock.js';
-import { KEYS, LOCKS, SEQUENCES } from '../../partition/paging/paged-maps.js';
-import { LEAF_PAGE } from './leaf-pages.js';
-import { countUpTo } from '../../partition/retry-blocks.js';
-import { findStoredRetry, RETRY_CODEC } from './retry-blocks.js';
-import { MOVED_RETRY } from '../operations/range-operations.js';
-import {
-  addOwnershipRecord,
-  CHANGED_KEY,
-  NO_OWNERSHIP_RECORDS,
-  OWNED_RANGE,
-  OWNERSHIP_HEAD,
-  OWNERSHIP_TAGS,
-  type OwnershipHead,
-  type OwnershipRecords,
-} from './ownership.js';
-import type { Removed } from '../../partition/dead/removed.js';
-import { REMOVED } from './removed.js';
 
 type NamedKind =
   'keys' | 'past' | 'locks' | 'sequences' | 'prepared' | 'open' | 'closed' | 'holds' | keyof OwnershipRecords;
@@ -162,18 +144,22 @@ type WriteRecord<T> = (writer: Writer, name: string, record: T) => void;
 
 /** The kinds of records that have names, in their order. */
 const NAMED_RECORDS: readonly NamedRecords[] = [
-  records('keys', 10, ({ keys }) => keys, writeKeyEntry, forEachReference),
-  records('past', 410, ({ past }) => past?.pages ?? emptyOrderedMap(), unnamed(HISTORY_PAGE), forEachOfPage),
-  records('locks', 34, ({ locks }) => locks, named(LOCK_ENTRY)),
-  records('sequences', 42, ({ sequences }) => sequences, unnamed(SEQUENCE_ENTRY)),
-  records('prepared', 50, ({ transactions }) => transactions.prepared, named(PREPARED_TRANSACTION)),
-  records('open', 58, ({ transactions }) => transactions.open, named(TRANSACTION_RECORD)),
-  records('closed', 66, ({ transactions }) => transactions.closed, named(TRANSACTION_RECORD)),
-  records('holds', 402, liveHolds, named(HOLD_ENTRY)),
-  records('ranges', OWNERSHIP_TAGS.ranges, (state) => ofRanges(state).ranges, unnamed(OWNED_RANGE)),
-  records('changed', OWNERSHIP_TAGS.changed, (state) => ofRanges(state).changed, unnamed(CHANGED_KEY)),
-  records('adopted', OWNERSHIP_TAGS.adopted, (state) => ofRanges(state).adopted, unnamed(MOVED_RETRY)),
+  records('keys', ({ keys }) => keys, writeKey, forEachReference),
+  records('past', ({ past }) => past?.pages ?? emptyOrderedMap(), unnamed(HISTORY_PAGE), forEachOfPage),
+  records('locks', ({ locks }) => locks, named(LOCK_ENTRY)),
+  records('sequences', ({ sequences }) => sequences, unnamed(SEQUENCE_ENTRY)),
+  records('prepared', ({ transactions }) => transactions.prepared, named(PREPARED_TRANSACTION)),
+  records('open', ({ transactions }) => transactions.open, named(TRANSACTION_RECORD)),
+  records('closed', ({ transactions }) => transactions.closed, named(TRANSACTION_RECORD)),
+  records('holds', liveHolds, named(HOLD_ENTRY)),
+  records('ranges', (state) => ofRanges(state).ranges, unnamed(OWNED_RANGE)),
+  records('changed', (state) => ofRanges(state).changed, unnamed(CHANGED_KEY)),
+  records('adopted', (state) => ofRanges(state).adopted, unnamed(MOVED_RETRY)),
 ];
+
+function writeKey(writer: Writer, key: string, entry: KeyEntry): void {
+  KEY_ENTRY.write(writer, { key, entry });
+}
 
 function ofRanges({ ownership }: PartitionState): OwnershipRecords {
   return ownership ?? NO_OWNERSHIP_RECORDS;
@@ -191,11 +177,11 @@ function unnamed<T>({ write }: Codec<T>): WriteRecord<T> {
 /** @param apart calls `visit` for what a record keeps apart. */
 function records<T>(
   kind: NamedKind,
-  tag: number,
   of: (state: PartitionState) => OrderedMap<T>,
   write: WriteRecord<T>,
   apart: (record: T, visit: (reference: ValueReference) => void) => void = () => undefined,
 ): NamedRecords {
+  const tag = CHUNK_TAGS[kind];
   return {
     kind,
     write: (writer, state, after, end, weigh) => {
@@ -218,7 +204,7 @@ function records<T>(
         if (page.first === after) return true;
         full = writer.pos >= room;
         if (full) return false;
-        writeNested(writer, 418, page, LEAF_PAGE.write);
+        writeNested(writer, CHUNK_TAGS.leafPages, page, LEAF_PAGE.write);
         takeRoom(page);
         last = page.first;
         return true;
@@ -245,12 +231,12 @@ function writeRetries(writer: Writer, state: PartitionState, after: number, end:
   radixVisitFrom(state.retries.records, after + 1, (record, index) => {
     full = writer.pos >= end;
     if (full) return false;
-    writeNested(writer, 18, record, writeRetryRecord);
+    writeNested(writer, CHUNK_TAGS.retries, record, RETRY_RECORD.write);
     last = index;
     return true;
   });
   if (full) return { in: 'retries', after: last };
-  writeNested(writer, 26, headOf(state), STATE_HEAD.write);
+  writeNested(writer, CHUNK_TAGS.head, headOf(state), STATE_HEAD.write);
   return { in: 'end' };
 }
 
@@ -300,48 +286,6 @@ interface ReadArchive {
   readonly pages: OrderedMap<HistoryPage>;
   readonly last: string;
 }
-
-interface StateHead {
-  readonly applied: LogIndex;
-  readonly lastModified: Timestamp;
-  readonly digest: number;
-  readonly forgotten: LogIndex;
-  /** When the holds changed last; absent where there never were any. */
-  readonly holdsChangedAt?: LogIndex;
-  readonly floor?: Floor;
-  readonly ownership?: OwnershipHead;
-  readonly removed?: Removed;
-  readonly clock?: LeaseClock;
-  /** So many pages of the past were ever written. */
-  readonly pagesWritten: number;
-  /** See `Paged`. */
-  readonly leafPagesWritten: number;
-  readonly recordsSaved: number;
-}
-
-const STATE_HEAD = message<StateHead>(
-  'StateHead',
-  {
-    applied: unsigned(1),
-    lastModified: timestamp(2),
-    digest: digest(3),
-    forgotten: unsigned(4),
-    pagesWritten: unsigned(52),
-    leafPagesWritten: unsigned(53),
-    recordsSaved: unsigned(54),
-    holdsChangedAt: optional(unsigned(50)),
-    floor: optionalPart(51, FLOOR),
-    ownership: optionalPart(55, OWNERSHIP_HEAD),
-    removed: optionalPart(60, REMOVED),
-    clock: optionalPart(90, LEASE_CLOCK),
-  },
-  (reader, { applied, holdsChangedAt, floor }) => {
-    if (holdsChangedAt === undefined) return;
-    if (holdsChangedAt > applied)
-      malformed(reader, `StateHead.holds_changed_at is ${holdsChangedAt}, after applied, ${applied}`);
-    if (floor !== undefined) malformed(reader, 'a state has holds, and a floor too');
-  },
-);
 
 export const NO_CHUNKS: PartialState = {
   keys: emptyOrderedMap(),
@@ -398,8 +342,8 @@ function readChunk(
   while (reader.pos < reader.len) {
     const tag = reader.tag();
     switch (tag) {
-      case 10: {
-        const { key, entry } = readNested(reader, readKeyEntry);
+      case CHUNK_TAGS.keys: {
+        const { key, entry } = readNested(reader, KEY_ENTRY.read);
         if (key <= lastKey) malformed(reader, 'the keys of a state are not in ascending order');
         names.push(key);
         entries.push(entry);
@@ -407,7 +351,7 @@ function readChunk(
         lastKey = key;
         break;
       }
-      case 410: {
+      case CHUNK_TAGS.past: {
         const page = readNested(reader, HISTORY_PAGE.read);
         const name = pageName(page.key, page.oldest);
         if (name <= (pageNames[pageNames.length - 1] ?? past?.last ?? '')) {
@@ -418,7 +362,7 @@ function readChunk(
         if (apart !== undefined) forEachOfPage(page, apart);
         break;
       }
-      case 418: {
+      case CHUNK_TAGS.leafPages: {
         const page = readNested(reader, LEAF_PAGE.read);
         appendRead();
         if (page.first <= ([lastKey, past?.last, lastLock, lastSequence][page.map] ?? ''))
@@ -436,14 +380,14 @@ function readChunk(
         apart?.(page);
         break;
       }
-      case 34: {
+      case CHUNK_TAGS.locks: {
         const { name: resource, record: entry } = readNested(reader, LOCK_ENTRY.read);
         if (resource <= lastLock) malformed(reader, 'the locks of a state are not in ascending order');
         locks = appendEntries(locks, [resource], [entry]);
         lastLock = resource;
         break;
       }
-      case 42: {
+      case CHUNK_TAGS.sequences: {
         const entry = readNested(reader, SEQUENCE_ENTRY.read);
         const { name } = entry.record;
         if (name <= lastSequence) malformed(reader, 'the sequences of a state are not in ascending order');
@@ -451,29 +395,29 @@ function readChunk(
         lastSequence = name;
         break;
       }
-      case 50:
+      case CHUNK_TAGS.prepared:
         about = addPrepared(reader, about);
         break;
-      case 58:
+      case CHUNK_TAGS.open:
         about = addOpen(reader, about);
         break;
-      case 66:
+      case CHUNK_TAGS.closed:
         about = addClosed(reader, about);
         break;
-      case 402: {
+      case CHUNK_TAGS.holds: {
         const { name: id, record: entry } = readNested(reader, HOLD_ENTRY.read);
         const { live, last } = holds ?? { live: emptyOrderedMap(), last: '' };
         if (id <= last) malformed(reader, 'the holds of a state are not in ascending order');
         holds = { live: mapSet(live, id, entry), last: id };
         break;
       }
-      case OWNERSHIP_TAGS.ranges:
-      case OWNERSHIP_TAGS.changed:
-      case OWNERSHIP_TAGS.adopted:
+      case CHUNK_TAGS.ranges:
+      case CHUNK_TAGS.changed:
+      case CHUNK_TAGS.adopted:
         owned = addOwnershipRecord(reader, tag, owned);
         break;
-      case 18: {
-        const record = readNested(reader, readRetryRecord);
+      case CHUNK_TAGS.retries: {
+        const record = readNested(reader, RETRY_RECORD.read);
         const { index, requestId } = record;
         if (index <= lastRetry)
           malformed(reader, `a RetryRecord is at ${index}, but comes after ${lastRetry}`);
@@ -485,7 +429,7 @@ function readChunk(
         lastRetry = index;
         break;
       }
-      case 26:
+      case CHUNK_TAGS.head:
         head = readNested(reader, STATE_HEAD.read);
         break;
       default:
@@ -511,6 +455,23 @@ function readChunk(
     ...(past === undefined ? {} : { past }),
     ...(owned === undefined ? {} : { owned }),
   };
+}
+
+function addOwnershipRecord(
+  reader: Reader,
+  tag: number,
+  known: OwnershipRecords = NO_OWNERSHIP_RECORDS,
+): OwnershipRecords {
+  if (tag === CHUNK_TAGS.ranges) {
+    const range = readNested(reader, OWNED_RANGE.read);
+    return { ...known, ranges: mapSet(known.ranges, range.keySpace, range) };
+  }
+  if (tag === CHUNK_TAGS.changed) {
+    const change = readNested(reader, CHANGED_KEY.read);
+    return { ...known, changed: mapSet(known.changed, pageName(change.key, change.page), change) };
+  }
+  const retry = readNested(reader, MOVED_RETRY.read);
+  return { ...known, adopted: mapSet(known.adopted, retry.requestId, retry) };
 }
 
 /** Every page is one of an older past of a key that is there. */

@@ -1,7 +1,6 @@
 /** What lies under a node's storage keys: a group's term and vote, its log segments, its snapshot, separated values. */
 
-import type { LogIndex } from '../../machine/units.js';
-import type { StoredClusterVersion } from '../../versions/cluster-version.js';
+import type { Decoded } from '../../data/decoded.js';
 import type {
   Stored,
   StoredChunk,
@@ -12,24 +11,10 @@ import type {
   StoredSnapshot,
   StoredValue,
 } from '../../messages/disk.js';
-import type { Entry } from '../../raft/messages.js';
-import { CONFIGURATION } from './configuration.js';
-import type { Decoded } from '../../data/decoded.js';
-import {
-  decoded,
-  encoded,
-  encodedPieces,
-  keepable,
-  malformed,
-  positive,
-  readUnsigned,
-  skipField,
-  writeUnsigned,
-  type Reader,
-  type Writer,
-} from '../fields.js';
+import type { StoredClusterVersion } from '../../versions/cluster-version.js';
+import { decoded, encoded, encodedPieces, keepable, malformed, positive, type Reader } from '../fields.js';
 import { STORED_IDENTITY } from '../messages/identity.js';
-import { payloadHome, readEntry, writeEntries, type PayloadHome } from './log-entries.js';
+import { hotMessage } from '../schema/hot-message.js';
 import { bool, digest, list, unsigned } from '../schema/kinds.js';
 import { message } from '../schema/message.js';
 import { oneOf } from '../schema/one-of.js';
@@ -37,15 +22,17 @@ import { optional } from '../schema/optional.js';
 import { part } from '../schema/parts.js';
 import { bytes } from '../schema/values.js';
 import { readSeparated } from '../values.js';
+import { CONFIGURATION } from './configuration.js';
+import { logEntries } from './log-entries.js';
 
 /** The bytes for the disk. Equal values give equal bytes. */
 export function encodeStored(stored: Stored): Uint8Array {
-  return encoded(stored, STORED.write);
+  return encoded({ body: stored }, STORED.write);
 }
 
 /** The same bytes in pieces: large values are not copied. */
 export function encodeStoredPieces(stored: Stored): readonly Uint8Array[] {
-  return encodedPieces(stored, STORED.write);
+  return encodedPieces({ body: stored }, STORED.write);
 }
 
 /** What the bytes from the disk hold, or why they hold nothing; never throws. */
@@ -54,33 +41,28 @@ export function decodeStored(encoding: Uint8Array): Decoded<Stored> {
 }
 
 function readStored(reader: Reader): Stored {
-  let stored: Stored | undefined;
-  while (reader.pos < reader.len) {
-    const tag = reader.tag();
-    const read = STORED.read(reader, tag);
-    if (read === undefined) skipField(reader, tag);
-    else stored = read;
-  }
-  return stored ?? malformed(reader, 'Stored holds nothing that this version knows');
+  return STORED.read(reader).body;
 }
 
+/** Term and vote of a group (Raft figure 2, "persistent state"). */
 const HARD_STATE = message<StoredHardState>('HardState', {
   type: 'HardState',
   term: unsigned(1),
-  vote: unsigned(2),
+  vote: unsigned(2), // The node that got this node's vote in this term; 0 for none.
 });
 
+/** Names the valid snapshot of a group, and its valid log segments. */
 const SNAPSHOT = message<StoredSnapshot>('StoredSnapshot', {
   type: 'Snapshot',
-  index: unsigned(1, positive),
+  index: unsigned(1, positive), // The last entry that the snapshot covers, and its term.
   term: unsigned(2),
-  config: part(7, CONFIGURATION),
-  number: unsigned(3),
+  config: part(7, CONFIGURATION), // The members at that index.
+  number: unsigned(3), // The snapshot's own number, which is in the keys of its chunks.
   chunks: unsigned(4, positive),
-  digest: digest(5),
-  firstSegment: unsigned(6),
-  generation: optional(unsigned(8)),
-  superseded: optional(list(9, eachPositive)),
+  digest: digest(5), // Over the bytes of all chunks.
+  firstSegment: unsigned(6), // The number of the first valid log segment.
+  generation: optional(unsigned(8)), // Names the storage keys of the separated values.
+  superseded: optional(list(9, eachPositive)), // Entries whose values are stored, but no longer referred to. Each is 1 or more.
 });
 
 function eachPositive(reader: Reader, numbers: readonly number[], what: string): readonly number[] {
@@ -88,76 +70,63 @@ function eachPositive(reader: Reader, numbers: readonly number[], what: string):
   return numbers;
 }
 
+/** A part of a snapshot. */
 const CHUNK = message<StoredChunk>('StoredChunk', {
   type: 'SnapshotChunk',
-  bytes: bytes(1, (reader) => reader.bytes().slice()),
+  bytes: bytes(1, (reader) => reader.bytes().slice()), // An encoded StateChunk.
 });
 
+/** A separated value, or a page of archived revisions (PageVersions). At most 80 MiB. */
 const VALUE = message<StoredValue>('StoredValue', {
   type: 'Value',
   bytes: bytes(1, (reader, what) => keepable(readSeparated(reader, what))),
 });
 
+/** A lower bound of what is committed in a group, written some time after it was. */
 const COMMIT = message<StoredCommit>('StoredCommit', { type: 'Commit', index: unsigned(1) });
 
+/** The upgrade to this cluster version is finalized. */
 const CLUSTER_VERSION = message<StoredClusterVersion>('StoredClusterVersion', {
   type: 'ClusterVersion',
   version: unsigned(1),
-  beganLater: optional(bool(2)),
+  beganLater: optional(bool(2)), // The cluster began after version 1.
 });
 
+/** A replica that the partition map has created or removed. */
 const REPLICA = message<StoredReplica>('StoredReplica', {
   type: 'Replica',
   isPurged: bool(1),
-  founders: list(2, eachPositive),
-  mapVersion: unsigned(3),
-  progress: unsigned(4),
-  lastIndex: unsigned(5),
+  founders: list(2, eachPositive), // The voters of its first configuration; none for a replica that joined later.
+  mapVersion: unsigned(3), // Older versions of the map say nothing about it any more.
+  progress: unsigned(4), // What its purged logs have added to the progress of the node.
+  lastIndex: unsigned(5), // The end of its purged log.
   lastTerm: unsigned(6),
 });
 
-function writeSegment(writer: Writer, { firstIndex, entries }: StoredSegment): void {
-  writeUnsigned(writer, 8, firstIndex);
-  writeEntries(writer, 18, entries);
-}
+/** Entries appended to a group's log in one turn. A later segment overrides an earlier one from its first index on. */
+const SEGMENT = hotMessage<StoredSegment>(
+  'Segment',
+  { type: 'Segment', firstIndex: unsigned(1, positive), entries: logEntries(2) },
+  (reader, { firstIndex, entries: { length } }) => {
+    if (!Number.isSafeInteger(firstIndex + length))
+      malformed(reader, `Segment has ${length} entries from index ${firstIndex} on, which passes 2^53 - 1`);
+  },
+);
 
-function readSegment(reader: Reader): StoredSegment {
-  const start = reader.pos;
-  let home: PayloadHome | undefined;
-  let firstIndex = 0;
-  const entries: Entry[] = [];
-  while (reader.pos < reader.len) {
-    const tag = reader.tag();
-    switch (tag) {
-      case 8:
-        firstIndex = readUnsigned(reader, 'Segment.first_index');
-        break;
-      case 18:
-        home ??= payloadHome(reader, start);
-        entries.push(readEntry(reader, home));
-        break;
-      default:
-        skipField(reader, tag);
-    }
-  }
-  positive(reader, firstIndex, 'Segment.first_index');
-  if (!Number.isSafeInteger(firstIndex + entries.length)) {
-    malformed(
-      reader,
-      `Segment has ${entries.length} entries from index ${firstIndex} on, which passes 2^53 - 1`,
-    );
-  }
-  return { type: 'Segment', firstIndex: firstIndex as LogIndex, entries };
-}
-
-const STORED = oneOf<Stored>({
-  HardState: [1, HARD_STATE],
-  Segment: [2, { write: writeSegment, read: readSegment }],
-  Snapshot: [3, SNAPSHOT],
-  SnapshotChunk: [4, CHUNK],
-  Value: [5, VALUE],
-  Identity: [6, STORED_IDENTITY],
-  Commit: [7, COMMIT],
-  ClusterVersion: [8, CLUSTER_VERSION],
-  Replica: [9, REPLICA],
+/** The value of one storage key. */
+export const STORED = hotMessage<{ readonly body: Stored }>('Stored', {
+  body: oneOf<Stored>(
+    {
+      Segment: [2, SEGMENT],
+      HardState: [1, HARD_STATE],
+      Snapshot: [3, SNAPSHOT],
+      SnapshotChunk: [4, CHUNK],
+      Value: [5, VALUE],
+      Identity: [6, STORED_IDENTITY],
+      Commit: [7, COMMIT],
+      ClusterVersion: [8, CLUSTER_VERSION],
+      Replica: [9, REPLICA],
+    },
+    'Stored holds nothing that this version knows',
+  ),
 });

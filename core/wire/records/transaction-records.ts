@@ -2,6 +2,8 @@
 
 import { mapGet } from '../../collections/ordered-map.js';
 import { radixGet } from '../../collections/radix-array.js';
+import type { TransactionId } from '../../operations/transaction-command.js';
+import { withClosed, withOpen } from '../../partition/transactions/transaction-records.js';
 import {
   intentOn,
   NO_TRANSACTIONS,
@@ -10,30 +12,29 @@ import {
   type TransactionRecord,
   type Transactions,
 } from '../../partition/transactions/write-intents.js';
-import type { TransactionId } from '../../operations/transaction-command.js';
-import { withClosed, withOpen } from '../../partition/transactions/transaction-records.js';
 import { malformed, positive, readNested, type Reader } from '../fields.js';
+import { PARTICIPANT } from '../operations/transaction-outcomes.js';
+import { KEPT_WRITE } from '../operations/transaction-parts.js';
 import { called, choice, list, needed, text, unsigned } from '../schema/kinds.js';
 import { message, within, type Named } from '../schema/message.js';
 import { optional } from '../schema/optional.js';
 import { repeated } from '../schema/parts.js';
 import { timestamp } from '../schema/values.js';
-import { PARTICIPANT } from '../operations/transaction-outcomes.js';
-import { KEPT_WRITE } from '../operations/transaction-parts.js';
 import { checkedTransaction } from '../values.js';
 
 type OfTransaction<T> = Named<T, TransactionId>;
 
+/** A partition's part of a transaction that may yet be committed: its intents. */
 export const PREPARED_TRANSACTION = message<OfTransaction<PreparedTransaction>>(
   'PreparedTransaction',
   {
-    name: called('PreparedTransaction.transaction', text(1, checkedTransaction)),
+    name: called('transaction', text(1, checkedTransaction)),
     record: within<PreparedTransaction>({
-      anchor: unsigned(2, positive),
+      anchor: unsigned(2, positive), // The group that holds the record.
       preparedAt: needed(timestamp(3)),
-      index: unsigned(4, positive),
-      writes: repeated(5, KEPT_WRITE),
-      origin: optional(text(6)),
+      index: unsigned(4, positive), // The entry that prepared it.
+      writes: repeated(5, KEPT_WRITE), // One or more, each of another key.
+      origin: optional(text(6)), // The label of the transaction.
     }),
   },
   (reader, { record }) => {
@@ -41,16 +42,17 @@ export const PREPARED_TRANSACTION = message<OfTransaction<PreparedTransaction>>(
   },
 );
 
+/** What is known of a transaction. */
 export const TRANSACTION_RECORD = message<OfTransaction<TransactionRecord>>(
   'TransactionRecord',
   {
-    name: called('TransactionRecord.transaction', text(1, checkedTransaction)),
+    name: called('transaction', text(1, checkedTransaction)),
     record: within<TransactionRecord>({
       state: choice(2, ['Undecided', 'Committed', 'Aborted', 'Settled'], 1),
-      at: timestamp(3),
+      at: timestamp(3), // When it was prepared, or committed: needed while undecided and when committed, and only then.
       participants: repeated(4, PARTICIPANT),
-      revisions: list(5),
-      index: unsigned(6, positive),
+      revisions: list(5), // The revisions that a commit at once returned.
+      index: unsigned(6, positive), // The entry that opened, decided or closed it.
     }),
   },
   (reader, { record: { state, at } }) => {

@@ -1,22 +1,22 @@
 /** What stands in a state for a separated value. */
 
+import { MAX_VALUE_BYTES } from '../../operations/key-value-command.js';
 import { MAX_VERSIONS_BYTES } from '../../partition/key-entry.js';
-import { MAX_VALUE_BYTES } from '../../operations/validate.js';
 import type { ValueReference } from '../../partition/value-reference.js';
 import { malformed, positive, type Reader, type Writer } from '../fields.js';
 import { lengthTag, type Codec } from '../schema/field.js';
-import { field, needed, unsigned } from '../schema/kinds.js';
+import { atMost, field, needed, unsigned } from '../schema/kinds.js';
 import { message } from '../schema/message.js';
 
 const DIGEST_BYTES = 32;
 
+/** Stands for a value, or a page of archived revisions, that is separated from the state. */
 function referenceUpTo(most: number): Codec<ValueReference> {
   return message<ValueReference>('ValueReference', {
-    index: unsigned(1, positive),
-    bytes: unsigned(2, (reader, bytes, what) =>
-      bytes > most ? malformed(reader, `${what} is ${bytes}, above ${most}`) : bytes,
-    ),
-    digest: needed(field(lengthTag(3), '', { read: readSha256, write: writeSha256 })),
+    index: unsigned(1, positive), // Of a value, the entry that wrote it. Of a page, 2^48 plus the number of earlier pages.
+    bytes: unsigned(2, atMost(most)), // How many bytes it has: at most 64 MiB, or 80 MiB for a page.
+    /** SHA-256 of them: 32 bytes. */
+    digest: needed(field(lengthTag(3), '', { type: 'bytes', read: readSha256, write: writeSha256 })),
   });
 }
 

@@ -1,61 +1,83 @@
 /**
- * What the tables of messages are made of.
+ * The parts of a codec table.
  *
- * A table names the fields of a TypeScript type, and gives each its number and its kind. The compiler refuses a table that lacks
- * a field, has one too many, or gives one a kind of another type. So a new field is one line in one table.
+ * A table names the properties of a TypeScript type, and gives each its field number and its kind. The compiler refuses a table that
+ * lacks a property, has one too many, or gives one a kind of another type. So a new field is one line in one table.
  *
- * Tables are for messages that are rare. Reading by a table takes about twice as long as code that is written for one type, because
- * the engine cannot know the names of the properties before.
+ * The tables are the only definition of the wire format. `npm run reference` generates `wavetank.proto` from them, with each table's doc
+ * comment and the comments on its fields. A line comment above a table or a field stays in the code.
  */
 
 import type { Reader, Writer } from '../fields.js';
 
-/** Writes and reads the fields of a message, without the tag and the length that stand before it. */
+/** Writes and reads the fields of a message, without the tag and the length before it. */
 export interface Codec<T> {
   readonly write: (writer: Writer, value: T) => void;
   readonly read: (reader: Reader) => T;
+  readonly layout: Layout;
 }
 
-/** Reads what stands behind one tag. */
-export interface Reading {
+/** How the schema file declares a field. */
+export interface Declaration {
+  /** A scalar type of Protocol Buffers, an enum, or a message. */
+  readonly type: string | Enumeration | Layout;
+  readonly label?: 'optional' | 'repeated';
+  /** Default: the name of the property, in snake case. `*` stands for that default. */
+  readonly name?: string;
+  /** The name of the `oneof` that has the field, with `*` as in `name`. */
+  readonly oneof?: string;
+  /** The meanings of the numbers that the field may have, where its type is no enum. */
+  readonly codes?: Readonly<Record<string, number>>;
+}
+
+export interface Enumeration {
+  readonly name: string;
+  readonly codes: Readonly<Record<string, number>>;
+}
+
+/** Reads what follows one tag. */
+export interface Reading extends Declaration {
   readonly tag: number;
-  /** The name of the field in refusals. */
-  readonly what: string;
-  /** Gives what is found of the field from now on; `found` is what was found before. */
+  /** `what` names the field in errors. `found` is the result of the property's previous reading, or its initial value. */
   read(reader: Reader, what: string, found: unknown): unknown;
 }
 
-/** Writes a tag and what stands behind it, or nothing where that says the same. */
+/** Writes a tag and what follows it, or nothing for a default. */
 export interface Writing<V> {
   readonly tag: number;
+  /** Writings are sorted by this. Default: the tag. */
+  readonly order?: number;
   readonly write: (writer: Writer, tag: number, value: V) => void;
 }
 
-/** A field with its name. Most have one tag; those of a `oneof` have one for each kind of value. */
-export interface Part<V> {
+interface Part<V> {
+  /** Most properties have one tag. A `oneof` has one for each kind of value. */
   readonly readings: readonly Reading[];
   readonly writings: readonly Writing<V>[];
-  /** What is found of the field before anything is read. */
+  /** What is found when the message lacks the field. */
   readonly initial?: unknown;
-  /** What is wrong when that is all that is found; absent where it stands for a value. It is told before other faults. */
-  readonly missing?: string;
-  /** Makes the value of what is found in the whole message, and refuses what breaks a rule; absent where that is the value. */
+  /** The error for a message that lacks the field, or true for the usual words. It is reported before other errors. */
+  readonly missing?: string | true;
+  /** See `within`. */
+  readonly table?: object;
+}
+
+/** A property that every value has. */
+export interface Field<V> extends Part<V> {
+  readonly isOptional?: false;
+  /** Makes the property of what was found, or refuses it. Default: what was found. */
   value?(reader: Reader, found: unknown, what: string): V;
 }
 
-/** A field; `what` names it in refusals. */
-export type Field<V> = (what: string) => Part<V>;
-
-/** The same, but values lack the property where nothing is found of the field. */
-export type Optional<V> = (what: string) => OptionalPart<V>;
-export interface OptionalPart<V> extends Omit<Part<V>, 'value'> {
+/** A property that values lack when the message lacks the field. */
+export interface Optional<V> extends Part<V> {
   readonly isOptional: true;
   value?(reader: Reader, found: unknown, what: string): V | undefined;
 }
 
 /**
- * The fields of a type, in the order in which its values have them; they are written in the order of their numbers. `type` and
- * `family` are the same in all values, and are not written.
+ * The properties of a type, in the order in which decoded values have them. Fields are written in the order of their numbers. `type`
+ * and `family` are constants, and are not written.
  */
 export type Table<T> = {
   readonly [K in keyof T]-?: K extends 'type' | 'family'
@@ -65,7 +87,7 @@ export type Table<T> = {
       : Field<T[K]>;
 };
 
-/** The tag of a number or a truth value. */
+/** The tag of a number or a boolean. */
 export function numberTag(field: number): number {
   return field * 8;
 }
@@ -73,4 +95,63 @@ export function numberTag(field: number): number {
 /** The tag of a text, of bytes, of a list or of a message. */
 export function lengthTag(field: number): number {
   return field * 8 + 2;
+}
+
+// The tables in the form that codecs use. `layout.ts` computes it.
+
+/** The fields of a message. */
+export interface Layout {
+  readonly name: string;
+  /** By field number. */
+  readonly readings: (PlacedReading | undefined)[];
+  /** By place: what is found before anything is read. */
+  readonly initial: unknown[];
+  /** One for each type that uses the message. */
+  readonly shapes: Shape[];
+  /** See `hotMessage`. */
+  readonly isHot?: true;
+}
+
+export interface PlacedReading extends Pick<Reading, 'tag' | 'read'> {
+  readonly reading: Reading;
+  readonly name: string;
+  /** The message and the field, as errors name them. */
+  readonly what: string;
+  readonly place: number;
+}
+
+/** How to write the values of one type, and how to build them. */
+export interface Shape {
+  readonly properties: readonly Property[];
+  /** Those of inner values included. */
+  readonly columns: readonly Column[];
+  /** The columns that must be found, in the order in which errors report them: messages first. */
+  readonly needed: readonly Column[];
+  /** In the order of writing. */
+  readonly writings: readonly ColumnWriting[];
+}
+
+export type Property =
+  | { readonly kind: 'constant'; readonly key: string; readonly constant: string }
+  | { readonly kind: 'inner'; readonly key: string; readonly properties: readonly Property[] }
+  | Column;
+
+/** A property that comes from fields. */
+export interface Column {
+  readonly kind: 'column';
+  readonly key: string;
+  /** The key of the inner value that has the property, if the message's value does not. */
+  readonly outer: string | undefined;
+  readonly what: string;
+  readonly place: number;
+  readonly initial: unknown;
+  readonly missing: string | undefined;
+  readonly value: Field<unknown>['value'];
+  readonly isOptional: boolean;
+  readonly readings: readonly Reading[];
+  readonly writings: readonly Writing<unknown>[];
+}
+
+export interface ColumnWriting extends Writing<unknown> {
+  readonly column: Column;
 }

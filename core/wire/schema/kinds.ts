@@ -1,4 +1,4 @@
-/** Kinds of fields that hold one number, truth value or text, or a list of numbers. One that is absent has its default: 0, false, or empty. */
+/** Kinds of fields that hold one number, boolean or text, or a list of numbers. An absent one has its default: 0, false, or empty. */
 
 import {
   malformed,
@@ -15,49 +15,44 @@ import {
   type Reader,
   type Writer,
 } from '../fields.js';
-import { lengthTag, numberTag, type Field } from './field.js';
+import { lengthTag, numberTag, type Declaration, type Field, type Optional } from './field.js';
 
-/** How one kind of value is read and written. */
-export interface Functions<V> {
+/** How one kind of value is declared, read and written. */
+export interface Kind<V> extends Declaration {
   readonly read: (reader: Reader, what: string) => V;
   readonly write: (writer: Writer, tag: number, value: V) => void;
 }
 
-/** Gives back the value of a field, or refuses one that breaks a rule; `what` names the field. */
+/** Returns the value of a field, or refuses one that breaks a rule. `what` names the field. */
 export type Check<V> = (reader: Reader, value: V, what: string) => V;
 
-/** A field with one tag, whose values are some of those that the functions know. When it is there several times, the last one counts. */
-export function field<V extends W, W>(
-  tag: number,
-  initial: W,
-  { read, write }: Functions<W>,
-  check?: Check<W>,
-): Field<V> {
-  return (what) => ({
-    readings: [{ tag, what, read }],
-    writings: [{ tag, write }],
+/** A field with one tag. When a message has it several times, the last one counts. */
+export function field<V extends W, W>(tag: number, initial: W, kind: Kind<W>, check?: Check<W>): Field<V> {
+  return {
+    readings: [{ ...kind, tag }],
+    writings: [{ tag, write: kind.write }],
     initial,
     ...(check === undefined ? {} : { value: check as unknown as Check<V> }),
-  });
+  };
 }
 
 /** A whole number of 0 or more. */
 export function unsigned<V extends number>(number: number, check?: Check<number>): Field<V> {
-  return field(numberTag(number), 0, { read: readUnsigned, write: writeUnsigned }, check);
+  return field(numberTag(number), 0, { type: 'uint64', read: readUnsigned, write: writeUnsigned }, check);
 }
 
 /** A whole number that may be below 0. */
 export function signed<V extends number>(number: number, check?: Check<number>): Field<V> {
-  return field(numberTag(number), 0, { read: readSigned, write: writeSigned }, check);
+  return field(numberTag(number), 0, { type: 'sint64', read: readSigned, write: writeSigned }, check);
 }
 
 /** A digest (`collections/digest.ts`): a signed number of 32 bits. */
 export function digest(number: number): Field<number> {
-  return field(numberTag(number), 0, { read: readDigest, write: writeSigned });
+  return field(numberTag(number), 0, { type: 'sint32', read: readDigest, write: writeSigned });
 }
 
 export function bool<V extends boolean>(number: number): Field<V> {
-  return field(numberTag(number), false, { read: readBool, write: writeBool });
+  return field(numberTag(number), false, { type: 'bool', read: readBool, write: writeBool });
 }
 
 export function readBool(reader: Reader, what: string): boolean {
@@ -65,7 +60,7 @@ export function readBool(reader: Reader, what: string): boolean {
 }
 
 export function text<V extends string>(number: number, check?: Check<string>): Field<V> {
-  return field(lengthTag(number), '', { read: readText, write: writeText }, check);
+  return field(lengthTag(number), '', { type: 'string', read: readText, write: writeText }, check);
 }
 
 const NO_NUMBERS: readonly number[] = [];
@@ -79,50 +74,70 @@ export function list<V extends number>(
     const numbers = readList(reader, what);
     return numbers.length === 0 ? NO_NUMBERS : (check?.(reader, numbers, what) ?? numbers);
   };
-  return field(lengthTag(number), NO_NUMBERS, { read, write: writeList });
+  return field(lengthTag(number), NO_NUMBERS, { type: 'uint64', label: 'repeated', read, write: writeList });
 }
 
-/** One of the values that are listed: the field has its place, counted from `first`. */
-export function choice<V>(number: number, choices: readonly V[], first = 0): Field<V> {
+/** One of the listed values. The field has its position, counted from `first`. */
+export function choice<V extends string>(number: number, choices: readonly V[], first = 0): Field<V> {
   const tag = numberTag(number);
-  const write = (writer: Writer, _: number, value: V): void =>
-    writeUnsigned(writer, tag, choices.indexOf(value) + first);
-  return (what) => ({
-    readings: [{ tag, what, read: readUnsigned }],
-    writings: [{ tag, write }],
+  const codes = Object.fromEntries(choices.map((each, i) => [each, i + first]));
+  return {
+    readings: [{ tag, type: 'uint64', codes, read: readUnsigned }],
+    writings: [
+      { tag, write: (writer, _, value) => writeUnsigned(writer, tag, choices.indexOf(value) + first) },
+    ],
     initial: 0,
-    value: (reader, place) => {
-      const chosen = choices[(place as number) - first];
-      return chosen === undefined ? malformed(reader, `${what} ${place as number} is unknown`) : chosen;
-    },
-  });
-}
-
-/** One of two values: the field is true for the second. */
-export function either<V>(number: number, no: V, yes: V): Field<V> {
-  const tag = numberTag(number);
-  return (what) => ({
-    readings: [{ tag, what, read: (reader) => (readBool(reader, what) ? yes : no) }],
-    writings: [{ tag, write: (writer, _, value) => writeBool(writer, tag, value === yes) }],
-    initial: no,
-  });
-}
-
-/** Refuses numbers that are not among the codes. */
-export function known(codes: Readonly<Record<string, number>>): Check<number> {
-  const numbers = new Set(Object.values(codes));
-  return (reader, code, what) => {
-    if (!numbers.has(code)) malformed(reader, `${what} ${code} is unknown`);
-    return code;
+    value: (reader, place: number, what) =>
+      choices[place - first] ?? malformed(reader, `${what} ${place} is unknown`),
   };
+}
+
+/** One of the codes. The schema file declares an enum for them if it has a name. */
+export function code<V extends number>(
+  number: number,
+  codes: Readonly<Record<string, V>>,
+  name?: string,
+): Field<V> {
+  const numbers = new Set<number>(Object.values(codes));
+  const known = unsigned<V>(number, (reader, value, what) =>
+    numbers.has(value) ? value : malformed(reader, `${what} ${value} is unknown`),
+  );
+  return declared(name === undefined ? { codes } : { type: { name, codes } }, known);
+}
+
+/** One of two values. The field is true for the second. */
+export function either<V>(number: number, no: V, yes: V): Field<V> {
+  return field(numberTag(number), no, {
+    type: 'bool',
+    read: (reader, what) => (readBool(reader, what) ? yes : no),
+    write: (writer, tag, value) => writeBool(writer, tag, value === yes),
+  });
+}
+
+/** Refuses numbers above a limit. */
+export function atMost(limit: number): Check<number> {
+  return (reader, value, what) =>
+    value > limit ? malformed(reader, `${what} is ${value}, above ${limit}`) : value;
 }
 
 /** The same field, which must be there, and not with its default. */
 export function needed<V>(of: Field<V>): Field<V> {
-  return (what) => ({ ...of(what), missing: `${what} is missing` });
+  return { ...of, missing: true };
 }
 
-/** The same field, with a name of its own in refusals. */
-export function called<P>(what: string, of: (what: string) => P): (what: string) => P {
-  return () => of(what);
+type AnyField = Pick<Field<never> | Optional<never>, 'readings' | 'writings'>;
+
+/** The same field, declared in another way in the schema file. Its bytes are the same. */
+export function declared<F extends AnyField>(declaration: Partial<Declaration>, of: F): F {
+  return { ...of, readings: of.readings.map((reading) => ({ ...reading, ...declaration })) };
+}
+
+/** The same field, with a name in the schema file and in errors that differs from its property's. */
+export function called<F extends AnyField>(name: string, of: F): F {
+  return declared({ name }, of);
+}
+
+/** The same field, written as if it had another number. This keeps the bytes of messages that were released in such an order. */
+export function writtenAs<F extends AnyField>(number: number, of: F): F {
+  return { ...of, writings: of.writings.map((writing) => ({ ...writing, order: numberTag(number) })) };
 }

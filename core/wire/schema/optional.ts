@@ -10,114 +10,109 @@ import {
   writePresentUnsigned,
   type Reader,
 } from '../fields.js';
-import {
-  lengthTag,
-  numberTag,
-  type Field,
-  type Optional,
-  type Part,
-  type Reading,
-  type Writing,
-} from './field.js';
-import { readBool, type Functions } from './kinds.js';
+import { lengthTag, numberTag, type Field, type Optional, type Reading, type Writing } from './field.js';
+import { field, readBool, type Kind } from './kinds.js';
 
 /** Values lack the property where the field has its default. */
 export function optional<V>(of: Field<V>): Optional<V> {
-  return (what) => ({ ...of(what), isOptional: true });
+  return { ...of, isOptional: true };
 }
 
-/** The same where the default differs from none: the field is `optional` in the schema. */
-export function explicit<V extends W, W>(tag: number, { read, write }: Functions<W>): Optional<V> {
-  return (what) => ({
-    isOptional: true,
-    readings: [{ tag, what, read }],
-    writings: [{ tag, write }],
-  });
+/** The same where the default differs from none: the field is `optional` in the schema file. */
+export function explicit<V extends W, W>(tag: number, kind: Kind<W>): Optional<V> {
+  return optional(field<V, W>(tag, undefined as W, { ...kind, label: 'optional' }));
 }
 
 export function explicitUnsigned<V extends number>(number: number): Optional<V> {
-  return explicit(numberTag(number), { read: readUnsigned, write: writePresentUnsigned });
+  return explicit(numberTag(number), { type: 'uint64', read: readUnsigned, write: writePresentUnsigned });
 }
 
 export function explicitSigned(number: number): Optional<number> {
-  return explicit(numberTag(number), { read: readSigned, write: writePresentSigned });
+  return explicit(numberTag(number), { type: 'sint64', read: readSigned, write: writePresentSigned });
 }
+
+export function explicitBool(number: number): Optional<boolean> {
+  const write: Kind<boolean>['write'] = (writer, tag, value) => void writer.uint32(tag).bool(value);
+  return explicit(numberTag(number), { type: 'bool', read: readBool, write });
+}
+
+/** A text that is written even if it is empty. */
+export const PRESENT_TEXT: Kind<string> = { type: 'string', read: readText, write: writePresentText };
 
 export function explicitText<V extends string>(number: number): Optional<V> {
-  return explicit(lengthTag(number), { read: readText, write: writePresentText });
+  return explicit(lengthTag(number), PRESENT_TEXT);
 }
 
-function valueOf<V>({ value }: Pick<Part<V>, 'value'>, reader: Reader, found: unknown, what: string): V {
-  return value === undefined ? (found as V) : value(reader, found, what);
+function valueOf<V>(of: Field<V> | Optional<V>, reader: Reader, found: unknown, what: string): V {
+  return (of.value === undefined ? found : of.value(reader, found, what)) as V;
 }
 
 /** Values have `absent`, such as null, where they would lack the property. */
 export function orElse<V, A>(of: Optional<V>, absent: A): Field<V | A> {
-  return (what) => {
-    const part = of(what);
-    return {
-      readings: part.readings,
-      writings: part.writings.map((writing) => unless(absent, writing)),
-      initial: part.initial,
-      value: (reader, found) => (found === part.initial ? absent : (valueOf(part, reader, found, what) as V)),
-    };
+  const { readings, initial } = of;
+  const writings = writtenIf<V | A, V>((value) => value !== absent, of);
+  if (initial === undefined && of.value === undefined) return { readings, writings, initial: absent };
+  return {
+    readings,
+    writings,
+    initial,
+    value: (reader, found, what) => (found === initial ? absent : valueOf(of, reader, found, what)),
   };
 }
 
-function unless<V, A>(absent: A, { tag, write }: Writing<V>): Writing<V | A> {
-  return {
+/** The writings of a field, for only those values that pass a test. */
+export function writtenIf<W, V extends W>(
+  test: (value: W) => boolean,
+  { writings }: Field<V> | Optional<V>,
+): readonly Writing<W>[] {
+  return writings.map(({ tag, write }) => ({
     tag,
     write: (writer, _, value) => {
-      if (value !== absent) write(writer, tag, value as V);
+      if (test(value)) write(writer, tag, value as V);
     },
-  };
+  }));
 }
 
-/** Values have null where another field, `flag`, says that what there was is removed. */
+/** Values have null where another field, `flag`, says that the property is removed. */
 export function orRemoved<V>(of: Optional<V>, flag: number): Optional<V | null> {
   const tag = numberTag(flag);
-  return (what) => {
-    const part = of(what);
-    const removal: Reading = {
-      tag,
-      what: what.replace('.', '.remove_'),
-      read: (reader, name, found) => (readBool(reader, name) ? null : found),
-    };
-    return {
-      isOptional: true,
-      readings: [...part.readings, removal],
-      writings: [
-        ...part.writings.map((writing) => unless(null, writing)),
-        { tag, write: (writer, _, value) => writeBool(writer, tag, value === null) },
-      ],
-      initial: part.initial,
-      value: (reader, found) => (found === null ? null : valueOf(part, reader, found, what)),
-    };
+  const removal: Reading = {
+    tag,
+    type: 'bool',
+    name: 'remove_*',
+    read: (reader, what, found) => (readBool(reader, what) ? null : found),
+  };
+  return {
+    isOptional: true,
+    readings: [...of.readings, removal],
+    writings: [
+      ...writtenIf<V | null, V>((value) => value !== null, of),
+      { tag, write: (writer, _, value) => writeBool(writer, tag, value === null) },
+    ],
+    initial: of.initial,
+    value: (reader, found, what) => (found === null ? null : valueOf(of, reader, found, what)),
   };
 }
 
-/** Values lack the property unless another field, `flag`, says that they have it, be it with the default. */
+/** Values have the property, even with its default, exactly when another field, `flag`, is true. */
 export function told<V>(of: Field<V>, flag: number): Optional<V> {
   const tag = numberTag(flag);
-  return (what) => {
-    const part = of(what);
-    const nothing: Told = { found: part.initial, isTold: false };
-    const telling: Reading = {
-      tag,
-      what: what.replace('.', '.tells_'),
-      read: (reader, name, { found }: Told) => ({ found, isTold: readBool(reader, name) }),
-    };
-    const readings = part.readings.map((reading): Reading => ({
-      ...reading,
-      read: (reader, name, { found, isTold }: Told) => ({ found: reading.read(reader, name, found), isTold }),
-    }));
-    return {
-      isOptional: true,
-      readings: [...readings, telling],
-      writings: [...part.writings, { tag, write: (writer) => writeBool(writer, tag, true) }],
-      initial: nothing,
-      value: (reader, told: Told) => (told.isTold ? valueOf(part, reader, told.found, what) : undefined),
-    };
+  const telling: Reading = {
+    tag,
+    type: 'bool',
+    name: 'tells_*',
+    read: (reader, what, { found }: Told) => ({ found, isTold: readBool(reader, what) }),
+  };
+  const readings = of.readings.map((reading): Reading => ({
+    ...reading,
+    read: (reader, what, { found, isTold }: Told) => ({ found: reading.read(reader, what, found), isTold }),
+  }));
+  return {
+    isOptional: true,
+    readings: [...readings, telling],
+    writings: [...of.writings, { tag, write: (writer) => writeBool(writer, tag, true) }],
+    initial: { found: of.initial, isTold: false },
+    value: (reader, { found, isTold }: Told, what) => (isTold ? valueOf(of, reader, found, what) : undefined),
   };
 }
 

@@ -1,45 +1,43 @@
 /** Kinds of fields that hold messages: one, or several. */
 
 import { readNested, writeNested } from '../fields.js';
-import { lengthTag, type Codec, type Field, type Optional, type Part } from './field.js';
-import type { Check, Functions } from './kinds.js';
+import { lengthTag, type Codec, type Field, type Optional } from './field.js';
+import { field, needed, type Check, type Kind } from './kinds.js';
+import { optional } from './optional.js';
+
+function nested<V>({ read, write, layout }: Codec<V>): Kind<V> {
+  return {
+    type: layout,
+    read: (reader) => readNested(reader, read),
+    write: (writer, tag, value) => writeNested(writer, tag, value, write),
+  };
+}
 
 /** A message that must be there. */
 export function part<V>(number: number, codec: Codec<V>): Field<V> {
-  return (what) => ({ ...nested(number, codec, what), missing: `${what} is missing` });
+  return needed(field(lengthTag(number), undefined as V, nested(codec)));
 }
 
 /** A message that may be absent. */
 export function optionalPart<V>(number: number, codec: Codec<V>): Optional<V> {
-  return (what) => ({ ...nested(number, codec, what), isOptional: true });
-}
-
-function nested<V>(number: number, { read, write }: Codec<V>, what: string): Part<V> {
-  const tag = lengthTag(number);
-  return {
-    readings: [{ tag, what, read: (reader) => readNested(reader, read) }],
-    writings: [{ tag, write: (writer, _, value) => writeNested(writer, tag, value, write) }],
-  };
+  return optional(field(lengthTag(number), undefined as V, nested(codec)));
 }
 
 /** Any number of messages. */
-export function repeated<V>(number: number, { read, write }: Codec<V>): Field<readonly V[]> {
-  return several(number, {
-    read: (reader) => readNested(reader, read),
-    write: (writer, tag, value) => writeNested(writer, tag, value, write),
-  });
+export function repeated<V>(number: number, codec: Codec<V>): Field<readonly V[]> {
+  return several(number, nested(codec));
 }
 
-/** Any number of values, each behind a tag of its own. */
+/** Any number of values, each with a tag of its own. */
 export function several<V>(
   number: number,
-  { read, write }: Functions<V>,
-  check: Check<readonly V[]> = (_, values) => values,
+  { type, read, write }: Kind<V>,
+  check?: Check<readonly V[]>,
 ): Field<readonly V[]> {
   const tag = lengthTag(number);
-  return (what) => ({
+  return {
     readings: [
-      { tag, what, read: (reader, _, found) => added(found as V[] | undefined, read(reader, what)) },
+      { tag, type, label: 'repeated', read: (reader, what, found?: V[]) => added(found, read(reader, what)) },
     ],
     writings: [
       {
@@ -49,8 +47,8 @@ export function several<V>(
         },
       },
     ],
-    value: (reader, found) => check(reader, (found as readonly V[] | undefined) ?? [], what),
-  });
+    value: (reader, found: readonly V[] = [], what) => check?.(reader, found, what) ?? found,
+  };
 }
 
 function added<V>(values: V[] = [], value: V): V[] {

@@ -1,63 +1,47 @@
 /** Any value of every type that has a codec. Small and large numbers, empty and absent parts are all common. */
 
 import * as fc from 'fast-check';
-import {
-  SessionCode,
-  TRANSACTION_PRIORITIES,
-  type SessionAnswer,
-  type TransactionCall,
-} from '../../../core/transactions/calls.js';
-import type { SessionCall } from '../../../core/transactions/session-state.js';
 import { compareTimestamps, ZERO_TIMESTAMP, type Timestamp } from '../../../core/clock/hybrid-clock.js';
 import { emptyOrderedMap, mapSet, type OrderedMap } from '../../../core/collections/ordered-map.js';
 import type { GroupId, LogIndex, NodeId, Revision, Term, WallMs } from '../../../core/machine/units.js';
-import {
-  ADMIN_OUTCOMES,
-  ADMIN_REFUSALS,
-  type AdminAnswer,
-  type GroupReport,
-} from '../../../core/messages/admin.js';
+import type { Stored } from '../../../core/messages/disk.js';
+import type { IdentityMessage } from '../../../core/messages/identity.js';
 import type {
-  Beat,
   ClusterMessage,
   NodeMessage,
   SessionMessage,
   SpokenMessage,
 } from '../../../core/messages/node-message.js';
-import type { Stored } from '../../../core/messages/disk.js';
-import type { IdentityMessage } from '../../../core/messages/identity.js';
-import type { Roster } from '../../../core/placement/roster.js';
-import {
-  KeyValueCode,
-  type Command,
-  type KeyValueOperation,
-  type KeyValueOutcome,
-  type Expiry,
-  type Operation,
-  type Outcome,
-  type PageOutcome,
-  type RequestId,
-  type SequenceTake,
-  type Value,
-  type Trim,
+import type { PlacementMessage } from '../../../core/messages/placement-messages.js';
+import type {
+  Command,
+  Expiry,
+  Operation,
+  Outcome,
+  RequestId,
+  SequenceTake,
+  Trim,
 } from '../../../core/operations/command.js';
 import { COMMIT_REFUSALS } from '../../../core/operations/commit-refusal.js';
-import { NEVER_WRITTEN, type KeyEntry, type KeyVersion } from '../../../core/partition/key-entry.js';
 import {
-  FIRST_PAGE,
-  withPage,
-  type ArchivedHistory,
-} from '../../../core/partition/mvcc/archived-revisions.js';
-import { HoldCode, type HoldOutcome } from '../../../core/operations/hold-command.js';
-import type { HoldEntry } from '../../../core/partition/mvcc/retention.js';
-import { LockCode, type LockOperation, type LockOutcome } from '../../../core/operations/lock-command.js';
-import type { LockEntry } from '../../../core/partition/lock-entry.js';
-import type { PartitionState } from '../../../core/partition/partition.js';
+  KeyValueCode,
+  MAX_VALUE_BYTES,
+  type KeyValueOperation,
+  type KeyValueOutcome,
+  type PageOutcome,
+  type Value,
+} from '../../../core/operations/key-value-command.js';
+import type { LockOperation } from '../../../core/operations/lock-command.js';
+import { isRead } from '../../../core/operations/operation-table.js';
 import {
-  NO_TRANSACTIONS,
-  withPrepared,
-  type Transactions,
-} from '../../../core/partition/transactions/write-intents.js';
+  EXPORT_PARTS,
+  MAP_PREFIX,
+  MOVE_PHASES,
+  RangeCode,
+  type MovedKey,
+  type RangeOperation,
+  type RangeOutcome,
+} from '../../../core/operations/range-command.js';
 import {
   TransactionCode,
   type Decision,
@@ -69,68 +53,60 @@ import {
   type TransactionOperation,
   type TransactionOutcome,
 } from '../../../core/operations/transaction-command.js';
-import { withClosed, withOpen } from '../../../core/partition/transactions/transaction-records.js';
-import { MAX_VALUE_BYTES } from '../../../core/operations/validate.js';
-import type { ValueReference } from '../../../core/partition/value-reference.js';
-import { EMPTY_RETRY_TABLE, rememberRequest } from '../../../core/partition/retry-table.js';
+import { NEVER_WRITTEN, type KeyEntry, type KeyVersion } from '../../../core/partition/key-entry.js';
+import type { LockEntry } from '../../../core/partition/lock-entry.js';
 import {
-  SequenceCode,
-  type SequenceAllocation,
-  type SequenceOperation,
-  type SequenceOutcome,
-  type SequenceRecord,
-} from '../../../core/operations/sequence-command.js';
-import type { KeyedAllocation } from '../../../core/partition/sequence-entry.js';
+  FIRST_PAGE,
+  pageName,
+  withPage,
+  type ArchivedHistory,
+} from '../../../core/partition/mvcc/archived-revisions.js';
+import type { HoldEntry } from '../../../core/partition/mvcc/retention.js';
+import type { PartitionState } from '../../../core/partition/partition.js';
+import type { Ownership } from '../../../core/partition/ranges/ownership.js';
+import { EMPTY_RETRY_TABLE, rememberRequest } from '../../../core/partition/retry-table.js';
+import { withClosed, withOpen } from '../../../core/partition/transactions/transaction-records.js';
+import {
+  NO_TRANSACTIONS,
+  withPrepared,
+  type Transactions,
+} from '../../../core/partition/transactions/write-intents.js';
+import type { ValueReference } from '../../../core/partition/value-reference.js';
+import type { Roster } from '../../../core/placement/roster.js';
 import type { Configuration } from '../../../core/raft/configuration.js';
 import type { Entry } from '../../../core/raft/messages.js';
 import {
-  EXPORT_PARTS,
-  MAP_PREFIX,
-  MOVE_PHASES,
-  RangeCode,
-  type MovedKey,
-  type RangeOperation,
-  type RangeOutcome,
-} from '../../../core/operations/range-command.js';
-import { pageName } from '../../../core/partition/mvcc/archived-revisions.js';
-import type { Ownership } from '../../../core/partition/ranges/ownership.js';
-import type { MapHead, PartitionRecord, RangeDescriptor } from '../../../core/placement/map-records.js';
+  SessionCode,
+  TRANSACTION_PRIORITIES,
+  type SessionAnswer,
+  type TransactionCall,
+} from '../../../core/transactions/calls.js';
+import type { SessionCall } from '../../../core/transactions/session-state.js';
+import { CLOCK } from '../../../core/wire/messages/clock.js';
+import { CLUSTER_MESSAGES } from '../../../core/wire/messages/cluster.js';
+import { HEARTBEAT_ANSWERS, HEARTBEATS } from '../../../core/wire/messages/heartbeats.js';
+import { IDENTITY_MESSAGES } from '../../../core/wire/messages/identity.js';
+import { PLACEMENT_MESSAGES } from '../../../core/wire/messages/placement.js';
+import { RAFT_MESSAGES } from '../../../core/wire/messages/raft-message.js';
+import { SNAPSHOT_ANSWER, SNAPSHOT_CHUNK } from '../../../core/wire/messages/snapshot-message.js';
+import { FLOOR, HOLD_OUTCOME } from '../../../core/wire/operations/hold-operations.js';
+import { LOCK_OUTCOME } from '../../../core/wire/operations/lock-operations.js';
 import {
-  placementCommand,
-  placementMessage,
-  placementReport,
-  storedReplica,
-} from './placement-arbitraries.js';
-import { isRead } from '../../../core/operations/operation-table.js';
+  CREATE_SEQUENCE,
+  DELETE_SEQUENCE,
+  GET_SEQUENCE,
+  RESERVE_SEQUENCE,
+  UPDATE_SEQUENCE,
+} from '../../../core/wire/operations/sequence-operations.js';
+import { CONFIGURATION } from '../../../core/wire/records/configuration.js';
+import { REMOVED } from '../../../core/wire/records/removed.js';
+import { ROSTER } from '../../../core/wire/records/roster.js';
+import { SEQUENCE_ENTRY, SEQUENCE_OUTCOME } from '../../../core/wire/records/sequence-records.js';
+import { STORED } from '../../../core/wire/records/stored.js';
+import { TIMESTAMP } from '../../../core/wire/schema/values.js';
+import { bytes, given, numbers, signedNumbers, text, valuesOf, valuesOfAll } from './table-values.js';
 
 const MAX = Number.MAX_SAFE_INTEGER;
-
-/** Whole numbers from `min` on, crowded where encodings change their length or words carry over. */
-export function numbers(min: number): fc.Arbitrary<number> {
-  const edges = [
-    0x7f,
-    0x80,
-    0x3fff,
-    0x4000,
-    0x7fff_ffff,
-    0x8000_0000,
-    0xffff_ffff,
-    0x1_0000_0000,
-    MAX - 1,
-    MAX,
-  ];
-  return fc.oneof(
-    { weight: 3, arbitrary: fc.integer({ min, max: 300 }) },
-    { weight: 1, arbitrary: fc.maxSafeInteger().filter((value) => value >= min) },
-    { weight: 1, arbitrary: fc.constantFrom(...edges) },
-  );
-}
-
-export const signedNumbers: fc.Arbitrary<number> = fc.oneof(
-  fc.integer({ min: -300, max: 300 }),
-  fc.maxSafeInteger(),
-  fc.constantFrom(-MAX, MAX, -0x8000_0000, 0x8000_0000, -0x1_0000_0000),
-);
 
 const group = numbers(0) as fc.Arbitrary<GroupId>;
 const node = numbers(1) as fc.Arbitrary<NodeId>;
@@ -138,12 +114,6 @@ const nodeOrNone = numbers(0) as fc.Arbitrary<NodeId>;
 const term = numbers(0) as fc.Arbitrary<Term>;
 const index = numbers(0) as fc.Arbitrary<LogIndex>;
 
-/** Well-formed Unicode of all planes. */
-const text = fc.oneof(
-  fc.string(),
-  fc.string({ unit: 'binary', maxLength: 60 }),
-  fc.string({ minLength: 120, maxLength: 300 }),
-);
 const key = text.filter((each) => each !== '');
 const requestId = fc
   .oneof(
@@ -152,10 +122,6 @@ const requestId = fc
     fc.string({ minLength: 128, maxLength: 128 }),
   )
   .filter((id) => id.length >= 1 && id.length <= 128) as fc.Arbitrary<RequestId>;
-/** As our codecs make them: of our own realm, which fast-check's need not be. */
-const bytes = fc
-  .oneof(fc.uint8Array({ maxLength: 20 }), fc.uint8Array({ minLength: 100, maxLength: 300, size: 'max' }))
-  .map((array) => Uint8Array.from(array));
 const value: fc.Arbitrary<Value> = fc.option(bytes, { freq: 3 });
 
 const madeTimestamp: fc.Arbitrary<Timestamp> = fc.record({
@@ -229,31 +195,14 @@ const lockOperation: fc.Arbitrary<LockOperation> = fc.oneof(
   withOptional({ type: fc.constant('GetLock' as const), resource: key }, { ephemeral }),
 );
 
-const sequenceOperation: fc.Arbitrary<SequenceOperation> = fc.oneof(
-  withOptional(
-    {
-      type: fc.constant('CreateSequence' as const),
-      name: key,
-      initialValue: signedNumbers,
-      increment: numbers(1),
-    },
-    { maxValue: signedNumbers, blockSize: numbers(1) },
-  ),
-  withOptional(
-    { type: fc.constant('UpdateSequence' as const), name: key },
-    {
-      currentValue: signedNumbers,
-      increment: numbers(1),
-      initialValue: signedNumbers,
-      maxValue: fc.option(signedNumbers),
-      blockSize: fc.option(numbers(1)),
-    },
-  ),
-  withOptional(
-    { type: fc.constant('ReserveSequence' as const), name: key, count: numbers(1) },
-    { idempotencyKey: key },
-  ),
-  fc.record({ type: fc.constantFrom('DeleteSequence' as const, 'GetSequence' as const), name: key }),
+const TIMES = given(TIMESTAMP, timestamp);
+
+const sequenceOperation = fc.oneof(
+  valuesOf(CREATE_SEQUENCE),
+  valuesOf(UPDATE_SEQUENCE),
+  valuesOf(RESERVE_SEQUENCE),
+  valuesOf(DELETE_SEQUENCE),
+  valuesOf(GET_SEQUENCE),
 );
 
 const someGroup = numbers(1) as fc.Arbitrary<GroupId>;
@@ -470,21 +419,8 @@ const keyEntry: fc.Arbitrary<KeyEntry> = withOptional(
 
 const span = { keySpace: key, start: text, end: text };
 const cursor = fc.record({ name: text, number: numbers(0) });
-const removed = fc.record(
-  {
-    firstRevision: numbers(0),
-    firstToken: numbers(0),
-    until: timestamp,
-    leastToken: numbers(1),
-    needsLeastToken: fc.constant(true as const),
-  },
-  { requiredKeys: ['firstRevision', 'firstToken', 'until'] },
-);
-const floor = fc.record({
-  type: fc.constant('Floor' as const),
-  timestamp: heldTimeOrNone,
-  position: armedAt,
-});
+const removed = valuesOf(REMOVED, TIMES);
+const floor = valuesOf(FLOOR);
 const movedRetry = fc.record({ requestId, operation: key, outcome: keyValueOutcome });
 const withBytes = <V extends KeyVersion>(version: V): V =>
   version.value === null || version.value instanceof Uint8Array
@@ -611,37 +547,8 @@ const pageOutcome: fc.Arbitrary<PageOutcome> = fc.record({
   lastKey: text,
   at: timestamp,
 });
-const lockOutcome: fc.Arbitrary<LockOutcome> = fc.record({
-  family: fc.constant('lock' as const),
-  code: fc.constantFrom(...Object.values(LockCode)),
-  fencingToken: numbers(0),
-  owner: value,
-  expires: timestamp,
-});
-const sequenceRecord: fc.Arbitrary<SequenceRecord> = fc.record({
-  name: key,
-  currentValue: signedNumbers,
-  initialValue: signedNumbers,
-  increment: numbers(1),
-  maxValue: fc.option(signedNumbers),
-  revision: numbers(0),
-  blockSize: fc.option(numbers(1)),
-  incarnation: numbers(0),
-  createdAt: timestamp,
-  updatedAt: timestamp,
-});
-const allocation: fc.Arbitrary<SequenceAllocation> = fc.record({
-  start: signedNumbers,
-  end: signedNumbers,
-  count: numbers(1),
-  revision: numbers(0),
-});
-const sequenceOutcome: fc.Arbitrary<SequenceOutcome> = fc.record({
-  family: fc.constant('sequence' as const),
-  code: fc.constantFrom(...Object.values(SequenceCode)),
-  record: fc.option(sequenceRecord),
-  allocation: fc.option(allocation),
-});
+const lockOutcome = valuesOf(LOCK_OUTCOME, TIMES);
+const sequenceOutcome = valuesOf(SEQUENCE_OUTCOME, TIMES);
 const transactionOutcome: fc.Arbitrary<TransactionOutcome> = withOptional(
   {
     family: fc.constant('transaction' as const),
@@ -659,14 +566,7 @@ const transactionOutcome: fc.Arbitrary<TransactionOutcome> = withOptional(
     keys: fc.array(fc.record({ key, outcome: keyValueOutcome }), { maxLength: 3 }),
   },
 );
-const holdOutcome: fc.Arbitrary<HoldOutcome> = fc.record({
-  family: fc.constant('hold' as const),
-  code: fc.constantFrom(...Object.values(HoldCode)),
-  hold: text,
-  expires: timestamp,
-  floor: heldTimeOrNone,
-  live: numbers(0),
-});
+const holdOutcome = valuesOf(HOLD_OUTCOME, TIMES);
 const remembered: fc.Arbitrary<Outcome> = fc.oneof(
   keyValueOutcome,
   lockOutcome,
@@ -752,7 +652,7 @@ const entry: fc.Arbitrary<Entry> = fc.oneof(
   { arbitrary: fc.record({ term: entryTerm, payload: fc.oneof(noPayload, bytes) }), weight: 4 },
   { arbitrary: fc.record({ term: entryTerm, payload: noPayload, config: configuration }), weight: 1 },
 );
-const entries = fc.array(entry, { maxLength: 8 });
+export const entries = fc.array(entry, { maxLength: 8 });
 
 const lockEntry: fc.Arbitrary<LockEntry> = fc
   .record({
@@ -771,8 +671,6 @@ const lockEntry: fc.Arbitrary<LockEntry> = fc
     armedAt: state === 'held' ? entry.armedAt : (0 as LogIndex),
     lapsed: state === 'lapsed',
   }));
-
-const keyedAllocation: fc.Arbitrary<KeyedAllocation> = fc.record({ key, allocation, at: timestamp });
 
 const holdEntry: fc.Arbitrary<HoldEntry> = fc.record({
   holder: key,
@@ -909,10 +807,10 @@ export const partitionState: fc.Arbitrary<PartitionState> = fc
   .record({
     keys: fc.uniqueArray(fc.tuple(key, keyEntry), { selector: ([name]) => name, maxLength: 20 }),
     locks: fc.uniqueArray(fc.tuple(key, lockEntry), { selector: ([name]) => name, maxLength: 10 }),
-    sequences: fc.uniqueArray(
-      fc.record({ record: sequenceRecord, keyed: fc.array(keyedAllocation, { maxLength: 4 }) }),
-      { selector: ({ record }) => record.name, maxLength: 5 },
-    ),
+    sequences: fc.uniqueArray(valuesOf(SEQUENCE_ENTRY, TIMES), {
+      selector: ({ record }) => record.name,
+      maxLength: 5,
+    }),
     retries: fc.uniqueArray(
       fc.record({ requestId, gap: fc.integer({ min: 1, max: 1000 }), operation: text, outcome: remembered }),
       {
@@ -967,39 +865,8 @@ export const partitionState: fc.Arbitrary<PartitionState> = fc
     return { ...state, retention: held };
   });
 
-const heartbeat = fc.record(
-  {
-    type: fc.constant('Heartbeat' as const),
-    term,
-    commit: index,
-    round: numbers(0),
-    sleep: fc.constant(true as const),
-  },
-  { requiredKeys: ['type', 'term', 'commit', 'round'] },
-);
-const heartbeatAnswer = fc.record(
-  {
-    type: fc.constant('HeartbeatAnswer' as const),
-    term,
-    round: numbers(0),
-    asleep: fc.constant(true as const),
-  },
-  { requiredKeys: ['type', 'term', 'round'] },
-);
-
-export const raftMessage: fc.Arbitrary<SpokenMessage> = fc.oneof(
-  fc.record({ type: fc.constant('PreVoteRequest' as const), term, lastIndex: index, lastTerm: term }),
-  fc.record({ type: fc.constant('PreVoteAnswer' as const), term, granted: fc.boolean() }),
-  fc.record({
-    type: fc.constant('VoteRequest' as const),
-    term,
-    lastIndex: index,
-    lastTerm: term,
-    handedOver: fc.boolean(),
-  }),
-  fc.record({ type: fc.constant('CampaignNow' as const), term }),
-  fc.record({ type: fc.constant('NotMember' as const), term, index }),
-  fc.record({ type: fc.constant('VoteAnswer' as const), term, granted: fc.boolean() }),
+const raftMessage: fc.Arbitrary<SpokenMessage> = fc.oneof(
+  { arbitrary: valuesOfAll<SpokenMessage>(RAFT_MESSAGES), weight: 6 },
   fc.record({
     type: fc.constant('Append' as const),
     term,
@@ -1008,35 +875,12 @@ export const raftMessage: fc.Arbitrary<SpokenMessage> = fc.oneof(
     entries,
     commit: index,
   }),
-  fc.record({ type: fc.constant('AppendAccepted' as const), term, index }),
-  fc.record({
-    type: fc.constant('AppendRefused' as const),
-    term,
-    refused: index,
-    hintIndex: index,
-    hintTerm: term,
-  }),
-  fc.record({ type: fc.constant('ReadIndexRequest' as const), term, batch: numbers(0) }),
-  fc.record({ type: fc.constant('ReadIndexAnswer' as const), term, batch: numbers(0), index }),
-  fc.record({ type: fc.constant('ReadIndexRefused' as const), term, batch: numbers(0) }),
-  heartbeat,
-  heartbeatAnswer,
 );
-
-const beat: fc.Arbitrary<Beat> = fc.record({
-  covers: fc.record({
-    count: numbers(0),
-    sum: fc.oneof(fc.nat(300), fc.integer({ min: 0, max: 0xffff_ffff })),
-  }),
-  listed: fc.boolean(),
-});
 
 const role = fc.constantFrom('voter' as const, 'learner' as const);
 const address = fc
   .oneof(fc.constant(''), fc.constant('127.0.0.1:2075'), fc.string({ unit: 'binary', maxLength: 300 }))
   .filter((each) => each.length <= 300);
-
-const nodeList = fc.array(node, { maxLength: 5 });
 
 export const roster: fc.Arbitrary<Roster> = fc
   .record({
@@ -1055,100 +899,11 @@ export const roster: fc.Arbitrary<Roster> = fc
     return cluster === undefined ? { version, members: all } : { version, members: all, cluster };
   });
 
-const folderId = fc.stringMatching(/^[0-9a-f]{1,16}$/);
-const founders = fc.array(withOptional({ node }, { storage: fc.oneof(fc.constant(''), folderId) }), {
-  maxLength: 4,
-});
-const memberProgress = fc.record({ member: node, progress: numbers(0) });
-const folder = {
-  storage: folderId,
-  cluster: fc.oneof(fc.constant(''), folderId),
-  member: nodeOrNone,
-};
+const KNOWN = { ...TIMES, ...given(ROSTER, roster), ...given(CONFIGURATION, configuration) };
 
-export const identityMessage: fc.Arbitrary<IdentityMessage> = fc.oneof(
-  fc.record({ type: fc.constant('IdentityAsk' as const), ...folder, progress: numbers(0), address }),
-  withOptional(
-    {
-      type: fc.constant('IdentityAnswer' as const),
-      ...folder,
-      holdsData: fc.boolean(),
-      progress: numbers(0),
-      isInUse: fc.boolean(),
-      without: nodeList,
-      founders,
-    },
-    { roster },
-  ),
-  memberProgress.map((one) => ({ type: 'ProgressNote' as const, ...one })),
-);
+const identityMessage = valuesOfAll<IdentityMessage>(IDENTITY_MESSAGES, KNOWN);
 
 const name = fc.string({ minLength: 1, maxLength: 128 });
-
-const groupReport: fc.Arbitrary<GroupReport> = fc.record({
-  group,
-  term,
-  voters: nodeList,
-  outgoing: nodeList,
-  learners: nodeList,
-  committed: fc.boolean(),
-  lastIndex: index,
-  peers: fc.array(fc.record({ node, match: index, heardMsAgo: numbers(0) }), { maxLength: 4 }),
-});
-
-const adminAnswer: fc.Arbitrary<AdminAnswer> = fc.record(
-  {
-    outcome: fc.constantFrom(...ADMIN_OUTCOMES),
-    refusal: fc.constantFrom(...ADMIN_REFUSALS),
-    reason: text,
-    version: numbers(0),
-    placement: placementReport,
-    generation: numbers(0),
-  },
-  { requiredKeys: ['outcome', 'reason', 'version'] },
-);
-
-export const clusterMessage: fc.Arbitrary<ClusterMessage> = fc.oneof(
-  fc.record({ type: fc.constant('RosterAsk' as const), version: numbers(0), draining: fc.boolean() }),
-  fc.record({ type: fc.constant('RosterNews' as const), roster }),
-  withOptional(
-    { type: fc.constant('SurveyAsk' as const), survey: name },
-    { asksVersions: fc.constant(true as const) },
-  ),
-  withOptional(
-    {
-      type: fc.constant('SurveyAnswer' as const),
-      survey: name,
-      groups: fc.array(groupReport, { maxLength: 4 }),
-      isMuted: fc.boolean(),
-    },
-    {
-      upgrade: fc.constantFrom('pending' as const, 'finalized' as const),
-      clusterVersion: numbers(1),
-      newestVersion: numbers(1),
-    },
-  ),
-  fc.record({
-    type: fc.constant('AdminForward' as const),
-    id: name,
-    command: fc.oneof(
-      fc.record({
-        type: fc.constant('ChangeMembers' as const),
-        add: fc.array(fc.record({ node, address, role }), { maxLength: 3 }),
-        promote: nodeList,
-        remove: nodeList,
-        priorities: fc.array(fc.record({ node, priority: numbers(0) }), { maxLength: 3 }),
-      }),
-      fc.record({ type: fc.constant('TransferLeadership' as const), group, target: nodeOrNone }),
-      placementCommand,
-    ),
-  }),
-  fc.record({
-    type: fc.constant('AdminForwarded' as const),
-    id: name,
-    answer: fc.option(adminAnswer, { nil: undefined, freq: 3 }),
-  }),
-);
 
 const handle = fc.record({ id: madeTimestamp, coordinatorKey: text });
 const lease = signedNumbers;
@@ -1230,79 +985,24 @@ const sessionMessage: fc.Arbitrary<SessionMessage> = fc.oneof(
   }),
 );
 
-const clockReading = withOptional(
-  { wall: numbers(0) as fc.Arbitrary<WallMs> },
-  { estimate: numbers(0) as fc.Arbitrary<WallMs> },
-);
-
 const plainMessage: fc.Arbitrary<NodeMessage> = fc.oneof(
-  placementMessage,
-  {
-    weight: 2,
-    arbitrary: withOptional(
-      {
-        type: fc.constant('Heartbeats' as const),
-        items: fc.array(fc.record({ group, message: heartbeat }), { maxLength: 8 }),
-        beat: fc.option(beat, { nil: undefined }),
-      },
-      { clock: clockReading },
-    ),
-  },
-  {
-    weight: 2,
-    arbitrary: withOptional(
-      {
-        type: fc.constant('HeartbeatAnswers' as const),
-        items: fc.array(fc.record({ group, message: heartbeatAnswer }), { maxLength: 8 }),
-        agrees: fc.option(fc.boolean(), { nil: undefined }),
-      },
-      { clock: clockReading },
-    ),
-  },
-  { weight: 4, arbitrary: clusterMessage },
+  valuesOfAll<PlacementMessage>(PLACEMENT_MESSAGES),
+  { weight: 2, arbitrary: valuesOf(HEARTBEATS) },
+  { weight: 2, arbitrary: valuesOf(HEARTBEAT_ANSWERS) },
+  { weight: 4, arbitrary: valuesOfAll<ClusterMessage>(CLUSTER_MESSAGES, KNOWN) },
   { weight: 4, arbitrary: sessionMessage },
   {
     weight: 10,
     arbitrary: withOptional(
       { type: fc.constant('Group' as const), group, message: raftMessage },
-      { clock: clockReading },
+      { clock: valuesOf(CLOCK) },
     ),
   },
   {
-    weight: 2,
-    arbitrary: withOptional(
-      {
-        type: fc.constant('SnapshotChunk' as const),
-        group,
-        term,
-        index: numbers(1) as fc.Arbitrary<LogIndex>,
-        snapshotTerm: term,
-        config: configuration,
-        number: numbers(0),
-        bytes: fc.oneof(fc.constant(new Uint8Array(0)), bytes),
-        digest: fc.integer(),
-        last: fc.boolean(),
-      },
-      {
-        values: fc.array(fc.record({ index: numbers(1) as fc.Arbitrary<LogIndex>, bytes }), {
-          minLength: 1,
-          maxLength: 3,
-        }),
-      },
-    ),
-  },
-  {
-    weight: 2,
-    arbitrary: fc.record({
-      type: fc.constant('SnapshotAnswer' as const),
-      group,
-      term,
-      index: numbers(1) as fc.Arbitrary<LogIndex>,
-      snapshotTerm: term,
-      chunks: numbers(0),
-      asked: fc.boolean(),
-      busy: fc.boolean(),
-    }),
+    weight: 4,
+    arbitrary: fc
+      .tuple(fc.oneof(valuesOf(SNAPSHOT_CHUNK, KNOWN), valuesOf(SNAPSHOT_ANSWER)), group)
+      .map(([message, of]) => ({ ...message, group: of })),
   },
   {
     weight: 2,
@@ -1356,84 +1056,10 @@ export const nodeMessage: fc.Arbitrary<NodeMessage> = fc.oneof(
 export const frame: fc.Arbitrary<readonly NodeMessage[]> = fc.array(nodeMessage, { maxLength: 6 });
 
 export const stored: fc.Arbitrary<Stored> = fc.oneof(
-  storedReplica,
-  fc.record({ type: fc.constant('HardState' as const), term, vote: nodeOrNone }),
-  withOptional(
-    { type: fc.constant('ClusterVersion' as const), version: numbers(0) },
-    { beganLater: fc.constant(true as const) },
-  ),
-  fc.record({ type: fc.constant('Commit' as const), index: numbers(0) as fc.Arbitrary<LogIndex> }),
+  { arbitrary: valuesOf(STORED, KNOWN).map(({ body }) => body), weight: 8 },
   fc.record({
     type: fc.constant('Segment' as const),
     firstIndex: numbers(1).map((each) => Math.min(each, MAX - 8) as LogIndex),
     entries,
   }),
-  withOptional(
-    {
-      type: fc.constant('Snapshot' as const),
-      index: numbers(1) as fc.Arbitrary<LogIndex>,
-      term,
-      config: configuration,
-      number: numbers(0),
-      chunks: numbers(1),
-      digest: fc.integer(),
-      firstSegment: numbers(0),
-    },
-    {
-      generation: numbers(1),
-      superseded: fc.array(numbers(1) as fc.Arbitrary<LogIndex>, { minLength: 1, maxLength: 4 }),
-    },
-  ),
-  fc.record({ type: fc.constant('Value' as const), bytes }),
-  fc.record({ type: fc.constant('SnapshotChunk' as const), bytes }),
-  fc.record({
-    type: fc.constant('Identity' as const),
-    node,
-    ...folder,
-    founders,
-    heard: fc.array(memberProgress, { maxLength: 4 }),
-    since: numbers(0),
-    isStale: fc.boolean(),
-  }),
-);
-
-export const rangeDescriptor: fc.Arbitrary<RangeDescriptor> = fc.record({
-  ...span,
-  partition: someGroup,
-  generation: numbers(1),
-});
-
-export const partitionRecord: fc.Arbitrary<PartitionRecord> = fc.record({
-  id: someGroup,
-  generation: numbers(0),
-  founders: nodeList,
-  foundedIn: numbers(0),
-  replicas: nodeList,
-  replicationFactor: numbers(0),
-  leader: nodeOrNone,
-  reason: text,
-});
-
-const someGroups = fc.array(someGroup, { maxLength: 3 });
-
-export const mapHead: fc.Arbitrary<MapHead> = withOptional(
-  {
-    version: numbers(1),
-    nextPartition: numbers(1),
-    lastMove: numbers(0),
-    changed: someGroups,
-    retiring: someGroups,
-    unregistering: fc.array(key, { maxLength: 2 }),
-  },
-  {
-    move: fc.record({
-      number: numbers(1),
-      kind: fc.constantFrom('split' as const, 'merge' as const),
-      span: fc.record(span),
-      source: someGroup,
-      target: someGroup,
-      phase: fc.constantFrom('copying' as const, 'purging' as const, 'undoing' as const),
-      reason: text,
-    }),
-  },
 );

@@ -1,8 +1,9 @@
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { loaded, lastLeaf } from '../../../core/collections/tree-node.js';
+import { lastLeaf, loaded } from '../../../core/collections/tree-node.js';
 import { decoded, encoded } from '../../../core/wire/fields.js';
-import { decodeLeaf, encodeLeaf, LEAF_PAGE, STORED_KEYS } from '../../../core/wire/records/leaf-pages.js';
+import { decodeLeaf, encodeLeaf, STORED_KEYS } from '../../../core/wire/records/leaf-pages.js';
+import { LEAF_PAGE } from '../../../core/wire/records/page-record.js';
 import { ask } from '../node/kept-apart.js';
 import { setFor } from '../node/operations.js';
 import { groupOf, set, startReadyNode } from '../node/support.js';

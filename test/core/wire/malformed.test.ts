@@ -361,15 +361,15 @@ describe('decoding says what is wrong, and where', () => {
     ['an extension without a time to live', 66, name, 'Extend.expires_ms'],
     ['a page of no keys', 74, name, 'Scan.limit'],
     ['a scan of everything', 74, (w) => w.uint32(40).uint32(1), 'Scan.prefix is missing or empty'],
-    ['a lock without a name', 106, () => undefined, 'the resource of a lock is missing'],
-    ['a lock without an owner', 82, name, 'the owner of a lock is missing or empty'],
+    ['a lock without a name', 106, () => undefined, 'LockOperation.resource is missing'],
+    ['a lock without an owner', 82, name, 'LockOperation.owner is missing or empty'],
     [
       'an owner without bytes',
       98,
       (w) => name(w).uint32(18).bytes(new Uint8Array(0)),
-      'the owner of a lock is missing or',
+      'LockOperation.owner is missing or',
     ],
-    ['a lock without a lease', 82, (w) => owner(name(w)), 'the lease of a lock'],
+    ['a lock without a lease', 82, (w) => owner(name(w)), 'LockOperation.expires_ms'],
     [
       'a lease that is too long',
       90,
@@ -377,12 +377,12 @@ describe('decoding says what is wrong, and where', () => {
         owner(name(w))
           .uint32(24)
           .uint64(2 ** 42),
-      'the lease of a lock',
+      'LockOperation.expires_ms',
     ],
     ['a sequence without an increment', 114, name, 'CreateSequence.increment'],
-    ['a sequence without a name', 146, () => undefined, 'the name of a sequence is missing'],
+    ['a sequence without a name', 146, () => undefined, 'SequenceName.name is missing'],
     ['a reservation of nothing', 130, name, 'ReserveSequence.count'],
-    ['an unknown read mode', 50, (w) => name(w).uint32(160).uint32(9), 'the mode of a read is 9'],
+    ['an unknown read mode', 50, (w) => name(w).uint32(160).uint32(9), 'Get.mode 9 is unknown'],
   ])('%s is refused', (_what, tag, fill, words) => {
     const operation: Fill = (writer) => nested(writer, tag, fill);
 

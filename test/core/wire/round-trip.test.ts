@@ -12,7 +12,9 @@ import {
   type LogIndex,
 } from '../../../core/machine/units.js';
 import type { NodeMessage } from '../../../core/messages/node-message.js';
-import { KeyValueCode, type Command, type RequestId, type Value } from '../../../core/operations/command.js';
+import type { Command, RequestId } from '../../../core/operations/command.js';
+import { KeyValueCode, type Value } from '../../../core/operations/key-value-command.js';
+import { nameIn } from '../../../core/operations/operation-table.js';
 import type { KeyEntry } from '../../../core/partition/key-entry.js';
 import { applyCommand, EMPTY_PARTITION, type PartitionState } from '../../../core/partition/partition.js';
 import { findRetry } from '../../../core/partition/retry-table.js';
@@ -34,15 +36,8 @@ import {
   type ChunkPlace,
 } from '../../../core/wire/records/snapshot-chunk.js';
 import { decodeStored, encodeStored } from '../../../core/wire/records/stored.js';
-import {
-  commandObject,
-  frameObject,
-  nodeMessageObject,
-  partitionStateObject,
-  storedObject,
-} from './schema-objects.js';
+import { contentsOf } from './contents.js';
 import * as any from './arbitraries.js';
-import { nameIn } from '../../../core/operations/operation-table.js';
 
 // Properties try hundreds of values each; a busy machine may need longer than the usual five seconds.
 vi.setConfig({ testTimeout: 60_000 });
@@ -127,7 +122,6 @@ describe('what is decoded is what was encoded', () => {
       fc.property(any.nodeMessage, (message) => {
         const decoded = valueOf(decodeNodeMessage(encodeNodeMessage(message)));
 
-        expect(nodeMessageObject(decoded)).toEqual(nodeMessageObject(message));
         expect(decoded).toEqual(message);
       }),
     );
@@ -136,7 +130,7 @@ describe('what is decoded is what was encoded', () => {
   it('for every frame', () => {
     fc.assert(
       fc.property(any.frame, (messages) => {
-        expect(frameObject(valueOf(decodeFrame(encodeFrame(messages))))).toEqual(frameObject(messages));
+        expect(valueOf(decodeFrame(encodeFrame(messages)))).toEqual(messages);
       }),
     );
   });
@@ -146,7 +140,6 @@ describe('what is decoded is what was encoded', () => {
       fc.property(any.stored, (stored) => {
         const decoded = valueOf(decodeStored(encodeStored(stored)));
 
-        expect(storedObject(decoded)).toEqual(storedObject(stored));
         expect(decoded).toEqual(stored);
       }),
     );
@@ -156,7 +149,6 @@ describe('what is decoded is what was encoded', () => {
     fc.assert(
       fc.property(any.command, (command) => {
         expect(valueOf(decodeCommand(encodeCommand(command)))).toEqual(command);
-        expect(commandObject(valueOf(decodeCommand(encodeCommand(command))))).toEqual(commandObject(command));
       }),
     );
   });
@@ -253,7 +245,7 @@ describe('what is decoded is what was encoded', () => {
         const before = applyCommand(state, index, next, 65_536);
         const after = applyCommand(decoded, index, next, 65_536);
         expect(after.outcome).toEqual(before.outcome);
-        expect(partitionStateObject(after.state)).toEqual(partitionStateObject(before.state));
+        expect(contentsOf(after.state)).toEqual(contentsOf(before.state));
       }),
     );
   });
@@ -271,7 +263,7 @@ describe('what is decoded is what was encoded', () => {
 
     const decoded = stateIn(chunksOf(state));
 
-    expect(partitionStateObject(decoded)).toEqual(partitionStateObject(state));
+    expect(contentsOf(decoded)).toEqual(contentsOf(state));
     expect(decoded.digest).toBe(state.digest);
   });
 });
@@ -280,7 +272,7 @@ describe('a state in chunks', () => {
   it('is the same in chunks of any size', () => {
     fc.assert(
       fc.property(any.partitionState, fc.integer({ min: 1, max: 300 }), (state, maxBytes) => {
-        expect(partitionStateObject(stateIn(chunksOf(state, maxBytes)))).toEqual(partitionStateObject(state));
+        expect(contentsOf(stateIn(chunksOf(state, maxBytes)))).toEqual(contentsOf(state));
       }),
     );
   });

@@ -1,9 +1,10 @@
 import { describe, expect, it } from 'vitest';
 import { decoded, encoded, malformed, positive } from '../../../core/wire/fields.js';
 import type { Codec } from '../../../core/wire/schema/field.js';
+import { hotMessage } from '../../../core/wire/schema/hot-message.js';
 import { bool, choice, list, signed, text, unsigned } from '../../../core/wire/schema/kinds.js';
-import { message, messages, numbered, within } from '../../../core/wire/schema/message.js';
-import { one, oneOf } from '../../../core/wire/schema/one-of.js';
+import { message, messages, numbered, within, wrapper } from '../../../core/wire/schema/message.js';
+import { oneOf } from '../../../core/wire/schema/one-of.js';
 import { explicitUnsigned, optional, orElse, orRemoved, told } from '../../../core/wire/schema/optional.js';
 import { part, repeated } from '../../../core/wire/schema/parts.js';
 
@@ -113,6 +114,22 @@ describe('a table', () => {
   });
 });
 
+describe('a hot table', () => {
+  it('is interpreted when the generated code is for another structure', () => {
+    const changed = hotMessage<{ readonly node: number; readonly wall: number; readonly counter: number }>(
+      'Timestamp',
+      {
+        node: unsigned(1),
+        wall: unsigned(2),
+        counter: unsigned(4),
+      },
+    );
+
+    expect(bytesOf(changed, { node: 1, wall: 2, counter: 3 })).toEqual([8, 1, 16, 2, 32, 3]);
+    expect(read(changed, 8, 1, 24, 9, 32, 3)).toEqual({ node: 1, wall: 0, counter: 3 });
+  });
+});
+
 describe('fields that a value may lack', () => {
   interface Changes {
     readonly size?: number | null;
@@ -120,10 +137,7 @@ describe('fields that a value may lack', () => {
     readonly owner: string | null;
     readonly note: string | undefined;
   }
-  const NAME: Codec<string> = {
-    write: (writer, name) => void writer.uint32(10).string(name),
-    read: (reader) => (reader.tag() === 10 ? reader.string() : malformed(reader, 'no name')),
-  };
+  const NAME = wrapper('Name', 'name', text<string>(1));
   const CHANGES = message<Changes>('Changes', {
     size: orRemoved(optional(unsigned(1)), 2),
     names: told(repeated(3, NAME), 4),
@@ -191,11 +205,11 @@ describe('messages within messages', () => {
   }
   const DRAWING = message<Drawing>('Drawing', {
     at: within<Drawing['at']>({ x: signed(1), y: signed(5) }),
-    shape: one(
-      oneOf<Shape>({
+    shape: oneOf<Shape>(
+      {
         Circle: [2, message('Circle', { type: 'Circle', radius: unsigned<number>(1) })],
         Chain: [3, message('Chain', { type: 'Chain', links: list<number>(1) })],
-      }),
+      },
       'a Drawing has no shape that this version knows',
     ),
     frame: part(4, message<Drawing['frame']>('Frame', { wide: bool(1) })),

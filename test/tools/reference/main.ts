@@ -3,15 +3,15 @@
 import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 
-import { PAGES, REFERENCE_FOLDER } from './pages.js';
+import { PAGES, REFERENCE_FOLDER, SOURCES } from './pages.js';
 
-const names = process.argv.length > 2 ? process.argv.slice(2) : Object.keys(PAGES);
+const names = process.argv.length > 2 ? process.argv.slice(2) : Object.keys({ ...PAGES, ...SOURCES });
 await mkdir(REFERENCE_FOLDER, { recursive: true });
 for (const name of names) {
-  const generate = PAGES[name];
+  const generate = PAGES[name] ?? SOURCES[name];
   if (generate === undefined)
     throw new Error(`there is no page ${name}; the pages are ${Object.keys(PAGES).join(', ')}`);
-  const path = join(REFERENCE_FOLDER, name);
+  const path = name in SOURCES ? name : join(REFERENCE_FOLDER, name);
   await writeFile(path, await generate());
   console.log(path);
 }

@@ -9,3 +9,9 @@ export const PAGES: Readonly<Record<string, () => Promise<string>>> = {
   'settings.md': async () => (await import('./settings.js')).settingsPage(),
   'metrics.md': async () => (await import('./metrics.js')).metricsPage(),
 };
+
+/** The generator of each generated source file, by path. */
+export const SOURCES: Readonly<Record<string, () => Promise<string>>> = {
+  'core/wire/wavetank.proto': async () => (await import('./wire/schema-file.js')).schemaFile(),
+  'core/wire/schema/unrolled.generated.ts': async () => (await import('./wire/unrolled.js')).unrolledFile(),
+};

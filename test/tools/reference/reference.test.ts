@@ -2,13 +2,19 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 
-import { PAGES, REFERENCE_FOLDER } from './pages.js';
+import { PAGES, REFERENCE_FOLDER, SOURCES } from './pages.js';
 
 describe('the generated reference', () => {
   it.each(Object.entries(PAGES))('has a current %s', async (name, generate) => {
     const committed = readFileSync(join(REFERENCE_FOLDER, name), 'utf8');
 
     expect(committed, `${name} is out of date: run "npm run reference"`).toBe(await generate());
+  });
+
+  it.each(Object.entries(SOURCES))('has a current source file %s', async (path, generate) => {
+    expect(readFileSync(path, 'utf8'), `${path} is out of date: run "npm run reference"`).toBe(
+      await generate(),
+    );
   });
 
   it('has no page without a generator', () => {

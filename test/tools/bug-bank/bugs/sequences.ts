@@ -120,7 +120,7 @@ export const SEQUENCE_BUGS: readonly Bug[] = [
     edit(
       RECORDS,
       'repeated(2, KEYED_ALLOCATION)',
-      '(what) => ({ ...repeated(2, KEYED_ALLOCATION)(what), writings: [] })',
+      '{ ...repeated(2, KEYED_ALLOCATION), writings: [] }',
     ),
   ),
   bug(

@@ -46,7 +46,7 @@ export const SERVICES: readonly Bug[] = [
   bug(
     'locks-left-out-of-snapshot',
     'a chunk of a snapshot that is full of keys leaves the locks out',
-    edit(CHUNK, "  records('locks', 34, ({ locks }) => locks, named(LOCK_ENTRY)),\n", ''),
+    edit(CHUNK, "  records('locks', ({ locks }) => locks, named(LOCK_ENTRY)),\n", ''),
   ),
   bug(
     'acquire-refreshes',
@@ -252,11 +252,7 @@ export const SERVICES: readonly Bug[] = [
   bug(
     'history-not-in-snapshot',
     'a snapshot holds no history',
-    edit(
-      RECORDS,
-      '  for (const version of entry.history) writeNested(writer, 82, version, writeVersion);\n',
-      '',
-    ),
+    edit(RECORDS, '...repeated(10, VERSION_WITH_VIEW),', '...repeated(10, VERSION_WITH_VIEW), writings: [],'),
   ),
   bug(
     'page-hides-its-end',

@@ -1,0 +1,95 @@
+/** The fields of a chunk of a partition's state. `snapshot-chunk.ts` writes and reads them one record at a time. */
+
+import type { Timestamp } from '../../clock/hybrid-clock.js';
+import type { LogIndex } from '../../machine/units.js';
+import type { Removed } from '../../partition/dead/removed.js';
+import type { LeaseClock } from '../../partition/lease-clock.js';
+import type { Floor } from '../../partition/mvcc/retention.js';
+import { malformed } from '../fields.js';
+import { FLOOR, HOLD_ENTRY } from '../operations/hold-operations.js';
+import { LOCK_ENTRY } from '../operations/lock-operations.js';
+import { MOVED_RETRY } from '../operations/range-operations.js';
+import { digest, unsigned } from '../schema/kinds.js';
+import { message } from '../schema/message.js';
+import { optional } from '../schema/optional.js';
+import { optionalPart, repeated } from '../schema/parts.js';
+import { timestamp } from '../schema/values.js';
+import { HISTORY_PAGE } from './archived-revisions.js';
+import { LEASE_CLOCK } from './lease-clock.js';
+import { CHANGED_KEY, OWNED_RANGE, OWNERSHIP_HEAD, type OwnershipHead } from './ownership.js';
+import { LEAF_PAGE } from './page-record.js';
+import { REMOVED } from './removed.js';
+import { SEQUENCE_ENTRY } from './sequence-records.js';
+import { KEY_ENTRY, RETRY_RECORD } from './state-records.js';
+import { PREPARED_TRANSACTION, TRANSACTION_RECORD } from './transaction-records.js';
+
+export interface StateHead {
+  readonly applied: LogIndex;
+  readonly lastModified: Timestamp;
+  readonly digest: number;
+  readonly forgotten: LogIndex;
+  /** When the holds changed last; absent where there never were any. */
+  readonly holdsChangedAt?: LogIndex;
+  readonly floor?: Floor;
+  readonly ownership?: OwnershipHead;
+  readonly removed?: Removed;
+  readonly clock?: LeaseClock;
+  /** How many pages of history were ever written. */
+  readonly pagesWritten: number;
+  /** See `Paged`. */
+  readonly leafPagesWritten: number;
+  readonly recordsSaved: number;
+}
+
+/** The fields of a state that are no records. */
+export const STATE_HEAD = message<StateHead>(
+  'StateHead',
+  {
+    applied: unsigned(1), // The index of the last entry that was applied.
+    lastModified: timestamp(2), // The newest timestamp given to a change; absent before the first.
+    digest: digest(3), // 32 bits folded over every applied change, in order.
+    forgotten: unsigned(4), // Every retry record at or below this index is forgotten.
+    pagesWritten: unsigned(52), // How many pages of history were ever written.
+    leafPagesWritten: unsigned(53), // How many LeafPages were ever written.
+    recordsSaved: unsigned(54), // The entries in the LeafPages of this state, less the number of these pages.
+    /** Where the holds changed last; 0 where there never were any. Needed with a hold, and not together with a floor. */
+    holdsChangedAt: optional(unsigned(50)),
+    floor: optionalPart(51, FLOOR), // Absent where there never were holds.
+    ownership: optionalPart(55, OWNERSHIP_HEAD), // Absent until the partition takes part in the move of a range.
+    removed: optionalPart(60, REMOVED), // Absent until a dead entry is removed.
+    clock: optionalPart(90, LEASE_CLOCK), // Absent until the first tick.
+  },
+  (reader, { applied, holdsChangedAt, floor }) => {
+    if (holdsChangedAt === undefined) return;
+    if (holdsChangedAt > applied)
+      malformed(reader, `StateHead.holds_changed_at is ${holdsChangedAt}, after applied, ${applied}`);
+    if (floor !== undefined) malformed(reader, 'a state has holds, and a floor too');
+  },
+);
+
+const RECORDS = {
+  keys: repeated(1, KEY_ENTRY), // In ascending order of keys, by UTF-16 code unit.
+  retries: repeated(2, RETRY_RECORD), // In ascending order of indexes, each above `forgotten` and at most `applied`; no request id twice.
+  head: optionalPart(3, STATE_HEAD), // In the last chunk, and only there.
+  locks: repeated(4, LOCK_ENTRY), // In ascending order of resources.
+  sequences: repeated(5, SEQUENCE_ENTRY), // In ascending order of names.
+  prepared: repeated(6, PREPARED_TRANSACTION), // In ascending order of transactions; no two write the same key.
+  open: repeated(7, TRANSACTION_RECORD), // In ascending order of transactions: undecided, or committed and not finished.
+  closed: repeated(8, TRANSACTION_RECORD), // In ascending order of transactions, each of another index. None is undecided or open.
+  holds: repeated(50, HOLD_ENTRY), // In ascending order of ids.
+  past: repeated(51, HISTORY_PAGE), // In ascending order of key length, key, and oldest revision.
+  leafPages: repeated(52, LEAF_PAGE), // Each stands in the place of its entries.
+  ranges: repeated(53, OWNED_RANGE), // This field and the next two need `StateHead.ownership`.
+  changed: repeated(54, CHANGED_KEY),
+  adopted: repeated(55, MOVED_RETRY),
+};
+
+/**
+ * A part of the replicated state of one partition. Records come in this order, not in that of their numbers: keys, history,
+ * locks, sequences, transactions (prepared, open, closed), holds, ranges, retry records, head.
+ */
+export const STATE_CHUNK = message<object>('StateChunk', RECORDS);
+
+export const CHUNK_TAGS = Object.fromEntries(
+  Object.entries(RECORDS).map(([kind, { readings }]) => [kind, readings[0]?.tag]),
+) as Readonly<Record<keyof typeof RECORDS, number>>;
