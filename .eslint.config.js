@@ -82,7 +82,7 @@ const configs = tseslint.config(
   ...tseslint.configs.strict,
   {
     files: ['**/*.{ts,tsx}'],
-    // The rules that need types are in `.oxlintrc.json`.
+    // The correctness rules and the rules that need types are in `.oxlintrc.json`.
     rules: {
       '@typescript-eslint/consistent-type-imports': 'error',
       '@typescript-eslint/no-unused-vars': ['error', { argsIgnorePattern: '^_', ignoreRestSiblings: true }],

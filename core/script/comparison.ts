@@ -17,6 +17,7 @@ export function areEqual(
   const pair = numbersOf(left, right);
   if (pair === undefined) return invalidOperands(operator, left, right, line);
   const [a, b] = pair;
+  // oxlint-disable-next-line oxc/double-comparisons -- `===` is false for a bigint and a number of the same value.
   return a.value <= b.value && a.value >= b.value;
 }
 

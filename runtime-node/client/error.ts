@@ -22,7 +22,7 @@ export type WavetankErrorCode =
   | 'alreadyLocked'
   /** Only from transactions and scripts: too many are under way; nothing was begun. */
   | 'admissionRefused'
-  /** Only from transactions and holds: too many keys, locks or holds. A repetition does not help; a transaction stays open. */
+  /** Only from transactions, watches and holds: too many keys, locks, watches or holds. A repetition does not help; a transaction stays open. */
   | 'limitReached'
   /** The caller's AbortSignal. */
   | 'cancelled'
@@ -44,8 +44,6 @@ export type WavetankErrorCode =
   | 'lagged'
   /** Only from watches: the missed changes are no longer kept. */
   | 'historyUnavailable'
-  /** Only from watches and history holds: there are too many. */
-  | 'limitReached'
   /** A node answered with what this client does not know. */
   | 'unexpected';
 

@@ -20,7 +20,8 @@ export function show(value: unknown, unfold: Unfold, room = 120): string {
 
 function showWhole(value: unknown, unfold: Unfold, depth: number): string {
   if (typeof value === 'string') return JSON.stringify(value);
-  if (typeof value !== 'object' || value === null) return value === undefined ? 'none' : String(value);
+  if (value === undefined) return 'none';
+  if (typeof value !== 'object' || value === null) return String(value as number | bigint | boolean | null);
   if (value instanceof Uint8Array) return showBytes(value);
   const contents = unfold(value);
   if (contents?.type === 'Table') {

@@ -96,11 +96,17 @@ describe('everywhere the linter refuses', () => {
   });
 });
 
-describe('the rules that need types refuse', () => {
+describe('the correctness rules and the rules that need types refuse', () => {
   it.each([
     ['a forgotten promise', 'export function f(): void { Promise.resolve(1); }', 'no-floating-promises'],
     ['a promise as a condition', 'export const a = Promise.resolve(1) ? 1 : 2;', 'no-misused-promises'],
     ['a callback that nobody awaits', '[1].forEach(async () => 1);', 'no-misused-promises'],
+    ['numbers that are sorted as text', 'export const a = [10, 9].sort();', 'require-array-sort-compare'],
+    [
+      'a duplicate case',
+      'export function f(a: number): void { switch (a) { case 1: break; case 1: break; } }',
+      'no-duplicate-case',
+    ],
     ['waiting for a number', 'export const a = await 1;', 'await-thenable'],
     [
       'a switch that forgets a member',

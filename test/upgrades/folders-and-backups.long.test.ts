@@ -103,7 +103,7 @@ test('the release reads the backups of a pending upgrade, and we read one chain 
     readdirSync(store)
       .map((id) => JSON.parse(readFileSync(join(store, id, 'manifest.json'), 'utf8')) as { format: number })
       .map(({ format }) => format)
-      .sort();
+      .sort((a, b) => a - b);
   const verify = (program: string) => run(['backup', 'verify', '--backup-store', store], program);
   await restart(cluster, client, release);
   await fill(client);

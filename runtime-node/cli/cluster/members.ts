@@ -129,8 +129,8 @@ function removeCommand(): Command {
   return withChangeOptions(
     new Command('remove')
       .description('take nodes out of the cluster, all in one step')
-      .argument('<nodes...>', 'their numbers', (text: string, before: readonly number[] = []) => [
-        ...before,
+      .argument('<nodes...>', 'their numbers', (text: string, before?: readonly number[]) => [
+        ...(before ?? []),
         wholeNumber('<node>', 1)(text),
       ]),
   )

@@ -480,7 +480,9 @@ function describeSettings(settings: Readonly<Record<string, unknown>>): string {
   return Object.entries(settings)
     .filter(([, value]) => value !== 0 && value !== false)
     .map(([name, value]) =>
-      value === true ? name : `${name} ${typeof value === 'object' ? JSON.stringify(value) : String(value)}`,
+      value === true
+        ? name
+        : `${name} ${typeof value === 'object' ? JSON.stringify(value) : String(value as string | number)}`,
     )
     .join(', ');
 }

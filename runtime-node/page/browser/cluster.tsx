@@ -52,7 +52,7 @@ function Ring({ picture, selected, controls }: ClusterProps): VNode {
       {/* The panels have buttons for all that a click on a link or a message does. */}
       <g aria-hidden="true" class={controls && 'clickable'}>
         {pairs.map(([a, b]) => {
-          const d = `M${placeOf(a)}L${placeOf(b)}`;
+          const d = `M${placeOf(a).join()}L${placeOf(b).join()}`;
           return (
             <g class="wire" onClick={() => controls?.isCalm === false && toggleLink(picture, a, b)}>
               <title>{`Link ${a}–${b}`}</title>
@@ -61,7 +61,7 @@ function Ring({ picture, selected, controls }: ClusterProps): VNode {
             </g>
           );
         })}
-        <g transform={`translate(${placeOf(0)})`} class="clients">
+        <g transform={`translate(${placeOf(0).join()})`} class="clients">
           <rect x={-32} y={-14} width={64} height={28} rx={6} />
           <text y={4}>clients</text>
         </g>
@@ -69,7 +69,7 @@ function Ring({ picture, selected, controls }: ClusterProps): VNode {
           <circle
             r={7}
             class={`flight ${kindOf(flight)}`}
-            transform={`translate(${between(placeOf(flight.from), placeOf(flight.to), flight.progress, radius)})`}
+            transform={`translate(${between(placeOf(flight.from), placeOf(flight.to), flight.progress, radius).join()})`}
             onPointerDown={() => controls && lose(flight)}
           >
             <title>{flight.text}</title>
@@ -84,7 +84,7 @@ function Ring({ picture, selected, controls }: ClusterProps): VNode {
           tabindex={0}
           aria-label={`Node ${node}, ${role} ${captionOf(facts)}`}
           aria-pressed={node === selected}
-          transform={`translate(${placeOf(node)}) scale(${radius / 40})`}
+          transform={`translate(${placeOf(node).join()}) scale(${radius / 40})`}
           onClick={() => look({ node })}
           onKeyDown={(event) => {
             if (event.key !== 'Enter' && event.key !== ' ') return;

@@ -55,7 +55,7 @@ class MessageReader implements RequestReader {
   }
 
   uint64(name: string): string {
-    return String(this.value(name) ?? '0');
+    return String((this.value(name) as string | number | bigint | undefined) ?? '0');
   }
 
   flag(name: string): boolean {

@@ -225,6 +225,7 @@ function compileShape(names: readonly string[]): Shape {
   const fields = names.map(
     (name, i) => `${name === '__proto__' ? '["__proto__"]' : JSON.stringify(name)}: stack[at + ${i}]`,
   );
+  // oxlint-disable-next-line typescript/no-implied-eval -- the names are quoted above.
   const make = new Function('stack', 'at', `return { ${fields.join(', ')} };`) as Shape['make'];
   return { size: names.length, make };
 }

@@ -266,7 +266,7 @@ function askedForNews(id: number, stored: TestNode['stored']): readonly number[]
       if (messages.some(({ type }) => type === 'RosterAsk')) asked.add(to);
     }
   }
-  return [...asked].sort();
+  return [...asked].sort((a, b) => a - b);
 }
 
 describe('a node that was no founder, was left out, and is started again before it knows that this is agreed', () => {

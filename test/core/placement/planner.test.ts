@@ -115,7 +115,9 @@ describe('drain and trim', () => {
     });
 
     expect(replicaCounts(end)).toEqual([0, 6, 6, 6, 6]);
-    expect(end.partitions.map(({ leader }) => leader).toSorted()).toEqual([2, 2, 3, 3, 4, 4, 5, 5]);
+    expect(end.partitions.map(({ leader }) => leader).toSorted((a, b) => Number(a) - Number(b))).toEqual([
+      2, 2, 3, 3, 4, 4, 5, 5,
+    ]);
   });
 
   it('keep a replica without which there would be no majority', () => {

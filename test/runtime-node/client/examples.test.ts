@@ -56,6 +56,7 @@ async function run(code: string): Promise<readonly string[]> {
     compilerOptions: { target: ts.ScriptTarget.ES2022, module: ts.ModuleKind.ESNext },
   });
   const names = { client, createClient, isWavetankError, startEmbedded, console: { log: say } };
+  // oxlint-disable-next-line typescript/no-implied-eval -- the test runs the text of an example.
   const main = new Function(...Object.keys(names), `${outputText}\nreturn main();`) as (
     ...values: readonly unknown[]
   ) => Promise<void>;

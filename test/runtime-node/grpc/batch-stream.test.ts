@@ -112,8 +112,8 @@ describe('a batch stream', () => {
     const [frame] = await take(1);
     stream.end();
 
-    const { Items } = frame?.Frame as { readonly Items: readonly Fields[] };
-    expect(Items.map(({ RequestId }) => RequestId)).toEqual([1, 2]);
+    const answers = frame?.Frame as { readonly Items: readonly Fields[] } | undefined;
+    expect(answers?.Items.map(({ RequestId }) => RequestId)).toEqual([1, 2]);
   });
 
   const gets = (length: number): readonly Fields[] => Array.from({ length }, (_, i) => get(i + 1, 'k'));

@@ -99,7 +99,7 @@ describe('calls', () => {
       .catch((caught: ServiceError) => caught);
 
     expect(error).toMatchObject({ code: status.UNKNOWN });
-    expect(String(error)).not.toContain('oh no');
+    expect((error as ServiceError).message).not.toContain('oh no');
   });
 
   it('may carry more than the 4 MiB of the protocol, and no more than 64', async () => {

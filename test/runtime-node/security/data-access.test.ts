@@ -229,7 +229,7 @@ describe('an open stream', () => {
     const { call, next, ended } = node.stream('streamer', 'KeyValuer.BatchClientKeyValueRequests');
     const set = async (Key: string) => {
       call.write({ Type: 1, RequestId: 1, TrySetKeyValue: { Key, Durability: 1 } });
-      return ((await next())?.TrySetKeyValue as { Type: number }).Type;
+      return ((await next())?.TrySetKeyValue as { Type: number } | undefined)?.Type;
     };
 
     expect([await set('other/b'), await set('app/b')]).toEqual([100, 0]);

@@ -62,7 +62,7 @@ function difference(sent: any, got: any, sharing = false) {
       continue;
     }
     const names = Object.keys(a);
-    if (JSON.stringify(names) !== JSON.stringify(Object.keys(b))) return `other fields than ${names}`;
+    if (JSON.stringify(names) !== JSON.stringify(Object.keys(b))) return `other fields than ${names.join()}`;
     for (const name of names) pairs.push([a[name], b[name]]);
   }
   return undefined;

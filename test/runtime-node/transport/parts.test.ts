@@ -61,7 +61,7 @@ describe('large frames', () => {
           arrived.push({ at: first - 1, bytes: result.body.length });
         }
 
-        expect(arrived.map(({ at }) => at).sort()).toEqual(loads.map((_load, at) => at));
+        expect(arrived.map(({ at }) => at).sort((a, b) => a - b)).toEqual(loads.map((_load, at) => at));
         for (const { at, bytes } of arrived) expect(bytes).toBe(loads[at]?.bytes);
         for (const series of [0, 1, 2, 3]) {
           const ofSeries = arrived.map(({ at }) => at).filter((at) => loads[at]?.series === series);

@@ -220,7 +220,9 @@ describe('the calm that heals a quorum', () => {
         if (turned.has(id)) return 'isolated';
         return world.nodes[id - 1]?.state === undefined ? 'down' : 'paused';
       });
-      const drawn = felt.flatMap(([name, count]) => Array.from({ length: count }, () => name.split(': ')[1]));
+      const drawn = felt.flatMap(([name, count]) =>
+        Array.from({ length: count }, () => name.split(': ')[1] ?? ''),
+      );
       expect(ways.sort()).toEqual(drawn.sort());
     }
 

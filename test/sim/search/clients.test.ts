@@ -56,7 +56,11 @@ describe('clients', () => {
 
     const [lock, unlock, again] = history.filter(({ client }) => client === '1.0');
 
-    expect([lock?.input, unlock?.input, again?.input]).toEqual(['lock', `unlock ${lock?.output}`, 'lock']);
+    expect([lock?.input, unlock?.input, again?.input]).toEqual([
+      'lock',
+      `unlock ${String(lock?.output)}`,
+      'lock',
+    ]);
   });
 
   it('choose their node', () => {

@@ -126,7 +126,7 @@ describe('a replay', () => {
 
     expect(replay.parted).toBeUndefined();
     expect(replay.replayed).toBe(lines.length);
-    expect([...replay.states.keys()].sort()).toEqual([1, 2, 3].slice(0, replay.states.size));
+    expect([...replay.states.keys()].sort((a, b) => a - b)).toEqual([1, 2, 3].slice(0, replay.states.size));
   });
 
   it('stops where it is told to', () => {

@@ -113,7 +113,7 @@ describe('draws from a range', () => {
 
     const drawn = new Set(Array.from({ length: 200 }, (_, i) => drawBetween(stream, 4, 6, i)));
 
-    expect([...drawn].sort()).toEqual([4, 5, 6]);
+    expect([...drawn].sort((a, b) => a - b)).toEqual([4, 5, 6]);
   });
 
   // The seeds are fixed, so these hold always or never: 30.1 is passed by one even source in a thousand (9 degrees).

@@ -16,6 +16,7 @@ function parts(sound: string, planted: string, ...given: readonly unknown[]): bo
   const probes = noProbes();
   addProbes(probes, one, other, { mistake: 1, harmful: new Set(['change']) });
   const text = withProbes(one, probes);
+  // oxlint-disable-next-line typescript/no-implied-eval -- the test runs generated code.
   const make = new Function('$probe', 'change', `return ${text}`) as (
     ...all: unknown[]
   ) => (...all: unknown[]) => void;

@@ -46,7 +46,7 @@ export async function doBatch(
   const answered = await answersTo(backend, rows, isWanted);
   const routes: RouteHint[] = [];
   const done = rows.map(({ key, durability }, index): RowDone => {
-    const { answer = refusal(KeyValueCode.errored), route = undefined } = answered[index] ?? {};
+    const { answer = refusal(KeyValueCode.errored), route } = answered[index] ?? {};
     if (answer.family !== undefined) throw new Error(`a row of a batch was answered as a ${answer.family}`);
     return { key, durability, answer, routeIndex: route === undefined ? 0 : placeIn(routes, route) };
   });

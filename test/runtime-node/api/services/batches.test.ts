@@ -76,7 +76,7 @@ describe.each(FACES)('batches by %s', (nodeService) => {
     });
 
     const revisions = (items as readonly { readonly revision: number }[]).map(({ revision }) => revision);
-    expect([...revisions].sort()).toEqual([0, 1]);
+    expect([...revisions].sort((a, b) => a - b)).toEqual([0, 1]);
   });
 
   it('read as it was at a revision', async () => {

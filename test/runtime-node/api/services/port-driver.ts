@@ -31,7 +31,7 @@ function portDriver(port: ClientPort): Driver {
 
   function prepare(ask: ClientRequest, { operationIdHigh, operationIdLow }: Fields): Prepared<ClientRequest> {
     if (operationIdHigh === undefined) return port.prepare(ask);
-    const id = `${String(operationIdHigh)}:${String(operationIdLow)}`;
+    const id = [operationIdHigh, operationIdLow].map(String).join(':');
     const known = prepared.get(id) ?? port.prepare(ask);
     prepared.set(id, known);
     return known;
