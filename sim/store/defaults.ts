@@ -20,6 +20,8 @@ import { buildTimeline as buildAnyTimeline, type Timeline as AnyTimeline } from 
 import { keyValueRules } from './schema.js';
 import type { KeyValueScenario } from './settings.js';
 import { nodeSubject } from './trace/node-subject.js';
+// So that the declarations of the entry have the store's requests as events of a trace.
+import './trace/request-events.js';
 
 export interface Replay {
   /** How many lines were replayed. */

@@ -51,7 +51,7 @@ export const FALSE_ALARMS: readonly Bug[] = [
     'check-forbids-tick-at-pre-vote',
     'a leader may not write a due tick in the turn in which it receives a pre-vote request',
     edit(
-      'sim/store/check/node-rules.ts',
+      'sim/store/check/effect-rules.ts',
       'radixGet(before.groups, event.message.group)?.timing?.lead?.tickAt ?? Infinity',
       'Infinity',
     ),
