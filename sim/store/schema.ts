@@ -12,6 +12,7 @@ import {
 import { count, milliseconds } from '../scenario/fault-shapes.js';
 import type { SystemRules } from '../scenario/schema.js';
 import type { Shape } from '../scenario/shape.js';
+import { nodeOptionsOf } from './node-options.js';
 import { RANGES_SHAPE } from './ranges/settings.js';
 import {
   ALL_SERVICE_KINDS,
@@ -20,7 +21,6 @@ import {
   type KeyValueSettings,
   type NodeSettings,
 } from './settings.js';
-import { nodeOptionsOf } from './system.js';
 import { checkThreads, THREADS_SHAPE } from './threads/settings.js';
 
 const tuning = Object.fromEntries(TUNABLE_NAMES.map((name) => [name, shapeOf(name)])) as Record<

@@ -14,9 +14,10 @@ import {
 import type { Reading, ReplayTuning } from '../../../core/recovery/replay.js';
 import type { Folder } from '../../../core/recovery/survivors.js';
 import type { ChangeNotice } from '../../../core/watches/change.js';
+import { nodeOptionsOf } from '../../../sim/store/node-options.js';
 import type { NodeWorld } from '../../../sim/store/replicas.js';
 import type { KeyValueScenario } from '../../../sim/store/settings.js';
-import { keyValueSystem, nodeOptionsOf } from '../../../sim/store/system.js';
+import { keyValueSystem } from '../../../sim/store/system.js';
 import { beginRun } from '../../../sim/system/run.js';
 import { bootRecords } from '../../../sim/world/disk.js';
 

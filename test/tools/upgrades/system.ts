@@ -3,20 +3,20 @@
  * histories of our own system. The rules about single steps (`check/node-rules.ts`) describe the current code, so they are left out.
  */
 
-import type { NodeOptions } from '../../../core/settings/options.js';
 import { radixGet } from '../../../core/collections/radix-array.js';
 import { nodeId, type NodeId } from '../../../core/machine/units.js';
 import type { NodeAnswer, NodeRequest } from '../../../core/messages/admin.js';
-import {
-  CLUSTER_VERSION,
-  versionInUse,
-  type ClusterVersion,
-} from '../../../core/versions/cluster-version.js';
 import type { Stored } from '../../../core/messages/disk.js';
 import type { NodeMessage } from '../../../core/messages/node-message.js';
 import type { NodeMachine } from '../../../core/node/host.js';
 import { createNode } from '../../../core/node/node.js';
 import type { NodeState } from '../../../core/node/state.js';
+import type { NodeOptions } from '../../../core/settings/options.js';
+import {
+  CLUSTER_VERSION,
+  versionInUse,
+  type ClusterVersion,
+} from '../../../core/versions/cluster-version.js';
 import { checkLinearizable } from '../../../sim/check/linearizability/check.js';
 import { keyValueModel } from '../../../sim/check/linearizability/key-value-model.js';
 import { removingModel } from '../../../sim/check/linearizability/removing-model.js';
@@ -32,15 +32,15 @@ import {
 } from '../../../sim/store/load.js';
 import { hearOrder, toCommand, unsettled, watched, watchMembers } from '../../../sim/store/members.js';
 import { bytesOf, kindOf } from '../../../sim/store/message-info.js';
+import { nodeOptionsOf, reclaimsOf } from '../../../sim/store/node-options.js';
 import type { NodeWorld } from '../../../sim/store/replicas.js';
 import { checkServices } from '../../../sim/store/service-histories.js';
-import { nodeOptionsOf, reclaimsOf } from '../../../sim/store/system.js';
+import { clientEnvironmentOf } from '../../../sim/store/transactions/client-environment.js';
 import { finalKeys } from '../../../sim/store/transactions/final.js';
 import { checkTransactions } from '../../../sim/store/transactions/judge.js';
 import { leftBehind } from '../../../sim/store/transactions/left.js';
 import { createTransactionLoad, type TransactionLoad } from '../../../sim/store/transactions/load.js';
-import { clientEnvironmentOf } from '../../../sim/store/transactions/client-environment.js';
-import type { RunContext, System, RunHooks } from '../../../sim/system/system.js';
+import type { RunContext, RunHooks, System } from '../../../sim/system/system.js';
 import { hashValue } from '../../../sim/trace/state-hash.js';
 import { startClients, type Clients } from '../../../sim/workload/clients.js';
 import { ask, callAt, failureBy, nodesInUse } from '../../../sim/world/world.js';

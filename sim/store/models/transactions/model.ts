@@ -134,212 +134,7 @@ export function transactionModel(
   const keys = keysApart();
   const ids = [0, 1].map((client) => transactionIdOf(stampOf(client), 'i'));
   const idOf = (client: number): TransactionId => ids[client] as TransactionId;
-
-  const callOf = (client: number, call: number): SessionOperation | undefined => {
-    const own = keys[client] as string;
-    const other = keys[1 - client] as string;
-    if (call === 0) return { type: 'Get', key: own };
-    if (call === 1) return setOf(own, client);
-    return call === 2 ? setOf(other, client) : undefined;
-  };
-
-  /** The machine of a client's session takes a step; what it asks is on its way. */
-  const step = (
-    world: TransactionWorld,
-    client: number,
-    input: Parameters<typeof stepSession>[1],
-    now = NOW,
-  ): TransactionWorld => {
-    const known = world.clients[client] as Client;
-    if (known.session === undefined) return world;
-    const context = {
-      now,
-      partitions: 2,
-      appliedOf: (group: GroupId) => (world.partitions[group - 1] as PartitionState).applied,
-    };
-    const { state, effects } = stepSession(known.session, input, context);
-    let after: Client = { ...known, session: state };
-    const asks = [...world.asks];
-    const locking: { readonly ask: number; readonly code: TransactionCode }[] = [];
-    for (const effect of effects) {
-      if (effect.type === 'Ask') {
-        const { ask, operation } = effect;
-        if (operation.type === 'AcquireTransactionLocks') locking.push({ ask, code: TransactionCode.locked });
-        else if (operation.type === 'ReleaseTransactionLocks')
-          locking.push({ ask, code: TransactionCode.unlocked });
-        else asks.push({ client, ask, operation, forsaken: false });
-      } else if (effect.type === 'Reply') after = heard(after, effect.answer);
-      else if (effect.type === 'Gone') after = { ...after, session: undefined };
-    }
-    const stepped = { ...world, asks, clients: world.clients.map((one, i) => (i === client ? after : one)) };
-    return locking.reduce(
-      (one, { ask, code }) => {
-        const outcome = { family: 'transaction', code } as const;
-        return step(one, client, { type: 'Answered', ask, told: { type: 'Told', outcome } }, now);
-      },
-      callNext(stepped, client),
-    );
-  };
-
-  /** A client that was answered goes on at once: that concerns nobody else. */
-  const callNext = (world: TransactionWorld, client: number): TransactionWorld => {
-    const { session, calls, waits } = world.clients[client] as Client;
-    if (session === undefined || waits || calls >= CALLS) return world;
-    const handle = { id: stampOf(client), coordinatorKey: 'c' };
-    const operation = callOf(client, calls);
-    const call =
-      operation === undefined
-        ? ({ type: 'CommitTransaction', handle } as const)
-        : ({ type: 'OperateInTransaction', handle, operationId: `${calls}`, operation } as const);
-    const calling = change(world, client, { calls: calls + 1, waits: true });
-    return step(calling, client, { type: 'Called', caller: 1, call, until: monotonicMs(4_000) });
-  };
-
-  const apply = (
-    world: TransactionWorld,
-    group: number,
-    requestId: string,
-    operation: Operation,
-  ): { readonly world: TransactionWorld; readonly outcome: Outcome } => {
-    const before = world.partitions[group - 1] as PartitionState;
-    const index = logIndex(before.applied + 1);
-    const stampedAt = { node: nodeId(9), wall: NOW.wall, counter: 0 } as Timestamp;
-    const meant = misunderstood(mistake, operation);
-    const command = { requestId: requestId as RequestId, basis: before.applied, stampedAt, operation: meant };
-    const { state, outcome } = applyCommand(before, index, command, WINDOW);
-    const partitions = world.partitions.map((one, i) => (i === group - 1 ? state : one));
-    return { world: { ...world, partitions }, outcome };
-  };
-
-  const execute = (world: TransactionWorld, asked: Asked): TransactionWorld | undefined => {
-    const { client, ask, operation, forsaken } = asked;
-    const left = { ...world, asks: world.asks.filter((one) => one !== asked) };
-    const answer = (after: TransactionWorld, outcome: Outcome): TransactionWorld =>
-      forsaken ? after : step(after, client, { type: 'Answered', ask, told: { type: 'Told', outcome } });
-    const group = groupOfOperation(operation, 2);
-    const state = world.partitions[group - 1] as PartitionState;
-    // Whoever meets an intent waits until it is settled.
-    if (intentsIn(state, operation).length > 0) return undefined;
-    if (isRead(operation) && !isAhead(state, operation)) {
-      return answer(left, answerRead(state, misunderstood(mistake, operation) as ReadOperation).outcome);
-    }
-    const applied = apply(left, group, `${client}.${ask}`, operation);
-    return answer(applied.world, applied.outcome);
-  };
-
-  const settleAll = (world: TransactionWorld, client: number, decision: Decision): TransactionWorld => {
-    const transaction = idOf(client);
-    return world.partitions.reduce((after, one, place) => {
-      if (preparedIn(one, transaction) === undefined) return after;
-      const group = (place + 1) as GroupId;
-      return apply(after, group, `s${client}.${group}`, { type: 'Settle', group, transaction, decision })
-        .world;
-    }, world);
-  };
-
-  const actions = (world: TransactionWorld): readonly TransactionAction[] => {
-    const found: TransactionAction[] = [];
-    world.clients.forEach(({ session, retries }, client) => {
-      if (session === undefined) return;
-      const { phase } = session;
-      const isPaused = phase.type === 'Finalizing' && phase.jobs.some(({ state }) => state === 'paused');
-      if (isPaused && retries < bound.retries) found.push({ type: 'TryAgain', client });
-      if (world.crashes < bound.crashes) found.push({ type: 'Crash', client });
-    });
-    for (const { client, ask, forsaken, operation } of world.asks) {
-      found.push({ type: 'Execute', client, ask });
-      const isOfCommit = 'transaction' in operation;
-      if (!forsaken && isOfCommit && world.losses < bound.losses) found.push({ type: 'Lose', client, ask });
-    }
-    world.partitions.forEach((state, place) => {
-      forEachPrepared(state, (name, { anchor }) => {
-        const client = ids.indexOf(name);
-        const end = decisionIn(world, anchor, name);
-        if (end !== undefined) found.push({ type: 'SettleFor', client, group: place + 1 });
-        else if (isLeft(world, client, bound)) found.push({ type: 'DecideAgainst', client, anchor });
-      });
-      forEachUnfinished(state, (name, { state: is }) => {
-        const client = ids.indexOf(name);
-        const isPrepared = world.partitions.some((one) => preparedIn(one, name) !== undefined);
-        if (is === 'Committed' && !isPrepared) found.push({ type: 'FinishFor', client, anchor: place + 1 });
-        if (is === 'Undecided' && !isPrepared && isLeft(world, client, bound))
-          found.push({ type: 'DecideAgainst', client, anchor: place + 1 });
-      });
-    });
-    return found.filter((one, i) => found.findIndex((other) => describe(other) === describe(one)) === i);
-  };
-
-  const next = (world: TransactionWorld, action: TransactionAction): TransactionWorld | undefined => {
-    if (world.broken !== undefined) return undefined;
-    try {
-      return nextOf(world, action);
-    } catch (problem) {
-      return { ...world, broken: String(problem) };
-    }
-  };
-
-  const nextOf = (world: TransactionWorld, action: TransactionAction): TransactionWorld | undefined => {
-    const { client } = action;
-    const known = world.clients[client] as Client;
-    switch (action.type) {
-      case 'Execute': {
-        const asked = world.asks.find((one) => one.client === client && one.ask === action.ask);
-        return asked && execute(world, asked);
-      }
-      case 'Lose': {
-        const asks = world.asks.map((one) =>
-          one.client === client && one.ask === action.ask ? { ...one, forsaken: true } : one,
-        );
-        const losing = { ...world, asks, losses: world.losses + 1 };
-        return step(losing, client, {
-          type: 'Answered',
-          ask: action.ask,
-          told: { type: 'Lost', reason: 'lost' },
-        });
-      }
-      case 'TryAgain': {
-        const wakeAt = known.session?.wakeAt;
-        if (wakeAt === undefined) return undefined;
-        const trying = change(world, client, { retries: known.retries + 1 });
-        return step(trying, client, { type: 'TimeCame' }, { wall: NOW.wall, monotonic: wakeAt });
-      }
-      case 'Crash': {
-        // What it has asked is on its way, or is lost, which is as if it never arrived.
-        const asks = world.asks.map((one) => (one.client === client ? { ...one, forsaken: true } : one));
-        return { ...change(world, client, { session: undefined }), asks, crashes: world.crashes + 1 };
-      }
-      case 'DecideAgainst': {
-        const transaction = idOf(client);
-        const group = action.anchor as GroupId;
-        const isImpatient = known.session !== undefined;
-        const decision = { type: 'Abort' } as const;
-        const after =
-          mistake === 'settled unasked'
-            ? settleAll(world, client, decision)
-            : apply(world, group, `d${client}.${world.impatience}`, {
-                type: 'Decide',
-                group,
-                transaction,
-                decision,
-              }).world;
-        return isImpatient ? { ...after, impatience: after.impatience + 1 } : after;
-      }
-      case 'SettleFor': {
-        const transaction = idOf(client);
-        const group = action.group as GroupId;
-        const part = preparedIn(world.partitions[group - 1] as PartitionState, transaction);
-        const decision = part && decisionIn(world, part.anchor, transaction);
-        if (decision === undefined) return undefined;
-        return apply(world, group, `s${client}.${group}`, { type: 'Settle', group, transaction, decision })
-          .world;
-      }
-      case 'FinishFor': {
-        const group = action.anchor as GroupId;
-        return apply(world, group, `f${client}`, { type: 'Finish', group, transaction: idOf(client) }).world;
-      }
-    }
-  };
-
+  const setup: Setup = { bound, mistake, keys, ids, idOf };
   const START: TransactionWorld = {
     partitions: [EMPTY_PARTITION, EMPTY_PARTITION],
     clients: [0, 1].map((client) => ({
@@ -356,15 +151,255 @@ export function transactionModel(
     impatience: 0,
   };
   return {
-    initial: [[0, 1].reduce(callNext, START)],
-    actions,
-    next,
+    initial: [[0, 1].reduce((world, client) => callNext(setup, world, client), START)],
+    actions: (world) => actions(setup, world),
+    next: (world, action) => next(setup, world, action),
     fingerprint: fold,
     properties: propertiesOf(keys, bound, (world) =>
-      actions(world).filter((one) => next(world, one) !== undefined),
+      actions(setup, world).filter((one) => next(setup, world, one) !== undefined),
     ),
     describe,
   };
+}
+
+/** What stays the same in all states of one model. */
+interface Setup {
+  readonly bound: TransactionBound;
+  readonly mistake: Mistake | undefined;
+  readonly keys: readonly string[];
+  readonly ids: readonly TransactionId[];
+  readonly idOf: (client: number) => TransactionId;
+}
+
+function callOf(setup: Setup, client: number, call: number): SessionOperation | undefined {
+  const { keys } = setup;
+  const own = keys[client] as string;
+  const other = keys[1 - client] as string;
+  if (call === 0) return { type: 'Get', key: own };
+  if (call === 1) return setOf(own, client);
+  return call === 2 ? setOf(other, client) : undefined;
+}
+
+/** The machine of a client's session takes a step; what it asks is on its way. */
+function step(
+  setup: Setup,
+  world: TransactionWorld,
+  client: number,
+  input: Parameters<typeof stepSession>[1],
+  now = NOW,
+): TransactionWorld {
+  const known = world.clients[client] as Client;
+  if (known.session === undefined) return world;
+  const context = {
+    now,
+    partitions: 2,
+    appliedOf: (group: GroupId) => (world.partitions[group - 1] as PartitionState).applied,
+  };
+  const { state, effects } = stepSession(known.session, input, context);
+  let after: Client = { ...known, session: state };
+  const asks = [...world.asks];
+  const locking: { readonly ask: number; readonly code: TransactionCode }[] = [];
+  for (const effect of effects) {
+    if (effect.type === 'Ask') {
+      const { ask, operation } = effect;
+      if (operation.type === 'AcquireTransactionLocks') locking.push({ ask, code: TransactionCode.locked });
+      else if (operation.type === 'ReleaseTransactionLocks')
+        locking.push({ ask, code: TransactionCode.unlocked });
+      else asks.push({ client, ask, operation, forsaken: false });
+    } else if (effect.type === 'Reply') after = heard(after, effect.answer);
+    else if (effect.type === 'Gone') after = { ...after, session: undefined };
+  }
+  const stepped = { ...world, asks, clients: world.clients.map((one, i) => (i === client ? after : one)) };
+  return locking.reduce(
+    (one, { ask, code }) => {
+      const outcome = { family: 'transaction', code } as const;
+      return step(setup, one, client, { type: 'Answered', ask, told: { type: 'Told', outcome } }, now);
+    },
+    callNext(setup, stepped, client),
+  );
+}
+
+/** A client that was answered goes on at once: that concerns nobody else. */
+function callNext(setup: Setup, world: TransactionWorld, client: number): TransactionWorld {
+  const { session, calls, waits } = world.clients[client] as Client;
+  if (session === undefined || waits || calls >= CALLS) return world;
+  const handle = { id: stampOf(client), coordinatorKey: 'c' };
+  const operation = callOf(setup, client, calls);
+  const call =
+    operation === undefined
+      ? ({ type: 'CommitTransaction', handle } as const)
+      : ({ type: 'OperateInTransaction', handle, operationId: `${calls}`, operation } as const);
+  const calling = change(world, client, { calls: calls + 1, waits: true });
+  return step(setup, calling, client, { type: 'Called', caller: 1, call, until: monotonicMs(4_000) });
+}
+
+function apply(
+  setup: Setup,
+  world: TransactionWorld,
+  group: number,
+  requestId: string,
+  operation: Operation,
+): { readonly world: TransactionWorld; readonly outcome: Outcome } {
+  const { mistake } = setup;
+  const before = world.partitions[group - 1] as PartitionState;
+  const index = logIndex(before.applied + 1);
+  const stampedAt = { node: nodeId(9), wall: NOW.wall, counter: 0 } as Timestamp;
+  const meant = misunderstood(mistake, operation);
+  const command = { requestId: requestId as RequestId, basis: before.applied, stampedAt, operation: meant };
+  const { state, outcome } = applyCommand(before, index, command, WINDOW);
+  const partitions = world.partitions.map((one, i) => (i === group - 1 ? state : one));
+  return { world: { ...world, partitions }, outcome };
+}
+
+function execute(setup: Setup, world: TransactionWorld, asked: Asked): TransactionWorld | undefined {
+  const { mistake } = setup;
+  const { client, ask, operation, forsaken } = asked;
+  const left = { ...world, asks: world.asks.filter((one) => one !== asked) };
+  const answer = (after: TransactionWorld, outcome: Outcome): TransactionWorld =>
+    forsaken ? after : step(setup, after, client, { type: 'Answered', ask, told: { type: 'Told', outcome } });
+  const group = groupOfOperation(operation, 2);
+  const state = world.partitions[group - 1] as PartitionState;
+  // Whoever meets an intent waits until it is settled.
+  if (intentsIn(state, operation).length > 0) return undefined;
+  if (isRead(operation) && !isAhead(state, operation)) {
+    return answer(left, answerRead(state, misunderstood(mistake, operation) as ReadOperation).outcome);
+  }
+  const applied = apply(setup, left, group, `${client}.${ask}`, operation);
+  return answer(applied.world, applied.outcome);
+}
+
+function settleAll(
+  setup: Setup,
+  world: TransactionWorld,
+  client: number,
+  decision: Decision,
+): TransactionWorld {
+  const { idOf } = setup;
+  const transaction = idOf(client);
+  return world.partitions.reduce((after, one, place) => {
+    if (preparedIn(one, transaction) === undefined) return after;
+    const group = (place + 1) as GroupId;
+    return apply(setup, after, group, `s${client}.${group}`, { type: 'Settle', group, transaction, decision })
+      .world;
+  }, world);
+}
+
+function actions(setup: Setup, world: TransactionWorld): readonly TransactionAction[] {
+  const { bound, ids } = setup;
+  const found: TransactionAction[] = [];
+  world.clients.forEach(({ session, retries }, client) => {
+    if (session === undefined) return;
+    const { phase } = session;
+    const isPaused = phase.type === 'Finalizing' && phase.jobs.some(({ state }) => state === 'paused');
+    if (isPaused && retries < bound.retries) found.push({ type: 'TryAgain', client });
+    if (world.crashes < bound.crashes) found.push({ type: 'Crash', client });
+  });
+  for (const { client, ask, forsaken, operation } of world.asks) {
+    found.push({ type: 'Execute', client, ask });
+    const isOfCommit = 'transaction' in operation;
+    if (!forsaken && isOfCommit && world.losses < bound.losses) found.push({ type: 'Lose', client, ask });
+  }
+  world.partitions.forEach((state, place) => {
+    forEachPrepared(state, (name, { anchor }) => {
+      const client = ids.indexOf(name);
+      const end = decisionIn(world, anchor, name);
+      if (end !== undefined) found.push({ type: 'SettleFor', client, group: place + 1 });
+      else if (isLeft(world, client, bound)) found.push({ type: 'DecideAgainst', client, anchor });
+    });
+    forEachUnfinished(state, (name, { state: is }) => {
+      const client = ids.indexOf(name);
+      const isPrepared = world.partitions.some((one) => preparedIn(one, name) !== undefined);
+      if (is === 'Committed' && !isPrepared) found.push({ type: 'FinishFor', client, anchor: place + 1 });
+      if (is === 'Undecided' && !isPrepared && isLeft(world, client, bound))
+        found.push({ type: 'DecideAgainst', client, anchor: place + 1 });
+    });
+  });
+  return found.filter((one, i) => found.findIndex((other) => describe(other) === describe(one)) === i);
+}
+
+function next(
+  setup: Setup,
+  world: TransactionWorld,
+  action: TransactionAction,
+): TransactionWorld | undefined {
+  if (world.broken !== undefined) return undefined;
+  try {
+    return nextOf(setup, world, action);
+  } catch (problem) {
+    return { ...world, broken: String(problem) };
+  }
+}
+
+function nextOf(
+  setup: Setup,
+  world: TransactionWorld,
+  action: TransactionAction,
+): TransactionWorld | undefined {
+  const { mistake, idOf } = setup;
+  const { client } = action;
+  const known = world.clients[client] as Client;
+  switch (action.type) {
+    case 'Execute': {
+      const asked = world.asks.find((one) => one.client === client && one.ask === action.ask);
+      return asked && execute(setup, world, asked);
+    }
+    case 'Lose': {
+      const asks = world.asks.map((one) =>
+        one.client === client && one.ask === action.ask ? { ...one, forsaken: true } : one,
+      );
+      const losing = { ...world, asks, losses: world.losses + 1 };
+      return step(setup, losing, client, {
+        type: 'Answered',
+        ask: action.ask,
+        told: { type: 'Lost', reason: 'lost' },
+      });
+    }
+    case 'TryAgain': {
+      const wakeAt = known.session?.wakeAt;
+      if (wakeAt === undefined) return undefined;
+      const trying = change(world, client, { retries: known.retries + 1 });
+      return step(setup, trying, client, { type: 'TimeCame' }, { wall: NOW.wall, monotonic: wakeAt });
+    }
+    case 'Crash': {
+      // What it has asked is on its way, or is lost, which is as if it never arrived.
+      const asks = world.asks.map((one) => (one.client === client ? { ...one, forsaken: true } : one));
+      return { ...change(world, client, { session: undefined }), asks, crashes: world.crashes + 1 };
+    }
+    case 'DecideAgainst': {
+      const transaction = idOf(client);
+      const group = action.anchor as GroupId;
+      const isImpatient = known.session !== undefined;
+      const decision = { type: 'Abort' } as const;
+      const after =
+        mistake === 'settled unasked'
+          ? settleAll(setup, world, client, decision)
+          : apply(setup, world, group, `d${client}.${world.impatience}`, {
+              type: 'Decide',
+              group,
+              transaction,
+              decision,
+            }).world;
+      return isImpatient ? { ...after, impatience: after.impatience + 1 } : after;
+    }
+    case 'SettleFor': {
+      const transaction = idOf(client);
+      const group = action.group as GroupId;
+      const part = preparedIn(world.partitions[group - 1] as PartitionState, transaction);
+      const decision = part && decisionIn(world, part.anchor, transaction);
+      if (decision === undefined) return undefined;
+      return apply(setup, world, group, `s${client}.${group}`, {
+        type: 'Settle',
+        group,
+        transaction,
+        decision,
+      }).world;
+    }
+    case 'FinishFor': {
+      const group = action.anchor as GroupId;
+      return apply(setup, world, group, `f${client}`, { type: 'Finish', group, transaction: idOf(client) })
+        .world;
+    }
+  }
 }
 
 function setOf(key: string, client: number): SessionOperation {

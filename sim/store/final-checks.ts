@@ -1,0 +1,95 @@
+/** The checks at the end of a run of the store: convergence, and the histories of all clients. */
+
+import { isMuted } from '../../core/actors/identity/state.js';
+import { nodeId } from '../../core/machine/units.js';
+import type { NodeAnswer, NodeRequest } from '../../core/messages/admin.js';
+import type { Stored } from '../../core/messages/disk.js';
+import type { NodeMessage } from '../../core/messages/node-message.js';
+import type { NodeState } from '../../core/node/state.js';
+import { checkLinearizable } from '../check/linearizability/check.js';
+import { keyValueModel } from '../check/linearizability/key-value-model.js';
+import { removingModel } from '../check/linearizability/removing-model.js';
+import { conflictRows, explainCounterexample } from '../check/linearizability/report.js';
+import type { RunContext, RunHooks } from '../system/system.js';
+import type { Clients } from '../workload/clients.js';
+import { writtenRecords } from '../world/disk.js';
+import { failureBy } from '../world/world.js';
+import type { BackupOperator } from './backups/operator.js';
+import type { Reference } from './check/reference.js';
+import { checkStamps, type Stamps } from './check/stamps.js';
+import { checkNothingLeft } from './check/value-rules.js';
+import { checkWatches } from './check/watch-rules.js';
+import { keepsToDrift, wallSpreadOf } from './leases.js';
+import { keyHistory, serviceHistory, type WorkInput, type WorkOutput } from './load.js';
+import { hasManualTransaction } from './manual.js';
+import { nodeOptionsOf, reclaimsOf } from './node-options.js';
+import type { RangeHooks } from './ranges/run-hooks.js';
+import { checkConvergence, type NodeWorld } from './replicas.js';
+import { checkServices } from './service-histories.js';
+import type { KeyValueScenario } from './settings.js';
+import { finalKeys } from './transactions/final.js';
+import { checkTransactions } from './transactions/judge.js';
+import type { TransactionLoad } from './transactions/load.js';
+import type { Watchers } from './watchers.js';
+
+export type NodeHooks = RunHooks<NodeState, NodeMessage, NodeRequest, NodeAnswer, Stored>;
+
+/** What a run has left for its final checks. */
+interface Finished {
+  readonly history: Clients<WorkInput, WorkOutput>['history'];
+  readonly attempts: TransactionLoad['attempts'];
+  /** The nodes, with the pages of their keys read back from the disk. */
+  readonly whole: NodeWorld['nodes'];
+  readonly references: readonly Reference[];
+  readonly stamps: Stamps;
+  readonly ranges: RangeHooks;
+  readonly backups: BackupOperator | undefined;
+  readonly watchers: Watchers;
+}
+
+export function judgeRun(
+  scenario: KeyValueScenario,
+  context: RunContext,
+  { history, attempts, whole, references, stamps, ranges, backups, watchers }: Finished,
+): ReturnType<NodeHooks['judge']> {
+  const clocks = { keepToDrift: keepsToDrift(scenario), mayDifferMs: wallSpreadOf(scenario) };
+  // Where too much was destroyed, what the replicas that are left hold is not all that was committed.
+  const final = scenario.expect === 'refusal' ? [] : finalKeys(whole, references);
+  const reclaims = reclaimsOf(nodeOptionsOf(scenario, nodeId(1)));
+  const failure =
+    failureBy(() => checkConvergence(whole), context.nowUs()) ??
+    failureBy(() => checkRecords(whole), context.nowUs()) ??
+    failureBy(() => ranges.checkPurged(whole), context.nowUs()) ??
+    failureBy(() => checkStamps(stamps), context.nowUs()) ??
+    failureBy(() => checkServices(serviceHistory(history), clocks, reclaims), context.nowUs()) ??
+    failureBy(() => checkTransactions(attempts, final, context.nowUs()), context.nowUs()) ??
+    failureBy(() => backups?.check(), context.nowUs());
+  if (failure !== undefined) return { verdict: 'invalid', failure };
+  const complete = keyHistory(history).filter(({ key }) => !hasManualTransaction(scenario, key));
+  const checked = checkLinearizable(reclaims === 'entries' ? removingModel : keyValueModel, complete, {
+    maxSteps: scenario.budgets.maxCheckSteps,
+  });
+  const { verdict } = checked;
+  if (verdict !== 'invalid') {
+    const ofWatches = failureBy(() => checkWatches(watchers.finish(), references), context.nowUs());
+    return { verdict: ofWatches === undefined ? verdict : 'invalid', failure: ofWatches };
+  }
+  const detail = explainCounterexample(checked);
+  return {
+    verdict,
+    failure: {
+      property: 'linearizability',
+      detail,
+      atUs: context.nowUs(),
+      operations: conflictRows(checked),
+    },
+  };
+}
+
+/** Of separated values, no disk holds more than its node may need. */
+function checkRecords(nodes: NodeWorld['nodes']): void {
+  for (const { id, state, disk } of nodes) {
+    if (state !== undefined && !state.halted && !isMuted(state))
+      checkNothingLeft(id, state, writtenRecords(disk));
+  }
+}

@@ -1,0 +1,71 @@
+/** The options of the store's nodes in a scenario, and what the rules must know of them. */
+
+import { nodeId, type NodeId } from '../../core/machine/units.js';
+import { MAX_HISTORY } from '../../core/partition/key-entry.js';
+import { DEFAULT_NODE_OPTIONS, type FullNodeOptions, type NodeOptions } from '../../core/settings/options.js';
+import type { Reclaims } from './check/histories.js';
+import type { RuleSettings } from './check/node-rule-state.js';
+import { clockSlackOf, keepsToDrift } from './leases.js';
+import { ALARM } from './months/churn.js';
+import type { KeyValueScenario, KeyValueSettings } from './settings.js';
+
+/** What the node of this number is told in a run. */
+export function nodeOptionsOf({ nodes, settings }: KeyValueScenario, node: NodeId): FullNodeOptions {
+  // A spare knows of nobody: it is told of the others by those who take it in.
+  const voters = node > nodes ? [] : foundersOf(nodes);
+  // Scenarios that are older than a setting say nothing of it. They run as they did then.
+  return {
+    ...DEFAULT_NODE_OPTIONS,
+    hotRevisions: MAX_HISTORY,
+    shortCommits: 0,
+    detectLostLocks: 0,
+    node,
+    voters,
+    partitions: settings.partitions,
+    ...settings.node,
+    ...(settings.months === true && { entities: { types: [ALARM] } }),
+  };
+}
+
+export function reclaimsOf(options: FullNodeOptions): Reclaims {
+  if (options.removeDeadEntriesAfterMs > 0) return 'entries';
+  const { persistentRevisionRetentionCount: count, persistentRevisionRetentionAgeMs: ageMs } = options;
+  return count > 0 || ageMs > 0 ? 'histories' : 'nothing';
+}
+
+export function foundersOf(nodes: number): readonly NodeId[] {
+  return Array.from({ length: nodes }, (_, i) => nodeId(i + 1));
+}
+
+export function ruleSettingsOf(scenario: KeyValueScenario): RuleSettings {
+  const { settings } = scenario;
+  return {
+    partitions: settings.partitions,
+    retryWindow: settings.node.retryWindow,
+    snapshots: settings.node,
+    // Scenarios that are older than a setting say nothing of it.
+    maxValueReads: (settings.node as Partial<NodeOptions>).maxValueReads,
+    maxClockDriftPercent: settings.node.maxClockDriftPercent,
+    clocks: settings.node.meta
+      ? undefined
+      : {
+          voters: scenario.nodes,
+          maxClockErrorMs: settings.node.maxClockErrorMs,
+          slackMs: clockSlackOf(scenario),
+        },
+    leases: keepsToDrift(scenario) ? settings.node : undefined,
+    versions: [0, 1].map((version) => ({ ...settings.node, ...changesOf(settings, version) })),
+  };
+}
+
+/** Version 1 is a node after a change of its settings: other timeouts and sizes than the rest, and the same promises. */
+export function changesOf({ node }: KeyValueSettings, version: number): Partial<NodeOptions> {
+  if (version === 0) return {};
+  return {
+    electionTimeoutMs: node.electionTimeoutMs * 2,
+    maxInflightAppends: node.maxInflightAppends + 1,
+    maxAppendBytes: 300,
+    snapshotEveryEntries: 11,
+    keepEntries: 5,
+  };
+}

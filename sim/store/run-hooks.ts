@@ -1,0 +1,180 @@
+/** The clients, operators and rules of one run of the store. */
+
+import { nodeId, type NodeId } from '../../core/machine/units.js';
+import type { Stored } from '../../core/messages/disk.js';
+import type { RunContext } from '../system/system.js';
+import { hashValue } from '../trace/state-hash.js';
+import { startClients, type Clients } from '../workload/clients.js';
+import { EPOCH_MS } from '../world/clock.js';
+import { nodesInUse } from '../world/world.js';
+import { createBackupOperator } from './backups/operator.js';
+import { createKeyPages } from './check/key-pages.js';
+import type { NodeObserver } from './check/node-observer.js';
+import { createNodeRules } from './check/node-rules.js';
+import type { Reference } from './check/reference.js';
+import { createSpaceRules } from './check/space-rules.js';
+import { watchStalls } from './check/stall-rules.js';
+import { createStamps } from './check/stamps.js';
+import { compactInTurn } from './compactions.js';
+import { judgeRun, type NodeHooks } from './final-checks.js';
+import { createForgetting, showMembers } from './identities.js';
+import { wallSpreadOf } from './leases.js';
+import { keyHistory, keyValueLoad, serviceHistory, type WorkInput, type WorkOutput } from './load.js';
+import { hearOrder, spaceReport, toCommand, watched, watchMembers } from './members.js';
+import { foundersOf, nodeOptionsOf, ruleSettingsOf } from './node-options.js';
+import { isNoticed } from './older-copies.js';
+import { createRangeHooks } from './ranges/run-hooks.js';
+import { describeReplicas, hashFinal, isSettled, type NodeWorld } from './replicas.js';
+import type { KeyValueScenario } from './settings.js';
+import { createThreadHooks } from './threads/run-hooks.js';
+import { clientEnvironmentOf } from './transactions/client-environment.js';
+import { leftBehind } from './transactions/left.js';
+import { createTransactionLoad, type TransactionLoad } from './transactions/load.js';
+import { watchLockOwners } from './transactions/lock-owners.js';
+import { createWatchers } from './watchers.js';
+
+const ignore = (): void => undefined;
+const NO_OBSERVER: NodeObserver = { started: ignore, stepped: ignore, synced: ignore, crashed: ignore };
+
+/** A leader refuses to read at a time that is so far ahead of its clock. */
+const MAX_AHEAD_MS = 10_000;
+
+export function beginRun(scenario: KeyValueScenario, context: RunContext): NodeHooks {
+  const { settings } = scenario;
+  const stamps = createStamps();
+  const pages = createKeyPages();
+  const references: Reference[] = [];
+  const watchers = createWatchers(scenario.seed, settings.partitions);
+  const ranges = createRangeHooks(scenario, references, context);
+  const threads = settings.threads && createThreadHooks(scenario, settings.threads, context);
+  const backups =
+    settings.backups === true ? createBackupOperator(scenario, references, context, threads) : undefined;
+  let world: NodeWorld | undefined;
+  let clients: Clients<WorkInput, WorkOutput> | undefined;
+  let ownWork: TransactionLoad | undefined;
+  const nodes = (): NodeWorld['nodes'] => (world === undefined ? [] : nodesInUse(world));
+  const { minFreeDiskBytes } = nodeOptionsOf(scenario, nodeId(1));
+  const space = createSpaceRules(minFreeDiskBytes, threads?.taken);
+  const ofNodes = createNodeRules(
+    { ...ruleSettingsOf(scenario), isDiskLow: space.isLow, threadTurn: threads?.turn },
+    context,
+    pages,
+    references,
+    ranges.rules,
+  );
+  const rules = threads?.show(ofNodes) ?? ofNodes;
+  const founders = foundersOf(scenario.nodes);
+  const isChecked = settings.node.checksIdentity === true;
+  const forgetting = createForgetting();
+  const watch = settings.node.meta ? watchMembers(founders, forgetting.holders) : undefined;
+  const shown = isChecked ? showMembers(rules, context, forgetting) : rules;
+  const ofDisks = watchStalls(watch === undefined ? shown : watched(shown, watch), settings.node);
+  const members = ranges.around(space.watch(ofDisks));
+  const { transactions: own } = settings;
+  const owners = {
+    nowUs: context.nowUs,
+    nodes,
+    orderly: own?.orderly === true,
+    onlyScripts: own?.kind === 'scripts',
+  };
+  /** Whether everybody who may be asked has seen more of the member than is in these records. */
+  const forgets = (node: number, records: ReadonlyMap<string, unknown>): boolean => {
+    const id = nodeId(node);
+    const all = world?.nodes ?? [];
+    const lost = all.find((one) => one.id === id);
+    const copy = records as ReadonlyMap<string, Stored>;
+    if (lost === undefined || !isNoticed(nodeOptionsOf(scenario, id), all, lost, copy)) return false;
+    forgetting.lose(lost.disk.durable);
+    return true;
+  };
+  const observer = own === undefined ? members : watchLockOwners(members, owners);
+  const withHostParts = (inner: NodeObserver): NodeObserver => {
+    const withFeeds = watchers.around(inner);
+    return backups?.around(withFeeds) ?? withFeeds;
+  };
+  const isLevel = (healed: readonly NodeId[]): boolean =>
+    (watch === undefined
+      ? isSettled(nodes(), healed, settings.partitions)
+      : ranges.unsettled(nodes(), healed) === undefined) &&
+    (ownWork === undefined || leftBehind(nodes(), healed, context.nowUs()) === undefined);
+  const hooks: NodeHooks = {
+    observer: threads?.around(observer, withHostParts(NO_OBSERVER)) ?? withHostParts(observer),
+    orders: {
+      toRequest: (wish) => ({ admin: toCommand(wish) }),
+      hear: hearOrder,
+      electorates: (wishes) =>
+        isChecked && !forgetting.isFounded(founders)
+          ? founders.map((node) => [node])
+          : [...(watch?.electorates(wishes) ?? [founders]), ...ranges.electorates().map(forgetting.holders)],
+      ...(isChecked ? { forgets } : {}),
+    },
+    reportSpace: spaceReport,
+    startClients(opened) {
+      world = opened;
+      const { transactions } = settings;
+      if (transactions !== undefined) {
+        ownWork = createTransactionLoad(
+          clientEnvironmentOf(opened, scenario, context),
+          transactions,
+          settings.node.shortCommits === 1,
+        );
+      }
+      const perform = ownWork?.perform;
+      const mayBeAhead = settings.ranges !== undefined && wallSpreadOf(scenario) > MAX_AHEAD_MS;
+      clients = startClients(
+        opened,
+        scenario.workload,
+        keyValueLoad(
+          settings,
+          stamps,
+          perform,
+          mayBeAhead,
+          () => EPOCH_MS + Math.floor(context.nowUs() / 1_000),
+        ),
+      );
+      threads?.start(opened, (healed) => hooks.unfinished() === 0 && isLevel(healed));
+      backups?.start(opened);
+      if (settings.erases === true) compactInTurn(opened, scenario.calm.atMs);
+      ranges.start(opened);
+    },
+    unfinished: () => (clients?.unfinished ?? 0) + (backups?.unfinished() ?? 0),
+    settled: (healed) => threads?.unsettled(healed) === undefined && isLevel(healed),
+    describe: (healed) => {
+      const why = watch === undefined ? undefined : ranges.unsettled(nodes(), healed);
+      const left = ownWork === undefined ? undefined : leftBehind(nodes(), healed, context.nowUs());
+      return [why, left, threads?.unsettled(healed), describeReplicas(nodes(), healed)]
+        .filter((words) => words !== undefined)
+        .join('; ');
+    },
+    judge: () =>
+      judgeRun(scenario, context, {
+        history: clients?.history ?? [],
+        attempts: ownWork?.attempts ?? [],
+        whole: pages.wholeNodes(nodes()),
+        references,
+        stamps,
+        ranges,
+        backups,
+        watchers,
+      }),
+    checked() {
+      const history = clients?.history.filter(({ answeredAt }) => answeredAt !== undefined) ?? [];
+      // The profile decides what clients do, so a check without input is no gap.
+      return {
+        invariants: true,
+        ...(keyHistory(history).length > 0 && { 'linearizability and watches': true }),
+        ...(serviceHistory(history).length > 0 && { services: true }),
+        ...((ownWork?.attempts.length ?? 0) > 0 && { transactions: true }),
+        ...(backups !== undefined && { backups: true }),
+      };
+    },
+    operations: () => ({
+      asked: (clients?.history.length ?? 0) + (ownWork?.attempts.length ?? 0),
+      answered:
+        (clients?.history.filter(({ answeredAt }) => answeredAt !== undefined).length ?? 0) +
+        (ownWork?.attempts.filter(({ ending }) => ending !== 'unknown').length ?? 0),
+    }),
+    finalHash: () => hashValue(pages.wholeNodes(nodes()).map(({ state }) => hashFinal(state))),
+  };
+  return hooks;
+}
