@@ -567,14 +567,16 @@ export {
   /** @deprecated */ expiriesIn as lapsesIn,
 } from './partition/expired.js';
 export {
-  /** @deprecated */ type KeyEntry,
-  /** @deprecated */ type KeyVersion,
   /** @deprecated */ MAX_HISTORY,
   /** @deprecated */ MAX_UNPAGED_HISTORY,
   /** @deprecated */ MAX_HISTORY_BYTES,
   /** @deprecated */ MAX_VERSIONS_BYTES,
   /** @deprecated */ NEVER_WRITTEN,
 } from './partition/key-entry.js';
+export {
+  /** @deprecated */ type KeyEntry,
+  /** @deprecated */ type KeyVersion,
+} from './operations/entries.js';
 export type { /** @deprecated */ LockEntry } from './partition/lock-entry.js';
 export {
   /** @deprecated */ forEachOfPage,
@@ -598,8 +600,8 @@ export {
   /** @deprecated */ type Retention,
   /** @deprecated */ type Holds,
   /** @deprecated */ type HoldEntry,
-  /** @deprecated */ type Floor,
 } from './partition/mvcc/retention.js';
+export { /** @deprecated */ type Floor } from './operations/entries.js';
 export {
   /** @deprecated */ type PartitionState,
   /** @deprecated */ EMPTY_PARTITION,
@@ -665,8 +667,6 @@ export {
   /** @deprecated */ type mayShowAt,
 } from './partition/transactions/write-intents.js';
 export {
-  /** @deprecated */ type ValueReference,
-  /** @deprecated */ type KeptValue,
   /** @deprecated */ isReference,
   /** @deprecated */ keptValue,
   /** @deprecated */ type ValueOf,
@@ -677,6 +677,10 @@ export {
   /** @deprecated */ keptEquals,
   /** @deprecated */ valuesEqual,
 } from './partition/value-reference.js';
+export {
+  /** @deprecated */ type ValueReference,
+  /** @deprecated */ type KeptValue,
+} from './operations/entries.js';
 export {
   /** @deprecated */ leadersInOrder,
   /** @deprecated */ bestLeader,

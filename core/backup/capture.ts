@@ -5,11 +5,15 @@
 
 import { compareTimestamps, ZERO_TIMESTAMP, type Timestamp } from '../clock/hybrid-clock.js';
 import { groupId, revision, type GroupId } from '../machine/units.js';
-import { CLUSTER_VERSIONS, versionInUse } from '../versions/cluster-version.js';
-import { NEVER_WRITTEN, type KeyEntry, type KeyVersion } from '../partition/key-entry.js';
+import type { KeyEntry, KeyVersion } from '../operations/entries.js';
+import { hasRemovedAfter } from '../partition/dead/removed.js';
+import { NEVER_WRITTEN } from '../partition/key-entry.js';
+import type { LockEntry } from '../partition/lock-entry.js';
 import { revisionBefore, wasLive } from '../partition/mvcc/key-history.js';
 import { isReference } from '../partition/value-reference.js';
+import { CLUSTER_VERSIONS, versionInUse } from '../versions/cluster-version.js';
 import type { KeyChange } from '../watches/change.js';
+import { STORED_LOCKS, STORED_SEQUENCES } from '../wire/records/leaf-pages.js';
 import { endOfMillisecond, type Images } from './cut.js';
 import { forEachHashedKey } from './hashed-keys.js';
 import { bytesOf, entryOf, forEachArchived, nextEntry, openCursor, openImage, type Image } from './image.js';
@@ -18,9 +22,6 @@ import { withChecksum, type Manifest, type ManifestBody } from './manifest.js';
 import { endPart, PART_BYTES, startParts, writeRecord, type PartWriter } from './parts.js';
 import { sequenceAt } from './sequence-at.js';
 import { PAUSE, type Task } from './task.js';
-import { hasRemovedAfter } from '../partition/dead/removed.js';
-import type { LockEntry } from '../partition/lock-entry.js';
-import { STORED_LOCKS, STORED_SEQUENCES } from '../wire/records/leaf-pages.js';
 
 export interface BackupPlan extends Pick<
   ManifestBody,

@@ -18,26 +18,27 @@
 
 import { compareTimestamps, type Timestamp } from '../clock/hybrid-clock.js';
 import { radixGet } from '../collections/radix-array.js';
+import { partitionOfKey } from '../keys/partition-of-key.js';
 import { present } from '../machine/assert.js';
 import type { Clocks, Step } from '../machine/machine.js';
 import { groupId, nodeId, wallMs, type GroupId } from '../machine/units.js';
-import { META_GROUP } from '../placement/roster.js';
 import type { NodeState } from '../node/state.js';
 import { timeOfTurn } from '../node/turn.js';
 import { KeyValueCode, type ClientAnswer, type ClientCall } from '../operations/command.js';
+import type { Removed } from '../operations/entries.js';
 import { TransactionCode, type TransactionId } from '../operations/transaction-command.js';
+import { hasRemovedAfter, mergeRemoved } from '../partition/dead/removed.js';
 import type { PartitionState } from '../partition/partition.js';
-import { hasFeature } from '../versions/cluster-version.js';
 import { forEachUnfinished } from '../partition/transactions/transaction-records.js';
 import { BACKUP_LEARNER_KEY_PREFIX } from '../placement/backup-learners.js';
-import { partitionOfKey } from '../keys/partition-of-key.js';
+import { META_GROUP } from '../placement/roster.js';
+import { hasFeature } from '../versions/cluster-version.js';
 import type { ChangeNotice, KeyChange } from '../watches/change.js';
 import { watermarkOf } from '../watches/cursor.js';
 import { rangeOfKey, type Layout } from './layout.js';
 import { BackupError } from './outcome.js';
 import { agreesWithMap, hasSameRanges, ownersIn, type Owners } from './owners.js';
 import type { ImageName } from './task.js';
-import { hasRemovedAfter, mergeRemoved, type Removed } from '../partition/dead/removed.js';
 
 export interface CutOptions {
   /** The size of the hash pool. */

@@ -7,9 +7,9 @@ import { mixBytes } from '../data/digest.js';
 import type { StorageChange } from '../machine/machine.js';
 import { NO_NODE, term, type GroupId, type NodeId } from '../machine/units.js';
 import type { Stored } from '../messages/disk.js';
+import type { ValueReference } from '../operations/entries.js';
 import { withoutCache } from '../partition/paging/paged-maps.js';
 import type { PartitionState } from '../partition/partition.js';
-import type { ValueReference } from '../partition/value-reference.js';
 import { simpleConfiguration } from '../raft/configuration.js';
 import { encodeChunk, FIRST_CHUNK } from '../wire/records/snapshot-chunk.js';
 

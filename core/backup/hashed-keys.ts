@@ -3,9 +3,9 @@
  * out: those of a move that is under way, and those that wait for their removal.
  */
 
-import type { GroupId } from '../machine/units.js';
-import type { KeyEntry } from '../partition/key-entry.js';
 import { keySpaceOf } from '../keys/partition-of-key.js';
+import type { GroupId } from '../machine/units.js';
+import type { KeyEntry } from '../operations/entries.js';
 import { STORED_KEYS } from '../wire/records/leaf-pages.js';
 import { nextEntry, openCursor, type Cursor, type Image } from './image.js';
 import { rangeOfKey, type Layout, type PlacedRange } from './layout.js';

@@ -3,17 +3,24 @@
 import { valueKey } from '../actors/background-writer/value-records.js';
 import type { GroupValues } from '../actors/background-writer/values.js';
 import { radixGet } from '../collections/radix-array.js';
-import { countBelow, forEachLeaf, isPage, leafFor, smallestKey } from '../collections/tree-node.js';
-import type { Leaf, Page } from '../collections/tree-node.js';
+import {
+  countBelow,
+  forEachLeaf,
+  isPage,
+  leafFor,
+  smallestKey,
+  type Leaf,
+  type Page,
+} from '../collections/tree-node.js';
+import type { Decoded } from '../data/decoded.js';
 import type { GroupId } from '../machine/units.js';
 import type { NodeState } from '../node/state.js';
-import type { KeyEntry, KeyVersion } from '../partition/key-entry.js';
+import type { KeyEntry, KeyVersion, ValueReference } from '../operations/entries.js';
 import { pageName, type HistoryPage } from '../partition/mvcc/archived-revisions.js';
 import type { PartitionState } from '../partition/partition.js';
-import { isValueOf, type ValueReference } from '../partition/value-reference.js';
-import type { Decoded } from '../data/decoded.js';
+import { isValueOf } from '../partition/value-reference.js';
 import { decodeVersions } from '../wire/records/archived-revisions.js';
-import { decodeLeaf, STORED_KEYS, STORED_HISTORY, type StoredMap } from '../wire/records/leaf-pages.js';
+import { decodeLeaf, STORED_HISTORY, STORED_KEYS, type StoredMap } from '../wire/records/leaf-pages.js';
 import { partitionOf } from './cut.js';
 import { BackupError } from './outcome.js';
 import type { ImageName, Task } from './task.js';

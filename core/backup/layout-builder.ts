@@ -2,14 +2,14 @@
 
 import type { Timestamp } from '../clock/hybrid-clock.js';
 import type { GroupId, NodeId } from '../machine/units.js';
-import { META_GROUP } from '../placement/roster.js';
+import type { Removed } from '../operations/entries.js';
 import { EMPTY_PARTITION } from '../partition/partition.js';
+import { META_GROUP } from '../placement/roster.js';
 import { foundingOwnership, withFoundingMap } from './founding-ranges.js';
 import { snapshotChanges } from './founding.js';
 import { rangeOfKey, rangesByPartition, spacesByHome, type Layout, type PlacedRange } from './layout.js';
 import { endPartition, startPartition, type PartitionBuilder, type Unwritten } from './partition-builder.js';
 import type { Task } from './task.js';
-import type { Removed } from '../partition/dead/removed.js';
 
 export interface LayoutBuilder {
   readonly layout: Layout;

@@ -5,15 +5,15 @@
 
 import { putValue } from '../actors/background-writer/value-records.js';
 import { ZERO_TIMESTAMP, type Timestamp } from '../clock/hybrid-clock.js';
-import { mixNumber } from '../data/digest.js';
 import { emptyOrderedMap, type OrderedMap } from '../collections/ordered-map.js';
 import { appendLeaf } from '../collections/paged-map.js';
 import { MAX_KEYS, type Leaf, type Page } from '../collections/tree-node.js';
+import { mixNumber } from '../data/digest.js';
 import type { StorageChange } from '../machine/machine.js';
 import { logIndex, type GroupId, type LogIndex, type NodeId, type Revision } from '../machine/units.js';
 import type { Stored } from '../messages/disk.js';
+import type { KeyEntry, KeyVersion, Removed } from '../operations/entries.js';
 import { MAX_EXPIRES_MS } from '../operations/key-value-command.js';
-import type { KeyEntry, KeyVersion } from '../partition/key-entry.js';
 import { pageOf } from '../partition/keys.js';
 import type { LockEntry } from '../partition/lock-entry.js';
 import { pageName, type HistoryPage } from '../partition/mvcc/archived-revisions.js';
@@ -25,15 +25,14 @@ import { isReference, keptValue } from '../partition/value-reference.js';
 import { encodeVersions } from '../wire/records/archived-revisions.js';
 import {
   encodeLeaf,
+  STORED_HISTORY,
   STORED_KEYS,
   STORED_LOCKS,
-  STORED_HISTORY,
   STORED_SEQUENCES,
   type StoredMap,
 } from '../wire/records/leaf-pages.js';
 import { snapshotChanges } from './founding.js';
 import type { Task } from './task.js';
-import type { Removed } from '../partition/dead/removed.js';
 
 /** The same on every machine: replicas that are restored one by one must be equal. */
 const SEPARATION = { separateFrom: 512, hotRevisions: 1, encodeVersions };

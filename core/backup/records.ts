@@ -7,8 +7,7 @@
 
 import type { Decoded } from '../data/decoded.js';
 import type { Revision } from '../machine/units.js';
-import type { Removed } from '../partition/dead/removed.js';
-import type { KeyVersion } from '../partition/key-entry.js';
+import type { KeyVersion, Removed } from '../operations/entries.js';
 import type { SequenceEntry } from '../partition/sequence-entry.js';
 import { isReference } from '../partition/value-reference.js';
 import { decoded, encoded, malformed, positive } from '../wire/fields.js';

@@ -7,15 +7,17 @@
 
 import { compareTimestamps, type Timestamp } from '../clock/hybrid-clock.js';
 import { groupId, type NodeId, type Revision } from '../machine/units.js';
+import type { KeyVersion, Removed } from '../operations/entries.js';
+import { mergeRemoved, NOTHING_REMOVED } from '../partition/dead/removed.js';
 import { withExpiryAt } from '../partition/earlier-expiries.js';
-import { NEVER_WRITTEN, type KeyVersion } from '../partition/key-entry.js';
+import { NEVER_WRITTEN } from '../partition/key-entry.js';
 import { isLive, revisionBefore } from '../partition/mvcc/key-history.js';
 import type { SequenceEntry } from '../partition/sequence-entry.js';
 import { withoutLaterExpiry } from './capture.js';
 import { leafOf, type Chain } from './catalog.js';
 import { endOfMillisecond } from './cut.js';
-import { newLayout } from './layout.js';
 import { builderOf, endHashed, startHashed, startLayout, writeMap } from './layout-builder.js';
+import { newLayout } from './layout.js';
 import { furthest, type LaterSequences } from './newest-sequences.js';
 import { BackupError } from './outcome.js';
 import { addLock, addSequence, addVersion, endKey, type PartitionBuilder } from './partition-builder.js';
@@ -23,7 +25,6 @@ import { placeOf, readRecord, startReading, type PartReader } from './parts.js';
 import type { KeyRecord } from './records.js';
 import { sequenceAt } from './sequence-at.js';
 import type { Task } from './task.js';
-import { mergeRemoved, NOTHING_REMOVED, type Removed } from '../partition/dead/removed.js';
 
 export interface RestorePlan {
   readonly chain: Chain;

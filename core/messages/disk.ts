@@ -1,12 +1,12 @@
 /** What a node writes to its disk. `journal.ts` says which storage key holds which record. */
 
+import type { Page } from '../collections/tree-node.js';
 import type { LogIndex, NodeId, Term } from '../machine/units.js';
+import type { ValueReference } from '../operations/entries.js';
 import type { Configuration } from '../raft/configuration.js';
 import type { Entry } from '../raft/messages.js';
 import type { StoredClusterVersion } from '../versions/cluster-version.js';
 import type { StoredIdentity } from './identity.js';
-import type { Page } from '../collections/tree-node.js';
-import type { ValueReference } from '../partition/value-reference.js';
 
 /** The values under a node's storage keys; `journal.ts` says which key holds which. */
 export type Stored =

@@ -5,12 +5,10 @@
  */
 
 import type { Timestamp } from '../clock/hybrid-clock.js';
-import type { GroupId, LogIndex } from '../machine/units.js';
-import type { KeyEntry, KeyVersion } from '../partition/key-entry.js';
-import type { Floor } from '../partition/mvcc/retention.js';
 import type { KeySpan } from '../keys/key-span.js';
+import type { GroupId, LogIndex } from '../machine/units.js';
+import type { Floor, KeyEntry, KeyVersion, Removed } from './entries.js';
 import { RESERVED_KEY_PREFIX, type KeyValueOutcome, type Value } from './key-value-command.js';
-import type { Removed } from '../partition/dead/removed.js';
 
 export const MAP_PREFIX = `${RESERVED_KEY_PREFIX}map/`;
 /** Its revision is the version of the map. */

@@ -1,7 +1,8 @@
 /** The conditions of a set (key/value specification, section 4). They apply to a single set and within a transaction. */
 
+import type { KeptValue } from '../operations/entries.js';
 import { SetFlag, type SetOperation } from '../operations/key-value-command.js';
-import { keptEquals, type KeptValue } from './value-reference.js';
+import { keptEquals } from './value-reference.js';
 
 /** The state of a key before a set. */
 export interface Found {

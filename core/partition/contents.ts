@@ -4,16 +4,15 @@ import { compareTimestamps, nextTimestamp, type Timestamp } from '../clock/hybri
 import type { OrderedMap } from '../collections/ordered-map.js';
 import { wallMs } from '../machine/units.js';
 import type { Outcome } from '../operations/command.js';
-import type { KeyEntry } from './key-entry.js';
+import type { KeyEntry, Removed } from '../operations/entries.js';
 import type { LeaseClock } from './lease-clock.js';
 import type { LockEntry } from './lock-entry.js';
-import type { EncodeVersions, ArchivedHistory, HistoryChange } from './mvcc/archived-revisions.js';
-import type { Transactions } from './transactions/write-intents.js';
+import type { ArchivedHistory, EncodeVersions, HistoryChange } from './mvcc/archived-revisions.js';
 import type { Retention } from './mvcc/retention.js';
-import type { SequenceEntry } from './sequence-entry.js';
-import type { RetryCodec } from './retry-blocks.js';
 import type { Ownership } from './ranges/ownership.js';
-import type { Removed } from './dead/removed.js';
+import type { RetryCodec } from './retry-blocks.js';
+import type { SequenceEntry } from './sequence-entry.js';
+import type { Transactions } from './transactions/write-intents.js';
 
 export interface Contents {
   readonly keys: OrderedMap<KeyEntry>;

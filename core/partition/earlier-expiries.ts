@@ -1,7 +1,7 @@
 /** An extension makes no new version. So a version remembers the expiries that were replaced, and a restore to a time can take them back. */
 
 import { wallMs } from '../machine/units.js';
-import type { EarlierExpiry, KeyEntry, KeyVersion } from './key-entry.js';
+import type { EarlierExpiry, KeyEntry, KeyVersion } from '../operations/entries.js';
 
 /** The first expiry of a version, and the newest others. */
 export const MAX_EARLIER_EXPIRIES = 4;

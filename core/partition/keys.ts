@@ -10,29 +10,40 @@ import { mapGet, mapSet } from '../collections/ordered-map.js';
 import { assert } from '../machine/assert.js';
 import { logIndex, revision, type LogIndex } from '../machine/units.js';
 import type { Command, Expiry } from '../operations/command.js';
+import { isEntityKey } from '../operations/entity-command.js';
+import type { KeyEntry, KeyVersion } from '../operations/entries.js';
 import {
   KeyValueCode,
   SetFlag,
   type DeleteOperation,
   type ExtendOperation,
+  type KeyRead,
   type KeyValueOutcome,
   type KeyValueWrite,
-  type SetOperation,
   type ScanOperation,
-  type KeyRead,
+  type SetOperation,
 } from '../operations/key-value-command.js';
-import { isEntityKey } from '../operations/entity-command.js';
+import { refusal } from '../operations/operation.js';
 import { conditionsHold, type Found } from './conditions.js';
 import {
   endOfLease,
   nextStamp,
+  withRetention,
   type Answer,
   type Change,
   type Contents,
   type Separated,
 } from './contents.js';
+import { firstRevisionOf, hasRemovedAfter } from './dead/removed.js';
 import { beforeExtension } from './earlier-expiries.js';
-import { NEVER_WRITTEN, type KeyEntry, type KeyVersion } from './key-entry.js';
+import { NEVER_WRITTEN } from './key-entry.js';
+import {
+  newPage,
+  withPage,
+  type ArchivedHistory,
+  type AtHand,
+  type WrittenPage,
+} from './mvcc/archived-revisions.js';
 import {
   historyAfter,
   historyWithout,
@@ -45,20 +56,10 @@ import {
   wasLive,
   type Kept,
 } from './mvcc/key-history.js';
-import { refusal } from '../operations/operation.js';
-import {
-  newPage,
-  withPage,
-  type AtHand,
-  type ArchivedHistory,
-  type WrittenPage,
-} from './mvcc/archived-revisions.js';
-import { intentOn } from './transactions/write-intents.js';
-import { withRetention } from './contents.js';
-import { readPage } from './scan.js';
-import { keptValue, shownValue } from './value-reference.js';
 import { mayChange } from './ranges/ownership.js';
-import { firstRevisionOf, hasRemovedAfter } from './dead/removed.js';
+import { readPage } from './scan.js';
+import { intentOn } from './transactions/write-intents.js';
+import { keptValue, shownValue } from './value-reference.js';
 
 export function writeKey(
   contents: Contents,

@@ -6,23 +6,23 @@
  */
 
 import type { Timestamp } from '../clock/hybrid-clock.js';
+import { bucketNamed, keySpaceOf } from '../keys/partition-of-key.js';
+import type { KeyEntry, KeyVersion } from '../operations/entries.js';
 import {
   KeyValueCode,
   RESERVED_KEY_PREFIX,
   type PageItem,
   type ScanOperation,
 } from '../operations/key-value-command.js';
-import type { Answer, Contents } from './contents.js';
-import type { KeyEntry, KeyVersion } from './key-entry.js';
-import { isLive, versionAt, wasLive, type Found, type KnownKey } from './mvcc/key-history.js';
-import { forEachWithin } from './key-range.js';
 import { refusalOf } from '../operations/operation.js';
-import type { AtHand, VersionsOf } from './mvcc/archived-revisions.js';
-import { shownValue, sizeOf } from './value-reference.js';
-import { bucketNamed, keySpaceOf } from '../keys/partition-of-key.js';
-import { ownsKey } from './ranges/ownership.js';
+import type { Answer, Contents } from './contents.js';
 import { hasRemovedAfter } from './dead/removed.js';
 import { forEachNotDead } from './dead/walk.js';
+import { forEachWithin } from './key-range.js';
+import type { AtHand, VersionsOf } from './mvcc/archived-revisions.js';
+import { isLive, versionAt, wasLive, type Found, type KnownKey } from './mvcc/key-history.js';
+import { ownsKey } from './ranges/ownership.js';
+import { shownValue, sizeOf } from './value-reference.js';
 
 /** The highest number of keys on a page, whatever limit was requested. */
 export const MAX_PAGE_ITEMS = 4_096;

@@ -2,9 +2,9 @@
 
 import { censusOf } from '../collections/census.js';
 import { isBranch, isPage, type TreeNode } from '../collections/tree-node.js';
+import type { KeyEntry } from '../operations/entries.js';
 import type { Contents } from './contents.js';
 import { KEY_MORTALITY } from './dead/mortality.js';
-import type { KeyEntry } from './key-entry.js';
 import { isLive } from './mvcc/key-history.js';
 import { sizeOf } from './value-reference.js';
 

@@ -9,22 +9,8 @@
 import { sha256 } from '../collections/sha256.js';
 import { ImpossibleState } from '../machine/assert.js';
 import type { LogIndex } from '../machine/units.js';
+import type { KeptValue, ValueReference } from '../operations/entries.js';
 import type { Value } from '../operations/key-value-command.js';
-
-export interface ValueReference {
-  /**
-   * The entry that wrote the value; identifies it, because an entry writes at most one value. Pages of archived
-   * revisions have other numbers (`partition/mvcc/archived-revisions.ts`).
-   */
-  readonly index: LogIndex;
-  /** The length of the value. */
-  readonly bytes: number;
-  /** SHA-256 of the bytes, as 64 hexadecimal digits. */
-  readonly digest: string;
-}
-
-/** A value as the state has it. */
-export type KeptValue = Value | ValueReference;
 
 export function isReference(value: KeptValue): value is ValueReference {
   return value !== null && !(value instanceof Uint8Array);

@@ -14,19 +14,19 @@ import {
   mapGet,
   type OrderedMap,
 } from '../collections/ordered-map.js';
+import type { KeySpan } from '../keys/key-span.js';
 import { assert } from '../machine/assert.js';
 import { groupId, type GroupId } from '../machine/units.js';
+import type { KeyEntry } from '../operations/entries.js';
 import {
   MAP_HEAD_KEY,
   MAP_PREFIX,
   type ChangeMapOperation,
   type MapWrite,
 } from '../operations/range-command.js';
-import type { KeyEntry } from '../partition/key-entry.js';
 import { decoded, encoded } from '../wire/fields.js';
-import { MAP_HEAD, PARTITION_RECORD, RANGE_DESCRIPTOR } from '../wire/records/map-records.js';
 import type { Codec } from '../wire/schema/field.js';
-import type { KeySpan } from '../keys/key-span.js';
+import { MAP_HEAD, PARTITION_RECORD, RANGE_DESCRIPTOR } from './map-codecs.js';
 import type { MapHead, PartitionRecord, RangeDescriptor } from './map-records.js';
 
 export interface PartitionMap {

@@ -7,21 +7,21 @@ import { FOUNDING_MOVE, foundingOwnership } from '../backup/founding-ranges.js';
 import { rangesByPartition, type Layout, type PlacedRange } from '../backup/layout.js';
 import type { Timestamp } from '../clock/hybrid-clock.js';
 import { emptyOrderedMap, mapSet } from '../collections/ordered-map.js';
+import type { KeySpan } from '../keys/key-span.js';
+import { partitionOfKeySpace } from '../keys/partition-of-key.js';
 import { groupId, logIndex, type GroupId } from '../machine/units.js';
 import type { Outcome } from '../operations/command.js';
+import type { KeyEntry } from '../operations/entries.js';
 import { FIRST_CURSOR, type Cursor } from '../operations/range-command.js';
-import type { KeyEntry } from '../partition/key-entry.js';
+import { mergeRemoved, withRemoved } from '../partition/dead/removed.js';
 import { forEachPageOf, pageName, type HistoryPage } from '../partition/mvcc/archived-revisions.js';
 import { EMPTY_PARTITION, type PartitionState } from '../partition/partition.js';
 import type { Ownership } from '../partition/ranges/ownership.js';
 import { walkSpan } from '../partition/ranges/span-keys.js';
-import type { KeySpan } from '../keys/key-span.js';
 import { headOf, type PartitionMap } from '../placement/partition-map.js';
-import { partitionOfKeySpace } from '../keys/partition-of-key.js';
 import { laterOf } from '../watches/cursor.js';
 import { piecesOfSpaces, type Claim, type Piece } from './range-claims.js';
 import { applyOwn, withPages, type Reading, type Replayed } from './replay.js';
-import { mergeRemoved, withRemoved } from '../partition/dead/removed.js';
 
 /** Keys whose last owner has not survived, or has lost their arrival. */
 export interface DamagedRange extends KeySpan {

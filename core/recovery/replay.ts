@@ -1,13 +1,12 @@
 /** Applying a surviving log to its snapshot, as a node would, and noting what the partition knows of each transaction. */
 
 import { valueKey } from '../actors/background-writer/value-records.js';
-import type { FullTuning } from '../settings/tuning.js';
 import type { Timestamp } from '../clock/hybrid-clock.js';
 import { mapForEach } from '../collections/ordered-map.js';
 import { PageFault, type Page } from '../collections/tree-node.js';
+import type { KeySpan } from '../keys/key-span.js';
 import { logIndex, type GroupId, type LogIndex } from '../machine/units.js';
 import type { Stored } from '../messages/disk.js';
-import { META_GROUP } from '../placement/roster.js';
 import {
   OWN_REQUEST_ID_PREFIX,
   type Command,
@@ -15,6 +14,7 @@ import {
   type Outcome,
   type RequestId,
 } from '../operations/command.js';
+import type { ValueReference } from '../operations/entries.js';
 import type { Decision, TransactionId } from '../operations/transaction-command.js';
 import { NOTHING_SEPARATED, type Separated } from '../partition/contents.js';
 import { missingForCommand } from '../partition/paging/footprint.js';
@@ -27,9 +27,10 @@ import {
   type PreparedTransaction,
   type TransactionRecord,
 } from '../partition/transactions/write-intents.js';
-import { isValueOf, type ValueReference } from '../partition/value-reference.js';
-import type { KeySpan } from '../keys/key-span.js';
+import { isValueOf } from '../partition/value-reference.js';
+import { META_GROUP } from '../placement/roster.js';
 import { entryAt } from '../raft/log.js';
+import type { FullTuning } from '../settings/tuning.js';
 import { decodeCommand } from '../wire/operations/command.js';
 import { encodeVersions } from '../wire/records/archived-revisions.js';
 import { withPageLoaded } from '../wire/records/leaf-pages.js';

@@ -351,7 +351,7 @@ export function readList(reader: Reader, what: string): readonly number[] {
   });
 }
 
-/** Reads a digest (`collections/digest.ts`): a signed number of 32 bits. */
+/** Reads a digest (`data/digest.ts`): a signed number of 32 bits. */
 export function readDigest(reader: Reader, what: string): number {
   const digest = readSigned(reader, what);
   if ((digest | 0) !== digest) malformed(reader, `${what} is ${digest}, not a signed 32-bit number`);

@@ -6,23 +6,23 @@
 
 import { randomFillSync } from 'node:crypto';
 
-import { isDoneOnce, isMustRetry } from './request.js';
+import { urlAt } from './base-url.js';
+import { createHttpAdminPort } from './http-admin-port.js';
+import { createHttpWatchPort } from './http-watch-port.js';
 import { exchange, openConnections, type ConnectionOptions, type Exchange } from './http.js';
 import type {
   AnswerTo,
-  ClientRequest,
   Attempt,
   AttemptLimits,
   BeginRequest,
   ClientPort,
+  ClientRequest,
   Prepared,
 } from './port.js';
+import { isDoneOnce, isMustRetry } from './request.js';
 import { parseObject, type Fields } from './rest-fields.js';
-import { routeOf } from './rest.js';
+import { routeOf } from './rest-route.js';
 import { createRoutes } from './routes.js';
-import { createHttpAdminPort } from './http-admin-port.js';
-import { createHttpWatchPort } from './http-watch-port.js';
-import { urlAt } from './base-url.js';
 
 export interface HttpPortOptions {
   /** Base URLs. */

@@ -29,7 +29,7 @@ import {
   timestampJson,
   type Fields,
 } from './rest-fields.js';
-import { anyRoute, spaceBody, type AnyRoute } from './rest.js';
+import { operationRoute, spaceBody, type AnyRoute } from './rest.js';
 
 export function sessionRoute(ask: SessionRequest): AnyRoute {
   switch (ask.type) {
@@ -56,7 +56,7 @@ export function sessionRoute(ask: SessionRequest): AnyRoute {
 }
 
 function inSessionRoute(handle: TransactionHandle, ask: AskInSession): AnyRoute {
-  const { path, body = {}, read } = anyRoute(ask);
+  const { path, body = {}, read } = operationRoute(ask);
   const session = handleBody(handle);
   return {
     path,

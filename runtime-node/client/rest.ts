@@ -1,23 +1,10 @@
 /** Which route answers which request, what it is sent, and what its answer means (REST specification, sections 5, 6 and 9). */
 
-import type { ReadMode } from '../../core/operations/command.js';
 import type { Timestamp } from '../../core/clock/hybrid-clock.js';
-import type { AnswerTo, ClientRequest, BatchRequest, RangeReadRequest, RowsRequest } from './port.js';
-import { base64, timestampJson, type Fields } from './rest-fields.js';
+import type { ReadMode } from '../../core/operations/command.js';
+import type { BatchRequest, ClientRequest, RangeReadRequest, RowsRequest, SessionRequest } from './port.js';
 import { batchReader, readHold, readKeyValue, readLock, readPage, readSequence } from './rest-answers.js';
-import { sessionRoute } from './rest-session.js';
-
-export interface Route<A extends ClientRequest> {
-  readonly path: string;
-  /** Undefined for what is only looked at, with a GET. */
-  readonly body: Fields | undefined;
-  readonly read: (fields: Fields) => AnswerTo<A>;
-}
-
-export function routeOf<A extends ClientRequest>(ask: A): Route<A> {
-  // Each branch reads the answer of its own kind; the compiler cannot follow that through the parameter.
-  return anyRoute(ask) as unknown as Route<A>;
-}
+import { base64, timestampJson, type Fields } from './rest-fields.js';
 
 export interface AnyRoute {
   readonly path: string;
@@ -25,16 +12,8 @@ export interface AnyRoute {
   readonly read: (fields: Fields) => unknown;
 }
 
-export function anyRoute(ask: ClientRequest): AnyRoute {
+export function operationRoute(ask: Exclude<ClientRequest, SessionRequest>): AnyRoute {
   switch (ask.type) {
-    case 'Begin':
-    case 'InSession':
-    case 'LockInTransaction':
-    case 'UnlockInTransaction':
-    case 'Commit':
-    case 'Rollback':
-    case 'RunScript':
-      return sessionRoute(ask);
     case 'Set':
       return { path: '/v1/kv/try-set', body: setBody(ask), read: readKeyValue };
     case 'AskEntity':

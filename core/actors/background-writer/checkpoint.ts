@@ -8,8 +8,8 @@
  * leaf that is on the disk already it has only the reference too (`consensus/eviction.ts`).
  */
 
-import { mixBytes } from '../../data/digest.js';
 import { EMPTY_LIST, listWith } from '../../collections/list.js';
+import { mixBytes } from '../../data/digest.js';
 import { buggify } from '../../machine/bend.js';
 import {
   monotonicMs,
@@ -18,8 +18,11 @@ import {
   type LogIndex,
   type MonotonicMs,
 } from '../../machine/units.js';
-import type { ValueReference } from '../../partition/value-reference.js';
+import type { ValueReference } from '../../operations/entries.js';
+import { CHECKPOINT_NOW } from '../../partition/dead/erase.js';
+import { withoutCache } from '../../partition/paging/paged-maps.js';
 import { encodeChunk, FIRST_CHUNK } from '../../wire/records/snapshot-chunk.js';
+import { isWorthCheckpoint, RECORD_BYTES, shareOfRecords } from '../garbage.js';
 import { store } from '../outbox.js';
 import { send, type Turn } from '../turn.js';
 import { groupView } from '../views.js';
@@ -34,9 +37,6 @@ import {
 } from './state.js';
 import { countFromHere, isUnwritten, writeValue } from './value-writer.js';
 import { knownValues } from './values.js';
-import { withoutCache } from '../../partition/paging/paged-maps.js';
-import { CHECKPOINT_NOW } from '../../partition/dead/erase.js';
-import { isWorthCheckpoint, RECORD_BYTES, shareOfRecords } from '../garbage.js';
 
 /** Takes a checkpoint once enough was applied since the last one, or continues with the one that is being taken. */
 export function checkpointIfDue(

@@ -10,11 +10,14 @@
  * number of snapshots at a time; one that has lost its sender gives way to a new one.
  */
 
-import { mixBytes } from '../../data/digest.js';
 import { EMPTY_LIST, listWith } from '../../collections/list.js';
+import { mixBytes } from '../../data/digest.js';
 import type { GroupId, NodeId, WriteNumber } from '../../machine/units.js';
 import type { CarriedValue, SnapshotAnswer, SnapshotChunk } from '../../messages/node-message.js';
-import { isValueOf, type ValueReference } from '../../partition/value-reference.js';
+import type { ValueReference } from '../../operations/entries.js';
+import { isLeafPage } from '../../partition/paging/paged-maps.js';
+import { isValueOf } from '../../partition/value-reference.js';
+import { referencesIn } from '../../wire/records/leaf-pages.js';
 import { decodeChunk, NO_CHUNKS, wholeState } from '../../wire/records/snapshot-chunk.js';
 import { sendAtOnce, sendWhenWritten, store } from '../outbox.js';
 import { send, type GroupView, type Turn } from '../turn.js';
@@ -22,8 +25,6 @@ import { dropChunks, putChunk } from './journal.js';
 import { beginSnapshot, setSnapshotRecords, type BackgroundWriter, type SnapshotReceiving } from './state.js';
 import { dropGenerations, generationOf, putValue } from './value-records.js';
 import { changeValues, knownValues } from './values.js';
-import { isLeafPage } from '../../partition/paging/paged-maps.js';
-import { referencesIn } from '../../wire/records/leaf-pages.js';
 
 /** The leader sends a part of a snapshot that the group lacks, or asks how much has arrived. */
 export function chunkReceived(

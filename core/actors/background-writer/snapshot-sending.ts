@@ -16,17 +16,19 @@
  * way to another one then, because a node sends a bounded number of them at a time.
  */
 
-import { mixBytes } from '../../data/digest.js';
 import { listWith } from '../../collections/list.js';
 import { emptyRadixArray, radixGet, radixSet } from '../../collections/radix-array.js';
+import { mixBytes } from '../../data/digest.js';
 import { present } from '../../machine/assert.js';
 import { monotonicMs, type LogIndex, type NodeId } from '../../machine/units.js';
 import type { CarriedValue, SnapshotAnswer, SnapshotChunk } from '../../messages/node-message.js';
+import type { ValueReference } from '../../operations/entries.js';
+import { isLeafPage } from '../../partition/paging/paged-maps.js';
 import type { PartitionState } from '../../partition/partition.js';
-import type { ValueReference } from '../../partition/value-reference.js';
 import type { Snapshot } from '../../raft/messages.js';
 import { isSilent } from '../../raft/progress.js';
 import type { Progress } from '../../raft/state.js';
+import { referencesIn } from '../../wire/records/leaf-pages.js';
 import { encodeChunk, FIRST_CHUNK, type Chunk, type ChunkPlace } from '../../wire/records/snapshot-chunk.js';
 import { sendAtOnce } from '../outbox.js';
 import { send, type GroupView, type Turn } from '../turn.js';
@@ -34,8 +36,6 @@ import { groupView } from '../views.js';
 import type { BackgroundWriter, ChunkCut, SnapshotSending } from './state.js';
 import { dropWait, gather, loadForSending, waitOf } from './value-reading.js';
 import type { SendingWait } from './values.js';
-import { isLeafPage } from '../../partition/paging/paged-maps.js';
-import { referencesIn } from '../../wire/records/leaf-pages.js';
 
 type Mutable<T> = { -readonly [Field in keyof T]: T[Field] };
 

@@ -7,6 +7,7 @@
  * The number of reads that wait is bounded: beyond it a client is told to try again.
  */
 
+import { added } from '../../collections/list.js';
 import {
   emptyRadixArray,
   radixDelete,
@@ -15,17 +16,19 @@ import {
   radixSet,
   type RadixArray,
 } from '../../collections/radix-array.js';
-import { added } from '../../collections/list.js';
+import type { Page } from '../../collections/tree-node.js';
 import { assert, present } from '../../machine/assert.js';
 import type { GroupId, NodeId } from '../../machine/units.js';
 import type { Stored } from '../../messages/disk.js';
 import type { ReplyAddress } from '../../messages/execution.js';
 import type { ReadOperation } from '../../operations/command.js';
+import type { KeyVersion, ValueReference } from '../../operations/entries.js';
 import type { Answer as PartitionAnswer } from '../../partition/contents.js';
-import type { KeyVersion } from '../../partition/key-entry.js';
+import { isLeafPage } from '../../partition/paging/paged-maps.js';
 import { answerRead, type PartitionState } from '../../partition/partition.js';
-import { isValueOf, type ValueReference } from '../../partition/value-reference.js';
+import { isValueOf } from '../../partition/value-reference.js';
 import { decodeVersions } from '../../wire/records/archived-revisions.js';
+import { RETRY_CODEC } from '../../wire/records/retry-blocks.js';
 import { answer, executed, overloaded, tryAgain } from '../answer.js';
 import { whyFull } from '../mailbox.js';
 import { send, type Turn } from '../turn.js';
@@ -41,9 +44,6 @@ import {
   type SendingWait,
   type ValueWait,
 } from './values.js';
-import type { Page } from '../../collections/tree-node.js';
-import { isLeafPage } from '../../partition/paging/paged-maps.js';
-import { RETRY_CODEC } from '../../wire/records/retry-blocks.js';
 
 /** Values by the entries that wrote them. */
 type Values = RadixArray<Uint8Array>;

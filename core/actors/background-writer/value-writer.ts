@@ -23,17 +23,19 @@ import {
 } from '../../collections/radix-array.js';
 import { assert, present } from '../../machine/assert.js';
 import { logIndex, type GroupId, type LogIndex, type WriteNumber } from '../../machine/units.js';
+import type { NewPage } from '../../messages/disk.js';
 import type { ToBackgroundWriter } from '../../messages/to-background-writer.js';
 import { SetFlag, type Operation } from '../../operations/command.js';
-import { forEachDropped } from '../../partition/mvcc/key-history.js';
-import type { PartitionState } from '../../partition/partition.js';
+import type { ValueReference } from '../../operations/entries.js';
 import {
   FIRST_PAGE,
   forEachOfPage,
   mayReferTo,
   type HistoryChange,
 } from '../../partition/mvcc/archived-revisions.js';
-import { isReference, sizeOf, type ValueReference } from '../../partition/value-reference.js';
+import { forEachDropped } from '../../partition/mvcc/key-history.js';
+import type { PartitionState } from '../../partition/partition.js';
+import { isReference, sizeOf } from '../../partition/value-reference.js';
 import type { Outgoing } from '../../raft/turn.js';
 import { store } from '../outbox.js';
 import type { GroupView, Turn } from '../turn.js';
@@ -49,7 +51,6 @@ import {
   presentValues,
   type HeldValue,
 } from './values.js';
-import type { NewPage } from '../../messages/disk.js';
 
 /** Takes note of the values and the archived revisions that an operation brought in, and of those that it superseded. */
 export function applied(

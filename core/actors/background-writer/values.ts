@@ -8,6 +8,7 @@
 
 import { emptyFifo, type Fifo } from '../../collections/fifo.js';
 import { emptyRadixArray, radixGet, radixSet, type RadixArray } from '../../collections/radix-array.js';
+import type { Page } from '../../collections/tree-node.js';
 import { present } from '../../machine/assert.js';
 import {
   writeNumber,
@@ -18,10 +19,9 @@ import {
 } from '../../machine/units.js';
 import type { ReplyAddress } from '../../messages/execution.js';
 import type { ReadOperation } from '../../operations/command.js';
+import type { ValueReference } from '../../operations/entries.js';
 import { CHECKPOINT_NOW } from '../../partition/dead/erase.js';
 import type { PartitionState } from '../../partition/partition.js';
-import type { ValueReference } from '../../partition/value-reference.js';
-import type { Page } from '../../collections/tree-node.js';
 
 export interface ValueStore {
   /** By group id; the groups that ever had a separated value. */

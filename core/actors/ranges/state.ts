@@ -2,13 +2,12 @@
 
 import type { Timestamp } from '../../clock/hybrid-clock.js';
 import type { OrderedMap } from '../../collections/ordered-map.js';
+import type { KeySpan } from '../../keys/key-span.js';
 import type { GroupId, LogIndex, MonotonicMs, Term } from '../../machine/units.js';
 import type { MeasuredRange, RangeCommand } from '../../messages/range-admin.js';
-import type { Floor } from '../../partition/mvcc/retention.js';
+import type { Floor, Removed } from '../../operations/entries.js';
 import type { Batch, Cursor, ExportPart } from '../../operations/range-command.js';
-import type { KeySpan } from '../../keys/key-span.js';
 import type { RangeDescriptor, RangeMove } from '../../placement/map-records.js';
-import type { Removed } from '../../partition/dead/removed.js';
 
 export interface Ranges {
   wakeAt: MonotonicMs | undefined;

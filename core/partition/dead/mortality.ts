@@ -2,7 +2,8 @@
 
 import type { Timestamp } from '../../clock/hybrid-clock.js';
 import type { Mortality } from '../../collections/census.js';
-import { NEVER_WRITTEN, type KeyEntry, type KeyVersion } from '../key-entry.js';
+import type { KeyEntry, KeyVersion } from '../../operations/entries.js';
+import { NEVER_WRITTEN } from '../key-entry.js';
 import type { LockEntry } from '../lock-entry.js';
 import { isLive, revisionBefore } from '../mvcc/key-history.js';
 

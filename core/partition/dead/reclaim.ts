@@ -10,19 +10,20 @@
 
 import { compareTimestamps } from '../../clock/hybrid-clock.js';
 import { mapDelete, mapGet, mapSet } from '../../collections/ordered-map.js';
+import { isInSpan } from '../../keys/key-span.js';
 import { revision } from '../../machine/units.js';
 import type { Reclaim } from '../../operations/command.js';
 import { isEntityKey } from '../../operations/entity-command.js';
-import { isInSpan } from '../../keys/key-span.js';
+import type { KeyEntry, ValueReference } from '../../operations/entries.js';
 import type { Contents } from '../contents.js';
-import { NEVER_WRITTEN, type KeyEntry } from '../key-entry.js';
+import { NEVER_WRITTEN } from '../key-entry.js';
 import type { LockEntry } from '../lock-entry.js';
 import { bytesOfPage, forEachPageOf, withoutPage, type HistoryPage } from '../mvcc/archived-revisions.js';
 import { forEachReference, revisionBefore } from '../mvcc/key-history.js';
 import { floorOf } from '../mvcc/retention.js';
 import { ownsKey } from '../ranges/ownership.js';
 import { intentOn } from '../transactions/write-intents.js';
-import { sizeOf, type ValueReference } from '../value-reference.js';
+import { sizeOf } from '../value-reference.js';
 import { deathOf, KEY_MORTALITY, LOCK_MORTALITY } from './mortality.js';
 import { NOTHING_REMOVED, withRemoved } from './removed.js';
 

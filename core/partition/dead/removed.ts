@@ -7,18 +7,7 @@
 
 import { compareTimestamps, ZERO_TIMESTAMP, type Timestamp } from '../../clock/hybrid-clock.js';
 import { isEntityKey } from '../../operations/entity-command.js';
-
-export interface Removed {
-  /** The first revision of a key without an entry, and the first fencing token of a lock without one. */
-  readonly firstRevision: number;
-  readonly firstToken: number;
-  /** When the last of the removed keys died; zero for none. */
-  readonly until: Timestamp;
-  /** After a restore or a recovery: no grant has a lower token. */
-  readonly leastToken?: number;
-  /** The next grant sets `leastToken` from its clock (`withLeastToken`). */
-  readonly needsLeastToken?: true;
-}
+import type { Removed } from '../../operations/entries.js';
 
 interface HasRemoved {
   readonly removed?: Removed;

@@ -4,8 +4,8 @@ import { compareTimestamps, type Timestamp } from '../../clock/hybrid-clock.js';
 import { censusOf, forEachWantedLeaf, type Selection } from '../../collections/census.js';
 import type { OrderedMap } from '../../collections/ordered-map.js';
 import { forEachInLeaf, loaded, smallestKey } from '../../collections/tree-node.js';
+import type { KeyEntry } from '../../operations/entries.js';
 import type { Contents } from '../contents.js';
-import type { KeyEntry } from '../key-entry.js';
 import { isBeyond, startOf, type KeyRange } from '../key-range.js';
 import { deathOf, KEY_MORTALITY } from './mortality.js';
 

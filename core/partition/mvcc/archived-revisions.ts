@@ -24,9 +24,9 @@ import {
 import { sha256 } from '../../collections/sha256.js';
 import { ImpossibleState } from '../../machine/assert.js';
 import { logIndex, type LogIndex, type Revision } from '../../machine/units.js';
-import type { KeyVersion } from '../key-entry.js';
-import { isReference, NOTHING_APART, type ValueOf, type ValueReference } from '../value-reference.js';
+import type { KeyVersion, ValueReference } from '../../operations/entries.js';
 import type { RetryCodec } from '../retry-blocks.js';
+import { isReference, NOTHING_APART, type ValueOf } from '../value-reference.js';
 
 export interface ArchivedHistory {
   /** By `pageName`: the pages of a key are adjacent, in the order of its revisions. */

@@ -2,14 +2,11 @@
 
 import { compareTimestamps, type Timestamp } from '../../clock/hybrid-clock.js';
 import type { Revision } from '../../machine/units.js';
+import type { KeyEntry, KeyVersion, ValueReference } from '../../operations/entries.js';
 import type { Contents } from '../contents.js';
-import {
-  MAX_HISTORY,
-  MAX_HISTORY_BYTES,
-  NEVER_WRITTEN,
-  type KeyEntry,
-  type KeyVersion,
-} from '../key-entry.js';
+import { hasRemovedAfter } from '../dead/removed.js';
+import { MAX_HISTORY, MAX_HISTORY_BYTES, NEVER_WRITTEN } from '../key-entry.js';
+import { isReference, sizeOf } from '../value-reference.js';
 import {
   forEachOfPage,
   pageAfter,
@@ -18,8 +15,6 @@ import {
   type VersionsOf,
   type WrittenPage,
 } from './archived-revisions.js';
-import { isReference, sizeOf, type ValueReference } from '../value-reference.js';
-import { hasRemovedAfter } from '../dead/removed.js';
 
 /** Whether the version is visible: neither a tombstone nor expired. */
 export function isLive({ deleted, lapsedAt }: KeyVersion): boolean {

@@ -3,6 +3,7 @@
 import type { Timestamp } from '../../clock/hybrid-clock.js';
 import type { OrderedMap } from '../../collections/ordered-map.js';
 import type { LogIndex } from '../../machine/units.js';
+import type { Floor } from '../../operations/entries.js';
 
 /** The meta partition has the holds of the whole cluster; each partition has the resulting floor. */
 export type Retention = Holds | Floor;
@@ -24,14 +25,6 @@ export interface HoldEntry {
   readonly armedAt: LogIndex;
   /** When the lease ends, by the clock that granted it. For information only: it may last longer. */
   readonly expires: Timestamp;
-}
-
-export interface Floor {
-  readonly type: 'Floor';
-  /** Data at this time and later must stay readable; zero for no floor. */
-  readonly timestamp: Timestamp;
-  /** See `SetFloorOperation`. */
-  readonly position: LogIndex;
 }
 
 /** The floor of a partition: versions that are newer must not be removed, nor those that were current at this time. */

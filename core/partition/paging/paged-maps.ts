@@ -5,7 +5,7 @@
  * (`value-reference.ts`), under a number from `FIRST_LEAF_PAGE` on.
  */
 
-import { withFields } from '../../collections/with-fields.js';
+import { censusOf, countPages, type Mortality } from '../../collections/census.js';
 import { emptyOrderedMap, type OrderedMap } from '../../collections/ordered-map.js';
 import {
   measured,
@@ -16,14 +16,13 @@ import {
   type WeighEntry,
 } from '../../collections/paged-map.js';
 import type { Page } from '../../collections/tree-node.js';
+import { withFields } from '../../collections/with-fields.js';
+import type { KeyEntry, KeyVersion, ValueReference } from '../../operations/entries.js';
 import type { Contents } from '../contents.js';
-import type { KeyEntry, KeyVersion } from '../key-entry.js';
-import { FIRST_LEAF_PAGE, forEachOfPage, type HistoryPage } from '../mvcc/archived-revisions.js';
-import { forEachReference } from '../mvcc/key-history.js';
-import type { ValueReference } from '../value-reference.js';
-import { censusOf, countPages, type Mortality } from '../../collections/census.js';
 import { IMMORTAL, KEY_MORTALITY, LOCK_MORTALITY } from '../dead/mortality.js';
 import type { LockEntry } from '../lock-entry.js';
+import { FIRST_LEAF_PAGE, forEachOfPage, type HistoryPage } from '../mvcc/archived-revisions.js';
+import { forEachReference } from '../mvcc/key-history.js';
 import type { SequenceEntry } from '../sequence-entry.js';
 
 export interface PagedMap<V> {

@@ -5,6 +5,7 @@
  */
 
 import { mapForEach, mapGet } from '../../collections/ordered-map.js';
+import type { KeyEntry, KeyVersion } from '../../operations/entries.js';
 import {
   BATCH_BYTES,
   RangeCode,
@@ -14,7 +15,6 @@ import {
   type MovedPage,
 } from '../../operations/range-command.js';
 import type { Answer, Contents } from '../contents.js';
-import type { KeyEntry, KeyVersion } from '../key-entry.js';
 import { leftOf } from '../lease-clock.js';
 import { pageName, type AtHand, type HistoryPage } from '../mvcc/archived-revisions.js';
 import type { RetryTable } from '../retry-table.js';

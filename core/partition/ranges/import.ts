@@ -3,9 +3,10 @@
 import { mapGet, mapSet } from '../../collections/ordered-map.js';
 import { present } from '../../machine/assert.js';
 import type { LogIndex } from '../../machine/units.js';
+import type { KeyEntry } from '../../operations/entries.js';
 import { RangeCode, type ImportRange } from '../../operations/range-command.js';
 import type { Change, Contents } from '../contents.js';
-import { NEVER_WRITTEN, type KeyEntry } from '../key-entry.js';
+import { NEVER_WRITTEN } from '../key-entry.js';
 import { newPage, pageName, withPage, type WrittenPage } from '../mvcc/archived-revisions.js';
 import type { Moment } from '../transactions/two-phase-commit.js';
 import { progressOf } from './outcome.js';

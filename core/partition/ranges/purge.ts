@@ -1,12 +1,11 @@
 /** Deletes the copy of a range that the partition does not own, some keys at a time. */
 
 import { mapDelete } from '../../collections/ordered-map.js';
+import type { KeyEntry, ValueReference } from '../../operations/entries.js';
 import type { PurgeRange } from '../../operations/range-command.js';
 import type { Change, Contents } from '../contents.js';
-import type { KeyEntry } from '../key-entry.js';
 import { forEachPageOf, withoutPage, type HistoryPage } from '../mvcc/archived-revisions.js';
 import { forEachReference } from '../mvcc/key-history.js';
-import type { ValueReference } from '../value-reference.js';
 import { progressOf } from './outcome.js';
 import { ownsKey, type Ownership } from './ownership.js';
 import { walkSpan } from './span-keys.js';

@@ -10,10 +10,7 @@
 
 import { compareTimestamps, ZERO_TIMESTAMP, type Timestamp } from '../../clock/hybrid-clock.js';
 import { mapGet } from '../../collections/ordered-map.js';
-import type { Contents } from '../contents.js';
-import { NEVER_WRITTEN, type KeyVersion } from '../key-entry.js';
-import { isLive } from '../mvcc/key-history.js';
-import { forEachWithin } from '../key-range.js';
+import type { KeyVersion } from '../../operations/entries.js';
 import type {
   KeyObservation,
   Observation,
@@ -21,8 +18,12 @@ import type {
   StagedWrite,
   TransactionId,
 } from '../../operations/transaction-command.js';
+import type { Contents } from '../contents.js';
 import { hasRemovedAfter } from '../dead/removed.js';
 import { forEachNotDead } from '../dead/walk.js';
+import { NEVER_WRITTEN } from '../key-entry.js';
+import { forEachWithin } from '../key-range.js';
+import { isLive } from '../mvcc/key-history.js';
 
 /** Why a transaction cannot continue: the conflict, and the other transaction, if there is one. */
 export interface Conflict {

@@ -5,13 +5,13 @@ import { mapGet, mapSet } from '../../collections/ordered-map.js';
 import { assert, present } from '../../machine/assert.js';
 import type { LogIndex, Revision } from '../../machine/units.js';
 import type { Command } from '../../operations/command.js';
+import type { KeyEntry } from '../../operations/entries.js';
+import type { StagedWrite } from '../../operations/transaction-command.js';
 import type { Contents, Separated } from '../contents.js';
 import { beforeExtension } from '../earlier-expiries.js';
-import type { KeyEntry } from '../key-entry.js';
-import { isLive } from '../mvcc/key-history.js';
 import { firstVersion, FOR_EVER, lifetime, pageOf, superseding, type NewVersion } from '../keys.js';
 import { withPage, type HistoryChange, type WrittenPage } from '../mvcc/archived-revisions.js';
-import type { StagedWrite } from '../../operations/transaction-command.js';
+import { isLive } from '../mvcc/key-history.js';
 
 export interface Publication {
   /** The index of the entry that publishes, from which times to live count, and its command. */

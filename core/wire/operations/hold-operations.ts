@@ -1,5 +1,6 @@
 /** Operations on snapshot holds, their outcomes, and what a partition keeps of them. */
 
+import type { Floor } from '../../operations/entries.js';
 import {
   HoldCode,
   type GetFloorOperation,
@@ -7,7 +8,7 @@ import {
   type HoldWrite,
   type SetFloorOperation,
 } from '../../operations/hold-command.js';
-import type { Floor, HoldEntry } from '../../partition/mvcc/retention.js';
+import type { HoldEntry } from '../../partition/mvcc/retention.js';
 import { positive } from '../fields.js';
 import { called, code, needed, text, unsigned } from '../schema/kinds.js';
 import { message, within, type Named } from '../schema/message.js';

@@ -21,7 +21,7 @@ import {
 import { NEVER_WRITTEN } from '../../partition/key-entry.js';
 import { isReference } from '../../partition/value-reference.js';
 import { malformed, positive } from '../fields.js';
-import { KEY_SPAN } from '../records/map-records.js';
+import { KEY_SPAN } from '../../placement/map-codecs.js';
 import { REMOVED } from '../records/removed.js';
 import { KEY_ENTRY, KEY_VERSION } from '../records/state-records.js';
 import { bool, choice, code, needed, text, unsigned } from '../schema/kinds.js';

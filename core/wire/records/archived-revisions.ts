@@ -2,7 +2,8 @@
 
 import { compareTimestamps } from '../../clock/hybrid-clock.js';
 import type { Decoded } from '../../data/decoded.js';
-import { NEVER_WRITTEN, type KeyVersion } from '../../partition/key-entry.js';
+import type { KeyVersion } from '../../operations/entries.js';
+import { NEVER_WRITTEN } from '../../partition/key-entry.js';
 import type { HistoryPage } from '../../partition/mvcc/archived-revisions.js';
 import { decoded, encoded, malformed } from '../fields.js';
 import { needed, text, unsigned } from '../schema/kinds.js';

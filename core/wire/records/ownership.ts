@@ -9,7 +9,7 @@ import { message } from '../schema/message.js';
 import { part } from '../schema/parts.js';
 import { timestamp } from '../schema/values.js';
 import { checkedKey } from '../values.js';
-import { KEY_SPAN, SPAN_FIELDS } from './map-records.js';
+import { KEY_SPAN, SPAN_FIELDS } from '../../placement/map-codecs.js';
 
 export type OwnershipRecords = Pick<Ownership, 'ranges' | 'changed' | 'adopted'>;
 export type OwnershipHead = Omit<Ownership, keyof OwnershipRecords>;

@@ -2,9 +2,9 @@
 
 import { NEVER_MS } from '../../collections/census.js';
 import type { Census, Page } from '../../collections/tree-node.js';
+import type { ValueReference } from '../../operations/entries.js';
 import { FIRST_LEAF_PAGE } from '../../partition/mvcc/archived-revisions.js';
 import { PAGED_MAPS } from '../../partition/paging/paged-maps.js';
-import type { ValueReference } from '../../partition/value-reference.js';
 import { malformed, positive } from '../fields.js';
 import type { Codec, Field } from '../schema/field.js';
 import { bool, text, unsigned } from '../schema/kinds.js';

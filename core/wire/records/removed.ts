@@ -1,6 +1,6 @@
 /** The floors of a partition that has removed dead entries, as snapshots, moves and backups carry them. */
 
-import type { Removed } from '../../partition/dead/removed.js';
+import type { Removed } from '../../operations/entries.js';
 import { bool, unsigned } from '../schema/kinds.js';
 import { message } from '../schema/message.js';
 import { optional } from '../schema/optional.js';

@@ -17,7 +17,8 @@ import { appendEntries, appendLeaf, forEachLoaded, missingPageOf } from '../../c
 import { radixVisitFrom } from '../../collections/radix-array.js';
 import type { Page } from '../../collections/tree-node.js';
 import type { Decoded } from '../../data/decoded.js';
-import { NEVER_WRITTEN, type KeyEntry } from '../../partition/key-entry.js';
+import type { KeyEntry, ValueReference } from '../../operations/entries.js';
+import { NEVER_WRITTEN } from '../../partition/key-entry.js';
 import type { LockEntry } from '../../partition/lock-entry.js';
 import {
   forEachOfPage,
@@ -39,7 +40,6 @@ import {
   type RetryTable,
 } from '../../partition/retry-table.js';
 import type { SequenceEntry } from '../../partition/sequence-entry.js';
-import type { ValueReference } from '../../partition/value-reference.js';
 import {
   decoded,
   encoded,

@@ -2,9 +2,8 @@
 
 import type { Timestamp } from '../../clock/hybrid-clock.js';
 import type { LogIndex } from '../../machine/units.js';
-import type { Removed } from '../../partition/dead/removed.js';
+import type { Floor, Removed } from '../../operations/entries.js';
 import type { LeaseClock } from '../../partition/lease-clock.js';
-import type { Floor } from '../../partition/mvcc/retention.js';
 import { malformed } from '../fields.js';
 import { FLOOR, HOLD_ENTRY } from '../operations/hold-operations.js';
 import { LOCK_ENTRY } from '../operations/lock-operations.js';

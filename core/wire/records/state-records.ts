@@ -1,12 +1,12 @@
 /** The records that make up most of a partition's state: keys with their history, and retry records. */
 
 import type { Outcome } from '../../operations/command.js';
+import type { EarlierExpiry, KeptValue, KeyEntry, KeyVersion } from '../../operations/entries.js';
 import type { PageOutcome } from '../../operations/key-value-command.js';
 import type { RangeOutcome } from '../../operations/range-command.js';
 import { MAX_EARLIER_EXPIRIES } from '../../partition/earlier-expiries.js';
-import type { EarlierExpiry, KeyEntry, KeyVersion } from '../../partition/key-entry.js';
 import type { RetryRecord } from '../../partition/retry-blocks.js';
-import { isReference, type KeptValue } from '../../partition/value-reference.js';
+import { isReference } from '../../partition/value-reference.js';
 import { keepable, malformed, positive, type Reader } from '../fields.js';
 import { HOLD_OUTCOME } from '../operations/hold-operations.js';
 import { LOCK_OUTCOME } from '../operations/lock-operations.js';

@@ -1,8 +1,8 @@
 /** What stands in a state for a separated value. */
 
+import type { ValueReference } from '../../operations/entries.js';
 import { MAX_VALUE_BYTES } from '../../operations/key-value-command.js';
 import { MAX_VERSIONS_BYTES } from '../../partition/key-entry.js';
-import type { ValueReference } from '../../partition/value-reference.js';
 import { malformed, positive, type Reader, type Writer } from '../fields.js';
 import { lengthTag, type Codec } from '../schema/field.js';
 import { atMost, field, needed, unsigned } from '../schema/kinds.js';

@@ -46,7 +46,7 @@ export function signed<V extends number>(number: number, check?: Check<number>):
   return field(numberTag(number), 0, { type: 'sint64', read: readSigned, write: writeSigned }, check);
 }
 
-/** A digest (`collections/digest.ts`): a signed number of 32 bits. */
+/** A digest (`data/digest.ts`): a signed number of 32 bits. */
 export function digest(number: number): Field<number> {
   return field(numberTag(number), 0, { type: 'sint32', read: readDigest, write: writeSigned });
 }

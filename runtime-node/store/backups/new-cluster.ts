@@ -14,15 +14,16 @@ import { BackupError } from '../../../core/backup/outcome.js';
 import type { StorageChange } from '../../../core/machine/machine.js';
 import { nodeId, writeNumber, type GroupId, type NodeId } from '../../../core/machine/units.js';
 import type { Stored } from '../../../core/messages/disk.js';
+import type { ValueReference } from '../../../core/operations/entries.js';
 import { isLeafPage } from '../../../core/partition/paging/paged-maps.js';
 import type { PartitionState } from '../../../core/partition/partition.js';
-import { isValueOf, type ValueReference } from '../../../core/partition/value-reference.js';
+import { isValueOf } from '../../../core/partition/value-reference.js';
 import { referencesIn } from '../../../core/wire/records/leaf-pages.js';
 import { decodeStored, encodeStored, encodeStoredPieces } from '../../../core/wire/records/stored.js';
-import { StartRefused } from '../../support/start-refused.js';
 import { syncFolder } from '../../storage/files.js';
 import { openStorage } from '../../storage/open.js';
 import { codeOf } from '../../storage/trouble.js';
+import { StartRefused } from '../../support/start-refused.js';
 import { fileTrouble } from './folder-files.js';
 import '../../host/digests.js';
 

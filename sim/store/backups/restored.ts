@@ -1,24 +1,24 @@
 /** A node that has started on what a restore wrote, and what its partitions hold. */
 
 import { valueKey } from '../../../core/actors/background-writer/value-records.js';
-import { DEFAULT_NODE_OPTIONS } from '../../../core/settings/options.js';
 import { partitionOf } from '../../../core/backup/cut.js';
 import { foundingIdentity } from '../../../core/backup/founding.js';
 import { restoreChain, type RestorePlan } from '../../../core/backup/restore.js';
 import { mapForEach } from '../../../core/collections/ordered-map.js';
 import { monotonicMs, wallMs, writeNumber, type GroupId, type NodeId } from '../../../core/machine/units.js';
-import { META_GROUP } from '../../../core/placement/roster.js';
 import { createNode } from '../../../core/node/node.js';
+import type { KeyEntry, KeyVersion, ValueReference } from '../../../core/operations/entries.js';
 import type { Value } from '../../../core/operations/key-value-command.js';
-import type { KeyEntry, KeyVersion } from '../../../core/partition/key-entry.js';
 import { forEachPageOf } from '../../../core/partition/mvcc/archived-revisions.js';
 import type { PartitionState } from '../../../core/partition/partition.js';
-import { isReference, isValueOf, type ValueReference } from '../../../core/partition/value-reference.js';
+import { isReference, isValueOf } from '../../../core/partition/value-reference.js';
 import { mapIn, partitionsOf, type PartitionMap } from '../../../core/placement/partition-map.js';
+import { META_GROUP } from '../../../core/placement/roster.js';
+import { DEFAULT_NODE_OPTIONS } from '../../../core/settings/options.js';
 import { decodeVersions } from '../../../core/wire/records/archived-revisions.js';
-import { createKeyPages } from '../check/key-pages.js';
 import { applyWrite, bootRecords } from '../../world/disk.js';
 import { PropertyBroken } from '../../world/world.js';
+import { createKeyPages } from '../check/key-pages.js';
 import { finishTask, memoryHost, type MemoryHost } from './memory-host.js';
 
 export interface RestoredPartition {

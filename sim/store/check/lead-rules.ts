@@ -5,7 +5,7 @@
 
 import { mapForEach, mapGet } from '../../../core/collections/ordered-map.js';
 import type { GroupState } from '../../../core/node/state.js';
-import type { KeyEntry } from '../../../core/partition/key-entry.js';
+import type { KeyEntry } from '../../../core/operations/entries.js';
 import type { LockEntry } from '../../../core/partition/lock-entry.js';
 import type { PartitionState } from '../../../core/partition/partition.js';
 import { broken } from './raft/broken.js';

@@ -5,7 +5,7 @@
 
 import { emptyOrderedMap, mapSet } from '../../../core/collections/ordered-map.js';
 import { describeSpan } from '../../../core/keys/key-span.js';
-import type { KeyEntry } from '../../../core/partition/key-entry.js';
+import type { KeyEntry } from '../../../core/operations/entries.js';
 import type {
   MapHead,
   PartitionRecord,

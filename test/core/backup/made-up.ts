@@ -18,7 +18,7 @@ import {
   type KeyVersion,
   type Timestamp,
 } from '../../../core/index.js';
-import type { Removed } from '../../../core/partition/dead/removed.js';
+import type { Removed } from '../../../core/operations/entries.js';
 import { finishTask, memoryHost } from '../../../sim/store/backups/memory-host.js';
 
 export const OWN = { cluster: 'test', clusterId: 'c1' };

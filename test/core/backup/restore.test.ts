@@ -1,7 +1,6 @@
 import { describe, expect, it } from 'vitest';
 
 import type { BackupRecord } from '../../../core/backup/records.js';
-import { beforeExtension, MAX_EARLIER_EXPIRIES } from '../../../core/partition/earlier-expiries.js';
 import {
   groupId,
   logIndex,
@@ -10,9 +9,10 @@ import {
   type KeyEntry,
   type SequenceRecord,
 } from '../../../core/index.js';
+import type { Removed } from '../../../core/operations/entries.js';
+import { beforeExtension, MAX_EARLIER_EXPIRIES } from '../../../core/partition/earlier-expiries.js';
 import { restoreAndStart, type RestoredPartition } from '../../../sim/store/backups/restored.js';
 import { addBackup, idOf, keyRecords, refusalOf, stamp, version } from './made-up.js';
-import type { Removed } from '../../../core/partition/dead/removed.js';
 
 /** A full backup at 100 ms and an incremental one at 200 ms. */
 function restorer(

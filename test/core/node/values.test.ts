@@ -1,14 +1,16 @@
 import { describe, expect, it } from 'vitest';
+import type { GroupValues } from '../../../core/actors/background-writer/values.js';
 import { fifoToArray } from '../../../core/collections/fifo.js';
 import { emptyOrderedMap, mapForEach, mapGet } from '../../../core/collections/ordered-map.js';
 import { radixGet } from '../../../core/collections/radix-array.js';
-import type { NodeEffect, NodeEvent } from '../../../core/node/host.js';
-import type { NodeOptions } from '../../../core/settings/options.js';
-import type { GroupValues } from '../../../core/actors/background-writer/values.js';
 import type { Revision } from '../../../core/machine/units.js';
+import type { NodeEffect, NodeEvent } from '../../../core/node/host.js';
 import { KeyValueCode, SetFlag, type ClientCall } from '../../../core/operations/command.js';
-import type { KeyEntry } from '../../../core/partition/key-entry.js';
+import type { KeyEntry } from '../../../core/operations/entries.js';
 import { forEachReference } from '../../../core/partition/mvcc/key-history.js';
+import type { NodeOptions } from '../../../core/settings/options.js';
+import { ask, coldKeys, newToken } from './kept-apart.js';
+import { call } from './operations.js';
 import {
   effectsOf,
   get,
@@ -21,8 +23,6 @@ import {
   type InFlight,
   type TestNode,
 } from './support.js';
-import { ask, coldKeys, newToken } from './kept-apart.js';
-import { call } from './operations.js';
 import { commitAt, decide, FIRST, prepare, settle, staged, timeIn, tx } from './transacting.js';
 
 /** Values of four bytes and more are kept apart, and memory lets go of all that it may. */

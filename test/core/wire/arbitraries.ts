@@ -23,6 +23,7 @@ import type {
   Trim,
 } from '../../../core/operations/command.js';
 import { COMMIT_REFUSALS } from '../../../core/operations/commit-refusal.js';
+import type { KeyEntry, KeyVersion, ValueReference } from '../../../core/operations/entries.js';
 import {
   KeyValueCode,
   MAX_VALUE_BYTES,
@@ -53,7 +54,7 @@ import {
   type TransactionOperation,
   type TransactionOutcome,
 } from '../../../core/operations/transaction-command.js';
-import { NEVER_WRITTEN, type KeyEntry, type KeyVersion } from '../../../core/partition/key-entry.js';
+import { NEVER_WRITTEN } from '../../../core/partition/key-entry.js';
 import type { LockEntry } from '../../../core/partition/lock-entry.js';
 import {
   FIRST_PAGE,
@@ -71,7 +72,6 @@ import {
   withPrepared,
   type Transactions,
 } from '../../../core/partition/transactions/write-intents.js';
-import type { ValueReference } from '../../../core/partition/value-reference.js';
 import type { Roster } from '../../../core/placement/roster.js';
 import type { Configuration } from '../../../core/raft/configuration.js';
 import type { Entry } from '../../../core/raft/messages.js';

@@ -16,7 +16,7 @@ import { decodeTransactionCall, encodeTransactionCall } from '../../../core/wire
 import { decodeCommand, encodeCommand } from '../../../core/wire/operations/command.js';
 import { decodeVersions, encodeVersions } from '../../../core/wire/records/archived-revisions.js';
 import { decodeEntityRecord, encodeEntityRecord } from '../../../core/wire/records/entity-record.js';
-import { MAP_HEAD, PARTITION_RECORD, RANGE_DESCRIPTOR } from '../../../core/wire/records/map-records.js';
+import { MAP_HEAD, PARTITION_RECORD, RANGE_DESCRIPTOR } from '../../../core/placement/map-codecs.js';
 import { LEAF_PAGE } from '../../../core/wire/records/page-record.js';
 import {
   decodeChunk,

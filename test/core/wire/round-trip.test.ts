@@ -13,9 +13,9 @@ import {
 } from '../../../core/machine/units.js';
 import type { NodeMessage } from '../../../core/messages/node-message.js';
 import type { Command, RequestId } from '../../../core/operations/command.js';
+import type { KeyEntry } from '../../../core/operations/entries.js';
 import { KeyValueCode, type Value } from '../../../core/operations/key-value-command.js';
 import { nameIn } from '../../../core/operations/operation-table.js';
-import type { KeyEntry } from '../../../core/partition/key-entry.js';
 import { applyCommand, EMPTY_PARTITION, type PartitionState } from '../../../core/partition/partition.js';
 import { findRetry } from '../../../core/partition/retry-table.js';
 import type { Entry } from '../../../core/raft/messages.js';

@@ -4,7 +4,7 @@ import * as fc from 'fast-check';
 import protobufjs from 'protobufjs';
 import { describe, expect, it, vi } from 'vitest';
 import { ENTRY, logEntries } from '../../../core/wire/records/log-entries.js';
-import { MAP_HEAD, PARTITION_RECORD, RANGE_DESCRIPTOR } from '../../../core/wire/records/map-records.js';
+import { MAP_HEAD, PARTITION_RECORD, RANGE_DESCRIPTOR } from '../../../core/placement/map-codecs.js';
 import { STATE_CHUNK } from '../../../core/wire/records/state-chunk.js';
 import { wrapper } from '../../../core/wire/schema/message.js';
 import { repeated } from '../../../core/wire/schema/parts.js';

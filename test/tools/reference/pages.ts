@@ -8,10 +8,12 @@ export const PAGES: Readonly<Record<string, () => Promise<string>>> = {
   'commands.md': async () => (await import('./commands.js')).commandsPage(),
   'settings.md': async () => (await import('./settings.js')).settingsPage(),
   'metrics.md': async () => (await import('./metrics.js')).metricsPage(),
+  'typescript.md': async () => (await import('./typescript.js')).typescriptPage(),
 };
 
 /** The generator of each generated source file, by path. */
 export const SOURCES: Readonly<Record<string, () => Promise<string>>> = {
   'core/wire/wavetank.proto': async () => (await import('./wire/schema-file.js')).schemaFile(),
   'core/wire/schema/unrolled.generated.ts': async () => (await import('./wire/unrolled.js')).unrolledFile(),
+  'test/house/public-api.txt': async () => (await import('./api/report.js')).apiReport(),
 };

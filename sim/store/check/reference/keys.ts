@@ -5,6 +5,7 @@ import { sha256 } from '../../../../core/collections/sha256.js';
 import type { KeyBound } from '../../../../core/keys/key-span.js';
 import { NO_NODE, type Revision } from '../../../../core/machine/units.js';
 import type { Outcome, Trim } from '../../../../core/operations/command.js';
+import type { KeptValue, KeyEntry, KeyVersion } from '../../../../core/operations/entries.js';
 import {
   KeyValueCode,
   SetFlag,
@@ -17,14 +18,9 @@ import {
   type Value,
 } from '../../../../core/operations/key-value-command.js';
 import type { StagedWrite } from '../../../../core/operations/transaction-command.js';
-import {
-  MAX_HISTORY,
-  MAX_UNPAGED_HISTORY,
-  type KeyEntry,
-  type KeyVersion,
-} from '../../../../core/partition/key-entry.js';
+import { MAX_HISTORY, MAX_UNPAGED_HISTORY } from '../../../../core/partition/key-entry.js';
 import type { HistoryPage } from '../../../../core/partition/mvcc/archived-revisions.js';
-import { isReference, type KeptValue } from '../../../../core/partition/value-reference.js';
+import { isReference } from '../../../../core/partition/value-reference.js';
 import { PropertyBroken } from '../../../world/world.js';
 import { NO_FLOORS, type Floors } from './floors.js';
 import { latest, put, sameBytes, stateAt, type Timeline } from './timeline.js';

@@ -9,17 +9,19 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import ts from 'typescript';
 
-const FOLDER = 'core/wire';
+const FOLDERS = ['core/wire', 'core/placement'];
 const TABLE_MAKERS = ['message', 'hotMessage', 'messages', 'numbered', 'wrapper'];
 
 /** By `Message` and by `Message.property`. */
 export function tableComments(): ReadonlyMap<string, string> {
   const comments = new Map<string, string>();
-  const files = readdirSync(FOLDER, { recursive: true, encoding: 'utf8' }).filter((name) =>
-    name.endsWith('.ts'),
+  const files = FOLDERS.flatMap((folder) =>
+    readdirSync(folder, { recursive: true, encoding: 'utf8' }).flatMap((name) =>
+      name.endsWith('.ts') ? join(folder, name) : [],
+    ),
   );
   for (const name of files.sort()) {
-    const text = readFileSync(join(FOLDER, name), 'utf8');
+    const text = readFileSync(name, 'utf8');
     addComments(comments, ts.createSourceFile(name, text, ts.ScriptTarget.Latest, true));
   }
   return comments;

@@ -5,7 +5,7 @@ import { RELAY_FRAME } from '../../../../core/wire/messages/relay.js';
 import { COMMAND } from '../../../../core/wire/operations/command.js';
 import { PAGE_VERSIONS } from '../../../../core/wire/records/archived-revisions.js';
 import { ENTITY_PADDING, ENTITY_RECORD } from '../../../../core/wire/records/entity-record.js';
-import { MAP_HEAD, PARTITION_RECORD, RANGE_DESCRIPTOR } from '../../../../core/wire/records/map-records.js';
+import { MAP_HEAD, PARTITION_RECORD, RANGE_DESCRIPTOR } from '../../../../core/placement/map-codecs.js';
 import { STATE_CHUNK } from '../../../../core/wire/records/state-chunk.js';
 import { STORED } from '../../../../core/wire/records/stored.js';
 import type { Layout, PlacedReading } from '../../../../core/wire/schema/field.js';

@@ -1,13 +1,13 @@
-/** The records of the partition map, as values of keys in group 0. */
+/** The records of the partition map, as values of keys in the meta partition. */
 
-import type { KeySpan } from '../../keys/key-span.js';
-import type { MapHead, PartitionRecord, RangeDescriptor, RangeMove } from '../../placement/map-records.js';
-import { positive } from '../fields.js';
-import { choice, list, text, unsigned } from '../schema/kinds.js';
-import { message } from '../schema/message.js';
-import { PRESENT_TEXT } from '../schema/optional.js';
-import { optionalPart, part, several } from '../schema/parts.js';
-import { checkedKey } from '../values.js';
+import type { KeySpan } from '../keys/key-span.js';
+import type { MapHead, PartitionRecord, RangeDescriptor, RangeMove } from './map-records.js';
+import { positive } from '../wire/fields.js';
+import { choice, list, text, unsigned } from '../wire/schema/kinds.js';
+import { message } from '../wire/schema/message.js';
+import { PRESENT_TEXT } from '../wire/schema/optional.js';
+import { optionalPart, part, several } from '../wire/schema/parts.js';
+import { checkedKey } from '../wire/values.js';
 
 export const SPAN_FIELDS = { keySpace: text(1, checkedKey), start: text(2), end: text(3) };
 

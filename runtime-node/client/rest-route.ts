@@ -1,0 +1,33 @@
+/** The REST route of any request of the client. */
+
+import type { AnswerTo, ClientRequest } from './port.js';
+import type { Fields } from './rest-fields.js';
+import { sessionRoute } from './rest-session.js';
+import { operationRoute, type AnyRoute } from './rest.js';
+
+export interface Route<A extends ClientRequest> {
+  readonly path: string;
+  /** Undefined for what is only looked at, with a GET. */
+  readonly body: Fields | undefined;
+  readonly read: (fields: Fields) => AnswerTo<A>;
+}
+
+export function routeOf<A extends ClientRequest>(ask: A): Route<A> {
+  // Each branch reads the answer of its own kind; the compiler cannot follow that through the parameter.
+  return anyRoute(ask) as unknown as Route<A>;
+}
+
+function anyRoute(ask: ClientRequest): AnyRoute {
+  switch (ask.type) {
+    case 'Begin':
+    case 'InSession':
+    case 'LockInTransaction':
+    case 'UnlockInTransaction':
+    case 'Commit':
+    case 'Rollback':
+    case 'RunScript':
+      return sessionRoute(ask);
+    default:
+      return operationRoute(ask);
+  }
+}

@@ -1,0 +1,37 @@
+/** The order of the source folders. A folder imports only itself and earlier ones. It includes the subfolders that are not listed. */
+
+const CORE_FRAMEWORK = 'data machine collections clock raft wal versions';
+const CORE_STORE = `wire/fields.ts keys operations entities script partition leases wire/values.ts wire/schema planner placement
+  transactions watches messages wire settings actors node feed backup recovery`;
+
+const SIM_FRAMEWORK = 'check scenario world workload faults trace system story recording sweep shrink why explore arbitraries';
+const SIM_STORE = 'store page';
+
+const RUNTIME_FRAMEWORK = 'support modules tls host storage transport recorder http security machines';
+const RUNTIME_STORE = `protocol client store/node-host.ts store/observe store/ranges store/watches store/backups store/recovery
+  store/upgrades store/retention store/service store/rest store/grpc store/threads gallery page store store/embedded
+  cli/shared cli/data cli/cluster cli/sim cli`;
+
+function under(part: string, names: string): readonly string[] {
+  return names.split(/\s+/).map((name) => `${part}/${name}`);
+}
+
+export const FRAMEWORK: readonly string[] = [
+  ...under('core', CORE_FRAMEWORK),
+  ...under('sim', SIM_FRAMEWORK),
+  ...under('runtime-node', RUNTIME_FRAMEWORK),
+];
+
+/** All of the framework comes first, so it imports nothing of the store. The command line comes last, so nothing imports it. */
+export const FOLDERS: readonly string[] = [
+  ...FRAMEWORK,
+  ...under('core', CORE_STORE),
+  ...under('sim', SIM_STORE),
+  ...under('runtime-node', RUNTIME_STORE),
+];
+
+/** All that the client may load of the runtime and of the store's node. */
+export const CLIENT_MAY_LOAD: readonly string[] = [
+  ...under('core', `${CORE_FRAMEWORK} keys operations entities script partition placement transactions watches wire`),
+  ...under('runtime-node', 'support tls protocol client'),
+];
