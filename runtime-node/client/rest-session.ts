@@ -56,7 +56,8 @@ export function sessionRoute(ask: SessionRequest): AnyRoute {
 }
 
 function inSessionRoute(handle: TransactionHandle, ask: AskInSession): AnyRoute {
-  const { path, body = {}, read } = operationRoute(ask);
+  const isLock = ask.type === 'LockInTransaction' || ask.type === 'UnlockInTransaction';
+  const { path, body = {}, read } = isLock ? lockRoute(ask) : operationRoute(ask);
   const session = handleBody(handle);
   return {
     path,
