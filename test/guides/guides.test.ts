@@ -13,6 +13,7 @@ import { dirname, join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { blocksOf, commandsIn, fileOf, isAsShown, resultsIn, type Block, type Command } from './blocks.js';
 import { openWorkplace, type Workplace } from './workplace.js';
+import { runs } from '../tiers.js';
 
 const PROJECT = dirname(createRequire(import.meta.url).resolve('wavetank/package.json'));
 /**
@@ -37,7 +38,8 @@ const GUIDES: readonly (readonly [guide: string, before: string | undefined])[] 
   ['sim/docs/history-files.md', undefined],
 ];
 
-describe.each(GUIDES)('the examples of %s', (guide, before) => {
+// `npm test` runs only the examples of the README.
+describe.each(GUIDES.slice(0, runs(GUIDES.length, 1)))('the examples of %s', (guide, before) => {
   const blocks = blocksOf(readFileSync(join(PROJECT, guide), 'utf8'));
   const examples = blocks.filter(({ language }) => language === 'console' || language === 'ts');
   let workplace: Workplace;

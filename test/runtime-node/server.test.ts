@@ -1,25 +1,12 @@
 import { describe, expect, it, onTestFinished } from 'vitest';
 
 import { askStatus, createClient, startServer, StartRefused, type Server } from '../../runtime-node/index.js';
-import { recordingLog } from './support/recording-log.js';
+import { loneOptions } from './support/lone-server.js';
 import { temporaryFolder } from './support/temporary-folder.js';
 
 /** A cluster of one node, so that no port must be known before it starts. */
 async function serverOn(dataFolder: string, partitions = 4): Promise<Server> {
-  const server = await startServer({
-    cluster: 'test',
-    node: 1,
-    peers: new Map([[1, { host: '127.0.0.1', port: 1 }]]),
-    clientAddress: { host: '127.0.0.1', port: 0 },
-    peerAddress: { host: '127.0.0.1', port: 0 },
-    dataFolder,
-    partitions,
-    log: recordingLog(),
-    onFatal: (reason) => {
-      throw new Error(reason);
-    },
-    tuning: { electionTimeoutMs: 20, heartbeatIntervalMs: 5 },
-  });
+  const server = await startServer({ ...loneOptions(dataFolder), dataFolder, partitions });
   onTestFinished(() => server.stop());
   return server;
 }

@@ -6,23 +6,12 @@ import { expect, onTestFinished, test } from 'vitest';
 
 import { SessionCode } from '../../core/index.js';
 import { createClient } from '../../runtime-node/client/index.js';
-import { SILENT_LOG, startServer } from '../../runtime-node/index.js';
+import { startServer } from '../../runtime-node/index.js';
+import { loneOptions } from '../runtime-node/support/lone-server.js';
 import { temporaryFolder } from '../runtime-node/support/temporary-folder.js';
 
-const LOOPBACK = { host: '127.0.0.1', port: 0 };
-
 test('a node that is about to stop begins no session, and commits those that it has', async () => {
-  const server = await startServer({
-    cluster: 'test',
-    node: 1,
-    peers: new Map([[1, LOOPBACK]]),
-    clientAddress: LOOPBACK,
-    peerAddress: LOOPBACK,
-    dataFolder: await temporaryFolder(),
-    partitions: 1,
-    log: SILENT_LOG,
-    onFatal: () => undefined,
-  });
+  const server = await startServer({ ...loneOptions(await temporaryFolder()), partitions: 1, tuning: {} });
   onTestFinished(() => server.stop());
   const url = `http://127.0.0.1:${server.clientAddress.port}`;
   await using client = createClient({ endpoints: [url], timeoutMs: 60_000 });

@@ -7,6 +7,7 @@ import { LEAF_PAGE } from '../../../core/wire/records/page-record.js';
 import { ask } from '../node/kept-apart.js';
 import { setFor } from '../node/operations.js';
 import { groupOf, set, startReadyNode } from '../node/support.js';
+import { runs } from '../../tiers.js';
 
 const node = startReadyNode();
 for (const request of [set('a', 'one'), set('a', 'two'), set('b', 'x'.repeat(600)), setFor(1_000, 'ключ')])
@@ -48,6 +49,6 @@ it('a damaged page gives a reason, or a leaf that fits into its tree', () => {
         expect(read.value.keys).toEqual([...new Set(['a', ...read.value.keys])].sort());
       },
     ),
-    { numRuns: 2_000 },
+    { numRuns: runs(2_000) },
   );
 });

@@ -23,6 +23,7 @@ import { decodeRoster, encodeRoster } from '../../../core/wire/records/roster.js
 import { decodeChunk, NO_CHUNKS } from '../../../core/wire/records/snapshot-chunk.js';
 import { decodeStored, encodeStored } from '../../../core/wire/records/stored.js';
 import * as any from './arbitraries.js';
+import { runs } from '../../tiers.js';
 
 // Properties try hundreds of values each; a busy machine may need longer than the usual five seconds.
 vi.setConfig({ testTimeout: 60_000 });
@@ -135,7 +136,7 @@ describe('decoding survives any bytes, and never gives a value that breaks a rul
   it('with random bytes', () => {
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 200 }), (bytes) => expectDecent(bytes)),
-      { numRuns: 2000 },
+      { numRuns: runs(2000) },
     );
   });
 
@@ -147,7 +148,7 @@ describe('decoding survives any bytes, and never gives a value that breaks a rul
     );
     fc.assert(
       fc.property(fc.array(likelyByte, { maxLength: 40 }), (bytes) => expectDecent(Uint8Array.from(bytes))),
-      { numRuns: 5000 },
+      { numRuns: runs(5000) },
     );
   });
 
@@ -159,7 +160,7 @@ describe('decoding survives any bytes, and never gives a value that breaks a rul
         if (bytes.length > 0) for (const [at, byte] of each) bytes[at % bytes.length] = byte;
         expectDecent(bytes);
       }),
-      { numRuns: 1000 },
+      { numRuns: runs(1000) },
     );
   });
 
@@ -177,7 +178,7 @@ describe('decoding survives any bytes, and never gives a value that breaks a rul
           );
         },
       ),
-      { numRuns: 1000 },
+      { numRuns: runs(1000) },
     );
   });
 

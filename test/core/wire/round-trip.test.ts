@@ -38,6 +38,7 @@ import {
 import { decodeStored, encodeStored } from '../../../core/wire/records/stored.js';
 import { contentsOf } from './contents.js';
 import * as any from './arbitraries.js';
+import { runs } from '../../tiers.js';
 
 // Properties try hundreds of values each; a busy machine may need longer than the usual five seconds.
 vi.setConfig({ testTimeout: 60_000 });
@@ -498,7 +499,7 @@ describe('large values', () => {
             ),
         ).toEqual(lists);
       }),
-      { numRuns: 60 },
+      { numRuns: runs(60) },
     );
     const { message } = append([100_000]) as { message: { entries: readonly Entry[] } };
     const large = message.entries[0]?.payload;

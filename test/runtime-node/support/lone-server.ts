@@ -1,4 +1,4 @@
-/** A cluster of one node in this process. */
+/** Starts nodes in the test's process. `loneOptions` is a cluster of one node; a larger one sets `node`, `peers` and `peerAddress`. */
 
 import { join } from 'node:path';
 import { expect, onTestFinished } from 'vitest';

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
 import { startServer, type Server, type ServerOptions } from '../../../../runtime-node/index.js';
-import { recordingLog } from '../../support/recording-log.js';
+import { loneOptions } from '../../support/lone-server.js';
 import type { EmbeddedOptions } from '../../../../runtime-node/store/embedded/start-node.js';
 import type { Driver, Fields, ServicePath } from './driver.js';
 import { grpcDriver } from './grpc-driver.js';
@@ -50,18 +50,9 @@ export const PARTITIONS = 4;
 export async function startService(options: Partial<ServerOptions> = {}): Promise<Service> {
   const folder = mkdtempSync(join(tmpdir(), 'wavetank-services-'));
   const server = await startServer({
-    cluster: 'test',
-    node: 1,
-    peers: new Map([[1, { host: '127.0.0.1', port: 1 }]]),
-    clientAddress: { host: '127.0.0.1', port: 0 },
-    peerAddress: { host: '127.0.0.1', port: 0 },
+    ...loneOptions(folder),
     dataFolder: folder,
     partitions: PARTITIONS,
-    log: recordingLog(),
-    onFatal: (reason) => {
-      throw new Error(reason);
-    },
-    tuning: { electionTimeoutMs: 20, heartbeatIntervalMs: 5 },
     ...options,
   });
   const url = `http://127.0.0.1:${server.clientAddress.port}`;
