@@ -13,7 +13,7 @@ export interface AdminCall {
   /** For errors, such as `SplitRange users`. */
   readonly operation: string;
   /** Of the REST route. */
-  readonly path: string;
+  readonly path: `/${string}`;
   /** The query of a GET, or the body of a POST. */
   readonly fields: Readonly<Record<string, string | number>>;
   /** A `move` of keys takes long, and is not sent again when its answer is lost: a second one would have another answer. */

@@ -79,7 +79,7 @@ export function createPartitioning({ admin }: ClientPort, timeoutMs: number): Pa
     };
     return (await admin.call(asked, limits)) as Answer;
   }
-  const ofSpace = (name: string, path: string, keySpace: string): Omit<AdminCall, 'kind'> => ({
+  const ofSpace = (name: string, path: AdminCall['path'], keySpace: string): Omit<AdminCall, 'kind'> => ({
     operation: `${name} ${keySpace}`.trimEnd(),
     path,
     fields: { keySpace },
@@ -109,7 +109,7 @@ export function createPartitioning({ admin }: ClientPort, timeoutMs: number): Pa
       call({ operation: 'GetPlacement', path: '/v1/cluster/placement', fields: {}, kind: 'read' }, options),
     async getPlacementReport(options) {
       const operation = 'GetPlacementReport';
-      const path = `/v1/cluster/placement/${options?.dryRun === true ? 'plan' : 'report'}`;
+      const path = `/v1/cluster/placement/${options?.dryRun === true ? 'plan' : 'report'}` as const;
       const answer = await call<PlacementReport | ChangeAnswer>(
         { operation, path, fields: {}, kind: 'read' },
         options,

@@ -7,12 +7,12 @@ import { HostStopped, type Host } from '../host/host.js';
 import { acceptJsonBodies, DATA_ROUTE } from '../http/body.js';
 import { openLimits } from '../http/client-port.js';
 import { dataIn } from '../http/data-body.js';
-import { answerError, answerNotFound } from '../http/errors.js';
+import { answerError } from '../http/errors.js';
 import type { ClientLimits } from '../http/limits.js';
 import { listenForClients, type Api } from '../http/listening.js';
 import { createSend } from '../http/send.js';
 import { createSharedPort } from '../http/shared-port.js';
-import { ACCESS_METHODS, addAccessRoutes } from '../security/access-routes.js';
+import { ACCESS_ROUTES, type AccessContext } from '../security/access-routes.js';
 import { guardRoutes } from '../security/http-guard.js';
 import type { Security } from '../security/security.js';
 import { gauge, METRICS_TYPE, renderMetrics } from '../support/exposition.js';
@@ -20,6 +20,7 @@ import { createHistogram } from '../support/histogram.js';
 import type { Log } from '../support/log.js';
 import { BadRequest } from '../support/problem.js';
 import { processFamilies } from '../support/process-metrics.js';
+import { addRoutes, needs, type Route, type RouteTable } from '../security/routes.js';
 
 export interface MachineApiOptions {
   readonly limits?: Partial<ClientLimits>;
@@ -30,21 +31,13 @@ export interface MachineApiOptions {
   readonly log: Log;
 }
 
-const METHODS = {
-  '/v1/ask': 'POST',
-  '/metrics': 'GET',
-  '/livez': 'GET',
-  '/readyz': 'GET',
-  ...ACCESS_METHODS,
-};
-
 export async function createMachineApi(options: MachineApiOptions): Promise<Api> {
   const { host, log, requestTimeoutMs, security } = options;
   const limits = openLimits(options.limits ?? {}, log);
   const { settings } = limits;
   const sharedPort = createSharedPort(security.tls, (connection) => connection.destroy(), limits);
   const app = fastify({ logger: false, forceCloseConnections: true, serverFactory: sharedPort.createServer });
-  addAccessRoutes(app, security, guardRoutes(app, security));
+  const callerOf = guardRoutes(app, security);
   const bodies = acceptJsonBodies(app, limits);
   const send = createSend(limits.sending, settings.maxSendingBytes);
   const durations = createHistogram();
@@ -100,19 +93,28 @@ export async function createMachineApi(options: MachineApiOptions): Promise<Api>
   }
 
   app.setErrorHandler((error, request, reply) => answerError(error, request, reply, log));
-  app.setNotFoundHandler((request, reply) => answerNotFound(request, reply, METHODS));
   app.addHook('onSend', (request, { statusCode }, payload, done) => {
     bodies.answered(request.raw);
     if (request.method === 'POST') statuses.set(statusCode, (statuses.get(statusCode) ?? 0) + 1);
     done(null, payload);
   });
-  app.post('/v1/ask', DATA_ROUTE, async (request, reply) =>
-    send(reply, writeValue(await ask(dataIn(request)), 'answer')),
-  );
-  app.get('/metrics', (_request, reply) =>
-    reply.type(METRICS_TYPE).send(metrics() + limits.metrics() + security.metrics()),
-  );
-  for (const path of ['/livez', '/readyz']) app.get(path, (_request, reply) => reply.send('ok\n'));
+  const probe: Route<AccessContext> = { ...needs('open'), rest: () => () => 'ok\n' };
+  const routes: RouteTable<Route<AccessContext>> = {
+    ...ACCESS_ROUTES,
+    'POST /v1/ask': {
+      ...needs('machine:ask'),
+      options: DATA_ROUTE,
+      rest: () => async (request, reply) => send(reply, writeValue(await ask(dataIn(request)), 'answer')),
+    },
+    'GET /metrics': {
+      ...needs('monitoring:read'),
+      rest: () => (_request, reply) =>
+        reply.type(METRICS_TYPE).send(metrics() + limits.metrics() + security.metrics()),
+    },
+    'GET /livez': probe,
+    'GET /readyz': probe,
+  };
+  addRoutes(app, routes, { security, callerOf });
   await app.ready();
   return {
     listen: (address) => listenForClients(app, address),

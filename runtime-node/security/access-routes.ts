@@ -1,16 +1,17 @@
-/** The routes about access itself: who am I, which rules are in force, and read the files again now. */
+/** The routes about access itself: the caller's permissions, the rules in force, and reloading them. */
 
-import type { FastifyInstance, FastifyRequest } from 'fastify';
+import type { FastifyReply, FastifyRequest } from 'fastify';
 
 import { BadRequest } from '../support/problem.js';
-import type { Caller } from './gate.js';
+import { type Caller, type Gate } from './gate.js';
 import type { Security } from './security.js';
+import { needs, type Route, type RouteTable } from './routes.js';
 
-export const ACCESS_METHODS: Readonly<Record<string, string>> = {
-  '/v1/access': 'GET',
-  '/v1/access/self': 'GET',
-  '/v1/access/reload': 'POST',
-};
+export interface AccessContext {
+  readonly security: Security | undefined;
+  /** Gives undefined on a node without an access file. */
+  readonly callerOf: (request: FastifyRequest) => Caller | undefined;
+}
 
 export interface SelfAnswer {
   readonly user: string;
@@ -25,33 +26,53 @@ export interface ReloadAnswer {
   readonly problems: readonly string[];
 }
 
-export function addAccessRoutes(
-  app: FastifyInstance,
-  security: Security | undefined,
-  callerOf: (request: FastifyRequest) => Caller | undefined,
-): void {
-  app.get('/v1/access/self', (request): SelfAnswer => {
-    const caller = callerOf(request) ?? off();
-    const { name, roles, permissions } = caller.user();
-    return { user: name, credential: caller.actor().credential, roles, permissions };
-  });
-  app.get('/v1/access', () => {
-    const { file, digest } = security?.gate?.rules() ?? off();
-    const users = [...file.users].map(
-      ([name, { roles, tokens }]) =>
-        [
-          name,
-          { roles, tokens: tokens.map(({ id, expires, revoked }) => ({ id, expires, revoked })) },
-        ] as const,
-    );
-    return { digest, ...file, roles: Object.fromEntries(file.roles), users: Object.fromEntries(users) };
-  });
-  app.post('/v1/access/reload', async (_request, reply): Promise<ReloadAnswer> => {
-    if (security?.gate === undefined) return off();
-    const problems = await security.reload();
-    reply.code(problems.length === 0 ? 200 : 409);
-    return { digest: security.gate.rules().digest, problems };
-  });
+export const ACCESS_ROUTES: RouteTable<Route<AccessContext>> = {
+  'GET /v1/access/self': {
+    ...needs('user'),
+    rest:
+      ({ callerOf }) =>
+      (request) =>
+        selfOf(callerOf(request) ?? off()),
+  },
+  'GET /v1/access': {
+    ...needs('permissions:read'),
+    rest:
+      ({ security }) =>
+      () =>
+        rulesOf(security?.gate ?? off()),
+  },
+  'POST /v1/access/reload': {
+    ...needs('permissions:write'),
+    rest:
+      ({ security }) =>
+      (_request, reply) =>
+        reload(security, reply),
+  },
+};
+
+function selfOf(caller: Caller): SelfAnswer {
+  const { name, roles, permissions } = caller.user();
+  return { user: name, credential: caller.actor().credential, roles, permissions };
+}
+
+/** Without the hashes of tokens. */
+function rulesOf(gate: Gate): object {
+  const { file, digest } = gate.rules();
+  const users = [...file.users].map(
+    ([name, { roles, tokens }]) =>
+      [
+        name,
+        { roles, tokens: tokens.map(({ id, expires, revoked }) => ({ id, expires, revoked })) },
+      ] as const,
+  );
+  return { digest, ...file, roles: Object.fromEntries(file.roles), users: Object.fromEntries(users) };
+}
+
+async function reload(security: Security | undefined, reply: FastifyReply): Promise<ReloadAnswer> {
+  if (security?.gate === undefined) return off();
+  const problems = await security.reload();
+  reply.code(problems.length === 0 ? 200 : 409);
+  return { digest: security.gate.rules().digest, problems };
 }
 
 function off(): never {

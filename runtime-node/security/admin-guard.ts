@@ -1,4 +1,4 @@
-/** Which operations need an admin key, and the check of the one that a request has (limits specification, section 2). */
+/** Checks the admin key of a request. */
 
 import { createHash, timingSafeEqual } from 'node:crypto';
 
@@ -19,16 +19,6 @@ export type AdminGuard = (request: {
 
 export const NEEDS_ADMIN_KEY =
   'the admin key is missing or wrong: send one of this node in the header X-Kahuna-Admin-Key (adminApiKey in clients, --admin-api-key-file on the command line)';
-
-/** @param route as it was registered, not as the request spells it. */
-export function isAdminRoute(method: string, route: string): boolean {
-  return method === 'POST' && /^\/v1\/(cluster|ranges|backups|restore|retention)\b/.test(route);
-}
-
-/** All gRPC methods about the cluster and backups that do more than look, so that a new one is guarded too. */
-export function isAdminMethod(path: string): boolean {
-  return /^\/(Cluster|Backups)\/(?!Get|List)|^\/KeyValuer\/(Register|Remove)KeyRange$/.test(path);
-}
 
 const LOG_INTERVAL_MS = 1_000;
 

@@ -6,9 +6,8 @@ import type { Socket } from 'node:net';
 import type { AccessRules, User } from './access-rules.js';
 import type { Actor, Audit } from './audit.js';
 import { authenticate, credentialOf, describeCredential, HOW_TO_AUTHENTICATE } from './credentials.js';
-import { allows, type Action } from './permissions.js';
+import { allows, type Action, type Rule } from './permissions.js';
 import { AccessRefused, type RefusalCode } from '../support/refusal.js';
-import type { Rule } from './route-rules.js';
 
 export interface Gate {
   /** @param rule undefined for a route that has none. @throws AccessRefused */

@@ -7,7 +7,7 @@ import type { FastifyInstance, FastifyRequest, RouteOptions } from 'fastify';
 import type { Actor, Audit } from './audit.js';
 import type { Caller, Gate } from './gate.js';
 import { AccessRefused } from '../support/refusal.js';
-import { isAudited, ruleOfRoute } from './route-rules.js';
+import { isAudited, type Rule } from './permissions.js';
 
 /** Browsers then ask for a name and a password. Each has a header line of its own: Chromium reads only the first challenge of a line. */
 export const CHALLENGES: readonly string[] = [
@@ -34,9 +34,9 @@ export function guardRoutes(
   // Before the body is read.
   app.addHook('onRequest', (request, _reply, done) => {
     const { method, headers, socket } = request;
-    const { url } = request.routeOptions;
+    const { url, config } = request.routeOptions;
     // Only users are told that a route does not exist.
-    const rule = url === undefined ? 'user' : ruleOfRoute(method, url);
+    const rule = url === undefined ? 'user' : ruleIn(config);
     try {
       const caller = gate.admit(
         { operation: operationOf(request), authorization: headers.authorization, socket },
@@ -62,11 +62,8 @@ export function guardRoutes(
 }
 
 function auditRoute(route: RouteOptions, audit: Audit, actorOf: (request: FastifyRequest) => Actor): void {
-  const permission = [route.method]
-    .flat()
-    .map((method) => ruleOfRoute(method, route.url))
-    .find(isAudited);
-  if (permission === undefined) return;
+  const permission = ruleIn(route.config);
+  if (!isAudited(permission)) return;
   const underWay = new WeakMap<FastifyRequest, ReturnType<Audit['requested']>>();
   route.preHandler = [
     ...[route.preHandler ?? []].flat(),
@@ -83,6 +80,11 @@ function auditRoute(route: RouteOptions, audit: Audit, actorOf: (request: Fastif
       done(null, payload);
     },
   ];
+}
+
+/** `addRoutes` puts the rule into the configuration of the route. */
+function ruleIn(config: object | undefined): Rule | undefined {
+  return (config as { readonly access?: Rule } | undefined)?.access;
 }
 
 function operationOf({ method, routeOptions }: FastifyRequest): string {

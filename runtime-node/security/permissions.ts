@@ -22,6 +22,16 @@ export type Service = keyof typeof SERVICES;
 /** One action of one service. */
 export type Action = { [S in Service]: `${S}:${(typeof SERVICES)[S][number]}` }[Service];
 
+/** Who may use a route or a gRPC method. */
+export type Rule =
+  /** Anybody, without credentials. */
+  | 'open'
+  /** Any user. */
+  | 'user'
+  /** Any user; the permission of each operation is then checked for its names. */
+  | 'data'
+  | Action;
+
 export interface Permission {
   readonly actions: readonly Action[];
   /** Empty for all names. */
@@ -71,4 +81,9 @@ export function grantsOf(permissions: readonly Permission[]): Grants {
 /** @param name a name or a prefix of names; undefined asks whether the action is allowed for any name. */
 export function allows(grants: Grants, action: Action, name?: string): boolean {
   return grants.get(action)?.some((prefix) => name === undefined || name.startsWith(prefix)) === true;
+}
+
+/** Whether such requests change the cluster, and so are written to the audit log. */
+export function isAudited(rule: Rule | undefined): rule is Action {
+  return rule !== undefined && /:(write|restore|erase)$/.test(rule);
 }

@@ -11,7 +11,8 @@ export class BadRequest extends Error {
   }
 }
 
-const NAMES: Readonly<Record<number, string>> = {
+/** By HTTP status. */
+export const ERROR_NAMES = {
   400: 'BadRequest',
   401: 'Unauthorized',
   403: 'Forbidden',
@@ -25,8 +26,11 @@ const NAMES: Readonly<Record<number, string>> = {
   429: 'TooManyRequests',
   500: 'InternalError',
   503: 'NotReady',
-};
+} as const;
 
 export function problemJson(status: number, message: string): string {
-  return JSON.stringify({ error: NAMES[status] ?? 'Error', message });
+  return JSON.stringify({
+    error: (ERROR_NAMES as Readonly<Record<number, string>>)[status] ?? 'Error',
+    message,
+  });
 }

@@ -1,22 +1,26 @@
-/** The types of requests on the batch streams (gRPC specification, section 8), and their answers when they are not executed. */
+/** The types of requests on the batch streams, and their answers when they are not executed. */
 
 import { KeyValueCode } from '../../../core/operations/key-value-command.js';
-import { LockCode } from '../../../core/operations/lock-command.js';
-import type { Message } from './message-reader.js';
+import type { Message } from './messages/reader.js';
+import { DATA_ENDPOINTS } from '../endpoints/data.js';
+import type { Point, UnaryCall } from '../endpoints/endpoint.js';
 
 /** What a request of one type carries, and which call answers it. */
 export interface Payload {
   /** The field of the envelope, in request and answer alike. */
   readonly field: string;
-  readonly call: string;
+  /** The path of the unary method that does the same. */
+  readonly method: string;
+  readonly call: UnaryCall;
+  readonly point: Point | undefined;
   /** The answer when the call fails, whose outcome is then unknown. */
   failed(request: Message): Message;
 }
 
 export type Payloads = Readonly<Record<number, Payload>>;
 
-const retryLock = (): Message => ({ Type: LockCode.mustRetry });
-const retryKey = (): Message => ({ Type: KeyValueCode.mustRetry });
+/** Locks have the same code. */
+const retry = (): Message => ({ Type: KeyValueCode.mustRetry });
 const errored = (): Message => ({ Type: KeyValueCode.errored });
 
 /** Every row of a batch has its own answer. */
@@ -37,40 +41,26 @@ export function refusedAnswer({ failed }: Payload, asked: Message, reason: strin
 
 /** Nothing was executed, so a script may be sent again too. */
 export function surplusAnswer({ failed }: Payload, asked: Message): Message {
-  return failed === errored ? retryKey() : failed(asked);
+  return failed === errored ? retry() : failed(asked);
 }
 
-const LOCK_PAYLOADS: Payloads = {
-  1: { field: 'TryLock', call: '/Locker/TryLock', failed: retryLock },
-  2: { field: 'ExtendLock', call: '/Locker/TryExtendLock', failed: retryLock },
-  3: { field: 'Unlock', call: '/Locker/Unlock', failed: retryLock },
-  4: { field: 'GetLock', call: '/Locker/GetLock', failed: retryLock },
-};
+const FAILURES = { retry, errored, retryEachRow: retryRows };
 
-export const KEY_VALUE_PAYLOADS: Payloads = {
-  1: { field: 'TrySetKeyValue', call: '/KeyValuer/TrySetKeyValue', failed: retryKey },
-  2: { field: 'TrySetManyKeyValue', call: '/KeyValuer/TrySetManyKeyValue', failed: retryRows },
-  3: { field: 'TryExtendKeyValue', call: '/KeyValuer/TryExtendKeyValue', failed: retryKey },
-  4: { field: 'TryDeleteKeyValue', call: '/KeyValuer/TryDeleteKeyValue', failed: retryKey },
-  5: { field: 'TryGetKeyValue', call: '/KeyValuer/TryGetKeyValue', failed: retryKey },
-  6: { field: 'TryExistsKeyValue', call: '/KeyValuer/TryExistsKeyValue', failed: retryKey },
-  // Run again it may take effect twice.
-  7: {
-    field: 'TryExecuteTransactionScript',
-    call: '/KeyValuer/TryExecuteTransactionScript',
-    failed: errored,
-  },
-  8: { field: 'TryAcquireExclusiveLock', call: '/KeyValuer/TryAcquireExclusiveLock', failed: retryKey },
-  9: { field: 'GetByBucket', call: '/KeyValuer/GetByBucket', failed: retryKey },
-  10: { field: 'ScanByPrefix', call: '/KeyValuer/ScanAllByPrefix', failed: retryKey },
-  11: { field: 'StartTransaction', call: '/KeyValuer/StartTransaction', failed: retryKey },
-  12: { field: 'CommitTransaction', call: '/KeyValuer/CommitTransaction', failed: retryKey },
-  13: { field: 'RollbackTransaction', call: '/KeyValuer/RollbackTransaction', failed: retryKey },
-  14: { field: 'TryDeleteManyKeyValue', call: '/KeyValuer/TryDeleteManyKeyValue', failed: retryRows },
-};
+function payloadsOf(service: string): Payloads {
+  const payloads: Record<number, Payload> = {};
+  for (const { grpc: method = '', batch, call, point, onFailure = 'retry' } of Object.values(
+    DATA_ENDPOINTS,
+  )) {
+    if (batch !== undefined && call !== undefined && method.startsWith(service))
+      payloads[batch[0]] = { field: batch[1], method, call, point, failed: FAILURES[onFailure] };
+  }
+  return payloads;
+}
+
+export const KEY_VALUE_PAYLOADS: Payloads = payloadsOf('/KeyValuer/');
 
 /** The payloads of each stream. */
 export const BATCH_STREAMS: Readonly<Record<string, Payloads>> = {
-  '/Locker/BatchClientLockRequests': LOCK_PAYLOADS,
+  '/Locker/BatchClientLockRequests': payloadsOf('/Locker/'),
   '/KeyValuer/BatchClientKeyValueRequests': KEY_VALUE_PAYLOADS,
 };

@@ -19,14 +19,14 @@ import {
   type Payload,
   type Payloads,
 } from './batch-payloads.js';
-import { AnswerTooLarge, UNARY_CALLS } from './calls.js';
 import type { DirectBackend, DirectPath, ItemReceiver } from './direct-path.js';
 import { joinAnswers, type EncodedAnswer } from './encoded-answers.js';
 import { FIELD_BYTES, FRAME, FRAMES_HEADER, inFrames } from './frames.js';
 import type { RefusedStatus } from './grpc-guard.js';
-import type { Message } from './message-reader.js';
+import type { Message } from './messages/reader.js';
 import { roomOf } from './message-size.js';
 import { createSplit, RawItem, type Split } from './raw-items.js';
+import { AnswerTooLarge } from '../endpoints/data.js';
 
 export interface BatchStream {
   /** Takes no more requests, answers those that have come, and ends: with that status, if there is one. */
@@ -169,9 +169,9 @@ export function serveBatchStream(
     const asked = (request[payload.field] ?? {}) as Message;
     const done = (answer: Message): void => answered(Type, RequestId, payload, answer);
     if (request.isSurplus) return done(surplusAnswer(payload, asked));
-    const answer =
-      UNARY_CALLS[payload.call]?.(backend, asked, isWanted) ?? Promise.resolve(payload.failed(asked));
-    answer.then(done, (error: unknown) => done(failure(payload, asked, error)));
+    payload
+      .call(backend, asked, isWanted)
+      .then(done, (error: unknown) => done(failure(payload, asked, error)));
   }
 
   function answered(Type: unknown, RequestId: unknown, payload: Payload, answer: Message): void {
@@ -192,7 +192,7 @@ export function serveBatchStream(
   }
 
   function failure(payload: Payload, asked: Message, error: unknown): Message {
-    const { call, failed } = payload;
+    const { method: call, failed } = payload;
     if (error instanceof AccessRefused) return refusedAnswer(payload, asked, error.message);
     if (error instanceof AnswerTooLarge) return { Type: KeyValueCode.invalidInput };
     log.error(

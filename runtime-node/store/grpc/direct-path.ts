@@ -2,7 +2,7 @@
 
 import type { ApiBackend } from '../service/backend.js';
 import type { EncodedAnswer } from './encoded-answers.js';
-import type { Message } from './message-reader.js';
+import type { Message } from './messages/reader.js';
 import type { RawItem, Router } from './raw-items.js';
 
 export interface DirectBackend extends ApiBackend {

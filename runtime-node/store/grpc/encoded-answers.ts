@@ -3,7 +3,7 @@
 import type protobuf from 'protobufjs';
 
 import type { RouteHint } from '../service/backend.js';
-import { routeFields } from './answers.js';
+import { routeFields } from './messages/data.js';
 import { FRAME, FRAME_TAG, ITEM_TAG, REQUEST_ID_TAG, TYPE_TAG } from './frames.js';
 import { fieldOf, type ItemKind } from './item-kinds.js';
 import { varintBytes, writeVarint } from './varint.js';

@@ -9,12 +9,12 @@ import {
 } from '@grpc/grpc-js';
 
 import { streamOf } from './message-guard.js';
-import type { Message } from './message-reader.js';
+import type { Message } from './messages/reader.js';
 import type { Audit } from '../../security/audit.js';
 import type { Caller, Gate } from '../../security/gate.js';
 import type { Action } from '../../security/permissions.js';
 import { refusalBy, type AccessRefused } from '../../support/refusal.js';
-import { ruleOfMethod } from '../../security/route-rules.js';
+import { GRPC_METHODS } from '../endpoints/table.js';
 
 export interface RefusedStatus {
   readonly code: status;
@@ -46,7 +46,7 @@ export function admitting(gate: Gate, inner: ServerInterceptor): ServerIntercept
               socket,
             };
             const refusal = refusalBy(() =>
-              callers.set(metadata, gate.admit(request, ruleOfMethod(method.path))),
+              callers.set(metadata, gate.admit(request, GRPC_METHODS.get(method.path)?.access)),
             );
             if (refusal === undefined) pass(metadata);
             else call.sendStatus(statusOfRefusal(refusal));

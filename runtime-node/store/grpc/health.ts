@@ -9,7 +9,7 @@ import {
   type UntypedServiceImplementation,
 } from '@grpc/grpc-js';
 
-import type { Message } from './message-reader.js';
+import type { Message } from './messages/reader.js';
 import { definitionOf, HEALTH_FILE, loadSchema, SERVICE_FILES } from './schema.js';
 
 export interface HealthService {

@@ -4,10 +4,10 @@ import type protobuf from 'protobufjs';
 
 import { present } from '../../../core/machine/assert.js';
 import { BATCH_STREAMS, type Payload } from './batch-payloads.js';
-import { KEY_CALLS, type KeyCall } from './key-calls.js';
 import { loadSchema } from './schema.js';
+import type { Point } from '../endpoints/endpoint.js';
 
-export interface ItemKind extends KeyCall {
+export interface ItemKind extends Point {
   /** Its place in `itemKinds()`. */
   readonly index: number;
   /** The path of its stream. */
@@ -53,8 +53,8 @@ export function envelopesOf(stream: string): Readonly<Record<'request' | 'answer
 function kindsOf(stream: string): readonly Omit<ItemKind, 'index'>[] {
   const envelopes = envelopesOf(stream);
   return Object.entries(BATCH_STREAMS[stream] ?? {}).flatMap(([type, payload]) => {
-    const call = KEY_CALLS[payload.call];
-    if (call === undefined) return [];
+    const { point } = payload;
+    if (point === undefined) return [];
     const field = fieldOf(envelopes.request, payload.field);
     const request = field.resolvedType as protobuf.Type;
     const answer = fieldOf(envelopes.answer, payload.field).resolvedType as protobuf.Type;
@@ -62,7 +62,7 @@ function kindsOf(stream: string): readonly Omit<ItemKind, 'index'>[] {
     for (const one of request.fieldsArray) roles[tagOf(one)] = roleOf(one);
     const isLock = 'Resource' in request.fields;
     const tags = { tag: tagOf(field), routeTag: tagOf(fieldOf(answer, 'Route')) };
-    return [{ ...call, stream, type: Number(type), payload, isLock, request, answer, ...tags, roles }];
+    return [{ ...point, stream, type: Number(type), payload, isLock, request, answer, ...tags, roles }];
   });
 }
 

@@ -13,7 +13,7 @@ import { LARGE_VALUE_BYTES } from '../../http/large-values.js';
 import { EPHEMERAL, PERSISTENT } from '../service/requests/request.js';
 import { FRAME, FRAME_TAG, ITEM_TAG, REQUEST_ID_TAG, TYPE_TAG } from './frames.js';
 import { envelopesOf, itemKinds, type ItemKind } from './item-kinds.js';
-import type { Message } from './message-reader.js';
+import type { Message } from './messages/reader.js';
 
 /** The partition of an operation if a worker has it. */
 export type Router = (operation: Operation) => GroupId | undefined;

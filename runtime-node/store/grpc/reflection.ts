@@ -15,7 +15,7 @@ import {
 import protobuf from 'protobufjs';
 import descriptor from 'protobufjs/ext/descriptor.js';
 
-import type { Message } from './message-reader.js';
+import type { Message } from './messages/reader.js';
 import { definitionOf, HEALTH_FILE, loadSchema, protoFolder, SERVICE_FILES } from './schema.js';
 
 const REFLECTION_FILE = 'reflection.proto';

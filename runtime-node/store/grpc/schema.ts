@@ -9,7 +9,7 @@ import { dirname, join } from 'node:path';
 import type { MethodDefinition, ServiceDefinition } from '@grpc/grpc-js';
 import protobuf from 'protobufjs';
 
-import type { Message } from './message-reader.js';
+import type { Message } from './messages/reader.js';
 
 /** Each file is of its own: names of enum values are not unique among them. */
 export const SERVICE_FILES: readonly string[] = [

@@ -1,9 +1,8 @@
 /**
- * The gRPC face of a node, by @grpc/grpc-js. It listens on no port of its own: connections that speak HTTP/2 are handed
- * to it by whoever listens.
+ * A node's gRPC server, on @grpc/grpc-js. It has no port of its own: the shared port hands it connections that speak HTTP/2.
  *
- * Business outcomes, and trouble inside the cluster, are messages with status OK; a method that it does not
- * know is UNIMPLEMENTED, and a mistake of this program is UNKNOWN.
+ * The outcome of an operation, and a failure inside the cluster, are messages with status OK. An unknown method is
+ * UNIMPLEMENTED, and an unexpected error is UNKNOWN.
  */
 
 import type { Duplex } from 'node:stream';
@@ -24,32 +23,31 @@ import { KeyValueCode } from '../../../core/operations/key-value-command.js';
 import type { PortLimits } from '../../http/client-port.js';
 import type { Connections } from '../../http/connections.js';
 import type { TakeStream } from '../../http/rest-on-http2.js';
-import { isAdminMethod, NEEDS_ADMIN_KEY, type AdminGuard } from '../../security/admin-guard.js';
-import { isAudited, ruleOfMethod } from '../../security/route-rules.js';
+import { NEEDS_ADMIN_KEY, type AdminGuard } from '../../security/admin-guard.js';
+import { isAudited } from '../../security/permissions.js';
 import type { Security } from '../../security/security.js';
 import { ADMIN_KEY_HEADER } from '../../support/admin-key.js';
 import type { Log } from '../../support/log.js';
-import { AccessRefused } from '../../support/refusal.js';
 import type { ApiBackend } from '../service/backend.js';
 import { doRange } from '../service/calls/range.js';
 import { guardBackend } from '../service/guarded-backend.js';
 import { readGrpcRange, type ParsedRange } from '../service/requests/range.js';
-import { pageMessage } from './answers.js';
-import { backupHandler } from './backup-calls.js';
+import { pageMessage } from './messages/data.js';
 import { BATCH_STREAMS } from './batch-payloads.js';
 import { serveBatchStream, withDirectPath, type BatchStream } from './batch-stream.js';
-import { AnswerTooLarge, UNARY_CALLS } from './calls.js';
 import type { DirectBackend } from './direct-path.js';
-import { admitting, audited, callerOfCall, statusOfRefusal, whenRevoked } from './grpc-guard.js';
+import { admitting, audited, callerOfCall, whenRevoked } from './grpc-guard.js';
 import { healthService } from './health.js';
 import { joiningWrites } from './joined-writes.js';
 import { guardMessages } from './message-guard.js';
-import { readMessage, type Message } from './message-reader.js';
+import { readMessage, type Message } from './messages/reader.js';
 import { decodingWithin } from './message-size.js';
 import { divertOtherStreams } from './other-streams.js';
 import { reflectionServices } from './reflection.js';
 import { definitionOf, loadSchema, SERVICE_FILES } from './schema.js';
 import { serveWatchStream } from './watch-stream.js';
+import { GRPC_METHODS } from '../endpoints/table.js';
+import { statusOfError } from './error-status.js';
 
 export interface GrpcService {
   /** Serves a connection whose other side speaks HTTP/2. */
@@ -108,13 +106,15 @@ export function createGrpc(
           ...(definition[name] ?? method),
           requestDeserialize: decodingWithin(limits.parsing, type, requestDeserialize),
         };
-        const rule = ruleOfMethod(path);
+        const row = GRPC_METHODS.get(path);
+        const rule = row?.access;
         const isChecked = gate !== undefined && rule === 'data';
         let handler = handlerOf({ backend, isChecked }, path, streams, log, limits);
         if (handler === undefined) continue;
         if (security !== undefined && isAudited(rule))
           handler = audited(handler as handleUnaryCall<Message, Message>, rule, security.audit);
-        handlers[name] = guard !== undefined && isAdminMethod(path) ? guarded(handler, path, guard) : handler;
+        handlers[name] =
+          guard !== undefined && row?.adminKey === true ? guarded(handler, path, guard) : handler;
       }
       server.addService(definition, handlers);
     }
@@ -193,9 +193,7 @@ function handlerOf(
     };
     return serve;
   }
-  if (path.startsWith('/Backups/'))
-    return backupHandler(backend, path, connections, (error) => statusOfError(path, error, log).details);
-  const run = UNARY_CALLS[path];
+  const run = GRPC_METHODS.get(path)?.call;
   if (run === undefined) return undefined;
   const unary: handleUnaryCall<Message, Message> = (call, respond) => {
     const ended = connections.began(call.getPeer());
@@ -253,17 +251,4 @@ function drained(stream: ServerWritableStream<Message, Message>): Promise<void> 
     };
     stream.on('drain', done).on('cancelled', done).on('close', done);
   });
-}
-
-/** What the caller is told. A mistake of this program is logged. */
-function statusOfError(
-  path: string,
-  error: unknown,
-  log: Log,
-): { readonly code: status; readonly details: string } {
-  if (error instanceof AccessRefused) return statusOfRefusal(error);
-  if (error instanceof AnswerTooLarge) return { code: status.RESOURCE_EXHAUSTED, details: error.message };
-  const stack = error instanceof Error ? error.stack : String(error);
-  log.error({ call: path, stack }, `a call failed unexpectedly: ${String(error)}`);
-  return { code: status.UNKNOWN, details: 'an unexpected error; the log of this node says more' };
 }

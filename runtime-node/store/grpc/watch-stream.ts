@@ -15,9 +15,9 @@ import { paced } from '../../http/pacer.js';
 import { AccessRefused } from '../../support/refusal.js';
 import type { OpenWatch } from '../watches/service.js';
 import type { BatchStream } from './batch-stream.js';
-import { readMessage, type Message } from './message-reader.js';
+import { readMessage, type Message } from './messages/reader.js';
 import { roomOf } from './message-size.js';
-import { frameMessage } from './watch-answers.js';
+import { frameMessage } from './messages/watch.js';
 
 const OPEN = 0;
 const CANCEL = 1;

@@ -1,7 +1,7 @@
 /** Entities for any HTTP client: messages, replies and states are JSON, and the status says how it went. */
 
 import { createHash } from 'node:crypto';
-import type { FastifyInstance, FastifyRequest } from 'fastify';
+import type { FastifyRequest } from 'fastify';
 import { decodeOrThrow } from '../../../core/data/codec.js';
 import { writeValue } from '../../../core/data/tagged-json.js';
 import { entityNamed, type AnyEntity, type Entity } from '../../../core/machine/entity.js';
@@ -9,16 +9,13 @@ import { revision } from '../../../core/machine/units.js';
 import type { Operation, RequestId } from '../../../core/operations/command.js';
 import { entityKey } from '../../../core/operations/entity-command.js';
 import { KeyValueCode, type KeyValueOutcome } from '../../../core/operations/key-value-command.js';
-import { DATA_ROUTE } from '../../http/body.js';
 import { dataIn } from '../../http/data-body.js';
-import type { Send } from '../../http/send.js';
 import { revisionOf } from '../../protocol/entity-revision.js';
 import { BadRequest } from '../../support/problem.js';
 import type { ApiBackend } from '../service/backend.js';
 import { ask } from '../service/calls/operation.js';
 import { parsedUnless } from '../service/requests/request.js';
-
-const PATH = '/v1/entities/:name/*';
+import type { RestHandler } from './context.js';
 
 const STATUS_OF: Readonly<Partial<Record<KeyValueCode, number>>> = {
   [KeyValueCode.notSet]: 422,
@@ -27,13 +24,9 @@ const STATUS_OF: Readonly<Partial<Record<KeyValueCode, number>>> = {
   [KeyValueCode.mustRetry]: 503,
 };
 
-export function addEntityRoutes(
-  app: FastifyInstance,
-  backendOf: (request: FastifyRequest) => ApiBackend,
-  entities: readonly AnyEntity[],
-  send: Send,
-): void {
-  app.post(PATH, DATA_ROUTE, async (request, reply) => {
+export const askEntityRoute: RestHandler =
+  ({ backendOf, entities, send }) =>
+  async (request, reply) => {
     const { entity, key } = addressIn(request, entities);
     const data = dataIn(request);
     const message = orStatus(400, () => entity.codec.encode(data));
@@ -51,8 +44,11 @@ export function addEntityRoutes(
         }),
       ),
     );
-  });
-  app.get(PATH, async (request, reply) => {
+  };
+
+export const readEntityRoute: RestHandler =
+  ({ backendOf, entities, send }) =>
+  async (request, reply) => {
     const { entity, key } = addressIn(request, entities);
     const { revision: wanted } = request.query as { readonly revision?: string };
     const outcome = await execute(backendOf(request), {
@@ -72,8 +68,7 @@ export function addEntityRoutes(
       reply,
       orStatus(500, () => jsonOf(revisionOf(asStored(entity), outcome))),
     );
-  });
-}
+  };
 
 function addressIn(
   { params }: FastifyRequest,

@@ -1,8 +1,7 @@
-/** The routes under `/v1/retention`. They answer like those of the cluster's members (`service/cluster.ts`). */
+/** The routes under `/v1/retention`. They answer like those in `members.ts`. */
 
-import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
+import type { FastifyRequest } from 'fastify';
 
-import type { AdminAnswer } from '../../../core/messages/admin.js';
 import { RESERVED_KEY_PREFIX } from '../../../core/operations/key-value-command.js';
 import { HostStopped } from '../../host/host.js';
 import type { ChangeAnswer } from '../../protocol/member-answers.js';
@@ -14,36 +13,63 @@ import type { RetentionNode } from '../retention/node.js';
 import { changePolicy, listPolicies } from '../retention/policies.js';
 import { statusOf } from '../service/cluster.js';
 import { bodyOf, readId } from '../service/requests/members.js';
-
-export const RETENTION_METHODS: Readonly<Record<string, string>> = {
-  '/v1/retention': 'GET',
-  '/v1/retention/set': 'POST',
-  '/v1/retention/remove': 'POST',
-  '/v1/retention/compact': 'POST',
-  '/v1/retention/erase': 'POST',
-};
+import type { RestHandler } from './context.js';
+import { sendJson } from '../../http/send.js';
 
 const MAX_PREFIX_LENGTH = 1_024;
 
 type Body = Readonly<Record<string, unknown>>;
-type Send = (reply: FastifyReply, json: string) => FastifyReply;
 
-/** @param nodeOf gives undefined while the node starts. */
-export function addRetentionRoutes(
-  app: FastifyInstance,
-  nodeOf: () => RetentionNode | undefined,
-  send: Send,
-): void {
+export const listRoute: RestHandler = route(listPolicies);
+
+export const setRoute: RestHandler = route(async (node, request) => {
+  const body = bodyWith(request, ['prefix', 'keepRevisions', 'keepMs', 'removeAfterMs']);
+  const prefix = prefixIn(body);
+  const number = (name: string): number => readId(body, name, 0, 0);
+  return changePolicy(node, prefix, {
+    prefix,
+    keepRevisions: number('keepRevisions'),
+    keepMs: number('keepMs'),
+    removeAfterMs: number('removeAfterMs'),
+  });
+});
+
+export const removeRoute: RestHandler = route(async (node, request) =>
+  changePolicy(node, prefixIn(bodyWith(request, ['prefix']))),
+);
+
+export const eraseRoute: RestHandler = route(async (node, request) => {
+  const { key } = bodyWith(request, ['key']);
+  if (typeof key !== 'string') throw new BadRequest('key must be a text');
+  if (key.startsWith(RESERVED_KEY_PREFIX))
+    throw new BadRequest(`keys that begin with "${RESERVED_KEY_PREFIX}" are reserved`);
+  return eraseKey(node, key);
+});
+
+export const compactRoute: RestHandler = (context) => {
   const stopping = new AbortController();
   let isCompacting = false;
-  app.addHook('preClose', (done) => {
+  context.app.addHook('preClose', (done) => {
     stopping.abort();
     done();
   });
+  return route(async (node, request) => {
+    const { rewritesFiles = true } = bodyWith(request, ['rewritesFiles']);
+    if (typeof rewritesFiles !== 'boolean') throw new BadRequest('rewritesFiles must be true or false');
+    if (isCompacting)
+      return answerOf(
+        'Unavailable',
+        'this node is compacting already: ask again when its log says "compacted"',
+      );
+    isCompacting = true;
+    return compactNode(node, rewritesFiles, stopping.signal).finally(() => (isCompacting = false));
+  })(context);
+};
 
-  function route(work: (node: RetentionNode, request: FastifyRequest) => Promise<ChangeAnswer>) {
-    return async (request: FastifyRequest, reply: FastifyReply): Promise<FastifyReply> => {
-      const node = nodeOf();
+function route(work: (node: RetentionNode, request: FastifyRequest) => Promise<ChangeAnswer>): RestHandler {
+  return ({ backend }) =>
+    async (request, reply) => {
+      const node = backend.retention?.();
       const answer =
         node === undefined
           ? answerOf('Unavailable', 'this node is starting')
@@ -51,54 +77,8 @@ export function addRetentionRoutes(
               if (error instanceof HostStopped) return answerOf('Unknown', error.message);
               throw error;
             });
-      return send(reply.code(statusOf(answer as unknown as AdminAnswer)), JSON.stringify(answer));
+      return sendJson(reply.code(statusOf(answer)), JSON.stringify(answer));
     };
-  }
-
-  app.get('/v1/retention', route(listPolicies));
-  app.post(
-    '/v1/retention/set',
-    route(async (node, request) => {
-      const body = bodyWith(request, ['prefix', 'keepRevisions', 'keepMs', 'removeAfterMs']);
-      const prefix = prefixIn(body);
-      const number = (name: string): number => readId(body, name, 0, 0);
-      const policy = {
-        prefix,
-        keepRevisions: number('keepRevisions'),
-        keepMs: number('keepMs'),
-        removeAfterMs: number('removeAfterMs'),
-      };
-      return changePolicy(node, prefix, policy);
-    }),
-  );
-  app.post(
-    '/v1/retention/remove',
-    route(async (node, request) => changePolicy(node, prefixIn(bodyWith(request, ['prefix'])))),
-  );
-  app.post(
-    '/v1/retention/erase',
-    route(async (node, request) => {
-      const { key } = bodyWith(request, ['key']);
-      if (typeof key !== 'string') throw new BadRequest('key must be a text');
-      if (key.startsWith(RESERVED_KEY_PREFIX))
-        throw new BadRequest(`keys that begin with "${RESERVED_KEY_PREFIX}" are reserved`);
-      return eraseKey(node, key);
-    }),
-  );
-  app.post(
-    '/v1/retention/compact',
-    route(async (node, request) => {
-      const { rewritesFiles = true } = bodyWith(request, ['rewritesFiles']);
-      if (typeof rewritesFiles !== 'boolean') throw new BadRequest('rewritesFiles must be true or false');
-      if (isCompacting)
-        return answerOf(
-          'Unavailable',
-          'this node is compacting already: ask again when its log says "compacted"',
-        );
-      isCompacting = true;
-      return compactNode(node, rewritesFiles, stopping.signal).finally(() => (isCompacting = false));
-    }),
-  );
 }
 
 /** A field with a wrong name must not set another policy than the one that was meant. */

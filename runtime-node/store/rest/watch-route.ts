@@ -1,22 +1,19 @@
 /** `/v1/kv/watch`: one watch as server-sent events. Frames are taken no faster than the client reads. */
 
 import type { ServerResponse } from 'node:http';
-import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
+import type { FastifyReply, FastifyRequest } from 'fastify';
 
 import { bytesOfChange } from '../../../core/watches/change.js';
 import { isTerminal, type WatchFrame } from '../../../core/watches/frames.js';
 import { paced } from '../../http/pacer.js';
 import type { Transfer, Transfers } from '../../http/transfers.js';
 import { eventPieces, frameEvent, hasLargeValue } from './answers/watch.js';
-import type { ApiBackend } from '../service/backend.js';
-import type { Bodies } from '../../http/body.js';
 import { callWatch } from '../service/calls/watch.js';
 import { bodyOfQuery, numbered, positionsIn, type NumberedWatch, type Positions } from './event-source.js';
 import { readBody } from './fields.js';
 import type { RequestReader } from '../service/request-reader.js';
 import { jsonOf } from '../service/requests/members.js';
-
-export const WATCH_PATH = '/v1/kv/watch';
+import type { RestContext, RestHandler } from './context.js';
 
 /** A comment is sent after so much silence, so that clients can tell an idle watch from a dead node. */
 const KEEP_ALIVE_MS = 3_000;
@@ -29,31 +26,40 @@ const HEADERS = {
   connection: 'close',
 };
 
-export function addWatchRoute(
-  app: FastifyInstance,
-  backendOf: (request: FastifyRequest) => ApiBackend,
-  bodies: Bodies,
-  sending: Transfers,
-): void {
-  const open = new Set<ServerResponse>();
-  app.post(WATCH_PATH, (request, reply) =>
-    serve(request, reply, readBody(jsonOf(request), bodies.largeStringsOf(request.raw))),
-  );
-  app.get(WATCH_PATH, { exposeHeadRoute: false }, (request, reply) => {
+export const watchRoute: RestHandler = (context) => {
+  const serve = createServe(context);
+  return (request, reply) =>
+    serve(request, reply, readBody(jsonOf(request), context.bodies.largeStringsOf(request.raw)));
+};
+
+export const eventSourceRoute: RestHandler = (context) => {
+  const serve = createServe(context);
+  return (request, reply) => {
     const query = new URL(request.url, 'http://node').searchParams;
     const positions = positionsIn(
       request.headers['last-event-id']?.toString() ?? query.get('lastEventId') ?? undefined,
     );
     serve(request, reply, readBody(bodyOfQuery(query, positions)), positions);
-  });
+  };
+};
 
-  /** @param positions if given, the events have ids. */
-  function serve(
-    request: FastifyRequest,
-    reply: FastifyReply,
-    body: RequestReader,
-    positions?: Positions,
-  ): void {
+/** @param positions if given, the events have ids. */
+type Serve = (
+  request: FastifyRequest,
+  reply: FastifyReply,
+  body: RequestReader,
+  positions?: Positions,
+) => void;
+
+function createServe({ app, backendOf, bodies, sending }: RestContext): Serve {
+  const open = new Set<ServerResponse>();
+  // A client that does not read would hold up the stop of the node.
+  app.addHook('preClose', (done) => {
+    for (const response of open)
+      if (!response.writableEnded || response.writableLength > 0) response.destroy();
+    done();
+  });
+  return (request, reply, body, positions) => {
     const response = reply.raw;
     const watch = callWatch(backendOf(request), body, { wake: () => send(), connection: response });
     reply.hijack();
@@ -66,14 +72,7 @@ export function addWatchRoute(
     const send = streamTo(response, positions ? numbered(watch, positions) : watch, sending);
     open.add(response);
     response.once('close', () => open.delete(response));
-  }
-
-  // A client that does not read would hold up the stop of the node.
-  app.addHook('preClose', (done) => {
-    for (const response of open)
-      if (!response.writableEnded || response.writableLength > 0) response.destroy();
-    done();
-  });
+  };
 }
 
 /** @returns what sends the next batch of frames. */

@@ -6,7 +6,7 @@ import type { GroupId } from '../../../core/machine/units.js';
 import type { ClientAnswer, ClientCall } from '../../../core/operations/command.js';
 import { LARGE_VALUE_BYTES } from '../../http/large-values.js';
 import { itemKinds, type ItemKind } from '../grpc/item-kinds.js';
-import { readMessage, type Message } from '../grpc/message-reader.js';
+import { readMessage, type Message } from '../grpc/messages/reader.js';
 import { HostStopped } from '../../host/host.js';
 import { excessOfOperation } from '../service/request-limits.js';
 import { DEFAULT_CLIENT_LIMITS, type ClientLimits } from '../../http/limits.js';

@@ -6,7 +6,7 @@ import { mapIn, routeOperation, type Operation } from '../../../core/index.js';
 import { operationIn } from '../../../runtime-node/store/service/requests/request.js';
 import { BATCH_STREAMS } from '../../../runtime-node/store/grpc/batch-payloads.js';
 import { envelopesOf, itemKinds, type ItemKind } from '../../../runtime-node/store/grpc/item-kinds.js';
-import { readMessage, type Message } from '../../../runtime-node/store/grpc/message-reader.js';
+import { readMessage, type Message } from '../../../runtime-node/store/grpc/messages/reader.js';
 import { createSplit, RawItem } from '../../../runtime-node/store/grpc/raw-items.js';
 import { varintBytes, writeVarint } from '../../../runtime-node/store/grpc/varint.js';
 import { IS_FULL, runs } from '../../tiers.js';

@@ -7,10 +7,10 @@ import type { FastifyInstance } from 'fastify';
 import { afterAll, describe, expect, it, vi } from 'vitest';
 
 import { ALL_ACTIONS, type Action } from '../../../runtime-node/security/permissions.js';
-import { ruleOfMethod, ruleOfRoute } from '../../../runtime-node/security/route-rules.js';
 import { METHODS, turnBytes, withUsual, type Fields, type ServicePath } from '../api/services/driver.js';
 import { toMessage } from '../api/services/grpc-driver.js';
 import { fetchAs, startSecureNode, type Who } from './secure-node.js';
+import { ENDPOINTS, GRPC_METHODS } from '../../../runtime-node/store/endpoints/table.js';
 
 const only = (action: Action) => `only-${action.replace(':', '-')}`;
 const allBut = (action: Action) => `all-but-${action.replace(':', '-')}`;
@@ -43,6 +43,9 @@ const methods = addService.mock.calls.flatMap(([definition]) =>
 addService.mockRestore();
 afterAll(() => node.stop());
 
+const ruleOfRoute = (method: string, url: string) =>
+  ENDPOINTS[`${method.replace('HEAD', 'GET')} ${url}` as 'GET /']?.access;
+
 type Outcome = 'allowed' | 'denied' | 'unauthenticated';
 /** @param bucket `app` or `other`. */
 type Attempt = (who: Who, bucket: string) => Promise<Outcome>;
@@ -61,7 +64,8 @@ async function byRest(who: Who, method: string, path: string, body?: Fields): Pr
   const answer = await node.rest(who, method, path, body && withBytes(body, (text) => btoa(String(text))));
   const outcome = outcomeOf(answer.body);
   if (outcome !== 'allowed') expect(answer.status).toBe(outcome === 'denied' ? 403 : 401);
-  else if (ruleOfRoute(method, path) === 'data') expect(answer.body).not.toMatch(/"type":100\b/);
+  else if (/^\/v1\/(kv|locks|sequences|entities)\//.test(path))
+    expect(answer.body).not.toMatch(/"type":100\b/);
   expect(answer.status).not.toBe(500);
   return outcome;
 }
@@ -316,7 +320,7 @@ it('has a case for every route and method, and each of them has a rule', () => {
 
   expect(new Set(tested)).toEqual(new Set([...named.map((route) => route.join(' ')), ...methods]));
   expect(routes.filter(([method, url]) => ruleOfRoute(method, url) === undefined)).toEqual([]);
-  expect(methods.filter((path) => ruleOfMethod(path) === undefined)).toEqual([]);
+  expect(new Set(GRPC_METHODS.keys())).toEqual(new Set(methods));
 });
 
 describe.each(CASES)('%s needs %s', (_name, needed, attempt, hasName) => {

@@ -25,13 +25,13 @@ import {
 } from '../../../runtime-node/security/permissions.js';
 import { reloading } from '../../../runtime-node/tls/reloading.js';
 import { warningsOf } from '../../../runtime-node/security/report.js';
-import { ruleOfMethod, ruleOfRoute } from '../../../runtime-node/security/route-rules.js';
 import { openSecurity, type SecuredNode } from '../../../runtime-node/security/security.js';
 import { ANY_PORT } from '../support/lone-server.js';
 import { recordingLog } from '../support/recording-log.js';
 import { temporaryFolder } from '../support/temporary-folder.js';
 import { accessJson, AUTHORITY, tokenOf, writeFiles, YEAR } from './secure-node.js';
 import { runs } from '../../tiers.js';
+import { GRPC_METHODS } from '../../../runtime-node/store/endpoints/table.js';
 
 describe('a permission', () => {
   it('allows its actions for the names that begin with its prefix, which may hold colons', () => {
@@ -139,17 +139,23 @@ describe('the gate', () => {
     const answer = await app.inject({ url: '/v1/new', headers: { authorization: asking.authorization } });
 
     expect(answer.statusCode).toBe(403);
-    expect(() => gate.admit(asking, ruleOfMethod('/Cluster/New'))).toThrow('has no access rule');
+    expect(() => gate.admit(asking, GRPC_METHODS.get('/Cluster/New')?.access)).toThrow('has no access rule');
     expect(() => checkOperation(gate.admit(asking, 'data'), { type: 'SetFloor' } as never)).toThrow(
       'no permission allows',
     );
   });
 
-  it('takes new routes of the cluster for those of upgrades', () => {
-    expect(['GET', 'POST'].map((method) => ruleOfRoute(method, '/v1/cluster/new'))).toEqual([
-      'upgrades:read',
-      'upgrades:write',
-    ]);
+  it('gives a new route of the cluster no permission that nobody has chosen', async () => {
+    const app = fastify();
+    guardRoutes(app, { gate, audit });
+    app.route({ method: ['GET', 'POST'], url: '/v1/cluster/new', handler: () => 'reached' });
+    const headers = { authorization: asking.authorization };
+
+    for (const method of ['GET', 'POST'] as const) {
+      const { statusCode, body } = await app.inject({ method, url: '/v1/cluster/new', headers });
+
+      expect([statusCode, body]).toEqual([403, expect.stringContaining('has no access rule')]);
+    }
   });
 
   it('notices that the token of an admitted caller has expired, and counts repeated refusals', () => {

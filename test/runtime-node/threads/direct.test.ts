@@ -15,7 +15,7 @@ import {
 import type { ClientLimits } from '../../../runtime-node/http/limits.js';
 import type { Caller } from '../../../runtime-node/security/gate.js';
 import { envelopesOf, itemKinds } from '../../../runtime-node/store/grpc/item-kinds.js';
-import type { Message } from '../../../runtime-node/store/grpc/message-reader.js';
+import type { Message } from '../../../runtime-node/store/grpc/messages/reader.js';
 import { createRequestMetrics } from '../../../runtime-node/store/observe/request-metrics.js';
 import { createApi } from '../../../runtime-node/store/api.js';
 import { guardBackend } from '../../../runtime-node/store/service/guarded-backend.js';

@@ -20,10 +20,8 @@ export const sequenceJson = (answered: Answered): string => sequenceAnswer(answe
 export const sequenceRecordJson = (answered: Answered): string => sequenceAnswer(answered, 'record');
 
 /** @param name of the sequence, which the outcome does not repeat. */
-export const allocationJson =
-  (name: string) =>
-  (answered: Answered): string =>
-    sequenceAnswer(answered, null, name);
+export const allocationJson = (name: string, answered: Answered): string =>
+  sequenceAnswer(answered, null, name);
 
 function sequenceAnswer({ answer, route }: Answered, tells: 'record' | null, name = ''): string {
   if (answer.family !== 'sequence') throw new Error('a sequence operation was not answered as one');

@@ -6,12 +6,9 @@ import type { BackupService } from '../../backups/service.js';
 import { NO_BACKUPS } from '../no-backups.js';
 import { BadRequest } from '../../../support/problem.js';
 import { INT64, type RequestReader } from '../request-reader.js';
+import type { ApiBackend } from '../backend.js';
 
-export interface WithBackups {
-  readonly backups?: BackupService | undefined;
-}
-
-export function backupsOf({ backups }: WithBackups): BackupService {
+export function backupsOf({ backups }: ApiBackend): BackupService {
   if (backups === undefined) throw new BackupError(NO_BACKUPS.outcome, NO_BACKUPS.detail);
   return backups;
 }

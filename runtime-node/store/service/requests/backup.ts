@@ -21,9 +21,3 @@ export const problemWithLeaf: ProblemWith = (reader) =>
 
 export const problemWithRestore: ProblemWith = (reader) =>
   problemWithLeaf(reader) ?? (reader.text('targetDir').trim() === '' ? 'targetDir is blank' : undefined);
-
-/** Whoever does not say whether anything may be deleted is not asked to guess. */
-export function problemWithDryRun(dryRun: unknown): string | undefined {
-  const isSaid = typeof dryRun === 'string' && /^(true|false)$/i.test(dryRun);
-  return isSaid ? undefined : 'dryRun must be said, as true or false: /v1/backups/gc?dryRun=true';
-}

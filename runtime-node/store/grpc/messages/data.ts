@@ -1,17 +1,17 @@
 /** From outcomes to the messages of gRPC. Default values are left out, as proto3 does. The frequent answers are literals of one shape, which is many times faster. */
 
-import type { Timestamp } from '../../../core/clock/hybrid-clock.js';
-import { KeyValueCode, type PageItem } from '../../../core/operations/key-value-command.js';
-import type { SequenceAllocation, SequenceRecord } from '../../../core/operations/sequence-command.js';
-import { holdIn } from '../rest/answers/hold.js';
-import { revisionIn } from '../rest/answers/sequence.js';
-import type { RouteHint } from '../service/backend.js';
-import type { BatchDone, RowDone } from '../service/calls/batch.js';
-import type { Answered } from '../service/calls/operation.js';
-import type { RowsDone } from '../service/calls/range.js';
-import type { SessionedAnswer } from '../service/calls/session.js';
-import { PERSISTENT } from '../service/requests/request.js';
-import type { Message } from './message-reader.js';
+import type { Timestamp } from '../../../../core/clock/hybrid-clock.js';
+import { KeyValueCode, type PageItem } from '../../../../core/operations/key-value-command.js';
+import type { SequenceAllocation, SequenceRecord } from '../../../../core/operations/sequence-command.js';
+import { holdIn } from '../../rest/answers/hold.js';
+import { revisionIn } from '../../rest/answers/sequence.js';
+import type { RouteHint } from '../../service/backend.js';
+import type { BatchDone, RowDone } from '../../service/calls/batch.js';
+import type { Answered } from '../../service/calls/operation.js';
+import type { RowsDone } from '../../service/calls/range.js';
+import type { SessionedAnswer } from '../../service/calls/session.js';
+import { PERSISTENT } from '../../service/requests/request.js';
+import type { Message } from './reader.js';
 
 const STATE_SET = 1;
 

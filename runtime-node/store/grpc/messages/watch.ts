@@ -1,9 +1,9 @@
 /** Frames of watches, and history holds, as gRPC messages. */
 
-import type { Timestamp } from '../../../core/clock/hybrid-clock.js';
-import { CHANGE_KINDS, FRAME_NUMBERS, type WatchFrame } from '../../../core/watches/frames.js';
-import type { HistoryHoldAnswer } from '../../../core/watches/hold-plan.js';
-import type { Message } from './message-reader.js';
+import type { Timestamp } from '../../../../core/clock/hybrid-clock.js';
+import { CHANGE_KINDS, FRAME_NUMBERS, type WatchFrame } from '../../../../core/watches/frames.js';
+import type { HistoryHoldAnswer } from '../../../../core/watches/hold-plan.js';
+import type { Message } from './reader.js';
 
 const WHOLE_WATCH = -1;
 

@@ -1,10 +1,10 @@
 /** From the answers about sessions, their locks and scripts to the messages of gRPC. */
 
-import { COMMIT_REFUSALS } from '../../../core/operations/commit-refusal.js';
-import type { Entry as ScriptEntry } from '../../../core/script/effects.js';
-import type { RunAnswer, SessionAnswer } from '../../../core/transactions/calls.js';
-import { timeFields } from './answers.js';
-import type { Message } from './message-reader.js';
+import { COMMIT_REFUSALS } from '../../../../core/operations/commit-refusal.js';
+import type { Entry as ScriptEntry } from '../../../../core/script/effects.js';
+import type { RunAnswer, SessionAnswer } from '../../../../core/transactions/calls.js';
+import { timeFields } from './data.js';
+import type { Message } from './reader.js';
 
 export function startMessage({ code, id }: SessionAnswer): Message {
   return { Type: code, ...timeFields('TransactionId', id) };

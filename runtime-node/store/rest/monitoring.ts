@@ -1,35 +1,57 @@
-/** Kahuna's status page and its data. They show only what `/v1/status` and `/metrics` show too. */
+/** The routes for probes and metrics, and Kahuna's status page with its data. */
 
 import { readdir } from 'node:fs/promises';
 
-import type { FastifyInstance } from 'fastify';
+import type { FastifyReply } from 'fastify';
 
 import { partitionsOf } from '../../../core/placement/partition-map.js';
 import { mapOf } from '../ranges/service.js';
 import type { ApiBackend } from '../service/backend.js';
 import { describeMembership } from '../service/cluster.js';
 import { metricRows } from './metric-rows.js';
-
-export const DASHBOARD_METHODS: Readonly<Record<string, string>> = {
-  '/': 'GET',
-  '/v1/dashboard/summary': 'GET',
-  '/v1/dashboard/metrics': 'GET',
-};
+import type { RestHandler } from './context.js';
+import { sendJson } from '../../http/send.js';
+import { METRICS_TYPE } from '../../support/exposition.js';
 
 const REFRESH_SECONDS = 5;
 const MAX_ROWS = 2_000;
 
 type Summary = Readonly<Record<string, string | number | boolean>>;
 
-export function addDashboardRoutes(app: FastifyInstance, backend: ApiBackend, metrics: () => string): void {
-  // Programs get the text that earlier releases gave. Some HTTP libraries accept HTML by default, but only browsers ask for XHTML.
-  app.get('/', async ({ headers: { accept = '' } }, reply) => {
-    const isBrowser = accept === 'text/html' || accept.includes('application/xhtml+xml');
-    reply.header('vary', 'accept').type(`text/${isBrowser ? 'html' : 'plain'}; charset=utf-8`);
-    return isBrowser ? pageOf(await summaryOf(backend)) : 'Kahuna.Server';
-  });
-  app.get('/v1/dashboard/summary', () => summaryOf(backend));
-  app.get('/v1/dashboard/metrics', () => {
+/** A node that fails this probe should be restarted. */
+export const liveRoute: RestHandler = () => (_request, reply) => sendText(reply, 'ok');
+
+/** A node that fails this probe should get no requests for now. */
+export const readyRoute: RestHandler =
+  ({ backend }) =>
+  (_request, reply) => {
+    const why = backend.whyNotReady();
+    return why === undefined
+      ? sendText(reply, 'ok')
+      : sendText(reply.code(503), `this node is not ready: ${why}`);
+  };
+
+export const healthRoute: RestHandler =
+  ({ backend }) =>
+  (_request, reply) => {
+    const health = backend.health();
+    // A node exits at a fatal fault, so it never has one to report. All its partitions share one disk.
+    const faults = {
+      fatalFault: null,
+      storageFault: health.storageFault ?? null,
+      partitionStorageFaults: [],
+    };
+    return sendJson(reply.code(health.ready ? 200 : 503), JSON.stringify({ ...health, ...faults }));
+  };
+
+export const metricsRoute: RestHandler =
+  ({ metrics }) =>
+  (_request, reply) =>
+    reply.type(METRICS_TYPE).send(metrics());
+
+export const metricRowsRoute: RestHandler =
+  ({ metrics }) =>
+  () => {
     const rows = metricRows(metrics());
     return {
       rows: rows.slice(0, MAX_ROWS),
@@ -37,10 +59,22 @@ export function addDashboardRoutes(app: FastifyInstance, backend: ApiBackend, me
       sampledAtUnixMs: Date.now(),
       monotonicMs: Math.floor(performance.now()),
     };
-  });
+  };
+
+/** Programs get the text that earlier releases gave. Some HTTP libraries accept HTML by default, but only browsers ask for XHTML. */
+export const pageRoute: RestHandler =
+  ({ backend }) =>
+  async ({ headers: { accept = '' } }, reply) => {
+    const isBrowser = accept === 'text/html' || accept.includes('application/xhtml+xml');
+    reply.header('vary', 'accept').type(`text/${isBrowser ? 'html' : 'plain'}; charset=utf-8`);
+    return isBrowser ? pageOf(await summaryOf(backend)) : 'Kahuna.Server';
+  };
+
+function sendText(reply: FastifyReply, text: string): FastifyReply {
+  return reply.type('text/plain; charset=utf-8').header('cache-control', 'no-store').send(`${text}\n`);
 }
 
-async function summaryOf(backend: ApiBackend): Promise<Summary> {
+export async function summaryOf(backend: ApiBackend): Promise<Summary> {
   const { node, peerAddress, uptimeMs, dataFolder, version } = backend.status();
   const { members, membershipVersion } = await describeMembership(backend);
   return {

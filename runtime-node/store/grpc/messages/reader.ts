@@ -3,9 +3,9 @@
  * fields. A number that is left out is 0, because proto3 cannot tell.
  */
 
-import type { Timestamp } from '../../../core/clock/hybrid-clock.js';
-import { ownValue } from '../../http/large-values.js';
-import { timestampOf, type RequestReader } from '../service/request-reader.js';
+import type { Timestamp } from '../../../../core/clock/hybrid-clock.js';
+import { ownValue } from '../../../http/large-values.js';
+import { timestampOf, type RequestReader } from '../../service/request-reader.js';
 
 /** A decoded message: its fields by their names. */
 export type Message = Readonly<Record<string, unknown>>;

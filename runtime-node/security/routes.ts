@@ -1,0 +1,64 @@
+/** Routes as rows of a table. A row must say who may use it, and a route that was added in another way is refused. */
+
+import type { FastifyInstance, RouteHandlerMethod, RouteShorthandOptions } from 'fastify';
+
+import { answerNotFound } from '../http/errors.js';
+import { ADMIN_KEY_HEADER } from '../support/admin-key.js';
+import { BadRequest } from '../support/problem.js';
+import { NEEDS_ADMIN_KEY, type AdminGuard } from './admin-guard.js';
+import type { Rule } from './permissions.js';
+
+export interface Protection {
+  /** Applies on nodes with an access file. */
+  readonly access: Rule;
+  /** Whether a node that has admin keys requires one. */
+  readonly adminKey: boolean;
+}
+
+export interface Route<Context> extends Protection {
+  /** Called once for each server. */
+  readonly rest: (context: Context) => RouteHandlerMethod;
+  readonly options?: RouteShorthandOptions;
+}
+
+/** Rows by method and path, such as `GET /v1/backups/:id/chain`. */
+export type RouteTable<Row> = Readonly<Record<`${'GET' | 'POST'} /${string}`, Row>>;
+
+export function needs(access: Rule): Protection {
+  return { access, adminKey: false };
+}
+
+export function needsWithAdminKey(access: Rule): Protection {
+  return { access, adminKey: true };
+}
+
+/** Also answers requests for other routes, with status 404 or 405. */
+export function addRoutes<Context>(
+  app: FastifyInstance,
+  routes: RouteTable<Route<Context>>,
+  context: Context,
+  guard?: AdminGuard,
+): void {
+  const methods: Record<string, string> = {};
+  for (const [name, { access, adminKey, rest, options }] of Object.entries(routes)) {
+    const [method = '', url = ''] = name.split(' ');
+    methods[url] = [method, methods[url] ?? []].flat().sort().join(', ');
+    app.route({
+      ...options,
+      ...(adminKey && guard && { onRequest: requiringKey(guard, url) }),
+      method,
+      url,
+      config: { ...options?.config, access },
+      handler: rest(context),
+    });
+  }
+  app.setNotFoundHandler((request, reply) => answerNotFound(request, reply, methods));
+}
+
+/** The hook runs before the body is read. */
+function requiringKey(guard: AdminGuard, operation: string): NonNullable<RouteShorthandOptions['onRequest']> {
+  return ({ ip, headers }, _reply, done) => {
+    const isAllowed = guard({ operation, address: ip, key: headers[ADMIN_KEY_HEADER] });
+    done(isAllowed ? undefined : new BadRequest(NEEDS_ADMIN_KEY, 401));
+  };
+}

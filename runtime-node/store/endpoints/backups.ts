@@ -1,0 +1,102 @@
+/** The endpoints for backups. */
+
+import type { FastifyRequest } from 'fastify';
+
+import { backupIdOf } from '../../../core/backup/manifest.js';
+import { needs, needsWithAdminKey, type RouteTable } from '../../security/routes.js';
+import { BadRequest } from '../../support/problem.js';
+import type { BackupService } from '../backups/service.js';
+import { garbageMessage, infoMessage, listMessage, restoreMessage } from '../grpc/messages/backup.js';
+import { readMessage, type Message } from '../grpc/messages/reader.js';
+import { backupRoute, readChainPath, readDryRunQuery } from '../rest/backups.js';
+import { readBody } from '../rest/fields.js';
+import type { ApiBackend } from '../service/backend.js';
+import { backupsOf, leafIn, restoreBackup, takeBackup } from '../service/calls/backup.js';
+import type { RequestReader } from '../service/request-reader.js';
+import {
+  problemWithLeaf,
+  problemWithParent,
+  problemWithRestore,
+  type ProblemWith,
+} from '../service/requests/backup.js';
+import { jsonOf } from '../service/requests/members.js';
+import type { Endpoint } from './endpoint.js';
+
+export const BACKUP_ENDPOINTS: RouteTable<Endpoint> = {
+  'GET /v1/backups': {
+    grpc: '/Backups/ListBackups',
+    ...needs('backups:read'),
+    ...backup((service) => service.list(), listMessage),
+  },
+  'GET /v1/backups/:id/chain': {
+    grpc: '/Backups/GetBackupChain',
+    ...needs('backups:read'),
+    ...backup(
+      (service, request) => service.chain(backupIdOf(request.text('leafBackupId')) ?? ''),
+      listMessage,
+      {
+        check: problemWithLeaf,
+        readRest: readChainPath,
+      },
+    ),
+  },
+  'POST /v1/backups/full': {
+    grpc: '/Backups/TakeFullBackup',
+    ...needsWithAdminKey('backups:write'),
+    ...backup((service) => takeBackup(service, 'Full'), infoMessage),
+  },
+  'POST /v1/backups/coordinated': {
+    grpc: '/Backups/TakeCoordinatedBackup',
+    ...needsWithAdminKey('backups:write'),
+    ...backup((service) => takeBackup(service, 'Coordinated'), infoMessage),
+  },
+  'POST /v1/backups/incremental': {
+    grpc: '/Backups/TakeIncrementalBackup',
+    ...needsWithAdminKey('backups:write'),
+    ...backup((service, request) => takeBackup(service, 'Incremental', request), infoMessage, {
+      check: problemWithParent,
+    }),
+  },
+  'POST /v1/backups/validate-chain': {
+    grpc: '/Backups/ValidateChain',
+    ...needsWithAdminKey('backups:write'),
+    ...backup((service, request) => service.verify(leafIn(request)), listMessage, { check: problemWithLeaf }),
+  },
+  'POST /v1/backups/gc': {
+    grpc: '/Backups/RunBackupGarbageCollection',
+    ...needsWithAdminKey('backups:write'),
+    ...backup((service, request) => service.collectGarbage(request.flag('dryRun')), garbageMessage, {
+      readRest: readDryRunQuery,
+    }),
+  },
+  'POST /v1/restore': {
+    grpc: '/Backups/Restore',
+    ...needsWithAdminKey('backups:restore'),
+    ...backup(restoreBackup, restoreMessage, { check: problemWithRestore }),
+  },
+};
+
+interface Reading {
+  /** Runs first, so a bad request is refused also by a node without backups. With it, REST requires a body. */
+  readonly check?: ProblemWith;
+  /** For a route whose fields are not in its body. */
+  readonly readRest?: (request: FastifyRequest) => RequestReader;
+}
+
+function backup<Answer>(
+  run: (service: BackupService, request: RequestReader) => Promise<Answer>,
+  message: (answer: Answer) => Message,
+  { check, readRest = (request) => readBody(check === undefined ? '{}' : jsonOf(request)) }: Reading = {},
+): Pick<Endpoint, 'rest' | 'call'> {
+  async function execute(backend: ApiBackend, request: RequestReader): Promise<Answer> {
+    const problem = check?.(request);
+    if (problem !== undefined) throw new BadRequest(problem);
+    return run(backupsOf(backend), request);
+  }
+  return {
+    rest: backupRoute((backend, request) => execute(backend, readRest(request))),
+    // gRPC omits an empty id, which must not pass as a missing one.
+    call: (backend, request) =>
+      execute(backend, readMessage({ ParentBackupId: '', LeafBackupId: '', ...request })).then(message),
+  };
+}

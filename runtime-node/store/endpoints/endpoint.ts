@@ -1,0 +1,137 @@
+/** A row of the table of endpoints, and the functions that build its handlers for REST and gRPC from one reader. */
+
+import type { Operation } from '../../../core/operations/command.js';
+import { WANTS_JSON } from '../../http/errors.js';
+import type { Json } from '../../http/json-pieces.js';
+import { sendJson } from '../../http/send.js';
+import type { Protection, Route } from '../../security/routes.js';
+import { BadRequest } from '../../support/problem.js';
+import type { WriteAnswer } from '../grpc/messages/data.js';
+import { readMessage, type Message } from '../grpc/messages/reader.js';
+import type { RestContext, RestHandler } from '../rest/context.js';
+import { readBody } from '../rest/fields.js';
+import type { ApiBackend } from '../service/backend.js';
+import type { IsWanted } from '../service/calls/batch.js';
+import { ask, type Answered } from '../service/calls/operation.js';
+import type { RequestReader } from '../service/request-reader.js';
+import { jsonOf } from '../service/requests/members.js';
+import type { ParsedRequest } from '../service/requests/request.js';
+
+export interface Endpoint extends Route<RestContext>, GrpcMethod {
+  /** The path of the gRPC method that does the same. */
+  readonly grpc?: `/${string}/${string}`;
+  /** Its `Type` and its field in the envelopes of the service's batch stream. */
+  readonly batch?: readonly [type: number, field: string];
+  /** The answer on a batch stream when the call fails; by default one `mustRetry`. */
+  readonly onFailure?: 'retryEachRow' | 'errored';
+  /** Present if the request is one operation. A worker thread can then read and answer it. */
+  readonly point?: Point;
+}
+
+export interface GrpcMethod extends Protection {
+  /** The operation that it executes. That operation's permission is checked, for each name. */
+  readonly operation?: Operation['type'];
+  /** Absent for a stream. */
+  readonly call?: UnaryCall;
+}
+
+/** @param isWanted whether the caller still waits for the answer. */
+export type UnaryCall = (backend: ApiBackend, request: Message, isWanted?: IsWanted) => Promise<Message>;
+
+export interface Point {
+  readonly operation: Operation['type'];
+  readonly read: (request: RequestReader) => ParsedRequest;
+  readonly write: WriteAnswer;
+}
+
+/** Reads a request and executes it. @throws BadRequest */
+type Run<Done> = (backend: ApiBackend, request: RequestReader, isWanted?: IsWanted) => Promise<Done>;
+
+const DATA: Protection = { access: 'data', adminKey: false };
+
+/** An endpoint for one operation. This is the hot path, so REST does not read the clock. */
+export function point(
+  operation: Operation['type'],
+  read: Point['read'],
+  json: (answered: Answered) => Json,
+  message?: WriteAnswer,
+): Endpoint {
+  const run: Run<Answered> = (backend, request) => ask(backend, read(request));
+  const rest = dataRoute((backend, request) => run(backend, request).then(json));
+  if (message === undefined) return { ...DATA, operation, rest };
+  return {
+    ...DATA,
+    operation,
+    rest,
+    call: unaryCall(run, message),
+    point: { operation, read, write: message },
+  };
+}
+
+/** Any other endpoint for data. @param runGrpc where gRPC reads the request differently. */
+export function data<Done>(
+  run: Run<Done>,
+  json: (done: Done, elapsedMs: number) => Json,
+  message: (done: Done, elapsedMs: number) => Message,
+  runGrpc: Run<Done> = run,
+): Endpoint & { readonly call: UnaryCall } {
+  const rest = dataRoute(async (backend, request, isWanted) => {
+    const startedAt = performance.now();
+    return json(await run(backend, request, isWanted), Math.round(performance.now() - startedAt));
+  });
+  return { ...DATA, rest, call: unaryCall(runGrpc, message) };
+}
+
+export interface AdminHandlers<Backend> extends Pick<Endpoint, 'rest' | 'call'> {
+  /** For the embedded node, which has no HTTP. */
+  readonly run: (backend: Backend, request: RequestReader) => object | Promise<object>;
+}
+
+/** The handlers of an administrative endpoint. Its answer is sent as JSON, with the HTTP status that `status` gives. */
+export function admin<Answer extends object, Backend = ApiBackend>(
+  source: 'query' | 'body',
+  run: (backend: Backend, request: RequestReader) => Answer | Promise<Answer>,
+  {
+    status,
+    message,
+  }: { readonly status?: (answer: Answer) => number; readonly message?: (answer: Answer) => Message } = {},
+): AdminHandlers<Backend> {
+  const execute = async (backend: ApiBackend, request: RequestReader): Promise<Answer> =>
+    run(backend as Backend, request);
+  return {
+    run,
+    rest:
+      ({ backend }) =>
+      async (request, reply) => {
+        const fields = readBody(source === 'body' ? jsonOf(request) : JSON.stringify(request.query));
+        const answer = await execute(backend, fields);
+        return sendJson(reply.code(status?.(answer) ?? 200), JSON.stringify(answer));
+      },
+    ...(message && { call: unaryCall(execute, message) }),
+  };
+}
+
+function dataRoute(run: Run<Json>): RestHandler {
+  // The handler returns nothing: fastify awaits a returned reply, which costs a twentieth of the whole request.
+  return ({ backendOf, bodies, send }) =>
+    (request, reply) => {
+      const backend = backendOf(request);
+      if (typeof request.body !== 'string') throw new BadRequest(WANTS_JSON, 415);
+      run(
+        backend,
+        readBody(request.body, bodies.largeStringsOf(request.raw)),
+        () => !reply.raw.destroyed,
+      ).then(
+        (json) => send(reply, json),
+        (error: unknown) => reply.send(error),
+      );
+    };
+}
+
+function unaryCall<Done>(run: Run<Done>, message: (done: Done, elapsedMs: number) => Message): UnaryCall {
+  return async (backend, request, isWanted) => {
+    const startedAt = performance.now();
+    const done = await run(backend, readMessage(request), isWanted);
+    return message(done, Math.round(performance.now() - startedAt));
+  };
+}

@@ -1,0 +1,90 @@
+/**
+ * The table of endpoints. A row has everything about one endpoint: its method and path, its gRPC name, its permission,
+ * whether it needs the admin key, and how it is read and answered. The REST and gRPC servers, the batch streams, the
+ * access checks and the reference are all made from these rows.
+ */
+
+import { DATA_ROUTE } from '../../http/body.js';
+import { ACCESS_ROUTES } from '../../security/access-routes.js';
+import { needs, needsWithAdminKey, type RouteTable } from '../../security/routes.js';
+import { leaveMessage, membershipMessage, routingMessage } from '../grpc/messages/cluster.js';
+import { askEntityRoute, readEntityRoute } from '../rest/entities.js';
+import * as members from '../rest/members.js';
+import * as monitoring from '../rest/monitoring.js';
+import * as retention from '../rest/retention.js';
+import { eventSourceRoute, watchRoute } from '../rest/watch-route.js';
+import { describeMembership } from '../service/cluster.js';
+import { leave, LEAVE_STATUS } from '../service/leave.js';
+import { routingMap } from '../service/routing.js';
+import { BACKUP_ENDPOINTS } from './backups.js';
+import { DATA_ENDPOINTS } from './data.js';
+import { admin, type Endpoint, type GrpcMethod } from './endpoint.js';
+import { PARTITIONING_ENDPOINTS } from './partitioning.js';
+
+export const ENDPOINTS: RouteTable<Endpoint> = {
+  ...DATA_ENDPOINTS,
+  ...PARTITIONING_ENDPOINTS,
+  ...BACKUP_ENDPOINTS,
+  ...ACCESS_ROUTES,
+
+  'POST /v1/kv/watch': { grpc: '/KeyValuer/Watch', ...needs('data'), rest: watchRoute },
+  'GET /v1/kv/watch': { ...needs('data'), rest: eventSourceRoute, options: { exposeHeadRoute: false } },
+  'POST /v1/entities/:name/*': { ...needs('data'), rest: askEntityRoute, options: DATA_ROUTE },
+  'GET /v1/entities/:name/*': { ...needs('data'), rest: readEntityRoute },
+
+  'GET /livez': { ...needs('open'), rest: monitoring.liveRoute },
+  'GET /readyz': { ...needs('open'), rest: monitoring.readyRoute },
+  'GET /': { ...needs('monitoring:read'), rest: monitoring.pageRoute },
+  'GET /metrics': { ...needs('monitoring:read'), rest: monitoring.metricsRoute },
+  'GET /v1/status': { ...needs('monitoring:read'), ...admin('query', (backend) => backend.status()) },
+  'GET /v1/cluster/health': { ...needs('monitoring:read'), rest: monitoring.healthRoute },
+  'GET /v1/dashboard/summary': { ...needs('monitoring:read'), ...admin('query', monitoring.summaryOf) },
+  'GET /v1/dashboard/metrics': { ...needs('monitoring:read'), rest: monitoring.metricRowsRoute },
+
+  'GET /v1/cluster/routing': {
+    grpc: '/Cluster/GetRoutingMetadata',
+    ...needs('user'),
+    ...admin('query', routingMap, { message: routingMessage }),
+  },
+  'GET /v1/cluster/membership': {
+    grpc: '/Cluster/GetMembership',
+    ...needs('members:read'),
+    ...admin('query', describeMembership, { message: membershipMessage }),
+  },
+  'POST /v1/cluster/leave': {
+    grpc: '/Cluster/Leave',
+    ...needsWithAdminKey('members:write'),
+    ...admin('query', leave, { status: ({ outcome }) => LEAVE_STATUS[outcome], message: leaveMessage }),
+  },
+  'GET /v1/cluster/members': { ...needs('members:read'), rest: members.listRoute },
+  'POST /v1/cluster/change': { ...needsWithAdminKey('members:write'), rest: members.changeRoute },
+  'POST /v1/cluster/transfer': { ...needsWithAdminKey('members:write'), rest: members.transferRoute },
+  'GET /v1/cluster/upgrade': { ...needs('upgrades:read'), rest: members.upgradeRoute },
+  'POST /v1/cluster/upgrade/finalize': {
+    ...needsWithAdminKey('upgrades:write'),
+    rest: members.finalizeRoute,
+  },
+
+  'GET /v1/retention': { ...needs('retention:read'), rest: retention.listRoute },
+  'POST /v1/retention/set': { ...needsWithAdminKey('retention:write'), rest: retention.setRoute },
+  'POST /v1/retention/remove': { ...needsWithAdminKey('retention:write'), rest: retention.removeRoute },
+  'POST /v1/retention/compact': { ...needsWithAdminKey('retention:write'), rest: retention.compactRoute },
+  'POST /v1/retention/erase': { ...needsWithAdminKey('retention:erase'), rest: retention.eraseRoute },
+};
+
+/** The streams and the standard services, which have no REST route. */
+const GRPC_ONLY: Readonly<Record<string, GrpcMethod>> = {
+  '/KeyValuer/GetByRangeStream': { ...needs('data'), operation: 'Scan' },
+  '/KeyValuer/BatchClientKeyValueRequests': needs('data'),
+  '/Locker/BatchClientLockRequests': needs('data'),
+  '/grpc.health.v1.Health/Check': needs('open'),
+  '/grpc.health.v1.Health/Watch': needs('user'),
+  '/grpc.reflection.v1.ServerReflection/ServerReflectionInfo': needs('user'),
+  '/grpc.reflection.v1alpha.ServerReflection/ServerReflectionInfo': needs('user'),
+};
+
+/** By path. */
+export const GRPC_METHODS: ReadonlyMap<string, GrpcMethod> = new Map([
+  ...Object.values(ENDPOINTS).flatMap((row) => (row.grpc === undefined ? [] : [[row.grpc, row] as const])),
+  ...Object.entries(GRPC_ONLY),
+]);
