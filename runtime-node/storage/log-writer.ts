@@ -6,13 +6,10 @@
  */
 
 import { constants, fdatasync, write, writeSync, writev } from 'node:fs';
-import { open, rm, type FileHandle } from 'node:fs/promises';
+import { open, rm } from 'node:fs/promises';
 import { crc32 } from 'node:zlib';
 
-import type { LiveRecord } from '../../core/wal/live-records.js';
 import {
-  changesOf,
-  headerAt,
   layOutRecord,
   payloadOf,
   RECORD_HEADER_BYTES,
@@ -23,7 +20,9 @@ import {
 import type { RecoveredLog } from '../../core/wal/recovery.js';
 import { encodeMark, SEGMENT_HEADER_BYTES, segmentSeed, type FolderId } from '../../core/wal/segment.js';
 import { syncFolder } from './files.js';
+import { liveValues, type LiveKey } from './live-values.js';
 import { createSegment, logFolder, markFile, SEGMENT_BYTES, segmentFile } from './log-folder.js';
+import { checksumOf } from './paced.js';
 
 export interface LogWriter {
   /**
@@ -67,8 +66,6 @@ const FOR_RECORDS = ENDS_DURABLE ? constants.O_RDWR | constants.O_DSYNC : consta
 const MARK_AFTER_MS = 5;
 /** What is copied out of the oldest segment with one record. */
 const COPIED_BYTES = 1 << 18;
-/** Checksums of so many bytes are made without a pause. */
-const UNPAUSED_BYTES = 1 << 20;
 /** Room for the record that ends a segment. */
 const CONTINUE_BYTES = recordBytes([{ type: 'Continue', segment: 0 }]);
 
@@ -219,42 +216,20 @@ export async function createLogWriter(options: LogWriterOptions): Promise<LogWri
   }
 
   /** Reads what still counts in a segment. */
-  async function readLive({ number }: Segment, copy: Copy): Promise<void> {
-    const found: { readonly key: string; readonly record: LiveRecord }[] = [];
+  async function readLive({ number, bytes }: Segment, copy: Copy): Promise<void> {
+    const found: LiveKey[] = [];
     live.forEach((key, record) => {
       if (record.segment === number) found.push({ key, record });
     });
-    const from = await open(segmentFile(folder, number), 'r');
+    const path = segmentFile(folder, number);
+    const segment = { file: await open(path, 'r'), path, bytes, seed: segmentSeed(id, number) };
     try {
-      for (const { key, record } of found) {
-        if (live.get(key) !== record) continue;
-        copy.ready.push({ key, record, value: await readValue(from, number, key, record) });
-      }
+      for await (const one of liveValues(segment, found, ({ key, record }) => live.get(key) === record))
+        copy.ready.push(one);
     } finally {
-      await from.close();
+      await segment.file.close();
     }
     copy.isRead = true;
-  }
-
-  async function readValue(
-    from: FileHandle,
-    number: number,
-    key: string,
-    record: LiveRecord,
-  ): Promise<Uint8Array> {
-    const { bytes } = segments.find((segment) => segment.number === number) as Segment;
-    const header = Buffer.alloc(RECORD_HEADER_BYTES);
-    await from.read(header, 0, header.length, record.offset);
-    const end = Math.min(bytes, record.offset + RECORD_HEADER_BYTES + header.readUInt32LE(4));
-    const whole = Buffer.alloc(end - record.offset);
-    await from.read(whole, 0, whole.length, record.offset);
-    const found = headerAt(whole, 0, segmentSeed(id, number), record.offset);
-    const changes = found === undefined ? undefined : changesOf(whole, 0, found, crc32);
-    const last = changes?.findLast((change) => change.type === 'Put' && change.key === key);
-    if (last?.type === 'Put') return last.value;
-    throw new Error(
-      `the record at byte ${record.offset} of ${segmentFile(folder, number)} cannot be read any more`,
-    );
   }
 
   function size(): number {
@@ -322,25 +297,8 @@ const NOTHING: readonly LogChange[] = [];
 const NO_MATTER = (): void => undefined;
 
 interface Copy {
-  readonly ready: { readonly key: string; readonly record: LiveRecord; readonly value: Uint8Array }[];
+  readonly ready: (LiveKey & { readonly value: Uint8Array })[];
   isRead: boolean;
-}
-
-/** Of much at once, the main thread does other things in between. */
-async function checksumOf(parts: readonly Uint8Array[]): Promise<number> {
-  let sum = 0;
-  let unpaused = 0;
-  for (const part of parts) {
-    for (let at = 0; at < part.length; at += UNPAUSED_BYTES) {
-      const piece = part.subarray(at, at + UNPAUSED_BYTES);
-      sum = crc32(piece, sum);
-      unpaused += piece.length;
-      if (unpaused < UNPAUSED_BYTES) continue;
-      unpaused = 0;
-      await new Promise((resolve) => setImmediate(resolve));
-    }
-  }
-  return sum;
 }
 
 /** Callbacks, not promises: this runs for every write of the node. */

@@ -1,11 +1,12 @@
 /**
- * Gathers the bytes of a record in one buffer. Those of a large one are copied a little at a time, so that the main thread
+ * Copies the bytes of a record, and makes their checksum. A large record is handled a little at a time, so that the main thread
  * does other things in between: heartbeats and small requests wait no longer than for one step.
  */
 
+import { crc32 } from 'node:zlib';
 import type { Codec } from '../host/codec.js';
 
-/** What is copied without a pause. */
+/** Bytes that are handled without a pause. */
 const STEP_BYTES = 1 << 20;
 
 /** The encoded value; a promise only where it is large. */
@@ -35,4 +36,21 @@ export async function gather(pieces: readonly Uint8Array[], more: number): Promi
     }
   }
   return whole;
+}
+
+/** The CRC-32 of the parts together. */
+export async function checksumOf(parts: readonly Uint8Array[]): Promise<number> {
+  let sum = 0;
+  let unpaused = 0;
+  for (const part of parts) {
+    for (let at = 0; at < part.length; at += STEP_BYTES) {
+      const piece = part.subarray(at, at + STEP_BYTES);
+      sum = crc32(piece, sum);
+      unpaused += piece.length;
+      if (unpaused < STEP_BYTES) continue;
+      unpaused = 0;
+      await new Promise((resolve) => setImmediate(resolve));
+    }
+  }
+  return sum;
 }
