@@ -514,53 +514,55 @@ export const NODE_TUNING = {
 
 export type TunableName = keyof typeof NODE_TUNING;
 
-/** Settings that the first release did not have. Options and scenarios may leave them out, and get the default. A new setting belongs here. */
-export const OPTIONAL_TUNABLES = [
-  'maxClockErrorMs',
-  'minFreeDiskBytes',
-  'diskStallMs',
-  'maxRequests',
-  'maxAdminRequests',
-  'maxSessions',
-  'maxScripts',
-  'maxWaitingHolds',
-  'maxEntityMessages',
-  'entityTimeLimitMs',
-  'hotRevisions',
-  'shortCommits',
-  'detectLostLocks',
-  'transactionOriginTags',
-  'maxKeyBytesInMemory',
-  'maxTransactionMutations',
-  'maxHolds',
-  'maxHoldsPerHolder',
-  'rangeSplitThreshold',
-  'rangeSplitMinRangeSize',
-  'rangeMergeMinSize',
-  'rangeCollectionIntervalMs',
-  'rangeSplitSettleWindowMs',
-  'rangeSplitLoadThreshold',
-  'rangeSplitLoadMinQueueDepth',
-  'rangeSplitLoadWindowMs',
-  'rangeSplitLoadPollIntervalMs',
-  'rangeMoveSettleTimeoutMs',
-  'rangeMoveQuiesceTtlMs',
-  'rangeMoveBatchKeys',
-  'rangeCommandTimeoutMs',
-  'rangeRetireAfterMs',
-  'rangeMaxRangesPerKeySpace',
-  'maxPartitions',
-  'replicationFactor',
-  'placementRebalancer',
-  'rebalanceIntervalMs',
-  'deadNodeAfterMs',
-  'drainTimeoutMs',
-  'leaderBalancer',
-  'loadReportIntervalMs',
-  'maxReplicaMoves',
-  'removeDeadEntriesAfterMs',
+/** The settings of the first release, which options and scenarios must have. This list is closed: every later setting is optional. */
+const REQUIRED_TUNABLES = [
+  'heartbeatIntervalMs',
+  'electionTimeoutMs',
+  'leaseMs',
+  'maxClockDriftPercent',
+  'quiesceAfterMs',
+  'maxAppendBytes',
+  'maxInflightAppends',
+  'maxInflightBytes',
+  'maxUncommittedBytes',
+  'maxPromotionLag',
+  'snapshotEveryEntries',
+  'snapshotPercentOfRecords',
+  'keepEntries',
+  'maxKeepEntries',
+  'maxKeepBytes',
+  'persistentRevisionRetentionCount',
+  'persistentRevisionRetentionAgeMs',
+  'persistentRevisionCleanupMs',
+  'separateValuesFrom',
+  'maxValueBytesInMemory',
+  'maxValueReads',
+  'snapshotEveryValueBytes',
+  'snapshotChunkBytes',
+  'maxInflightChunks',
+  'maxSnapshotsSending',
+  'maxSnapshotsReceiving',
+  'maxSnapshotsWriting',
+  'requestTimeoutMs',
+  'forwardTimeoutMs',
+  'retryWindow',
+  'maxOpenReads',
+  'expirySweepMs',
+  'sequenceBlockSize',
+  'maxWaitingReservations',
+  'maxBlockedOperations',
+  'intentGraceMs',
+  'maxUnsettledTransactions',
+  'maxConcurrentSessions',
+  'maxConcurrentScripts',
+  'reservedSlots',
+  'priorityAgingMs',
+  'maxQueuedAdmissions',
+  'placementIntervalMs',
+  'placementSettleMs',
+  'placementTransfers',
 ] as const satisfies readonly TunableName[];
-type OptionalTunable = (typeof OPTIONAL_TUNABLES)[number];
+type OptionalTunable = Exclude<TunableName, (typeof REQUIRED_TUNABLES)[number]>;
 
 /** A value for each setting. */
 export type FullTuning = { readonly [Name in TunableName]: number };
@@ -570,6 +572,11 @@ export type NodeTuning = Omit<FullTuning, OptionalTunable> & Partial<Pick<FullTu
 
 /** In the order of the table. */
 export const TUNABLE_NAMES = Object.keys(NODE_TUNING) as readonly TunableName[];
+
+/** Settings that options and scenarios may leave out. They get their defaults. */
+export const OPTIONAL_TUNABLES = TUNABLE_NAMES.filter(
+  (name) => !(REQUIRED_TUNABLES as readonly string[]).includes(name),
+) as readonly OptionalTunable[];
 
 export const DEFAULT_TUNING = Object.fromEntries(
   TUNABLE_NAMES.map((name) => [name, NODE_TUNING[name].default]),
