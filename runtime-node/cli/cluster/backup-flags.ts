@@ -1,6 +1,6 @@
-/** The flags of the backup store: for `serve` and `up`, and for the commands that read a store without a node. */
+/** Turns the flags of the backup store into its options. */
 
-import { InvalidArgumentError, Option, type Command } from 'commander';
+import type { Command } from 'commander';
 
 import {
   s3LocationOf,
@@ -10,103 +10,21 @@ import {
 } from '../../store/backups/options.js';
 import { reasonOf } from '../../support/reason.js';
 import { readTextFile } from '../../support/text-file.js';
-import { wholeNumber } from '../shared/arguments.js';
+import { argumentsOf, type FlagValues } from '../shared/flag-table.js';
 import { refuseArguments } from '../shared/refuse.js';
-
-export interface StoreFlags {
-  readonly backupStore?: string;
-  readonly backupS3Endpoint?: string;
-  readonly backupS3Region?: string;
-  readonly backupS3AddressStyle?: 'path' | 'virtual';
-  readonly backupKeyFile?: string;
-  readonly backupEncryptionKeyFile?: string;
-  readonly backupTimeout?: number;
-  readonly backupRate?: number;
-}
-
-export interface BackupFlags extends StoreFlags {
-  readonly backupCompression?: 'gzip' | 'none';
-  readonly backupKeepChains?: number;
-  readonly backupKeepDays?: number;
-  readonly backupKeepMegabytes?: number;
-  readonly restoreRoot?: string;
-}
+import { BACKUP_FLAGS, DAY_SECONDS, type StoreFlags } from './node-flags.js';
 
 const MEGABYTE = 1_000_000;
-const DAY_SECONDS = 86_400;
 const MIN_KEY_LENGTH = 32;
 
-function storeOptions(): readonly Option[] {
-  return [
-    option('--backup-store <store>', 'where backups are kept: a folder, or s3://BUCKET/PREFIX'),
-    option('--backup-s3-endpoint <url>', 'an S3-compatible server (default: AWS_ENDPOINT_URL, or AWS)'),
-    option('--backup-s3-region <name>', 'the region of the bucket (default: AWS_REGION, or us-east-1)'),
-    option(
-      '--backup-s3-address-style <style>',
-      'where the bucket goes (default: path with an endpoint, else virtual)',
-    ).choices(['path', 'virtual']),
-    option(
-      '--backup-encryption-key-file <file>',
-      'encrypt backups with the secret in its first line; all lines decrypt',
-    ),
-    option('--backup-key-file <file>', 'sign backups with the secret in this file, and accept no others'),
-    option('--backup-timeout <seconds>', 'for one attempt of a request to the store (default: 60)').argParser(
-      timeout,
-    ),
-    counted('--backup-rate <megabytes>', 'write and read at most so much a second'),
-  ];
-}
-
-function nodeOptions(): readonly Option[] {
-  return [
-    ...storeOptions(),
-    option('--backup-compression <kind>', 'compress new backups (default: none)').choices(['gzip', 'none']),
-    counted('--backup-keep-chains <number>', 'keep so many full backups, each with its incremental ones'),
-    counted('--backup-keep-days <days>', 'delete chains that ended longer ago'),
-    counted('--backup-keep-megabytes <size>', 'delete the oldest chains beyond this size'),
-    option('--restore-root <folder>', 'let clients restore backups into folders below this one'),
-  ];
-}
-
-/** With the variable that is named after it. */
-function option(flags: string, description: string): Option {
-  const made = new Option(flags, description);
-  return made.env(`WAVETANK_${made.name().toUpperCase().replaceAll('-', '_')}`);
-}
-
-function counted(flags: string, description: string): Option {
-  const made = option(flags, description);
-  return made.argParser(wholeNumber(`--${made.name()}`, 1));
-}
-
-function timeout(text: string): number {
-  const seconds = wholeNumber('--backup-timeout', 1)(text);
-  if (seconds > DAY_SECONDS)
-    throw new InvalidArgumentError(`--backup-timeout is at most ${DAY_SECONDS} seconds.`);
-  return seconds;
-}
-
-export function addStoreOptions(command: Command): Command {
-  return storeOptions().reduce((own, each) => own.addOption(each), command);
-}
-
-export function addBackupOptions(command: Command): Command {
-  return nodeOptions().reduce((own, each) => own.addOption(each), command);
-}
-
-/** The same flags for a child process. */
-export function backupArguments(flags: BackupFlags): readonly string[] {
-  return nodeOptions().flatMap((each) => {
-    const value = flags[each.attributeName() as keyof BackupFlags];
-    return value === undefined ? [] : [`--${each.name()}`, `${value}`];
-  });
-}
-
 /** Undefined without `--backup-store`; its other flags alone end the command. */
-export function backupOptionsOf(flags: BackupFlags, command: Command): BackupOptions | undefined {
+export function backupOptionsOf(
+  flags: FlagValues<typeof BACKUP_FLAGS>,
+  command: Command,
+): BackupOptions | undefined {
   const store = storeOptionsOf(flags, command);
   if (store === undefined) {
-    const [stray] = backupArguments(flags);
+    const [stray] = argumentsOf(BACKUP_FLAGS, flags);
     return stray === undefined
       ? undefined
       : refuseArguments(command, `${stray} has no effect alone: add --backup-store.`);

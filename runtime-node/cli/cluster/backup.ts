@@ -5,23 +5,25 @@ import { Command } from 'commander';
 import { BackupError } from '../../../core/backup/outcome.js';
 import type { GarbageReport } from '../../store/backups/garbage.js';
 import type { BackupInfo } from '../../store/backups/info.js';
+import { table } from '../../support/table.js';
 import { endpointsOption } from '../shared/addresses.js';
 import { adminKeyOption } from '../shared/admin-key-flag.js';
 import { wholeNumber } from '../shared/arguments.js';
-import { addStoreOptions, storeOptionsOf, type StoreFlags } from './backup-flags.js';
+import { ExitCode } from '../shared/exit-codes.js';
+import { addFlags } from '../shared/flag-table.js';
+import { withTlsOptions } from '../shared/tls-options.js';
+import { storeOptionsOf } from './backup-flags.js';
 import {
   askNode,
   backupId,
   BackupRefused,
   nodeSource,
-  storeSource,
   reportingRefusals,
+  storeSource,
   type BackupSource,
   type NodeFlags,
 } from './backup-source.js';
-import { ExitCode } from '../shared/exit-codes.js';
-import { table } from '../../support/table.js';
-import { withTlsOptions } from '../shared/tls-options.js';
+import { STORE_FLAGS, type StoreFlags } from './node-flags.js';
 import '../../host/digests.js';
 
 interface Flags extends NodeFlags, StoreFlags {
@@ -55,11 +57,14 @@ Examples:
     )
     .option('--parent <id>', 'only what changed since this backup', backupId)
     .action((flags: Flags) => reportingRefusals(flags.json, () => create(flags)));
-  addStoreOptions(subcommand(command, 'list', `list the backups${DIRECT}`)).action(
+  addFlags(subcommand(command, 'list', `list the backups${DIRECT}`), STORE_FLAGS).action(
     (flags: Flags, own: Command) =>
       reportingRefusals(flags.json, async () => list(await sourceOf(flags, own), flags)),
   );
-  addStoreOptions(subcommand(command, 'verify', `read backups completely, and name what is damaged${DIRECT}`))
+  addFlags(
+    subcommand(command, 'verify', `read backups completely, and name what is damaged${DIRECT}`),
+    STORE_FLAGS,
+  )
     .argument('[id]', 'this backup and those on which it builds (default: all)', backupId)
     .action((id: string | undefined, flags: Flags, own: Command) =>
       reportingRefusals(flags.json, async () => verify(await sourceOf(flags, own), id, flags)),
@@ -74,7 +79,7 @@ const DIRECT = '; with --backup-store no node is needed';
 
 function subcommand(parent: Command, name: string, description: string): Command {
   const command = withTlsOptions(new Command(name).description(description).addOption(endpointsOption()))
-    .addOption(adminKeyOption('client'))
+    .addOption(adminKeyOption())
     .option('--timeout <ms>', 'how long to wait for a node', wholeNumber('--timeout', 1), 6 * 3_600_000)
     .option('--json', 'print JSON')
     .addHelpText('after', EXIT_CODES)

@@ -43,7 +43,7 @@ const TELL_AFTER_MS = 3_000;
 
 export function withAskOptions(command: Command): Command {
   return withTlsOptions(command.addOption(endpointsOption()))
-    .addOption(adminKeyOption('client'))
+    .addOption(adminKeyOption())
     .option('--timeout <ms>', 'how long to try, repetitions included', wholeNumber('--timeout', 1), 15_000)
     .option('--json', 'print one JSON object');
 }

@@ -1,57 +1,17 @@
-/** The flags of the flight recorder, for `serve` and `up`. */
+/** Turns the flags of the flight recorder into its options. */
 
-import { Option, type Command } from 'commander';
+import type { Command } from 'commander';
 
-import {
-  DEFAULT_RECORD_MEGABYTES,
-  DEFAULT_RECORD_SECONDS,
-  type RecordOptions,
-} from '../../recorder/options.js';
-import { wholeNumber } from '../shared/arguments.js';
+import type { RecordOptions } from '../../recorder/options.js';
+import { argumentsOf } from '../shared/flag-table.js';
 import { refuseArguments } from '../shared/refuse.js';
-
-export interface RecordFlags {
-  readonly record?: string | true;
-  readonly recordSize?: number;
-  readonly recordAge?: number;
-  readonly recordRedacted?: boolean;
-  readonly system?: string;
-}
-
-export function addRecordOptions(command: Command): Command {
-  return command
-    .addOption(
-      new Option(
-        '--record [folder]',
-        'keep the recent inputs for `wavetank replay` (default: beside the data, in DATA-recording)',
-      ).env('WAVETANK_RECORD'),
-    )
-    .addOption(
-      new Option(
-        '--record-size <megabytes>',
-        `the limit of a node's recording; half is for earlier runs (default: ${DEFAULT_RECORD_MEGABYTES})`,
-      )
-        .env('WAVETANK_RECORD_SIZE')
-        .argParser(wholeNumber('--record-size', 1)),
-    )
-    .addOption(
-      new Option('--record-age <seconds>', `how far back a run is kept (default: ${DEFAULT_RECORD_SECONDS})`)
-        .env('WAVETANK_RECORD_AGE')
-        .argParser(wholeNumber('--record-age', 1)),
-    )
-    .addOption(
-      new Option(
-        '--record-redacted',
-        'record no keys, values or scripts; only messages, roles and indexes can be shown',
-      ).env('WAVETANK_RECORD_REDACTED'),
-    );
-}
+import { RECORD_FLAGS, type ForwardedFlags } from './node-flags.js';
 
 /** Undefined without `--record`; its other flags alone end the command. */
-export function recordOptionsOf(flags: RecordFlags, command: Command): RecordOptions | undefined {
+export function recordOptionsOf(flags: ForwardedFlags, command: Command): RecordOptions | undefined {
   const { record, recordSize, recordAge, recordRedacted, system } = flags;
   if (record === undefined) {
-    const [stray] = recordArguments(flags);
+    const [stray] = argumentsOf(RECORD_FLAGS, flags);
     return stray === undefined
       ? undefined
       : refuseArguments(command, `${stray} has no effect alone: add --record.`);
@@ -63,19 +23,4 @@ export function recordOptionsOf(flags: RecordFlags, command: Command): RecordOpt
     isRedacted: recordRedacted,
     systemFile: system,
   };
-}
-
-/** The same flags for a child process. */
-export function recordArguments({
-  record,
-  recordSize,
-  recordAge,
-  recordRedacted,
-}: RecordFlags): readonly string[] {
-  return [
-    ...(record === undefined ? [] : record === true ? ['--record'] : ['--record', record]),
-    ...(recordSize === undefined ? [] : ['--record-size', `${recordSize}`]),
-    ...(recordAge === undefined ? [] : ['--record-age', `${recordAge}`]),
-    ...(recordRedacted === true ? ['--record-redacted'] : []),
-  ];
 }

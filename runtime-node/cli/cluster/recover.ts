@@ -16,7 +16,7 @@ import { peerList } from '../shared/addresses.js';
 import { wholeNumber } from '../shared/arguments.js';
 import { ExitCode } from '../shared/exit-codes.js';
 import { refuse, refuseArguments } from '../shared/refuse.js';
-import { parseSettings, settingArguments, type Settings } from './settings.js';
+import { parseSettings, settingTexts, type Settings } from './settings.js';
 import { shellLine } from './up-plan.js';
 
 interface RecoverFlags {
@@ -209,7 +209,7 @@ async function reportAndWrite(recovery: Recovery, flags: RecoverFlags, command: 
   const common = [
     ...['--cluster', cluster, '--partitions', String(recovery.partitions)],
     ...['--peers', [...peers].map(([id, address]) => `${id}=${formatAddress(address)}`).join(',')],
-    ...settingArguments(flags.set),
+    ...settingTexts(flags.set).flatMap((text) => ['--set', text]),
   ];
   const nodes = ids.map((id, i) => {
     const folder = folders[i] as string;

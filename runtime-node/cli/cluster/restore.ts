@@ -6,12 +6,13 @@ import { chooseChain } from '../../../core/backup/choose-chain.js';
 import { DEFAULT_FENCING_GAP, type UnknownKeys } from '../../../core/backup/restore.js';
 import { MAX_MEMBERS } from '../../../core/placement/roster.js';
 import type { Restored, RestoreRequest } from '../../store/backups/restore.js';
-import { wholeNumber } from '../shared/arguments.js';
-import { addStoreOptions, storeOptionsOf, type StoreFlags } from './backup-flags.js';
-import { backupId, reportingRefusals } from './backup-source.js';
 import { moment } from '../data/key-value.js';
+import { wholeNumber } from '../shared/arguments.js';
+import { addFlags } from '../shared/flag-table.js';
 import { refuseArguments } from '../shared/refuse.js';
-import { DEFAULT_PARTITIONS } from './serve.js';
+import { storeOptionsOf } from './backup-flags.js';
+import { backupId, reportingRefusals } from './backup-source.js';
+import { DEFAULT_PARTITIONS, STORE_FLAGS, type StoreFlags } from './node-flags.js';
 import { shellLine } from './up-plan.js';
 
 interface Flags extends StoreFlags {
@@ -71,7 +72,7 @@ Examples:
     .action((id: string | undefined, flags: Flags, own: Command) =>
       reportingRefusals(flags.json, () => run(id, flags, own)),
     );
-  return addStoreOptions(command);
+  return addFlags(command, STORE_FLAGS);
 }
 
 async function run(id: string | undefined, flags: Flags, command: Command): Promise<void> {

@@ -1,46 +1,19 @@
-/** The flags of `serve` and `up` for certificates of an authority, access control, and the audit log. */
+/** Turns the flags for TLS, authentication and the audit log into the options of a node. */
 
 import { join } from 'node:path';
 
-import { Option, type Command } from 'commander';
+import type { Command } from 'commander';
 
-import { StartRefused } from '../../support/start-refused.js';
 import type { SecurityFiles } from '../../security/security.js';
-import { tlsFilesOf, type TlsFlags } from './client-port-flags.js';
+import { reasonOf } from '../../support/reason.js';
+import { StartRefused } from '../../support/start-refused.js';
+import { readTextFile } from '../../support/text-file.js';
+import type { TlsFiles, TlsIdentity } from '../../tls/server-certificate.js';
+import type { NodeAuth } from '../../transport/node-auth.js';
+import { argumentsOf } from '../shared/flag-table.js';
 import { quoted } from '../shared/quoted.js';
 import { refuse, refuseArguments } from '../shared/refuse.js';
-
-export interface SecurityFlags extends TlsFlags {
-  readonly certs?: string;
-  readonly accessFile?: string;
-  readonly clientCa?: string;
-  readonly auditLog?: string;
-  readonly nodeCa?: string;
-  readonly nodeCert?: string;
-  readonly nodeKey?: string;
-}
-
-const COMMON = {
-  '--certs <folder>':
-    'TLS on all ports, with the files of `wavetank certs`: ca.crt, node-ID.crt and node-ID.key',
-  '--access-file <file>': 'clients must authenticate, as users of this file; see `wavetank access`',
-  '--client-ca <file>': 'accept client certificates of these authorities; the common name is the user',
-  '--audit-log <file>': 'append who changed the cluster and who was refused, as JSON lines',
-};
-/** Each node needs a certificate of its own. */
-const OF_ONE_NODE = {
-  '--node-ca <file>': 'talk only to nodes whose certificates these authorities have signed',
-  '--node-cert <file>': 'the certificate for the other nodes, as PEM (default: --tls-cert)',
-  '--node-key <file>': 'its private key',
-};
-
-export function addSecurityOptions(command: Command, name: 'serve' | 'up'): Command {
-  for (const [flags, description] of Object.entries({ ...COMMON, ...(name === 'serve' && OF_ONE_NODE) })) {
-    const option = new Option(flags, description);
-    command.addOption(option.env(`WAVETANK_${option.name().toUpperCase().replaceAll('-', '_')}`));
-  }
-  return command;
-}
+import { SECURITY_FLAGS, type SecurityFlags } from './node-flags.js';
 
 /** A flag for one file counts before that file of `--certs`. */
 export function securityFilesOf(flags: SecurityFlags, node: number, command: Command): SecurityFiles {
@@ -69,30 +42,58 @@ export function securityFilesOf(flags: SecurityFlags, node: number, command: Com
   };
 }
 
-/** The arguments that say the same to the nodes of `up`. */
-export function securityArguments({
-  certs,
-  accessFile,
-  clientCa,
-  auditLog,
-}: SecurityFlags): readonly string[] {
-  const values = {
-    '--certs': certs,
-    '--access-file': accessFile,
-    '--client-ca': clientCa,
-    '--audit-log': auditLog,
-  };
-  return Object.entries(values).flatMap(([flag, value]) => (value === undefined ? [] : [flag, value]));
+/** Undefined if clients connect without TLS. */
+function tlsFilesOf(
+  { tlsCert, tlsKey, tlsPfx, tlsPassphraseFile }: SecurityFlags,
+  command: Command,
+): TlsFiles | undefined {
+  if (tlsPfx !== undefined) {
+    if (tlsCert !== undefined || tlsKey !== undefined)
+      return refuseArguments(
+        command,
+        '--tls-pfx holds certificate and key: leave out --tls-cert and --tls-key.',
+      );
+    const passphrase = tlsPassphraseFile === undefined ? {} : { passphraseFile: tlsPassphraseFile };
+    return { type: 'Pfx', pfx: tlsPfx, ...passphrase };
+  }
+  if (tlsPassphraseFile !== undefined)
+    return refuseArguments(command, '--tls-passphrase-file is for --tls-pfx, which is missing.');
+  if (tlsCert === undefined && tlsKey === undefined) return undefined;
+  if (tlsCert === undefined || tlsKey === undefined) {
+    const missing = tlsCert === undefined ? '--tls-cert' : '--tls-key';
+    return refuseArguments(command, `--tls-cert and --tls-key belong together, but ${missing} is missing.`);
+  }
+  return { type: 'Pem', cert: tlsCert, key: tlsKey };
 }
 
-/** For `up`: said once, instead of by every node. */
+/** @throws StartRefused */
+export function nodeAuthOf(
+  { nodeSecretFile, nodeThumbprints }: SecurityFlags,
+  identity: TlsIdentity | undefined,
+): NodeAuth | undefined {
+  if (nodeThumbprints !== undefined) {
+    if (identity === undefined)
+      throw new StartRefused(
+        '--node-thumbprints needs the certificate of this node: add --tls-cert and --tls-key, or --tls-pfx',
+      );
+    return { mode: 'MutualTls', identity, thumbprints: nodeThumbprints.split(',') };
+  }
+  if (nodeSecretFile === undefined) return undefined;
+  try {
+    return { mode: 'SharedSecret', secret: readTextFile(nodeSecretFile).trim() };
+  } catch (error) {
+    throw new StartRefused(`cannot read ${nodeSecretFile} (--node-secret-file): ${reasonOf(error)}`);
+  }
+}
+
+/** Lets `up` report a problem once, instead of in every node. */
 export async function refuseBadSecurity(
   flags: SecurityFlags,
   nodes: number,
   command: Command,
 ): Promise<void> {
   const all = Array.from({ length: nodes }, (_, i) => securityFilesOf(flags, i + 1, command));
-  if (securityArguments(flags).length === 0 && all[0]?.tls === undefined) return;
+  if (argumentsOf(SECURITY_FLAGS, flags).length === 0) return;
   const [{ openSecurity }, { SILENT_LOG }] = await Promise.all([
     import('../../security/security.js'),
     import('../../support/log.js'),

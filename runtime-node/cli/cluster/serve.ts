@@ -1,183 +1,30 @@
 /** `wavetank serve`: one node of a cluster, in this process. */
 
-import { Command, Option } from 'commander';
+import { Command } from 'commander';
 
 import type { ServerOptions } from '../../store/server.js';
 import { formatAddress, isEverywhere, type Address } from '../../support/address.js';
-import { LOG_LEVELS, type LogLevel } from '../../support/log-level.js';
 import { reasonOf } from '../../support/reason.js';
 import { StartRefused } from '../../support/start-refused.js';
-import { addressList, hostAndPort, peerList } from '../shared/addresses.js';
-import { adminKeyOption, type AdminKeyFlags } from '../shared/admin-key-flag.js';
-import { nodeList, wholeNumber } from '../shared/arguments.js';
 import { ExitCode } from '../shared/exit-codes.js';
+import { addFlags } from '../shared/flag-table.js';
 import { refuse, refuseArguments } from '../shared/refuse.js';
 import { dataFolderFor, loadService, machineIn, type Service } from '../shared/service-file.js';
 import { stopOnSignals } from '../shared/signals.js';
-import { addBackupOptions, backupOptionsOf, type BackupFlags } from './backup-flags.js';
-import { addTlsOptions, clientUrl } from './client-port-flags.js';
+import { backupOptionsOf } from './backup-flags.js';
 import { enlargeYoungGeneration, tuneEngine } from './engine.js';
-import { addNodeAuthOptions, nodeAuthOf, type NodeAuthFlags } from './node-auth-flags.js';
+import { NODE_FLAGS, type ServeFlags } from './node-flags.js';
 import { defaultPageAddress, refusePageOfMachine } from './page-flag.js';
-import {
-  rebalanceOption,
-  replicationFactorOption,
-  settingsOf,
-  zoneOption,
-  type PlacementFlags,
-} from './placement-flags.js';
-import { addRecordOptions, recordOptionsOf, type RecordFlags } from './record-flags.js';
-import { addSecurityOptions, securityFilesOf, type SecurityFlags } from './security-flags.js';
-import { setOption, splitSettings, type Settings } from './settings.js';
+import { recordOptionsOf } from './record-flags.js';
+import { nodeAuthOf, securityFilesOf } from './security-flags.js';
+import { settingsOf, splitSettings } from './settings.js';
 import { logStrayRejections } from './stray-promises.js';
-import { threadBalancingOption, threadCountOf, threadsOption, type ThreadFlags } from './thread-flags.js';
-import { otlpOption, tracingOf, type TracingFlags } from './tracing-flags.js';
-
-interface ServeFlags
-  extends
-    BackupFlags,
-    AdminKeyFlags,
-    NodeAuthFlags,
-    SecurityFlags,
-    RecordFlags,
-    ThreadFlags,
-    TracingFlags,
-    PlacementFlags {
-  readonly id: number;
-  readonly client: Address;
-  readonly listen?: Address;
-  readonly peers?: ReadonlyMap<number, Address>;
-  readonly join?: readonly Address[];
-  readonly bootstrapWithout?: readonly number[];
-  readonly advertise?: Address;
-  readonly advertiseClient?: string;
-  readonly data?: string;
-  readonly system?: string;
-  readonly cluster: string;
-  readonly partitions: number;
-  readonly zone?: string;
-  readonly memory?: number;
-  readonly page?: Address | true;
-  readonly set: Settings;
-  readonly logLevel: LogLevel;
-}
-
-export const DEFAULT_PARTITIONS = 8;
-export const DEFAULT_CLUSTER = 'wavetank';
+import { threadCountOf } from './thread-flags.js';
+import { tracingOf } from './tracing-flags.js';
 
 export function serveCommand(): Command {
   const command = new Command('serve')
     .description('run one node of a cluster')
-    .addOption(
-      new Option('--id <number>', "this node's number in --peers")
-        .env('WAVETANK_ID')
-        .argParser(wholeNumber('--id', 1))
-        .makeOptionMandatory(),
-    )
-    .addOption(
-      new Option(
-        '--peers <list>',
-        'every node with which the cluster begins, this one included: ID=HOST:PORT, with commas between',
-      )
-        .env('WAVETANK_PEERS')
-        .argParser(peerList('--peers')),
-    )
-    .addOption(
-      new Option(
-        '--join <list>',
-        'instead of --peers: join a running cluster, some of whose nodes are at HOST:PORT',
-      )
-        .env('WAVETANK_JOIN')
-        .argParser(addressList('--join')),
-    )
-    .addOption(
-      new Option(
-        '--bootstrap-without <list>',
-        'create a new cluster although these nodes of --peers do not answer; only if none of them has data of it',
-      )
-        .env('WAVETANK_BOOTSTRAP_WITHOUT')
-        .argParser(nodeList('--bootstrap-without')),
-    )
-    .addOption(
-      new Option(
-        '--advertise <host:port>',
-        'where the others reach this node, when it joins (default: --listen)',
-      )
-        .env('WAVETANK_ADVERTISE')
-        .argParser(hostAndPort('--advertise')),
-    )
-    .addOption(
-      new Option('--client <host:port>', 'where to listen for clients (REST and gRPC)')
-        .env('WAVETANK_CLIENT')
-        .argParser(hostAndPort('--client'))
-        .default({ host: '127.0.0.1', port: 2070 }, '127.0.0.1:2070'),
-    )
-    .addOption(
-      new Option(
-        '--advertise-client <url>',
-        'the base URL at which clients reach this node (default: that of --client, unless it names every interface)',
-      )
-        .env('WAVETANK_ADVERTISE_CLIENT')
-        .argParser(clientUrl),
-    )
-    .addOption(
-      new Option(
-        '--listen <host:port>',
-        'where to listen for the other nodes (default: its own entry in --peers; needed with --join)',
-      )
-        .env('WAVETANK_LISTEN')
-        .argParser(hostAndPort('--listen')),
-    )
-    .addOption(
-      new Option('--data <folder>', 'where to keep the data (default: .wavetank/node-ID)').env(
-        'WAVETANK_DATA',
-      ),
-    )
-    .addOption(
-      new Option('--cluster <name>', 'nodes and data of another cluster are refused')
-        .env('WAVETANK_CLUSTER')
-        .default(DEFAULT_CLUSTER),
-    )
-    .addOption(
-      new Option(
-        '--partitions <number>',
-        "hashed partitions, fixed for the cluster's life; splits add others",
-      )
-        .env('WAVETANK_PARTITIONS')
-        .argParser(wholeNumber('--partitions', 1))
-        .default(DEFAULT_PARTITIONS),
-    )
-    .addOption(
-      new Option(
-        '--memory <megabytes>',
-        'size the caches of keys and values for this much memory (default: the limit of the container or the heap)',
-      )
-        .env('WAVETANK_MEMORY')
-        .argParser(wholeNumber('--memory', 256)),
-    )
-    .addOption(
-      new Option(
-        '--page [host:port]',
-        'serve a read-only web page that shows the cluster (default: 127.0.0.1, one port above --client)',
-      )
-        .env('WAVETANK_PAGE')
-        .argParser(hostAndPort('--page')),
-    )
-    .addOption(threadsOption('one less than the cores').env('WAVETANK_THREADS'))
-    .addOption(threadBalancingOption().env('WAVETANK_THREAD_BALANCING'))
-    .addOption(zoneOption())
-    .addOption(replicationFactorOption().env('WAVETANK_REPLICATION_FACTOR'))
-    .addOption(rebalanceOption())
-    .addOption(systemOption().env('WAVETANK_SYSTEM'))
-    .addOption(adminKeyOption('node'))
-    .addOption(otlpOption())
-    .addOption(setOption().env('WAVETANK_SET'))
-    .addOption(
-      new Option('--log-level <level>', 'what to log, as JSON lines on stderr')
-        .env('WAVETANK_LOG_LEVEL')
-        .choices(LOG_LEVELS)
-        .default('info'),
-    )
     .addHelpText(
       'after',
       `
@@ -202,17 +49,7 @@ Example:
     --tls-cert node.crt --tls-key node.key --peers "1=10.0.0.7:2075"`,
     )
     .action(serve);
-  return addSecurityOptions(
-    addTlsOptions(addNodeAuthOptions(addRecordOptions(addBackupOptions(command)))),
-    'serve',
-  );
-}
-
-export function systemOption(): Option {
-  return new Option(
-    '--system <file>',
-    'host the entities, or run the machine, that this .ts, .js or .mjs file exports',
-  );
+  return addFlags(command, NODE_FLAGS);
 }
 
 /** What `--system` names; a file that cannot be used ends the command. */

@@ -1,6 +1,6 @@
 /** The timeouts and limits of a node: `--set`, and `wavetank settings`, which shows them. */
 
-import { Command, Help, InvalidArgumentError, Option } from 'commander';
+import { Command, Help, InvalidArgumentError } from 'commander';
 
 import type { Tunable } from '../../../core/machine/tunable.js';
 import { NODE_TUNING, problemWithSetting, type NodeTuning } from '../../../core/settings/tuning.js';
@@ -14,17 +14,11 @@ export type Settings = Partial<NodeTuning & ClientLimits>;
 const ALL_SETTINGS: Readonly<Record<string, Tunable>> = { ...NODE_TUNING, ...CLIENT_LIMITS };
 const NAMES = Object.keys(ALL_SETTINGS);
 
-/** `--set NAME=NUMBER`, as often as needed; several with commas between. */
-export function setOption(): Option {
-  return new Option(
-    '--set <name=number>',
-    'a timeout or limit, as often as needed (`wavetank settings` shows them all)',
-  )
-    .argParser(parseSettings)
-    .default({}, 'none');
-}
-
-/** @throws InvalidArgumentError with what was wrong and what is known. */
+/**
+ * Parses one `--set`, which may have several settings with commas between them.
+ *
+ * @throws InvalidArgumentError with what was wrong and what is known.
+ */
 export function parseSettings(text: string, known: Settings): Settings {
   let settings: Record<string, number> = { ...known };
   for (const part of text.split(',')) {
@@ -60,9 +54,23 @@ export function splitSettings(settings: Settings): {
   };
 }
 
-/** The arguments that set the same for a child process. */
-export function settingArguments(settings: Settings): readonly string[] {
-  return Object.entries(settings).flatMap(([name, value]) => ['--set', `${name}=${value}`]);
+/** The values of `--set` that give the same settings. */
+export function settingTexts(settings: Settings): readonly string[] {
+  return Object.entries(settings).map(([name, value]) => `${name}=${value}`);
+}
+
+/** Adds the flags that are short forms of `--set`. `--set` overrides them. */
+export function settingsOf(flags: {
+  readonly replicationFactor?: number | undefined;
+  readonly rebalance?: boolean | undefined;
+  readonly set: Settings;
+}): Settings {
+  const { replicationFactor, rebalance, set } = flags;
+  return {
+    ...(replicationFactor === undefined ? {} : { replicationFactor }),
+    ...(rebalance === true ? { placementRebalancer: 1, leaderBalancer: 1 } : {}),
+    ...set,
+  };
 }
 
 export function settingsCommand(): Command {

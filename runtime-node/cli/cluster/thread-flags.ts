@@ -1,31 +1,11 @@
 /** `--threads` of `serve` and `up`. */
 
-import { Option, type Command } from 'commander';
+import type { Command } from 'commander';
 
 import { MAX_THREADS } from '../../../core/messages/thread-post.js';
-import { BALANCINGS, defaultThreads, machineSize, type Balancing } from '../../store/threads/options.js';
-import { wholeNumber } from '../shared/arguments.js';
+import { defaultThreads, machineSize } from '../../store/threads/options.js';
 import { refuseArguments } from '../shared/refuse.js';
-
-export interface ThreadFlags {
-  readonly threads?: number;
-  readonly threadBalancing?: Balancing;
-}
-
-/** @param byDefault in words. */
-export function threadsOption(byDefault: string): Option {
-  return new Option(
-    '--threads <number>',
-    `spread a node's partitions over so many threads (default: ${byDefault})`,
-  ).argParser(wholeNumber('--threads', 1));
-}
-
-export function threadBalancingOption(): Option {
-  return new Option(
-    '--thread-balancing <rule>',
-    'move partitions between threads by load, always to the workers, or at random for tests (default: load)',
-  ).choices(BALANCINGS);
-}
+import type { ServeFlags } from './node-flags.js';
 
 export interface ThreadedNode {
   /** What `--system` and `--record` gave. Each limits the node to one thread. */
@@ -36,7 +16,11 @@ export interface ThreadedNode {
   readonly nodes?: number;
 }
 
-export function threadCountOf({ threads }: ThreadFlags, node: ThreadedNode, command: Command): number {
+export function threadCountOf(
+  { threads }: Pick<ServeFlags, 'threads'>,
+  node: ThreadedNode,
+  command: Command,
+): number {
   const { service, record, memoryBytes, nodes } = node;
   const needsOne = service === undefined ? record && '--record' : '--system';
   if (threads === undefined)

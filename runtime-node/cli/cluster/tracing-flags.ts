@@ -1,13 +1,12 @@
 /** Whether a node sends traces, and where: by `--otlp-endpoint`, or by OpenTelemetry's environment variables. */
 
-import { Option, type Command } from 'commander';
+import type { Command } from 'commander';
 
 import type { TracingOptions } from '../../store/observe/tracing.js';
 import { refuseArguments } from '../shared/refuse.js';
+import type { ServeFlags } from './node-flags.js';
 
-export interface TracingFlags {
-  readonly otlpEndpoint?: string;
-}
+type TracingFlags = Pick<ServeFlags, 'otlpEndpoint'>;
 
 export type TracingChoice =
   | { readonly type: 'Off' }
@@ -17,13 +16,6 @@ export type TracingChoice =
 
 /** OTLP's usual address. It is used only with `OTEL_TRACES_EXPORTER=otlp`. */
 const LOCAL_COLLECTOR = 'http://localhost:4318';
-
-export function otlpOption(): Option {
-  return new Option(
-    '--otlp-endpoint <url>',
-    'send OpenTelemetry traces of requests to this OTLP/HTTP collector (also: OTEL_EXPORTER_OTLP_ENDPOINT)',
-  );
-}
 
 /**
  * Undefined for no tracing. A wrong flag ends the command. Wrong variables only get a warning: they are often set for all programs

@@ -6,52 +6,36 @@ import { fileURLToPath } from 'node:url';
 import { Command } from 'commander';
 
 import { urlAt } from '../../client/base-url.js';
-import { exchange, openConnections } from '../../client/http.js';
+import { openConnections } from '../../client/http-connections.js';
+import { exchange } from '../../client/http.js';
 import { askStatus, type NodeReport } from '../../client/status-client.js';
 import { formatAddress } from '../../support/address.js';
 import { listen } from '../../support/listen.js';
 import { StartRefused } from '../../support/start-refused.js';
-import { adminKeyOption, type AdminKeyFlags } from '../shared/admin-key-flag.js';
 import { wholeNumber } from '../shared/arguments.js';
-import { addBackupOptions, backupOptionsOf, type BackupFlags } from './backup-flags.js';
-import { addTlsOptions, tlsFilesOf } from './client-port-flags.js';
-import { viewPartitions } from './cluster-view.js';
 import { pc } from '../shared/colours.js';
 import { ExitCode } from '../shared/exit-codes.js';
-import { refusePageOfMachine } from './page-flag.js';
-import {
-  rebalanceOption,
-  replicationFactorOption,
-  settingsOf,
-  type PlacementFlags,
-} from './placement-flags.js';
-import { addRecordOptions, recordOptionsOf, type RecordFlags } from './record-flags.js';
+import { addFlags } from '../shared/flag-table.js';
 import { refuse, refuseArguments } from '../shared/refuse.js';
-import {
-  addSecurityOptions,
-  clientVariables,
-  refuseBadSecurity,
-  type SecurityFlags,
-} from './security-flags.js';
-import { DEFAULT_PARTITIONS, serviceOf, systemOption } from './serve.js';
 import { dataFolderFor, machineIn, type Service } from '../shared/service-file.js';
-import { setOption, type Settings } from './settings.js';
 import { stopOnSignals } from '../shared/signals.js';
 import { rewriteLine } from '../shared/terminal.js';
-import { threadCountOf, threadsOption, type ThreadFlags } from './thread-flags.js';
+import { backupOptionsOf } from './backup-flags.js';
+import { viewPartitions } from './cluster-view.js';
+import { FORWARDED_FLAGS, type ForwardedFlags } from './node-flags.js';
+import { refusePageOfMachine } from './page-flag.js';
+import { recordOptionsOf } from './record-flags.js';
+import { clientVariables, refuseBadSecurity } from './security-flags.js';
+import { serviceOf } from './serve.js';
+import { threadCountOf } from './thread-flags.js';
 import { describeEnd, startChild, type ChildNode } from './up-child.js';
 import { lastPort, planCluster, shellLine, type PlannedNode } from './up-plan.js';
 import { describeWait } from './up-wait.js';
 
-interface UpFlags
-  extends BackupFlags, AdminKeyFlags, SecurityFlags, RecordFlags, PlacementFlags, ThreadFlags {
+interface UpFlags extends ForwardedFlags {
   readonly nodes: number;
   readonly clientPort: number;
   readonly data: string;
-  readonly cluster?: string;
-  readonly partitions: number;
-  readonly set: Settings;
-  readonly system?: string;
   readonly page?: boolean;
   readonly verbose?: boolean;
 }
@@ -63,7 +47,7 @@ const ASK_EVERY_MS = 100;
 const TELL_AFTER_MS = 5_000;
 /** Longer than a node gives itself to stop. */
 const STOP_TIMEOUT_MS = 15_000;
-/** This command has started them itself, on this machine: whose certificate they have is no request. */
+/** This command has started them itself, on this machine, so it does not check their certificates. */
 const OWN_NODES = { insecure: true };
 
 export function upCommand(): Command {
@@ -77,22 +61,6 @@ export function upCommand(): Command {
       DEFAULT_CLIENT_PORT,
     )
     .option('--data <folder>', 'where the nodes keep their data, in node-1, node-2 …', '.wavetank')
-    .option(
-      '--partitions <number>',
-      "hashed partitions, fixed for the cluster's life; splits add others",
-      wholeNumber('--partitions', 1),
-      DEFAULT_PARTITIONS,
-    )
-    .option(
-      '--cluster <name>',
-      'the name of the cluster, as `wavetank restore` printed it (default: wavetank)',
-    )
-    .addOption(threadsOption('the nodes share all cores but one'))
-    .addOption(replicationFactorOption())
-    .addOption(rebalanceOption())
-    .addOption(systemOption())
-    .addOption(adminKeyOption('node'))
-    .addOption(setOption())
     .option(
       '--page',
       'each node serves a read-only web page that shows the cluster, one port above its clients',
@@ -111,7 +79,7 @@ Examples:
   wavetank up --nodes 5 --client-port 3070 --data /tmp/five`,
     )
     .action(up);
-  return addSecurityOptions(addTlsOptions(addRecordOptions(addBackupOptions(command))), 'up');
+  return addFlags(command, FORWARDED_FLAGS);
 }
 
 async function up(flags: UpFlags, command: Command): Promise<void> {
@@ -137,19 +105,12 @@ async function up(flags: UpFlags, command: Command): Promise<void> {
   const record = recordOptionsOf(flags, command);
   // Said once, instead of by every node.
   backupOptionsOf(flags, command);
-  const tls = tlsFilesOf(flags, command);
   await refuseBadSecurity(flags, flags.nodes, command);
   const data = command.getOptionValueSource('data') === 'default' ? dataFolderFor(service) : flags.data;
   const count = threadCountOf(flags, { service, record, nodes: flags.nodes }, command);
   // Left out where a node alone would choose the same, to keep the printed commands short.
   const threads = count === threadCountOf({}, { service, record }, command) ? undefined : count;
-  const plan = planCluster({
-    ...flags,
-    threads,
-    set: settingsOf(flags),
-    data,
-    ...(tls === undefined ? {} : { tls }),
-  });
+  const plan = planCluster({ ...flags, threads, data });
   await refuseTakenPorts(plan);
   if (record !== undefined)
     process.stdout.write(`The nodes record their inputs: ${shellLine(['replay', record.folder ?? data])}\n`);

@@ -23,7 +23,7 @@ Exit codes: 0 done, or so already; 1 refused, with the reason; 2 bad arguments; 
 cluster does not answer.`;
 
 export function withAdminOptions(command: Command): Command {
-  return withServiceOptions(command).addOption(adminKeyOption('client'));
+  return withServiceOptions(command).addOption(adminKeyOption());
 }
 
 export function addSubcommands(parent: Command, commands: readonly Command[]): Command {

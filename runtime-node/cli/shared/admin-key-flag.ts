@@ -1,27 +1,35 @@
 /** `--admin-api-key-file`, of the commands that start nodes and of those that change a cluster. */
 
-import { InvalidArgumentError, Option } from 'commander';
+import { InvalidArgumentError, type Option } from 'commander';
 
 import { readAdminKeys } from '../../security/admin-keys.js';
 import { reasonOf } from '../../support/reason.js';
+import { optionOf, type Flag } from './flag-table.js';
 
-export interface AdminKeyFlags {
-  readonly adminApiKeyFile?: { readonly path: string; readonly keys: readonly [string, ...string[]] };
+export interface AdminKeyFile {
+  readonly path: string;
+  readonly keys: readonly [string, ...string[]];
 }
 
-const DESCRIPTIONS = {
-  node: 'changes of the cluster need one of the keys in this file (one on each line)',
-  client: 'send the first key of this file with changes of the cluster',
-} as const;
+export interface AdminKeyFlags {
+  readonly adminApiKeyFile?: AdminKeyFile | undefined;
+}
 
-export function adminKeyOption(side: keyof typeof DESCRIPTIONS): Option {
-  return new Option('--admin-api-key-file <file>', DESCRIPTIONS[side])
-    .env('WAVETANK_ADMIN_API_KEY_FILE')
-    .argParser((path: string): AdminKeyFlags['adminApiKeyFile'] => {
-      try {
-        return { path, keys: readAdminKeys(path) };
-      } catch (error) {
-        throw new InvalidArgumentError(`${reasonOf(error)}.`);
-      }
-    });
+export const ADMIN_KEY_FLAG = {
+  about: 'send the first key of this file with changes of the cluster',
+  parser: () => readKeyFile,
+  texts: ({ path }: AdminKeyFile) => [path],
+} as const satisfies Flag;
+
+/** For the commands that change a cluster. */
+export function adminKeyOption(): Option {
+  return optionOf('--admin-api-key-file <file>', ADMIN_KEY_FLAG);
+}
+
+function readKeyFile(path: string): AdminKeyFile {
+  try {
+    return { path, keys: readAdminKeys(path) };
+  } catch (error) {
+    throw new InvalidArgumentError(`${reasonOf(error)}.`);
+  }
 }
