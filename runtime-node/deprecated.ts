@@ -45,6 +45,6 @@ export { /** @deprecated */ packageVersion } from './support/version.js';
 export type { /** @deprecated */ NodeAuth } from './transport/node-auth.js';
 export {
   /** @deprecated */ type Transport,
-  /** @deprecated */ type MessageOrder,
   /** @deprecated */ MAX_FRAME_BYTES,
 } from './transport/transport.js';
+export type { /** @deprecated */ MessageOrder } from './transport/options.js';

@@ -10,6 +10,7 @@ import { openRecorder } from '../recorder/recorder.js';
 import { openSecurity } from '../security/security.js';
 import { openData } from '../storage/open-data.js';
 import { formatAddress, type Address } from '../support/address.js';
+import { startParts } from '../support/open-parts.js';
 import { StartRefused } from '../support/start-refused.js';
 import { openTransport } from '../transport/transport.js';
 import { createMachineApi } from './api.js';
@@ -64,13 +65,9 @@ export async function startMachineServer<Settings, State, Message, Request, Answ
   const node = nodeId(options.node);
   // Folders and peers of another system, or of another number of nodes, are refused.
   const cluster = { cluster: `${options.cluster}/${name}/${voters.length} nodes`, node, partitions: 1 };
-  const closers: (() => void | Promise<void>)[] = [];
-  const stop = async (): Promise<void> => {
-    for (const close of closers.splice(0).reverse()) await close();
-  };
-  try {
+  return startParts(async (parts) => {
     const security = openSecurity(options, log);
-    closers.push(security.close);
+    parts.add('security', security.close);
     const { storage, stored } = await openData<Stored>({
       folder: options.dataFolder,
       identity: { ...cluster, voters },
@@ -79,9 +76,9 @@ export async function startMachineServer<Settings, State, Message, Request, Answ
       hasOthers: false,
       log,
     });
-    closers.push(() => storage.close());
+    parts.add('storage', () => storage.close());
     const recorder = options.record && (await openRecorder(systemCapture(name, voters.length), options));
-    if (recorder !== undefined) closers.push(recorder.close);
+    parts.add('recorder', recorder?.close);
     const onFatal = (reason: string): void => {
       recorder?.failed(reason);
       options.onFatal(reason);
@@ -98,7 +95,7 @@ export async function startMachineServer<Settings, State, Message, Request, Answ
         onFatal(reason);
       },
     });
-    closers.push(() => transport.close());
+    parts.add('transport', () => transport.close());
     const machine = refusingBadRequests(deployment.machine(node, voters.length));
     const host = startHost({
       machine: recorder?.around(machine) ?? machine,
@@ -108,7 +105,7 @@ export async function startMachineServer<Settings, State, Message, Request, Answ
       log,
       onFatal,
     });
-    closers.push(host.stop);
+    parts.add('host', host.stop);
     const { requestTimeoutMs = DEFAULT_REQUEST_TIMEOUT_MS } = options.tuning ?? {};
     const api = await createMachineApi({
       ...options,
@@ -117,15 +114,12 @@ export async function startMachineServer<Settings, State, Message, Request, Answ
       accepts: deployment.accepts,
       requestTimeoutMs,
     });
-    closers.push(api.close);
+    parts.add('api', api.close);
     const clientAddress = await api.listen(options.clientAddress);
     log.info(
       {},
       `node ${node} of "${name}" takes clients on ${formatAddress(clientAddress)}, and keeps its data in ${storage.folder}`,
     );
-    return { clientAddress, peerAddress: transport.address, stop };
-  } catch (error) {
-    await stop();
-    throw error;
-  }
+    return { clientAddress, peerAddress: transport.address, stop: parts.close };
+  });
 }

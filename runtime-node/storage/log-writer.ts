@@ -1,11 +1,10 @@
 /**
  * Appends records to the log of a data folder: each with one synced write, whatever it holds.
  *
- * Segments are made in the background, before they are needed, and removed when nothing in them counts any more. What still
- * counts in the oldest one is copied forward, a little with each record, when the files are much larger than what they hold.
+ * Segments are made in the background, before they are needed. `log-tidying.ts` removes them.
  */
 
-import { constants, fdatasync, write, writeSync, writev } from 'node:fs';
+import { writeSync } from 'node:fs';
 import { open, rm } from 'node:fs/promises';
 import { crc32 } from 'node:zlib';
 
@@ -19,10 +18,10 @@ import {
 } from '../../core/wal/record.js';
 import type { RecoveredLog } from '../../core/wal/recovery.js';
 import { encodeMark, SEGMENT_HEADER_BYTES, segmentSeed, type FolderId } from '../../core/wal/segment.js';
-import { syncFolder } from './files.js';
-import { liveValues, type LiveKey } from './live-values.js';
-import { createSegment, logFolder, markFile, SEGMENT_BYTES, segmentFile } from './log-folder.js';
+import { createSegment, markFile, SEGMENT_BYTES, segmentFile } from './log-folder.js';
+import { createTidier, type Segment } from './log-tidying.js';
 import { checksumOf } from './paced.js';
+import { FOR_RECORDS, writeAndSync } from './synced-write.js';
 
 export interface LogWriter {
   /**
@@ -56,23 +55,10 @@ export interface LogWriterOptions {
   readonly segmentBytes?: number;
 }
 
-/**
- * On Linux a write to a file that was opened so ends when it is durable, as after an `fdatasync` (open(2)), and saves a call.
- * Elsewhere it may end in the disk's own cache.
- */
-const ENDS_DURABLE = process.platform === 'linux';
-const FOR_RECORDS = ENDS_DURABLE ? constants.O_RDWR | constants.O_DSYNC : constants.O_RDWR;
 /** How long the durable mark may lag behind. */
 const MARK_AFTER_MS = 5;
-/** What is copied out of the oldest segment with one record. */
-const COPIED_BYTES = 1 << 18;
 /** Room for the record that ends a segment. */
 const CONTINUE_BYTES = recordBytes([{ type: 'Continue', segment: 0 }]);
-
-interface Segment {
-  readonly number: number;
-  readonly bytes: number;
-}
 
 export async function createLogWriter(options: LogWriterOptions): Promise<LogWriter> {
   const { folder, id, recovered, settle, segmentBytes = SEGMENT_BYTES } = options;
@@ -88,13 +74,11 @@ export async function createLogWriter(options: LogWriterOptions): Promise<LogWri
   const marks = await open(markFile(folder), 'r+');
   let seed = segmentSeed(id, recovered.segment);
   let spare: Promise<Segment> | undefined;
-  let copying: Copy | undefined;
-  let retiredBefore = 0;
   /** What failed in the background; the next record fails with it. */
   let failure: Error | undefined;
   const background = new Set<Promise<void>>();
-  let removing: Promise<void> = Promise.resolve();
   const markTimer = setTimeout(writeMark, MARK_AFTER_MS).unref();
+  const tidier = createTidier({ folder, id, live, segments, segmentBytes, settle, inBackground });
 
   function inBackground(work: () => Promise<void>): Promise<void> {
     const done: Promise<void> = work()
@@ -172,70 +156,6 @@ export async function createLogWriter(options: LogWriterOptions): Promise<LogWri
     }
   }
 
-  /** What is to go with the next record, so that the oldest segment can be removed. */
-  function tidying(): readonly LogChange[] {
-    const [oldest, second] = segments;
-    if (oldest === undefined || second === undefined) return NOTHING;
-    if (copying === undefined) {
-      if (live.bytesIn(oldest.number) === 0) {
-        return [{ type: 'Begin', segment: second.number }];
-      }
-      if (!isWorthCopying(oldest)) return NOTHING;
-      copying = { ready: [], isRead: false };
-      const copy = copying;
-      void inBackground(() => readLive(oldest, copy));
-      return NOTHING;
-    }
-    const copies: LogChange[] = [];
-    for (let bytes = 0; bytes < COPIED_BYTES;) {
-      const next = copying.ready.shift();
-      if (next === undefined) break;
-      // It may have been written anew, or dropped, since it was read.
-      if (live.get(next.key) !== next.record) continue;
-      copies.push({ type: 'Put', key: next.key, value: next.value });
-      bytes += next.value.length;
-    }
-    if (copying.isRead && copying.ready.length === 0) copying = undefined;
-    return copies;
-  }
-
-  function isWorthCopying(oldest: Segment): boolean {
-    return oldest.number < retiredBefore || size() > 2 * live.totalBytes() + 2 * segmentBytes;
-  }
-
-  /** Called when the record is durable that says that the log begins later. One after another: there is never a gap. */
-  function removeOldest(): void {
-    const { number } = segments.shift() as Segment;
-    const before = removing;
-    removing = inBackground(async () => {
-      await before;
-      await settle();
-      await rm(segmentFile(folder, number));
-      await syncFolder(logFolder(folder));
-    });
-  }
-
-  /** Reads what still counts in a segment. */
-  async function readLive({ number, bytes }: Segment, copy: Copy): Promise<void> {
-    const found: LiveKey[] = [];
-    live.forEach((key, record) => {
-      if (record.segment === number) found.push({ key, record });
-    });
-    const path = segmentFile(folder, number);
-    const segment = { file: await open(path, 'r'), path, bytes, seed: segmentSeed(id, number) };
-    try {
-      for await (const one of liveValues(segment, found, ({ key, record }) => live.get(key) === record))
-        copy.ready.push(one);
-    } finally {
-      await segment.file.close();
-    }
-    copy.isRead = true;
-  }
-
-  function size(): number {
-    return segments.reduce((sum, { bytes }) => sum + bytes, 0);
-  }
-
   for (const number of recovered.segments) {
     const from = await open(segmentFile(folder, number), 'r');
     segments.push({ number, bytes: (await from.stat()).size });
@@ -249,7 +169,7 @@ export async function createLogWriter(options: LogWriterOptions): Promise<LogWri
     async append(changes, batches) {
       if (failure !== undefined) throw failure;
       stateBatches = Math.max(stateBatches, batches);
-      const tidied = tidying();
+      const tidied = tidier.tidying();
       const all = tidied.length === 0 ? changes : [...tidied, ...changes];
       if (all.length === 0) return;
       const bytes = recordBytes(all);
@@ -261,27 +181,20 @@ export async function createLogWriter(options: LogWriterOptions): Promise<LogWri
         void inBackground(() => next.then(NO_MATTER, NO_MATTER));
       }
       await put(all);
-      if (tidied[0]?.type === 'Begin') removeOldest();
+      if (tidied[0]?.type === 'Begin') tidier.removeOldest();
     },
-    isUntidy() {
-      const [oldest, second] = segments;
-      return (
-        oldest !== undefined &&
-        second !== undefined &&
-        (live.bytesIn(oldest.number) === 0 || isWorthCopying(oldest))
-      );
-    },
+    isUntidy: tidier.isUntidy,
     async retire() {
       await goOn(0);
-      retiredBefore = newest().number;
+      tidier.retireBefore(newest().number);
     },
-    removed: () => removing,
+    removed: tidier.removed,
     sequence: () => sequence,
     note(batches) {
       stateBatches = Math.max(stateBatches, batches);
       markSoon();
     },
-    size,
+    size: tidier.size,
     async close() {
       clearTimeout(markTimer);
       while (background.size > 0) await Promise.all(background);
@@ -293,59 +206,4 @@ export async function createLogWriter(options: LogWriterOptions): Promise<LogWri
   };
 }
 
-const NOTHING: readonly LogChange[] = [];
 const NO_MATTER = (): void => undefined;
-
-interface Copy {
-  readonly ready: (LiveKey & { readonly value: Uint8Array })[];
-  isRead: boolean;
-}
-
-/** Callbacks, not promises: this runs for every write of the node. */
-function writeAndSync(file: number, parts: readonly Uint8Array[], offset: number): Promise<void> {
-  return new Promise((resolve, reject) => {
-    const sync = (): void =>
-      fdatasync(file, (error) => {
-        if (error === null) resolve();
-        else reject(error);
-      });
-    writeParts(file, parts, offset, (error) => {
-      if (error !== null) reject(error);
-      else if (ENDS_DURABLE) resolve();
-      else sync();
-    });
-  });
-}
-
-function writeParts(
-  file: number,
-  parts: readonly Uint8Array[],
-  offset: number,
-  done: (error: Error | null) => void,
-): void {
-  const [first] = parts;
-  const total = parts.reduce((sum, { length }) => sum + length, 0);
-  if (first === undefined) return done(null);
-  const written = (error: Error | null, bytes: number): void => {
-    if (error !== null) done(error);
-    else if (bytes === total) done(null);
-    else if (bytes === 0) done(new Error('the disk takes no more bytes'));
-    else writeParts(file, behind(parts, bytes), offset + bytes, done);
-  };
-  if (parts.length === 1) write(file, first, 0, first.length, offset, written);
-  else writev(file, parts as Uint8Array[], offset, written);
-}
-
-/** What follows the first so many bytes. */
-function behind(parts: readonly Uint8Array[], bytes: number): readonly Uint8Array[] {
-  let left = bytes;
-  const rest: Uint8Array[] = [];
-  for (const part of parts) {
-    if (left >= part.length) left -= part.length;
-    else {
-      rest.push(part.subarray(left));
-      left = 0;
-    }
-  }
-  return rest;
-}

@@ -2,7 +2,7 @@
 
 import type { NodeMessage } from '../../core/messages/node-message.js';
 import { valueBytesIn } from '../../core/operations/operation.js';
-import type { MessageOrder } from '../transport/transport.js';
+import type { MessageOrder } from '../transport/options.js';
 
 /** Beyond this size a message would hold up heartbeats. */
 const LARGE_BYTES = 64 << 10;

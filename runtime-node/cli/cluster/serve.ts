@@ -2,7 +2,7 @@
 
 import { Command } from 'commander';
 
-import type { ServerOptions } from '../../store/server.js';
+import type { ServerOptions } from '../../store/server-options.js';
 import { formatAddress, isEverywhere, type Address } from '../../support/address.js';
 import { reasonOf } from '../../support/reason.js';
 import { StartRefused } from '../../support/start-refused.js';

@@ -1,9 +1,6 @@
-/** Starting the machine in this process, with a storage and without a socket, and the port by which it is asked. */
+/** Starts a node in this process, with a storage and without sockets, and gives the port for its client. */
 
-import '../../host/digests.js';
-import { isStateKey } from '../../../core/actors/background-writer/journal.js';
 import type { AnyEntity } from '../../../core/machine/entity.js';
-import type { StoredRecord } from '../../../core/machine/machine.js';
 import { NO_NODE, nodeId } from '../../../core/machine/units.js';
 import type { AdminAnswer } from '../../../core/messages/admin.js';
 import type { Stored } from '../../../core/messages/disk.js';
@@ -11,22 +8,20 @@ import { createNode } from '../../../core/node/node.js';
 import type { NodeState } from '../../../core/node/state.js';
 import { describeNode, type NodeStatus } from '../../../core/node/status.js';
 import type { ClientAnswer } from '../../../core/operations/command.js';
-import { checkNodeOptions, DEFAULT_NODE_OPTIONS, type NodeOptions } from '../../../core/settings/options.js';
+import { DEFAULT_NODE_OPTIONS, type NodeOptions } from '../../../core/settings/options.js';
 import type { NodeTuning } from '../../../core/settings/tuning.js';
 import type { TransactionAnswer } from '../../../core/transactions/calls.js';
-import { decodeStored, encodeStored, encodeStoredPieces } from '../../../core/wire/records/stored.js';
 import type { CommonOptions } from '../../client/client.js';
 import type { ClientPort } from '../../client/port.js';
-import { startHost, type StoragePort } from '../../host/host.js';
 import { watchSettingsOf, type WatchSettings } from '../../http/watch-limits.js';
-import { openData } from '../../storage/open-data.js';
 import { SILENT_LOG, type Log } from '../../support/log.js';
 import { memoryLimit } from '../../support/memory-limit.js';
+import { startParts, type OpenParts } from '../../support/open-parts.js';
 import { StartRefused } from '../../support/start-refused.js';
+import { assembleNode, checkedOptions, openNodeData, type AssembledNode } from '../assembly.js';
 import { hosting } from '../entities.js';
 import { metricsPage } from '../metrics.js';
 import type { NodeHost } from '../node-host.js';
-import { watchDisk } from '../observe/disk-watch.js';
 import { createRequestMetrics } from '../observe/request-metrics.js';
 import { createRangeService } from '../ranges/service.js';
 import { createWatchService } from '../watches/service.js';
@@ -63,7 +58,7 @@ export interface RunningNode {
   metrics(): string;
 }
 
-/** There is nobody else to hear from: what is long between machines would only be a wait at the start. */
+/** A node without peers needs no long timeouts. They would only delay its start. */
 const ALONE = { electionTimeoutMs: 20, heartbeatIntervalMs: 10, leaseMs: 20 } as const;
 const NODE = 1;
 const DEFAULT_PARTITIONS = 4;
@@ -71,45 +66,62 @@ const DEFAULT_CLUSTER = 'embedded';
 
 /** @throws StartRefused when the folder or the settings cannot be used, with what to do. */
 export async function startNode(options: EmbeddedOptions): Promise<RunningNode> {
-  const { log = SILENT_LOG, onFatal = () => undefined } = options;
   const nodeOptions = nodeOptionsOf(options);
   const watchSettings = watchSettingsOf(options.watches ?? {}, memoryLimit());
-  const opened = await openStore(options, nodeOptions);
+  return startParts((parts) => start(options, nodeOptions, watchSettings, parts));
+}
+
+async function start(
+  options: EmbeddedOptions,
+  nodeOptions: NodeOptions,
+  watchSettings: WatchSettings,
+  parts: OpenParts,
+): Promise<RunningNode> {
+  const { folder, cluster = DEFAULT_CLUSTER, log = SILENT_LOG } = options;
+  const { node, partitions, voters } = nodeOptions;
+  const { storage, stored } =
+    folder === undefined
+      ? { storage: createMemoryStorage<Stored>(), stored: [] }
+      : await openNodeData(
+          { folder, identity: { cluster, node, partitions, voters }, hasOthers: false, log },
+          parts,
+        );
   const requests = createRequestMetrics();
   const led = promiseOfLeaders();
-  let host: NodeHost;
   let fatal: string | undefined;
   const closing = new AbortController();
-  const ranges = createRangeService(nodeOptions, () => host, log);
+  // The range service looks for the host already while that starts.
+  let started: NodeHost | undefined = undefined;
+  const ranges = createRangeService(nodeOptions, () => started, log);
   const watches = createWatchService(
     { request: (call) => host.request(call) as Promise<ClientAnswer>, whyNotReady: () => fatal },
     nodeOptions,
     watchSettings,
   );
-  try {
-    host = startHost({
-      machine: watches.around(createNode(nodeOptions)),
-      stored: opened.stored,
-      storage: opened.storage,
+  parts.add('api', watches.close);
+  const { host, diskSpace }: AssembledNode = assembleNode(
+    {
+      machine: createNode(nodeOptions),
+      storage,
+      stored,
+      folder,
       transport: { start: () => undefined, send: () => undefined },
+      ranges,
+      watches,
       log,
-      onFatal: (reason) => {
-        fatal = reason;
-        watches.close();
-        led.fail(reason);
-        onFatal(reason);
-      },
-      watch: (state) => {
-        ranges.moves.follow(state);
+      follow(state) {
         if (!led.isSettled() && isLed(nodeOptions, state)) led.come();
       },
-    });
-    await led.promise;
-  } catch (error) {
-    watches.close();
-    await opened.close();
-    throw error;
-  }
+      onFatal(reason) {
+        fatal = reason;
+        led.fail(reason);
+        options.onFatal?.(reason);
+      },
+    },
+    parts,
+  );
+  started = host;
+  await led.promise;
   const port = createInProcessPort({
     partitions: nodeOptions.partitions,
     ranges,
@@ -118,15 +130,11 @@ export async function startNode(options: EmbeddedOptions): Promise<RunningNode> 
     transact: (call) =>
       requests.measureTransaction(call, host.request({ transaction: call }) as Promise<TransactionAnswer>),
     fatal: () => fatal,
-    async stop() {
+    stop() {
       closing.abort();
-      watches.close();
-      disk?.stop();
-      host.stop();
-      await opened.close();
+      return parts.close();
     },
   });
-  const disk = options.folder === undefined ? undefined : watchDisk(options.folder, host, log);
   const admin = createInProcessAdminPort(
     {
       admin: (command) => host.request({ admin: command }) as Promise<AdminAnswer>,
@@ -147,7 +155,7 @@ export async function startNode(options: EmbeddedOptions): Promise<RunningNode> 
         node,
         ranges,
         isReady: !port.isClosed() && fatal === undefined,
-        disk: disk?.space(),
+        disk: diskSpace(),
       });
       return page + watches.metrics();
     },
@@ -155,7 +163,7 @@ export async function startNode(options: EmbeddedOptions): Promise<RunningNode> 
 }
 
 function nodeOptionsOf({ partitions = DEFAULT_PARTITIONS, tuning, entities }: EmbeddedOptions): NodeOptions {
-  const nodeOptions: NodeOptions = {
+  return checkedOptions({
     ...DEFAULT_NODE_OPTIONS,
     ...ALONE,
     ...tuning,
@@ -164,30 +172,7 @@ function nodeOptionsOf({ partitions = DEFAULT_PARTITIONS, tuning, entities }: Em
     voters: [nodeId(NODE)],
     addresses: [''],
     partitions,
-  };
-  const problems = checkNodeOptions(nodeOptions);
-  if (problems.length === 0) return nodeOptions;
-  throw new StartRefused(`the node's settings are not sound: ${problems.join('; ')}`);
-}
-
-interface Store {
-  readonly storage: StoragePort<Stored>;
-  readonly stored: readonly StoredRecord<Stored>[];
-  close(): Promise<void>;
-}
-
-async function openStore(
-  { folder, cluster = DEFAULT_CLUSTER, log = SILENT_LOG }: EmbeddedOptions,
-  { voters, partitions }: NodeOptions,
-): Promise<Store> {
-  if (folder === undefined) {
-    return { storage: createMemoryStorage(), stored: [], close: () => Promise.resolve() };
-  }
-  const identity = { cluster, node: NODE, partitions, voters };
-  const codec = { encode: encodeStored, encodePieces: encodeStoredPieces, decode: decodeStored };
-  const options = { folder, identity, codec, isState: isStateKey, hasOthers: false, log };
-  const { storage, stored } = await openData<Stored>(options);
-  return { storage, stored, close: () => storage.close() };
+  });
 }
 
 function isLed(options: NodeOptions, state: NodeState): boolean {
@@ -217,7 +202,7 @@ function promiseOfLeaders(): LeadersAwaited {
       come();
     },
     fail: (reason) => {
-      // What comes after the start is told to whoever asks; it must not look like a promise that nobody minded.
+      // After the start, requests report the failure. A rejection here would be unhandled.
       if (!settled) fail(new StartRefused(reason));
       settled = true;
     },

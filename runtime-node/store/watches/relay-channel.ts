@@ -6,7 +6,8 @@ import { bytesOfItem } from '../../../core/watches/history.js';
 import type { RelayMessage } from '../../../core/watches/relay-messages.js';
 import { decodeRelayFrame, encodeRelayFrame, isRelayFrame } from '../../../core/wire/messages/relay.js';
 import type { Codec } from '../../host/codec.js';
-import { openTransport, type Transport, type TransportOptions } from '../../transport/transport.js';
+import type { TransportOptions } from '../../transport/options.js';
+import { openTransport, type Transport } from '../../transport/transport.js';
 
 export interface RelayChannel {
   /** Messages may be lost. */

@@ -1,0 +1,137 @@
+/**
+ * Removes the segments of a log in which no record is live any more. When the files are much larger than their live records, those of
+ * the oldest segment are copied forward, a few with each new record.
+ */
+
+import { open, rm } from 'node:fs/promises';
+
+import type { LogChange } from '../../core/wal/record.js';
+import type { RecoveredLog } from '../../core/wal/recovery.js';
+import { segmentSeed, type FolderId } from '../../core/wal/segment.js';
+import { syncFolder } from './files.js';
+import { liveValues, type LiveKey } from './live-values.js';
+import { logFolder, segmentFile } from './log-folder.js';
+
+/** What is copied out of the oldest segment with one record. */
+const COPIED_BYTES = 1 << 18;
+const NOTHING: readonly LogChange[] = [];
+
+export interface Segment {
+  readonly number: number;
+  readonly bytes: number;
+}
+
+interface Copy {
+  readonly ready: (LiveKey & { readonly value: Uint8Array })[];
+  isRead: boolean;
+}
+
+export interface Tidier {
+  /** The changes that go with the next record, so that the oldest segment can be removed. */
+  tidying(): readonly LogChange[];
+  /** To be called when a record with a `Begin` of `tidying` is durable. */
+  removeOldest(): void;
+  isUntidy(): boolean;
+  /** From now on the segments before this one are emptied, whatever the size of the log. */
+  retireBefore(segment: number): void;
+  /** Resolves when the files of the removed segments are gone. */
+  removed(): Promise<void>;
+  size(): number;
+}
+
+export interface TidierOptions {
+  readonly folder: string;
+  readonly id: FolderId;
+  readonly live: RecoveredLog['live'];
+  /** Oldest first. The writer appends to the list, and the tidier removes from its front. */
+  readonly segments: Segment[];
+  readonly segmentBytes: number;
+  readonly settle: () => Promise<void>;
+  readonly inBackground: (work: () => Promise<void>) => Promise<void>;
+}
+
+export function createTidier(options: TidierOptions): Tidier {
+  const { folder, id, live, segments, segmentBytes, settle, inBackground } = options;
+  let copying: Copy | undefined;
+  let retiredBefore = 0;
+  let removing: Promise<void> = Promise.resolve();
+
+  function tidying(): readonly LogChange[] {
+    const [oldest, second] = segments;
+    if (oldest === undefined || second === undefined) return NOTHING;
+    if (copying === undefined) {
+      if (live.bytesIn(oldest.number) === 0) {
+        return [{ type: 'Begin', segment: second.number }];
+      }
+      if (!isWorthCopying(oldest)) return NOTHING;
+      copying = { ready: [], isRead: false };
+      const copy = copying;
+      void inBackground(() => readLive(oldest, copy));
+      return NOTHING;
+    }
+    const copies: LogChange[] = [];
+    for (let bytes = 0; bytes < COPIED_BYTES;) {
+      const next = copying.ready.shift();
+      if (next === undefined) break;
+      // It may have been written anew, or dropped, since it was read.
+      if (live.get(next.key) !== next.record) continue;
+      copies.push({ type: 'Put', key: next.key, value: next.value });
+      bytes += next.value.length;
+    }
+    if (copying.isRead && copying.ready.length === 0) copying = undefined;
+    return copies;
+  }
+
+  function isWorthCopying(oldest: Segment): boolean {
+    return oldest.number < retiredBefore || size() > 2 * live.totalBytes() + 2 * segmentBytes;
+  }
+
+  /** Files are removed in order, so the log never has a gap. */
+  function removeOldest(): void {
+    const { number } = segments.shift() as Segment;
+    const before = removing;
+    removing = inBackground(async () => {
+      await before;
+      await settle();
+      await rm(segmentFile(folder, number));
+      await syncFolder(logFolder(folder));
+    });
+  }
+
+  /** Reads the live records of a segment. */
+  async function readLive({ number, bytes }: Segment, copy: Copy): Promise<void> {
+    const found: LiveKey[] = [];
+    live.forEach((key, record) => {
+      if (record.segment === number) found.push({ key, record });
+    });
+    const path = segmentFile(folder, number);
+    const segment = { file: await open(path, 'r'), path, bytes, seed: segmentSeed(id, number) };
+    try {
+      for await (const one of liveValues(segment, found, ({ key, record }) => live.get(key) === record))
+        copy.ready.push(one);
+    } finally {
+      await segment.file.close();
+    }
+    copy.isRead = true;
+  }
+
+  function size(): number {
+    return segments.reduce((sum, { bytes }) => sum + bytes, 0);
+  }
+
+  return {
+    tidying,
+    removeOldest,
+    isUntidy() {
+      const [oldest, second] = segments;
+      return (
+        oldest !== undefined &&
+        second !== undefined &&
+        (live.bytesIn(oldest.number) === 0 || isWorthCopying(oldest))
+      );
+    },
+    retireBefore: (segment) => void (retiredBefore = segment),
+    removed: () => removing,
+    size,
+  };
+}

@@ -1,0 +1,93 @@
+/** The part of a node's start that `startServer` and `startEmbedded` share: its settings, its data folder, and its running machine. */
+
+import '../host/digests.js';
+import { isStateKey } from '../../core/actors/background-writer/journal.js';
+import type { StoredRecord } from '../../core/machine/machine.js';
+import type { Stored } from '../../core/messages/disk.js';
+import type { NodeMessage } from '../../core/messages/node-message.js';
+import type { NodeMachine } from '../../core/node/host.js';
+import type { NodeState } from '../../core/node/state.js';
+import { checkNodeOptions, type ThreadedNodeOptions } from '../../core/settings/options.js';
+import { startHost, type StoragePort, type TransportPort } from '../host/host.js';
+import { openData, type OpenDataOptions, type OpenedData } from '../storage/open-data.js';
+import type { Log } from '../support/log.js';
+import type { OpenParts } from '../support/open-parts.js';
+import { StartRefused } from '../support/start-refused.js';
+import type { NodeHost } from './node-host.js';
+import { watchDisk, type DiskWatch } from './observe/disk-watch.js';
+import type { RangeService } from './ranges/service.js';
+import { STORED_CODEC } from './threads/encoded-records.js';
+import type { WatchService } from './watches/service.js';
+
+/** @throws StartRefused if the options have problems, or `others` names some. */
+export function checkedOptions<Options extends ThreadedNodeOptions>(
+  options: Options,
+  others: readonly string[] = [],
+): Options {
+  const problems = [...checkNodeOptions(options), ...others];
+  if (problems.length === 0) return options;
+  throw new StartRefused(`the node's settings are not sound: ${problems.join('; ')}`);
+}
+
+/** @throws StartRefused when the folder cannot be used. */
+export async function openNodeData(
+  options: Omit<OpenDataOptions<Stored>, 'codec' | 'isState'>,
+  parts: OpenParts,
+): Promise<OpenedData<Stored>> {
+  const { storage, stored } = await openData<Stored>({
+    ...options,
+    codec: STORED_CODEC,
+    isState: isStateKey,
+  });
+  parts.add('storage', () => storage.close());
+  return { storage, stored };
+}
+
+export interface Assembly {
+  /** The node's machine, with whatever must see its turns before the watches do. */
+  readonly machine: NodeMachine;
+  /** Wraps the machine once more, outside the watches. */
+  readonly around?: ((machine: NodeMachine) => NodeMachine) | undefined;
+  readonly storage: StoragePort<Stored>;
+  readonly stored: readonly StoredRecord<Stored>[];
+  /** The folder whose disk is watched; undefined for a storage in memory. */
+  readonly folder: string | undefined;
+  readonly transport: TransportPort<NodeMessage>;
+  readonly ranges: RangeService;
+  readonly watches: WatchService;
+  readonly log: Log;
+  /** Called after each turn. */
+  readonly follow: (state: NodeState) => void;
+  readonly onFatal: (reason: string) => void;
+}
+
+export interface AssembledNode {
+  readonly host: NodeHost;
+  readonly diskSpace: DiskWatch['space'];
+}
+
+/** Starts the machine, and connects it to the services that follow its state. */
+export function assembleNode(assembly: Assembly, parts: OpenParts): AssembledNode {
+  // No closure may refer to `assembly` or `stored`: it would keep all that was read from the disk in memory.
+  const { storage, stored, folder, transport, ranges, watches, log, follow, onFatal } = assembly;
+  const machine = watches.around(assembly.machine);
+  const host: NodeHost = startHost({
+    machine: assembly.around?.(machine) ?? machine,
+    stored,
+    storage,
+    transport,
+    log,
+    onFatal(reason) {
+      watches.close();
+      onFatal(reason);
+    },
+    watch(state) {
+      follow(state);
+      ranges.moves.follow(state);
+    },
+  });
+  parts.add('host', host.stop);
+  const disk = folder === undefined ? undefined : watchDisk(folder, host, log);
+  parts.add('observers', disk?.stop);
+  return { host, diskSpace: () => disk?.space() };
+}

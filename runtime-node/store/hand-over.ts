@@ -1,0 +1,30 @@
+/** Before a planned stop, a node transfers its leaderships, so that clients notice no election. */
+
+import type { Log } from '../support/log.js';
+import type { NodeHost } from './node-host.js';
+import type { NodeService } from './node-service.js';
+import { untilSessionsEnd } from './session-drain.js';
+
+/** Some groups may have no member that can take over. */
+const HAND_OVER_MS = 3_000;
+/** In this time the other nodes learn the new leaders, and clients that this node is leaving. */
+const AFTER_HAND_OVER_MS = 200;
+
+export async function handOver(nodeService: NodeService, host: NodeHost, log: Log): Promise<void> {
+  nodeService.leaving();
+  await untilSessionsEnd(host.state);
+  let timeout: NodeJS.Timeout | undefined;
+  const timedOut = new Promise<undefined>((resolve) => {
+    timeout = setTimeout(() => resolve(undefined), HAND_OVER_MS);
+  });
+  const asked = nodeService.admin({ type: 'HandOver' }).catch(() => undefined);
+  const answer = await Promise.race([asked, timedOut]);
+  clearTimeout(timeout);
+  if (answer?.outcome === 'Done') log.info({ event: 'handed-over' }, 'handed over all that this node led');
+  else
+    log.warn(
+      {},
+      'could not hand over all that this node leads; the others will have to notice that it is gone',
+    );
+  await new Promise((resolve) => setTimeout(resolve, AFTER_HAND_OVER_MS));
+}

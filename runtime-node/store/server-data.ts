@@ -1,0 +1,69 @@
+/** The first step of a server's start: its data folder, the options that the folder decides, and its recorder. */
+
+import type { Stored } from '../../core/messages/disk.js';
+import type { NodeOptions, ThreadedNodeOptions } from '../../core/settings/options.js';
+import { openRecorder, type Recorder } from '../recorder/recorder.js';
+import type { Security } from '../security/security.js';
+import type { OpenedData } from '../storage/open-data.js';
+import type { Log } from '../support/log.js';
+import { isLittleMemory, memoryLimit } from '../support/memory-limit.js';
+import type { OpenParts } from '../support/open-parts.js';
+import { openNodeData } from './assembly.js';
+import { nodeCapture } from './capture.js';
+import { nodeOptionsOf, type ServerOptions } from './server-options.js';
+import { versionToJoin } from './upgrades/joining.js';
+import { nodeUpgrade, type NodeUpgrade } from './upgrades/node-upgrade.js';
+
+export interface ServerData {
+  readonly storage: OpenedData<Stored>['storage'];
+  readonly nodeOptions: ThreadedNodeOptions;
+  readonly upgrade: NodeUpgrade;
+  /** The options with which the machine is made. A recording may have changed them. */
+  readonly machineOptions: ThreadedNodeOptions;
+  readonly recorder: Recorder | undefined;
+}
+
+/** @param asked the machine's options as the caller gave them. The folder may have other voters. */
+export async function openServerData(
+  options: ServerOptions,
+  asked: NodeOptions,
+  security: Security,
+  parts: OpenParts,
+): Promise<ServerData & Pick<OpenedData<Stored>, 'stored'>> {
+  const { cluster, partitions, log } = options;
+  const { storage, stored } = await openNodeData(
+    {
+      folder: options.dataFolder,
+      identity: { cluster, node: asked.node, partitions, voters: asked.voters },
+      savesMemory: isLittleMemory(memoryLimit(options.memoryBytes)),
+      hasOthers: hasOthers(options, asked),
+      keepsOldFormat: true,
+      beginsInOldFormat: () => versionToJoin({ ...options, nodeAuth: security.nodeAuth }),
+      log,
+    },
+    parts,
+  );
+  const upgrade = nodeUpgrade(storage.clusterVersion, stored, log);
+  const nodeOptions = { ...nodeOptionsOf(options, storage.identity.voters), ...upgrade.nodeOptions };
+  warnOfOtherVoters(asked, nodeOptions, log);
+  const capture = options.record && nodeCapture(nodeOptions, options.record.isRedacted === true);
+  const recorder = capture && (await openRecorder(capture, options));
+  parts.add('recorder', recorder?.close);
+  return { storage, stored, upgrade, nodeOptions, machineOptions: capture?.options ?? nodeOptions, recorder };
+}
+
+/** Whether other members may have data that this node has lost, and check its identity before it takes part again. */
+function hasOthers({ peers, seeds = [] }: ServerOptions, { checksIdentity }: NodeOptions): boolean {
+  return checksIdentity === true && (peers.size > 1 || seeds.length > 0);
+}
+
+/** The voters of a command line count once, for a new folder; from then on the log says who votes. */
+function warnOfOtherVoters(asked: NodeOptions, kept: NodeOptions, log: Log): void {
+  if (asked.voters.length === 0 || asked.voters.join() === kept.voters.join()) return;
+  log.warn(
+    { asked: asked.voters, kept: kept.voters },
+    `--peers names the nodes ${asked.voters.join(', ')}, but this node's data began with ` +
+      `${kept.voters.length === 0 ? 'a cluster that it joined' : kept.voters.join(', ')}: ` +
+      'members are changed with `wavetank members`, and --peers only says where nodes are',
+  );
+}

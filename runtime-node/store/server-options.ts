@@ -1,0 +1,80 @@
+/** The options of a node that is a server, and the options of its machine that follow from them. */
+
+import type { AnyEntity } from '../../core/machine/entity.js';
+import { nodeId } from '../../core/machine/units.js';
+import {
+  DEFAULT_NODE_OPTIONS,
+  type NodeOptions,
+  type ThreadedNodeOptions,
+} from '../../core/settings/options.js';
+import type { ProcessOptions } from '../machines/process-options.js';
+import type { PageOptions } from '../page/live-server.js';
+import { formatAddress, type Address } from '../support/address.js';
+import { memoryLimit } from '../support/memory-limit.js';
+import { checkedOptions } from './assembly.js';
+import type { BackupOptions } from './backups/options.js';
+import { hosting } from './entities.js';
+import { tuningWithin } from './memory.js';
+import type { TracingOptions } from './observe/tracing.js';
+import type { ThreadOptions } from './threads/options.js';
+
+/** The options of `startServer`. */
+export interface ServerOptions extends ProcessOptions {
+  /** Some nodes of the running cluster that this node is to join. */
+  readonly seeds?: readonly Address[];
+  /** Where the others reach it, when it joins; `peerAddress` unless given. */
+  readonly advertised?: Address;
+  /** The base URL at which clients reach this node; that of `clientAddress` unless given. */
+  readonly clientUrl?: string;
+  /** The hashed partitions; fixed for the cluster's life. */
+  readonly partitions: number;
+  /** Where this node stands, such as a rack or a data centre. The replicas of a partition are spread over zones. */
+  readonly zone?: string | undefined;
+  /** Nodes in `peers` that need not answer when the cluster is created. The operator says that they hold no data. */
+  readonly bootstrapWithout?: readonly number[];
+  /** The user-defined entities that this node hosts. Every node of a cluster needs the same ones. */
+  readonly entities?: readonly AnyEntity[];
+  /** The memory that the node's caches must fit into, if that is less than its container and its heap have. */
+  readonly memoryBytes?: number;
+  /** One thread without it. A node with entities or a recorder has no more. */
+  readonly threads?: ThreadOptions | undefined;
+  /** Settings that replace the defaults; see `wavetank settings`. */
+  readonly tuning?: Partial<Omit<NodeOptions, 'node' | 'voters' | 'partitions'>>;
+  /** With it, the node serves a read-only page that shows the cluster. */
+  readonly page?: PageOptions;
+  /** With it, the node takes backups when a client asks. */
+  readonly backups?: BackupOptions | undefined;
+  /** With it, the node sends OpenTelemetry spans of its clients' requests to a collector. */
+  readonly tracing?: TracingOptions | undefined;
+}
+
+/** @param founders the voters with whom the cluster began. */
+export function nodeOptionsOf(options: ServerOptions, founders: readonly number[]): ThreadedNodeOptions {
+  const voters = [...founders].sort((a, b) => a - b).map(nodeId);
+  const electionTimeoutMs = options.tuning?.electionTimeoutMs ?? DEFAULT_NODE_OPTIONS.electionTimeoutMs;
+  const { count: threads = 1 } = options.threads ?? {};
+  const nodeOptions: ThreadedNodeOptions = {
+    ...DEFAULT_NODE_OPTIONS,
+    leaseMs: Math.min(DEFAULT_NODE_OPTIONS.leaseMs, electionTimeoutMs),
+    checksIdentity: options.tuning?.meta !== false,
+    ...tuningWithin(memoryLimit(options.memoryBytes)),
+    ...options.tuning,
+    ...hosting(options.entities, options.tuning),
+    bootstrapWithout: (options.bootstrapWithout ?? []).map(nodeId),
+    node: nodeId(options.node),
+    voters,
+    addresses: voters.map((id) => formatKnown(options.peers.get(id))),
+    partitions: options.partitions,
+    ...(threads === 1 ? {} : { threads }),
+    ...(options.zone ? { zone: options.zone } : {}),
+  };
+  const isRecordable = threads === 1 || options.record === undefined;
+  return checkedOptions(
+    nodeOptions,
+    isRecordable ? [] : [`a node with a recorder has one thread, but threads is ${threads}`],
+  );
+}
+
+function formatKnown(address: Address | undefined): string {
+  return address === undefined ? '' : formatAddress(address);
+}

@@ -1,0 +1,116 @@
+/** How a server's machine reaches its worker threads and the other nodes. */
+
+import { nodeId, type NodeId } from '../../core/machine/units.js';
+import type { NodeState } from '../../core/node/state.js';
+import { nodeOfMember } from '../../core/placement/member-id.js';
+import type { Roster } from '../../core/placement/roster.js';
+import { decodeFrame, encodeFrame, encodeFramePieces } from '../../core/wire/messages/node-message.js';
+import { parseAddress, type Address } from '../support/address.js';
+import { isLittleMemory, memoryLimit } from '../support/memory-limit.js';
+import type { OpenParts } from '../support/open-parts.js';
+import type { NodeAuth } from '../transport/node-auth.js';
+import { MESSAGE_ORDER } from './message-order.js';
+import type { ServerData } from './server-data.js';
+import type { ServerOptions } from './server-options.js';
+import { createThreads, type NodeThreads } from './threads/threads.js';
+import { openSharedTransport, type SharedTransport } from './watches/relay-channel.js';
+
+const FRAME_CODEC = { encode: encodeFrame, encodePieces: encodeFramePieces, decode: decodeFrame };
+
+export interface ServerPeers {
+  readonly threads: NodeThreads | undefined;
+  readonly transport: SharedTransport;
+  /** To be called after each turn. */
+  readonly follow: (state: NodeState) => void;
+}
+
+export interface PeerHooks {
+  readonly auth: NodeAuth | undefined;
+  readonly clientUrl: () => string;
+  /** Stops the node, because a thread has failed or another process has its id. */
+  readonly stopFor: (reason: string) => void;
+}
+
+export async function openServerPeers(
+  options: ServerOptions,
+  { nodeOptions, upgrade, recorder }: ServerData,
+  { auth, clientUrl, stopFor }: PeerHooks,
+  parts: OpenParts,
+): Promise<ServerPeers> {
+  const { cluster, partitions, log } = options;
+  const { node } = nodeOptions;
+  const threads =
+    options.threads === undefined || options.threads.count === 1
+      ? undefined
+      : createThreads({
+          ...options.threads,
+          node: nodeOptions,
+          limits: options.limits ?? {},
+          savesMemory: isLittleMemory(memoryLimit(options.memoryBytes)),
+          log,
+          onFatal: stopFor,
+        });
+  parts.add('threads', threads?.close);
+  const transport = await openSharedTransport({
+    cluster,
+    node,
+    partitions,
+    listen: options.peerAddress,
+    auth,
+    peers: othersOf(node, options.peers),
+    isOpen: nodeOptions.meta,
+    seeds: options.seeds ?? [],
+    ...advertisedOf(options),
+    clientUrl,
+    codec: recorder?.tap(FRAME_CODEC) ?? FRAME_CODEC,
+    order: MESSAGE_ORDER,
+    ...upgrade.transportOptions,
+    log,
+    onRejected(reason) {
+      log.fatal({ event: 'rejected' }, `${reason}. This node stops`);
+      stopFor(reason);
+    },
+  });
+  parts.add('transport', () => transport.close());
+  const followPeers = followRoster(options, node, (peers) => transport.setPeers(peers));
+  const follow = (state: NodeState): void => {
+    threads?.follow(state);
+    upgrade.follow(state, transport);
+    followPeers(state);
+  };
+  return { threads, transport, follow };
+}
+
+/** Where the others reach this node, where that is another address than the one on which it listens. */
+function advertisedOf({ advertised, peers, node }: ServerOptions): { readonly advertised?: Address } {
+  const known = advertised ?? peers.get(node);
+  return known === undefined ? {} : { advertised: known };
+}
+
+function othersOf(node: NodeId, addresses: ReadonlyMap<number, Address>): ReadonlyMap<NodeId, Address> {
+  return new Map([...addresses].filter(([id]) => id !== node).map(([id, address]) => [nodeId(id), address]));
+}
+
+/**
+ * Where the others are: as the roster says, once there is one; until then as the command line says, and as the newest
+ * roster says that this node has seen written.
+ */
+function followRoster(
+  { peers }: ServerOptions,
+  node: NodeId,
+  setPeers: (peers: ReadonlyMap<NodeId, Address>) => void,
+): (state: NodeState) => void {
+  let followed: Roster | undefined;
+  return ({ membership: { roster, book } }) => {
+    const newest = roster !== undefined && roster.version >= (book?.version ?? 0) ? roster : book;
+    if (newest === undefined || newest === followed) return;
+    followed = newest;
+    const addresses = new Map<number, Address>();
+    for (const member of newest.members) {
+      const id = nodeOfMember(member.node);
+      const address = parseAddress(member.address) ?? peers.get(id);
+      if (address !== undefined) addresses.set(id, address);
+    }
+    setPeers(othersOf(node, addresses));
+  };
+}

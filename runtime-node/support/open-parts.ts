@@ -1,0 +1,49 @@
+/** The parts of a node that are open. One list closes them, at a stop and after a failed start. */
+
+/** From the outside in, so that requests in progress can finish. */
+const CLOSING_ORDER = [
+  'observers',
+  'page',
+  'backups',
+  'api',
+  'host',
+  'threads',
+  'transport',
+  'storage',
+  'recorder',
+  'tracing',
+  'security',
+] as const;
+
+type PartName = (typeof CLOSING_ORDER)[number];
+type Close = () => void | Promise<void>;
+
+export interface OpenParts {
+  /** Does nothing without `close`, which suits a part that is switched off. */
+  add(name: PartName, close: Close | undefined): void;
+  /** Closes each part once. It may be called again. */
+  close(): Promise<void>;
+}
+
+function createOpenParts(): OpenParts {
+  const open: { readonly name: PartName; readonly close: Close }[] = [];
+  const closeAll = async (): Promise<void> => {
+    for (const name of CLOSING_ORDER) for (const part of open) if (part.name === name) await part.close();
+  };
+  let closed: Promise<void> | undefined;
+  return {
+    add: (name, close) => void (close && open.push({ name, close })),
+    close: () => (closed ??= closeAll()),
+  };
+}
+
+/** Gives what `start` gives. If it fails, the parts that it has opened are closed first. */
+export async function startParts<Started>(start: (parts: OpenParts) => Promise<Started>): Promise<Started> {
+  const parts = createOpenParts();
+  try {
+    return await start(parts);
+  } catch (error) {
+    await parts.close();
+    throw error;
+  }
+}

@@ -1,0 +1,68 @@
+/** Puts the messages for a peer into frames, so that large ones do not delay small ones. */
+
+import type { NodeId } from '../../core/machine/units.js';
+import type { Load } from './bulk.js';
+import type { TransportOptions } from './options.js';
+import type { Outgoing } from './outgoing.js';
+import { LARGE_BYTES } from './sending.js';
+
+/** The series of large messages that need no order. */
+const NO_SERIES = -1;
+
+export function createFrameSender<Message>(
+  { codec, order, log }: TransportOptions<Message>,
+  maxFrameBytes: number,
+): (to: NodeId, link: Outgoing, messages: readonly Message[]) => void {
+  /** Small messages go together and at once; each that is large, or follows a large one of its series, goes by itself. */
+  function send(to: NodeId, link: Outgoing, messages: readonly Message[]): void {
+    if (order === undefined) return sendTogether(to, link, messages, 0);
+    let rest: Message[] | undefined;
+    for (let at = 0; at < messages.length; at += 1) {
+      const message = messages[at] as Message;
+      const series = order.seriesOf(message);
+      if ((series !== undefined && link.holds(series)) || order.isLarge(message)) {
+        rest ??= messages.slice(0, at);
+        sendAlone(to, link, message, series ?? NO_SERIES);
+      } else rest?.push(message);
+    }
+    const small = rest ?? messages;
+    if (small.length > 0) sendTogether(to, link, small, undefined);
+  }
+
+  function sendAlone(to: NodeId, link: Outgoing, message: Message, series: number): void {
+    const load = loadOf([message]);
+    if (load.bytes <= maxFrameBytes) return link.sendLarge(series, load);
+    log.error({ peer: to, bytes: load.bytes }, `a message of ${load.bytes} bytes is too large to be sent`);
+  }
+
+  /**
+   * Messages that together are too large for a frame go in several; one that is too large alone goes nowhere.
+   *
+   * @param series in which all of them have to keep their order; undefined where they need not.
+   */
+  function sendTogether(
+    to: NodeId,
+    link: Outgoing,
+    messages: readonly Message[],
+    series: number | undefined,
+  ): void {
+    const load = loadOf(messages);
+    if (load.bytes <= Math.min(LARGE_BYTES, maxFrameBytes) && (series === undefined || !link.holds(series))) {
+      return link.sendSmall(
+        load.pieces.length === 1 ? (load.pieces[0] as Uint8Array) : Buffer.concat(load.pieces),
+      );
+    }
+    if (load.bytes <= maxFrameBytes) return link.sendLarge(series ?? NO_SERIES, load);
+    if (messages.length === 1) return sendAlone(to, link, messages[0] as Message, NO_SERIES);
+    const half = messages.length >> 1;
+    sendTogether(to, link, messages.slice(0, half), series);
+    sendTogether(to, link, messages.slice(half), series);
+  }
+
+  function loadOf(messages: readonly Message[]): Load {
+    const pieces = codec.encodePieces?.(messages) ?? [codec.encode(messages)];
+    return { pieces, bytes: pieces.reduce((sum, piece) => sum + piece.length, 0) };
+  }
+
+  return send;
+}

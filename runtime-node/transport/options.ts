@@ -1,0 +1,69 @@
+/** The options of the transport between nodes. */
+
+import type { NodeId } from '../../core/machine/units.js';
+import type { ClusterVersion } from '../../core/versions/cluster-version.js';
+import type { Codec } from '../host/codec.js';
+import type { Address } from '../support/address.js';
+import type { Log } from '../support/log.js';
+import type { NodeAuth } from './node-auth.js';
+
+/** The options of `openTransport`. */
+export interface TransportOptions<Message> {
+  readonly cluster: string;
+  readonly node: NodeId;
+  readonly partitions: number;
+  readonly listen: Address;
+  /** Without it, anybody who reaches the port can act as a node. */
+  readonly auth?: NodeAuth | undefined;
+  /** The other nodes, as they are known at the start. */
+  readonly peers: ReadonlyMap<NodeId, Address>;
+  /**
+   * Whether nodes that are not among the peers may come, and be answered at the address that they say. Whoever does
+   * not belong to the cluster's members is none of the transport's business: the machine knows.
+   */
+  readonly isOpen?: boolean;
+  /** Addresses of nodes whose ids are not known: for one that joins. */
+  readonly seeds?: readonly Address[];
+  /** The address at which peers reach this node; `listen` unless given. */
+  readonly advertised?: Address;
+  /** Gives the URL at which clients reach this node. It is sent in every handshake. */
+  readonly clientUrl?: () => string;
+  readonly codec: Codec<readonly Message[]>;
+  /** Without it all messages to a peer keep their order, and wait for a large one before them. */
+  readonly order?: MessageOrder<Message>;
+  readonly log: Log;
+  /**
+   * This process cannot take part, because another one with the same node id does: it should end. Called at most once.
+   */
+  readonly onRejected?: (reason: string) => void;
+  /** Releases that know this version are welcome, until `endPreviousProtocol`. The current version when absent. */
+  readonly clusterVersion?: ClusterVersion;
+  /** This node has finalized an upgrade in an earlier run. */
+  readonly isUpgraded?: boolean;
+  /** The same as `clusterVersion: 1`. */
+  readonly speaksPreviousProtocol?: boolean;
+  /** A peer at the first cluster version was reached, while this node has a later one. */
+  readonly onPendingPeer?: (peer: NodeId) => void;
+  /** Larger frames are neither sent nor read. */
+  readonly maxFrameBytes?: number;
+  /** The bytes that may wait for one slow peer; one frame may always wait. */
+  readonly maxQueuedBytes?: number;
+  /** The first wait before a lost connection is tried again; it doubles from there. */
+  readonly firstReconnectMs?: number;
+  readonly longestReconnectMs?: number;
+  /** Both sides of a connection send a sign of life this often. */
+  readonly beatMs?: number;
+  /** A connection on which nothing is heard for so long is replaced, unless it is heard again before that. */
+  readonly silenceMs?: number;
+}
+
+/** Which messages may overtake others. */
+export interface MessageOrder<Message> {
+  /**
+   * Messages of one series arrive in the order in which they were sent. Those of different series, and those of none
+   * (undefined), may overtake each other.
+   */
+  readonly seriesOf: (message: Message) => number | undefined;
+  /** Whether a message is too large to go in front of small ones; a guess will do. */
+  readonly isLarge: (message: Message) => boolean;
+}
