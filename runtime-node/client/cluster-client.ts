@@ -1,11 +1,9 @@
 /** Asks any node about the cluster's members, or for a change of them. */
 
 import type { ChangeAnswer, MembersAnswer } from '../protocol/member-answers.js';
-import { ADMIN_KEY_HEADER, problemWithAdminKey } from '../support/admin-key.js';
-import { urlAt } from './base-url.js';
-import { exchange, openConnections, type Connections, type TlsOptions } from './http.js';
-import { messageIn, parseObject } from './rest-fields.js';
-import { tellTroubles } from './troubles.js';
+import type { TlsOptions } from './http.js';
+import { requestAdmin, type AdminRequest, type AdminResponse, type Judgement } from './admin-request.js';
+import { refusedAnswer } from '../protocol/retention-answers.js';
 
 /** The nodes, the timeout and the credentials for a request about members or leaders. */
 export interface ClusterRequest {
@@ -42,13 +40,8 @@ export interface MembersChange {
   readonly priorities?: readonly { readonly nodeId: number; readonly priority: number }[];
 }
 
-const PAUSE_MS = 200;
-/** A node itself tries for up to ten seconds; a little longer, so that it is the one to say what is wrong. */
-const ATTEMPT_TIMEOUT_MS = 12_000;
-
-/** Lists the members of a cluster, and the leaders of its partitions. */
 export function listMembers(ask: ClusterRequest): Promise<ClusterResult<MembersAnswer>> {
-  return operate<MembersAnswer>(ask, 'GET', '/v1/cluster/members', undefined);
+  return askCluster(ask, { method: 'GET', path: '/v1/cluster/members' });
 }
 
 /**
@@ -56,7 +49,7 @@ export function listMembers(ask: ClusterRequest): Promise<ClusterResult<MembersA
  * the goal.
  */
 export function changeMembers(ask: ClusterRequest, change: MembersChange): Promise<ClusterResult> {
-  return operate(ask, 'POST', '/v1/cluster/change', change);
+  return askCluster(ask, { method: 'POST', path: '/v1/cluster/change', body: change });
 }
 
 /**
@@ -68,88 +61,32 @@ export function transferLeader(
   ask: ClusterRequest,
   transfer: { readonly partitionId: number; readonly nodeId: number },
 ): Promise<ClusterResult> {
-  return operate(ask, 'POST', '/v1/cluster/transfer', transfer);
+  return askCluster(ask, { method: 'POST', path: '/v1/cluster/transfer', body: transfer });
 }
 
-/** @param attemptMs how long one request may take, also beyond the timeout. */
-export async function operate<Answer extends ChangeAnswer>(
-  ask: ClusterRequest,
-  method: 'GET' | 'POST',
-  path: string,
-  body: unknown,
-  attemptMs?: number,
+/** Sends a request whose answer has an `outcome`, until that is final. */
+export async function askCluster<Answer extends ChangeAnswer>(
+  { tls, token, ...target }: ClusterRequest,
+  request: Omit<AdminRequest<Answer>, 'judge'>,
+  judge: AdminRequest<Answer>['judge'] = judgeOutcome,
 ): Promise<ClusterResult<Answer>> {
-  const problem = ask.adminApiKey === undefined ? undefined : problemWithAdminKey(ask.adminApiKey);
-  if (problem !== undefined) throw new TypeError(`adminApiKey: ${problem}`);
-  const connections = openConnections({
-    ...ask.tls,
-    ...(ask.token === undefined ? {} : { token: ask.token }),
-  });
-  try {
-    return await askAll<Answer>(ask, connections, method, path, body, attemptMs);
-  } finally {
-    connections.destroy();
-  }
+  const connections = { ...tls, ...(token !== undefined && { token }) };
+  const result = await requestAdmin({ ...target, connections }, { ...request, judge });
+  if (result.type === 'Answered')
+    return { type: 'Answered', answer: result.answer, endpoint: result.endpoint };
+  if (result.type !== 'Refused')
+    return { type: result.isUncertain ? 'Unknown' : 'Unavailable', reason: result.reason };
+  const { refusal, reason, endpoint } = result;
+  // A refusal has only the fields of a `ChangeAnswer`.
+  const answer = refusedAnswer(refusal === 'BadRequest' ? 'InvalidInput' : refusal, reason) as Answer;
+  return { type: 'Answered', answer, endpoint };
 }
 
-async function askAll<Answer extends ChangeAnswer>(
-  { endpoints, timeoutMs, adminApiKey }: ClusterRequest,
-  connections: Connections,
-  method: 'GET' | 'POST',
-  path: string,
-  body: unknown,
-  attemptMs: number | undefined,
-): Promise<ClusterResult<Answer>> {
-  const deadline = performance.now() + timeoutMs;
-  const text = body === undefined ? {} : { body: JSON.stringify(body) };
-  const headers = method === 'POST' && adminApiKey !== undefined ? { [ADMIN_KEY_HEADER]: adminApiKey } : {};
-  const troubles = new Map<string, string>();
-  let isUncertain = false;
-  for (;;) {
-    for (const endpoint of endpoints) {
-      const leftMs = deadline - performance.now();
-      if (leftMs <= 0) {
-        return { type: isUncertain ? 'Unknown' : 'Unavailable', reason: tellTroubles(troubles) };
-      }
-      const url = urlAt(endpoint, path);
-      const patienceMs = attemptMs ?? Math.min(leftMs, ATTEMPT_TIMEOUT_MS);
-      const got = await exchange({ method, url, ...text, headers, timeoutMs: patienceMs, connections });
-      const answer = got.type === 'Answered' ? readAnswer<Answer>(got.body) : undefined;
-      const isFinal =
-        answer !== undefined && answer.outcome !== 'Unavailable' && answer.outcome !== 'Unknown';
-      if (isFinal) return { type: 'Answered', answer, endpoint };
-      if (got.type === 'Answered') troubles.set(endpoint, answer?.reason ?? messageIn(got.body, got.status));
-      // An attempt that the deadline cut short says less of a node than what it answered before.
-      else if (deadline > performance.now() || !troubles.has(endpoint)) troubles.set(endpoint, got.reason);
-      isUncertain ||= method === 'POST' && (got.type === 'Lost' || answer?.outcome === 'Unknown');
-    }
-    await new Promise((resolve) =>
-      setTimeout(resolve, Math.min(PAUSE_MS, Math.max(0, deadline - performance.now()))),
-    );
-  }
-}
-
-function readAnswer<Answer extends ChangeAnswer>(text: string): Answer | undefined {
-  const answer = parseObject(text);
-  return typeof answer?.['outcome'] === 'string' ? (answer as unknown as Answer) : refusalOf(answer);
-}
-
-/** A body that a node could not read, or credentials that it does not accept: it says so in other words. */
-function refusalOf<Answer extends ChangeAnswer>(
-  answer: Readonly<Record<string, unknown>> | undefined,
-): Answer | undefined {
-  const { error, message } = answer ?? {};
-  if (
-    (error !== 'BadRequest' && error !== 'Unauthorized' && error !== 'Forbidden') ||
-    typeof message !== 'string'
-  )
-    return undefined;
-  const refused: ChangeAnswer = {
-    outcome: 'Refused',
-    refusal: error === 'BadRequest' ? 'InvalidInput' : error,
-    reason: message,
-    membershipVersion: 0,
-    retryable: false,
-  };
-  return refused as Answer;
+export function judgeOutcome<Answer extends ChangeAnswer>({ fields }: AdminResponse): Judgement<Answer> {
+  if (typeof fields?.['outcome'] !== 'string') return {};
+  const answer = fields as unknown as Answer;
+  const { outcome, reason } = answer;
+  return outcome === 'Unavailable' || outcome === 'Unknown'
+    ? { reason, isUncertain: outcome === 'Unknown' }
+    : { answer };
 }

@@ -1,13 +1,10 @@
 /** Calls about key ranges and placement over HTTP. They go from node to node until one gives a final answer. */
 
-import { ADMIN_KEY_HEADER, problemWithAdminKey } from '../support/admin-key.js';
-import type { AdminCall, AdminPort } from './admin-port.js';
-import { urlAt } from './base-url.js';
+import { type AdminCall, type AdminPort, type AdminLimits } from './admin-port.js';
 import { WavetankError, type WavetankErrorCode } from './error.js';
-import { exchange, type Connections, type ExchangeOptions } from './http.js';
-import { messageIn, parseObject, type Fields } from './rest-fields.js';
-import { signalOf, sleepUnlessAborted } from './retry-policy.js';
-import { tellTroubles } from './troubles.js';
+import type { Connections } from './http.js';
+import { type Fields, textIn } from './rest-fields.js';
+import { checkAdminKey, requestAdmin, type AdminRefusal } from './admin-request.js';
 
 export interface HttpAdminOptions {
   readonly endpoints: readonly string[];
@@ -16,106 +13,69 @@ export interface HttpAdminOptions {
   readonly closing: AbortSignal;
 }
 
-const PAUSE_MS = 100;
 /** A node that is silent for so long may be gone, and the next one is asked. */
 const ATTEMPT_TIMEOUT_MS = 4_000;
 
-const REFUSALS: Readonly<Record<string, WavetankErrorCode>> = {
+const REFUSALS: Readonly<Record<AdminRefusal, WavetankErrorCode>> = {
   BadRequest: 'invalidInput',
   Unauthorized: 'unauthenticated',
   Forbidden: 'permissionDenied',
-  NotFound: 'unexpected',
 };
 
 /** @throws TypeError for an admin key that no node would take. */
-export function createHttpAdminPort({
-  endpoints,
-  connections,
-  adminApiKey,
-  closing,
-}: HttpAdminOptions): AdminPort {
-  const problem = adminApiKey === undefined ? undefined : problemWithAdminKey(adminApiKey);
-  if (problem !== undefined) throw new TypeError(`adminApiKey: ${problem}`);
-
-  function requestOf(
-    { path, fields, kind }: AdminCall,
-    endpoint: string,
-  ): Omit<ExchangeOptions, 'timeoutMs'> {
-    const url = urlAt(endpoint, path);
-    if (kind === 'read') {
-      for (const [name, value] of Object.entries(fields)) url.searchParams.set(name, `${value}`);
-      return { method: 'GET', url, connections };
-    }
-    const headers = adminApiKey === undefined ? {} : { [ADMIN_KEY_HEADER]: adminApiKey };
-    return { method: 'POST', url, body: JSON.stringify(fields), headers, connections };
-  }
-
-  return {
-    async call(call, { timeoutMs, moveTimeoutMs, signal, nodeUrl }) {
-      const { operation, kind } = call;
-      const deadline = performance.now() + timeoutMs;
-      const troubles = new Map<string, string>();
-      let attempts = 0;
-      let isOutcomeUnknown = false;
-      /** Of a node that asks to try again, or elsewhere. */
-      let last: Fields | undefined;
-      const failure = (code: WavetankErrorCode, reason: string): WavetankError =>
-        new WavetankError({ operation, code, reason, attempts, isOutcomeUnknown });
-      const checkEnd = (): void => {
-        if (closing.aborted) throw failure('closed', 'the client is closed');
-        if (signal?.aborted === true) throw failure('cancelled', 'cancelled by the caller');
-      };
-
-      for (;;) {
-        const round = nodeUrl === undefined ? [...endpoints] : [nodeUrl];
-        let hopeless = 0;
-        for (const [place, endpoint] of round.entries()) {
-          checkEnd();
-          const leftMs = deadline - performance.now();
-          if (leftMs <= 0 && last !== undefined && !isOutcomeUnknown) return last;
-          if (leftMs <= 0)
-            throw failure('unavailable', `gave up after ${timeoutMs} ms (${tellTroubles(troubles)})`);
-          attempts += 1;
-          const got = await exchange({
-            ...requestOf(call, endpoint),
-            timeoutMs:
-              kind === 'move' ? Math.max(leftMs, moveTimeoutMs) : attemptTimeoutOf(leftMs, round.length),
-            ...signalOf(signal),
-          });
-          if (got.type !== 'Answered') {
-            isOutcomeUnknown ||= kind !== 'read' && got.type === 'Lost';
-            checkEnd();
-            if (kind === 'move' && isOutcomeUnknown)
-              throw failure('unavailable', `${endpoint}: ${got.reason}`);
-            troubles.set(endpoint, got.reason);
-            if (got.type === 'Unreachable' && got.isHopeless === true) hopeless += 1;
-            continue;
-          }
-          const answer = parseObject(got.body);
-          if (answer === undefined || 'error' in answer) {
-            const reason = messageIn(got.body, got.status);
-            const code = REFUSALS[String(answer?.['error'])];
-            if (code !== undefined) throw failure(code, reason);
-            // A proxy has lost the node's answer.
-            isOutcomeUnknown ||= kind !== 'read' && answer === undefined && got.status >= 500;
-            if (kind === 'move' && isOutcomeUnknown) throw failure('unavailable', `${endpoint}: ${reason}`);
-            troubles.set(endpoint, reason);
-            continue;
-          }
-          if (nodeUrl !== undefined || isFinal(answer, kind)) return answer;
-          last = answer;
-          const leader = leaderIn(answer, endpoint);
-          if (leader !== undefined && !round.includes(leader)) round.splice(place + 1, 0, leader);
-        }
-        if (hopeless === round.length) throw failure('unavailable', tellTroubles(troubles));
-        await sleepUnlessAborted(Math.min(PAUSE_MS, deadline - performance.now()), signal);
-      }
-    },
-  };
+export function createHttpAdminPort(options: HttpAdminOptions): AdminPort {
+  checkAdminKey(options.adminApiKey);
+  return { call: (call, limits) => callAdmin(options, call, limits) };
 }
 
-function attemptTimeoutOf(leftMs: number, nodes: number): number {
-  return nodes === 1 ? leftMs : Math.min(leftMs, ATTEMPT_TIMEOUT_MS);
+async function callAdmin(
+  options: HttpAdminOptions,
+  { operation, path, fields, kind }: AdminCall,
+  { timeoutMs, moveTimeoutMs, signal, nodeUrl }: AdminLimits,
+): Promise<Fields> {
+  const endpoints = nodeUrl === undefined ? options.endpoints : [nodeUrl];
+  const query = new URLSearchParams(fields as Record<string, string>).toString();
+  /** The last answer that asked to try again, or elsewhere. */
+  let last: Fields | undefined;
+  const result = await requestAdmin<Fields>(
+    { ...options, endpoints, timeoutMs, signal },
+    {
+      ...(kind === 'read'
+        ? { method: 'GET', path: query === '' ? path : `${path}?${query}` }
+        : { method: 'POST', path, body: fields }),
+      retry: kind === 'move' ? 'untilSent' : 'rounds',
+      attemptMs(leftMs, nodes) {
+        if (kind === 'move') return Math.max(leftMs, moveTimeoutMs);
+        return nodes === 1 ? leftMs : Math.min(leftMs, ATTEMPT_TIMEOUT_MS);
+      },
+      judge({ endpoint, fields: answer }) {
+        if (answer?.['error'] === 'NotFound') return { answer };
+        if (answer === undefined || 'error' in answer) return {};
+        if (nodeUrl !== undefined || isFinal(answer, kind)) return { answer };
+        last = answer;
+        return { reason: textIn(answer, 'reason'), next: leaderIn(answer, endpoint) };
+      },
+    },
+  );
+  const { attempts, isUncertain: isOutcomeUnknown } = result;
+  const failure = (code: WavetankErrorCode, reason: string): WavetankError =>
+    new WavetankError({ operation, code, reason, attempts, isOutcomeUnknown });
+  switch (result.type) {
+    case 'Answered':
+      if ('error' in result.answer) throw failure('unexpected', textIn(result.answer, 'message'));
+      return result.answer;
+    case 'Refused':
+      throw failure(REFUSALS[result.refusal], result.reason);
+    case 'Aborted':
+      throw options.closing.aborted
+        ? failure('closed', 'the client is closed')
+        : failure('cancelled', 'cancelled by the caller');
+    case 'TimedOut':
+      if (last !== undefined && !isOutcomeUnknown) return last;
+      throw failure('unavailable', `gave up after ${timeoutMs} ms (${result.reason})`);
+    case 'Failed':
+      throw failure('unavailable', result.reason);
+  }
 }
 
 function isFinal(answer: Fields, kind: AdminCall['kind']): boolean {

@@ -1,4 +1,4 @@
-/** The key ranges of a routing map: which partition has a key of a range space (gRPC specification, section 7). */
+/** The key ranges of a routing map: which partition has a key of a range space. */
 
 import { firstWhere } from '../../core/collections/binary-search.js';
 import { asObjects, numberIn, textIn, type Fields } from './rest-fields.js';

@@ -1,4 +1,4 @@
-/** From a node's JSON to the outcome that it stands for. What is missing is the type's zero, as the specification has it. */
+/** From a node's JSON to the outcome that it stands for. A missing field counts as the zero of its type. */
 
 import type { KeyValueCode, KeyValueOutcome, PageItem } from '../../core/operations/command.js';
 import { KeyValueCode as Codes } from '../../core/operations/command.js';

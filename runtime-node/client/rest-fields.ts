@@ -1,4 +1,4 @@
-/** Reading what a node answered, and writing what it is asked: the field types of the REST specification, section 1. */
+/** Reads and writes the field types of the REST API. */
 
 import { ZERO_TIMESTAMP, type Timestamp } from '../../core/clock/hybrid-clock.js';
 import type { NodeId, Revision, WallMs } from '../../core/machine/units.js';

@@ -1,4 +1,4 @@
-/** Routes about sessions and scripts: what they are sent, and what their answers mean (REST specification, sections 6 and 7). */
+/** Routes about sessions and scripts: what they are sent, and what their answers mean. */
 
 import type { Timestamp } from '../../core/clock/hybrid-clock.js';
 import { COMMIT_REFUSALS } from '../../core/operations/commit-refusal.js';

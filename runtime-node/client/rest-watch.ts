@@ -1,4 +1,4 @@
-/** Watches and history holds in the fields of REST (specification, section 8). */
+/** Watches and history holds in the fields of REST. */
 
 import {
   CHANGE_KINDS,

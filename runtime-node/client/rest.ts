@@ -1,4 +1,4 @@
-/** Which route answers which request, what it is sent, and what its answer means (REST specification, sections 5, 6 and 9). */
+/** Which route answers which request, what it is sent, and what its answer means. */
 
 import type { Timestamp } from '../../core/clock/hybrid-clock.js';
 import type { ReadMode } from '../../core/operations/command.js';

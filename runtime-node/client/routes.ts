@@ -1,6 +1,6 @@
 /**
  * Which node leads what: learned from the hints that answers carry, and from the routing map, so that a request goes where it
- * is answered without being handed on (gRPC specification, section 7). All of it is advice: nodes find the leader
+ * is answered without being handed on. All of it is advice: nodes find the leader
  * themselves, and a wrong route costs one hop. A hint that contradicts the map shows that ranges have changed, and the map is read again.
  */
 

@@ -1,5 +1,5 @@
 /**
- * Several sets in a session, all or none (transaction specification, section 5b).
+ * Several sets in a session, all or none.
  *
  * A session sees each key as it first saw it, or is aborted. So conditions that were checked first still hold when the
  * keys are written.

@@ -1,9 +1,8 @@
 /** Asks nodes how they are. */
 
 import type { ServerStatus } from '../protocol/server-status.js';
-import { exchange, openConnections, type ConnectionOptions, type Connections } from './http.js';
-import { messageIn } from './rest-fields.js';
-import { urlAt } from './base-url.js';
+import type { ConnectionOptions } from './http.js';
+import { requestNode, type AdminResponse, type Judgement } from './admin-request.js';
 
 export type NodeReport =
   | { readonly endpoint: string; readonly type: 'Reached'; readonly status: ServerStatus }
@@ -19,24 +18,23 @@ export async function askStatus(
   timeoutMs: number,
   tls: ConnectionOptions = {},
 ): Promise<readonly NodeReport[]> {
-  const connections = openConnections(tls);
-  try {
-    return await Promise.all(endpoints.map((endpoint) => askOne(endpoint, timeoutMs, connections)));
-  } finally {
-    connections.destroy();
-  }
+  return Promise.all(
+    endpoints.map(async (endpoint): Promise<NodeReport> => {
+      const result = await requestNode(
+        endpoint,
+        { timeoutMs, connections: tls },
+        { method: 'GET', path: '/v1/status', judge },
+      );
+      return result.type === 'Answered'
+        ? { endpoint, type: 'Reached', status: result.answer }
+        : { endpoint, type: 'Unreachable', reason: result.reason };
+    }),
+  );
 }
 
-async function askOne(endpoint: string, timeoutMs: number, connections: Connections): Promise<NodeReport> {
-  const got = await exchange({ method: 'GET', url: urlAt(endpoint, '/v1/status'), timeoutMs, connections });
-  if (got.type !== 'Answered') return { endpoint, type: 'Unreachable', reason: got.reason };
-  if (got.status !== 200) return { endpoint, type: 'Unreachable', reason: messageIn(got.body, got.status) };
-  try {
-    const status = JSON.parse(got.body) as ServerStatus;
-    if (typeof status.node === 'number' && Array.isArray(status.groups))
-      return { endpoint, type: 'Reached', status };
-  } catch {
-    // Said below.
-  }
-  return { endpoint, type: 'Unreachable', reason: 'what answers there is not a Wavetank node' };
+function judge({ status, fields }: AdminResponse): Judgement<ServerStatus> {
+  if (status !== 200) return {};
+  if (typeof fields?.['node'] === 'number' && Array.isArray(fields['groups']))
+    return { answer: fields as unknown as ServerStatus };
+  return { reason: 'what answers there is not a Wavetank node' };
 }

@@ -1,4 +1,4 @@
-/** What nodes answer about key ranges and placement, and clients return (REST specification, sections 10 and 11). */
+/** What nodes answer about key ranges and placement, and clients return. */
 
 export type RoutingMode = 'Hash' | 'KeyRange';
 

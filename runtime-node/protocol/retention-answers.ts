@@ -27,7 +27,7 @@ export function answerOf(
 }
 
 export function refusedAnswer(
-  refusal: 'InvalidInput' | 'NotUpgraded' | 'Held' | 'LimitReached',
+  refusal: 'InvalidInput' | 'NotUpgraded' | 'Held' | 'LimitReached' | 'Unauthorized' | 'Forbidden',
   reason: string,
 ): ChangeAnswer {
   return { outcome: 'Refused', refusal, reason, membershipVersion: 0, retryable: false };

@@ -5,18 +5,15 @@ import { InvalidArgumentError } from 'commander';
 import { chainOf, verifyChain, type Catalog } from '../../../core/backup/catalog.js';
 import { backupIdOf } from '../../../core/backup/manifest.js';
 import { BackupError } from '../../../core/backup/outcome.js';
-import { urlAt } from '../../client/base-url.js';
-import { exchange, openConnections } from '../../client/http.js';
 import { messageIn, parseObject } from '../../client/rest-fields.js';
-import { tellTroubles } from '../../client/troubles.js';
 import { infosOfCatalog, type BackupInfo } from '../../store/backups/info.js';
 import type { StoreOptions } from '../../store/backups/options.js';
 import { runTask } from '../../store/backups/run-task.js';
 import { openStore } from '../../store/backups/store.js';
-import { ADMIN_KEY_HEADER } from '../../support/admin-key.js';
 import type { AdminKeyFlags } from '../shared/admin-key-flag.js';
 import { ExitCode } from '../shared/exit-codes.js';
 import { tlsOf, type TlsFlags } from '../shared/tls-options.js';
+import { requestAdmin, type Judgement } from '../../client/admin-request.js';
 
 export interface NodeFlags extends AdminKeyFlags, TlsFlags {
   readonly endpoints: readonly string[];
@@ -58,47 +55,33 @@ export function backupId(text: string): string {
 
 /** Another node may be able to do it. */
 const OF_ONE_NODE: readonly unknown[] = ['PartitionCaptureFailed', 'CutUnverified', 'Cancelled'];
-const LONGEST_TIMEOUT_MS = 0x7fff_ffff;
 
 /** Asks the nodes in their order, until one gives a final answer. */
 export async function askNode<Answer>(flags: NodeFlags, path: string, body?: object): Promise<Answer> {
-  const connections = openConnections(tlsOf(flags));
-  const key = flags.adminApiKeyFile?.keys[0];
-  const headers = key === undefined ? {} : { [ADMIN_KEY_HEADER]: key };
-  const sent =
-    body === undefined
-      ? ({ method: 'GET' } as const)
-      : ({ method: 'POST', body: JSON.stringify(body), headers } as const);
-  const timeoutMs = Math.min(flags.timeout, LONGEST_TIMEOUT_MS);
-  const troubles = new Map<string, string>();
-  let isUncertain = false;
-  try {
-    for (const endpoint of flags.endpoints) {
-      const got = await exchange({ ...sent, url: urlAt(endpoint, path), timeoutMs, connections });
-      if (got.type !== 'Answered') {
-        troubles.set(endpoint, got.reason);
-        isUncertain ||= got.type === 'Lost' && body !== undefined;
-        continue;
-      }
-      const parsed = parseObject(`{"answer":${got.body}}`)?.['answer'];
-      if (got.status === 200 && parsed !== undefined) return parsed as Answer;
-      const outcome = parseObject(got.body)?.['error'];
-      const message = messageIn(got.body, got.status);
-      if (typeof outcome === 'string' && !OF_ONE_NODE.includes(outcome))
-        throw new BackupRefused(outcome, message);
-      troubles.set(endpoint, message);
-    }
-  } finally {
-    connections.destroy();
-  }
-  const told = tellTroubles(troubles);
-  throw isUncertain
-    ? new BackupRefused(
-        'Unknown',
-        `the node may still be at work; see \`wavetank backup list\`. ${told}`,
-        ExitCode.unknownOutcome,
-      )
-    : new BackupRefused('Unavailable', told, ExitCode.unreachable);
+  const { endpoints, timeout: timeoutMs, adminApiKeyFile } = flags;
+  const result = await requestAdmin<Answer>(
+    { endpoints, timeoutMs, connections: tlsOf(flags), adminApiKey: adminApiKeyFile?.keys[0] },
+    {
+      method: body === undefined ? 'GET' : 'POST',
+      path,
+      body,
+      retry: 'eachOnce',
+      attemptMs: () => timeoutMs,
+      judge({ status, body: text, fields }): Judgement<Answer> {
+        // The answer may be an array.
+        const answer = parseObject(`{"answer":${text}}`)?.['answer'] as Answer | undefined;
+        if (status === 200 && answer !== undefined) return { answer };
+        const outcome = fields?.['error'];
+        if (typeof outcome !== 'string' || OF_ONE_NODE.includes(outcome)) return {};
+        throw new BackupRefused(outcome, messageIn(text, status));
+      },
+    },
+  );
+  if (result.type === 'Answered') return result.answer;
+  if (result.type === 'Refused') throw new BackupRefused(result.refusal, result.reason);
+  if (!result.isUncertain) throw new BackupRefused('Unavailable', result.reason, ExitCode.unreachable);
+  const message = `the node may still be at work; see \`wavetank backup list\`. ${result.reason}`;
+  throw new BackupRefused('Unknown', message, ExitCode.unknownOutcome);
 }
 
 export interface BackupSource {

@@ -3,7 +3,7 @@
 import { Command, InvalidArgumentError } from 'commander';
 
 import type { RetentionPolicy } from '../../../core/partition/mvcc/policies.js';
-import { operate, type ClusterRequest, type ClusterResult } from '../../client/cluster-client.js';
+import { askCluster, type ClusterRequest, type ClusterResult } from '../../client/cluster-client.js';
 import { answerOf, type CompactAnswer, type PoliciesAnswer } from '../../protocol/retention-answers.js';
 import { wholeNumber } from '../shared/arguments.js';
 import { askOf, EXIT_CODES, tell, withAskOptions, type AskFlags } from './members.js';
@@ -39,17 +39,17 @@ Examples:
     )
     .action(list);
   const set = withAskOptions(
-    new Command('set').description('set the whole policy of a prefix; what is left out, or 0, sets no limit'),
+    new Command('set').description('set the whole policy of a prefix; an omitted flag or 0 means no limit'),
   )
-    .argument('<prefix>', 'of keys and locks; "" for all')
+    .argument('<prefix>', 'the prefix of keys and locks; "" for all')
     .option(
       '--keep-revisions <n>',
-      'older revisions may go, and so do the values of deleted and expired keys',
+      'keep this many old revisions; older ones are removed, and so are the values of deleted and expired keys',
       wholeNumber('--keep-revisions', 0),
     )
     .option(
       '--keep-for <time>',
-      'the same for what was superseded or deleted so long ago, such as 90s, 12h or 30d',
+      'keep superseded revisions and deleted values for this time, such as 90s, 12h or 30d',
       duration,
     )
     .option(
@@ -75,7 +75,7 @@ Examples:
       );
     });
   const remove = withAskOptions(new Command('remove').description('remove the policy of a prefix'))
-    .argument('<prefix>', 'as it was set')
+    .argument('<prefix>', 'the prefix, exactly as it was set')
     .action(async (prefix: string, _flags, self: Command) => {
       const flags = self.optsWithGlobals<AskFlags>();
       tell(await post(askOf(flags), 'remove', { prefix }), flags.json === true);
@@ -87,7 +87,7 @@ Examples:
 
 export function compactCommand(): Command {
   return withAskOptions(
-    new Command('compact').description('apply the retention now, and give the disk space back on all nodes'),
+    new Command('compact').description('apply the retention now, and free the disk space on all nodes'),
   )
     .addHelpText(
       'after',
@@ -104,7 +104,7 @@ Example:
 
 export function eraseCommand(): Command {
   return withAskOptions(
-    new Command('erase').description('remove a key with its history from memory and disk, for good'),
+    new Command('erase').description('remove a key with its history from memory and disk, permanently'),
   )
     .argument('<key>')
     .option('--no-compact', 'leave the files as they are, to erase more keys before one `wavetank compact`')
@@ -128,8 +128,12 @@ Example:
     });
 }
 
+function listPolicies(ask: ClusterRequest): Promise<ClusterResult<PoliciesAnswer>> {
+  return askCluster(ask, { method: 'GET', path: '/v1/retention' });
+}
+
 function post(ask: ClusterRequest, route: string, body: object): Promise<ClusterResult> {
-  return operate(ask, 'POST', `/v1/retention/${route}`, body);
+  return askCluster(ask, { method: 'POST', path: `/v1/retention/${route}`, body });
 }
 
 function isDone<Result extends ClusterResult>(
@@ -141,7 +145,7 @@ function isDone<Result extends ClusterResult>(
 }
 
 async function list(flags: AskFlags): Promise<void> {
-  const result = await operate<PoliciesAnswer>(askOf(flags), 'GET', '/v1/retention', undefined);
+  const result = await listPolicies(askOf(flags));
   if (flags.json === true || !isDone(result)) return tell(result, flags.json === true);
   const { policies, defaults, nodeId } = result.answer;
   const row = (
@@ -174,7 +178,7 @@ async function compactAll(
   ask: ClusterRequest,
   summary: (listed: PoliciesAnswer) => string,
 ): Promise<ClusterResult> {
-  const listed = await operate<PoliciesAnswer>(ask, 'GET', '/v1/retention', undefined);
+  const listed = await listPolicies(ask);
   if (!isDone(listed)) return listed;
   const targets = listed.answer.nodes.map(({ nodeId, endpoint }) => ({
     nodeId,
@@ -183,12 +187,14 @@ async function compactAll(
   const compact = (endpoint: string, rewritesFiles: boolean): Promise<ClusterResult<CompactAnswer>> =>
     endpoint === ''
       ? Promise.resolve({ type: 'Unavailable', reason: 'its address for clients is not known' })
-      : operate(
+      : askCluster(
           { ...ask, endpoints: [endpoint] },
-          'POST',
-          '/v1/retention/compact',
-          { rewritesFiles },
-          COMPACTION_MS,
+          {
+            method: 'POST',
+            path: '/v1/retention/compact',
+            body: { rewritesFiles },
+            attemptMs: () => COMPACTION_MS,
+          },
         );
   const first = await Promise.all(targets.map(({ endpoint }) => compact(endpoint, false)));
   const refused = first.find((result) => result.type === 'Answered' && result.answer.outcome === 'Refused');

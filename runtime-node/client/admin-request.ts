@@ -1,0 +1,180 @@
+/**
+ * The one way in which administrative requests reach a cluster: those about members, upgrades, ranges, placement,
+ * retention, backups, access and status. It sends the credentials, goes from node to node, and names refusals and
+ * failures. A caller only says which answers are final.
+ */
+
+import { ADMIN_KEY_HEADER, problemWithAdminKey } from '../support/admin-key.js';
+import { urlAt } from './base-url.js';
+import { exchange, openConnections, type ConnectionOptions, type Connections } from './http.js';
+import { signalOf, sleepUnlessAborted } from './retry-policy.js';
+import { messageIn, parseObject, type Fields } from './rest-fields.js';
+import { tellTroubles } from './troubles.js';
+
+export interface AdminTarget {
+  /** The base URLs of the nodes to ask, in this order. */
+  readonly endpoints: readonly string[];
+  /** How long to try, retries included. */
+  readonly timeoutMs: number;
+  /** The connections of a client, or the TLS options and credentials for connections that end with the request. */
+  readonly connections: Connections | ConnectionOptions;
+  /** Sent with POST requests. */
+  readonly adminApiKey?: string | undefined;
+  readonly signal?: AbortSignal | undefined;
+  /** Ends the retries, but not an attempt that is under way. */
+  readonly closing?: AbortSignal;
+}
+
+export interface AdminRequest<Answer> {
+  readonly method: 'GET' | 'POST';
+  /** With its query. */
+  readonly path: string;
+  readonly body?: object | undefined;
+  /**
+   * `rounds`, the default, asks all nodes again until the timeout. `untilSent` also stops when a node may have executed the
+   * request. `eachOnce` asks each node once.
+   */
+  readonly retry?: 'rounds' | 'untilSent' | 'eachOnce';
+  /** How long to wait for one node, given the time that is left and the number of nodes in this round. */
+  readonly attemptMs?: (leftMs: number, nodes: number) => number;
+  /** Called with each response that is no refusal. */
+  readonly judge: (response: AdminResponse) => Judgement<Answer>;
+}
+
+export interface AdminResponse {
+  readonly endpoint: string;
+  readonly status: number;
+  readonly body: string;
+  /** Undefined unless the body is a JSON object. */
+  readonly fields: Fields | undefined;
+}
+
+export type Judgement<Answer> =
+  | { readonly answer: Answer }
+  /** Another node is asked; `next` first, if it is given. Without a `reason` the response's message counts. */
+  | {
+      readonly reason?: string | undefined;
+      readonly isUncertain?: boolean;
+      readonly next?: string | undefined;
+    };
+
+export type AdminRefusal = 'BadRequest' | 'Unauthorized' | 'Forbidden';
+
+export type AdminResult<Answer> = {
+  readonly attempts: number;
+  /** A node may have executed an attempt that got no final answer. */
+  readonly isUncertain: boolean;
+} & (
+  | { readonly type: 'Answered'; readonly answer: Answer; readonly endpoint: string }
+  | {
+      readonly type: 'Refused';
+      readonly refusal: AdminRefusal;
+      readonly reason: string;
+      readonly endpoint: string;
+    }
+  /** `reason` has the last problem of each node; `requestNode` leaves out the node's URL. */
+  | { readonly type: 'TimedOut' | 'Failed' | 'Aborted'; readonly reason: string }
+);
+
+const PAUSE_MS = 100;
+/** A node tries for up to ten seconds. Waiting a little longer lets it report what is wrong. */
+const ATTEMPT_TIMEOUT_MS = 12_000;
+
+/** @throws TypeError for an admin key that no node would accept. */
+export async function requestAdmin<Answer>(
+  target: AdminTarget,
+  request: AdminRequest<Answer>,
+): Promise<AdminResult<Answer>> {
+  checkAdminKey(target.adminApiKey);
+  if ('destroy' in target.connections) return tryNodes(target, target.connections, request);
+  const connections = openConnections(target.connections);
+  return tryNodes(target, connections, request).finally(() => connections.destroy());
+}
+
+/** Asks one node, once. */
+export async function requestNode<Answer>(
+  endpoint: string,
+  target: Omit<AdminTarget, 'endpoints'>,
+  request: AdminRequest<Answer>,
+): Promise<AdminResult<Answer>> {
+  const once = { ...request, retry: 'eachOnce', attemptMs: () => target.timeoutMs } as const;
+  const result = await requestAdmin({ ...target, endpoints: [endpoint] }, once);
+  return result.type === 'Failed'
+    ? { ...result, reason: result.reason.replace(`${endpoint}: `, '') }
+    : result;
+}
+
+/** @throws TypeError */
+export function checkAdminKey(key: string | undefined): void {
+  const problem = key === undefined ? undefined : problemWithAdminKey(key);
+  if (problem !== undefined) throw new TypeError(`adminApiKey: ${problem}`);
+}
+
+async function tryNodes<Answer>(
+  { endpoints, timeoutMs, adminApiKey, signal, closing }: AdminTarget,
+  connections: Connections,
+  { method, path, body, retry = 'rounds', attemptMs, judge }: AdminRequest<Answer>,
+): Promise<AdminResult<Answer>> {
+  const deadline = performance.now() + timeoutMs;
+  const isChange = method === 'POST';
+  const sent = {
+    method,
+    connections,
+    ...(body && { body: JSON.stringify(body) }),
+    ...(isChange && adminApiKey !== undefined && { headers: { [ADMIN_KEY_HEADER]: adminApiKey } }),
+    ...signalOf(signal),
+  };
+  const problems = new Map<string, string>();
+  const progress = { attempts: 0, isUncertain: false };
+  const isAborted = (): boolean => signal?.aborted === true || closing?.aborted === true;
+  const end = (type: 'TimedOut' | 'Failed' | 'Aborted'): AdminResult<Answer> => ({
+    type: isAborted() ? 'Aborted' : type,
+    reason: tellTroubles(problems),
+    ...progress,
+  });
+
+  for (;;) {
+    const round = [...endpoints];
+    let hopeless = 0;
+    for (const [place, endpoint] of round.entries()) {
+      const leftMs = deadline - performance.now();
+      if (isAborted() || (leftMs <= 0 && retry !== 'eachOnce')) return end('TimedOut');
+      progress.attempts += 1;
+      const got = await exchange({
+        ...sent,
+        url: urlAt(endpoint, path),
+        timeoutMs: attemptMs?.(leftMs, round.length) ?? Math.min(leftMs, ATTEMPT_TIMEOUT_MS),
+      });
+      if (got.type === 'Answered') {
+        const { status } = got;
+        const fields = parseObject(got.body);
+        const refusal = refusalIn(status, fields);
+        if (refusal !== undefined)
+          return { type: 'Refused', refusal, reason: messageIn(got.body, status), endpoint, ...progress };
+        const judgement = judge({ endpoint, status, body: got.body, fields });
+        if ('answer' in judgement)
+          return { type: 'Answered', answer: judgement.answer, endpoint, ...progress };
+        const { reason = messageIn(got.body, status), isUncertain = false, next } = judgement;
+        problems.set(endpoint, reason);
+        // A server error without JSON comes from a proxy, which may have lost the node's answer.
+        progress.isUncertain ||= isChange && (isUncertain || (fields === undefined && status >= 500));
+        if (next !== undefined && !round.includes(next)) round.splice(place + 1, 0, next);
+      } else {
+        // An attempt that the deadline cut short says less about a node than its earlier answer.
+        if (performance.now() < deadline || !problems.has(endpoint)) problems.set(endpoint, got.reason);
+        progress.isUncertain ||= isChange && got.type === 'Lost';
+        if (got.type === 'Unreachable' && got.isHopeless === true) hopeless += 1;
+      }
+      if (retry === 'untilSent' && progress.isUncertain) return end('Failed');
+    }
+    if (retry === 'eachOnce' || hopeless === round.length) return end('Failed');
+    await sleepUnlessAborted(Math.min(PAUSE_MS, deadline - performance.now()), signal);
+  }
+}
+
+/** A refusal of the request as such. Every node would give the same one. */
+function refusalIn(status: number, fields: Fields | undefined): AdminRefusal | undefined {
+  if (status === 401) return 'Unauthorized';
+  if (status === 403) return 'Forbidden';
+  return fields?.['error'] === 'BadRequest' ? 'BadRequest' : undefined;
+}
