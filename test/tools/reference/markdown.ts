@@ -24,11 +24,14 @@ export function codeBlock(language: string, text: string): string {
 
 /** A link to a heading of the same page. */
 export function linkTo(heading: string, text: string = heading): string {
-  const anchor = heading
+  return `[${text}](#${anchorOf(heading)})`;
+}
+
+export function anchorOf(heading: string): string {
+  return heading
     .toLowerCase()
     .replace(/[^\w -]/g, '')
     .replaceAll(' ', '-');
-  return `[${text}](#${anchor})`;
 }
 
 /** Escapes the characters of plain text that Markdown would interpret. Code spans stay as they are. */

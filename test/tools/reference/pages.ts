@@ -6,6 +6,10 @@ export const REFERENCE_FOLDER = 'runtime-node/docs/reference';
 /** The generator of each page, by file name. */
 export const PAGES: Readonly<Record<string, () => Promise<string>>> = {
   'commands.md': async () => (await import('./commands.js')).commandsPage(),
+  'rest.md': async () => (await import('./rest.js')).restPage(),
+  'openapi.json': async () => (await import('./openapi.js')).openApiFile(),
+  'grpc.md': async () => (await import('./grpc.js')).grpcPage(),
+  'result-codes.md': async () => (await import('./result-codes.js')).resultCodesPage(),
   'settings.md': async () => (await import('./settings.js')).settingsPage(),
   'metrics.md': async () => (await import('./metrics.js')).metricsPage(),
   'typescript.md': async () => (await import('./typescript.js')).typescriptPage(),

@@ -1,0 +1,111 @@
+/** The page of REST routes. It shows what a reader needs to write a request; `openapi.json` has the rest. */
+
+import { code, codeBlock, linkTo, page, table } from './markdown.js';
+import { accessText, documentedRoutes, INTRODUCTION, type DocumentedRoute } from './rest/documented.js';
+import { describeRoutes, resolved, type Descriptions, type Schema } from './rest/schemas.js';
+
+const HEADER = ['Field', 'Type', 'Default', 'Meaning'];
+const COMMON = 'Common fields';
+/** Optional fields that many routes have. They are described once, as `/v1/kv/try-get` has them. */
+const COMMON_FIELDS = [
+  'durability',
+  'operationIdHigh',
+  'operationIdLow',
+  'transactionId',
+  'coordinatorKey',
+  'readTimestamp',
+  'readMode',
+];
+
+export function restPage(): Promise<string> {
+  const descriptions = describeRoutes();
+  const routes = documentedRoutes(descriptions);
+  const common = rowsOf(descriptions.schemas['ReadRequest'] ?? {}, descriptions).filter(([name]) =>
+    COMMON_FIELDS.some((field) => code(field) === name),
+  );
+  const groups = [...new Set(routes.map(({ group }) => group))];
+  const [first] = routes;
+  return Promise.resolve(
+    page('REST API', [
+      ...INTRODUCTION,
+      codeBlock(
+        'text',
+        `curl http://127.0.0.1:2070${first?.path} -H 'content-type: application/json' \\\n  -d '${JSON.stringify(first?.example)}'`,
+      ),
+      '[openapi.json](openapi.json) has the complete schemas of requests and answers, and [Result codes](result-codes.md) explains `type`. ' +
+        'Permissions apply on nodes with `--access-file`: send `authorization: Bearer TOKEN`. ' +
+        'The admin key applies on nodes with `--admin-api-key-file`: send it in `x-kahuna-admin-key`.',
+      `Sections: ${groups.map((group) => linkTo(group)).join(', ')}.`,
+      `## ${COMMON}`,
+      'A `time` is an object `{"n":NODE,"l":MILLISECONDS,"c":COUNTER}`.',
+      table(HEADER, common),
+      ...groups.flatMap((group) => [
+        `## ${group}`,
+        ...routes
+          .filter((route) => route.group === group)
+          .flatMap((route) => sectionOf(route, descriptions, common)),
+      ]),
+    ]),
+  );
+}
+
+function sectionOf(
+  route: DocumentedRoute,
+  descriptions: Descriptions,
+  common: readonly (readonly string[])[],
+): readonly string[] {
+  const { method, path, body, query, answer, example } = route;
+  const rows = rowsOf(body ?? query ?? {}, descriptions);
+  const isCommon = (row: readonly string[]): boolean => common.some((one) => one.join() === row.join());
+  const shared = rows.filter(isCommon).map(([name]) => name);
+  const fields = answer && fieldsOf(answer, descriptions);
+  const search = new URLSearchParams(example as Record<string, string>).toString();
+  return [
+    `### ${method} ${path}`,
+    `${route.description} Permission: ${accessText(route.endpoint)}.`,
+    example === undefined
+      ? ''
+      : body === undefined
+        ? codeBlock('text', `${path}?${search}`)
+        : codeBlock('json', JSON.stringify(example)),
+    table(
+      query === undefined ? HEADER : ['Query parameter', ...HEADER.slice(1)],
+      rows.filter((row) => !isCommon(row)),
+    ),
+    [shared.length > 0 && `${linkTo(COMMON)}: ${shared.join(', ')}.`, fields && `Answer: ${fields}.`]
+      .filter(Boolean)
+      .join(' '),
+  ];
+}
+
+function rowsOf(schema: Schema, descriptions: Descriptions): readonly (readonly string[])[] {
+  const { properties = {}, required = [] } = resolved(descriptions, schema);
+  return Object.entries(properties).map(([name, field]) => [
+    code(name),
+    typeOf(field, descriptions),
+    required.includes(name) ? 'required' : 'default' in field ? code(JSON.stringify(field.default)) : '',
+    field.description ?? '',
+  ]);
+}
+
+function typeOf(schema: Schema, descriptions: Descriptions): string {
+  if (schema.format === 'byte') return 'base64';
+  if (schema.$ref?.endsWith('/Time') === true) return 'time';
+  if (schema.enum !== undefined) return schema.enum.map((value) => code(JSON.stringify(value))).join(', ');
+  if (schema.items === undefined)
+    return [schema.type]
+      .flat()
+      .filter((type) => type !== 'null')
+      .join(' or ');
+  return fieldsOf(schema, descriptions) || `array of ${typeOf(schema.items, descriptions)}s`;
+}
+
+/** The names of the fields of an object, or of the objects in an array. */
+function fieldsOf(schema: Schema, descriptions: Descriptions): string {
+  const { items, anyOf = [], properties = {} } = resolved(descriptions, schema);
+  if (anyOf.length > 0)
+    return anyOf.map((one) => fieldsOf(one, descriptions)).sort((a, b) => b.length - a.length)[0] ?? '';
+  if (items === undefined) return Object.keys(properties).map(code).join(', ');
+  const fields = fieldsOf(items, descriptions);
+  return fields && `array of objects with ${fields}`;
+}

@@ -1,0 +1,485 @@
+/**
+ * The JSON bodies of the routes for keys, locks, sequences, holds and transactions. The server reads and writes them
+ * without types, for speed, so they are declared here. `bodies.test.ts` compares them with a running node.
+ *
+ * `schemas.ts` describes the tags of the comments.
+ */
+
+/** A time of the hybrid clock. All parts 0 means none. */
+export interface Time {
+  /** The node that issued it. In a request, 0 stands for the whole millisecond. */
+  n: number;
+  /** Milliseconds since 1970. */
+  l: number;
+  /** Orders the events within one millisecond. */
+  c: number;
+}
+
+/** The node that leads the partition of a name. A client may send its next request for the name there. */
+export interface RouteHint {
+  partitionId: number;
+  /** The base URL of that node. */
+  endpoint: string;
+  /** 0 unknown, 1 the answering node executed the request, 2 it forwarded the request. */
+  provenance: number;
+  /** The generation of the key range; 0 for a name that is placed by its hash. */
+  generation: number;
+}
+
+interface Stored {
+  /** 1 persistent, 0 ephemeral (only in the leader's memory, in a separate name space). @default 1 */
+  durability?: number;
+}
+
+interface Identified {
+  /** The upper 64 bits of an operation id. A write that is repeated with the same id takes effect once. @default 0 */
+  operationIdHigh?: number | string;
+  /** The lower 64 bits of the operation id. In a transaction the id must not be 0. @default 0 */
+  operationIdLow?: number | string;
+}
+
+interface InTransaction extends Stored, Identified {
+  /** The transaction to which the request belongs. */
+  transactionId?: Time;
+  /** The key with which that transaction was started. */
+  coordinatorKey?: string;
+}
+
+interface AtTime {
+  /** Reads the state at this time instead of the present one. */
+  readTimestamp?: Time;
+}
+
+interface WithMode {
+  /** The read mode. 0 is `linearizable`, and 1 a statement snapshot at `readTimestamp`. @default "linearizable" */
+  readMode?: 'linearizable' | 'lease' | 'follower' | 'stale' | 0 | 1;
+}
+
+interface Bounds {
+  /** The lower bound; none if it is omitted. */
+  startKey?: string | null;
+  /** Whether the lower bound belongs to the range. @default false */
+  startInclusive?: boolean;
+  /** The upper bound; none if it is omitted. */
+  endKey?: string | null;
+  /** Whether the upper bound belongs to the range. @default false */
+  endInclusive?: boolean;
+}
+
+export interface Result {
+  /** The result code. An answer that asks for a retry may have only this field and `reason`. @alone */
+  type: number;
+  /** Explains a refusal. */
+  reason?: string | null;
+}
+
+interface Served extends Result {
+  /** Always null; for Kahuna's clients. */
+  servedFrom: null;
+}
+
+interface Routed extends Served {
+  route: RouteHint | null;
+}
+
+export interface KeyRequest extends InTransaction {
+  /** The key. */
+  key: string;
+}
+
+export interface SetRequest extends KeyRequest {
+  /** The value. Null is a value too. @format byte @default null */
+  value?: string | null;
+  /** A sum of: 1 plain set, 2 keep no old revision, 4 if the key exists, 8 if it does not exist, 16 if it has `compareValue`, 32 if it has `compareRevision`. @default 0 */
+  flags?: number;
+  /** The expected value, with flag 16. @format byte @default null */
+  compareValue?: string | null;
+  /** The expected revision, with flag 32. -1 matches a key that was never written. @default 0 */
+  compareRevision?: number;
+  /** The time to live in milliseconds; 0 for no expiry. @default 0 */
+  expiresMs?: number;
+}
+
+export interface ExtendRequest extends KeyRequest {
+  /** The new time to live in milliseconds, from now. */
+  expiresMs: number;
+}
+
+export interface ReadItem extends KeyRequest, WithMode {
+  /** The revision to read; -1 for the newest. @default -1 */
+  revision?: number;
+}
+
+export interface ReadRequest extends ReadItem, AtTime {}
+
+interface Version {
+  /** The revision of the key. The first one is 0. */
+  revision: number;
+  lastModified: Time;
+}
+
+interface WithValue {
+  /** @format byte */
+  value: string | null;
+}
+
+export interface WriteAnswer extends Routed, Version {}
+
+export interface ExistsAnswer extends WriteAnswer {
+  /** When the key expires. */
+  expires: Time;
+}
+
+export interface GetAnswer extends ExistsAnswer, WithValue {}
+
+export interface SetManyRequest {
+  /** The writes. Each has its own result; the batch is not atomic. */
+  items: SetRequest[];
+  /** Must be false or omitted. @default false */
+  checkOnly?: boolean;
+}
+
+export interface DeleteManyRequest extends Identified {
+  /** The keys. In a transaction, each item has the same `transactionId`. */
+  items: (Stored & Identified & Pick<KeyRequest, 'key' | 'transactionId' | 'coordinatorKey'>)[];
+  /** The key with which the transaction of the items was started. */
+  coordinatorKey?: string;
+}
+
+export interface ReadManyRequest extends AtTime {
+  /** The reads. Each has its own result. */
+  items: ReadItem[];
+  /** Must be zero or omitted: a batch of reads cannot be part of a transaction. */
+  transactionId?: Time;
+}
+
+interface Row extends Result, Version {
+  key: string;
+  durability: number;
+  /** The position of the row's hint in `routes`, counted from 1; 0 for none. */
+  routeIndex: number;
+}
+
+interface BatchAnswer extends Result {
+  timeElapsedMs: number;
+  routes: RouteHint[];
+}
+
+export interface SetManyAnswer extends BatchAnswer {
+  items: (Row & Served & { holderTransactionId: Time })[];
+}
+
+export interface DeleteManyAnswer extends BatchAnswer {
+  items: (Row & Served)[];
+}
+
+export interface ReadManyAnswer extends BatchAnswer, Served {
+  items: (Row & WithValue)[];
+}
+
+export interface BucketRequest extends InTransaction, AtTime, WithMode {
+  /** The prefix of the keys. */
+  prefixKey: string;
+}
+
+export interface RangeRequest extends Bounds, InTransaction, AtTime, WithMode {
+  /** The bucket or key space. */
+  prefix: string;
+  /** The highest number of keys on the page; 0 for no limit. @default 0 */
+  limit?: number;
+  /** The `nextCursor` of the previous page. */
+  cursor?: string;
+}
+
+export interface KeyEntry extends WithValue, Version {
+  key: string;
+}
+
+export interface RowsAnswer extends Served {
+  items: KeyEntry[];
+  /** Present if the limit of 4,096 keys cut the answer. */
+  hasMore?: true;
+}
+
+export interface PageAnswer extends Served {
+  items: KeyEntry[];
+  nextCursor: string | null;
+  hasMore: boolean;
+}
+
+export interface GetLockRequest extends Stored, Identified {
+  /** The name of the lock. */
+  resource: string;
+}
+
+export interface UnlockRequest extends GetLockRequest {
+  /** Identifies the owner. @format byte */
+  owner: string;
+}
+
+export interface LockRequest extends UnlockRequest {
+  /** The lease in milliseconds, from now. */
+  expiresMs: number;
+}
+
+export interface LockAnswer extends Routed {
+  /** Grows with each new owner. */
+  fencingToken: number;
+}
+
+export interface LockInfoAnswer extends LockAnswer {
+  /** @format byte */
+  owner: string | null;
+  /** When the lease ends. */
+  expires: Time;
+}
+
+export interface SequenceRequest extends Identified {
+  /** The name of the sequence. */
+  name: string;
+  /** Must be 1 or omitted: sequences are persistent. @default 1 */
+  durability?: number;
+}
+
+export interface CreateSequenceRequest extends SequenceRequest {
+  /** The first value is this one plus `increment`. @default 0 */
+  initialValue?: number;
+  /** The step between two values. @default 1 */
+  increment?: number;
+  /** The highest value; no limit if it is omitted. */
+  maxValue?: number | null;
+  /** How many values a leader reserves at a time; the node's setting if it is omitted. */
+  blockSize?: number | null;
+}
+
+export interface UpdateSequenceRequest extends SequenceRequest {
+  /** The next value is the one after this. */
+  currentValue?: number | null;
+  /** The new step between two values. */
+  increment?: number | null;
+  /** The new initial value. */
+  initialValue?: number | null;
+  /** The new highest value. */
+  maxValue?: number | null;
+  /** Removes the highest value. @default false */
+  removeMaxValue?: boolean;
+  /** How many values a leader reserves at a time. */
+  blockSize?: number | null;
+  /** Returns to the node's block size. @default false */
+  removeBlockSize?: boolean;
+}
+
+export interface NextRequest extends SequenceRequest {
+  /** A repeated request with the same key gets the same values. */
+  idempotencyKey?: string | null;
+}
+
+export interface ReserveRequest extends NextRequest {
+  /** The number of consecutive values. */
+  count: number;
+}
+
+export interface SequenceAnswer extends Routed {
+  /** Only `/v1/sequences/get` returns it. */
+  sequence: {
+    name: string;
+    currentValue: number;
+    initialValue: number;
+    increment: number;
+    maxValue: number | null;
+    revision: number;
+    durability: number;
+    createdAt: Time;
+    updatedAt: Time;
+    blockSize: number | null;
+    incarnation: number;
+  } | null;
+  /** The values from `start` to `end`, both included. `count` is 0 if none were taken. */
+  allocation: { name: string | null; start: number; end: number; count: number; revision: number };
+  revision: number;
+}
+
+export interface AcquireHoldRequest {
+  /** Identifies the holder. */
+  holderId: string;
+  /** The time that must stay readable. */
+  timestamp: Time;
+  /** The lease in milliseconds, from now. */
+  leaseMs: number;
+}
+
+interface OfHold {
+  /** The id that acquiring the hold returned. */
+  holdId: string;
+}
+
+export interface RenewHoldRequest extends OfHold, Pick<AcquireHoldRequest, 'leaseMs'> {}
+
+export interface ReleaseHoldRequest extends OfHold, Identified {}
+
+export interface RenewHoldAnswer extends Result {
+  leaseExpiry: Time;
+}
+
+export interface AcquireHoldAnswer extends RenewHoldAnswer {
+  holdId: string;
+}
+
+export interface FloorAnswer extends Result {
+  /** The earliest time that is held. */
+  effectiveFloor: Time;
+  liveHolds: number;
+}
+
+export interface HistoryHoldsRequest {
+  /** 0 acquire, 1 renew, 2 release, 3 list. @default 0 */
+  operation?: number;
+  /** Identifies the holder; to acquire and to list. */
+  holderId?: string;
+  /** The partitions whose changes are held; to acquire. */
+  partitions?: number[];
+  /** The holds to renew or release. */
+  holdIds?: string[];
+  /** The changes after this time are kept; to acquire and to renew. */
+  timestamp?: Time;
+  /** The lease in milliseconds, from now; to acquire and to renew. */
+  leaseMs?: number;
+}
+
+export interface HistoryHoldsAnswer extends Result {
+  holds: { holdId: string; holderId: string; partitionId: number; timestamp: Time; leaseExpiry: Time }[];
+}
+
+export interface WatchScope extends Stored {
+  /** What `scopeValue` names: 0 a key, 1 a prefix, 2 a key space. @default 0 */
+  scopeKind?: number;
+  /** The key, the prefix or the key space. */
+  scopeValue?: string;
+  /** The first key to watch in a key space. */
+  startKey?: string;
+  /** The end of the watched keys in a key space; it is not included. */
+  endKey?: string;
+  /** Sends changes without their values. @default false */
+  keysOnly?: boolean;
+  /** How many changes may wait for the reader; 0 for the node's setting. @default 0 */
+  capacity?: number;
+}
+
+export interface WatchRequest extends WatchScope {
+  /** Watches only these partitions. */
+  partitions?: number[];
+  /** Begins with the changes after this time. */
+  resumeFrom?: Time;
+  /** Resumes each partition at the cursor of an earlier watch. */
+  resumePartitions?: { partitionId: number; timestamp: Time; index?: number; cluster?: string }[];
+}
+
+export interface StartRequest {
+  /** Any text that is not empty. Each request of the transaction repeats it. */
+  coordinatorKey: string;
+  /** 0 pessimistic, 1 optimistic. @default 0 */
+  lockingType?: number;
+  /** The timeout in milliseconds; 0 for 5,000, and at most 300,000. @default 0 */
+  timeout?: number;
+  /** The longest wait for admission in milliseconds; 0 for 5,000, and at most 30,000. @default 0 */
+  admissionWaitMs?: number;
+  /** 1 also validates the statement snapshots of a pessimistic transaction. @default 0 */
+  readValidation?: number;
+  /** 1 refuses ephemeral writes. @default 0 */
+  decisionDurability?: number;
+  /** Starts a snapshot: reads show this time, and writes are refused. */
+  readTimestamp?: Time;
+  /** Answers the commit before all partitions have released their locks. @default false */
+  asyncRelease?: boolean;
+  /** 0 background, 1 low, 2 normal, 3 high, 4 critical. @default 0 */
+  priority?: number;
+  /** With 1, other writers take over this transaction's keys and abort it. @default 0 */
+  conflictPolicy?: number | null;
+  /** A label that watches report with each change of the transaction. */
+  origin?: string;
+}
+
+export interface StartAnswer extends Served {
+  transactionId: Time;
+}
+
+interface OfTransaction {
+  /** The id that starting the transaction returned. */
+  transactionId: Time;
+  /** The key with which the transaction was started. */
+  coordinatorKey: string;
+}
+
+export interface EndRequest extends OfTransaction {
+  /** From an earlier answer that asked for a retry. With it, any node can find the decision. */
+  recordAnchorKey?: string | null;
+}
+
+export interface RollbackAnswer extends Served {
+  recordAnchorKey: string | null;
+}
+
+export interface CommitAnswer extends RollbackAnswer {
+  /** The class of a refused commit; 0 for none. */
+  refusal: number;
+  /** Zero unless the commit wrote a persistent key. */
+  commitTimestamp: Time;
+}
+
+interface TransactionLock extends OfTransaction, Stored, Identified {
+  /** The lease in milliseconds; 0 for as long as the transaction lasts. @default 0 */
+  expiresMs?: number;
+}
+
+interface TransactionUnlock
+  extends Pick<OfTransaction, 'transactionId'>, Pick<InTransaction, 'coordinatorKey'>, Stored {}
+
+interface OfPrefix {
+  /** The prefix. */
+  key?: string;
+  /** Another name for `key`; it takes precedence. */
+  prefixKey?: string;
+}
+
+export interface KeyLockRequest extends Pick<KeyRequest, 'key'>, TransactionLock {}
+
+export interface PrefixLockRequest extends OfPrefix, TransactionLock {}
+
+export interface PrefixUnlockRequest extends OfPrefix, TransactionUnlock {}
+
+export interface RangeLockRequest extends Pick<RangeRequest, 'prefix'>, Bounds, TransactionLock {
+  /** 0 exclusive, 1 shared. @default 0 */
+  mode?: number;
+}
+
+export interface RangeUnlockRequest extends Pick<RangeRequest, 'prefix'>, Bounds, TransactionUnlock {}
+
+export interface TransactionLockAnswer extends Served {
+  /** The transaction that holds the lock, if it is another one. */
+  holderTransactionId: Time;
+}
+
+export interface ScriptRequest {
+  /** The text of the script, in UTF-8. @format byte */
+  script: string;
+  /** A name for the plan cache. It is always checked against the text. */
+  hash?: string | null;
+  /** The values of the script's placeholders. `key` is a name such as `@amount`. */
+  parameters?: { key: string; value: string | null }[];
+  /** 0 background, 1 low, 2 normal, 3 high, 4 critical. @default 2 */
+  priority?: number;
+}
+
+/** `value`, `revision` and `expires` repeat the first entry of `values`. */
+export interface ScriptAnswer extends Served, WithValue {
+  revision: number;
+  expires: Time;
+  values: (WithValue & Version & { key: string | null; expires: Time })[];
+}
+
+export interface EntityMessageRequest extends Identified {
+  /** The entity's key: `__kahuna:entity:NAME:ID`. */
+  key: string;
+  /** The message, encoded by the entity's codec. @format byte */
+  value: string;
+}
