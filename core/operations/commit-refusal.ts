@@ -1,4 +1,4 @@
-/** Why a commit was refused. The code of the answer says what to do, the class says why (transaction specification, section 7). */
+/** Why a commit was refused. The code of the answer says what to do, the class says why. */
 
 /** The position in this list is Kahuna's number. The guide of the client lists the classes that a node gives. */
 export const COMMIT_REFUSALS = [

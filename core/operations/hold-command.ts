@@ -1,5 +1,5 @@
 /**
- * Operations on snapshot holds, and their outcomes (key/value specification, section 7); and the operation that sets
+ * Operations on snapshot holds, and their outcomes; and the operation that sets
  * what a partition must retain.
  *
  * The codes are Kahuna's numbers of the key/value store, because they cross the public wire as they are.

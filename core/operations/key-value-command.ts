@@ -1,7 +1,7 @@
 /**
  * Operations of the key/value store, and their outcomes.
  *
- * The codes and flags are Kahuna's numbers (key/value specification, sections 3 and 4), because they cross the public
+ * The codes and flags are Kahuna's numbers, because they cross the public
  * wire as they are.
  */
 

@@ -1,5 +1,5 @@
 /**
- * Operations of the lock manager, and their outcomes (lock specification, sections 2 and 3).
+ * Operations of the lock manager, and their outcomes.
  *
  * The codes are Kahuna's numbers, because they cross the public wire as they are.
  */

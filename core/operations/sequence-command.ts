@@ -1,5 +1,5 @@
 /**
- * Operations of the sequencer, and their outcomes (sequence specification, sections 2 to 4).
+ * Operations of the sequencer, and their outcomes.
  *
  * The codes are Kahuna's numbers, because they cross the public wire as they are.
  *

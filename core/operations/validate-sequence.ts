@@ -1,5 +1,5 @@
 /**
- * Checks operations of the sequencer (sequence specification, section 3). Names and idempotency keys are already
+ * Checks operations of the sequencer. Names and idempotency keys are already
  * trimmed.
  */
 

@@ -3,9 +3,10 @@
 import type { FastifyReply, FastifyRequest } from 'fastify';
 
 import { BadRequest } from '../support/problem.js';
-import { type Caller, type Gate } from './gate.js';
+import type { Caller } from './gate.js';
 import type { Security } from './security.js';
 import { needs, type Route, type RouteTable } from './routes.js';
+import { describeRules } from './access-rules.js';
 
 export interface AccessContext {
   readonly security: Security | undefined;
@@ -39,7 +40,7 @@ export const ACCESS_ROUTES: RouteTable<Route<AccessContext>> = {
     rest:
       ({ security }) =>
       () =>
-        rulesOf(security?.gate ?? off()),
+        describeRules(security?.gate?.rules() ?? off()),
   },
   'POST /v1/access/reload': {
     ...needs('permissions:write'),
@@ -53,19 +54,6 @@ export const ACCESS_ROUTES: RouteTable<Route<AccessContext>> = {
 function selfOf(caller: Caller): SelfAnswer {
   const { name, roles, permissions } = caller.user();
   return { user: name, credential: caller.actor().credential, roles, permissions };
-}
-
-/** Without the hashes of tokens. */
-function rulesOf(gate: Gate): object {
-  const { file, digest } = gate.rules();
-  const users = [...file.users].map(
-    ([name, { roles, tokens }]) =>
-      [
-        name,
-        { roles, tokens: tokens.map(({ id, expires, revoked }) => ({ id, expires, revoked })) },
-      ] as const,
-  );
-  return { digest, ...file, roles: Object.fromEntries(file.roles), users: Object.fromEntries(users) };
 }
 
 async function reload(security: Security | undefined, reply: FastifyReply): Promise<ReloadAnswer> {

@@ -78,3 +78,15 @@ function factsOf({ roles, users, revokedCertificates }: AccessFile): ReadonlySet
   }
   return facts;
 }
+
+/** The rules as JSON data, without the hashes of tokens. */
+export function describeRules({ file, digest }: AccessRules): object {
+  const users = [...file.users].map(
+    ([name, { roles, tokens }]) =>
+      [
+        name,
+        { roles, tokens: tokens.map(({ id, expires, revoked }) => ({ id, expires, revoked })) },
+      ] as const,
+  );
+  return { digest, ...file, roles: Object.fromEntries(file.roles), users: Object.fromEntries(users) };
+}

@@ -1,4 +1,4 @@
-/** The keys that allow changes of the cluster, and their file (limits specification, section 2). No message here shows a key. */
+/** The keys that allow changes of the cluster, and their file. No message here shows a key. */
 
 import { problemWithAdminKey, REMEDY } from '../support/admin-key.js';
 import { StartRefused } from '../support/start-refused.js';

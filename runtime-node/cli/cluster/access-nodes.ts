@@ -2,17 +2,21 @@
 
 import { Command } from 'commander';
 
-import { exchange, openConnections } from '../../client/http.js';
-import { messageIn, parseObject } from '../../client/rest-fields.js';
+import { messageIn } from '../../client/rest-fields.js';
 import type { ReloadAnswer, SelfAnswer } from '../../security/access-routes.js';
 import { ExitCode } from '../shared/exit-codes.js';
-import { withConnectionOptions, type ServiceFlags } from '../shared/service.js';
+import { withServiceOptions, type ServiceFlags } from '../shared/service.js';
 import { tlsOf } from '../shared/tls-options.js';
-import { urlAt } from '../../client/base-url.js';
+import {
+  requestNode,
+  type AdminRefusal,
+  type AdminResponse,
+  type Judgement,
+} from '../../client/admin-request.js';
 
 export function whoamiCommand(): Command {
-  return withConnectionOptions(
-    new Command('whoami').description('show whom the nodes take these credentials for'),
+  return withServiceOptions(
+    new Command('whoami').description('show the user and the permissions of these credentials, on each node'),
   ).action((flags: ServiceFlags) =>
     askEach<SelfAnswer>(
       flags,
@@ -25,7 +29,7 @@ export function whoamiCommand(): Command {
 }
 
 export function reloadCommand(): Command {
-  return withConnectionOptions(
+  return withServiceOptions(
     new Command('reload').description(
       'make the nodes read their access file and certificates now, and show the digest of their rules',
     ),
@@ -44,19 +48,45 @@ async function askEach<Answer>(
   list: keyof Answer & string,
   describe: (answer: Answer) => string,
 ): Promise<void> {
-  const connections = openConnections(tlsOf(flags));
+  const judge = ({ status, body, fields }: AdminResponse): Judgement<NodeResult> => {
+    if (!Array.isArray(fields?.[list])) return { answer: failed(messageIn(body, status), ExitCode.no) };
+    return {
+      answer: {
+        text: describe(fields as Answer),
+        json: fields,
+        exitCode: status === 200 ? ExitCode.ok : ExitCode.no,
+      },
+    };
+  };
   const results = await Promise.all(
-    endpoints.map(async (endpoint): Promise<readonly [string, number]> => {
-      const got = await exchange({ method, url: urlAt(endpoint, path), timeoutMs, connections });
-      if (got.type !== 'Answered') return [`${endpoint}  ${got.reason}`, ExitCode.unreachable];
-      const answer = parseObject(got.body);
-      if (!Array.isArray(answer?.[list]))
-        return [`${endpoint}  ${messageIn(got.body, got.status)}`, ExitCode.no];
-      return [`${endpoint}  ${describe(answer as Answer)}`, got.status === 200 ? ExitCode.ok : ExitCode.no];
+    endpoints.map(async (endpoint): Promise<NodeResult & { readonly endpoint: string }> => {
+      const result = await requestNode(
+        endpoint,
+        { timeoutMs, connections: tlsOf(flags) },
+        { method, path, judge },
+      );
+      if (result.type === 'Answered') return { endpoint, ...result.answer };
+      if (result.type === 'Refused')
+        return { endpoint, ...failed(result.reason, ExitCode.no, result.refusal) };
+      return { endpoint, ...failed(result.reason, ExitCode.unreachable) };
     }),
   );
-  connections.destroy();
-  for (const [line, code] of results)
-    (code === ExitCode.ok ? process.stdout : process.stderr).write(`${line}\n`);
-  process.exitCode = Math.max(...results.map(([, code]) => code));
+  if (flags.json === true) {
+    const nodes = results.map(({ endpoint, json }) => ({ endpoint, ...json }));
+    process.stdout.write(`${JSON.stringify({ nodes })}\n`);
+  } else {
+    for (const { endpoint, text, exitCode } of results)
+      (exitCode === ExitCode.ok ? process.stdout : process.stderr).write(`${endpoint}  ${text}\n`);
+  }
+  process.exitCode = Math.max(...results.map(({ exitCode }) => exitCode));
+}
+
+interface NodeResult {
+  readonly text: string;
+  readonly json: object;
+  readonly exitCode: number;
+}
+
+function failed(reason: string, exitCode: number, refusal?: AdminRefusal): NodeResult {
+  return { text: reason, json: { refusal, reason }, exitCode };
 }

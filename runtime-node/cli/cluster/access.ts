@@ -12,7 +12,7 @@ import {
   type TokenEntry,
   type UserEntry,
 } from '../../security/access-file.js';
-import { rulesOf } from '../../security/access-rules.js';
+import { rulesOf, describeRules } from '../../security/access-rules.js';
 import { nodesNamedBy } from '../../tls/certificates.js';
 import { SERVICES } from '../../security/permissions.js';
 import { hashOfToken, newToken } from '../../security/tokens.js';
@@ -22,15 +22,20 @@ import { wholeNumber } from '../shared/arguments.js';
 import { refuse } from '../shared/refuse.js';
 import { table } from '../../support/table.js';
 import { readTextFile } from '../../support/text-file.js';
+import { printResult, withJsonOption, type JsonFlag } from '../shared/json-option.js';
 
-interface AccessFlags {
+interface AccessFlags extends JsonFlag {
   readonly file: string;
   readonly roles?: readonly string[];
   readonly days?: number;
 }
 
-/** The new file, and what to print when it is written. */
-type Edit = (file: AccessFile, args: readonly string[], flags: AccessFlags) => readonly [AccessFile, string];
+/** The new file, and the text and the JSON object to print when it is written. */
+type Edit = (
+  file: AccessFile,
+  args: readonly string[],
+  flags: AccessFlags,
+) => readonly [AccessFile, string, object];
 
 const FIRST_FILE: AccessFile = {
   roles: new Map([
@@ -75,12 +80,12 @@ Example:
     editing('withdraw', 'take permissions from a role', withdraw).arguments('<role> <permissions...>'),
     editing('user', 'add a user, or set the roles of one', setUser)
       .arguments('<name>')
-      .requiredOption('--roles <list>', 'with commas between; "" for none', (text) =>
+      .requiredOption('--roles <list>', 'the roles, separated by commas; "" for none', (text) =>
         text.split(',').flatMap((role) => role.trim() || []),
       ),
     editing('token', 'print a new token of a user; only its hash is stored', addToken)
       .arguments('<user>')
-      .option('--days <number>', 'it expires after so many days (default: never)', days),
+      .option('--days <number>', 'the token expires after this many days (default: never)', days),
     editing('revoke', 'revoke a token or a client certificate', revoke).argument(
       '<what>',
       'a token, its id, or the file of a certificate',
@@ -102,32 +107,34 @@ function withFile(name: string, description: string): Command {
   const file = new Option('--file <file>', 'the access file')
     .env('WAVETANK_ACCESS_FILE')
     .default('access.json');
-  return new Command(name).description(description).addOption(file);
+  return withJsonOption(new Command(name).description(description).addOption(file));
 }
 
 function editing(name: string, description: string, edit: Edit): Command {
   const command = withFile(name, description);
   return command.action(async () => {
     const flags = command.opts<AccessFlags>();
-    let said = '';
+    let result: readonly [object, string] = [{}, ''];
     await writeAccess(flags.file, command, () => {
-      const [file, text] = edit(readAccess(flags.file), command.args, flags);
-      said = text;
+      const [file, text, json] = edit(readAccess(flags.file), command.args, flags);
+      result = [json, text];
       return file;
     });
-    process.stdout.write(`${said}\n`);
+    printResult(flags, ...result);
   });
 }
 
-async function init({ file }: AccessFlags, command: Command): Promise<void> {
+async function init(flags: AccessFlags, command: Command): Promise<void> {
+  const { file } = flags;
   await writeAccess(file, command, () =>
     existsSync(file) ? refuse(`${file} exists already, and is kept.`) : FIRST_FILE,
   );
-  process.stdout.write(`created ${file}; \`wavetank access token admin\` prints a token\n`);
+  printResult(flags, { file }, `created ${file}; \`wavetank access token admin\` prints a token`);
 }
 
 function show(flags: AccessFlags): void {
   const file = readAccess(flags.file);
+  const rules = rulesOf(file);
   const users = [...file.users];
   const tokens = users.flatMap(([name, user]) =>
     user.tokens.map((token) => [token.id, name, stateOf(token)]),
@@ -150,9 +157,9 @@ function show(flags: AccessFlags): void {
             file.revokedCertificates.map((serial) => [serial]),
           ),
         ]),
-    `digest ${rulesOf(file).digest}\n`,
+    `digest ${rules.digest}`,
   ];
-  process.stdout.write(parts.join('\n'));
+  printResult(flags, describeRules(rules), parts.join('\n'));
 }
 
 function stateOf({ revoked, expires }: TokenEntry): string {
@@ -186,6 +193,7 @@ const withdraw: Edit = (file, [role = '', ...removed]) => {
 const setUser: Edit = (file, [name = ''], { roles = [] }) => [
   withUser(file, name, { tokens: [], ...file.users.get(name), roles: [...new Set(roles)] }),
   `user ${name} has the roles: ${roles.join(', ') || 'none'}`,
+  { user: name, roles: [...new Set(roles)] },
 ];
 
 const addToken: Edit = (file, [name = ''], flags) => {
@@ -197,6 +205,7 @@ const addToken: Edit = (file, [name = ''], flags) => {
   return [
     withUser(file, name, { ...user, tokens: [...user.tokens, { id, sha256: hashOfToken(token), expires }] }),
     token,
+    { user: name, id, token, expires },
   ];
 };
 
@@ -207,7 +216,11 @@ const revoke: Edit = (file, [what = '']) => {
     const tokens = user.tokens.map((token) =>
       token === found ? { ...token, revoked: token.revoked ?? new Date().toISOString() } : token,
     );
-    return [withUser(file, name, { ...user, tokens }), `revoked the token ${found.id} of ${name}`];
+    return [
+      withUser(file, name, { ...user, tokens }),
+      `revoked the token ${found.id} of ${name}`,
+      { user: name, id: found.id },
+    ];
   }
   let certificate: X509Certificate;
   try {
@@ -229,12 +242,13 @@ function revokeSerial(file: AccessFile, text: string): ReturnType<Edit> {
   return [
     { ...file, revokedCertificates: [...new Set([...file.revokedCertificates, serial])] },
     `revoked the certificate ${serial}`,
+    { serial },
   ];
 }
 
 const removeUser: Edit = (file, [name = '']) => {
   userIn(file, name);
-  return [{ ...file, users: without(file.users, name) }, `removed the user ${name}`];
+  return [{ ...file, users: without(file.users, name) }, `removed the user ${name}`, { user: name }];
 };
 
 const removeRole: Edit = (file, [role = '']) => {
@@ -244,13 +258,14 @@ const removeRole: Edit = (file, [role = '']) => {
     refuse(
       `the role ${role} is in use by ${holders.join(', ')}: first set their roles with \`wavetank access user\`.`,
     );
-  return [{ ...file, roles: without(file.roles, role) }, `removed the role ${role}`];
+  return [{ ...file, roles: without(file.roles, role) }, `removed the role ${role}`, { role }];
 };
 
 function withRole(file: AccessFile, role: string, permissions: readonly string[]): ReturnType<Edit> {
   return [
     { ...file, roles: new Map(file.roles).set(role, permissions) },
     `role ${role} may: ${permissions.map(shown).join(' ') || 'nothing'}`,
+    { role, permissions },
   ];
 }
 

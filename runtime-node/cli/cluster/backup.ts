@@ -13,16 +13,7 @@ import { ExitCode } from '../shared/exit-codes.js';
 import { addFlags } from '../shared/flag-table.js';
 import { withTlsOptions } from '../shared/tls-options.js';
 import { storeOptionsOf } from './backup-flags.js';
-import {
-  askNode,
-  backupId,
-  BackupRefused,
-  nodeSource,
-  reportingRefusals,
-  storeSource,
-  type BackupSource,
-  type NodeFlags,
-} from './backup-source.js';
+import { askNode, backupId, BackupRefused, nodeSource, reportingRefusals, storeSource, type BackupSource, type NodeFlags } from './backup-source.js';
 import { STORE_FLAGS, type StoreFlags } from './node-flags.js';
 import '../../host/digests.js';
 
@@ -62,15 +53,15 @@ Examples:
       reportingRefusals(flags.json, async () => list(await sourceOf(flags, own), flags)),
   );
   addFlags(
-    subcommand(command, 'verify', `read backups completely, and name what is damaged${DIRECT}`),
+    subcommand(command, 'verify', `read backups completely, and report damage${DIRECT}`),
     STORE_FLAGS,
   )
     .argument('[id]', 'this backup and those on which it builds (default: all)', backupId)
     .action((id: string | undefined, flags: Flags, own: Command) =>
       reportingRefusals(flags.json, async () => verify(await sourceOf(flags, own), id, flags)),
     );
-  subcommand(command, 'gc', "delete what the node's retention does not keep, and left-overs")
-    .option('--dry-run', 'only say what would be deleted')
+  subcommand(command, 'gc', "delete the backups that the node's retention does not keep, and orphaned files")
+    .option('--dry-run', 'only show what would be deleted')
     .action((flags: Flags) => reportingRefusals(flags.json, () => collect(flags)));
   return command;
 }

@@ -16,8 +16,9 @@ import { wholeNumber } from '../shared/arguments.js';
 import { quoted } from '../shared/quoted.js';
 import { refuse, refuseArguments } from '../shared/refuse.js';
 import { replaceFile } from '../shared/replace-file.js';
+import { printResult, withJsonOption, type JsonFlag } from '../shared/json-option.js';
 
-interface CertsFlags {
+interface CertsFlags extends JsonFlag {
   readonly dir: string;
   readonly nodes: number;
   readonly hosts: readonly string[];
@@ -31,7 +32,7 @@ const AUTHORITY_DAYS = 3_650;
 const MAX_NODES = 100;
 
 export function certsCommand(): Command {
-  return new Command('certs')
+  return withJsonOption(new Command('certs'))
     .description('create an authority, and certificates for the nodes and clients of a test cluster')
     .option('--dir <folder>', 'where the files go', 'certs')
     .option('--nodes <number>', 'for the nodes 1 to this number', wholeNumber('--nodes', 0), 3)
@@ -72,7 +73,17 @@ async function certs(flags: CertsFlags, command: Command): Promise<void> {
     refuseArguments(command, `--days is at most ${AUTHORITY_DAYS}: the authority lasts no longer.`);
   const { issueAuthority, issueForClient, issueForNode, validFor } = await import('../../tls/issue.js');
   const { nodes, clients } = wantedBy(flags, command);
-  const authority = authorityIn(dir) ?? save(dir, 'ca', await issueAuthority(validFor(AUTHORITY_DAYS)));
+  const files = { created: [] as string[], kept: [] as string[], warnings: [] as string[] };
+  const say = (line: string): void => void (flags.json === true || process.stdout.write(`${line}\n`));
+
+  function create(name: string, issued: Issued): Issued {
+    const path = join(dir, `${name}.crt`);
+    save(dir, name, issued);
+    files.created.push(path);
+    say(`created ${path} and ${name}.key`);
+    return issued;
+  }
+  const authority = authorityIn(dir) ?? create('ca', await issueAuthority(validFor(AUTHORITY_DAYS)));
 
   async function make(
     name: string,
@@ -81,9 +92,14 @@ async function certs(flags: CertsFlags, command: Command): Promise<void> {
   ): Promise<void> {
     const path = join(dir, `${name}.crt`);
     const old = certificateAt(path);
-    if (!renew && existsSync(path)) return say(`kept    ${path}${remarkOn(old, authority, hosts)}`);
+    if (!renew && existsSync(path)) {
+      const remark = remarkOn(old, authority, hosts);
+      files.kept.push(path);
+      if (remark !== '') files.warnings.push(path + remark);
+      return say(`kept    ${path}${remark}`);
+    }
     // Clients must still reach a node by the names that it had.
-    save(dir, name, await issue([...new Set([...hosts, ...hostsOf(old)])]));
+    create(name, await issue([...new Set([...hosts, ...hostsOf(old)])]));
   }
   for (const node of nodes)
     await make(`node-${node}`, [...LOOPBACK, ...flags.hosts], (hosts) =>
@@ -91,7 +107,9 @@ async function certs(flags: CertsFlags, command: Command): Promise<void> {
     );
   for (const user of clients)
     await make(`client-${user}`, [], () => issueForClient(authority, user, validFor(days)));
-  say(
+  printResult(
+    flags,
+    files,
     `Nodes take them with --certs ${quoted(dir)}, clients trust them with --ca ${quoted(join(dir, 'ca.crt'))}.`,
   );
 }
@@ -159,7 +177,7 @@ function remarkOn(old: X509Certificate | undefined, authority: Issued, hosts: re
   return missing.length === 0 ? '' : remark(`lacks ${missing.join(', ')}`);
 }
 
-function save(dir: string, name: string, issued: Issued): Issued {
+function save(dir: string, name: string, issued: Issued): void {
   try {
     mkdirSync(dir, { recursive: true });
     replaceFile(join(dir, `${name}.key`), issued.key, 0o600);
@@ -167,12 +185,6 @@ function save(dir: string, name: string, issued: Issued): Issued {
   } catch (error) {
     refuse(`cannot write to ${dir}: ${reasonOf(error)}. Choose another --dir.`);
   }
-  say(`created ${join(dir, `${name}.crt`)} and ${name}.key`);
-  return issued;
-}
-
-function say(line: string): void {
-  process.stdout.write(`${line}\n`);
 }
 
 function listOf(problemWith: (item: string) => string | undefined): (text: string) => readonly string[] {

@@ -2,14 +2,7 @@
 
 import { Command, Option } from 'commander';
 
-import {
-  changeMembers,
-  listMembers,
-  transferLeader,
-  type ClusterRequest,
-  type ClusterResult,
-  type MembersChange,
-} from '../../client/cluster-client.js';
+import { changeMembers, listMembers, transferLeader, type ClusterRequest, type ClusterResult, type MembersChange } from '../../client/cluster-client.js';
 import type { ChangeAnswer, MemberAnswer, MembersAnswer } from '../../protocol/member-answers.js';
 import { formatAddress, type Address } from '../../support/address.js';
 import { table } from '../../support/table.js';
@@ -34,7 +27,7 @@ interface ChangeFlags extends AskFlags {
 }
 
 export const EXIT_CODES = `
-Exit codes: 0 done, or so already; 1 refused, with the reason; 2 bad arguments; 3 unknown whether it was done (ask
+Exit codes: 0 done, or nothing to do; 1 refused, with the reason; 2 bad arguments; 3 unknown whether it was done (ask
 again, which is harmless); 69 the cluster does not answer.`;
 
 const POLL_EVERY_MS = 250;
@@ -44,7 +37,7 @@ const TELL_AFTER_MS = 3_000;
 export function withAskOptions(command: Command): Command {
   return withTlsOptions(command.addOption(endpointsOption()))
     .addOption(adminKeyOption())
-    .option('--timeout <ms>', 'how long to try, repetitions included', wholeNumber('--timeout', 1), 15_000)
+    .option('--timeout <ms>', 'how long to try, retries included', wholeNumber('--timeout', 1), 15_000)
     .option('--json', 'print one JSON object');
 }
 
@@ -66,7 +59,7 @@ export function membersCommand(): Command {
     .addHelpText(
       'after',
       `
-"behind" is the most log entries that a member lacks in any partition. Partition 0 holds the list itself.
+"behind" is the most log entries that a member lacks in any partition. The meta partition (0) holds the list itself.
 ${EXIT_CODES}
 
 Examples:
@@ -83,7 +76,7 @@ Examples:
 }
 
 function addressOption(): Option {
-  return new Option('--address <host:port>', 'where the node listens for the others')
+  return new Option('--address <host:port>', 'the address at which the node listens for other nodes')
     .argParser(hostAndPort('--address'))
     .makeOptionMandatory();
 }
@@ -91,10 +84,10 @@ function addressOption(): Option {
 function addCommand(): Command {
   return withChangeOptions(
     new Command('add')
-      .description('take a node into the cluster; it votes as soon as it is caught up')
-      .argument('<node>', 'its number, as in its `serve --id`', wholeNumber('<node>', 1))
+      .description('add a node to the cluster; it votes as soon as it has caught up')
+      .argument('<node>', "the node's id, as in `serve --id`", wholeNumber('<node>', 1))
       .addOption(addressOption())
-      .option('--learner', 'it gets all data, and does not vote until it is promoted'),
+      .option('--learner', 'add it as a learner, which gets the data but does not vote until it is promoted'),
   )
     .addHelpText(
       'after',
@@ -118,7 +111,7 @@ ${EXIT_CODES}`,
 function promoteCommand(): Command {
   return withChangeOptions(
     new Command('promote')
-      .description('let a learner vote')
+      .description('make a learner a voter')
       .argument('<node>', 'its number', wholeNumber('<node>', 1)),
   )
     .addHelpText('after', EXIT_CODES)
@@ -128,8 +121,8 @@ function promoteCommand(): Command {
 function removeCommand(): Command {
   return withChangeOptions(
     new Command('remove')
-      .description('take nodes out of the cluster, all in one step')
-      .argument('<nodes...>', 'their numbers', (text: string, before?: readonly number[]) => [
+      .description('remove nodes from the cluster, all in one step')
+      .argument('<nodes...>', 'the ids of the nodes', (text: string, before?: readonly number[]) => [
         ...(before ?? []),
         wholeNumber('<node>', 1)(text),
       ]),
@@ -143,15 +136,15 @@ function removeCommand(): Command {
 function replaceCommand(): Command {
   return withChangeOptions(
     new Command('replace')
-      .description('put a new node in the place of another, which may be dead, in one step')
-      .argument('<node>', 'the one to go', wholeNumber('<node>', 1))
-      .requiredOption('--with <node>', 'the one to come', wholeNumber('--with', 1))
+      .description('replace a node, which may be dead, by a new one in one step')
+      .argument('<node>', 'the id of the old node', wholeNumber('<node>', 1))
+      .requiredOption('--with <node>', 'the id of the new node', wholeNumber('--with', 1))
       .addOption(addressOption()),
   )
     .addHelpText(
       'after',
       `
-The old node votes until the new one is caught up, so that at no time more failures hurt than before.
+The old node votes until the new one is caught up, so the cluster always tolerates as many failures as before.
 ${EXIT_CODES}`,
     )
     .action((node: number, flags: ChangeFlags & { with: number; address: Address }, command: Command) => {
@@ -166,7 +159,7 @@ ${EXIT_CODES}`,
 function priorityCommand(): Command {
   return withChangeOptions(
     new Command('priority')
-      .description('leaders are chosen among the voters with the highest priority')
+      .description("set a node's priority; leaders are chosen among the voters with the highest one")
       .argument('<node>', 'its number', wholeNumber('<node>', 1))
       .argument(
         '<priority>',
@@ -183,15 +176,15 @@ function priorityCommand(): Command {
 export function transferLeaderCommand(): Command {
   return withAskOptions(
     new Command('transfer-leader')
-      .description('hand the leadership of a partition over to another node')
+      .description('transfer the leadership of a partition to another node')
       .requiredOption('--group <number>', 'the partition', wholeNumber('--group', 0))
-      .option('--to <node>', 'the node (default: whoever is best placed)', wholeNumber('--to', 1), 0),
+      .option('--to <node>', 'the new leader; 0 lets the cluster choose', wholeNumber('--to', 1), 0),
   )
     .addHelpText(
       'after',
       `
-The cluster spreads its leaders by itself, and will in time move this one back to where it would have it; priorities
-(\`wavetank members priority\`) say what is wanted for good.
+The cluster spreads its leaders by itself, and may later move this one back. For a lasting choice, set priorities
+(\`wavetank members priority\`).
 ${EXIT_CODES}
 
 Example:

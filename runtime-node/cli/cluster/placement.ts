@@ -86,7 +86,7 @@ function settingsOf({
 
 function factorCommand(): Command {
   return new Command('replication-factor')
-    .description('say how many replicas a partition is to have; the rebalancer adds or removes them')
+    .description('set the number of replicas of a partition; the rebalancer adds or removes them')
     .argument('<partition>', 'its number', wholeNumber('<partition>', 1))
     .argument('<replicas>', "0 for the cluster's replication factor", wholeNumber('<replicas>', 0))
     .action((partition: number, factor: number, _flags: unknown, self: Command) =>

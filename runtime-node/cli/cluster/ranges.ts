@@ -18,7 +18,7 @@ const REPORT_TIMEOUT_MS = 3_000;
 
 export function rangesCommand(): Command {
   const command = withAdminOptions(new Command('ranges').description('show the key ranges, or change them'))
-    .option('--key-space <name>', 'show only this one')
+    .option('--key-space <name>', 'show only this key space')
     .option('--dry-run', 'measure each range, and show the splits and merges that this calls for')
     .addHelpText(
       'after',
@@ -128,7 +128,7 @@ function splitCommand(): Command {
 
 function mergeCommand(): Command {
   return new Command('merge')
-    .description('join one pair of small, quiet neighbours in each key space')
+    .description('merge one pair of small neighbouring ranges with few writes in each key space')
     .action((_flags: unknown, self: Command) =>
       runAdmin(self, async (client, options) => {
         const answer = await client.mergeRanges(options);

@@ -63,7 +63,7 @@ export function recoverCommand(): Command {
     .option('--atomic', 'without a majority: drop the newest entries until no transaction is cut in half')
     .option(
       '--allow-lost-partitions',
-      'go on although no folder has a replica of some partitions: they begin empty',
+      'continue although no folder has a replica of some partitions: they begin empty',
     )
     .addOption(
       new Option('--set <name=number>', 'the settings of the old nodes, as `serve` had them')

@@ -34,7 +34,7 @@ export function statusCommand(): Command {
     .addHelpText(
       'after',
       `
-Partition 0 holds the list of members; it is not for keys. "agree" means: replicas that applied the same entries are the same. A partition's commit and applied index are shown
+Partition 0 is the meta partition: it holds the list of members, and no keys of clients. "agree" means that replicas which applied the same entries have the same state. A partition's commit and applied index are shown
 for each node that has a replica, in the order of the nodes. A cluster with key ranges or placed replicas also shows those, with sizes, load and moves.
 
 Exit codes: 0 every partition has a leader and no replicas differ, 1 otherwise, 2 bad arguments, 69 no node answers.

@@ -6,7 +6,7 @@ import { infoJson, noKey, readOptions, withReadOptions, type ReadFlags } from '.
 import { done, no, PROCESS_IO, runService, type CommandIo } from '../shared/service.js';
 
 export function existsCommand(io: CommandIo = PROCESS_IO): Command {
-  return withReadOptions(new Command('exists').description('say whether a key exists').argument('<key>'))
+  return withReadOptions(new Command('exists').description('check whether a key exists').argument('<key>'))
     .addHelpText(
       'after',
       `

@@ -10,7 +10,11 @@ export function extendCommand(io: CommandIo = PROCESS_IO): Command {
   const command = new Command('extend')
     .description('give a key a new time to live, from now')
     .argument('<key>')
-    .argument('<ms>', 'how long it is to live; may be less than what is left', wholeNumber('<ms>', 1));
+    .argument(
+      '<ms>',
+      'the new time to live; it may be shorter than the remaining one',
+      wholeNumber('<ms>', 1),
+    );
   return withKeyValueOptions(command)
     .addHelpText(
       'after',

@@ -15,7 +15,7 @@ interface GetFlags extends ReadFlags {
 
 export function getCommand(io: CommandIo = PROCESS_IO): Command {
   return withReadOptions(new Command('get').description('print the value of a key').argument('<key>'))
-    .option('--raw', "print the value's bytes and nothing else, not even an end of line")
+    .option('--raw', "print the value's bytes and nothing else, not even a newline")
     .addHelpText(
       'after',
       `

@@ -22,18 +22,20 @@ Exit codes: 0 done, 1 there is no such hold, or no more; 2 bad arguments; 3 unkn
 not answer.`;
 
 export function holdCommand(io: CommandIo = PROCESS_IO): Command {
-  const command = new Command('hold').description('keep the past readable for a while').addHelpText(
-    'after',
-    `
-As long as a time is held, get, exists and the scans can be asked --at it, and --at any later time: what was the value of a
-persistent key then is not forgotten. A hold ends when it is released, or when its lease is over.
+  const command = new Command('hold')
+    .description('keep a past time readable with a snapshot hold')
+    .addHelpText(
+      'after',
+      `
+As long as a time is held, get, exists and the scans can read --at that time or any later one: the values that
+persistent keys had then are kept. A hold ends when it is released, or when its lease is over.
 ${EXIT_CODES}
 
 Examples:
   wavetank hold acquire report 2026-11-21T20:00:00Z 60000
   wavetank get balance --at 2026-11-21T20:00:00Z
   wavetank hold floor`,
-  );
+    );
   for (const make of [acquire, renew, release, floor]) {
     command.addCommand(make(io).showHelpAfterError('(add --help to see what is expected)').exitOverride());
   }
@@ -47,11 +49,11 @@ function holdOf(name: string, description: string, example: string): Command {
   );
 }
 
-const LEASE = 'the lease; counts from now';
+const LEASE = 'the lease in milliseconds, from now';
 
 function acquire(io: CommandIo): Command {
   return holdOf('acquire', 'hold a time', 'acquire report 2026-11-21T20:00:00Z 60000')
-    .argument('<holder>', 'in whose name; the same holder and time have one hold, whose lease begins anew')
+    .argument('<holder>', 'the holder; acquiring again with the same holder and time renews the hold')
     .argument('<time>', 'milliseconds since 1970, or an ISO date', (text) => moment(text, '<time>'))
     .argument('<ms>', LEASE, wholeNumber('<ms>', 1))
     .action((holder: string, time: Date, ms: number, flags: ServiceFlags) =>
@@ -78,7 +80,7 @@ function renew(io: CommandIo): Command {
 }
 
 function release(io: CommandIo): Command {
-  return holdOf('release', 'give a hold back', 'release 3f2c9a1be07d45c8a1b2c3d4e5f60718')
+  return holdOf('release', 'release a hold', 'release 3f2c9a1be07d45c8a1b2c3d4e5f60718')
     .argument('<hold>', 'its id, as `acquire` printed it')
     .action((hold: string, flags: ServiceFlags) =>
       runService(io, flags, async ({ holds }) =>
@@ -88,16 +90,15 @@ function release(io: CommandIo): Command {
 }
 
 function floor(io: CommandIo): Command {
-  return holdOf('floor', 'say which time is the earliest that is held', 'floor').action(
-    (flags: ServiceFlags) =>
-      runService(io, flags, async ({ holds }) => {
-        const found = await holds.floor();
-        const { timestamp, live } = found;
-        return done(describe(found), 'got', {
-          floor: timestamp === undefined ? null : timeJson(timestamp),
-          liveHolds: live,
-        });
-      }),
+  return holdOf('floor', 'show the earliest time that is held', 'floor').action((flags: ServiceFlags) =>
+    runService(io, flags, async ({ holds }) => {
+      const found = await holds.floor();
+      const { timestamp, live } = found;
+      return done(describe(found), 'got', {
+        floor: timestamp === undefined ? null : timeJson(timestamp),
+        liveHolds: live,
+      });
+    }),
   );
 }
 

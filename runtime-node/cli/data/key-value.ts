@@ -18,7 +18,7 @@ export interface ReadFlags extends ServiceFlags {
 export function readModeOption(): Option {
   return new Option(
     '--read <mode>',
-    "linearizable; by the leader's lease; at the node that is asked (follower); or stale",
+    'the read mode; `follower` and `stale` are answered by the node that receives the request',
   )
     .choices(READ_MODES)
     .default('linearizable' satisfies ReadMode);
@@ -33,14 +33,15 @@ export function withKeyValueOptions(command: Command): Command {
 export function withReadOptions(command: Command): Command {
   return withKeyValueOptions(command)
     .addOption(readModeOption())
-    .option('--revision <number>', 'this revision, and not the newest', wholeNumber('--revision', 0))
+    .option('--revision <number>', 'read this revision instead of the newest', wholeNumber('--revision', 0))
     .addOption(atOption().conflicts('revision'));
 }
 
 export function atOption(): Option {
-  return new Option('--at <time>', 'as it was then: milliseconds since 1970, or an ISO date').argParser(
-    (text) => moment(text, '--at'),
-  );
+  return new Option(
+    '--at <time>',
+    'read the state at this time: milliseconds since 1970, or an ISO date',
+  ).argParser((text) => moment(text, '--at'));
 }
 
 export function moment(text: string, flag: string): Date {

@@ -35,15 +35,15 @@ function lockCommandOf(name: string, description: string): Command {
 }
 
 export function lockCommand(io: CommandIo = PROCESS_IO): Command {
-  return lockCommandOf('lock', 'take a lock')
-    .argument('<ms>', 'its lease', wholeNumber('<ms>', 1))
-    .option('--owner <text>', 'in whose name; default: 32 random hex characters, which are printed')
+  return lockCommandOf('lock', 'acquire a lock')
+    .argument('<ms>', 'the lease in milliseconds', wholeNumber('<ms>', 1))
+    .option('--owner <text>', 'the owner; default: 32 random hex characters, which are printed')
     .option('--wait <ms>', 'how long to wait for a lock that is held', wholeNumber('--wait', 0))
     .option('--retry <ms>', 'how long to pause between attempts', wholeNumber('--retry', 1), 250)
     .addHelpText(
       'after',
       `
-The lock is held until its lease ends or it is given back, not until the command ends; the shell gives back what it took.
+The lock is held until its lease ends or it is released, not until the command ends. The shell releases its locks when it ends.
 
 Exit codes: 0 taken, 1 somebody else holds it, 2 bad arguments, 3 unknown whether it was taken, 69 the cluster does not
 answer.
@@ -77,8 +77,8 @@ Examples:
 
 export function extendLockCommand(io: CommandIo = PROCESS_IO): Command {
   return lockCommandOf('extend-lock', 'give a lock a new lease, from now')
-    .argument('<ms>', 'the lease; may be less than what is left', wholeNumber('<ms>', 1))
-    .option('--owner <text>', 'who holds it')
+    .argument('<ms>', 'the new lease; it may be shorter than the remaining one', wholeNumber('<ms>', 1))
+    .option('--owner <text>', 'the owner of the lock')
     .addHelpText(
       'after',
       `
@@ -105,12 +105,12 @@ Example:
 }
 
 export function unlockCommand(io: CommandIo = PROCESS_IO): Command {
-  return lockCommandOf('unlock', 'give a lock back')
-    .option('--owner <text>', 'who holds it')
+  return lockCommandOf('unlock', 'release a lock')
+    .option('--owner <text>', 'the owner of the lock')
     .addHelpText(
       'after',
       `
-Exit codes: 0 given back, 1 this owner does not hold it, 2 bad arguments, 3 unknown whether it was given back, 69 the
+Exit codes: 0 released, 1 this owner does not hold it, 2 bad arguments, 3 unknown whether it was released, 69 the
 cluster does not answer.
 
 Example:
@@ -131,7 +131,7 @@ Example:
 }
 
 export function getLockCommand(io: CommandIo = PROCESS_IO): Command {
-  return lockCommandOf('get-lock', 'say who holds a lock')
+  return lockCommandOf('get-lock', 'show who holds a lock')
     .addHelpText(
       'after',
       `

@@ -63,12 +63,12 @@ export function rangeCommand(io: CommandIo = PROCESS_IO): Command {
     .argument('<prefix>');
   return withRowsOptions(command)
     .option('--start <key>', 'the first key')
-    .option('--no-start-inclusive', 'without the first key itself')
+    .option('--no-start-inclusive', 'leave out the key of --start')
     .option('--end <key>', 'the last key')
-    .option('--end-inclusive', 'with the last key itself')
-    .option('--limit <number>', 'keys on a page, at most', wholeNumber('--limit', 1), 100)
-    .option('--cursor <text>', 'what the page before ended with')
-    .option('--all', 'page after page, to the end')
+    .option('--end-inclusive', 'include the key of --end')
+    .option('--limit <number>', 'the highest number of keys on a page', wholeNumber('--limit', 1), 100)
+    .option('--cursor <text>', 'the cursor that the previous page printed')
+    .option('--all', 'print all pages')
     .addHelpText(
       'after',
       `

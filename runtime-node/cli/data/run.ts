@@ -40,7 +40,11 @@ export function runCommand(io: CommandIo = PROCESS_IO): Command {
     .argument('<file>', 'the script; - for stdin');
   return withServiceOptions(command)
     .option('--param <name=value>', "a value of the script's @name; may be repeated", parameter)
-    .addOption(new Option('--priority <priority>', 'how urgent it is').choices(PRIORITIES).default('normal'))
+    .addOption(
+      new Option('--priority <priority>', 'the priority of the transaction')
+        .choices(PRIORITIES)
+        .default('normal'),
+    )
     .addHelpText(
       'after',
       `

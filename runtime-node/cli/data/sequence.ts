@@ -23,7 +23,7 @@ was done; 69 the cluster does not answer.`;
 
 export function sequenceCommand(io: CommandIo = PROCESS_IO): Command {
   const command = new Command('sequence')
-    .description('ascending numbers of which each is given once')
+    .description('manage sequences, and take unique ascending numbers from them')
     .addHelpText(
       'after',
       `${EXIT_CODES}
@@ -55,10 +55,10 @@ interface CreateFlags extends ServiceFlags {
 }
 
 function create(io: CommandIo): Command {
-  return sequenceOf('create', 'make a sequence', 'create invoice --initial-value 100 --increment 5')
+  return sequenceOf('create', 'create a sequence', 'create invoice --initial-value 100 --increment 5')
     .option('--initial-value <number>', 'the first value is the one after it', integer('--initial-value'), 0)
-    .option('--increment <number>', 'from one value to the next', wholeNumber('--increment', 1), 1)
-    .option('--max-value <number>', 'the last value', integer('--max-value'))
+    .option('--increment <number>', 'the step between two values', wholeNumber('--increment', 1), 1)
+    .option('--max-value <number>', 'the highest value', integer('--max-value'))
     .option(
       '--block-size <number>',
       'how many values a leader takes at a time',
@@ -90,16 +90,16 @@ interface UpdateFlags extends ServiceFlags {
 function update(io: CommandIo): Command {
   return sequenceOf('update', 'change a sequence', 'update invoice --current-value 5000 --no-max-value')
     .option('--current-value <number>', 'the next value is the one after it', integer('--current-value'))
-    .option('--initial-value <number>', 'where it began', integer('--initial-value'))
-    .option('--increment <number>', 'from one value to the next', wholeNumber('--increment', 1))
-    .option('--max-value <number>', 'the last value', integer('--max-value'))
-    .option('--no-max-value', 'without a last value')
+    .option('--initial-value <number>', 'the initial value', integer('--initial-value'))
+    .option('--increment <number>', 'the step between two values', wholeNumber('--increment', 1))
+    .option('--max-value <number>', 'the highest value', integer('--max-value'))
+    .option('--no-max-value', 'remove the highest value')
     .option(
       '--block-size <number>',
       'how many values a leader takes at a time',
       wholeNumber('--block-size', 1),
     )
-    .option('--no-block-size', "as many as the nodes' setting says")
+    .option('--no-block-size', "use the block size of the nodes' settings")
     .action((name: string, flags: UpdateFlags, self: Command) => {
       const changes = changesIn(flags, self);
       return runService(io, flags, async ({ sequences }) => {
@@ -154,8 +154,8 @@ function next(io: CommandIo): Command {
 }
 
 function reserve(io: CommandIo): Command {
-  return sequenceOf('reserve', 'take several values, in one run', 'reserve invoice 10')
-    .argument('<count>', 'how many', wholeNumber('<count>', 1))
+  return sequenceOf('reserve', 'take several consecutive values', 'reserve invoice 10')
+    .argument('<count>', 'the number of values', wholeNumber('<count>', 1))
     .option('--idempotency-key <text>', KEY_HELP)
     .action((name: string, count: number, flags: ReserveFlags) =>
       runService(io, flags, async ({ sequences }) => {

@@ -37,7 +37,7 @@ export function setCommand(io: CommandIo = PROCESS_IO): Command {
     .argument('[value]', 'the value, or - to read it from stdin');
   return withKeyValueOptions(command)
     .option('--null', 'write no value (null), which is not the same as an empty one')
-    .option('--expires <ms>', 'how long the key lives; for ever when absent', wholeNumber('--expires', 1))
+    .option('--expires <ms>', 'the time to live (default: no expiry)', wholeNumber('--expires', 1))
     .option('--if-exists', 'only when the key exists')
     .option('--if-not-exists', 'only when the key does not exist')
     .option('--if-value <value>', 'only when this is its value')

@@ -26,7 +26,9 @@ const SCRIPT_PROMPT = '       .> ';
 
 export function shellCommand(): Command {
   return withConnectionOptions(
-    new Command('shell').description('take commands on locks, keys, sequences and holds, and scripts'),
+    new Command('shell').description(
+      'open an interactive shell for keys, locks, sequences, holds and scripts',
+    ),
   )
     .addOption(
       new Option('--history <file>', 'the file that keeps the entered lines').default(
@@ -34,13 +36,13 @@ export function shellCommand(): Command {
         '~/.wavetank_history',
       ),
     )
-    .option('--no-history', 'remember nothing')
+    .option('--no-history', 'keep no history file')
     .addHelpText(
       'after',
       `
-Type \`help\` for the commands, and the tabulator key for what may come next. Locks that were taken here are named without their
-owner, and given back at the end. \`script\` begins a script: on the same line, or on the lines up to an empty one;
-\`param name=value\` sets its @name. What stands between \`begin\` and \`commit\` is one transaction. Without a terminal the lines of stdin are run one after the other.
+Type \`help\` for the commands, and press Tab to complete one. Locks that were acquired here need no
+owner, and are released at the end. \`script\` begins a script: on the same line, or on the lines up to an empty one;
+\`param name=value\` sets its @name. The commands between \`begin\` and \`commit\` are one transaction. Without a terminal the lines of stdin are run one after the other.
 
 Exit codes: that of the last command; 2 bad arguments.
 

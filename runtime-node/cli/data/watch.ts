@@ -42,7 +42,7 @@ export function watchCommand(): Command {
       'begin with the changes after this time: ISO 8601, or milliseconds since 1970',
       (text) => moment(text, '--from'),
     )
-    .option('--count <changes>', 'end after so many changes', wholeNumber('--count', 1))
+    .option('--count <changes>', 'end after this many changes', wholeNumber('--count', 1))
     .option('--json', 'print one JSON object for each change');
   return withConnectionOptions(command)
     .addHelpText(

@@ -19,7 +19,7 @@ import {
 import { tlsOf } from './tls-options.js';
 
 export const EXIT_CODES = `
-Exit codes: 0 done, or so already; 1 refused, with the reason; 2 bad arguments; 3 unknown whether it was done; 69 the
+Exit codes: 0 done, or nothing to do; 1 refused, with the reason; 2 bad arguments; 3 unknown whether it was done; 69 the
 cluster does not answer.`;
 
 export function withAdminOptions(command: Command): Command {
@@ -86,7 +86,7 @@ export function resultOf(answer: Verdict, text: string): CommandResult {
   });
   if (status === 'InvalidInput') return failed(ExitCode.badArguments, 'refused');
   if (answer.leaderUrl !== undefined || status === 'Unavailable')
-    return failed(ExitCode.unreachable, 'the leader of partition 0 does not answer');
+    return failed(ExitCode.unreachable, 'the leader of the meta partition does not answer');
   if (determinate === false || status === 'Indeterminate' || status === 'Unknown')
     return failed(ExitCode.unknownOutcome, 'not done yet, and it may still happen');
   return failed(ExitCode.no, 'refused');

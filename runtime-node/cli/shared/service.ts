@@ -16,6 +16,7 @@ import { ExitCode } from './exit-codes.js';
 import type { HeldLocks } from './held-locks.js';
 import { nameText } from './terminal.js';
 import { tlsOf, withTlsOptions, type TlsFlags } from './tls-options.js';
+import { withJsonOption } from './json-option.js';
 
 export interface ServiceFlags extends TlsFlags {
   readonly endpoints: readonly string[];
@@ -83,13 +84,13 @@ export function withConnectionOptions(command: Command): Command {
 
 /** Adds the options that every command on locks, keys, sequences and holds takes. */
 export function withServiceOptions(command: Command): Command {
-  return withConnectionOptions(command).option('--json', 'print one JSON object');
+  return withJsonOption(withConnectionOptions(command));
 }
 
 export function withEphemeralOption(command: Command): Command {
   return command.option(
     '--ephemeral',
-    "in the leader's memory alone: a space of its own, lost with the leadership",
+    "use the ephemeral name space, which is in the leader's memory and is lost when the leader changes",
   );
 }
 

@@ -32,7 +32,7 @@ export function withTlsOptions(command: Command): Command {
         .env('WAVETANK_CA')
         .argParser(certificatesInPem),
     )
-    .option('--insecure', 'for https: take any certificate')
+    .option('--insecure', 'for https: accept any certificate')
     .addOption(
       new Option('--token-file <file>', `authenticate with the token in this file, or in ${TOKEN_VARIABLE}`)
         .env('WAVETANK_TOKEN_FILE')

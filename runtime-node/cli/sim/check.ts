@@ -46,7 +46,9 @@ export function checkCommand(): Command {
     .description('check a recorded history of any system: is there a legal order of its operations?')
     .argument('<file>', 'the history; - reads standard input')
     .addOption(
-      new Option('--model <name>', 'what the system should have been').choices(MODELS).makeOptionMandatory(),
+      new Option('--model <name>', 'the model that the history must satisfy')
+        .choices(MODELS)
+        .makeOptionMandatory(),
     )
     .addOption(
       new Option(
@@ -55,7 +57,7 @@ export function checkCommand(): Command {
       ).choices(LEVELS),
     )
     .addOption(new Option('--format <name>', 'how the file is written').choices(FORMATS).default('auto'))
-    .option('--initial <value>', 'what was there at first, as it stands in the history (default: nothing)')
+    .option('--initial <value>', 'the initial value, in the notation of the history (default: nothing)')
     .addOption(
       new Option(
         '--failed-cas <meaning>',
@@ -68,7 +70,7 @@ export function checkCommand(): Command {
       wholeNumber('--max-steps', 1),
     )
     .option('--json', 'print one JSON object')
-    .option('--svg <file>', 'draw what is wrong into this file')
+    .option('--svg <file>', 'draw the violation into this file')
     .addHelpText(
       'after',
       `

@@ -69,7 +69,7 @@ export function exploreCommand(): Command {
   const count = (flag: string, what: string, least = 0): Option =>
     new Option(`${flag} <count>`, what).argParser(wholeNumber(flag, least));
   return new Command('explore')
-    .description('look at every schedule of a small cluster within a bound, and check every promise in each')
+    .description('explore every schedule of a small cluster within a bound, and check the properties in each')
     .addOption(
       new Option('--model <name>', 'what to explore')
         .choices(['raft', 'node', 'transactions', 'two-phase-commit'])
@@ -77,18 +77,20 @@ export function exploreCommand(): Command {
     )
     .option('--system <file>', 'explore the system that this .ts, .js or .mjs file exports, instead of ours')
     .addOption(variantOption().conflicts('replay'))
-    .addOption(count('--seed', 'with --system: the seed of its settings and of what clients ask').default(1))
+    .addOption(
+      count('--seed', "with --system: the seed of its settings and of the clients' requests").default(1),
+    )
     .addOption(count('--nodes', 'nodes, or resource managers (raft, node: 3; two-phase-commit: 7)', 1))
     .addOption(
       new Option('--order <order>', 'breadth finds a shortest counterexample, depth needs less memory')
         .choices(['breadth', 'depth'])
         .default('breadth'),
     )
-    .addOption(count('--max-states', 'stop at so many distinct states', 1).default(DEFAULT_MAX_STATES))
-    .addOption(count('--max-depth', 'look at no way longer than so many states', 1))
+    .addOption(count('--max-states', 'stop at this many distinct states', 1).default(DEFAULT_MAX_STATES))
+    .addOption(count('--max-depth', 'follow no path longer than this many states', 1))
     .addOption(count('--timeouts', 'election timeouts (node: timers of any kind)'))
     .addOption(count('--heartbeats', 'heartbeat timeouts of leaders'))
-    .addOption(count('--lapses', 'times that a follower stops to trust its leader, without a timeout'))
+    .addOption(count('--lapses', "expiries of a follower's trust in its leader, without a timeout"))
     .addOption(
       count(
         '--crashes',
@@ -106,11 +108,11 @@ export function exploreCommand(): Command {
       ),
     )
     .addOption(count('--duplicates', 'messages that arrive twice'))
-    .addOption(count('--messages', 'messages on their way at a time', 1))
+    .addOption(count('--messages', 'messages in flight at a time', 1))
     .addOption(
       new Option(
         '--overflow <how>',
-        'when more are sent: lose some, in every choice, or cut the way off',
+        'when more are sent: lose some, in every combination, or cut the path off',
       ).choices(['cut', 'lose']),
     )
     .addOption(count('--max-term', 'terms', 1))
@@ -121,8 +123,8 @@ export function exploreCommand(): Command {
       ]),
     )
     .option('--single-entries', 'an append message carries one entry')
-    .option('--outcomes-only', 'check what Raft promises, not how it keeps it')
-    .option('--symmetry', 'merge states that differ only by the names of nodes (raft: so it is)')
+    .option('--outcomes-only', "check only Raft's safety properties, not its internal invariants")
+    .option('--symmetry', 'merge states that differ only by the names of nodes (the default for raft)')
     .option('--no-symmetry', 'keep states apart that differ only by the names of nodes')
     .option('--no-reduction', 'keep crashed nodes down, and messages that will be ignored')
     .option(
@@ -134,11 +136,11 @@ export function exploreCommand(): Command {
     .addHelpText(
       'after',
       `
-"Holds" is said of the bound and no more: within so many timeouts, crashes and requests nothing breaks, in whatever
+"Holds" applies only to the bound: within this many timeouts, crashes and requests nothing breaks, in whatever
 order they and all messages and disks act. It is exhaustive but for the chance, printed with it, that two states have
 one fingerprint of 64 bits.
 
-Of a system of your own, every \`always\` property is checked in every state, the clients' judge sees every history,
+Of a system of your own, every \`always\` property is checked in every state, the clients' checker sees every history,
 and every \`sometimes\` that was reached is named. Its bound is --nodes, --timeouts, --crashes, --requests, --clients,
 --losses, --duplicates, --messages, --overflow and --disk.
 

@@ -2,7 +2,7 @@
 
 import { copyFileSync, mkdirSync } from 'node:fs';
 import { dirname, relative } from 'node:path';
-import { Command } from 'commander';
+import { Command, Option } from 'commander';
 import { suggest } from '../../../sim/scenario/shape.js';
 import type { BugNotes } from '../../../sim/page/protocol.js';
 import { readCatalog, type ListedBug } from '../../gallery/catalog.js';
@@ -14,12 +14,14 @@ import { simCommand } from './sim.js';
 import { sweep } from './sweep.js';
 import { readViewFiles } from './view-files.js';
 import { servePage } from './view.js';
+import { printResult, type JsonFlag } from '../shared/json-option.js';
+import { SIM_EXIT_CODES } from './report-text.js';
 
 const NOT_FOUND = 3;
 /** A saved failure is read often, so it is worth more time. */
 const SAVE_SHRINK_SECONDS = 60;
 
-interface GalleryFlags {
+interface GalleryFlags extends JsonFlag {
   readonly seeds: number;
   readonly from: number;
   readonly jobs?: number;
@@ -32,7 +34,7 @@ export function galleryCommand(): Command {
   return new Command('gallery')
     .description('list published bugs of Raft, Kafka and Redlock, or find one and show it in the page')
     .argument('[bug]', 'such as raft/duplicate-votes')
-    .option('--seeds <count>', 'give up after so many seeds', wholeNumber('--seeds', 1), 10_000)
+    .option('--seeds <count>', 'give up after this many seeds', wholeNumber('--seeds', 1), 10_000)
     .option('--from <number>', 'the first seed', wholeNumber('--from', 0), 1)
     .option('--jobs <count>', 'worker threads (default: one for each core)', wholeNumber('--jobs', 1))
     .option('--no-page', 'print the failure, and end')
@@ -44,6 +46,12 @@ export function galleryCommand(): Command {
     .option(
       '--save',
       "in a checkout: keep the failure for the page's menu, and end; without a bug, those of all",
+    )
+    .addOption(
+      new Option(
+        '--json',
+        'print the list, or the report of the search as `wavetank sim --json` does',
+      ).conflicts('save'),
     )
     .addHelpText(
       'after',
@@ -59,14 +67,18 @@ Examples:
 
 async function gallery(id: string | undefined, flags: GalleryFlags, command: Command): Promise<void> {
   const catalog = await readCatalog();
-  if (id === undefined && flags.save !== true) return print(listOf(catalog));
+  if (id === undefined && flags.save !== true) {
+    const bugs = catalog.map(({ notes: { id, about, source } }) => ({ id, about, source }));
+    return printResult(flags, { bugs }, listOf(catalog).join('\n'));
+  }
   const chosen = catalog.filter(({ notes }) => id === undefined || notes.id === id);
   if (chosen.length === 0) {
     const ids = catalog.map(({ notes }) => notes.id);
     refuseArguments(command, `the gallery has no bug "${id}". ${suggest(id ?? '', ids)}`);
   }
   for (const bug of chosen) {
-    const name = await find(bug, flags, command);
+    const { name, hasFailed } = await find(bug, flags, command);
+    if (flags.json === true) return void (process.exitCode = hasFailed ? 0 : NOT_FOUND);
     if (name === undefined) {
       print([`not found  ${bug.notes.id} has no shrunk failure; try more --seeds`]);
       process.exitCode = NOT_FOUND;
@@ -92,9 +104,9 @@ async function gallery(id: string | undefined, flags: GalleryFlags, command: Com
 /** Does what `wavetank sim` does. Gives the name of the shrunk failure's files, without an ending. */
 async function find(
   { systemFile, variant }: ListedBug,
-  { seeds, from, jobs, save }: GalleryFlags,
+  { seeds, from, jobs, save, json }: GalleryFlags,
   command: Command,
-): Promise<string | undefined> {
+): Promise<{ readonly name: string | undefined; readonly hasFailed: boolean }> {
   const near = relative('.', systemFile);
   const args = [
     ...[
@@ -108,13 +120,14 @@ async function find(
     ...(from === 1 ? [] : ['--from', String(from)]),
     ...(jobs === undefined ? [] : ['--jobs', String(jobs)]),
     ...(save === true ? ['--shrink-seconds', String(SAVE_SHRINK_SECONDS)] : []),
+    ...(json === true ? ['--json'] : []),
   ];
-  print([`searching  npx wavetank sim ${args.map(quoted).join(' ')}`, '']);
+  if (json !== true) print([`searching  npx wavetank sim ${args.map(quoted).join(' ')}`, '']);
   const sim = simCommand();
   sim.parseOptions(args);
   let shrunk: string | undefined;
-  await sweep(sim.opts<SimFlags>(), command, (name) => (shrunk = name));
-  return shrunk;
+  const exitCode = await sweep(sim.opts<SimFlags>(), command, (name) => (shrunk = name));
+  return { name: shrunk, hasFailed: exitCode === SIM_EXIT_CODES.invalid };
 }
 
 function listOf(catalog: readonly ListedBug[]): readonly string[] {

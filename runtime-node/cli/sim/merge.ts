@@ -18,10 +18,10 @@ interface MergeFlags {
 
 export function mergeCommand(): Command {
   return new Command('merge')
-    .description('put the reports of the shards of a sweep together')
+    .description("merge the reports of a sweep's shards")
     .argument('<reports...>', 'files written by `wavetank sim --report`')
     .option('--out <file>', 'write the whole report to this file')
-    .option('--coverage', 'show what the sweep reached and what the storms did')
+    .option('--coverage', 'show the coverage of the sweep and the effects of its faults')
     .option('--json', 'print one JSON object')
     .addHelpText(
       'after',

@@ -9,14 +9,15 @@ import { packageVersion } from '../../support/version.js';
 import { quoted } from '../shared/quoted.js';
 import { refuse } from '../shared/refuse.js';
 import { EXAMPLES, packageFolder, projectFiles, type Example } from './new-files.js';
+import { printResult, withJsonOption, type JsonFlag } from '../shared/json-option.js';
 
-interface NewFlags {
+interface NewFlags extends JsonFlag {
   readonly example: Example;
   readonly wavetank?: string;
 }
 
 export function newCommand(): Command {
-  return new Command('new')
+  return withJsonOption(new Command('new'))
     .description('create a project with a service of your own, its tests and a CI file')
     .argument('<folder>', 'a folder that does not exist, or is empty')
     .addOption(
@@ -38,8 +39,10 @@ export function newCommand(): Command {
       } catch (error) {
         refuse(`cannot create ${folder}: ${reasonOf(error)}`);
       }
-      process.stdout.write(
-        `Created ${folder}. Next:\n  cd ${quoted(folder)}\n  npm install\n  npm test\n  npm start\n`,
+      printResult(
+        flags,
+        { folder, example: flags.example },
+        `Created ${folder}. Next:\n  cd ${quoted(folder)}\n  npm install\n  npm test\n  npm start`,
       );
     });
 }

@@ -59,7 +59,7 @@ const SHOWN_LINES = 10;
 
 export function replayCommand(): Command {
   return new Command('replay')
-    .description('replay a recorded trace, say whether the code still does the same, and look into it')
+    .description('replay a trace, check that the code still does the same, and inspect it')
     .argument(
       '<file>',
       'a trace, as written by `wavetank sim`; or a file or folder of `wavetank serve --record`',
@@ -75,22 +75,23 @@ export function replayCommand(): Command {
     .addOption(
       new Option('--debug', 'go through the trace, forward and back').conflicts(['why', 'diff', 'export']),
     )
-    .option(
-      '--break <condition>',
-      'the first line at which a condition comes to hold; with --debug: stop there',
-    )
+    .option('--break <condition>', 'find the first line at which a condition holds; with --debug: stop there')
     .addOption(
-      new Option('--why <n>', 'what led to line N')
+      new Option('--why <n>', 'show the events that led to line N')
         .argParser(wholeNumber('--why', 1))
         .conflicts(['diff', 'export']),
     )
-    .addOption(new Option('--diff <file>', 'where this trace and another part').conflicts(['export']))
-    .addOption(new Option('--export <format>', 'the trace for another program').choices(Object.keys(EXPORTS)))
+    .addOption(
+      new Option('--diff <file>', 'show where this trace and another one diverge').conflicts(['export']),
+    )
+    .addOption(
+      new Option('--export <format>', 'export the trace for another program').choices(Object.keys(EXPORTS)),
+    )
     .option('--out <file>', 'with --export: write to this file')
     .option('--from <n>', 'with --export and --break: begin at line N', wholeNumber('--from', 1))
     .option(
       '--until <seconds>',
-      'of a recording: the timeline ends so long after its beginning',
+      'of a recording: the timeline ends this long after its beginning',
       seconds('--until'),
     )
     .option(
@@ -107,8 +108,8 @@ help break tells how conditions are written; commands can be piped in, one a lin
 
 The trace of another system than ours names the file that exports it, as seen from the folder of the trace.
 
-Exit codes: 0 the replay matches (the traces are equal, the condition holds, all was understood), 1 the replay parts
-from the record (the traces part), 2 the file is no trace or an argument is wrong (a piped command was not
+Exit codes: 0 the replay matches (the traces are equal, the condition holds, all was understood), 1 the replay diverges
+from the record (the traces diverge), 2 the file is no trace or an argument is wrong (a piped command was not
 understood), 3 the condition never holds.
 
 Examples:

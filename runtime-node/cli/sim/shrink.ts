@@ -26,16 +26,16 @@ interface ShrinkFlags extends InputFlags {
 
 export function shrinkCommand(): Command {
   return withInputOptions(new Command('shrink'))
-    .description('make a failing scenario small: fewer faults, operations, nodes and chances')
+    .description('make a failing scenario small: fewer faults, operations and nodes, and lower fault rates')
     .option('--out <file>', 'write the small scenario to this file')
     .option('--trace <file>', 'write what every node did in the small run to this file')
-    .option('--max-runs <count>', 'run at most so many candidates', wholeNumber('--max-runs', 1), 5_000)
+    .option('--max-runs <count>', 'run at most this many candidates', wholeNumber('--max-runs', 1), 5_000)
     .option('--json', 'print one JSON object')
     .addHelpText(
       'after',
       `
 A candidate is kept when it breaks the same property, or gives a wrong answer instead of a stall.
- What is left is deterministic: the same input shrinks the
+The result is deterministic: the same input shrinks the
 same way, and the small scenario fails every time.
 
 Exit codes: 0 shrunk, 2 bad input, 4 the scenario does not fail.

@@ -28,38 +28,35 @@ import { DEFAULT_PROFILE, trySystem, variantOption, type AnySystem } from './sys
 
 export function simCommand(): Command {
   return new Command('sim')
-    .description('run the system under simulated storms and check every promise that it makes')
+    .description('run the system with simulated faults, and check its properties')
     .option('--seed <number>', 'run this one seed', wholeNumber('--seed', 0))
     .option(
       '--seeds <count>',
-      'run so many seeds; stops at the first failure, unless told to --keep-going',
+      'run this many seeds; stops at the first failure, unless --keep-going is given',
       wholeNumber('--seeds', 1),
     )
     .option('--scenario <file>', 'run this scenario (JSON), or that of a trace')
-    .option(
-      '--schema',
-      'print what a scenario looks like, as JSON Schema for editors that complete and check',
-    )
+    .option('--schema', 'print the JSON Schema of a scenario, for completion and checks in editors')
     .option(
       '--system <file>',
       'try the entities or the system that this .ts, .js or .mjs file exports, instead of ours',
     )
     .addOption(variantOption())
-    .option('--profile <name>', 'which kind of scenarios; see below', DEFAULT_PROFILE)
+    .option('--profile <name>', 'the kind of scenarios; see below', DEFAULT_PROFILE)
     .option(
       '--threads <count>',
-      'give the nodes of every scenario 2 to so many threads',
+      'give the nodes of every scenario between 2 and this many threads',
       wholeNumber('--threads', 2),
     )
     .option('--from <number>', 'the first seed of a sweep', wholeNumber('--from', 0), 1)
     .option('--jobs <count>', 'worker threads of a sweep', wholeNumber('--jobs', 1), availableParallelism())
     .option('--shard <i/n>', 'of a sweep, run only the i-th of n parts', parseShard)
-    .option('--report <file>', 'keep the report of a sweep in this file while it goes on')
-    .option('--resume', 'go on with the sweep whose report is in --report')
-    .option('--recheck <percent>', 'run so many of a hundred seeds twice and compare', percent, 2)
+    .option('--report <file>', 'write the report of a sweep to this file while it runs')
+    .option('--resume', 'resume the sweep whose report is in --report')
+    .option('--recheck <percent>', 'run this percentage of the seeds twice, and compare the runs', percent, 2)
     .option(
       '--guided',
-      'prefer what reaches something new, and change its faults, instead of fresh seeds only',
+      'also mutate the faults of scenarios that reached new coverage, instead of running only fresh seeds',
     )
     .option('--keep-going', 'do not stop a sweep at its first failure')
     .option(
@@ -67,7 +64,7 @@ export function simCommand(): Command {
       'how long a sweep may shrink its failure (default: 10; with --json 0)',
       wholeNumber('--shrink-seconds', 0),
     )
-    .option('--coverage', 'show what a sweep reached and what the storms did')
+    .option('--coverage', 'show the coverage of a sweep and the effects of its faults')
     .option('--trace <file>', 'with --seed or --scenario: write what every node did to this file')
     .option('--save <file>', 'with --seed: write the scenario to this file, as JSON to be changed by hand')
     .option('--json', 'print one JSON object')

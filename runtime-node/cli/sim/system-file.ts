@@ -31,7 +31,7 @@ export function variantOption(): Option {
 /**
  * @param file a module that exports `system` or entities; ours when undefined.
  * @param profile the kind of storms.
- * @param threads gives the nodes of every scenario 2 to so many threads.
+ * @param threads gives the nodes of every scenario between 2 and this many threads.
  * @param variant is named by every scenario.
  * @throws Error that says what is wrong with the file, or names the profiles or variants when there is none of this name.
  */

@@ -21,7 +21,12 @@ export function whyCommand(): Command {
   return withInputOptions(new Command('why'))
     .description('show when a failure became likely, by running it again from earlier moments')
     .option('--runs <count>', 'continuations from each moment', wholeNumber('--runs', 1), 30)
-    .option('--points <count>', 'into how many parts the run is cut at first', wholeNumber('--points', 1), 6)
+    .option(
+      '--points <count>',
+      'the number of parts into which the run is first cut',
+      wholeNumber('--points', 1),
+      6,
+    )
     .option('--json', 'print one JSON object, which `wavetank view` can open')
     .addHelpText(
       'after',

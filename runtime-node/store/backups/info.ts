@@ -1,4 +1,4 @@
-/** Backups as Kahuna's clients know them (REST specification, section 12), with four more fields at the end. */
+/** Backups as Kahuna's clients know them, with four more fields at the end. */
 
 import {
   isOfCluster,

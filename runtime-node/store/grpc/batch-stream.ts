@@ -1,5 +1,5 @@
 /**
- * The streams on which clients send many requests at once (gRPC specification, section 8): each request runs by itself and is
+ * The streams on which clients send many requests at once: each request runs by itself and is
  * answered with its own number, in whatever order they finish. A request that fails takes nothing else with it.
  *
  * A request for a partition on a worker thread comes as a `RawItem`, and its answer as an `EncodedAnswer`.

@@ -1,4 +1,4 @@
-/** Frames: several answers in one message of a batch stream (gRPC specification, section 8). */
+/** Frames: several answers in one message of a batch stream. */
 
 /** The type of an envelope that holds a frame. */
 export const FRAME = 15;

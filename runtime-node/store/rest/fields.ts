@@ -1,5 +1,5 @@
 /**
- * Reading the properties of a JSON body, by the rules of the public API (REST specification, section 1): case
+ * Reading the properties of a JSON body, by the rules of the public API: case
  * of names does not matter, unknown properties are ignored, a missing one takes its default, and numbers may be
  * written as strings. What has the wrong type is refused with the property's name and what was expected.
  */

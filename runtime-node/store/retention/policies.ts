@@ -44,7 +44,10 @@ export async function changePolicy(
   policy?: RetentionPolicy,
 ): Promise<ChangeAnswer> {
   if (!node.options.meta)
-    return refusedAnswer('InvalidInput', 'policies are kept in group 0, and this cluster has none');
+    return refusedAnswer(
+      'InvalidInput',
+      'policies are kept in the meta partition, and this cluster has none',
+    );
   const name = `the prefix ${JSON.stringify(prefix)}`;
   for (let attempt = 0; attempt < MAX_ATTEMPTS; attempt += 1) {
     const read = await readPolicies(node);

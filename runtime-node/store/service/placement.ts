@@ -1,4 +1,4 @@
-/** Which node has which partition, in Kahuna's form (REST specification, section 10). */
+/** Which node has which partition, in Kahuna's form. */
 
 import { setTimeout as sleep } from 'node:timers/promises';
 

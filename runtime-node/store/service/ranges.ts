@@ -1,4 +1,4 @@
-/** Key ranges: the map, and the calls that change it (REST specification, section 11). */
+/** Key ranges: the map, and the calls that change it. */
 
 import {
   isDeterminate,

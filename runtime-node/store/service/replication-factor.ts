@@ -1,4 +1,4 @@
-/** The replication factor of one partition (REST specification, section 10). */
+/** The replication factor of one partition. */
 
 import type { GroupId } from '../../../core/machine/units.js';
 import { mapVersion, partitionsOf } from '../../../core/placement/partition-map.js';
@@ -23,7 +23,10 @@ export async function setReplicationFactor(
   const leader = backend.ranges?.otherLeader();
   if (leader !== undefined) {
     const who = leader.node === null ? 'no leader is known: try again' : `ask node ${leader.node}`;
-    return { ...refused('Refused', `this node does not lead partition 0; ${who}`), leaderUrl: leader.url };
+    return {
+      ...refused('Refused', `this node does not lead the meta partition; ${who}`),
+      leaderUrl: leader.url,
+    };
   }
   if (!partitionsOf(map).includes(partition))
     return refused('Refused', `there is no partition ${partition}: \`wavetank placement\` lists them`);

@@ -1,5 +1,5 @@
 /**
- * What a request says, whichever way it came: properties by their names in the REST specification. A JSON body and a
+ * What a request says, whichever way it came: properties by their names in the REST API. A JSON body and a
  * gRPC message are two readers of one kind, so that every rule of the API stands in one place.
  *
  * Readers throw `BadRequest` for what has the wrong type; what a value means is for others to say.

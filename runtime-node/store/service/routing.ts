@@ -1,4 +1,4 @@
-/** The map by which clients find the partition of a name and the node that leads it (gRPC specification, section 7). */
+/** The map by which clients find the partition of a name and the node that leads it. */
 
 import { RESERVED_KEY_PREFIX } from '../../../core/operations/key-value-command.js';
 import { SEQUENCE_KEY_PREFIX } from '../../../core/operations/sequence-command.js';

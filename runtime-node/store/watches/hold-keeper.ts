@@ -51,7 +51,7 @@ export function createHoldKeeper(
     if (!meta)
       return failed({
         code: KeyValueCode.errored,
-        reason: 'holds are kept in group 0, and this cluster was started without it',
+        reason: 'holds are kept in the meta partition, and this cluster was started without it',
       });
     if (waiting >= MAX_WAITING)
       return failed({ reason: `${waiting} requests about history holds wait on this node: retry later` });

@@ -135,6 +135,6 @@ describe('every command', () => {
   });
 });
 
-it.each(Object.keys(COMMANDS))('`wavetank %s` loads that command and no other', async (name) => {
+it.each(COMMANDS)('`wavetank %s` loads that command and no other', async (name) => {
   expect((await createProgram([name])).commands.map((command) => command.name())).toEqual([name]);
 });

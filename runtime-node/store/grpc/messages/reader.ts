@@ -1,5 +1,5 @@
 /**
- * Reading a gRPC message by the names of the REST specification: `expiresMs` is `ExpiresMs` there, and a timestamp is three
+ * Reading a gRPC message by the names of the REST API: `expiresMs` is `ExpiresMs` there, and a timestamp is three
  * fields. A number that is left out is 0, because proto3 cannot tell.
  */
 

@@ -1,4 +1,4 @@
-/** From the outcome of an operation on snapshot holds to the JSON of its answer (REST specification, section 8). */
+/** From the outcome of an operation on snapshot holds to the JSON of its answer. */
 
 import type { Told } from '../../../../core/operations/command.js';
 import type { HoldOutcome } from '../../../../core/operations/hold-command.js';

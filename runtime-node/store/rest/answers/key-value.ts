@@ -1,4 +1,4 @@
-/** From the outcome of a key/value operation to the JSON of its answer (REST specification, section 6). */
+/** From the outcome of a key/value operation to the JSON of its answer. */
 
 import { KeyValueCode } from '../../../../core/operations/key-value-command.js';
 import type { Json } from '../../../http/json-pieces.js';

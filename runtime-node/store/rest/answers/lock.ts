@@ -1,4 +1,4 @@
-/** From the outcome of a lock operation to the JSON of its answer (REST specification, section 5). */
+/** From the outcome of a lock operation to the JSON of its answer. */
 
 import type { Told } from '../../../../core/operations/command.js';
 import { LockCode, type LockOutcome } from '../../../../core/operations/lock-command.js';

@@ -1,4 +1,4 @@
-/** Answers of many rows as JSON: batches, and reads by prefix (REST specification, section 6). */
+/** Answers of many rows as JSON: batches, and reads by prefix. */
 
 import { KeyValueCode, type PageItem } from '../../../../core/operations/key-value-command.js';
 import type { Json } from '../../../http/json-pieces.js';

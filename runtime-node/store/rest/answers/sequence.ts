@@ -1,4 +1,4 @@
-/** From the outcome of a sequence operation to the JSON of its answer (REST specification, section 9). */
+/** From the outcome of a sequence operation to the JSON of its answer. */
 
 import {
   SequenceCode,

@@ -1,4 +1,4 @@
-/** From the answers about sessions, their locks and scripts to JSON (REST specification, sections 6 and 7). */
+/** From the answers about sessions, their locks and scripts to JSON. */
 
 import { COMMIT_REFUSALS } from '../../../../core/operations/commit-refusal.js';
 import type { Entry as ScriptEntry } from '../../../../core/script/effects.js';

@@ -1,4 +1,4 @@
-/** Requests for watches and history holds, over either wire (REST specification, section 8). */
+/** Requests for watches and history holds, over either wire. */
 
 import { ZERO_TIMESTAMP } from '../../../../core/clock/hybrid-clock.js';
 import { KeyValueCode } from '../../../../core/operations/key-value-command.js';

@@ -1,4 +1,4 @@
-/** What a request about backups must say, whether or not there are any (REST specification, section 12). */
+/** What a request about backups must say, whether or not there are any. */
 
 import type { RequestReader } from '../request-reader.js';
 

@@ -1,5 +1,5 @@
 /**
- * From a request about snapshot holds to the operation that it asks for (REST specification, section 8). What makes no sense is
+ * From a request about snapshot holds to the operation that it asks for. What makes no sense is
  * refused by the core's own rules.
  */
 

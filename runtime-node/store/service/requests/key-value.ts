@@ -1,5 +1,5 @@
 /**
- * From a key/value request to the operation that it asks for (REST specification, section 6).
+ * From a key/value request to the operation that it asks for.
  *
  * Where Kahuna's defaults surprise, ours differ, and say so: an omitted `durability` means persistent, an omitted
  * `revision` means the newest, a null `value` is a value, and no flag at all is a plain set. gRPC cannot tell an omitted

@@ -1,5 +1,5 @@
 /**
- * From a request about a lock to the operation that it asks for (REST specification, section 5). An owner that is left
+ * From a request about a lock to the operation that it asks for. An owner that is left
  * out counts as an empty one, which no operation accepts.
  */
 

@@ -1,4 +1,4 @@
-/** From a request for many keys by their prefix to the scan that it asks for (REST specification, section 6). */
+/** From a request for many keys by their prefix to the scan that it asks for. */
 
 import type { Timestamp } from '../../../../core/clock/hybrid-clock.js';
 import type { KeyBound } from '../../../../core/keys/key-span.js';

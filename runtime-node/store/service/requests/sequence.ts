@@ -1,5 +1,5 @@
 /**
- * From a request about a sequence to the operation that it asks for (REST specification, section 9). Names and
+ * From a request about a sequence to the operation that it asks for. Names and
  * idempotency keys are trimmed here, since a sequence is placed by its name; a blank key is none.
  */
 

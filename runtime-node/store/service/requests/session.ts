@@ -1,6 +1,6 @@
 /**
  * From what a request says of its transaction to the session that it belongs to, and from requests about sessions, their locks and
- * scripts to the calls that they are (REST specification, sections 6 and 7; transaction specification, sections 2, 3 and 5).
+ * scripts to the calls that they are.
  *
  * Where Kahuna's defaults surprise they are kept here: an omitted priority of a session is `background` in JSON, and that of a script
  * is `normal`. gRPC's numbers are one higher, so that 0 can mean "not said".
