@@ -40,6 +40,7 @@ export interface MembersChange {
   readonly priorities?: readonly { readonly nodeId: number; readonly priority: number }[];
 }
 
+/** Lists the members of a cluster, and the leaders of its partitions. */
 export function listMembers(ask: ClusterRequest): Promise<ClusterResult<MembersAnswer>> {
   return askCluster(ask, { method: 'GET', path: '/v1/cluster/members' });
 }
