@@ -1,28 +1,79 @@
 import { readdirSync, readFileSync } from 'node:fs';
-import { fileURLToPath } from 'node:url';
+import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { keyValueRules, parseScenario, parseTrace, run } from '../../../sim/index.js';
+import {
+  keyValueRules,
+  parseScenario,
+  parseTrace,
+  replayTrace,
+  run,
+  type KeyValueScenario,
+} from '../../../sim/index.js';
+import { FORMAT_WITHOUT_HASHES, TRACE_FORMAT } from '../../../sim/trace/record.js';
+import { long, runs } from '../../tiers.js';
+import { BUGS, FALSE_ALARMS } from '../../tools/bug-bank/bugs.js';
+import { GUARDS, SCENARIO_FOLDER } from '../../tools/bug-bank/guards.js';
+import { runScenario } from '../../tools/bug-bank/run-scenario.js';
 
-const FOLDER = fileURLToPath(new URL('../../../traces/', import.meta.url));
-const FILES = readdirSync(FOLDER).filter((name) => name.endsWith('.jsonl'));
+const TRACES = join(SCENARIO_FOLDER, '..');
+const MISTAKES = new Map([...BUGS, ...FALSE_ALARMS].map((bug) => [bug.id, bug]));
+const FORMATS = Array.from(
+  { length: TRACE_FORMAT - FORMAT_WITHOUT_HASHES + 1 },
+  (_, i) => FORMAT_WITHOUT_HASHES + i,
+);
 
-// A recorded trace shows a bug as it was; what must hold now is that its scenario is survived.
-describe('the corpus of traces', () => {
-  it.runIf(FILES.length > 0).each(FILES)('holds nothing that still fails: %s', (file) => {
-    const { header } = parseTrace(readFileSync(`${FOLDER}${file}`, 'utf8'));
+const fileOf = (scenario: string): string => join(SCENARIO_FOLDER, `${scenario}.json`);
+const read = (scenario: string) => JSON.parse(readFileSync(fileOf(scenario), 'utf8')) as KeyValueScenario;
+const filesIn = (folder: string): string[] =>
+  readdirSync(folder)
+    .filter((name) => !name.startsWith('.'))
+    .sort();
 
-    const report = run(header.scenario);
+describe('the folder of traces', () => {
+  it('has one trace of each format, and the scenarios', () => {
+    const traces = FORMATS.map((format) => `format-${format}.jsonl`);
 
-    // As `wavetank sim --scenario` reads it.
-    expect(parseScenario(header.scenario, { 'key-value': keyValueRules }).ok).toBe(true);
-    expect(header.about).not.toBe('');
+    expect(filesIn(TRACES)).toEqual(['README.md', ...traces, 'scenarios']);
+  });
+
+  it('has no scenario without a mistake', () => {
+    expect(filesIn(SCENARIO_FOLDER)).toEqual(GUARDS.map(({ scenario }) => `${scenario}.json`).sort());
+    expect(GUARDS.flatMap(({ mistakes }) => mistakes).filter((id) => !MISTAKES.has(id))).toEqual([]);
+  });
+});
+
+it.each(FORMATS)('the trace of format %i replays to its end', (format) => {
+  const trace = parseTrace(readFileSync(join(TRACES, `format-${format}.jsonl`), 'utf8'));
+
+  const { parted, replayed } = replayTrace(trace);
+
+  expect(trace.header.format).toBe(format);
+  expect(trace.header.about).not.toBe('');
+  expect(parted).toBeUndefined();
+  expect(replayed).toBeGreaterThan(0);
+  expect(replayed).toBe(trace.lines.length);
+});
+
+describe('the scenario', () => {
+  it.each(GUARDS)('$scenario is accepted by `wavetank sim --scenario`', ({ scenario }) => {
+    expect(parseScenario(read(scenario), { 'key-value': keyValueRules }).ok).toBe(true);
+  });
+
+  it.each(GUARDS.slice(0, runs(GUARDS.length, 3)))('$scenario passes without a mistake', ({ scenario }) => {
+    const report = run(read(scenario));
+
     expect(report.failure).toBeUndefined();
     expect(report.verdict).toBe('valid');
   });
 
-  it('is a folder of traces and their descriptions', () => {
-    const others = readdirSync(FOLDER).filter((name) => !/\.(jsonl|md)$/.test(name) && !name.startsWith('.'));
+  long.it.each(GUARDS.filter(({ breaks }) => breaks !== undefined))(
+    '$scenario fails with $mistakes',
+    async ({ scenario, mistakes, breaks }) => {
+      const edits = mistakes.flatMap((id) => MISTAKES.get(id)?.edits ?? []);
 
-    expect(others).toEqual([]);
-  });
+      const failure = await runScenario({ name: scenario, edits }, fileOf(scenario));
+
+      expect(failure?.property, failure?.detail).toBe(breaks);
+    },
+  );
 });

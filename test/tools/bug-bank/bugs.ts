@@ -22,6 +22,7 @@ import { QUIESCENCES } from './bugs/quiescence.js';
 import { READS } from './bugs/reads.js';
 import { SPECIAL_READS } from './bugs/reads-special.js';
 import { RECOVERY } from './bugs/recovery.js';
+import { REGRESSIONS } from './bugs/regressions.js';
 import { REPLICATIONS } from './bugs/replication.js';
 import { SEQUENCE_BUGS } from './bugs/sequences.js';
 import { SERVICES } from './bugs/services.js';
@@ -75,4 +76,5 @@ export const BUGS: readonly Bug[] = [
   ...PLACEMENT,
   ...THREADS,
   ...UPGRADES,
+  ...REGRESSIONS,
 ];
