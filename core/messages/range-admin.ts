@@ -1,4 +1,4 @@
-/** What operators ask about key ranges, and the answers (key range specification, section 2). */
+/** What operators ask about key ranges, and the answers. */
 
 import type { GroupId, NodeId } from '../machine/units.js';
 import type { RangeDescriptor } from '../placement/map-records.js';

@@ -1,4 +1,4 @@
-/** The conditions of a set (key/value specification, section 4). They apply to a single set and within a transaction. */
+/** The conditions of a set. They apply to a single set and within a transaction. */
 
 import type { KeptValue } from '../operations/entries.js';
 import { SetFlag, type SetOperation } from '../operations/key-value-command.js';

@@ -1,5 +1,5 @@
 /**
- * Keys, their revisions and their time to live (key/value specification, section 4).
+ * Keys, their revisions and their time to live.
  *
  * A key counts as absent, and as null in comparisons, once its expiry is applied from the log (`endKey`); its
  * revisions continue. Until then it exists, whatever any clock says.

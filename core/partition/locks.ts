@@ -1,5 +1,5 @@
 /**
- * Locks with leases and fencing tokens (lock specification, sections 3 to 5).
+ * Locks with leases and fencing tokens.
  *
  * A lock is free once the expiry of its lease is applied from the log (`endLock`). Its last owner may still release
  * it until another owner acquires it. Tokens continue through release and expiry.

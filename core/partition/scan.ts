@@ -1,5 +1,5 @@
 /**
- * Pages of keys (key/value specification, section 6).
+ * Pages of keys.
  *
  * Everything that a page costs has a limit: the keys that it shows, those that it examines and does not show, and its
  * bytes. So a page may be short or empty although more pages follow. Keys that were dead at its time cost nothing.

@@ -1,6 +1,5 @@
 /**
- * Blocks of a sequence: which values a reservation can take from the record, and from the rest of a block (sequence
- * specification, section 5).
+ * Blocks of a sequence: which values a reservation can take from the record, and from the rest of a block.
  *
  * Pure functions over numbers, for the replicated state and for the leader that plans a reservation. All values of
  * one reservation come from one block. Values lie within ±(2^53 - 1), but an intermediate product or difference may

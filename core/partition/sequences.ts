@@ -1,5 +1,5 @@
 /**
- * Sequences, their blocks, and allocations that can be replayed (sequence specification, sections 4 to 6).
+ * Sequences, their blocks, and allocations that can be replayed.
  *
  * The record's `currentValue` is the highest value of any block. A command raises it by a whole block and gives its
  * caller the first values; the leader that proposed the command may allocate the others (`sequence-block.ts`). Every

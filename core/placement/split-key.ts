@@ -1,4 +1,4 @@
-/** Where an automatic split cuts a range (key range specification, section 4). */
+/** Where an automatic split cuts a range. */
 
 import type { RangeSize } from '../operations/range-command.js';
 

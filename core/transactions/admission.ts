@@ -1,6 +1,5 @@
 /**
- * Admission control: which transactions may start now, and which wait in a queue (transaction specification, section
- * 2, "Admission").
+ * Admission control: which transactions may start now, and which wait in a queue.
  *
  * A pure queue with a limit of concurrent transactions. A node has two: for sessions and for scripts. Some places are
  * reserved for urgent transactions: the others never take them, so an urgent transaction finds a place however many

@@ -1,6 +1,5 @@
 /**
- * What clients ask of a node about transactions and scripts, and the answers (transaction specification, sections 2
- * to 7 and 10).
+ * What clients ask of a node about transactions and scripts, and the answers.
  *
  * The node that started a session stores it, and the session's timestamp identifies that node; any other node
  * forwards the calls. Every call may be repeated: operations have ids, and a session has one commit and one rollback.

@@ -1,5 +1,5 @@
 /**
- * How a commit finds out that its transaction has lost a lock (transaction specification, sections 5 and 5a).
+ * How a commit finds out that its transaction has lost a lock.
  *
  * Locks are lost with their leader, so every request of the commit names the term in which they were granted. A
  * participant that gets no such request is asked separately, before the first step. A yielding transaction asks all

@@ -1,4 +1,4 @@
-/** The limit on the keys that a session writes and, separately, on the locks that it holds (limits specification, section 1). */
+/** The limit on the keys that a session writes and, separately, on the locks that it holds. */
 
 import { radixForEach } from '../collections/radix-array.js';
 import { SessionCode, type SessionAnswer, type SessionOperation } from './calls.js';

@@ -1,6 +1,6 @@
 /**
  * The operations of a session. Each is registered under its id, takes the lock that it needs, reads the committed
- * state that it depends on, and is executed on the transaction's view (transaction specification, sections 3 to 5).
+ * state that it depends on, and is executed on the transaction's view.
  */
 
 import { compareTimestamps, ZERO_TIMESTAMP } from '../clock/hybrid-clock.js';

@@ -28,10 +28,7 @@ export interface NewSession {
   readonly now: MonotonicMs;
 }
 
-/**
- * A session is removed this long after its timeout, in milliseconds, because its client may be late (transaction
- * specification, section 8).
- */
+/** A session is removed this long after its timeout, in milliseconds, because its client may be late. */
 export const REAP_GRACE_MS = 15_000;
 
 /** A new session. Its timeout starts now. */

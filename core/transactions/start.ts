@@ -1,4 +1,4 @@
-/** The options of a session: checks them, and fills in defaults (transaction specification, section 2). */
+/** The options of a session: checks them, and fills in defaults. */
 
 import { brokenText } from '../operations/validate-name.js';
 import { TRANSACTION_PRIORITIES, type SessionOptions, type StartTransaction } from './calls.js';

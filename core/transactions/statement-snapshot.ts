@@ -1,5 +1,5 @@
 /**
- * Statement snapshots: reads of a past time that also show the transaction's own writes (key/value specification, section 4).
+ * Statement snapshots: reads of a past time that also show the transaction's own writes.
  *
  * They neither use nor change the committed state that the transaction has seen of a key, so a later statement can see later commits. In
  * a session that is optimistic or asks for validation, the commit checks that nothing they covered has changed since their time.

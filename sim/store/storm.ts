@@ -91,9 +91,9 @@ function stormOver(seed: number, nodes: number, spares = 0): KeyValueScenario {
   const conditions = drawConditions(shape);
   const chunkBytes = pick('chunk bytes', [1, 80, 400, 2_000, 65_536]);
   // Who joins is sent everything, over links and disks that may be slow, one group after the other; and a snapshot that is sent
-  // record by record, each when the one before it is durable, takes its time (seed 1814: 458 records in 68 s). A transaction is a
-  // row of operations, and is begun anew when others are in its way (seed 1699: the last of 266 sessions in 60 s), the more so where a
-  // log takes one entry after the other (seed 8079: all ended, after 93 s).
+  // record by record, each when the one before it is durable, takes its time. A transaction is a
+  // row of operations, and is begun anew when others are in its way, the more so where a
+  // log takes one entry after the other.
   const transactions = transactionsOf(seed);
   const percent = transactions.transactions?.percent ?? 0;
   const appendBytes = pick('append bytes', [1, 1, 120, 1_000, 65_536]);
@@ -169,7 +169,7 @@ function stormOver(seed: number, nodes: number, spares = 0): KeyValueScenario {
         placementSettleMs: pick('placement settles', [0, 300, 3_000]),
         placementTransfers: pick('placement transfers', [1, 8]),
         maxBlockedOperations: pick('blocked operations', [1, 4_096, 4_096]),
-        // Where a log takes one entry after the other, each when the one before it is durable, no commit ends in less (seed 4170).
+        // Where a log takes one entry after the other, each when the one before it is durable, no commit ends in less.
         intentGraceMs: Math.max(pick('intent grace', [200, 1_000, 5_000]), inflightBytes === 1 ? 5_000 : 0),
         maxUnsettledTransactions: pick('most prepared', [1, 16_384, 16_384, 16_384]),
       },

@@ -148,7 +148,7 @@ export function healLink(network: Network, link: Link, nowUs: number): void {
  * Ends what a storm leaves behind on a link. A narrow one gets wide: a leader that is not healed, and whose snapshots the link
  * cannot carry in time, would keep a follower behind for ever. Where order is kept nothing is slow any more, for all that
  * comes after it would wait: with enough messages everything takes as long as the slowest, which may be longer than any client
- * waits (seed 6734). And what is held up already is lost with its connection.
+ * waits. And what is held up already is lost with its connection.
  */
 export function reconnect({ settings }: Network, link: Link, nowUs: number): void {
   link.bytesPerSecond = 0;

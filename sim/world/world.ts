@@ -671,7 +671,7 @@ function readFinished<S, M, Q, A, D>(
   const value = node.disk.durable.get(key);
   const { readFailChance = 0 } = world.settings.disk;
   // In the calm no disk fails to read, not even of a node that is not healed: one that halts over and over, and is back in time to lead
-  // each time, would keep the others from ever being level (seed 3578).
+  // each time, would keep the others from ever being level.
   if (world.calm || !drawChance(node.readStream, readFailChance, read, node.run)) {
     arrive(world, node, { type: 'ReadCompleted', read, value });
     return;

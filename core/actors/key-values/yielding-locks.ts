@@ -1,5 +1,5 @@
 /**
- * The locks of yielding transactions in a leader's table (transaction specification, section 5a).
+ * The locks of yielding transactions in a leader's table.
  *
  * Any other writer removes such a lock instead of waiting for it. The leader keeps no trace of that. Instead the yielding
  * transaction names the number of its lock in every later request. A delayed copy of its first request may lock the

@@ -1,5 +1,5 @@
 /**
- * The sequences actor: how the leader of a partition hands out the values of sequences (sequence specification, sections 5 and 6).
+ * The sequences actor: how the leader of a partition hands out the values of sequences.
  *
  * The log says which values are reserved, a block at a time. The leader that proposed that command hands them out from memory and in order,
  * to requests for which it is confirmed that it still leads. A new leader begins above all blocks, so no value is given twice, whatever

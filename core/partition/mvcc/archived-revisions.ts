@@ -1,6 +1,5 @@
 /**
- * Archived revisions: superseded versions that no longer fit into the entries of their keys (key/value specification,
- * section 8).
+ * Archived revisions: superseded versions that no longer fit into the entries of their keys.
  *
  * They are stored in pages of a dozen or so versions of one key. A page is stored separately from the state, like a
  * large value (`partition/value-reference.ts`): the state has the range of its revisions, its length and its digest, and the

@@ -1,6 +1,5 @@
 /**
- * Snapshot holds: times whose data must be retained, each as long as its lease lasts (key/value specification,
- * section 7).
+ * Snapshot holds: times whose data must be retained, each as long as its lease lasts.
  *
  * The meta partition stores all holds. A hold ends when it is released, or when its expiry is applied from the log; then it is
  * removed. The leader of the meta partition sends the resulting floor to the partitions (`actors/holds`).

@@ -1,5 +1,5 @@
 /**
- * Removes pages of archived revisions that the retention rules do not protect (key/value specification, section 8).
+ * Removes pages of archived revisions that the retention rules do not protect.
  *
  * A leader whose options limit the archive proposes which rules apply to which pages. Which pages go is decided when
  * that command is applied, so it is the same on every replica, and a floor that was set before protects what is above

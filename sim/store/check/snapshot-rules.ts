@@ -1,6 +1,6 @@
 /**
  * What nodes do about snapshots that are under way: no more of them than they may, nothing beyond the window, and nothing
- * kept of a leadership that is over (design notes, sections 8 and 9, invariant 19).
+ * kept of a leadership that is over.
  */
 
 import { radixGet } from '../../../core/collections/radix-array.js';

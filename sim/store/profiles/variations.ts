@@ -165,8 +165,8 @@ export function holdHistories(storm: KeyValueScenario): KeyValueScenario {
   return {
     ...crowded,
     settings: { ...settings, node: { ...settings.node, meta: true, ...past } },
-    // All the past has to be sent to a replica that lost touch, on slow disks page by page (seeds 33 and 52); and it is much that is
-    // still to be done where the log takes one entry at a time (seed 198).
+    // All the past has to be sent to a replica that lost touch, on slow disks page by page; and it is much that is
+    // still to be done where the log takes one entry at a time.
     calm: { ...calm, limitMs: 6 * calm.limitMs },
     workload: { ...workload, clients: 6, operationsPerClient: 250, thinkMs: 60 },
   };

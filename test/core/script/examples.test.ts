@@ -1,4 +1,4 @@
-/** Section 17 of the script specification. */
+/** Complete example scripts. */
 
 import { expect, test } from 'vitest';
 import { emptyShelf } from './support/shelf.js';

@@ -1,4 +1,4 @@
-/** Section 6 of the script specification: every function, every alias, every refusal. */
+/** The built-in functions, with every alias and every refusal. */
 
 import fc from 'fast-check';
 import { describe, expect, it, test } from 'vitest';

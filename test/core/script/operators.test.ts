@@ -1,4 +1,4 @@
-/** Section 5 of the script specification. */
+/** The operators of scripts. */
 
 import { describe, expect, it, test } from 'vitest';
 import { emptyShelf } from './support/shelf.js';

@@ -1,4 +1,4 @@
-/** Sections 2 and 3 of the script specification: words, grammar, and what is said of a text that is no script. */
+/** Tokens, grammar and syntax errors. */
 
 import fc from 'fast-check';
 import { describe, expect, it, test } from 'vitest';

@@ -1,4 +1,4 @@
-/** Section 14 of the script specification, and bounds. */
+/** The cache of plans, and its bounds. */
 
 import { describe, expect, it, test } from 'vitest';
 import {

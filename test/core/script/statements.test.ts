@@ -1,4 +1,4 @@
-/** Sections 7 to 10 of the script specification: what each statement does, gives and refuses. */
+/** The effect, result and refusals of each statement. */
 
 import { describe, expect, it } from 'vitest';
 import { prepareScript, startScript, stepScript } from '../../../core/index.js';

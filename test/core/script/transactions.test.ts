@@ -1,4 +1,4 @@
-/** Sections 1, 11 and 12 of the script specification: modes, options, how transactions begin and end, what is returned. */
+/** Modes and options of script transactions, their begin and end, and their results. */
 
 import { describe, expect, it, test } from 'vitest';
 import {

@@ -1,4 +1,4 @@
-/** Section 4 of the script specification: what values are as text and bytes, and text as numbers. */
+/** Conversions between values, text, bytes and numbers. */
 
 import fc from 'fast-check';
 import { describe, expect, it, test } from 'vitest';

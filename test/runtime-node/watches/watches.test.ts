@@ -1,4 +1,4 @@
-/** The test list of the specification of watches, over each face. */
+/** Watches, over each interface. */
 
 import { describe, expect, it } from 'vitest';
 

@@ -1,5 +1,5 @@
 /**
- * The rules of configurations (section 6 of the paper, chapter 4 of the thesis; design notes, section 7): which one is in
+ * The rules of configurations (section 6 of the paper, chapter 4 of the thesis): which one is in
  * force, how one follows another, and who may campaign and lead.
  *
  * Judged from logs and from what was committed. What a quorum is stands in `quorum.ts`, and is the rules' own.
@@ -296,7 +296,7 @@ function checkStays(before: Raft, after: Raft, silentSinceMs: number): void {
 }
 
 /**
- * A leader tells who was left out, and asks for votes all the same, that it was (design notes, section 7): else it asks for
+ * A leader tells who was left out, and asks for votes all the same, that it was: else it asks for
  * ever.
  *
  * @param said what the leader sent to it in the turn in which it heard `asked` and nothing else, and what waits for a write before it is

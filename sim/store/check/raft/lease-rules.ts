@@ -1,7 +1,7 @@
 /**
  * What leases rest on, in true time, which only a simulator knows: a voter that answered its leader votes for nobody else
  * for a while, a leader that takes itself to hold a lease was answered by a quorum within that while, and nothing of
- * a later term is committed meanwhile (design notes, invariant 17).
+ * a later term is committed meanwhile.
  *
  * Only for runs whose clocks keep to what the nodes are told of them.
  */
@@ -74,7 +74,7 @@ export function createLeaseRules(
   const hasRoster = told.meta === true;
   const promiseUs = shortestPromiseUs(told);
   const { leaseMs, maxClockDriftPercent } = told;
-  // The leader's clock may run slow, and the voters' fast (design notes, section 6).
+  // The leader's clock may run slow, and the voters' fast.
   const durationMs =
     leaseMs === 0
       ? 0

@@ -1,6 +1,6 @@
 /**
  * Nothing is said before it is durable: what each message states, held against its sender's disk at the moment when
- * the message is released (design notes, section 5 and invariants 2, 11 and 13).
+ * the message is released.
  */
 
 import type { NodeId } from '../../../../core/machine/units.js';

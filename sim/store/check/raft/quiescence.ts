@@ -1,5 +1,5 @@
 /**
- * Quiescent groups (design notes, section 10 and invariant 22): whoever sleeps is level, is counted where its node looks
+ * Quiescent groups: whoever sleeps is level, is counted where its node looks
  * after it, and does not sleep on when the other side is no longer heard.
  */
 

@@ -1,7 +1,7 @@
 /**
  * How one node conducts itself in one group, judged by what it hears and says: who campaigns and when, what a message
  * of an older term may change, what an acceptance, a match or a commit rests on, and whether a leader looks after
- * those who follow it (design notes, sections 9 to 12).
+ * those who follow it.
  *
  * One value per node and group, for one run of the node: a restart begins anew. Times are the node's own monotonic
  * milliseconds, so that no clock fault makes an honest node look wrong.
@@ -196,7 +196,7 @@ function checkUnseated(
 
 /**
  * Whoever heard from a leader votes for nobody for an election timeout, unless that leader asked for it; not in a later term
- * either, and not after a restart, before which it may have heard from one (design notes, section 6).
+ * either, and not after a restart, before which it may have heard from one.
  */
 function checkPromise(
   raftHistory: RaftHistory,

@@ -1,5 +1,5 @@
 /**
- * The invariants of Raft that speak of states (figure 3 of the paper, and the list in the design notes, section 11).
+ * The invariants of Raft that speak of states (figure 3 of the paper).
  *
  * Each is checked for the group and node that a step changed, against the history of the group: what cannot have been
  * broken by the step is not looked at again.
@@ -60,7 +60,7 @@ function checkTermAndVote(history: GroupHistory, before: Raft | undefined, after
   }
 }
 
-/** Open reads are dropped with the leadership, and never answered by a later one; so is the lease (design notes, section 6). */
+/** Open reads are dropped with the leadership, and never answered by a later one; so is the lease. */
 function checkNoReads(after: Raft): void {
   if (after.lease.until !== 0) broken('leases end with the leadership', after, `it is ${after.role}`);
   const { readRounds, earlyReads, earlyAsks } = after;

@@ -1,6 +1,6 @@
 /**
- * What holds of the past, and the floors that follow from them, must be after each committed command (key/value specification,
- * section 7), and which answers are true. The meta partition has the holds, each of the others a floor.
+ * What holds of the past, and the floors that follow from them, must be after each committed command, and which answers are true. The
+ * meta partition has the holds, each of the others a floor.
  */
 
 import { compareTimestamps, ZERO_TIMESTAMP, type Timestamp } from '../../../../core/clock/hybrid-clock.js';

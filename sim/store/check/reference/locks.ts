@@ -1,4 +1,4 @@
-/** What locks must be like after each committed command (lock specification, sections 3 to 5), and which answers are true. */
+/** What locks must be like after each committed command, and which answers are true. */
 
 import { compareTimestamps, ZERO_TIMESTAMP, type Timestamp } from '../../../../core/clock/hybrid-clock.js';
 import type { Outcome } from '../../../../core/operations/command.js';

@@ -1,5 +1,5 @@
 /**
- * What sequences must be like after each committed command (sequence specification, sections 4 to 6), which values each
+ * What sequences must be like after each committed command, which values each
  * block leaves to the leader that took it, and that no value is given twice.
  */
 
@@ -18,7 +18,7 @@ import type { SequenceEntry } from '../../../../core/partition/sequence-entry.js
 import type { Moment } from './keys.js';
 import { latest, put, stateAt, type Timeline } from './timeline.js';
 
-/** So many allocations are replayed, and for so long; see the specification. */
+/** Limits on the number and the age of the allocations that a sequence replays. */
 const MAX_KEYED = 256;
 const KEYED_MS = 600_000;
 

@@ -165,7 +165,7 @@ function watchSafety(ids: readonly number[], member: (id: number) => Member): Sa
     return a.term === b.term && a.payload.join() === b.payload.join() && sameMembers(a.config, b.config);
   }
 
-  /** The rules of membership that can be seen on one node (design of Raft groups, invariants 14 and 15). */
+  /** The rules of membership that can be seen on one node. */
   function checkMembers(id: number): void {
     const { state } = member(id);
     const { role, term, config, configs, log, commit, peers } = state;

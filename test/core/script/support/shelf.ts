@@ -1,7 +1,7 @@
 /**
  * A key/value store of one process that carries out the effects of scripts: what the tests run them against.
  *
- * It follows section 7 of the script specification: revisions, tombstones, expiry, history. A transaction works on a copy, which
+ * It has revisions, tombstones, expiry and history. A transaction works on a copy, which
  * replaces the original at its commit.
  */
 

@@ -1,5 +1,5 @@
 /**
- * One way to say what a test says, whoever carries it: requests and answers with the names of the REST specification,
+ * One way to say what a test says, whoever carries it: requests and answers with the field names of REST,
  * bytes as text, timestamps as `{n, l, c}`. A test that is written against this is run by REST, by gRPC, by our own client, and
  * into a node of this process.
  */
