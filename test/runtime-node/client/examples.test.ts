@@ -85,7 +85,7 @@ describe('an example', () => {
   it('is there for each part', () => {
     const names = examples.map(({ name }) => name).join();
 
-    const parts = ['client', 'error', 'keys', 'many-keys', 'ranges', 'locks', 'sequences', 'embedded'];
+    const parts = ['client', 'error', 'keys', 'many-keys', 'ranges', 'lock', 'sequences', 'embedded'];
     for (const part of [...parts, 'transactions', 'scripts']) expect(names).toContain(`/${part}.ts`);
   });
 });
