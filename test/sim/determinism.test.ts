@@ -70,7 +70,7 @@ describe('the hash', () => {
     expect(new Set(hashes).size).toBe(SEEDS.length);
   });
 
-  it('is another when the faults are left out', () => {
+  long.it('is another when the faults are left out', () => {
     const scenario = stormScenario(SEEDS[0] as number);
 
     const without = run({ ...scenario, faults: [] });

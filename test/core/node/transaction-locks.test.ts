@@ -265,8 +265,8 @@ describe('operations outside of transactions', () => {
   });
 });
 
-describe('the bound', () => {
-  long.it('turns away what is too much, and takes it when there is room', () => {
+long.describe('the bound', () => {
+  it('turns away what is too much, and takes it when there is room', () => {
     const locks = table();
     const many = Array.from({ length: MAX_LOCKS - 1 }, (_, i) => key(`k${i}`));
     expect(locks.acquire('A', many)).toBe('Locked');

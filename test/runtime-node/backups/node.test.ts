@@ -11,6 +11,7 @@ import { ANY_PORT, loneOptions, until } from '../support/lone-server.js';
 import { temporaryFolder } from '../support/temporary-folder.js';
 import { backedUp, restored, startNode, told } from './backed-up.js';
 import { mockS3 } from './mock-s3.js';
+import { long } from '../../tiers.js';
 
 const counter = defineEntity<{ count: number }, number, number>({
   name: 'counter',
@@ -81,46 +82,49 @@ describe('a restored node', () => {
     expect(told(early)).toMatch(/^422 TargetOutsideCoverage: the chain covers 2/);
   });
 
-  it('has cold keys and large values as they were, although they were overwritten and dropped during the backup', async () => {
-    const s3 = await mockS3();
-    const cold = {
-      maxKeyBytesInMemory: 0,
-      maxValueBytesInMemory: 0,
-      snapshotEveryEntries: 10,
-      keepEntries: 0,
-    };
-    const node = await backedUp(
-      { store: 's3://bucket/a=b', s3: s3.options },
-      { partitions: 1, tuning: { ...loneOptions('').tuning, ...cold } },
-    );
-    const names = Array.from({ length: 80 }, (_, i) => `key-${i}`);
-    const writeAll = (fill: string): Promise<unknown> =>
-      Promise.all(
-        names.map((name) => node.client.keys.set(name, name.padEnd(600, fill), { noRevision: true })),
+  long.it(
+    'has cold keys and large values as they were, although they were overwritten and dropped during the backup',
+    async () => {
+      const s3 = await mockS3();
+      const cold = {
+        maxKeyBytesInMemory: 0,
+        maxValueBytesInMemory: 0,
+        snapshotEveryEntries: 10,
+        keepEntries: 0,
+      };
+      const node = await backedUp(
+        { store: 's3://bucket/a=b', s3: s3.options },
+        { partitions: 1, tuning: { ...loneOptions('').tuning, ...cold } },
       );
-    // It fills the first part, so the other keys are read after that is stored.
-    await node.client.keys.set('a-large', new Uint8Array(5 << 20).fill(7));
-    await writeAll('old');
-    let overwriting: Promise<unknown> | undefined;
-    s3.intercept = (request, response) => {
-      if (request.method !== 'PUT' || overwriting !== undefined) return false;
-      overwriting = writeAll('new')
-        .then(() => writeAll('newer'))
-        .then(() => response.writeHead(503).end());
-      return true;
-    };
+      const names = Array.from({ length: 80 }, (_, i) => `key-${i}`);
+      const writeAll = (fill: string): Promise<unknown> =>
+        Promise.all(
+          names.map((name) => node.client.keys.set(name, name.padEnd(600, fill), { noRevision: true })),
+        );
+      // It fills the first part, so the other keys are read after that is stored.
+      await node.client.keys.set('a-large', new Uint8Array(5 << 20).fill(7));
+      await writeAll('old');
+      let overwriting: Promise<unknown> | undefined;
+      s3.intercept = (request, response) => {
+        if (request.method !== 'PUT' || overwriting !== undefined) return false;
+        overwriting = writeAll('new')
+          .then(() => writeAll('newer'))
+          .then(() => response.writeHead(503).end());
+        return true;
+      };
 
-    const { body } = await node.rest('backups/full', {});
-    const client = await restored(node, body.backupId, 0, { partitions: 1 });
+      const { body } = await node.rest('backups/full', {});
+      const client = await restored(node, body.backupId, 0, { partitions: 1 });
 
-    expect(await node.client.keys.getText('key-9')).toContain('newer');
-    expect(await Promise.all(names.map((name) => client.keys.getText(name)))).toEqual(
-      names.map((name) => name.padEnd(600, 'old')),
-    );
-    expect(Buffer.from((await client.keys.getBytes('a-large')) ?? []).equals(Buffer.alloc(5 << 20, 7))).toBe(
-      true,
-    );
-  });
+      expect(await node.client.keys.getText('key-9')).toContain('newer');
+      expect(await Promise.all(names.map((name) => client.keys.getText(name)))).toEqual(
+        names.map((name) => name.padEnd(600, 'old')),
+      );
+      expect(
+        Buffer.from((await client.keys.getBytes('a-large')) ?? []).equals(Buffer.alloc(5 << 20, 7)),
+      ).toBe(true);
+    },
+  );
 });
 
 describe('a node', () => {

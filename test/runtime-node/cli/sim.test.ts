@@ -167,7 +167,7 @@ describe('wavetank sim', () => {
     expect({ ...two, realMs: 0 }).toEqual({ ...one, realMs: 0 });
   });
 
-  it("tries a user's own system, and says what it never reached only after enough seeds", async () => {
+  long.it("tries a user's own system, and says what it never reached only after enough seeds", async () => {
     const swept = await json('sim', '--system', writeSystem('sound'), '--seeds', '5');
 
     expect(swept).toMatchObject({ verdict: 'valid', system: 'counting', neverReached: [] });
@@ -195,7 +195,7 @@ describe('wavetank sim', () => {
     expect(await wavetank(...again)).toMatchObject({ exitCode: 1 });
   });
 
-  it('finds in the first run that a machine hides a part of its state', async () => {
+  long.it('finds in the first run that a machine hides a part of its state', async () => {
     const { exitCode, output } = await wavetank('sim', '--system', writeSystem('hiding'), '--seed', '1');
 
     expect(exitCode).toBe(1);
@@ -276,20 +276,23 @@ describe('wavetank sim', () => {
     );
   });
 
-  it('names the profile in the command that runs a failure again, and the scenario where there is one', async () => {
-    const tight = join(folder, 'tight.json');
-    const scenario = scenarioOf('clocks', 3);
-    writeFileSync(tight, JSON.stringify({ ...scenario, budgets: { ...scenario.budgets, maxEvents: 50 } }));
+  long.it(
+    'names the profile in the command that runs a failure again, and the scenario where there is one',
+    async () => {
+      const tight = join(folder, 'tight.json');
+      const scenario = scenarioOf('clocks', 3);
+      writeFileSync(tight, JSON.stringify({ ...scenario, budgets: { ...scenario.budgets, maxEvents: 50 } }));
 
-    const byFile = await json('sim', '--scenario', tight);
+      const byFile = await json('sim', '--scenario', tight);
 
-    expect(byFile['failures']).toMatchObject([{ reproduce: `npx wavetank sim --scenario ${tight}` }]);
-    expect(againBySeed({ seed: 3, property: 'reads' }, { profile: 'clocks' })).toBe(
-      'npx wavetank sim --seed 3 --profile clocks',
-    );
-  });
+      expect(byFile['failures']).toMatchObject([{ reproduce: `npx wavetank sim --scenario ${tight}` }]);
+      expect(againBySeed({ seed: 3, property: 'reads' }, { profile: 'clocks' })).toBe(
+        'npx wavetank sim --seed 3 --profile clocks',
+      );
+    },
+  );
 
-  it('shows the single failure of merged shards with its command', async () => {
+  long.it('shows the single failure of merged shards with its command', async () => {
     const report = join(folder, 'part');
     await wavetank('sim', '--system', writeSystem('unsound'), '--seeds', '1', '--report', report);
 

@@ -13,6 +13,7 @@ import type { KeyChange } from '../../../core/watches/change.js';
 import { isTerminal, type WatchRequest } from '../../../core/watches/frames.js';
 import { until } from '../api/services/start.js';
 import { FACES, watchedNode } from './faces.js';
+import { long } from '../../tiers.js';
 
 const ALL = { scope: { prefix: '' } };
 const BUCKET = { scope: { keySpace: 'a' } };
@@ -167,24 +168,27 @@ describe.each(FACES)('a watch over %s', (nodeService) => {
       expect(change).toMatchObject({ commitTimestamp, transactionId: session.id });
   });
 
-  it('lags when its reader is slow, and then gives no more; another one gets every large value', async () => {
-    const { client, open } = await watchedNode(nodeService);
-    const slow = await open({ ...BUCKET, capacity: 2 });
-    const fast = await open(BUCKET);
-    // More than sockets and streams hold.
-    const [count, bytes] = [64, 256 << 10];
+  long.it(
+    'lags when its reader is slow, and then gives no more; another one gets every large value',
+    async () => {
+      const { client, open } = await watchedNode(nodeService);
+      const slow = await open({ ...BUCKET, capacity: 2 });
+      const fast = await open(BUCKET);
+      // More than sockets and streams hold.
+      const [count, bytes] = [64, 256 << 10];
 
-    for (let i = 0; i < count; i += 1) {
-      await client.keys.set('a/1', new Uint8Array(bytes));
-      expect((await fast.changes(1)).map(({ revision, value }) => [revision, value?.length])).toEqual([
-        [i, bytes],
-      ]);
-    }
+      for (let i = 0; i < count; i += 1) {
+        await client.keys.set('a/1', new Uint8Array(bytes));
+        expect((await fast.changes(1)).map(({ revision, value }) => [revision, value?.length])).toEqual([
+          [i, bytes],
+        ]);
+      }
 
-    const frames = await slow.until((frame) => frame.type === 'Change' && frame.revision === count - 1);
-    expect(frames.at(-1)?.type).toBe('Lagged');
-    expect(frames.filter(isTerminal)).toMatchObject([{ lagReason: 1 }]);
-  });
+      const frames = await slow.until((frame) => frame.type === 'Change' && frame.revision === count - 1);
+      expect(frames.at(-1)?.type).toBe('Lagged');
+      expect(frames.filter(isTerminal)).toMatchObject([{ lagReason: 1 }]);
+    },
+  );
 
   it('has progress on an idle partition with watchIdleTicks', async () => {
     const { open } = await watchedNode(nodeService, { watchIdleTicks: 1 });

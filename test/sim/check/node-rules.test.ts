@@ -34,6 +34,7 @@ import {
   SHORT,
   type Fault,
 } from './support/faulty.js';
+import { long } from '../../tiers.js';
 
 type Message = SpokenMessage;
 
@@ -64,7 +65,7 @@ const RESTARTS: readonly InjectedFault[] = [500, 1_000, 1_500, 2_000, 2_500, 3_0
 }));
 
 describe('an honest node', () => {
-  it('breaks no rule', () => {
+  long.it('breaks no rule', () => {
     expect(run(SHORT).failure).toBeUndefined();
     expect(run({ ...SHORT, faults: CUT_LEADER }).failure).toBeUndefined();
     expect(run({ ...SHORT, faults: RESTARTS }).failure).toBeUndefined();

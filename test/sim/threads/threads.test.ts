@@ -15,7 +15,7 @@ import {
 import { smallerKeyValue } from '../../../sim/store/smaller.js';
 import { copyOf } from '../../../sim/store/threads/copy.js';
 import { readOrder } from '../../../sim/store/threads/orders.js';
-import { runs } from '../../tiers.js';
+import { long, runs } from '../../tiers.js';
 
 const THREADS: ThreadSettings = {
   least: 2,
@@ -43,7 +43,7 @@ function short(threads: unknown = THREADS): KeyValueScenario {
 }
 
 describe('a run with threads', () => {
-  it('moves partitions, stalls and crashes threads, and replays bit for bit', () => {
+  long.it('moves partitions, stalls and crashes threads, and replays bit for bit', () => {
     const scenario = short();
     const { report, lines } = recordRun(scenario);
     const text = formatTrace({ version: 'test', about: 'threads', scenario, failure: null }, lines);

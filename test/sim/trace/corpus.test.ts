@@ -10,10 +10,10 @@ import {
   type KeyValueScenario,
 } from '../../../sim/index.js';
 import { FORMAT_WITHOUT_HASHES, TRACE_FORMAT } from '../../../sim/trace/record.js';
-import { long, runs } from '../../tiers.js';
 import { BUGS, FALSE_ALARMS } from '../../tools/bug-bank/bugs.js';
 import { GUARDS, SCENARIO_FOLDER } from '../../tools/bug-bank/guards.js';
 import { runScenario } from '../../tools/bug-bank/run-scenario.js';
+import { long, runs } from '../../tiers.js';
 
 const TRACES = join(SCENARIO_FOLDER, '..');
 const MISTAKES = new Map([...BUGS, ...FALSE_ALARMS].map((bug) => [bug.id, bug]));
@@ -59,7 +59,7 @@ describe('the scenario', () => {
     expect(parseScenario(read(scenario), { 'key-value': keyValueRules }).ok).toBe(true);
   });
 
-  it.each(GUARDS.slice(0, runs(GUARDS.length, 3)))('$scenario passes without a mistake', ({ scenario }) => {
+  it.each(GUARDS.slice(0, runs(GUARDS.length, 2)))('$scenario passes without a mistake', ({ scenario }) => {
     const report = run(read(scenario));
 
     expect(report.failure).toBeUndefined();

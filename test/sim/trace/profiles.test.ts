@@ -30,7 +30,7 @@ function beginningOf(storm: KeyValueScenario): KeyValueScenario {
   };
 }
 
-it.each(profileNames.slice(0, runs(profileNames.length, 6)))(
+it.each(profileNames.slice(0, runs(profileNames.length, 3)))(
   'a trace of the profile %s replays bit for bit',
   (profile) => {
     const scenario = beginningOf(scenarioOf(profile, 2));

@@ -65,9 +65,9 @@ function parting(of: Trace): Parting {
   return parted;
 }
 
-describe('a run in which disks give rotten records', () => {
+long.describe('a run in which disks give rotten records', () => {
   // In this storm a rotten record is of no kind, and the node that is not healed would be kept from reading in the calm for ever.
-  long.it('is recorded like any other, and comes to rest', () => {
+  it('is recorded like any other, and comes to rest', () => {
     const storm = stormScenario(3_578);
     const { report, lines } = recordRun(storm);
 
@@ -78,7 +78,7 @@ describe('a run in which disks give rotten records', () => {
 });
 
 describe('a recorded run', () => {
-  it('has the report of the same run unrecorded', () => {
+  long.it('has the report of the same run unrecorded', () => {
     expect(recordRun(SCENARIO).report).toEqual(run(SCENARIO));
   });
 
@@ -94,7 +94,7 @@ describe('a recorded run', () => {
     expect(trace.lines).toEqual(lines);
   });
 
-  it('says which points of the code were bent', () => {
+  long.it('says which points of the code were bent', () => {
     const machineOf = (options: Parameters<typeof createNode>[0]): NodeMachine => {
       const { start, step } = createNode(options);
       return {

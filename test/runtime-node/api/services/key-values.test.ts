@@ -2,6 +2,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 
 import type { Driver, Fields } from './driver.js';
 import { FACES, freshName, sayable, startService, until, type Service } from './start.js';
+import { long } from '../../../tiers.js';
 
 const NEVER = { n: 0, l: 0, c: 0 };
 /** The last moment of a millisecond, as clients write it. */
@@ -65,21 +66,27 @@ describe.each(FACES)('key/values by %s', (nodeService) => {
     expect(await set(other, 'b', { flags: 16, compareValue: null })).toMatchObject({ type: 0, revision: 1 });
   });
 
-  it('keep every revision, of short values and of long ones, also those that are on the disk alone', async () => {
-    const key = freshName('key');
-    const other = freshName('key');
-    const long = (i: number): string => `${i} `.repeat(400);
-    for (let i = 0; i < 70; i += 1) {
-      await set(key, `value ${i}`);
-      await set(other, long(i));
-    }
-    for (const revision of [0, 10, 33, 69]) {
-      expect(await get(key, { revision })).toMatchObject({ type: 3, value: `value ${revision}`, revision });
-      expect(await get(other, { revision })).toMatchObject({ type: 3, value: long(revision), revision });
-    }
-    expect(await get(key, { revision: 70 })).toMatchObject({ type: 103 });
-    expect(await driver.call('kv/try-exists', { key, revision: 5 })).toMatchObject({ type: 10, revision: 5 });
-  });
+  long.it(
+    'keep every revision, of short values and of long ones, also those that are on the disk alone',
+    async () => {
+      const key = freshName('key');
+      const other = freshName('key');
+      const long = (i: number): string => `${i} `.repeat(400);
+      for (let i = 0; i < 70; i += 1) {
+        await set(key, `value ${i}`);
+        await set(other, long(i));
+      }
+      for (const revision of [0, 10, 33, 69]) {
+        expect(await get(key, { revision })).toMatchObject({ type: 3, value: `value ${revision}`, revision });
+        expect(await get(other, { revision })).toMatchObject({ type: 3, value: long(revision), revision });
+      }
+      expect(await get(key, { revision: 70 })).toMatchObject({ type: 103 });
+      expect(await driver.call('kv/try-exists', { key, revision: 5 })).toMatchObject({
+        type: 10,
+        revision: 5,
+      });
+    },
+  );
 
   it('were at an earlier time what they were then, however often they were written since', async () => {
     const key = freshName('key');

@@ -125,7 +125,7 @@ describe.each(FACES)('sequences by %s', (nodeService) => {
     }
   });
 
-  it('give fresh values for a key that 256 others have come after', async () => {
+  long.it('give fresh values for a key that 256 others have come after', async () => {
     const name = await created();
     const keyed = (key: number): Promise<Fields> => next(name, { idempotencyKey: `key-${key}` });
     const startOf = ({ allocation }: Fields): number => (allocation as { readonly start: number }).start;

@@ -18,7 +18,6 @@ import {
 } from '../../../sim/index.js';
 import { createRecorder } from '../../../sim/store/trace/node-notation.js';
 import { recorded, shortStorm, withoutSources } from '../support/recorded.js';
-import { long } from '../../tiers.js';
 
 /** A storm whose nodes keep values apart. */
 const APART = 67;
@@ -158,7 +157,7 @@ describe('the other causes', () => {
     });
   });
 
-  long.it('of what was read from the disk is the line that asked for it', () => {
+  it('of what was read from the disk is the line that asked for it', () => {
     const apart = buildTimeline(recorded(shortStorm(APART)));
     const { ofEvents } = findCauses(apart);
     let reads = 0;

@@ -4,7 +4,6 @@ import { scenarioOf } from '../../../sim/store/profiles/profiles.js';
 import type { Fault } from '../../../sim/scenario/scenario.js';
 import type { KeyValueScenario } from '../../../sim/store/settings.js';
 import { run } from '../../../sim/store/system.js';
-import { long } from '../../tiers.js';
 
 const NEW_MEMBER = 'node without its data taken in as a new member';
 
@@ -42,7 +41,7 @@ describe('a node whose log is damaged', () => {
     expect(report.felt['start refused']).toBe(1);
   });
 
-  long.it('stays down when no other founder has data: empty nodes alone would create a new cluster', () => {
+  it('stays down when no other founder has data: empty nodes alone would create a new cluster', () => {
     const faults = [1, 2, 3].map((node): Fault => ({ type: 'BitRot', atMs: 3_000 + node, node }));
 
     const report = run({ ...damaged(true, ...faults), expect: 'refusal' });

@@ -17,7 +17,6 @@ import { startEmbedded } from '../../../runtime-node/embedded/index.js';
 import { openRecovery } from '../../../runtime-node/store/recovery/recovery.js';
 import { createRealCluster, type RealCluster } from '../../integration/real-cluster.js';
 import { until } from '../support/lone-server.js';
-import { long } from '../../tiers.js';
 
 const MAIN = fileURLToPath(new URL('../../../dist/runtime-node/cli/main.js', import.meta.url));
 const FORMAT_2 = fileURLToPath(new URL('../storage/format-2', import.meta.url));
@@ -160,7 +159,7 @@ describe('it refuses', () => {
   });
 });
 
-long.describe('the new cluster', () => {
+describe('the new cluster', () => {
   it('has every acknowledged write of a majority, also after a recovery that was killed', async () => {
     const parent = join(root, 'majority');
     fs.mkdirSync(parent);

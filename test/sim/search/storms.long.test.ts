@@ -10,7 +10,6 @@ import {
 import { pinFaults } from '../../../sim/system/pin.js';
 import { drawLogarithmic, streamOf } from '../../../sim/world/chance.js';
 import { ECHO, observing, PINGS, quiet, seeds, systemOf, TELLER } from './small-systems.js';
-import { long } from '../../tiers.js';
 
 const assuming = (assumes: Assumptions, nodes = [3]) => systemOf(TELLER, { ...PINGS, assumes, nodes });
 const ofAllProfiles = (system: ReturnType<typeof systemOf>, count: number) =>
@@ -155,7 +154,7 @@ describe('a system that assumes', () => {
     expect(worstMs).toBeLessThanOrEqual(20);
   });
 
-  long.it.each([
+  it.each([
     [{}, 3],
     [{ maxDown: 'minority' }, 1],
     [{ maxDown: 0 }, 0],

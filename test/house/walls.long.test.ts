@@ -2,7 +2,6 @@ import { basename, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import ts from 'typescript';
 import { beforeAll, describe, expect, it } from 'vitest';
-import { long } from '../tiers.js';
 
 const ROOT = fileURLToPath(new URL('../../', import.meta.url));
 
@@ -111,7 +110,7 @@ describe.each(['core', 'sim'])('in %s the compiler', (room) => {
     expect(said.get(snippet)).not.toEqual([]);
   });
 
-  long.it.each(BEHIND_THE_WALL[room] ?? [])('refuses %s', (snippet) => {
+  it.each(BEHIND_THE_WALL[room] ?? [])('refuses %s', (snippet) => {
     const alone = compile(room, [snippet]);
 
     expect(alone.get(snippet)?.join()).toMatch(/TS6307|TS6059/);

@@ -2,7 +2,6 @@ import { describe, expect, it } from 'vitest';
 import { chooseVariant, runSystem, type Report, type System } from '../../sim/index.js';
 import { system as caspaxos } from './caspaxos.js';
 import { system as viewstamped } from './viewstamped.js';
-import { long } from '../tiers.js';
 
 type AnySystem = System<never, never, never, never, never, never>;
 
@@ -34,7 +33,7 @@ describe('a protocol with published bugs', () => {
     expect(firstFailure(SYSTEMS[name], { from: 1, seeds: 3 })).toBeUndefined();
   });
 
-  long.it.each(FOUND)('gives a client a wrong answer: %s with %s', (name, variant, from) => {
+  it.each(FOUND)('gives a client a wrong answer: %s with %s', (name, variant, from) => {
     const failed = firstFailure(chooseVariant(SYSTEMS[name], variant), { from, seeds: 100 });
 
     expect(failed?.verdict).toBe('invalid');

@@ -1,10 +1,9 @@
 import { expect, it } from 'vitest';
 
 import { run, scenarioOf } from '../../../sim/index.js';
-import { long } from '../../tiers.js';
 
 // A short run. `npm run bank -- --category backups` shows that its checks can fail.
-long.it('backups under faults restore to the store at their time, and at times between', () => {
+it('backups under faults restore to the store at their time, and at times between', () => {
   const { verdict, failure, reached } = run(scenarioOf('backups', 6));
 
   expect(failure ?? verdict).toBe('valid');

@@ -11,9 +11,8 @@ import { encodeChunk, FIRST_CHUNK } from '../../core/wire/records/snapshot-chunk
 import { runSystem } from '../../sim/index.js';
 import { upgradeSystem } from '../tools/upgrades/system.js';
 import { importRelease, loadRelease } from './release.js';
-import { long } from '../tiers.js';
 
-long.it.each([
+test.each([
   { newestVersion: 1, seeds: [3, 15, 16] },
   { newestVersion: 2, seeds: [3, 9, 14] },
 ] as const)(

@@ -10,7 +10,6 @@ import { createClient } from '../../runtime-node/client/index.js';
 import { freePorts } from '../free-ports.js';
 import { temporaryFolder } from '../runtime-node/support/temporary-folder.js';
 import { createRealCluster } from './real-cluster.js';
-import { long } from '../tiers.js';
 
 const MAIN = join(import.meta.dirname, '../../dist/runtime-node/cli/main.js');
 const BUCKETS = ['a', 'b', 'c', 'd', 'e', 'f'];
@@ -19,7 +18,7 @@ function sampleIn(page: string, name: string): number {
   return Number(new RegExp(`^${name} (\\S+)$`, 'm').exec(page)?.[1]);
 }
 
-long.it('moves lose nothing, and the folder opens with another number of threads after kill -9', async () => {
+test('moves lose nothing, and the folder opens with another number of threads after kill -9', async () => {
   const backups = await temporaryFolder();
   const threads = ['--threads', '3', '--thread-balancing', 'random'];
   const args = ['--partitions', '3', '--backup-store', backups, ...threads];
