@@ -161,7 +161,7 @@ const HTTP: Record<(typeof ERROR_NAMES)[keyof typeof ERROR_NAMES], string> = {
   NotFound: 'The route, the entity or the revision does not exist.',
   MethodNotAllowed: 'The route takes another method.',
   RequestTimeout: 'The body arrived too slowly.',
-  Gone: 'The requested revision of an entity is no longer kept, or the node could not execute the request.',
+  Gone: 'The requested revision of an entity is no longer kept, or the node could not execute the request. A retry does not help.',
   BodyTooLarge: 'The body exceeds a limit, which the message names.',
   UnsupportedMediaType: 'The header `content-type: application/json` is missing.',
   HandlerFailed: 'The handler of an entity or a machine threw. Nothing was changed.',
