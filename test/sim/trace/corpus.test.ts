@@ -22,8 +22,11 @@ const FORMATS = Array.from(
   (_, i) => FORMAT_WITHOUT_HASHES + i,
 );
 
+/** Scenarios that once showed a bug, and no longer reach it. */
+const FORMER = join(import.meta.dirname, 'former-findings');
+
 const fileOf = (scenario: string): string => join(SCENARIO_FOLDER, `${scenario}.json`);
-const read = (scenario: string) => JSON.parse(readFileSync(fileOf(scenario), 'utf8')) as KeyValueScenario;
+const read = (file: string) => JSON.parse(readFileSync(file, 'utf8')) as KeyValueScenario;
 const filesIn = (folder: string): string[] =>
   readdirSync(folder)
     .filter((name) => !name.startsWith('.'))
@@ -56,24 +59,31 @@ it.each(FORMATS)('the trace of format %i replays to its end', (format) => {
 
 describe('the scenario', () => {
   it.each(GUARDS)('$scenario is accepted by `wavetank sim --scenario`', ({ scenario }) => {
-    expect(parseScenario(read(scenario), { 'key-value': keyValueRules }).ok).toBe(true);
+    expect(parseScenario(read(fileOf(scenario)), { 'key-value': keyValueRules }).ok).toBe(true);
   });
 
   it.each(GUARDS.slice(0, runs(GUARDS.length, 2)))('$scenario passes without a mistake', ({ scenario }) => {
-    const report = run(read(scenario));
+    const report = run(read(fileOf(scenario)));
 
     expect(report.failure).toBeUndefined();
     expect(report.verdict).toBe('valid');
   });
 
-  long.it.each(GUARDS.filter(({ breaks }) => breaks !== undefined))(
-    '$scenario fails with $mistakes',
-    async ({ scenario, mistakes, breaks }) => {
-      const edits = mistakes.flatMap((id) => MISTAKES.get(id)?.edits ?? []);
+  long.it.each(GUARDS)('$scenario fails with $mistakes', async ({ scenario, mistakes, breaks }) => {
+    const edits = mistakes.flatMap((id) => MISTAKES.get(id)?.edits ?? []);
 
-      const failure = await runScenario({ name: scenario, edits }, fileOf(scenario));
+    const failure = await runScenario({ name: scenario, edits }, fileOf(scenario));
 
-      expect(failure?.property, failure?.detail).toBe(breaks);
-    },
-  );
+    expect(failure?.property, failure?.detail).toBe(breaks);
+  });
+});
+
+long.it.each(filesIn(FORMER))('the former finding %s is accepted and passes', (name) => {
+  const scenario = read(join(FORMER, name));
+
+  const report = run(scenario);
+
+  expect(parseScenario(scenario, { 'key-value': keyValueRules }).ok).toBe(true);
+  expect(report.failure).toBeUndefined();
+  expect(report.verdict).toBe('valid');
 });

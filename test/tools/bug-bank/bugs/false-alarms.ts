@@ -6,11 +6,6 @@ const falseAlarm = bugsOf('false alarm');
 
 export const FALSE_ALARMS: readonly Bug[] = [
   falseAlarm(
-    'check-misses-early-timer',
-    'the checks do not see a timer that a node set while it checked its identity',
-    edit('sim/store/identities.ts', '    if (earlier !== undefined) effects.unshift(earlier);\n', ''),
-  ),
-  falseAlarm(
     'check-misses-early-read',
     'the checks do not see a stale read that a node accepted while it checked its identity',
     edit(

@@ -1,4 +1,4 @@
-/** Mistakes that our code once had. Each reverts a fix, and a scenario in `traces/scenarios` catches it. */
+/** Mistakes that our code once had. Each reverts a fix. `../guards.ts` names the scenarios that catch them. */
 
 import { bugsOf, edit, type Bug } from './bug.js';
 
