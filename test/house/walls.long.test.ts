@@ -87,10 +87,10 @@ const BEHIND_THE_WALL: Readonly<Record<string, readonly string[]>> = {
   core: [
     "import { run } from '../sim/index.js'; export const it = run;",
     "import { run } from '../sim/system/run.js'; export const it = run;",
-    "import { startServer } from '../runtime-node/server.js'; export const it = startServer;",
-    "import type { Scenario } from '../sim/faults/scenario.js'; export type It = Scenario;",
+    "import { startServer } from '../runtime-node/store/server.js'; export const it = startServer;",
+    "import type { Scenario } from '../sim/scenario/scenario.js'; export type It = Scenario;",
   ],
-  sim: ["import * as runtime from '../runtime-node/server.js'; export const it = runtime;"],
+  sim: ["import * as runtime from '../runtime-node/store/server.js'; export const it = runtime;"],
 };
 
 const PURE: Readonly<Record<string, string>> = {
