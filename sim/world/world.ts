@@ -932,12 +932,12 @@ export function ask<S, M, Q, A, D>(
 function clientDelay<S, M, Q, A, D>(
   world: AnyWorld<S, M, Q, A, D>,
   question: number,
-  transfer: Parameters<typeof clientFate>[1],
+  info: Parameters<typeof clientFate>[1],
   salt: number,
 ): number | undefined {
   const { network } = world.settings;
   const stream = world.clientStream;
-  return clientFate(world.network, transfer, () =>
+  return clientFate(world.network, info, () =>
     !world.calm && drawChance(stream, network.lossChance, question, salt)
       ? undefined
       : drawBetween(stream, network.minDelayUs, network.maxDelayUs, question, salt + 1),

@@ -8,13 +8,13 @@ import { startEmbedded } from '../../../runtime-node/embedded/index.js';
 import { clientOf } from '../client/support.js';
 import { fakeNode, type FakeAnswer, type FakeNode } from '../support/fake-node.js';
 
-interface RunHooks {
+interface Setup {
   readonly shell: Shell;
   readonly node: FakeNode;
   readonly said: string[];
 }
 
-async function shellOn(...answers: readonly FakeAnswer[]): Promise<RunHooks> {
+async function shellOn(...answers: readonly FakeAnswer[]): Promise<Setup> {
   const node = await fakeNode(...answers);
   const said: string[] = [];
   const say = (text: string | Uint8Array): void => {

@@ -1,6 +1,6 @@
 /** What a node says to questions about locks. */
 
-import type { ParsedRequest, FakeAnswer } from '../support/fake-node.js';
+import type { SeenRequest, FakeAnswer } from '../support/fake-node.js';
 
 export const LOCKED = { type: 0, fencingToken: 4 };
 export const BUSY = { type: 1, fencingToken: 0 };
@@ -12,7 +12,7 @@ export const NOT_YOURS = { type: 103 };
 /** A node at which each kind of question has its own answers. */
 export function byPath(
   answers: Readonly<Record<string, readonly FakeAnswer[]>>,
-): (asked: ParsedRequest) => FakeAnswer {
+): (asked: SeenRequest) => FakeAnswer {
   const counts = new Map<string, number>();
   return ({ path }) => {
     const kind = path.slice('/v1/locks/'.length);

@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 
 import { partitionOfKey, partitionOfKeySpace } from '../../../core/index.js';
 import { createRoutes, type Routes } from '../../../runtime-node/client/routes.js';
-import { deadEndpoint, fakeNode, type ParsedRequest, type FakeNode } from '../support/fake-node.js';
+import { deadEndpoint, fakeNode, type SeenRequest, type FakeNode } from '../support/fake-node.js';
 import { clientOf, SET } from './support.js';
 
 const PARTITIONS = 8;
@@ -29,14 +29,14 @@ const hint = (key: string, endpoint: string, provenance = 2) => ({
   generation: 0,
 });
 
-interface RunHooks {
+interface Setup {
   readonly routes: Routes;
   now: number;
   asked: number;
 }
 
-function trial(map: object | undefined): RunHooks {
-  const one: RunHooks = {
+function trial(map: object | undefined): Setup {
+  const one: Setup = {
     now: 0,
     asked: 0,
     routes: createRoutes(
@@ -126,7 +126,7 @@ describe('routes', () => {
     const upper = { startKey: 'k/3', endKey: null, partitionId: 10, generation: 2 };
     const spacesWith = (...ranges: readonly object[]) => [{ keySpace: 'k', routingMode: 'KeyRange', ranges }];
 
-    async function learned(map: object): Promise<RunHooks> {
+    async function learned(map: object): Promise<Setup> {
       const one = trial(map);
       one.routes.learn({ route: hint('k/1', NODES[2] as string) });
       await turn();
@@ -220,7 +220,7 @@ describe('routes', () => {
 describe('a client of several nodes', () => {
   /** A node that takes everything, and says that the second one leads it all. */
   function node(leader: () => string): Promise<FakeNode> {
-    return fakeNode(({ path, body }: ParsedRequest) => {
+    return fakeNode(({ path, body }: SeenRequest) => {
       if (path === '/v1/cluster/routing') return MAP;
       if (path === '/v1/kv/scan-all-by-prefix') return { type: 3, items: [] };
       return { ...SET, route: hint(String(body['key']), leader()) };

@@ -3,7 +3,7 @@
 import { describe, expect, it } from 'vitest';
 
 import type { Session } from '../../../runtime-node/client/index.js';
-import { fakeNode, type ParsedRequest, type FakeAnswer, type FakeNode } from '../support/fake-node.js';
+import { fakeNode, type SeenRequest, type FakeAnswer, type FakeNode } from '../support/fake-node.js';
 import { clientOf, failureOf } from './support.js';
 
 const ID = { n: 1, l: 1_790_000_000_000, c: 2 };
@@ -16,7 +16,7 @@ const NOT_YET = { type: 101, recordAnchorKey: 'k' };
 /** By the last part of the path, what is answered in turn; the last of it again and again. */
 async function nodeWith(answers: Readonly<Record<string, readonly FakeAnswer[]>>): Promise<FakeNode> {
   const counts = new Map<string, number>();
-  return fakeNode(({ path }: ParsedRequest) => {
+  return fakeNode(({ path }: SeenRequest) => {
     const name = path.replace(/^.*\//, '');
     const known = answers[name] ?? { 'start-tx-session': [BEGUN] }[name] ?? [500];
     const count = counts.get(name) ?? 0;

@@ -6,16 +6,13 @@ import { createInProcessPort } from '../../../runtime-node/store/embedded/in-pro
 import { HostStopped } from '../../../runtime-node/index.js';
 import { failureOf } from '../client/support.js';
 
-interface RunHooks {
+interface Setup {
   readonly client: WavetankClient;
   readonly calls: ClientCall[];
 }
 
 /** A client of a node that answers as the function says. */
-function clientOf(
-  answer: (call: ClientCall, count: number) => Promise<ClientAnswer>,
-  fatal?: string,
-): RunHooks {
+function clientOf(answer: (call: ClientCall, count: number) => Promise<ClientAnswer>, fatal?: string): Setup {
   const calls: ClientCall[] = [];
   const port = createInProcessPort({
     partitions: 2,
@@ -24,7 +21,7 @@ function clientOf(
     stop: () => Promise.resolve(),
     fatal: () => fatal,
   });
-  const client = clientOver(port, { timeoutMs: 50 });
+  const client = clientOver(port, { timeoutMs: 60_000 });
   onTestFinished(() => client.close());
   return { client, calls };
 }
@@ -46,11 +43,13 @@ describe('the port into this process', () => {
   it('waits no longer than it is told, and does not know what became of a write', async () => {
     const { client } = clientOf(() => new Promise(() => undefined));
 
-    expect(await failureOf(client.keys.set('a', 'v'))).toMatchObject({
+    expect(await failureOf(client.keys.set('a', 'v', { timeoutMs: 50 }))).toMatchObject({
       code: 'unavailable',
       isOutcomeUnknown: true,
     });
-    expect(await failureOf(client.keys.get('a'))).toMatchObject({ isOutcomeUnknown: false });
+    expect(await failureOf(client.keys.get('a', { timeoutMs: 50 }))).toMatchObject({
+      isOutcomeUnknown: false,
+    });
   });
 
   it('waits no longer than anybody wants to know', async () => {

@@ -5,7 +5,7 @@ import { createServer as createTcpServer, type AddressInfo } from 'node:net';
 
 import { onTestFinished } from 'vitest';
 
-export interface ParsedRequest {
+export interface SeenRequest {
   readonly path: string;
   readonly body: Readonly<Record<string, unknown>>;
 }
@@ -15,7 +15,7 @@ export type FakeAnswer = object | number | 'hang up' | 'silence';
 
 export interface FakeNode {
   readonly endpoint: string;
-  readonly asked: ParsedRequest[];
+  readonly asked: SeenRequest[];
 }
 
 /** A node that answers each request as the list says, and repeats the last; or as a function of the request says. */
@@ -23,16 +23,16 @@ export async function fakeNode(...answers: Answers): Promise<FakeNode> {
   return fakeNodeAt('http://127.0.0.1:0', ...answers);
 }
 
-type Answers = readonly (FakeAnswer | ((asked: ParsedRequest) => FakeAnswer))[];
+type Answers = readonly (FakeAnswer | ((asked: SeenRequest) => FakeAnswer))[];
 
 /** The same where its place is decided already. */
 export async function fakeNodeAt(place: string, ...answers: Answers): Promise<FakeNode> {
-  const asked: ParsedRequest[] = [];
+  const asked: SeenRequest[] = [];
   const server = createServer((request, response) => {
     void readText(request).then((text) => {
       const question = {
         path: request.url ?? '',
-        body: JSON.parse(text === '' ? '{}' : text) as ParsedRequest['body'],
+        body: JSON.parse(text === '' ? '{}' : text) as SeenRequest['body'],
       };
       asked.push(question);
       const answer = answers[Math.min(asked.length, answers.length) - 1] ?? 500;

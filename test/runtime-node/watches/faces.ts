@@ -37,22 +37,21 @@ export interface Watched {
 }
 
 export async function watchedNode(
-  nodeService: (typeof FACES)[number],
+  face: (typeof FACES)[number],
   asked: Partial<WatchSettings> = {},
   tuning?: ServerOptions['tuning'],
 ): Promise<Watched> {
   const settings = { watchProgressMs: 10, ...asked };
-  const url =
-    nodeService === 'embedded' ? '' : await (tuning ? tunedNode(settings, tuning) : realNode(settings));
+  const url = face === 'embedded' ? '' : await (tuning ? tunedNode(settings, tuning) : realNode(settings));
   const { port, metrics } =
-    nodeService === 'embedded'
+    face === 'embedded'
       ? await startNode({ watches: settings })
       : {
           port: createHttpPort({ endpoints: [url] }),
           metrics: async () => (await fetch(`${url}/metrics`)).text(),
         };
   onTestFinished(() => port.close());
-  const watches = nodeService === 'gRPC' ? grpcPort(url) : (port.watches as WatchPort);
+  const watches = face === 'gRPC' ? grpcPort(url) : (port.watches as WatchPort);
   return {
     client: clientOver(port, {}),
     open: (request) => openStream(watches, request),

@@ -11,10 +11,10 @@ afterAll(() => service.stop());
 
 type Row = Fields & { readonly key: string };
 
-describe.each(FACES)('batches by %s', (nodeService) => {
+describe.each(FACES)('batches by %s', (face) => {
   let driver: Driver;
   beforeAll(async () => {
-    driver = await service.driver(nodeService);
+    driver = await service.driver(face);
   });
 
   const rowsOf = (answer: Fields): readonly Row[] => answer.items as readonly Row[];

@@ -9,11 +9,11 @@ const LONG = 600_000;
 
 const startOf = ({ allocation }: Fields): number => (allocation as { readonly start: number }).start;
 
-describe.each(FACES)('by %s', (nodeService) => {
+describe.each(FACES)('by %s', (face) => {
   describe.each(['loseLeader', 'restart'] as const)('what there is after %s:', (change) => {
     let nodes: Ensemble;
     beforeAll(async () => {
-      nodes = await startEnsemble(nodeService);
+      nodes = await startEnsemble(face);
     });
     afterAll(() => nodes.stop());
 
@@ -45,7 +45,7 @@ describe.each(FACES)('by %s', (nodeService) => {
       await nodes[change]();
 
       // A session outlives its locks only where its own node stays.
-      const isKept = change === 'loseLeader' && nodeService !== 'a call in this process';
+      const isKept = change === 'loseLeader' && face !== 'a call in this process';
       expect(await locker.commit()).toMatchObject(
         isKept ? { type: 102, refusal: 5 } : { type: 99, refusal: 15 },
       );
@@ -73,7 +73,7 @@ describe.each(FACES)('by %s', (nodeService) => {
   describe('a session, when all nodes have been started anew,', () => {
     let nodes: Ensemble;
     beforeAll(async () => {
-      nodes = await startEnsemble(nodeService);
+      nodes = await startEnsemble(face);
     });
     afterAll(() => nodes.stop());
 
@@ -108,7 +108,7 @@ describe.each(FACES)('by %s', (nodeService) => {
   describe('a sequence whose owner changes while it is asked', () => {
     let nodes: Ensemble;
     beforeAll(async () => {
-      nodes = await startEnsemble(nodeService);
+      nodes = await startEnsemble(face);
     });
     afterAll(() => nodes.stop());
 

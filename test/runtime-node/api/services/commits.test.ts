@@ -15,10 +15,10 @@ beforeAll(async () => {
 });
 afterAll(() => service.stop());
 
-describe.each(FACES)('by %s', (nodeService) => {
+describe.each(FACES)('by %s', (face) => {
   let driver: Driver;
   beforeAll(async () => {
-    driver = await service.driver(nodeService);
+    driver = await service.driver(face);
   });
   const begin = (options?: Fields): Promise<Session> => beginSession(driver, options);
   const get = (key: string, rest: Fields = {}): Promise<Fields> =>
@@ -164,7 +164,7 @@ describe.each(FACES)('by %s', (nodeService) => {
   it('a reserved slot is not given to a transaction of normal priority', async () => {
     const small = await startService({ tuning: { ...QUICK, maxConcurrentSessions: 2, reservedSlots: 1 } });
     onTestFinished(() => small.stop());
-    const own = await small.driver(nodeService);
+    const own = await small.driver(face);
     const start = (priority: number): Promise<Fields> =>
       own.call('kv/start-tx-session', { coordinatorKey: 'c', priority, admissionWaitMs: 1 });
 

@@ -27,13 +27,13 @@ const HOST = '127.0.0.1';
 const PARTITIONS = 1;
 const GROUP = 1;
 
-export function startEnsemble(nodeService: Face): Promise<Ensemble> {
-  return nodeService === 'a call in this process' ? startAlone(nodeService) : startThree(nodeService);
+export function startEnsemble(face: Face): Promise<Ensemble> {
+  return face === 'a call in this process' ? startAlone(face) : startThree(face);
 }
 
-async function startAlone(nodeService: Face): Promise<Ensemble> {
+async function startAlone(face: Face): Promise<Ensemble> {
   const folder = mkdtempSync(join(tmpdir(), 'wavetank-ensemble-'));
-  const start = (): Promise<Driver> => driverOf(nodeService, '', { folder, partitions: PARTITIONS });
+  const start = (): Promise<Driver> => driverOf(face, '', { folder, partitions: PARTITIONS });
   let driver = await start();
   const restart = async (): Promise<void> => {
     await driver.close();
@@ -56,7 +56,7 @@ interface Member extends Service {
   readonly asked: Driver;
 }
 
-async function startThree(nodeService: Face): Promise<Ensemble> {
+async function startThree(face: Face): Promise<Ensemble> {
   const ports = await freePorts(3);
   const folders = ports.map(() => mkdtempSync(join(tmpdir(), 'wavetank-ensemble-')));
   const peers = new Map(ports.map((port, index) => [index + 1, { host: HOST, port }]));
@@ -73,7 +73,7 @@ async function startThree(nodeService: Face): Promise<Ensemble> {
           dataFolder: folders[index] as string,
           tuning: {},
         });
-        return { ...service, asked: await driverOf(nodeService, service.url) };
+        return { ...service, asked: await driverOf(face, service.url) };
       }),
     );
 

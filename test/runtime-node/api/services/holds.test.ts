@@ -17,10 +17,10 @@ beforeAll(async () => {
 });
 afterAll(() => service.stop());
 
-describe.each(FACES)('snapshot holds by %s', (nodeService) => {
+describe.each(FACES)('snapshot holds by %s', (face) => {
   let driver: Driver;
   beforeAll(async () => {
-    driver = await service.driver(nodeService);
+    driver = await service.driver(face);
   });
 
   const acquire = (holderId: string, timestamp: Fields, leaseMs = LONG): Promise<Fields> =>

@@ -17,10 +17,10 @@ beforeAll(async () => {
 });
 afterAll(() => service.stop());
 
-describe.each(FACES)('key/values by %s', (nodeService) => {
+describe.each(FACES)('key/values by %s', (face) => {
   let driver: Driver;
   beforeAll(async () => {
-    driver = await service.driver(nodeService);
+    driver = await service.driver(face);
   });
 
   const set = (key: string, value: string | null, rest: Fields = {}): Promise<Fields> =>
@@ -226,7 +226,7 @@ describe.each(FACES)('key/values by %s', (nodeService) => {
   });
 
   it.each(
-    sayable(nodeService, [
+    sayable(face, [
       ['kv/try-set', { key: '', value: 'a' }],
       ['kv/try-set', { key: 'k', value: 'a', expiresMs: -1 }],
       ['kv/try-set', { key: 'k', value: 'a', flags: 64 }],

@@ -36,7 +36,7 @@ async function leaveTransactions(dataFolder: string): Promise<void> {
   await stop();
 }
 
-describe.each(FACES)('by %s', (nodeService) => {
+describe.each(FACES)('by %s', (face) => {
   let folder: string;
   let service: Service | undefined;
   let driver: Driver;
@@ -44,9 +44,8 @@ describe.each(FACES)('by %s', (nodeService) => {
     folder = mkdtempSync(join(tmpdir(), 'wavetank-leftovers-'));
     await leaveTransactions(folder);
     const same = { cluster: 'test', partitions: 1, tuning: { ...TUNING, intentGraceMs: 100 } };
-    if (nodeService !== 'a call in this process')
-      service = await startService({ ...same, dataFolder: folder });
-    driver = await driverOf(nodeService, service?.url ?? '', { ...same, folder });
+    if (face !== 'a call in this process') service = await startService({ ...same, dataFolder: folder });
+    driver = await driverOf(face, service?.url ?? '', { ...same, folder });
   });
   afterAll(async () => {
     await driver.close();

@@ -11,10 +11,10 @@ beforeAll(async () => {
 });
 afterAll(() => service.stop());
 
-describe.each(FACES)('locks by %s', (nodeService) => {
+describe.each(FACES)('locks by %s', (face) => {
   let driver: Driver;
   beforeAll(async () => {
-    driver = await service.driver(nodeService);
+    driver = await service.driver(face);
   });
 
   const lock = (resource: string, owner: string | null, rest: Fields = {}): Promise<Fields> =>
@@ -111,7 +111,7 @@ describe.each(FACES)('locks by %s', (nodeService) => {
   });
 
   it.each(
-    sayable(nodeService, [
+    sayable(face, [
       ['locks/try-lock', { resource: '', owner: 'a', expiresMs: 5 }],
       ['locks/try-lock', { resource: 'r', owner: null, expiresMs: 5 }],
       ['locks/try-lock', { resource: 'r', owner: '', expiresMs: 5 }],

@@ -26,10 +26,10 @@ const keysOf = (answer: Fields, bucket?: string): readonly string[] =>
 const readRange = (driver: Driver, prefix: string, rest: Fields = {}): Promise<Fields> =>
   driver.call('kv/get-by-range', { prefix, limit: 100, ...rest });
 
-describe.each(FACES)('reads by prefix by %s', (nodeService) => {
+describe.each(FACES)('reads by prefix by %s', (face) => {
   let driver: Driver;
   beforeAll(async () => {
-    driver = await service.driver(nodeService);
+    driver = await service.driver(face);
   });
 
   it('give a bucket in order, without what is deleted', async () => {
@@ -55,7 +55,7 @@ describe.each(FACES)('reads by prefix by %s', (nodeService) => {
   });
 
   it.each(['dock', 'pier/7', 'quay'])('take %s with a trailing slash for the same bucket', async (name) => {
-    const bucket = `${nodeService} ${name}/`;
+    const bucket = `${face} ${name}/`;
     const items = [{ key: bucket }, { key: `${bucket}a` }];
     for (const { key } of items) await driver.call('kv/try-set', { key, value: 'x', flags: 1 });
 
@@ -168,12 +168,12 @@ describe.each(FACES)('reads by prefix by %s', (nodeService) => {
 });
 
 /** The requests of gRPC have no field for it; its streams hold on to the moment themselves. */
-const WITH_CURSORS = FACES.filter((nodeService) => nodeService !== 'gRPC');
+const WITH_CURSORS = FACES.filter((face) => face !== 'gRPC');
 
-describe.each(WITH_CURSORS)('pages by %s', (nodeService) => {
+describe.each(WITH_CURSORS)('pages by %s', (face) => {
   let driver: Driver;
   beforeAll(async () => {
-    driver = await service.driver(nodeService);
+    driver = await service.driver(face);
   });
 
   it('are led by a cursor through all pages of the moment of the first, whatever is written in between', async () => {

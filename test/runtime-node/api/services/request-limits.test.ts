@@ -51,10 +51,10 @@ it('a bucket or scan that is cut says so in REST', async () => {
   ).toHaveLength(4_097);
 });
 
-describe.each(TRANSPORTS)('the limits of the port, by %s,', (nodeService) => {
+describe.each(TRANSPORTS)('the limits of the port, by %s,', (face) => {
   let driver: Driver;
   beforeAll(async () => {
-    driver = await strict.driver(nodeService);
+    driver = await strict.driver(face);
   });
 
   it.each<[string, ServicePath, (over: number) => Fields, number, number]>([
@@ -72,7 +72,7 @@ describe.each(TRANSPORTS)('the limits of the port, by %s,', (nodeService) => {
   ])(
     'refuse a %s one above the limit, and only when they are on',
     async (_what, path, body, taken, refused) => {
-      const unlimited = await usual.driver(nodeService);
+      const unlimited = await usual.driver(face);
 
       expect((await driver.call(path, body(0))).type).toBe(taken);
       expect((await driver.call(path, body(1))).type).toBe(refused);
@@ -131,10 +131,10 @@ describe.each(TRANSPORTS)('the limits of the port, by %s,', (nodeService) => {
   });
 });
 
-describe.each(FACES)('the limits of the node, by %s,', (nodeService) => {
+describe.each(FACES)('the limits of the node, by %s,', (face) => {
   let driver: Driver;
   beforeAll(async () => {
-    driver = await strict.driver(nodeService);
+    driver = await strict.driver(face);
   });
 
   it.each([0, 1])(

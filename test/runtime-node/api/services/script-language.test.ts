@@ -151,10 +151,10 @@ beforeAll(async () => {
 });
 afterAll(() => service.stop());
 
-describe.each(FACES)('by %s', (nodeService) => {
+describe.each(FACES)('by %s', (face) => {
   let driver: Driver;
   beforeAll(async () => {
-    driver = await service.driver(nodeService);
+    driver = await service.driver(face);
   });
 
   describe.each(Object.entries(RULES))('%s', (_topic, rules) => {

@@ -9,10 +9,10 @@ beforeAll(async () => {
 });
 afterAll(() => service.stop());
 
-describe.each(FACES)('scripts by %s', (nodeService) => {
+describe.each(FACES)('scripts by %s', (face) => {
   let driver: Driver;
   beforeAll(async () => {
-    driver = await service.driver(nodeService);
+    driver = await service.driver(face);
   });
 
   const run = (script: string, parameters: Readonly<Record<string, string | null>> = {}): Promise<Fields> =>

@@ -10,10 +10,10 @@ beforeAll(async () => {
 });
 afterAll(() => service.stop());
 
-describe.each(FACES)('sequences by %s', (nodeService) => {
+describe.each(FACES)('sequences by %s', (face) => {
   let driver: Driver;
   beforeAll(async () => {
-    driver = await service.driver(nodeService);
+    driver = await service.driver(face);
   });
 
   async function created(rest: Fields = {}): Promise<string> {
@@ -192,7 +192,7 @@ describe.each(FACES)('sequences by %s', (nodeService) => {
   });
 
   it.each(
-    sayable(nodeService, [
+    sayable(face, [
       ['sequences/create', { name: ' ' }],
       ['sequences/create', { name: 'x'.repeat(1_025) }],
       ['sequences/create', { name: '__kahuna:x' }],

@@ -12,10 +12,10 @@ beforeAll(async () => {
 });
 afterAll(() => service.stop());
 
-describe.each(FACES)('sessions by %s', (nodeService) => {
+describe.each(FACES)('sessions by %s', (face) => {
   let driver: Driver;
   beforeAll(async () => {
-    driver = await service.driver(nodeService);
+    driver = await service.driver(face);
   });
 
   const begin = (options?: Fields): Promise<Session> => beginSession(driver, options);
@@ -339,9 +339,9 @@ describe.each(FACES)('sessions by %s', (nodeService) => {
   });
 });
 
-describe.each(TRANSPORTS)('by %s, sessions', (nodeService) => {
+describe.each(TRANSPORTS)('by %s, sessions', (face) => {
   it('refuse another operation under an id that was used', async () => {
-    const driver = await service.driver(nodeService);
+    const driver = await service.driver(face);
     const coordinatorKey = freshName('session');
     const { transactionId } = await driver.call('kv/start-tx-session', { coordinatorKey });
     const key = freshName('a');

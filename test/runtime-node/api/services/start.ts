@@ -24,23 +24,23 @@ export function isWireOnly({ durability, transactionId, coordinatorKey }: Fields
   return isHalf || (durability !== undefined && durability !== 0 && durability !== 1);
 }
 
-export function isWire(nodeService: Face): boolean {
-  return nodeService === 'REST' || nodeService === 'gRPC';
+export function isWire(face: Face): boolean {
+  return face === 'REST' || face === 'gRPC';
 }
 
 /** The requests that can be made by that way. */
 export function sayable<Row extends readonly [ServicePath, Fields]>(
-  nodeService: Face,
+  face: Face,
   rows: readonly Row[],
 ): readonly Row[] {
-  return isWire(nodeService) ? rows : rows.filter(([, body]) => !isWireOnly(body));
+  return isWire(face) ? rows : rows.filter(([, body]) => !isWireOnly(body));
 }
 
 export interface Service {
   readonly server: Server;
   readonly url: string;
   /** Of this node; or of one in this process. */
-  driver(nodeService: Face): Promise<Driver>;
+  driver(face: Face): Promise<Driver>;
   stop(): Promise<void>;
 }
 
@@ -60,9 +60,9 @@ export async function startService(options: Partial<ServerOptions> = {}): Promis
   return {
     server,
     url,
-    async driver(nodeService) {
+    async driver(face) {
       const { tuning } = options;
-      const made = await driverOf(nodeService, url, tuning === undefined ? {} : { tuning });
+      const made = await driverOf(face, url, tuning === undefined ? {} : { tuning });
       drivers.push(made);
       return made;
     },
@@ -75,12 +75,8 @@ export async function startService(options: Partial<ServerOptions> = {}): Promis
 }
 
 /** @param url of the node that is asked, where it is not in this process. */
-export async function driverOf(
-  nodeService: Face,
-  url: string,
-  embedded: EmbeddedOptions = {},
-): Promise<Driver> {
-  switch (nodeService) {
+export async function driverOf(face: Face, url: string, embedded: EmbeddedOptions = {}): Promise<Driver> {
+  switch (face) {
     case 'REST':
       return restDriver(url);
     case 'gRPC':

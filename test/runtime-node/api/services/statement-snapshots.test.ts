@@ -10,11 +10,11 @@ beforeAll(async () => {
 });
 afterAll(() => service.stop());
 
-describe.each(FACES)('statement snapshots by %s', (nodeService) => {
+describe.each(FACES)('statement snapshots by %s', (face) => {
   let driver: Driver;
   let prefix: string;
   beforeAll(async () => {
-    driver = await service.driver(nodeService);
+    driver = await service.driver(face);
   });
   beforeEach(() => {
     prefix = `${freshName('table')}/`;
@@ -43,7 +43,7 @@ describe.each(FACES)('statement snapshots by %s', (nodeService) => {
     const keys = await Promise.all(['a', 'b', 'd'].map((name) => get(session, name, statement)));
     const first = await page(session, statement);
     // A request of gRPC has no cursor.
-    const next = nodeService === 'gRPC' ? { startKey: `${prefix}c` } : { cursor: first.nextCursor };
+    const next = face === 'gRPC' ? { startKey: `${prefix}c` } : { cursor: first.nextCursor };
     const second = await page(session, { ...statement, ...next });
 
     expect(keys).toMatchObject([{ value: 'own' }, { type: 103 }, { value: 'old d' }]);
