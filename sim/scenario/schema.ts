@@ -330,16 +330,16 @@ function checkFault(
     }
   };
   if (fault.atMs >= calm.atMs) {
-    refuse(
-      'atMs',
-      fault.atMs,
-      `before the calm at ${calm.atMs}`,
-      'Let it begin earlier, or move calm.atMs.',
-    );
+    refuse('atMs', fault.atMs, `before the calm at ${calm.atMs}`, 'Let it begin earlier, or move calm.atMs.');
   }
   if ('untilMs' in fault) {
     if (fault.untilMs <= fault.atMs) {
-      refuse('untilMs', fault.untilMs, `later than atMs (${fault.atMs})`, 'A fault must last to have an effect.');
+      refuse(
+        'untilMs',
+        fault.untilMs,
+        `later than atMs (${fault.atMs})`,
+        'A fault must last to have an effect.',
+      );
     }
     if (fault.untilMs > calm.atMs) {
       const expected = `at most ${calm.atMs}, when the calm begins`;

@@ -4,7 +4,8 @@ const CORE_FRAMEWORK = 'data machine collections clock raft wal versions';
 const CORE_STORE = `wire/fields.ts keys operations entities script partition leases wire/values.ts wire/schema planner placement
   transactions watches messages wire settings actors node feed backup recovery`;
 
-const SIM_FRAMEWORK = 'check scenario world workload faults trace system story recording sweep shrink why explore arbitraries';
+const SIM_FRAMEWORK =
+  'check scenario world workload faults trace system story recording sweep shrink why explore arbitraries';
 const SIM_STORE = 'store page';
 
 const RUNTIME_FRAMEWORK = 'support modules tls host storage transport recorder http security machines';
@@ -33,6 +34,9 @@ export const FOLDERS: readonly string[] = [
 
 /** All that the client may load of the runtime and of the store's node. */
 export const CLIENT_MAY_LOAD: readonly string[] = [
-  ...under('core', `${CORE_FRAMEWORK} keys operations entities script partition placement transactions watches wire`),
+  ...under(
+    'core',
+    `${CORE_FRAMEWORK} keys operations entities script partition placement transactions watches wire`,
+  ),
   ...under('runtime-node', 'support tls protocol client'),
 ];

@@ -13,7 +13,16 @@ import { ExitCode } from '../shared/exit-codes.js';
 import { addFlags } from '../shared/flag-table.js';
 import { withTlsOptions } from '../shared/tls-options.js';
 import { storeOptionsOf } from './backup-flags.js';
-import { askNode, backupId, BackupRefused, nodeSource, reportingRefusals, storeSource, type BackupSource, type NodeFlags } from './backup-source.js';
+import {
+  askNode,
+  backupId,
+  BackupRefused,
+  nodeSource,
+  reportingRefusals,
+  storeSource,
+  type BackupSource,
+  type NodeFlags,
+} from './backup-source.js';
 import { STORE_FLAGS, type StoreFlags } from './node-flags.js';
 import '../../host/digests.js';
 
@@ -52,10 +61,7 @@ Examples:
     (flags: Flags, own: Command) =>
       reportingRefusals(flags.json, async () => list(await sourceOf(flags, own), flags)),
   );
-  addFlags(
-    subcommand(command, 'verify', `read backups completely, and report damage${DIRECT}`),
-    STORE_FLAGS,
-  )
+  addFlags(subcommand(command, 'verify', `read backups completely, and report damage${DIRECT}`), STORE_FLAGS)
     .argument('[id]', 'this backup and those on which it builds (default: all)', backupId)
     .action((id: string | undefined, flags: Flags, own: Command) =>
       reportingRefusals(flags.json, async () => verify(await sourceOf(flags, own), id, flags)),

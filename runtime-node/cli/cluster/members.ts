@@ -2,7 +2,14 @@
 
 import { Command, Option } from 'commander';
 
-import { changeMembers, listMembers, transferLeader, type ClusterRequest, type ClusterResult, type MembersChange } from '../../client/cluster-client.js';
+import {
+  changeMembers,
+  listMembers,
+  transferLeader,
+  type ClusterRequest,
+  type ClusterResult,
+  type MembersChange,
+} from '../../client/cluster-client.js';
 import type { ChangeAnswer, MemberAnswer, MembersAnswer } from '../../protocol/member-answers.js';
 import { formatAddress, type Address } from '../../support/address.js';
 import { table } from '../../support/table.js';

@@ -1,6 +1,6 @@
 /** The flags of `wavetank sim`, and the system that they choose. */
 
-import { Command } from 'commander';
+import type { Command } from 'commander';
 import { profileOfSeed } from '../../../sim/store/profiles/default-sweep.js';
 import { ALL_PROFILES } from '../../../sim/store/profiles/profiles.js';
 import type { Shard } from '../../../sim/sweep/report.js';

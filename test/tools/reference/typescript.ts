@@ -10,14 +10,17 @@ export function typescriptPage(): string {
   // A name that several entries export is described under the one that is nearest to its source.
   const homes = new Map<ts.Node | undefined, PublicName>();
   for (const name of supported)
-    if ((homes.get(name.declarations[0])?.entry ?? 'wavetank') === 'wavetank') homes.set(name.declarations[0], name);
+    if ((homes.get(name.declarations[0])?.entry ?? 'wavetank') === 'wavetank')
+      homes.set(name.declarations[0], name);
   const sections = entries.flatMap((entry) => {
     const names = supported.filter((name) => name.entry === entry);
     const own = names.filter((name) => homes.get(name.declarations[0]) === name);
     const others = names.filter((name) => !own.includes(name));
     return [
       `## ${entry}`,
-      others.length === 0 ? '' : `Described under another entry: ${others.map(({ name }) => code(name)).join(', ')}.`,
+      others.length === 0
+        ? ''
+        : `Described under another entry: ${others.map(({ name }) => code(name)).join(', ')}.`,
       ...own.flatMap(({ name, declarations }) => [
         `### ${name}`,
         codeBlock('typescript', declarations.map((node) => printed(node, true)).join('\n')),

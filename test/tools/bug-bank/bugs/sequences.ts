@@ -117,11 +117,7 @@ export const SEQUENCE_BUGS: readonly Bug[] = [
   bug(
     'keyed-not-in-snapshot',
     'a snapshot holds no allocations that can be replayed',
-    edit(
-      RECORDS,
-      'repeated(2, KEYED_ALLOCATION)',
-      '{ ...repeated(2, KEYED_ALLOCATION), writings: [] }',
-    ),
+    edit(RECORDS, 'repeated(2, KEYED_ALLOCATION)', '{ ...repeated(2, KEYED_ALLOCATION), writings: [] }'),
   ),
   bug(
     'keyed-lost-by-update',

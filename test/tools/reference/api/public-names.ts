@@ -48,7 +48,8 @@ function readApi(): PublicApi {
         return {
           entry,
           name: symbol.name,
-          isDeprecated: symbol.declarations?.some((each) => ts.getJSDocDeprecatedTag(each) !== undefined) === true,
+          isDeprecated:
+            symbol.declarations?.some((each) => ts.getJSDocDeprecatedTag(each) !== undefined) === true,
           declarations: declarationsOf(original),
           comment: ts.displayPartsToString(original.getDocumentationComment(checker)),
         };

@@ -3,7 +3,11 @@
 import ts from 'typescript';
 import { declarationsOf, originalOf, printed, publicApi } from './public-names.js';
 
-const NAMED = ts.SymbolFlags.Interface | ts.SymbolFlags.TypeAlias | ts.SymbolFlags.Class | ts.SymbolFlags.BlockScopedVariable;
+const NAMED =
+  ts.SymbolFlags.Interface |
+  ts.SymbolFlags.TypeAlias |
+  ts.SymbolFlags.Class |
+  ts.SymbolFlags.BlockScopedVariable;
 
 export function apiReport(): string {
   const { checker, names } = publicApi();
