@@ -281,19 +281,12 @@ function session(
 }
 
 function script(): Endpoint {
-  const readJson = sessions.readRun(sessions.jsonPriority('normal'));
-  const readGrpc = sessions.readRun(sessions.grpcPriority);
-  const { call, ...handlers } = data(
-    (backend, request) => callScript(backend, readJson(request)),
+  const handlers = data(
+    (backend, request) => callScript(backend, sessions.readJsonRun(request)),
     runJson,
     runMessage,
-    (backend, request) => callScript(backend, readGrpc(request)),
+    (backend, request) => callScript(backend, sessions.readGrpcRun(request)),
   );
-  return {
-    ...handlers,
-    // gRPC omits an empty text. An empty script is a syntax error, not a missing field.
-    call: (backend, request) => call(backend, { Script: new Uint8Array(0), ...request }),
-    // A script that is sent again may take effect twice.
-    onFailure: 'errored',
-  };
+  // A script that is sent again may take effect twice.
+  return { ...handlers, onFailure: 'errored' };
 }

@@ -2,7 +2,8 @@
  * The streams on which clients send many requests at once: each request runs by itself and is
  * answered with its own number, in whatever order they finish. A request that fails takes nothing else with it.
  *
- * A request for a partition on a worker thread comes as a `RawItem`, and its answer as an `EncodedAnswer`.
+ * A request for a partition on a worker thread comes as a `RawItem`, and another frequent one as a `HotItem`. Their
+ * answers are `EncodedAnswer`s. All requests of a message begin at once, so the node gets them in one turn.
  */
 
 import { Metadata, type MethodDefinition, type ServerDuplexStream } from '@grpc/grpc-js';
@@ -23,9 +24,10 @@ import type { DirectBackend, DirectPath, ItemReceiver } from './direct-path.js';
 import { joinAnswers, type EncodedAnswer } from './encoded-answers.js';
 import { FIELD_BYTES, FRAME, FRAMES_HEADER, inFrames } from './frames.js';
 import type { RefusedStatus } from './grpc-guard.js';
+import { HotItem, type HotReceiver } from './hot-items.js';
 import type { Message } from './messages/reader.js';
 import { roomOf } from './message-size.js';
-import { createSplit, RawItem, type Split } from './raw-items.js';
+import { createSplit, RawItem, type Item, type Split } from './raw-items.js';
 import { AnswerTooLarge } from '../endpoints/data.js';
 
 export interface BatchStream {
@@ -41,8 +43,11 @@ const ASSUMED_ANSWER_BYTES = 16 << 10;
 /** A request; `isSurplus` if it came after the most that a frame may hold. */
 type Waiting = Message & { readonly isSurplus?: true };
 
-function decoded(request: Message | RawItem): Message {
-  return request instanceof RawItem ? request.decode() : request;
+/** Only its type and number are needed to answer a frequent request that is not executed. */
+function surplus(request: Item): Waiting {
+  if (request instanceof RawItem || request instanceof HotItem)
+    return { Type: request.kind.type, RequestId: request.requestId, isSurplus: true };
+  return { ...request, isSurplus: true };
 }
 
 /** The values in an answer, or in its rows. */
@@ -53,19 +58,16 @@ function bytesOf(answer: Message): number {
   return (Items as readonly Message[]).reduce((sum, row) => sum + bytesOf(row), own);
 }
 
-/** The method of a batch stream, with a codec that leaves to the workers what is theirs. */
-export function withDirectPath(
+/** The method of a batch stream, with a codec for its frequent requests. @param direct the way to the workers, if there is one. */
+export function withItemCodec(
   method: MethodDefinition<Message, Message>,
-  direct: DirectPath,
-): MethodDefinition<Message | RawItem, Message | Buffer> {
-  const { path, requestDeserialize, responseSerialize } = method;
+  direct: DirectPath | undefined,
+): MethodDefinition<Item, Message | Buffer> {
+  const { path, responseSerialize } = method;
   let split: Split | undefined;
   return {
-    ...(method as MethodDefinition<Message | RawItem, Message | Buffer>),
-    requestDeserialize(bytes) {
-      const route = direct.router();
-      return route === undefined ? requestDeserialize(bytes) : (split ??= createSplit(path))(bytes, route);
-    },
+    ...(method as MethodDefinition<Item, Message | Buffer>),
+    requestDeserialize: (bytes) => (split ??= createSplit(path))(bytes, direct?.router()),
     responseSerialize: (answer) => (Buffer.isBuffer(answer) ? answer : responseSerialize(answer)),
   };
 }
@@ -74,14 +76,14 @@ export function withDirectPath(
 export function serveBatchStream(
   backend: DirectBackend,
   payloads: Payloads,
-  stream: ServerDuplexStream<Message | RawItem, Message | Buffer>,
+  stream: ServerDuplexStream<Item, Message | Buffer>,
   log: Log,
   maxUnderWay: number,
 ): BatchStream {
   /** Requests that have begun, and whose answers have not gone out. */
   let underWay = 0;
   /** Requests that have come and not begun, from `next` on. */
-  let waiting: (Waiting | RawItem)[] = [];
+  let waiting: Item[] = [];
   let next = 0;
   /** Of the large message from which they came. A paused stream brings no other. */
   let room: Room | undefined;
@@ -92,15 +94,16 @@ export function serveBatchStream(
   let finished: Message[] = [];
   let encoded: EncodedAnswer[] = [];
   let largestAnswer = ASSUMED_ANSWER_BYTES;
-  const receiver: ItemReceiver = {
+  const receiver: ItemReceiver & HotReceiver = {
     encoded(answer) {
       largestAnswer = Math.max(answer.length, largestAnswer);
       writeSoon();
       encoded.push(answer);
     },
-    answered: ({ kind, requestId }, answer) => answered(kind.type, requestId, kind.payload, answer),
+    answered: ({ kind, requestId }: RawItem | HotItem, answer: Message) => answered(kind.type, requestId, kind.payload, answer),
     returned: (item) => run(item.decode(), item.kind.payload),
-    failed: (item, error) => receiver.answered(item, failure(item.kind.payload, {}, error)),
+    failed: ({ kind, requestId }: RawItem | HotItem, error: unknown) =>
+ answered(kind.type, requestId, kind.payload, failure(kind.payload, {}, error)),
   };
 
   if (payloads === KEY_VALUE_PAYLOADS) {
@@ -108,16 +111,16 @@ export function serveBatchStream(
     headers.set(FRAMES_HEADER, '1');
     stream.sendMetadata(headers);
   }
-  stream.on('data', (request: Message | RawItem) => {
+  stream.on('data', (request: Item) => {
     if (isEnding) return;
     room = roomOf(request);
-    if (request instanceof RawItem || request.Type !== FRAME || payloads !== KEY_VALUE_PAYLOADS)
+    if (request instanceof HotItem || request instanceof RawItem || request.Type !== FRAME || payloads !== KEY_VALUE_PAYLOADS)
       waiting.push(request);
     else {
       knowsFrames = true;
-      const { Items = [] } = (request.Frame ?? {}) as { readonly Items?: readonly (Message | RawItem)[] };
+      const { Items = [] } = (request.Frame ?? {}) as { readonly Items?: readonly Item[] };
       const most = limitsOf(backend).maxFrameItems || Infinity;
-      Items.forEach((item, i) => waiting.push(i < most ? item : { ...decoded(item), isSurplus: true }));
+      Items.forEach((item, i) => waiting.push(i < most ? item : surplus(item)));
     }
     beginMore();
   });
@@ -134,9 +137,13 @@ export function serveBatchStream(
   /** A client that sends faster than it reads has to wait. */
   function beginMore(): void {
     while (next < waiting.length && mayBegin()) {
-      const request = waiting[next] as Waiting | RawItem;
-      if (request instanceof RawItem && goesDirectly(request)) underWay += 1;
-      else begin(decoded(request));
+      const request = waiting[next] as Item;
+      if (request instanceof HotItem) {
+        underWay += 1;
+        request.begin(backend, receiver);
+      } else if (!(request instanceof RawItem)) begin(request);
+      else if (goesDirectly(request)) underWay += 1;
+      else begin(request.decode());
       next += 1;
     }
     if (next < waiting.length) {

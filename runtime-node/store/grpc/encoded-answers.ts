@@ -1,4 +1,4 @@
-/** Makes the messages of a batch stream from answers that a worker thread has encoded. The bytes are those of the encoder. */
+/** Makes the messages of a batch stream from answers whose fields are encoded already. The bytes are those of the encoder. */
 
 import type protobuf from 'protobufjs';
 
@@ -8,6 +8,8 @@ import { FRAME, FRAME_TAG, ITEM_TAG, REQUEST_ID_TAG, TYPE_TAG } from './frames.j
 import { fieldOf, type ItemKind } from './item-kinds.js';
 import { varintBytes, writeVarint } from './varint.js';
 
+export type AnswerKind = Pick<ItemKind, 'type' | 'tag' | 'routeTag' | 'answer'>;
+
 /** The encoded fields of an answer, and the route hint that is to follow them. */
 export class EncodedAnswer {
   private readonly route: Uint8Array | undefined;
@@ -16,7 +18,7 @@ export class EncodedAnswer {
   readonly length: number;
 
   constructor(
-    private readonly kind: ItemKind,
+    private readonly kind: AnswerKind,
     private readonly requestId: number,
     private readonly bytes: Uint8Array,
     hint: RouteHint | undefined,
@@ -71,7 +73,7 @@ function delimitedBytes(tag: number, length: number): number {
 /** A hint stays the same object as long as it says the same. */
 const encodedHints = new WeakMap<RouteHint, Uint8Array>();
 
-function encodedHint({ answer }: ItemKind, hint: RouteHint): Uint8Array {
+function encodedHint({ answer }: AnswerKind, hint: RouteHint): Uint8Array {
   const known = encodedHints.get(hint);
   if (known !== undefined) return known;
   const type = fieldOf(answer, 'Route').resolvedType as protobuf.Type;

@@ -1,8 +1,9 @@
 /**
- * Finds the requests in a message of a batch stream, and leaves undecoded those that a worker thread is to decode.
+ * Finds the requests in a message of a batch stream. It leaves undecoded those that a worker thread is to decode, and reads the
+ * other frequent ones directly.
  *
- * Only the usual encoding is left as it is: known fields, each at most once, no transaction, no large value. Such bytes are
- * sure to decode. All else is decoded here, so a malformed message still fails as a whole before any of its requests runs.
+ * Both need the usual encoding: known fields, and no large value. For a worker, each field comes at most once, and there is no
+ * transaction. All else goes to the decoder, so a malformed message still fails as a whole before any of its requests runs.
  */
 
 import protobuf from 'protobufjs';
@@ -12,8 +13,10 @@ import type { Operation } from '../../../core/operations/command.js';
 import { LARGE_VALUE_BYTES } from '../../http/large-values.js';
 import { EPHEMERAL, PERSISTENT } from '../service/requests/request.js';
 import { FRAME, FRAME_TAG, ITEM_TAG, REQUEST_ID_TAG, TYPE_TAG } from './frames.js';
+import { HotItem, hotKindsOf } from './hot-items.js';
 import { envelopesOf, itemKinds, type ItemKind } from './item-kinds.js';
 import type { Message } from './messages/reader.js';
+import { readWire } from './wire-reader.js';
 
 /** The partition of an operation if a worker has it. */
 export type Router = (operation: Operation) => GroupId | undefined;
@@ -39,31 +42,64 @@ export class RawItem {
   }
 }
 
-/** Gives a request, or a frame with requests; each is a `RawItem` or decoded. Throws as the decoder does. */
-export type Split = (bytes: Buffer, route: Router) => Message | RawItem;
+export type Item = Message | RawItem | HotItem;
+
+/**
+ * Gives a request, or a frame with requests. Throws as the decoder does.
+ *
+ * @param route undefined while no worker takes requests.
+ */
+export type Split = (bytes: Buffer, route: Router | undefined) => Item;
 
 export function createSplit(stream: string): Split {
   const envelope = envelopesOf(stream).request;
   const hasFrames = 'Frame' in envelope.fields;
+  const hotKinds = hotKindsOf(stream);
   const kinds: (ItemKind | undefined)[] = [];
   for (const kind of itemKinds()) if (kind.stream === stream) kinds[kind.type] = kind;
 
-  function split(bytes: Buffer, route: Router): Message | RawItem | undefined {
+  function split(bytes: Buffer, route: Router | undefined): Item | undefined {
     const reader = protobuf.Reader.create(bytes);
     if (!hasFrames || !enterFrame(reader)) {
       reader.pos = 0;
-      return rawItem(kinds, reader, bytes.length, route);
+      return usualItem(reader, bytes.length, route);
     }
-    const Items: (Message | RawItem)[] = [];
+    const Items: Item[] = [];
     while (reader.pos < bytes.length) {
       if (reader.tag() !== ITEM_TAG) return undefined;
       const length = reader.size();
       const start = reader.pos;
-      const raw = rawItem(kinds, reader, start + length, route);
-      if (raw === undefined) reader.pos = start;
-      Items.push(raw ?? (envelope.decode(reader, length) as unknown as Message));
+      const usual = usualItem(reader, start + length, route);
+      if (usual === undefined) reader.pos = start;
+      Items.push(usual ?? (envelope.decode(reader, length) as unknown as Message));
     }
     return { Type: FRAME, Frame: { Items } };
+  }
+
+  /** Reads the envelope that ends at `end`. */
+  function usualItem(reader: protobuf.Reader, end: number, route: Router | undefined): Item | undefined {
+    if (end - reader.pos >= LARGE_VALUE_BYTES || end > reader.len || reader.pos === end) return undefined;
+    const hot = reader.tag() === TYPE_TAG ? hotKinds[reader.int32()] : undefined;
+    if (hot === undefined || reader.pos >= end) return undefined;
+    let tag = reader.tag();
+    let requestId = 0;
+    if (tag === REQUEST_ID_TAG) {
+      requestId = reader.int32();
+      if (reader.pos >= end) return undefined;
+      tag = reader.tag();
+    }
+    if (tag !== hot.tag || reader.size() + reader.pos !== end) return undefined;
+    const start = reader.pos;
+    const kind = kinds[hot.type];
+    if (route !== undefined && kind !== undefined) {
+      const outline = readOutline(kind, reader, end);
+      const group = outline && route(outline);
+      if (outline !== undefined && group !== undefined)
+        return new RawItem(kind, requestId, outline, group, reader.buf as Buffer, start, end);
+      reader.pos = start;
+    }
+    const request = readWire(hot.layout, reader, end);
+    return request && new HotItem(hot, requestId, request);
   }
 
   return (bytes, route) => {
@@ -86,31 +122,6 @@ function enterFrame(reader: protobuf.Reader): boolean {
     tag = reader.tag();
   }
   return tag === FRAME_TAG && reader.size() + reader.pos === reader.len;
-}
-
-/** Reads the envelope that ends at `end`. */
-function rawItem(
-  kinds: readonly (ItemKind | undefined)[],
-  reader: protobuf.Reader,
-  end: number,
-  route: Router,
-): RawItem | undefined {
-  if (end - reader.pos >= LARGE_VALUE_BYTES || end > reader.len || reader.pos === end) return undefined;
-  const kind = reader.tag() === TYPE_TAG ? kinds[reader.int32()] : undefined;
-  if (kind === undefined || reader.pos >= end) return undefined;
-  let tag = reader.tag();
-  let requestId = 0;
-  if (tag === REQUEST_ID_TAG) {
-    requestId = reader.int32();
-    if (reader.pos >= end) return undefined;
-    tag = reader.tag();
-  }
-  if (tag !== kind.tag || reader.size() + reader.pos !== end) return undefined;
-  const start = reader.pos;
-  const outline = readOutline(kind, reader, end);
-  const group = outline && route(outline);
-  if (outline === undefined || group === undefined) return undefined;
-  return new RawItem(kind, requestId, outline, group, reader.buf as Buffer, start, end);
 }
 
 function readOutline(kind: ItemKind, reader: protobuf.Reader, end: number): Operation | undefined {

@@ -34,7 +34,7 @@ import { guardBackend } from '../service/guarded-backend.js';
 import { readGrpcRange, type ParsedRange } from '../service/requests/range.js';
 import { pageMessage } from './messages/data.js';
 import { BATCH_STREAMS } from './batch-payloads.js';
-import { serveBatchStream, withDirectPath, type BatchStream } from './batch-stream.js';
+import { serveBatchStream, withItemCodec, type BatchStream } from './batch-stream.js';
 import type { DirectBackend } from './direct-path.js';
 import { admitting, audited, callerOfCall, whenRevoked } from './grpc-guard.js';
 import { healthService } from './health.js';
@@ -99,7 +99,7 @@ export function createGrpc(
       const handlers: UntypedServiceImplementation = {};
       for (const [name, method] of Object.entries(definition)) {
         const { path } = method;
-        if (direct !== undefined && path in BATCH_STREAMS) definition[name] = withDirectPath(method, direct);
+        if (path in BATCH_STREAMS) definition[name] = withItemCodec(method, direct);
         const { requestDeserialize } = definition[name] ?? method;
         const type = service.lookupType(service.methods[name]?.requestType ?? '');
         definition[name] = {

@@ -49,20 +49,23 @@ export function createRequestMetrics(now: () => number = () => performance.now()
     return fresh;
   }
 
-  async function watch<Answer extends ClientAnswer | TransactionAnswer>(
+  /** Gives the same promise back. This callback is its first, so the request is counted before anybody has the answer. */
+  function watch<Answer extends ClientAnswer | TransactionAnswer>(
     kind: string,
     answer: Promise<Answer>,
+    call?: TransactionCall,
   ): Promise<Answer> {
     const metrics = metricsOf(kind);
     const startedAt = now();
     metrics.underWay += 1;
-    let given: Answer | undefined;
-    try {
-      given = await answer;
-      return given;
-    } finally {
-      ended(metrics, given, now() - startedAt);
-    }
+    answer.then(
+      (given) => {
+        ended(metrics, given, now() - startedAt);
+        if (call !== undefined) transactions.heard(call, given as TransactionAnswer);
+      },
+      () => ended(metrics, undefined, now() - startedAt),
+    );
+    return answer;
   }
 
   return {
@@ -70,11 +73,7 @@ export function createRequestMetrics(now: () => number = () => performance.now()
     end: (kind, outcome, tookMs) => ended(metricsOf(kind), outcome, tookMs),
     cancel: (kind) => void (metricsOf(kind).underWay -= 1),
     measure: ({ operation }, answer) => watch(operation.type, answer),
-    async measureTransaction(call, answer) {
-      const given = await watch(call.type, answer);
-      transactions.heard(call, given);
-      return given;
-    },
+    measureTransaction: (call, answer) => watch(call.type, answer, call),
     families: () => {
       const all = [...kinds];
       return [

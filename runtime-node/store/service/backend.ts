@@ -94,9 +94,15 @@ export async function requestOf(backend: ApiBackend, request: ClientCall): Promi
   try {
     return await backend.request(request);
   } catch (error) {
-    if (!(error instanceof HostStopped)) throw error;
-    return { ...refusalOf(request.operation, 'mustRetry'), reason: error.message };
+    const answer = answerIfStopped(request.operation, error);
+    if (answer === undefined) throw error;
+    return answer;
   }
+}
+
+/** Undefined for an error that does not say that the node has stopped. */
+export function answerIfStopped(operation: Operation, error: unknown): ClientAnswer | undefined {
+  return error instanceof HostStopped ? { ...refusalOf(operation, 'mustRetry'), reason: error.message } : undefined;
 }
 
 /** Who serves the name that was asked for; nothing is said of what nobody has executed. */

@@ -4,8 +4,8 @@
  */
 
 import type { Timestamp } from '../../../../core/clock/hybrid-clock.js';
-import { ownValue } from '../../../http/large-values.js';
 import { timestampOf, type RequestReader } from '../../service/request-reader.js';
+import { copyValue } from './value-copy.js';
 
 /** A decoded message: its fields by their names. */
 export type Message = Readonly<Record<string, unknown>>;
@@ -64,11 +64,7 @@ class MessageReader implements RequestReader {
 
   bytes(name: string): Uint8Array | null {
     const value = this.value(name);
-    if (!(value instanceof Uint8Array)) return null;
-    // A plain view of a copy: what was received stays whole as long as any part of it is in use.
-    const copy = Buffer.allocUnsafe(value.length);
-    copy.set(value);
-    return ownValue(new Uint8Array(copy.buffer, copy.byteOffset, copy.length));
+    return value instanceof Uint8Array ? copyValue(value, 0, value.length) : null;
   }
 
   timestamp(name: string): Timestamp | undefined {

@@ -38,20 +38,19 @@ export function codeMessage({ code }: SessionAnswer): Message {
 }
 
 export function runMessage({ code, entries, reason }: RunAnswer, elapsedMs: number): Message {
-  return {
-    Type: code,
-    ...(reason === undefined ? {} : { Reason: reason }),
-    Values: entries.map(entryFields),
-    TimeElapsedMs: elapsedMs,
-  };
+  return { Type: code, Reason: reason, Values: entries.map(entryFields), TimeElapsedMs: elapsedMs };
 }
 
 function entryFields({ key, value, revision, expires, lastModified }: ScriptEntry): Message {
   return {
-    ...(key === undefined ? {} : { Key: key }),
-    ...(value === undefined ? {} : { Value: value }),
+    Key: key,
+    Value: value,
     Revision: revision,
-    ...timeFields('Expires', expires),
-    ...timeFields('LastModified', lastModified),
+    ExpiresNode: expires?.node,
+    ExpiresPhysical: expires?.wall,
+    ExpiresCounter: expires?.counter,
+    LastModifiedNode: lastModified?.node,
+    LastModifiedPhysical: lastModified?.wall,
+    LastModifiedCounter: lastModified?.counter,
   };
 }

@@ -1,35 +1,71 @@
 /** Carries out one operation, inside or outside of a session. */
 
-import type { ClientAnswer } from '../../../../core/operations/command.js';
+import type { ClientAnswer, Operation } from '../../../../core/operations/command.js';
 import { refusalOf } from '../../../../core/operations/operation.js';
-import { limitsOf, overload, requestOf, routeOf, type ApiBackend, type RouteHint } from '../backend.js';
+import { answerIfStopped, limitsOf, overload, routeOf, type ApiBackend, type RouteHint } from '../backend.js';
 import { excessOfOperation } from '../request-limits.js';
 import { operationIn, refused, type ParsedRequest } from '../requests/request.js';
 import { operate, type SessionedAnswer } from './session.js';
 
+/** Takes the place of a promise on the hot path. `failed` also gets what `answered` throws. */
+export interface AnswerReceiver {
+  answered(answered: Answered): void;
+  failed(error: unknown): void;
+}
+
 /** Asks, unless there is too much under way. */
 export function ask(backend: ApiBackend, asked: ParsedRequest): Promise<Answered> {
+  return new Promise((answered, failed) => askThen(backend, asked, { answered, failed }));
+}
+
+/** The same without a promise. A refusal reaches the receiver before this returns. */
+export function askThen(backend: ApiBackend, asked: ParsedRequest, receiver: AnswerReceiver): void {
   const excess = excessOfOperation(limitsOf(backend), operationIn(asked));
-  if (excess !== undefined) return askAnyway(backend, refused(operationIn(asked), excess));
+  if (excess !== undefined) return execute(backend, refused(operationIn(asked), excess), receiver);
   const reason = overload(backend);
-  if (reason === undefined || asked.type === 'Refused') return askAnyway(backend, asked);
-  const answer = { ...refusalOf(operationIn(asked), 'mustRetry'), reason };
-  return Promise.resolve({ answer, route: undefined });
+  if (reason === undefined || asked.type === 'Refused') return execute(backend, asked, receiver);
+  tell(receiver, { ...refusalOf(operationIn(asked), 'mustRetry'), reason });
 }
 
 /** Never rejects because a node stops: nobody knows then what became of the request, and that is an answer. */
-export async function askAnyway(backend: ApiBackend, asked: ParsedRequest): Promise<Answered> {
-  if (asked.type === 'Refused') {
-    const { operation, reason } = asked;
-    return { answer: { ...refusalOf(operation, 'invalidInput'), reason }, route: undefined };
-  }
+export function askAnyway(backend: ApiBackend, asked: ParsedRequest): Promise<Answered> {
+  return new Promise((answered, failed) => execute(backend, asked, { answered, failed }));
+}
+
+function execute(backend: ApiBackend, asked: ParsedRequest, receiver: AnswerReceiver): void {
+  if (asked.type === 'Refused')
+    return tell(receiver, { ...refusalOf(asked.operation, 'invalidInput'), reason: asked.reason });
   if (asked.type === 'InSession') {
-    const answer = await operate(backend, asked.session, asked.operation);
-    return { answer, route: undefined };
+    return void operate(backend, asked.session, asked.operation).then(
+      (answer) => tell(receiver, answer),
+      (error: unknown) => receiver.failed(error),
+    );
   }
-  const { request } = asked;
-  const answer = await requestOf(backend, request);
-  return { answer, route: routeOf(backend, request.operation, answer) };
+  const { operation } = asked.request;
+  backend.request(asked.request).then(
+    (answer) => tellWithRoute(receiver, backend, operation, answer),
+    (error: unknown) => {
+      const answer = answerIfStopped(operation, error);
+      if (answer === undefined) receiver.failed(error);
+      else tellWithRoute(receiver, backend, operation, answer);
+    },
+  );
+}
+
+function tell(receiver: AnswerReceiver, answer: Answered['answer']): void {
+  try {
+    receiver.answered({ answer, route: undefined });
+  } catch (error) {
+    receiver.failed(error);
+  }
+}
+
+function tellWithRoute(receiver: AnswerReceiver, backend: ApiBackend, operation: Operation, answer: ClientAnswer): void {
+  try {
+    receiver.answered({ answer, route: routeOf(backend, operation, answer) });
+  } catch (error) {
+    receiver.failed(error);
+  }
 }
 
 /** An answer, with a hint where to ask next time. */

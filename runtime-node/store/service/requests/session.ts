@@ -246,9 +246,13 @@ function readUnlock(
   return called({ type: 'OperateInTransaction', handle, operationId: newId(), operation });
 }
 
-export function readRun(priorityOf: ReadPriority): (reader: RequestReader) => ParsedCall {
+export const readJsonRun: (reader: RequestReader) => ParsedCall = readRun(jsonPriority('normal'), null);
+/** gRPC omits an empty text. An empty script is a syntax error, not a missing field. */
+export const readGrpcRun: (reader: RequestReader) => ParsedCall = readRun(grpcPriority, new Uint8Array(0));
+
+function readRun(priorityOf: ReadPriority, omitted: Uint8Array | null): (reader: RequestReader) => ParsedCall {
   return (reader) => {
-    const script = reader.bytes('script');
+    const script = reader.bytes('script') ?? omitted;
     const hash = reader.text('hash');
     const parameters = (reader.list('parameters') ?? []).map((one): ScriptParameter => ({
       name: one.text('key'),
@@ -256,13 +260,8 @@ export function readRun(priorityOf: ReadPriority): (reader: RequestReader) => Pa
     }));
     const priority = priorityOf(reader);
     if (script === null) return refusedCall('script: it is missing');
-    return called({
-      type: 'RunScript',
-      script,
-      ...(hash === '' ? {} : { hash }),
-      parameters,
-      priority,
-    });
+    const call = { type: 'RunScript', script, parameters, priority } as const;
+    return called(hash === '' ? call : { ...call, hash });
   };
 }
 

@@ -1,0 +1,115 @@
+/**
+ * The frequent requests of batch streams: those about one key or lock, and scripts. They are read from their bytes, and their answers are
+ * encoded without an envelope object. The rules are those of the general path: both use the same row of the table of endpoints.
+ */
+
+import protobuf from 'protobufjs';
+
+import type { RunAnswer } from '../../../core/transactions/calls.js';
+import { LARGE_VALUE_BYTES } from '../../http/large-values.js';
+import type { Point } from '../endpoints/endpoint.js';
+import type { ApiBackend, RouteHint } from '../service/backend.js';
+import { askThen, type Answered, type AnswerReceiver } from '../service/calls/operation.js';
+import { callScript } from '../service/calls/session.js';
+import type { RequestReader } from '../service/request-reader.js';
+import { readGrpcRun } from '../service/requests/session.js';
+import { BATCH_STREAMS, type Payload } from './batch-payloads.js';
+import { EncodedAnswer, type AnswerKind } from './encoded-answers.js';
+import { envelopesOf, fieldOf, tagOf } from './item-kinds.js';
+import type { Message } from './messages/reader.js';
+import { runMessage } from './messages/session.js';
+import { layoutOf, type Layout } from './wire-reader.js';
+
+export interface HotKind extends AnswerKind {
+  readonly payload: Payload;
+  readonly layout: Layout;
+}
+
+/** Exactly one of these is called for a request. */
+export interface HotReceiver {
+  encoded(answer: EncodedAnswer): void;
+  /** An answer with large values, which is not to be copied once more. */
+  answered(item: HotItem, answer: Message): void;
+  failed(item: HotItem, error: unknown): void;
+}
+
+const SCRIPT = '/KeyValuer/TryExecuteTransactionScript';
+
+/** By the `Type` of the envelope. */
+export function hotKindsOf(stream: string): readonly (HotKind | undefined)[] {
+  const envelopes = envelopesOf(stream);
+  const kinds: (HotKind | undefined)[] = [];
+  for (const [number, payload] of Object.entries(BATCH_STREAMS[stream] ?? {})) {
+    if (payload.point === undefined && payload.method !== SCRIPT) continue;
+    const type = Number(number);
+    const field = fieldOf(envelopes.request, payload.field);
+    const answer = fieldOf(envelopes.answer, payload.field).resolvedType as protobuf.Type;
+    const routeTag = payload.point === undefined ? 0 : tagOf(fieldOf(answer, 'Route'));
+    const layout = layoutOf(field.resolvedType as protobuf.Type);
+    kinds[type] = { type, tag: tagOf(field), routeTag, answer, payload, layout };
+  }
+  return kinds;
+}
+
+/** A request that has been read, and has not begun. */
+export class HotItem {
+  constructor(
+    readonly kind: HotKind,
+    readonly requestId: number,
+    readonly request: RequestReader,
+  ) {}
+
+  begin(backend: ApiBackend, receiver: HotReceiver): void {
+    const { point } = this.kind.payload;
+    const startedAt = performance.now();
+    try {
+      if (point !== undefined)
+        return askThen(backend, point.read(this.request), new PointCall(this, point, receiver, startedAt));
+      callScript(backend, readGrpcRun(this.request))
+        .then((answer) => answerScript(this, receiver, answer, startedAt))
+        .catch((error: unknown) => receiver.failed(this, error));
+    } catch (error) {
+      receiver.failed(this, error);
+    }
+  }
+}
+
+class PointCall implements AnswerReceiver {
+  constructor(
+    private readonly item: HotItem,
+    private readonly point: Point,
+    private readonly receiver: HotReceiver,
+    private readonly startedAt: number,
+  ) {}
+
+  answered(answered: Answered): void {
+    const { item, point, receiver } = this;
+    const { answer, route } = answered;
+    const elapsedMs = Math.round(performance.now() - this.startedAt);
+    const bytes = answer.family === 'lock' ? answer.owner : answer.family === undefined ? answer.value : null;
+    if ((bytes?.length ?? 0) >= LARGE_VALUE_BYTES) receiver.answered(item, point.write(answered, elapsedMs));
+    else receiver.encoded(encode(item, point.write({ answer, route: undefined }, elapsedMs), route));
+  }
+
+  failed(error: unknown): void {
+    this.receiver.failed(this.item, error);
+  }
+}
+
+function answerScript(item: HotItem, receiver: HotReceiver, answer: RunAnswer, startedAt: number): void {
+  const fields = runMessage(answer, Math.round(performance.now() - startedAt));
+  let bytes = answer.reason?.length ?? 0;
+  for (const { key, value } of answer.entries) bytes += ENTRY_BYTES + (key?.length ?? 0) + (value?.length ?? 0);
+  if (bytes >= LARGE_VALUE_BYTES) receiver.answered(item, fields);
+  else receiver.encoded(encode(item, fields, undefined));
+}
+
+/** The numbers of an entry of a script's answer. */
+const ENTRY_BYTES = 64;
+
+const writer = protobuf.Writer.create();
+
+function encode({ kind, requestId }: HotItem, fields: Message, route: RouteHint | undefined): EncodedAnswer {
+  writer.pos = 0;
+  return new EncodedAnswer(kind, requestId, kind.answer.encode(fields, writer).finish(), route);
+}

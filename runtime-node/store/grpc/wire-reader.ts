@@ -1,0 +1,194 @@
+/**
+ * Reads a gRPC request straight from its bytes. It gives what `readMessage` gives for the decoded message, without that message.
+ *
+ * It takes only the fields that the .proto file has, each with its own wire type. All else is left to the decoder.
+ */
+
+import protobuf from 'protobufjs';
+
+import type { Timestamp } from '../../../core/clock/hybrid-clock.js';
+import { timestampOf, type RequestReader } from '../service/request-reader.js';
+import { tagOf } from './item-kinds.js';
+import { copyValue } from './messages/value-copy.js';
+import { MAX_VARINT_BYTES } from './varint.js';
+
+/** The fields of a message. Each has a slot for its value. */
+export interface Layout {
+  readonly byTag: readonly (WireField | undefined)[];
+  /** By the names of the REST API. A timestamp has the slot of its node, and its other parts are in the next two. */
+  readonly slots: ReadonlyMap<string, number>;
+  readonly size: number;
+}
+
+interface WireField {
+  readonly slot: number;
+  readonly type: (typeof SCALARS)[number] | Layout;
+  /** Without presence, a zero or an empty value is the same as none. */
+  readonly hasPresence: boolean;
+}
+
+type Value = number | bigint | string | Uint8Array | RequestReader[] | undefined;
+
+const SCALARS = ['int32', 'uint32', 'int64', 'uint64', 'string', 'bytes'] as const;
+
+export function layoutOf({ fieldsArray: fields }: protobuf.Type): Layout {
+  const byTag: (WireField | undefined)[] = [];
+  const slots = new Map<string, number>();
+  fields.forEach((field, slot) => {
+    const type = typeOf(field);
+    if (type !== undefined) byTag[tagOf(field)] = { slot, type, hasPresence: field.partOf !== null };
+    const name = field.name.charAt(0).toLowerCase() + field.name.slice(1);
+    const isTime =
+      fields[slot + 1]?.name.endsWith('Physical') === true && fields[slot + 2]?.name.endsWith('Counter') === true;
+    slots.set(interned(isTime ? name.replace(/Node$/, '') : name), slot);
+  });
+  return { byTag, slots, size: fields.length };
+}
+
+/** Undefined for a type that this reader does not take. */
+function typeOf({ type, repeated, resolvedType }: protobuf.Field): WireField['type'] | undefined {
+  if (resolvedType instanceof protobuf.Type) return repeated ? layoutOf(resolvedType) : undefined;
+  if (repeated) return undefined;
+  return resolvedType === null ? SCALARS.find((scalar) => scalar === type) : 'int32';
+}
+
+/** The name of a property is compared by its address. */
+function interned(name: string): string {
+  return Object.keys({ [name]: 0 })[0] as string;
+}
+
+/**
+ * Reads the message that ends at `end`. Undefined where the decoder is needed.
+ *
+ * @throws Error for some malformed messages.
+ */
+export function readWire(layout: Layout, reader: protobuf.Reader, end: number): RequestReader | undefined {
+  const values = new Array<Value>(layout.size);
+  while (reader.pos < end) {
+    const field = layout.byTag[reader.tag()];
+    if (field === undefined) return undefined;
+    const { slot, type, hasPresence } = field;
+    if (typeof type === 'string' && type !== 'string' && type !== 'bytes') {
+      const number = readNumber(reader, type);
+      values[slot] = number !== 0 || hasPresence ? number : undefined;
+      continue;
+    }
+    const stop = reader.size() + reader.pos;
+    if (stop > end) return undefined;
+    if (typeof type !== 'string') {
+      const row = readWire(type, reader, stop);
+      if (row === undefined) return undefined;
+      ((values[slot] ??= []) as RequestReader[]).push(row);
+    } else if (reader.pos === stop && !hasPresence) values[slot] = undefined;
+    else values[slot] = (type === 'string' ? textIn : copyValue)(reader.buf as Buffer, reader.pos, stop);
+    reader.pos = stop;
+  }
+  return reader.pos === end ? new WireReader(layout.slots, values) : undefined;
+}
+
+const HIGH_UNIT = 2 ** 32;
+
+/** A `uint64` of 2^53 or more is a bigint. */
+function readNumber(reader: protobuf.Reader, type: 'int32' | 'uint32' | 'int64' | 'uint64'): number | bigint {
+  if (type === 'int32') return reader.int32();
+  if (type === 'uint32') return reader.uint32();
+  // The decoder would make two objects for these.
+  let low = 0;
+  let high = 0;
+  for (let shift = 0, byte = 0x80; byte >= 0x80; shift += 7) {
+    if (shift === 7 * MAX_VARINT_BYTES) throw new RangeError('a varint has no end');
+    byte = reader.buf[reader.pos++] ?? 0;
+    if (shift < 32) low |= (byte & 0x7f) << shift;
+    if (shift === 28) high = (byte & 0x7f) >>> 4;
+    else if (shift > 28) high |= (byte & 0x7f) << (shift - 32);
+  }
+  if (high === low >> 31 && (type === 'int64' || high === 0)) return low;
+  if (type === 'int64' || high >>> 21 === 0) return high * HIGH_UNIT + (low >>> 0);
+  return (BigInt(high >>> 0) << 32n) | BigInt(low >>> 0);
+}
+
+const UTF8 = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
+
+function textIn(bytes: Buffer, start: number, end: number): string {
+  let bits = 0;
+  for (let at = start; at < end; at += 1) bits |= bytes[at] as number;
+  return bits < 0x80 ? bytes.toString('latin1', start, end) : UTF8.decode(bytes.subarray(start, end));
+}
+
+class WireReader implements RequestReader {
+  constructor(
+    private readonly slots: Layout['slots'],
+    private readonly values: readonly Value[],
+  ) {}
+
+  text(name: string): string {
+    return this.optionalText(name) ?? '';
+  }
+
+  optionalText(name: string): string | null {
+    const value = this.value(name);
+    return typeof value === 'string' ? value : null;
+  }
+
+  choice(name: string): string | number {
+    const value = this.value(name);
+    return typeof value === 'string' ? value : numberOf(value);
+  }
+
+  integer(name: string): number {
+    return numberOf(this.value(name));
+  }
+
+  optionalInteger(name: string): number | null {
+    const value = this.value(name);
+    return value === undefined ? null : numberOf(value);
+  }
+
+  uint64(name: string): string {
+    const value = this.value(name);
+    return typeof value === 'number' || typeof value === 'bigint' ? String(value) : '0';
+  }
+
+  bytes(name: string): Uint8Array | null {
+    const value = this.value(name);
+    return value instanceof Uint8Array ? value : null;
+  }
+
+  timestamp(name: string): Timestamp | undefined {
+    const slot = this.slots.get(name);
+    if (slot === undefined) return undefined;
+    const { values } = this;
+    return timestampOf({
+      n: numberOf(values[slot]),
+      l: numberOf(values[slot + 1]),
+      c: numberOf(values[slot + 2]),
+    });
+  }
+
+  list(name: string): readonly RequestReader[] | null {
+    const value = this.value(name);
+    return Array.isArray(value) ? value : null;
+  }
+
+  // A message with a field of these three types is left to the decoder.
+  flag(): boolean {
+    return false;
+  }
+
+  integers(): readonly number[] {
+    return [];
+  }
+
+  texts(): readonly string[] {
+    return [];
+  }
+
+  private value(name: string): Value {
+    const slot = this.slots.get(name);
+    return slot === undefined ? undefined : this.values[slot];
+  }
+}
+
+function numberOf(value: Value): number {
+  return typeof value === 'number' ? value : 0;
+}
