@@ -16,8 +16,11 @@ export interface HttpAnswer {
   readonly keepsMs: number;
 }
 
+/** Takes the body of an answer with status 200 while it comes. The whole answer then has an empty body. */
+export type TakePiece = (piece: Buffer, head: Pick<HttpAnswer, 'keepsMs'>) => void;
+
 export interface AnswerReader {
-  push(bytes: Buffer): Reading;
+  push(bytes: Buffer, take?: TakePiece): Reading;
   /** The other side has said all that it will say. */
   end(): Reading;
 }
@@ -45,8 +48,15 @@ export function createAnswerReader(): AnswerReader {
   let rest: Buffer = Buffer.alloc(0);
   let parts: Buffer[] = [];
   let held = 0;
+  let takePiece: TakePiece | undefined;
 
-  function push(bytes: Buffer): Reading {
+  function keep(known: Head, piece: Buffer): void {
+    if (takePiece !== undefined && known.status === 200) takePiece(piece, known);
+    else parts.push(piece);
+  }
+
+  function push(bytes: Buffer, take?: TakePiece): Reading {
+    takePiece = take;
     if (head !== undefined) return readBody(head, bytes);
     rest = rest.length === 0 ? bytes : Buffer.concat([rest, bytes]);
     for (;;) {
@@ -70,13 +80,13 @@ export function createAnswerReader(): AnswerReader {
     switch (known.framing.type) {
       case 'Length': {
         held += bytes.length;
-        parts.push(bytes);
-        if (held < known.framing.bytes) return INCOMPLETE;
         // What comes behind it nobody has asked for.
-        return held > known.framing.bytes ? malformed('it says more than was asked') : whole(known);
+        if (held > known.framing.bytes) return malformed('it says more than was asked');
+        keep(known, bytes);
+        return held < known.framing.bytes ? INCOMPLETE : whole(known);
       }
       case 'UntilEnd':
-        parts.push(bytes);
+        keep(known, bytes);
         return INCOMPLETE;
       case 'Chunked':
         rest = rest.length === 0 ? bytes : Buffer.concat([rest, bytes]);
@@ -99,7 +109,7 @@ export function createAnswerReader(): AnswerReader {
       }
       const next = from + length + END_OF_LINE.length;
       if (rest.length < next) return INCOMPLETE;
-      parts.push(rest.subarray(from, from + length));
+      keep(known, rest.subarray(from, from + length));
       rest = rest.subarray(next);
     }
   }
@@ -111,6 +121,7 @@ export function createAnswerReader(): AnswerReader {
     head = undefined;
     parts = [];
     held = 0;
+    takePiece = undefined;
     rest = Buffer.alloc(0);
     return { type: 'Whole', answer };
   }

@@ -12,7 +12,7 @@ import {
 
 import { readCertificates, trustedPem } from '../tls/pem-files.js';
 import { problemWithToken } from '../support/token-text.js';
-import { createAnswerReader, type AnswerReader, type HttpAnswer } from './http-answer.js';
+import { createAnswerReader, type AnswerReader, type HttpAnswer, type TakePiece } from './http-answer.js';
 
 /** The certificates of a client for endpoints with `https:`. */
 export interface TlsOptions {
@@ -78,6 +78,13 @@ export type Outcome =
   /** The request was, or may have been, sent; no whole answer came. */
   | { readonly type: 'Lost'; readonly reason: string };
 
+/** For an answer that is read while it comes. */
+export interface Streaming {
+  /** The request is on its way. This may be called before `ask` returns. */
+  sent(): void;
+  readonly take: TakePiece;
+}
+
 export interface Connections {
   /** What every request must carry. */
   readonly headers: Readonly<Record<string, string>>;
@@ -86,7 +93,12 @@ export interface Connections {
    *
    * @returns what ends the request early: `done` is then told this reason.
    */
-  ask(url: URL, request: string, done: (outcome: Outcome) => void): (reason: string) => void;
+  ask(
+    url: URL,
+    request: string,
+    done: (outcome: Outcome) => void,
+    streaming?: Streaming,
+  ): (reason: string) => void;
   /** Ends all that is under way. Nothing may be asked any more. */
   destroy(): void;
 }
@@ -99,6 +111,7 @@ interface Connection {
   keptUntil: number;
   /** Who waits for its answer; undefined while it is idle. */
   done: ((outcome: Outcome) => void) | undefined;
+  streaming: Streaming | undefined;
 }
 
 /** @throws TypeError for credentials that cannot be used. */
@@ -141,13 +154,17 @@ export function openConnections(options: ConnectionOptions = {}): Connections {
       isOpen: false,
       keptUntil: 0,
       done: undefined,
+      streaming: undefined,
     };
     all.add(connection);
     socket.setNoDelay(true);
-    socket.once(isTls ? 'secureConnect' : 'connect', () => (connection.isOpen = true));
+    socket.once(isTls ? 'secureConnect' : 'connect', () => {
+      connection.isOpen = true;
+      connection.streaming?.sent();
+    });
     socket.on('data', (bytes) => {
       if (connection.done === undefined) socket.destroy();
-      else take(connection, url.origin, connection.reader.push(bytes));
+      else take(connection, url.origin, connection.reader.push(bytes, connection.streaming?.take));
     });
     socket.on('end', () => {
       if (connection.done !== undefined) take(connection, url.origin, connection.reader.end());
@@ -175,6 +192,7 @@ export function openConnections(options: ConnectionOptions = {}): Connections {
         const { answer } = reading;
         const { done } = connection;
         connection.done = undefined;
+        connection.streaming = undefined;
         if (answer.keepsMs > 0 && !connection.socket.destroyed) rest(connection, origin, answer.keepsMs);
         else connection.socket.destroy();
         done?.({ type: 'Answered', answer });
@@ -201,10 +219,12 @@ export function openConnections(options: ConnectionOptions = {}): Connections {
 
   return {
     headers: headersOf(options),
-    ask(url, request, done) {
+    ask(url, request, done, streaming) {
       const connection = connectionTo(url);
       connection.done = done;
+      connection.streaming = streaming;
       connection.socket.write(request);
+      if (connection.isOpen) streaming?.sent();
       return (reason) => {
         if (connection.done !== done) return;
         finish(connection, reason);

@@ -1,15 +1,17 @@
 /**
  * Requests over HTTP, to any of several nodes. Each operation goes to the node that leads what it asks for, where that is known
  * (`routes.ts`), and otherwise to the node that answered last; and from there in turn. So all operations leave a node that
- * is down as soon as one of them has found out.
+ * is down as soon as one of them has found out. Concurrent operations share a request (`http-calls.ts`).
  */
 
 import { randomFillSync } from 'node:crypto';
 
 import { urlAt } from './base-url.js';
 import { createHttpAdminPort } from './http-admin-port.js';
+import { createHttpCalls } from './http-calls.js';
 import { createHttpWatchPort } from './http-watch-port.js';
-import { exchange, openConnections, type ConnectionOptions, type Exchange } from './http.js';
+import { exchange, openConnections, type ConnectionOptions } from './http.js';
+import { COME_BACK, type Reply } from './joined-request.js';
 import type {
   AnswerTo,
   Attempt,
@@ -19,7 +21,7 @@ import type {
   ClientRequest,
   Prepared,
 } from './port.js';
-import { isDoneOnce, isMustRetry } from './request.js';
+import { hasRows, isDoneOnce, isMustRetry } from './request.js';
 import { parseObject, type Fields } from './rest-fields.js';
 import { routeOf } from './rest-route.js';
 import { createRoutes } from './routes.js';
@@ -46,6 +48,7 @@ const LEAVING_MS = 5_000;
 export function createHttpPort({ endpoints, tls, routed = true, adminApiKey }: HttpPortOptions): ClientPort {
   checkEndpoints(endpoints);
   const connections = openConnections(tls);
+  const calls = createHttpCalls(connections);
   const closing = new AbortController();
   let preferred = 0;
   const leavingUntil: number[] = [];
@@ -71,12 +74,12 @@ export function createHttpPort({ endpoints, tls, routed = true, adminApiKey }: H
 
   function prepare<A extends ClientRequest>(ask: A, near?: string): Prepared<A> {
     const { path, body: fields, read } = routeOf(ask);
-    const body =
-      fields === undefined
-        ? undefined
-        : JSON.stringify(isDoneOnce(ask) ? { ...fields, ...operationId() } : fields);
+    const text = fields === undefined ? undefined : JSON.stringify(fields);
+    const body = text !== undefined && isDoneOnce(ask) ? withOperationId(text) : text;
     const extraMs = waitMsOf(ask) + (body?.length ?? 0) / SLOWEST_BYTES_PER_MS;
     let place: number | undefined = placeNamed(near);
+    // After a failure it goes alone, so that it works even where a proxy fails joined calls or delays their answers.
+    let mayJoin = !hasRows(ask);
 
     async function attempt({ timeoutMs, patienceMs, mayRepeat, signal }: AttemptLimits): Promise<Attempt<A>> {
       const routedTo = place === undefined ? routes?.placeOf(ask) : undefined;
@@ -84,18 +87,18 @@ export function createHttpPort({ endpoints, tls, routed = true, adminApiKey }: H
       place = (here + 1) % endpoints.length;
       const endpoint = endpoints[here] as string;
       const startedAt = performance.now();
-      const got = await exchange({
-        method: body === undefined ? 'GET' : 'POST',
-        url: urlAt(endpoint, path),
-        ...(body === undefined ? {} : { body }),
+      const got = await calls.send({
+        endpoint,
+        path,
+        body,
+        mayJoin,
         timeoutMs: mayRepeat
           ? Math.min(timeoutMs, Math.min(patienceMs, ATTEMPT_TIMEOUT_MS) + extraMs)
           : timeoutMs,
-        ...(signal === undefined ? {} : { signal }),
-        connections,
+        signal,
       });
-      if (got.type === 'Answered' && got.isClosing === true)
-        leavingUntil[here] = performance.now() + LEAVING_MS;
+      mayJoin &&= got.type === 'Answered' && got.status === 200;
+      if (got.type === 'Answered' && got.isClosing) leavingUntil[here] = performance.now() + LEAVING_MS;
       const result = understand(got, endpoint, (fields) => {
         routes?.learn(fields, ask);
         return read(fields);
@@ -121,6 +124,7 @@ export function createHttpPort({ endpoints, tls, routed = true, adminApiKey }: H
     isClosed: () => closing.signal.aborted,
     close() {
       closing.abort();
+      calls.close();
       connections.destroy();
       return Promise.resolve();
     },
@@ -152,21 +156,23 @@ function checkEndpoint(endpoint: string): void {
 const random = new Uint32Array(1_024);
 let used = random.length;
 
-/** Two halves of 52 random bits: numbers that JSON carries exactly, and never zero. */
-function operationId(): { readonly operationIdHigh: number; readonly operationIdLow: number } {
+/** @param body a JSON object that has fields. */
+function withOperationId(body: string): string {
+  return `{"operationIdHigh":${randomHalf()},"operationIdLow":${randomHalf()},${body.slice(1)}`;
+}
+
+/** 52 random bits: a number that JSON carries exactly, and never zero. */
+function randomHalf(): number {
   if (used === random.length) {
     randomFillSync(random);
     used = 0;
   }
-  const half = (): number => {
-    const [low = 0, high = 0] = random.subarray(used, (used += 2));
-    return (high >>> 12) * 0x1_0000_0000 + low + 1;
-  };
-  return { operationIdHigh: half(), operationIdLow: half() };
+  used += 2;
+  return ((random[used - 1] ?? 0) >>> 12) * 0x1_0000_0000 + (random[used - 2] ?? 0) + 1;
 }
 
 function understand<A extends ClientRequest>(
-  got: Exchange,
+  got: Reply,
   endpoint: string,
   read: (fields: Readonly<Record<string, unknown>>) => AnswerTo<A>,
 ): Attempt<A> {
@@ -174,7 +180,7 @@ function understand<A extends ClientRequest>(
     const isHopeless = got.type === 'Unreachable' && got.isHopeless === true;
     return { type: 'Failed', reason: got.reason, endpoint, sent: got.type === 'Lost', isHopeless };
   }
-  const fields = parseObject(got.body);
+  const { fields } = got;
   if (got.status === 200) {
     if (typeof fields?.['type'] === 'number') return { type: 'Answered', answer: read(fields), endpoint };
     return { type: 'Failed', reason: 'its answer cannot be read', endpoint, sent: true };
@@ -184,6 +190,3 @@ function understand<A extends ClientRequest>(
   if (got.status < 500 && !COME_BACK.includes(got.status)) return { type: 'Refused', reason, endpoint };
   return { type: 'Failed', reason, endpoint, sent: true };
 }
-
-/** Timeout and "too many requests": of a proxy, since nodes do not answer so. */
-const COME_BACK = [408, 429];

@@ -31,23 +31,38 @@ export interface ExchangeOptions {
 }
 
 export function exchange(options: ExchangeOptions): Promise<Exchange> {
-  const { url, timeoutMs, signal } = options;
   const connections = options.connections ?? openConnections();
-  return new Promise((resolve) => {
-    const settle = (outcome: Outcome): void => {
-      clearTimeout(timeout);
-      signal?.removeEventListener('abort', cancelled);
+  return within(options, (done) =>
+    connections.ask(options.url, requestOf(options, connections.headers), (outcome) => {
       if (options.connections === undefined) connections.destroy();
-      if (outcome.type !== 'Answered') return resolve(outcome);
+      if (outcome.type !== 'Answered') return done(outcome);
       const { status, body, keepsMs } = outcome.answer;
-      resolve(
+      done(
         keepsMs === 0
           ? { type: 'Answered', status, body, isClosing: true }
           : { type: 'Answered', status, body },
       );
-    };
+    }),
+  );
+}
+
+export interface Patience {
+  readonly timeoutMs: number;
+  readonly signal?: AbortSignal | undefined;
+}
+
+/** @param begin calls `done` once, later. It returns what makes it do so at once, with that reason. */
+export function within<Result>(
+  { timeoutMs, signal }: Patience,
+  begin: (done: (result: Result) => void) => (reason: string) => void,
+): Promise<Result> {
+  return new Promise((resolve) => {
     const cancelled = (): void => giveUp('cancelled by the caller');
-    const giveUp = connections.ask(url, requestOf(options, connections.headers), settle);
+    const giveUp = begin((result) => {
+      clearTimeout(timeout);
+      signal?.removeEventListener('abort', cancelled);
+      resolve(result);
+    });
     const timeout = setTimeout(
       () => giveUp(`no answer within ${Math.round(timeoutMs)} ms`),
       Math.min(timeoutMs, 2 ** 31 - 1),
@@ -56,7 +71,10 @@ export function exchange(options: ExchangeOptions): Promise<Exchange> {
   });
 }
 
-function requestOf({ method, url, body, headers }: ExchangeOptions, common: Connections['headers']): string {
+export function requestOf(
+  { method, url, body, headers }: Omit<ExchangeOptions, 'timeoutMs'>,
+  common: Connections['headers'],
+): string {
   const { pathname, search, host, username, password } = url;
   const login = `${decodeURIComponent(username)}:${decodeURIComponent(password)}`;
   const credentials =

@@ -152,3 +152,8 @@ export function changesSomething({ type }: ClientRequest): boolean {
 export function isDoneOnce({ type }: ClientRequest): boolean {
   return REQUESTS[type].retry === 'once';
 }
+
+/** Whether the answer may have many rows, and so be long. */
+export function hasRows(ask: ClientRequest): boolean {
+  return ask.type === 'InSession' ? hasRows(ask.ask) : 'items' in ask || 'prefix' in ask;
+}

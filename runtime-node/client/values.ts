@@ -13,15 +13,18 @@ export type Moment = number | Date | Timestamp;
 /** The counter at the end of a millisecond. */
 const LAST_COUNTER = 0xffff_ffff;
 
+const ENCODER = new TextEncoder();
+const DECODER = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
+
 export function bytesOf(value: ValueInput): Value {
-  return typeof value === 'string' ? new TextEncoder().encode(value) : value;
+  return typeof value === 'string' ? ENCODER.encode(value) : value;
 }
 
 /**
  * @throws TypeError for bytes that are not UTF-8: to replace them would lose them without a word.
  */
 export function textOf(value: Value): string | null {
-  return value === null ? null : new TextDecoder('utf-8', { fatal: true, ignoreBOM: true }).decode(value);
+  return value === null ? null : DECODER.decode(value);
 }
 
 /** @throws SyntaxError, TypeError */

@@ -17,23 +17,25 @@ export function answerError(
   reply: FastifyReply,
   log: Log,
 ): FastifyReply {
-  const { status, message } = understandError(error);
+  const { status, json } = problemOf(error, request, log);
   if (!request.raw.complete && status !== SLOW_CLIENT) {
     reply.removeHeader('connection');
     discardRest(request.raw);
   }
-  if (status >= 500 && !(error instanceof BadRequest)) {
-    const stack = error instanceof Error ? error.stack : String(error);
-    log.error(
-      { method: request.method, url: request.url, stack },
-      `a request failed unexpectedly: ${message}`,
-    );
-    return sendJson(
-      reply.code(status),
-      problemJson(status, 'an unexpected error; the log of this node says more'),
-    );
-  }
-  return sendJson(reply.code(status), problemJson(status, message));
+  return sendJson(reply.code(status), json);
+}
+
+/** The answer for an error. An unexpected one is logged, and the client is told no details. */
+export function problemOf(
+  error: unknown,
+  { method, url }: { readonly method: string; readonly url: string },
+  log: Log,
+): { readonly status: number; readonly json: string } {
+  const { status, message } = understandError(error);
+  if (status < 500 || error instanceof BadRequest) return { status, json: problemJson(status, message) };
+  const stack = error instanceof Error ? error.stack : String(error);
+  log.error({ method, url, stack }, `a request failed unexpectedly: ${message}`);
+  return { status, json: problemJson(status, 'an unexpected error; the log of this node says more') };
 }
 
 function understandError(error: unknown): { readonly status: number; readonly message: string } {

@@ -44,12 +44,7 @@ function sendLong(
     if (isUnderWay) reply.raw.destroy();
   });
   transfer.hold(length);
-  if (isGivenUp) {
-    const reason =
-      `clients have yet to read more than ${maxSendingBytes} bytes of this node's answers (maxSendingBytes), and this one ` +
-      'finds no room: retry it later';
-    return sendJson(reply.code(503), problemJson(503, reason));
-  }
+  if (isGivenUp) return sendJson(reply.code(503), noRoomJson(maxSendingBytes));
   function* pieces(): Generator<Buffer> {
     for (const piece of piecesOfJson(json)) {
       transfer.move(piece.length);
@@ -60,4 +55,12 @@ function sendLong(
   isUnderWay = true;
   reply.raw.once('close', () => transfer.end());
   return reply.header('content-type', JSON_TYPE).header('content-length', length).send(stream);
+}
+
+/** Goes with status 503. */
+export function noRoomJson(maxSendingBytes: number): string {
+  const reason =
+    `clients have yet to read more than ${maxSendingBytes} bytes of this node's answers (maxSendingBytes), and this one ` +
+    'finds no room: retry it later';
+  return problemJson(503, reason);
 }

@@ -75,7 +75,8 @@ export async function createApi(
     limits,
     true,
   );
-  let isClosing = false;
+  let isStopping = false;
+  const isClosing = (): boolean => isStopping || backend.isLeaving();
   const app = fastify({
     logger: false,
     // On close, idle connections are closed and busy ones are answered first.
@@ -86,8 +87,14 @@ export async function createApi(
   });
   backend.tracing?.traceRest(app);
   const callerOf = security === undefined ? (): undefined => undefined : guardRoutes(app, security);
-  const backendOf = (request: FastifyRequest): ApiBackend => {
-    const caller = callerOf(request);
+  const backendOf = (request: FastifyRequest, operation?: string): ApiBackend => {
+    const caller =
+      operation === undefined
+        ? callerOf(request)
+        : security?.gate?.admit(
+            { operation, authorization: request.headers.authorization, socket: request.socket },
+            'data',
+          );
     return caller === undefined ? backend : guardBackend(backend, caller);
   };
   const bodies = acceptJsonBodies(app, limits);
@@ -105,17 +112,30 @@ export async function createApi(
   // close for as long as idle connections are kept.
   app.addHook('onSend', (request, reply, payload, done) => {
     bodies.answered(request.raw);
-    if (isClosing || backend.isLeaving()) reply.header('connection', 'close');
+    if (isClosing()) reply.header('connection', 'close');
     done(null, payload);
   });
   const { sending } = limits;
-  const context = { app, backend, backendOf, bodies, send, sending, entities, metrics, security, callerOf };
+  const context = {
+    app,
+    backend,
+    backendOf,
+    bodies,
+    send,
+    sending,
+    isClosing,
+    log,
+    entities,
+    metrics,
+    security,
+    callerOf,
+  };
   addRoutes(app, ENDPOINTS, context, guard);
   await app.ready();
   return {
     listen: (address) => listenForClients(app, address),
     async close() {
-      isClosing = true;
+      isStopping = true;
       backend.watches?.close();
       grpc.close();
       sharedPort.close();

@@ -82,6 +82,8 @@ export async function startServer(options: ServerOptions): Promise<Server> {
     // No closure may refer to `stored`: it would keep all that was read from the disk in memory.
     const { stored, ...data } = await openServerData(monitored, asked, security, parts);
     const late: Late = { client: options.clientAddress };
+    // Each answer has a route hint, so the URL is kept until the address changes.
+    let own: { readonly of: Address; readonly url: string } | undefined;
     const onFatal = (reason: string): void => {
       data.recorder?.failed(reason);
       void late.threads?.close();
@@ -89,7 +91,11 @@ export async function startServer(options: ServerOptions): Promise<Server> {
     };
     const hooks: PeerHooks = {
       auth: security.nodeAuth,
-      clientUrl: () => options.clientUrl ?? urlOf(late.client, security.tls !== undefined),
+      clientUrl() {
+        if (own?.of !== late.client)
+          own = { of: late.client, url: options.clientUrl ?? urlOf(late.client, security.tls !== undefined) };
+        return own.url;
+      },
       stopFor(reason) {
         late.halt?.();
         onFatal(reason);

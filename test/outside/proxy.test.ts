@@ -108,6 +108,21 @@ it('our client writes, reads and watches under the prefix, each user with its ow
   expect((await admin.getPlacementReport()).nodes).toHaveLength(1);
 });
 
+it('a joined call that waits for a lock does not hold up the others behind the proxy', async () => {
+  await using admin = clientOf('admin');
+  const holder = await admin.begin();
+  await holder.set('held/1', 'first');
+  const order: string[] = [];
+  const set = (key: string) => admin.keys.set(key, 'second').then(() => order.push(key));
+
+  const [first, held, last] = [set('free/1'), set('held/1'), set('free/2')];
+  await Promise.all([first, last]);
+  await holder.commit();
+  await held;
+
+  expect(order.at(-1)).toBe('held/1');
+});
+
 it.each([['status'], ['members'], ['upgrade', 'status'], ['retention'], ['scan', 'b']])(
   'the command %s works under the prefix',
   async (...command) => {

@@ -8,11 +8,11 @@ import type { Protection, Route } from '../../security/routes.js';
 import { BadRequest } from '../../support/problem.js';
 import type { WriteAnswer } from '../grpc/messages/data.js';
 import { readMessage, type Message } from '../grpc/messages/reader.js';
-import type { RestContext, RestHandler } from '../rest/context.js';
+import type { JsonCall, RestContext } from '../rest/context.js';
 import { readBody } from '../rest/fields.js';
 import type { ApiBackend } from '../service/backend.js';
 import type { IsWanted } from '../service/calls/batch.js';
-import { ask, type Answered } from '../service/calls/operation.js';
+import { ask, askThen, type Answered } from '../service/calls/operation.js';
 import type { RequestReader } from '../service/request-reader.js';
 import { jsonOf } from '../service/requests/members.js';
 import type { ParsedRequest } from '../service/requests/request.js';
@@ -26,6 +26,8 @@ export interface Endpoint extends Route<RestContext>, GrpcMethod {
   readonly onFailure?: 'retryEachRow' | 'errored';
   /** Present if the request is one operation. A worker thread can then read and answer it. */
   readonly point?: Point;
+  /** Present if the request may be one of several joined calls. */
+  readonly json?: JsonCall;
 }
 
 export interface GrpcMethod extends Protection {
@@ -57,12 +59,17 @@ export function point(
   message?: WriteAnswer,
 ): Endpoint {
   const run: Run<Answered> = (backend, request) => ask(backend, read(request));
-  const rest = dataRoute((backend, request) => run(backend, request).then(json));
-  if (message === undefined) return { ...DATA, operation, rest };
+  const rest = dataRoute(
+    (backend, request) =>
+      new Promise((resolve, failed) =>
+        askThen(backend, read(request), { answered: (answered) => resolve(json(answered)), failed }),
+      ),
+  );
+  if (message === undefined) return { ...DATA, operation, ...rest };
   return {
     ...DATA,
     operation,
-    rest,
+    ...rest,
     call: unaryCall(run, message),
     point: { operation, read, write: message },
   };
@@ -79,7 +86,7 @@ export function data<Done>(
     const startedAt = performance.now();
     return json(await run(backend, request, isWanted), Math.round(performance.now() - startedAt));
   });
-  return { ...DATA, rest, call: unaryCall(runGrpc, message) };
+  return { ...DATA, ...rest, call: unaryCall(runGrpc, message) };
 }
 
 export interface AdminHandlers<Backend> extends Pick<Endpoint, 'rest' | 'call'> {
@@ -111,9 +118,10 @@ export function admin<Answer extends object, Backend = ApiBackend>(
   };
 }
 
-function dataRoute(run: Run<Json>): RestHandler {
+function dataRoute(run: JsonCall): Pick<Endpoint, 'rest' | 'json'> {
   // The handler returns nothing: fastify awaits a returned reply, which costs a twentieth of the whole request.
-  return ({ backendOf, bodies, send }) =>
+  const rest: Endpoint['rest'] =
+    ({ backendOf, bodies, send }) =>
     (request, reply) => {
       const backend = backendOf(request);
       if (typeof request.body !== 'string') throw new BadRequest(WANTS_JSON, 415);
@@ -126,6 +134,7 @@ function dataRoute(run: Run<Json>): RestHandler {
         (error: unknown) => reply.send(error),
       );
     };
+  return { rest, json: run };
 }
 
 function unaryCall<Done>(run: Run<Done>, message: (done: Done, elapsedMs: number) => Message): UnaryCall {

@@ -9,6 +9,7 @@ import { ACCESS_ROUTES } from '../../security/access-routes.js';
 import { needs, needsWithAdminKey, type RouteTable } from '../../security/routes.js';
 import { leaveMessage, membershipMessage, routingMessage } from '../grpc/messages/cluster.js';
 import { askEntityRoute, readEntityRoute } from '../rest/entities.js';
+import { joinedCallsRoute } from '../rest/joined-calls.js';
 import * as members from '../rest/members.js';
 import * as monitoring from '../rest/monitoring.js';
 import * as retention from '../rest/retention.js';
@@ -27,6 +28,7 @@ export const ENDPOINTS: RouteTable<Endpoint> = {
   ...BACKUP_ENDPOINTS,
   ...ACCESS_ROUTES,
 
+  'POST /v1/calls': { ...needs('data'), rest: joinedCallsRoute(DATA_ENDPOINTS) },
   'POST /v1/kv/watch': { grpc: '/KeyValuer/Watch', ...needs('data'), rest: watchRoute },
   'GET /v1/kv/watch': { ...needs('data'), rest: eventSourceRoute, options: { exposeHeadRoute: false } },
   'POST /v1/entities/:name/*': { ...needs('data'), rest: askEntityRoute, options: DATA_ROUTE },

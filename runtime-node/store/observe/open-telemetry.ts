@@ -67,6 +67,7 @@ export function openTelemetry(
 
   return {
     traceRest: (app) => traceRest(app, startSpan),
+    traceCall: (route, headers) => beginRequest(startSpan, 'POST', route, headers),
     grpcInterceptor: traceGrpc(startSpan),
     close: () =>
       new Promise((resolve) => {
@@ -80,16 +81,27 @@ export function openTelemetry(
 function traceRest(app: FastifyInstance, startSpan: StartSpan): void {
   app.addHook('onRequest', ({ method, routeOptions: { url: route }, headers }, { raw: response }, done) => {
     if (route !== undefined && UNTRACED.has(route)) return done();
-    const attributes = { 'http.request.method': method, 'http.route': route };
-    const span = startSpan(route === undefined ? method : `${method} ${route}`, attributes, headers);
+    const end = beginRequest(startSpan, method, route, headers);
     // Also when the client goes away.
-    response.once('close', () => {
-      if (response.headersSent) span.setAttribute('http.response.status_code', response.statusCode);
-      if (response.headersSent && response.statusCode >= 500) span.setStatus({ code: SpanStatusCode.ERROR });
-      span.end();
-    });
+    response.once('close', () => end(response.headersSent ? response.statusCode : undefined));
     done();
   });
+}
+
+/** @returns what ends the span, with the status of the answer if there was one. */
+function beginRequest(
+  startSpan: StartSpan,
+  method: string,
+  route: string | undefined,
+  headers: Readonly<Record<string, unknown>>,
+): (code: number | undefined) => void {
+  const attributes = { 'http.request.method': method, 'http.route': route };
+  const span = startSpan(route === undefined ? method : `${method} ${route}`, attributes, headers);
+  return (code) => {
+    if (code !== undefined) span.setAttribute('http.response.status_code', code);
+    if (code !== undefined && code >= 500) span.setStatus({ code: SpanStatusCode.ERROR });
+    span.end();
+  };
 }
 
 function traceGrpc(startSpan: StartSpan): ServerInterceptor {

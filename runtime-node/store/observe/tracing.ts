@@ -11,6 +11,8 @@ export interface TracingOptions {
 export interface Tracing {
   /** Gives each REST request a span. Call it before other hooks are added, so that refused requests have one too. */
   traceRest(app: FastifyInstance): void;
+  /** Begins the span of a joined call, as that of a request with these headers. @returns what ends it with an HTTP status. */
+  traceCall(route: string, headers: Readonly<Record<string, unknown>>): (status: number) => void;
   /** Gives each gRPC call a span. */
   readonly grpcInterceptor: ServerInterceptor;
   /** Sends the spans that wait, for a bounded time. */

@@ -4,23 +4,37 @@ import type { FastifyInstance, FastifyRequest, RouteHandlerMethod } from 'fastif
 
 import type { AnyEntity } from '../../../core/machine/entity.js';
 import type { Bodies } from '../../http/body.js';
+import type { Json } from '../../http/json-pieces.js';
 import type { Send } from '../../http/send.js';
 import type { Transfers } from '../../http/transfers.js';
 import type { AccessContext } from '../../security/access-routes.js';
+import type { Log } from '../../support/log.js';
 import type { ApiBackend } from '../service/backend.js';
+import type { IsWanted } from '../service/calls/batch.js';
+import type { RequestReader } from '../service/request-reader.js';
 
 export interface RestContext extends AccessContext {
   readonly app: FastifyInstance;
   /** Checks no permissions. */
   readonly backend: ApiBackend;
-  /** The node as the caller may use it. Routes for data must use this, and never `backend`. */
-  readonly backendOf: (request: FastifyRequest) => ApiBackend;
+  /**
+   * The node as the caller may use it. Routes for data must use this, and never `backend`.
+   *
+   * @param route that of a joined call, for the audit log.
+   */
+  readonly backendOf: (request: FastifyRequest, route?: string) => ApiBackend;
   readonly bodies: Bodies;
   readonly send: Send;
   readonly sending: Transfers;
+  /** Whether answers are to close their connections. */
+  readonly isClosing: () => boolean;
+  readonly log: Log;
   readonly entities: readonly AnyEntity[];
   /** In the text format of Prometheus. */
   readonly metrics: () => string;
 }
 
 export type RestHandler = (context: RestContext) => RouteHandlerMethod;
+
+/** Reads a request for data, executes it, and gives its answer. @throws BadRequest */
+export type JsonCall = (backend: ApiBackend, request: RequestReader, isWanted?: IsWanted) => Promise<Json>;

@@ -27,6 +27,16 @@ interface Body {
  * @throws BadRequest
  */
 export function readBody(text: string, large: LargeStrings = NO_LARGE_STRINGS): RequestReader {
+  return readerOf(text, large, parseBody(text), '');
+}
+
+/** Reads a body that came inside another one. It has no text, so an integer of 2^53 or more must be a string. @throws BadRequest */
+export function readInnerBody(body: unknown): RequestReader {
+  return readerOf('', NO_LARGE_STRINGS, objectIn(body), '');
+}
+
+/** @throws BadRequest */
+export function parseBody(text: string): Readonly<Record<string, unknown>> {
   let parsed: unknown;
   try {
     parsed = JSON.parse(text);
@@ -34,33 +44,73 @@ export function readBody(text: string, large: LargeStrings = NO_LARGE_STRINGS): 
     const reason = error instanceof Error ? error.message : String(error);
     throw new BadRequest(`the body is not valid JSON: ${text === '' ? 'it is empty' : reason}`);
   }
-  if (typeof parsed !== 'object' || parsed === null || Array.isArray(parsed)) {
-    throw new BadRequest(`the body: expected a JSON object, but got ${describe(parsed)}`);
-  }
-  return readerOf(text, large, parsed, '');
+  return objectIn(parsed);
+}
+
+function objectIn(body: unknown): Readonly<Record<string, unknown>> {
+  if (typeof body === 'object' && body !== null && !Array.isArray(body))
+    return body as Record<string, unknown>;
+  throw new BadRequest(`the body: expected a JSON object, but got ${describe(body)}`);
 }
 
 function readerOf(text: string, large: LargeStrings, object: object, at: string): RequestReader {
   const fields = new Map<string, unknown>();
   for (const [name, value] of Object.entries(object)) fields.set(name.toLowerCase(), value);
-  const body: Body = { text, fields, large, at };
-  return {
-    text: (name) => readText(body, name) ?? '',
-    optionalText: (name) => readText(body, name),
-    choice: (name) => readChoice(body, name),
-    integer: (name, range, missing) => readInteger(body, name, range, missing),
-    optionalInteger(name, range) {
-      const value = fields.get(name.toLowerCase());
-      return value === undefined || value === null ? null : readInteger(body, name, range, 0);
-    },
-    uint64: (name) => readUint64(body, name),
-    flag: (name) => readFlag(body, name),
-    bytes: (name) => readBytes(body, name),
-    timestamp: (name) => readTimestamp(body, name),
-    integers: (name, range) => readItems(body, name, (item, at) => readInteger(item, at, range, 0)),
-    texts: (name) => readItems(body, name, (item, at) => readText(item, at) ?? ''),
-    list: (name) => readList(body, name),
-  };
+  return new BodyReader({ text, fields, large, at });
+}
+
+/** A class, because every request has one: closures would cost more than the reading. */
+class BodyReader implements RequestReader {
+  constructor(private readonly body: Body) {}
+
+  text(name: string): string {
+    return readText(this.body, name) ?? '';
+  }
+
+  optionalText(name: string): string | null {
+    return readText(this.body, name);
+  }
+
+  choice(name: string): string | number {
+    return readChoice(this.body, name);
+  }
+
+  integer(name: string, range: IntegerRange, missing: number): number {
+    return readInteger(this.body, name, range, missing);
+  }
+
+  optionalInteger(name: string, range: IntegerRange): number | null {
+    const value = this.body.fields.get(name.toLowerCase());
+    return value === undefined || value === null ? null : readInteger(this.body, name, range, 0);
+  }
+
+  uint64(name: string): string {
+    return readUint64(this.body, name);
+  }
+
+  flag(name: string): boolean {
+    return readFlag(this.body, name);
+  }
+
+  bytes(name: string): Uint8Array | null {
+    return readBytes(this.body, name);
+  }
+
+  timestamp(name: string): Timestamp | undefined {
+    return readTimestamp(this.body, name);
+  }
+
+  integers(name: string, range: IntegerRange): readonly number[] {
+    return readItems(this.body, name, (item, at) => readInteger(item, at, range, 0));
+  }
+
+  texts(name: string): readonly string[] {
+    return readItems(this.body, name, (item, at) => readText(item, at) ?? '');
+  }
+
+  list(name: string): readonly RequestReader[] | null {
+    return readList(this.body, name);
+  }
 }
 
 /** Null counts as missing. */
@@ -111,7 +161,8 @@ function readUint64(body: Body, name: string): string {
   let digits: string | undefined;
   if (typeof value === 'string' && /^\d{1,20}$/.test(value)) digits = value;
   if (typeof value === 'number' && Number.isInteger(value) && value > 0) {
-    digits = Number.isSafeInteger(value) ? String(value) : digitsInText(body.text, name);
+    if (Number.isSafeInteger(value)) return String(value);
+    digits = digitsInText(body.text, name);
   }
   if (digits === undefined || BigInt(digits) > UINT64_MAX)
     throw expected(body, name, 'an unsigned 64-bit integer', value);
@@ -124,6 +175,8 @@ function readUint64(body: Body, name: string): string {
  * knows which is meant.
  */
 function digitsInText(text: string, name: string): string {
+  if (text === '')
+    throw new BadRequest(`${name}: in a joined call, write a number of 2^53 or more as a string`);
   const matches = [...text.matchAll(new RegExp(`"${name}"\\s*:\\s*(\\d+)(?=\\s*[,}])`, 'gi'))];
   const [only] = matches;
   if (only?.[1] === undefined || matches.length > 1) {
@@ -210,6 +263,8 @@ function describe(value: unknown): string {
     case 'number':
     case 'boolean':
       return `the ${typeof value} ${String(value)}`;
+    case 'undefined':
+      return 'nothing';
     default:
       return `an ${typeof value}`;
   }

@@ -5,7 +5,6 @@ import {
   groupId,
   nodeId,
   refusalOf,
-  revision,
   wallMs,
   type ClientAnswer,
   type ClientCall,
@@ -45,23 +44,32 @@ function seededNode(seed: string): { readonly backend: ApiBackend; readonly aske
     answering(call, {
       ...refusalOf(call.operation, 'mustRetry'),
       code: pick(0, 1, 3, 103),
-      revision: pick(-1, revision(number())),
+      revision: pick(-1, number()),
       fencingToken: number(),
       ...('key' in call.operation ? { value: pick(null, bytes()) } : { owner: pick(null, bytes()) }),
       lastModified: time(),
       ...pick({}, { expires: time() }),
       ...pick<object>({}, { reason: 'why' }, { servedAt: { group: groupId(pick(1, 2, 3)) } }),
-    } as ClientAnswer);
-  const entry = () => pick({ revision: -1 }, { key: 'k', value: bytes(), revision: number(), expires: time() });
+    } as unknown as ClientAnswer);
+  const entry = () =>
+    pick({ revision: -1 }, { key: 'k', value: bytes(), revision: number(), expires: time() });
   const transact = (call: TransactionCall) =>
     answering(
       call,
       (call.type === 'RunScript'
-        ? { family: 'script', code: pick(0, 99), entries: pick([], [entry(), entry()]), ...pick({}, { reason: 'ä' }) }
+        ? {
+            family: 'script',
+            code: pick(0, 99),
+            entries: pick([], [entry(), entry()]),
+            ...pick({}, { reason: 'ä' }),
+          }
         : { family: 'session', code: 101 }) as TransactionAnswer,
     );
   const underWay = random() < 0.1 ? 1e6 : 0;
-  const limits = { ...DEFAULT_CLIENT_LIMITS, ...pick({}, {}, { maxKeyBytes: 5, maxValueBytes: 9, maxScriptBytes: 9 }) };
+  const limits = {
+    ...DEFAULT_CLIENT_LIMITS,
+    ...pick({}, {}, { maxKeyBytes: 5, maxValueBytes: 9, maxScriptBytes: 9 }),
+  };
   return { backend: fakeBackend(request, { transact, limits, underWay: () => underWay }), asked };
 }
 
@@ -70,7 +78,11 @@ describe.each(Object.keys(BATCH_STREAMS))('the frequent requests of %s', (stream
   const split = createSplit(stream);
   const hexOf = (bytes: Uint8Array) => Buffer.from(bytes).toString('hex');
   const encoded = ({ kind, requestId }: HotItem, answer: Message) =>
-    hexOf(envelopes.answer.encode({ Type: kind.type, RequestId: requestId, [kind.payload.field]: answer }).finish());
+    hexOf(
+      envelopes.answer
+        .encode({ Type: kind.type, RequestId: requestId, [kind.payload.field]: answer })
+        .finish(),
+    );
 
   it('give the same operations, answers and errors as the general path', async () => {
     const clock = vi.spyOn(performance, 'now').mockReturnValue(0);

@@ -81,6 +81,30 @@ async function tracedNode(answer: (response: ServerResponse) => void = (response
 afterEach(() => void vi.unstubAllEnvs());
 
 describe('a node that traces', () => {
+  it('gives each joined call a span in its own trace, or in that of the request', async () => {
+    const { spans, host } = await tracedNode();
+    const other = 'ab'.repeat(16);
+    const calls = [
+      { path: '/v1/kv/try-get', body: { key: 'a' } },
+      { path: '/v1/kv/try-delete', body: { key: 1 }, traceparent: `00-${other}-${PARENT}-01` },
+      { path: '/secret-path', body: {} },
+    ];
+    const headers = { 'content-type': 'application/json', traceparent: `00-${TRACE}-${PARENT}-01` };
+
+    await (
+      await fetch(`http://${host}/v1/calls`, { method: 'POST', headers, body: JSON.stringify({ calls }) })
+    ).text();
+    await until(() => spans().some(({ name }) => name === 'POST /v1/calls'));
+
+    expect(
+      spans().map(({ name, trace, attributes }) => [name, trace, attributes['http.response.status_code']]),
+    ).toEqual([
+      ['POST /v1/kv/try-delete', other, 400],
+      ['POST /v1/kv/try-get', TRACE, 200],
+      ['POST /v1/calls', TRACE, 200],
+    ]);
+  });
+
   it('continues the traces of REST and gRPC requests, without their keys and values', async () => {
     const { bodies, spans, host, set } = await tracedNode();
     const client = new Client(host, credentials.createInsecure());

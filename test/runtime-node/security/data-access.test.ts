@@ -1,8 +1,11 @@
 /** What a check of single keys would miss: batches, buckets, sessions, scripts, request ids, and streams that are open when access ends. */
 
+import { readFileSync } from 'node:fs';
+
 import { status } from '@grpc/grpc-js';
 import { afterAll, describe, expect, it } from 'vitest';
 
+import { until } from '../support/lone-server.js';
 import { counter, startSecureNode } from './secure-node.js';
 
 const APP = ['keys:*:app/', 'scripts:run'];
@@ -38,6 +41,19 @@ it('names the user, the permission and the key in a refusal', async () => {
     ...DENIED,
     reason: expect.stringContaining('the user alice lacks keys:read for "secret"'),
   });
+});
+
+it('refuses only the forbidden one of joined calls, and audits it under its own route', async () => {
+  const keys = ['app/first', 'app/second', 'joined secret', 'app/third'];
+  const entry = () => readFileSync(node.files.auditLog, 'utf8').match(/.*joined secret.*/)?.[0];
+
+  const results = await Promise.all(
+    keys.map((key) => alice.keys.set(key, 'v').catch((error: unknown) => error)),
+  );
+  await until(() => entry() !== undefined);
+
+  expect(results).toMatchObject([{ written: true }, { written: true }, DENIED, { written: true }]);
+  expect(entry()).toContain('POST /v1/kv/try-set');
 });
 
 it('runs no row of a batch that has a forbidden one', async () => {

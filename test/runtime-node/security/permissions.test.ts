@@ -221,6 +221,18 @@ const LISTED: readonly Case[] = [
     type: 15,
     frame: { Items: [{ Type: 5, RequestId: 1, TryGetKeyValue: asMessage(key(bucket)) }] },
   })),
+  ...(['kv/try-set', 'kv/try-get', 'locks/try-lock', 'kv/try-execute-tx-script'] as const).map(
+    (path): Case => {
+      const [needed, bare] = ON_BOTH_WIRES[path];
+      const attempt: Attempt = async (who, bucket) => {
+        const body = withBytes(withUsual(path, bare(bucket)), (text) => btoa(String(text)));
+        return outcomeOf(
+          (await node.rest(who, 'POST', '/v1/calls', { calls: [{ path: `/v1/${path}`, body }] })).body,
+        );
+      };
+      return ['POST /v1/calls', needed, attempt, bare.length === 1];
+    },
+  ),
   restCase('entities:write', 'POST', '/v1/entities/:name/*', () => ({})),
   restCase('entities:read', 'GET', '/v1/entities/:name/*'),
   restCase('entities:write', 'POST', '/v1/entities/ask', (bucket) => ({

@@ -15,7 +15,7 @@ const WARM_UP_MS = 1_000;
 const MEASURED_MS = 5_000;
 
 export function benchCluster(): Promise<Section> {
-  return measure('Cluster', ['put', 'get'], []);
+  return measure('Cluster', ['put', 'get', 'client put', 'client get'], []);
 }
 
 /** Messages to 10,000 entities and to one, next to puts of the same size. */
@@ -71,7 +71,8 @@ async function measure(
 
 export function load(task: LoadTask): Promise<LoadResult> {
   return new Promise((resolve, reject) => {
-    const child = fork(fileURLToPath(new URL('./load.js', import.meta.url)));
+    const file = task.operation.startsWith('client') ? './client-load.js' : './load.js';
+    const child = fork(fileURLToPath(new URL(file, import.meta.url)));
     child.once('message', (result) => resolve(result as LoadResult));
     child.once('error', reject);
     child.once('exit', (code) => reject(new Error(`the load process ended with ${code}`)));

@@ -7,7 +7,7 @@ import { connect, type Socket } from 'node:net';
 import { percentile } from './table.js';
 
 export interface LoadTask {
-  readonly operation: 'put' | 'get' | 'message' | 'message to one entity';
+  readonly operation: 'put' | 'get' | 'client put' | 'client get' | 'message' | 'message to one entity';
   readonly outstanding: number;
   readonly ports: readonly number[];
   readonly warmUpMs: number;

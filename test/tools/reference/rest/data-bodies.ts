@@ -483,3 +483,14 @@ export interface EntityMessageRequest extends Identified {
   /** The message, encoded by the entity's codec. @format byte */
   value: string;
 }
+
+export interface JoinedCallsRequest {
+  /** `body` is that of the route `path`; write an operation id of 2^53 or more as a string. `traceparent` replaces the header for this call. */
+  readonly calls: readonly JoinedCall[];
+}
+
+export interface JoinedCall {
+  readonly path: string;
+  readonly body: Readonly<Record<string, unknown>>;
+  readonly traceparent?: string;
+}

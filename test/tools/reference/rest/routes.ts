@@ -95,6 +95,9 @@ export interface Routes {
   /** Roll a transaction back. @example {"transactionId":{"n":1,"l":1767225600000,"c":0},"coordinatorKey":"c1"} */
   'POST /v1/kv/rollback-tx-session': { body: data.EndRequest; answer: data.RollbackAnswer };
 
+  /** Send up to 128 calls of the routes above, in at most 64 KiB. They run independently and in no order. The answer has a line `{"call":0,"status":200,"body":{…}}` for each call, as soon as it ends: its index, and what its own route would answer. A status of 4xx for the whole request means that no call was executed. @group Joined calls @media application/x-ndjson @example {"calls":[{"path":"/v1/kv/try-get","body":{"key":"users/17"}},{"path":"/v1/locks/get-info","body":{"resource":"jobs/nightly"}}]} */
+  'POST /v1/calls': { body: data.JoinedCallsRequest };
+
   /** Watch keys. The answer is a stream of server-sent events. @group Watches and holds @media text/event-stream @example {"scopeKind":1,"scopeValue":"users/"} */
   'POST /v1/kv/watch': { body: data.WatchRequest };
   /** Watch keys from a browser's `EventSource`. Each event has an id from which the watch resumes. @media text/event-stream @example {"scopeKind":1,"scopeValue":"users/"} */

@@ -1,0 +1,126 @@
+/**
+ * Sends the calls of a client. A call that finds no other under way leaves at once. The others wait for the end of this turn of the
+ * event loop, and those for the same node leave as one request (`joined-request.ts`).
+ */
+
+import { JOINED_PATH, MAX_JOINED_BYTES, MAX_JOINED_CALLS } from '../protocol/joined-calls.js';
+import { urlAt } from './base-url.js';
+import { requestOf, within, type Connections, type Patience } from './http.js';
+import { ENVELOPE_BYTES, sendJoined, type PendingCall, type Reply } from './joined-request.js';
+import { parseObject } from './rest-fields.js';
+
+export interface HttpCall extends Patience {
+  /** A base URL. */
+  readonly endpoint: string;
+  readonly path: string;
+  /** JSON text; undefined for a GET. */
+  readonly body: string | undefined;
+  readonly mayJoin: boolean;
+}
+
+export interface HttpCalls {
+  send(call: HttpCall): Promise<Reply>;
+  /** Ends the calls that have not left. */
+  close(): void;
+}
+
+/** A larger call gains little from joining. */
+const MAX_BODY_CHARACTERS = 8 << 10;
+/** A node or a proxy that did not take joined calls is asked again after this time: it may have been upgraded. */
+const ALONE_MS = 60_000;
+
+export function createHttpCalls(connections: Connections): HttpCalls {
+  /** By endpoint. */
+  let queues = new Map<string, PendingCall[]>();
+  const aloneUntil = new Map<string, number>();
+  /** By endpoint and path; both are few. */
+  const urls = new Map<string, URL>();
+  let underWay = 0;
+
+  function urlOf(endpoint: string, path: string): URL {
+    let url = urls.get(endpoint + path);
+    if (url === undefined) urls.set(endpoint + path, (url = urlAt(endpoint, path)));
+    return url;
+  }
+
+  function sendAlone(endpoint: string, call: PendingCall): void {
+    const { path, body } = call;
+    const url = urlOf(endpoint, path);
+    const request =
+      body === undefined ? ({ method: 'GET', url } as const) : ({ method: 'POST', url, body } as const);
+    call.giveUp = connections.ask(url, requestOf(request, connections.headers), (outcome) => {
+      if (outcome.type !== 'Answered') return call.done?.(outcome);
+      const { status, body: text, keepsMs } = outcome.answer;
+      call.done?.({ type: 'Answered', status, fields: parseObject(text), isClosing: keepsMs === 0 });
+    });
+  }
+
+  function sendTogether(endpoint: string, calls: readonly PendingCall[]): void {
+    const [first] = calls;
+    if (first === undefined) return;
+    if (calls.length === 1) return sendAlone(endpoint, first);
+    sendJoined(connections, urlOf(endpoint, JOINED_PATH), calls, {
+      sendAlone: (call) => sendAlone(endpoint, call),
+      notUnderstood: () => aloneUntil.set(endpoint, performance.now() + ALONE_MS),
+    });
+  }
+
+  function flush(): void {
+    const due = queues;
+    queues = new Map();
+    for (const [endpoint, queue] of due) {
+      let calls: PendingCall[] = [];
+      let bytes = ENVELOPE_BYTES;
+      for (const call of queue) {
+        if (call.done === undefined) continue;
+        const own = ENVELOPE_BYTES + call.path.length + Buffer.byteLength(call.body ?? '');
+        if (calls.length === MAX_JOINED_CALLS || bytes + own > MAX_JOINED_BYTES) {
+          sendTogether(endpoint, calls);
+          calls = [];
+          bytes = ENVELOPE_BYTES;
+        }
+        calls.push(call);
+        bytes += own;
+      }
+      sendTogether(endpoint, calls);
+    }
+  }
+
+  function enqueue(endpoint: string, call: PendingCall): void {
+    if (queues.size === 0) setImmediate(flush);
+    const queue = queues.get(endpoint);
+    if (queue === undefined) queues.set(endpoint, [call]);
+    else queue.push(call);
+  }
+
+  function isJoined({ endpoint, body, mayJoin }: HttpCall): boolean {
+    if (!mayJoin || underWay === 0 || body === undefined || body.length > MAX_BODY_CHARACTERS) return false;
+    const until = aloneUntil.get(endpoint);
+    return until === undefined || until <= performance.now();
+  }
+
+  return {
+    send: (asked) =>
+      within(asked, (settle) => {
+        const call: PendingCall = {
+          path: asked.path,
+          body: asked.body,
+          giveUp: undefined,
+          done(reply) {
+            call.done = undefined;
+            underWay -= 1;
+            settle(reply);
+          },
+        };
+        if (isJoined(asked)) enqueue(asked.endpoint, call);
+        else sendAlone(asked.endpoint, call);
+        underWay += 1;
+        return (reason) =>
+          call.giveUp === undefined ? call.done?.({ type: 'Unreachable', reason }) : call.giveUp(reason);
+      }),
+    close() {
+      for (const queue of queues.values())
+        for (const call of queue) call.done?.({ type: 'Unreachable', reason: 'the client is closed' });
+    },
+  };
+}

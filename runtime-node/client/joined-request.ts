@@ -1,0 +1,126 @@
+/**
+ * One request with several calls. Each call ends when its own line of the answer has come, or when its caller gives up.
+ *
+ * A call is sent again from here only if it is sure that no node has executed it.
+ */
+
+import type { HttpAnswer } from './http-answer.js';
+import type { Outcome } from './http-connections.js';
+import { requestOf, type Connections } from './http.js';
+import { asObject, numberIn, parseObject, type Fields } from './rest-fields.js';
+
+export type Reply =
+  | {
+      readonly type: 'Answered';
+      readonly status: number;
+      /** Undefined if the body is no JSON object. */
+      readonly fields: Fields | undefined;
+      /** The node closes the connection, as one does that is about to stop. */
+      readonly isClosing: boolean;
+    }
+  | Exclude<Outcome, { readonly type: 'Answered' }>;
+
+export interface PendingCall {
+  readonly path: string;
+  readonly body: string | undefined;
+  /** Undefined once the call has ended. */
+  done: ((reply: Reply) => void) | undefined;
+  /** Ends the call at once. It is set by the request that carries the call. */
+  giveUp: ((reason: string) => void) | undefined;
+}
+
+export interface Fallback {
+  sendAlone(call: PendingCall): void;
+  /** The node, or a proxy before it, does not take joined calls. */
+  notUnderstood(): void;
+}
+
+/** At least the JSON around the path and the body of a call, and that around all calls. */
+export const ENVELOPE_BYTES = 24;
+
+/** Timeout and "too many requests": of a proxy, since nodes do not answer so. */
+export const COME_BACK: readonly number[] = [408, 429];
+
+/** How long the connection is kept for the end of an answer whose lines have all come. */
+const END_MS = 1_000;
+const LINE_BREAK = 0x0a;
+const UNREADABLE = 'its answer cannot be read';
+
+export function sendJoined(
+  connections: Connections,
+  url: URL,
+  calls: readonly PendingCall[],
+  fallback: Fallback,
+): void {
+  /** Undefined where the call has left this request. */
+  const waiting: (PendingCall | undefined)[] = [...calls];
+  let left = calls.length;
+  let isSent = false;
+  /** Of the line that is not whole yet. */
+  let pieces: Buffer[] = [];
+  let endTimer: NodeJS.Timeout | undefined;
+
+  function release(index: number): PendingCall | undefined {
+    const call = waiting[index];
+    if (call === undefined) return undefined;
+    waiting[index] = undefined;
+    left -= 1;
+    return call;
+  }
+
+  function releaseAll(): readonly PendingCall[] {
+    return left === 0 ? [] : calls.flatMap((_, index) => release(index) ?? []);
+  }
+
+  function giveUp(index: number, reason: string): void {
+    release(index)?.done?.({ type: isSent ? 'Lost' : 'Unreachable', reason });
+    if (isSent && left > 0) return;
+    // A request that has not left must not carry this call any more.
+    const others = releaseAll();
+    abort(reason);
+    for (const call of others) fallback.sendAlone(call);
+  }
+
+  function take(piece: Buffer, { keepsMs }: { readonly keepsMs: number }): void {
+    const end = piece.lastIndexOf(LINE_BREAK);
+    if (end < 0) return void pieces.push(piece);
+    const whole = piece.subarray(0, end);
+    const text = (pieces.length === 0 ? whole : Buffer.concat([...pieces, whole])).toString();
+    pieces = end + 1 === piece.length ? [] : [piece.subarray(end + 1)];
+    for (const line of text.split('\n')) takeLine(parseObject(line) ?? {}, keepsMs === 0);
+    if (left === 0) endTimer ??= setTimeout(abort, END_MS, UNREADABLE);
+  }
+
+  function takeLine(line: Fields, isClosing: boolean): void {
+    const { call: index, body } = line;
+    const status = numberIn(line, 'status');
+    if (typeof index !== 'number' || status === 0) return;
+    const call = release(index);
+    if (call !== undefined && status === 404) fallback.sendAlone(call);
+    else call?.done?.({ type: 'Answered', status, fields: asObject(body), isClosing });
+  }
+
+  function ended(outcome: Outcome): void {
+    clearTimeout(endTimer);
+    const rest = releaseAll();
+    if (rest.length === 0) return;
+    const reply = outcome.type === 'Answered' ? replyToAll(outcome.answer) : outcome;
+    for (const call of rest) {
+      if (reply === undefined) fallback.sendAlone(call);
+      else call.done?.(reply);
+    }
+  }
+
+  /** For calls without a line. Undefined if the request was refused before any call began. */
+  function replyToAll({ status, body, keepsMs }: HttpAnswer): Reply | undefined {
+    if (status >= 500 || COME_BACK.includes(status))
+      return { type: 'Answered', status, fields: parseObject(body), isClosing: keepsMs === 0 };
+    fallback.notUnderstood();
+    return status < 300 ? { type: 'Lost', reason: UNREADABLE } : undefined;
+  }
+
+  const body = `{"calls":[${calls.map((call) => `{"path":"${call.path}","body":${call.body}}`).join(',')}]}`;
+  const request = requestOf({ method: 'POST', url, body }, connections.headers);
+  const abort = connections.ask(url, request, ended, { sent: () => (isSent = true), take });
+  calls.forEach((call, index) => (call.giveUp = (reason) => giveUp(index, reason)));
+}
