@@ -1,7 +1,7 @@
 # The image of a node and of the command line. Build it in the project's folder:
 #   docker build -f runtime-node/deploy/Dockerfile -t wavetank:0.2.0 .
 
-FROM node:22-bookworm-slim AS build
+FROM node:24-bookworm-slim AS build
 WORKDIR /source
 COPY . .
 RUN npm ci --no-audit --no-fund
