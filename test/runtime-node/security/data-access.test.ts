@@ -44,7 +44,7 @@ it('names the user, the permission and the key in a refusal', async () => {
 });
 
 it('refuses only the forbidden one of joined calls, and audits it under its own route', async () => {
-  const keys = ['app/first', 'app/second', 'joined secret', 'app/third'];
+  const keys = ['app/j1', 'app/j2', 'joined secret', 'app/j3'];
   const entry = () => readFileSync(node.files.auditLog, 'utf8').match(/.*joined secret.*/)?.[0];
 
   const results = await Promise.all(
