@@ -133,7 +133,7 @@ describe('the client', () => {
     await expect(cancelled).rejects.toMatchObject({ code: 'cancelled', isOutcomeUnknown: false });
     release();
     await Promise.all(others);
-    expect(fake.asked.map(({ operation }) => 'key' in operation && operation.key).sort()).toEqual([
+    expect(fake.asked.map(({ operation }) => ('key' in operation ? operation.key : '')).sort()).toEqual([
       'a',
       'b',
       'slow',
