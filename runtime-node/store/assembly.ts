@@ -15,6 +15,7 @@ import type { OpenParts } from '../support/open-parts.js';
 import { StartRefused } from '../support/start-refused.js';
 import type { NodeHost } from './node-host.js';
 import { watchDisk, type DiskWatch } from './observe/disk-watch.js';
+import { countingFrames, countingSyncs, type WorkCounts } from './observe/work-counts.js';
 import type { RangeService } from './ranges/service.js';
 import { STORED_CODEC } from './threads/encoded-records.js';
 import type { WatchService } from './watches/service.js';
@@ -71,21 +72,24 @@ export function assembleNode(assembly: Assembly, parts: OpenParts): AssembledNod
   // No closure may refer to `assembly` or `stored`: it would keep all that was read from the disk in memory.
   const { storage, stored, folder, transport, ranges, watches, log, follow, onFatal } = assembly;
   const machine = watches.around(assembly.machine);
-  const host: NodeHost = startHost({
+  const work: WorkCounts = { turns: 0, syncs: 0, frames: 0 };
+  const started = startHost({
     machine: assembly.around?.(machine) ?? machine,
     stored,
-    storage,
-    transport,
+    storage: countingSyncs(storage, work),
+    transport: countingFrames(transport, work),
     log,
     onFatal(reason) {
       watches.close();
       onFatal(reason);
     },
     watch(state) {
+      work.turns += 1;
       follow(state);
       ranges.moves.follow(state);
     },
   });
+  const host: NodeHost = { ...started, work };
   parts.add('host', host.stop);
   const disk = folder === undefined ? undefined : watchDisk(folder, host, log);
   parts.add('observers', disk?.stop);

@@ -195,6 +195,7 @@ export function createNodeService(
       const node = host && {
         state: host.state(),
         waiting: host.waiting() + (threads?.direct.waiting() ?? 0),
+        work: host.work,
       };
       return metricsPage({
         requests,

@@ -149,7 +149,7 @@ async function start(
     port: { ...port, admin, watches: createInProcessWatchPort(watches, closing.signal, () => fatal) },
     status: () => describeNode(nodeOptions, host.state()),
     metrics: () => {
-      const node = { state: host.state(), waiting: host.waiting() };
+      const node = { state: host.state(), waiting: host.waiting(), work: host.work };
       const page = metricsPage({
         requests,
         node,

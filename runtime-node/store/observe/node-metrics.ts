@@ -8,6 +8,7 @@ import type { GroupState, NodeState } from '../../../core/node/state.js';
 import { isHostedBy } from '../../../core/node/status.js';
 import { usageOfNode } from '../../../core/node/threads/shares.js';
 import { gauge, type MetricFamily, type Sample } from '../../support/exposition.js';
+import { workFamilies, type WorkCounts } from './work-counts.js';
 
 interface GroupGauge {
   readonly name: string;
@@ -63,9 +64,10 @@ export interface NodeReadings {
   readonly state: NodeState;
   /** Requests that the machine has not answered. */
   readonly waiting: number;
+  readonly work: Readonly<WorkCounts>;
 }
 
-export function nodeFamilies({ state, waiting }: NodeReadings): readonly MetricFamily[] {
+export function nodeFamilies({ state, waiting, work }: NodeReadings): readonly MetricFamily[] {
   const groups: GroupState[] = [];
   radixForEach(state.groups, (group) => groups.push(group));
   const ofGroups = GROUP_GAUGES.map(({ name, help, valueOf }): MetricFamily => {
@@ -78,6 +80,7 @@ export function nodeFamilies({ state, waiting }: NodeReadings): readonly MetricF
   const usage = usageOfNode(state);
   return [
     ...ofGroups,
+    ...workFamilies(work),
     gauge(
       'wavetank_partitions_without_leader',
       'Partitions of this node for which it knows no leader.',

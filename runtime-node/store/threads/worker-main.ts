@@ -45,7 +45,7 @@ const returns = createReturns({
 });
 const host = startWorkerHost();
 
-function startWorkerHost(): NodeHost {
+function startWorkerHost(): Omit<NodeHost, 'work'> {
   return startHost({
     machine: createWorkerThread(options, thread),
     stored: [],

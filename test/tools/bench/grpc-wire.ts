@@ -49,7 +49,8 @@ export function openGrpcWire(ports: readonly number[]): Promise<Wire> {
         );
       }
       case 'script': {
-        const asked = { Script: Buffer.from(question.script), Parameters: [], Priority: NORMAL };
+        const Parameters = Object.entries(question.parameters ?? {}).map(([Key, Value]) => ({ Key, Value }));
+        const asked = { Script: Buffer.from(question.script), Parameters, Priority: NORMAL };
         const request = { Type: 7, TryExecuteTransactionScript: asked };
         return keys[place]?.send(request, ({ TryExecuteTransactionScript: answer }) =>
           answered(typeOf(answer) === KeyValueCode.set),

@@ -128,7 +128,8 @@ function pathAndBody(question: Question): readonly [string, string] {
       return ['/v1/sequences/next', nextBody(question.sequence, question.idempotencyKey)];
     case 'script': {
       const script = Buffer.from(question.script).toString('base64');
-      return ['/v1/kv/try-execute-tx-script', `{"script":"${script}","parameters":[],"priority":2}`];
+      const parameters = Object.entries(question.parameters ?? {}).map(([key, value]) => ({ key, value }));
+      return ['/v1/kv/try-execute-tx-script', JSON.stringify({ script, parameters, priority: 2 })];
     }
   }
 }

@@ -2,20 +2,25 @@
  * `npm run bench`: what the system costs and carries, on this machine, now.
  *
  *     npm run bench                    everything
- *     npm run bench -- simulation      one part: simulation, sweep, storms, guidance, step, snapshot, restart, cluster, services, transactions,
+ *     npm run bench -- simulation      one part: simulation, sweep, storms, guidance, step, snapshot, restart, counts, cluster, services, transactions,
  *                                      entities, etcd, steady, many-keys, many-locks, queue, watches, command, page, recorder, overload, groups, isolation, histories, explore, scripts,
  *                                      partition-map, pauses, large-values, churn, hot-spot, hot-spot-nemesis, logs, channel, channel-move or threads (which is
  *                                      threads-frames, threads-stream, threads-rest, threads-latency, threads-cores and threads-cluster)
  *     npm run bench -- --json          one JSON object
+ *     npm run bench -- counts          also takes --row "put (64)" (repeatable), --seconds 3, --warm-up 2, --port 23070,
+ *                                      --flags "FLAGS OF THE NODES" and --checkout FOLDER, to measure another built checkout
  *
  * Machines are noisy: compare ratios taken in one run, never figures of different days.
  */
+
+import { parseArgs } from 'node:util';
 
 import { benchChannel } from './channel.js';
 import { benchChannelMove } from './channel-move.js';
 import { benchChurn } from './churn.js';
 import { benchCluster, benchEntities } from './cluster.js';
 import { benchCommand } from './command.js';
+import { benchCounts, COUNTS_OPTIONS } from './counts.js';
 import { benchManyLocks, benchQueue } from './dead-entries.js';
 import { benchLargeValues } from './large-values.js';
 import { benchLogs } from './logs.js';
@@ -45,6 +50,11 @@ import { benchThreadLatency } from './threads-latency.js';
 import { benchThreads } from './threads.js';
 import { benchWatches } from './watches.js';
 
+const { values: options, positionals } = parseArgs({
+  options: { json: { type: 'boolean', default: false }, ...COUNTS_OPTIONS },
+  allowPositionals: true,
+});
+
 const PARTS: Readonly<Record<string, () => Section | Promise<Section>>> = {
   simulation: benchSimulation,
   sweep: benchSweep,
@@ -53,6 +63,7 @@ const PARTS: Readonly<Record<string, () => Section | Promise<Section>>> = {
   step: benchStep,
   snapshot: benchSnapshot,
   restart: benchRestart,
+  counts: () => benchCounts(options),
   cluster: benchCluster,
   entities: benchEntities,
   recorder: benchRecorder,
@@ -92,11 +103,8 @@ const PARTS: Readonly<Record<string, () => Section | Promise<Section>>> = {
 
 const THREAD_PARTS = Object.keys(PARTS).filter((name) => name.startsWith('threads-'));
 
-const words = process.argv
-  .slice(2)
-  .filter((word) => word !== '--json')
-  .flatMap((word) => (word === 'threads' ? THREAD_PARTS : [word]));
-const json = process.argv.includes('--json');
+const words = positionals.flatMap((word) => (word === 'threads' ? THREAD_PARTS : [word]));
+const { json } = options;
 const wrong = words.filter((word) => !(word in PARTS));
 if (wrong.length > 0) {
   process.stderr.write(

@@ -33,7 +33,11 @@ export type Question =
   | { readonly type: 'put' | 'get' | 'create'; readonly key: string }
   | { readonly type: 'acquire' | 'release'; readonly lock: string }
   | { readonly type: 'next'; readonly sequence: string; readonly idempotencyKey?: string }
-  | { readonly type: 'script'; readonly script: string };
+  | {
+      readonly type: 'script';
+      readonly script: string;
+      readonly parameters?: Readonly<Record<string, string>>;
+    };
 
 /** Asks; `answered` is told whether the answer is the one that is wanted. */
 export interface Wire {

@@ -4,12 +4,12 @@ import { spawn, spawnSync, type ChildProcess } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
+import { join, resolve } from 'node:path';
 
 export interface ThreeProcesses {
   /** Where they listen for clients. */
   readonly ports: readonly number[];
+  readonly pids: readonly number[];
   /** CPU seconds that all three have used so far; 0 where the system does not tell. */
   cpuSeconds(): Promise<number>;
   /** The same for each, in the order of `ports`. */
@@ -22,18 +22,27 @@ export interface ThreeProcesses {
 const FIRST_PORT = 23_070;
 const ETCD_PORT = 23_170;
 
+export interface Program {
+  /** The root of another built checkout, whose nodes are to run. */
+  readonly checkout?: string | undefined;
+  /** Further variables of the environment. */
+  readonly env?: Readonly<Record<string, string>>;
+}
+
 /** Returns when every node serves. */
 export async function startThreeProcesses(
   args: readonly string[] = [],
   firstPort: number = FIRST_PORT,
+  { checkout, env }: Program = {},
 ): Promise<ThreeProcesses> {
   const data = mkdtempSync(join(tmpdir(), 'wavetank-bench-'));
-  const main = fileURLToPath(new URL('../../../runtime-node/cli/main.js', import.meta.url));
+  const main = resolve(checkout ?? join(import.meta.dirname, '../../../..'), 'dist/runtime-node/cli/main.js');
   const cluster = spawn(
     process.execPath,
     [main, 'up', '--client-port', String(firstPort), '--data', data, ...args],
     {
       stdio: ['ignore', 'ignore', 'inherit'],
+      env: { ...process.env, ...env },
     },
   );
   const ports = [firstPort, firstPort + 10, firstPort + 20];
@@ -79,6 +88,7 @@ export async function startThreeEtcds(): Promise<ThreeProcesses | undefined> {
 function watching(pids: readonly number[]): Omit<ThreeProcesses, 'ports' | 'stop'> {
   const cpuSecondsOfEach = (): Promise<readonly number[]> => Promise.all(pids.map(cpuOf));
   return {
+    pids,
     cpuSecondsOfEach,
     cpuSeconds: async () => (await cpuSecondsOfEach()).reduce((sum, seconds) => sum + seconds, 0),
     residentBytes: async () => Math.max(...(await Promise.all(pids.map(residentOf)))),

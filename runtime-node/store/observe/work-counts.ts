@@ -1,0 +1,47 @@
+/** Counts the turns, syncs and frames of a node. Unlike times, they hardly depend on what else the machine does. */
+
+import { threadOfAddress } from '../../../core/messages/thread-post.js';
+import type { StoragePort, TransportPort } from '../../host/host.js';
+import { counter, type MetricFamily } from '../../support/exposition.js';
+
+export interface WorkCounts {
+  turns: number;
+  syncs: number;
+  frames: number;
+}
+
+export function countingSyncs<Stored>(storage: StoragePort<Stored>, counts: WorkCounts): StoragePort<Stored> {
+  return {
+    start: (listener) =>
+      storage.start({
+        completed(write) {
+          counts.syncs += 1;
+          listener.completed(write);
+        },
+        failed: (write, reason) => listener.failed(write, reason),
+      }),
+    write: (persist) => storage.write(persist),
+    read: (key) => storage.read(key),
+  };
+}
+
+export function countingFrames<Message>(
+  transport: TransportPort<Message>,
+  counts: WorkCounts,
+): TransportPort<Message> {
+  return {
+    start: (receive) => transport.start(receive),
+    send(to, messages) {
+      if (threadOfAddress(to) === undefined) counts.frames += 1;
+      transport.send(to, messages);
+    },
+  };
+}
+
+export function workFamilies({ turns, syncs, frames }: Readonly<WorkCounts>): readonly MetricFamily[] {
+  return [
+    counter('wavetank_turns_total', 'Turns of the main thread.', turns),
+    counter('wavetank_disk_syncs_total', 'Batches of writes that have become durable.', syncs),
+    counter('wavetank_frames_sent_total', 'Batches of messages for other nodes.', frames),
+  ];
+}

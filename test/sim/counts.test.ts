@@ -1,0 +1,65 @@
+/** The work for one operation must not grow. Lower a bound when a change saves work. */
+
+import { execFileSync } from 'node:child_process';
+import { join } from 'node:path';
+import { beforeAll, describe, expect, it } from 'vitest';
+
+import { rowNamed } from '../tools/bench/counted-rows.js';
+import {
+  countSimulated,
+  pass,
+  startSimulatedCluster,
+  type NodeWorld,
+} from '../tools/bench/simulated-counts.js';
+
+/** Row, operations, and the most turns, syncs, frames and log entries for one of them. */
+const BOUNDS = [
+  ['put (1)', 100, 9, 3.1, 4.6, 1.05],
+  ['put (64)', 640, 0.31, 0.1, 0.31, 1.05],
+  ['put (256)', 1_280, 0.08, 0.026, 0.078, 1.05],
+  ['put, any node (64)', 640, 0.54, 0.21, 0.97, 1.05],
+  ['get (1)', 400, 5.4, 0.05, 4.3, 0],
+  ['one partition (1)', 50, 9, 3.1, 4.6, 1.05],
+  ['one partition (64)', 320, 0.43, 0.16, 0.5, 1.05],
+  ['two partitions (1)', 50, 28, 9.5, 18, 3.2],
+  ['two partitions (64)', 320, 0.96, 0.39, 1.8, 3.3],
+] as const;
+
+/** About one and a half times what Node 20 allocates, the simulator included. */
+const MOST_KILOBYTES = {
+  'put (1)': 140,
+  'put (64)': 45,
+  'get (1)': 65,
+  'one partition (64)': 165,
+  'two partitions (64)': 330,
+};
+
+describe('the work of three simulated nodes for one operation', () => {
+  let world: NodeWorld;
+  beforeAll(() => {
+    world = startSimulatedCluster();
+  });
+
+  it.each(BOUNDS)('of %s stays within its bounds', (name, operations, turns, syncs, frames, entries) => {
+    pass(world, 100);
+
+    const counts = countSimulated(world, rowNamed(name), operations);
+
+    expect(counts.turns).toBeLessThanOrEqual(turns);
+    expect(counts.syncs).toBeLessThanOrEqual(syncs);
+    expect(counts.frames).toBeLessThanOrEqual(frames);
+    expect(counts.entries).toBeLessThanOrEqual(entries);
+  });
+
+  it('allocates no more than its bound', () => {
+    const program = join(import.meta.dirname, '../../dist/test/tools/bench/simulated-allocation.js');
+
+    const printed = execFileSync(process.execPath, [program, ...Object.keys(MOST_KILOBYTES)], {
+      encoding: 'utf8',
+    });
+
+    const kilobytes = JSON.parse(printed) as Readonly<Record<string, number>>;
+    for (const [name, most] of Object.entries(MOST_KILOBYTES))
+      expect(kilobytes[name], name).toBeLessThanOrEqual(most);
+  });
+});
