@@ -13,9 +13,9 @@ import { openData, type OpenDataOptions, type OpenedData } from '../storage/open
 import type { Log } from '../support/log.js';
 import type { OpenParts } from '../support/open-parts.js';
 import { StartRefused } from '../support/start-refused.js';
-import type { NodeHost } from './node-host.js';
+import type { NodeHost, WorkCounts } from './node-host.js';
 import { watchDisk, type DiskWatch } from './observe/disk-watch.js';
-import { countingFrames, countingSyncs, type WorkCounts } from './observe/work-counts.js';
+import { countingFrames, countingSyncs } from './observe/work-counts.js';
 import type { RangeService } from './ranges/service.js';
 import { STORED_CODEC } from './threads/encoded-records.js';
 import type { WatchService } from './watches/service.js';

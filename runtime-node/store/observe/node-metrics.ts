@@ -8,7 +8,8 @@ import type { GroupState, NodeState } from '../../../core/node/state.js';
 import { isHostedBy } from '../../../core/node/status.js';
 import { usageOfNode } from '../../../core/node/threads/shares.js';
 import { gauge, type MetricFamily, type Sample } from '../../support/exposition.js';
-import { workFamilies, type WorkCounts } from './work-counts.js';
+import type { WorkCounts } from '../node-host.js';
+import { workFamilies } from './work-counts.js';
 
 interface GroupGauge {
   readonly name: string;

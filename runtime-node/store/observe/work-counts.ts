@@ -3,12 +3,7 @@
 import { threadOfAddress } from '../../../core/messages/thread-post.js';
 import type { StoragePort, TransportPort } from '../../host/host.js';
 import { counter, type MetricFamily } from '../../support/exposition.js';
-
-export interface WorkCounts {
-  turns: number;
-  syncs: number;
-  frames: number;
-}
+import type { WorkCounts } from '../node-host.js';
 
 export function countingSyncs<Stored>(storage: StoragePort<Stored>, counts: WorkCounts): StoragePort<Stored> {
   return {
