@@ -35,6 +35,7 @@ import { writtenBy } from './written-keys.js';
 import type { LeaderState } from './leader-state.js';
 import { purgedBy } from '../partition/ranges/purge.js';
 import { isKeyWrite } from '../operations/operation-table.js';
+import { isJoined } from '../operations/joined-writes.js';
 
 /** What has expired of all that a persistent operation looks at; undefined for nothing. */
 export function expiriesFor(
@@ -116,6 +117,22 @@ export function leasesAfter(
           : noted(turn, next, contents, space, name, index);
     }
   }
+  if (!isJoined(operation)) return leasesAfterWrite(turn, next, before, contents, index, operation);
+  for (const write of operation.joined)
+    if (write.operation !== undefined)
+      next = leasesAfterWrite(turn, next, before, contents, index, write.operation);
+  return next;
+}
+
+function leasesAfterWrite(
+  turn: Turn,
+  leases: Leases,
+  before: Contents,
+  contents: Contents,
+  index: LogIndex,
+  operation: Operation,
+): Leases {
+  let next = leases;
   if (isKeyWrite(operation)) {
     const arms = operation.type !== 'Delete' && operation.expiresMs !== undefined;
     if (!arms && next.armed.size === 0) return next;
@@ -128,8 +145,9 @@ export function leasesAfter(
       return noted(turn, next, contents, 'lock', operation.resource, index);
     case 'CommitAtOnce':
     case 'Settle':
-      for (const { key } of writtenBy(before, operation)) {
-        next = noted(turn, next, contents, 'key', key, index);
+      for (const write of writtenBy(before, operation)) {
+        const arms = write.type !== 'Delete' && write.expiresMs !== undefined;
+        if (arms || next.armed.size > 0) next = noted(turn, next, contents, 'key', write.key, index);
       }
       return next;
     case 'ImportRange':

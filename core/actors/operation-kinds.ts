@@ -4,10 +4,14 @@ import type { LeaseOwner } from '../messages/to-consensus.js';
 import type { Operation, SpecialReadMode } from '../operations/command.js';
 import type { TransactionLockOperation, TransactionWrite } from '../operations/transaction-command.js';
 import { OPERATIONS } from '../operations/operation-table.js';
+import { isJoined } from '../operations/joined-writes.js';
 
 /** The actor that executes an operation on the leader. Reservations go to the sequences actor instead. */
 export function actorFor(operation: Operation): LeaseOwner {
-  return 'resource' in operation ? 'locks' : 'key-values';
+  const first = isJoined(operation)
+    ? operation.joined.find((write) => write.operation)?.operation
+    : operation;
+  return first !== undefined && 'resource' in first ? 'locks' : 'key-values';
 }
 
 /** Only the leader has ephemeral keys and locks. */

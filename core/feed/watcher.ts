@@ -24,6 +24,7 @@ import { reachesBackTo, type ChangeHistory, type HistoryItem } from '../watches/
 import type { Plan } from './opening.js';
 import { covers, isAllowed, touches } from '../watches/scope.js';
 import type { Source } from './source.js';
+import { compareTimestamps } from '../clock/hybrid-clock.js';
 
 export interface Watcher {
   readonly number: number;
@@ -192,7 +193,7 @@ function takeChanges(watcher: Watcher, frames: WatchFrame[]): void {
     count += 1;
     frames.push(change);
     const { partition, transactionId } = change;
-    if (transactionId.node !== NO_NODE && !isSameEntry(change, queue[count]))
+    if (transactionId.node !== NO_NODE && !isSameTransaction(change, queue[count]))
       frames.push({ type: 'TransactionEnd', partition, transactionId });
   }
   watcher.queue = queue.slice(count);
@@ -258,6 +259,15 @@ function takeProgress(
     place.hasProgress = true;
     frames.push({ type: 'Progress', cursor });
   }
+}
+
+/** An entry with joined writes may have several transactions. */
+function isSameTransaction(change: KeyChange, other: KeyChange | undefined): boolean {
+  return (
+    other !== undefined &&
+    isSameEntry(change, other) &&
+    compareTimestamps(change.transactionId, other.transactionId) === 0
+  );
 }
 
 function isSameEntry(change: HistoryItem, other: HistoryItem | undefined): boolean {

@@ -48,6 +48,8 @@ import { closeMain, countWork, withPostsToWorkers } from './threads/main-thread.
 import { reclaimAt } from '../actors/key-values/state.js';
 import { leaderBytes } from '../actors/table-bytes.js';
 import { addKeyBytes } from '../actors/consensus/state.js';
+import { writesApplied } from '../partition/write-count.js';
+import { joiningAlarm } from '../actors/gateway/joining.js';
 
 /** What the groups of a turn have for the host together. */
 interface Closing {
@@ -147,7 +149,8 @@ function closeGroup(closing: Closing, opened: OpenGroup): void {
     countWork(
       turn.threads,
       group,
-      opened.submitted + Math.min(MAX_WORK, opened.partition.applied - before.partition.applied),
+      opened.submitted +
+        Math.min(MAX_WORK, writesApplied(opened.partition) - writesApplied(before.partition)),
     );
   if (raft.commit > before.raft.commit) closing.committed = added(closing.committed, group);
   closing.groups = radixSet<GroupState>(closing.groups, group, {
@@ -250,6 +253,7 @@ function stateOf(turn: NodeTurn, groups: NodeState['groups'], lastWrite: NodeSta
     tokensOf: gateway.tokensOf,
     requestAlarms: gateway.requestAlarms,
     internal: gateway.internal,
+    joining: gateway.joining,
     reads: consensus.reads,
     nextRead: consensus.nextRead,
     openReads: consensus.openReads,
@@ -321,6 +325,7 @@ function earliestAlarm(turn: NodeTurn): MonotonicMs | undefined {
     (isMuted ? undefined : consensus.groupAlarms?.at) ?? never,
     identity.state === undefined ? never : identityAlarm(identity.state),
     gateway.requestAlarms?.at ?? never,
+    joiningAlarm(gateway) ?? never,
     (turn.coordinator ?? before.coordination)?.alarms?.at ?? never,
     (turn.scripts ?? before.scripts)?.alarms?.at ?? never,
     (turn.entities ?? before.entities)?.alarms?.at ?? never,

@@ -6,7 +6,7 @@ import { receive as consensus } from '../actors/consensus/consensus.js';
 import { settle } from '../actors/consensus/settle.js';
 import { receive as coordinator } from '../actors/coordinator/coordinator.js';
 import { receive as entities } from '../actors/entities/entities.js';
-import { receive as gateway } from '../actors/gateway/gateway.js';
+import { receive as gateway, sendWaitingWrites } from '../actors/gateway/gateway.js';
 import { receive as holds } from '../actors/holds/holds.js';
 import { receive as identity } from '../actors/identity/identifying.js';
 import { receive as intentResolver } from '../actors/intent-resolver/resolver.js';
@@ -48,6 +48,9 @@ export function deliverAll(turn: NodeTurn, senders?: Sender[]): void {
       deliver(turn, message);
       if (senders !== undefined) note(senders, turn, message.to);
     }
+    sendWaitingWrites(turn, turn.gateway);
+    note(senders, turn, 'gateway');
+    if (turn.mail.length > delivered) continue;
     settle(turn, turn.consensus);
     note(senders, turn, 'consensus');
   } while (turn.mail.length > delivered);

@@ -120,6 +120,8 @@ export function openNode(
       tokensOf: state.tokensOf,
       requestAlarms: state.requestAlarms,
       internal: state.internal,
+      joining: state.joining,
+      arrived: EMPTY_LIST,
     },
     consensus,
     writer,

@@ -90,6 +90,7 @@ export function restoreNode(options: NodeOptions, boot: Boot<Stored>): NodeState
     tokensOf: emptyOrderedMap(),
     requestAlarms: undefined,
     internal: undefined,
+    joining: undefined,
     reads: emptyRadixArray(),
     nextRead: 0,
     openReads: 0,

@@ -17,7 +17,7 @@ import type { ValueStore } from '../actors/background-writer/values.js';
 import type { ConsensusGroup, PendingRead } from '../actors/consensus/state.js';
 import type { Coordination } from '../actors/coordinator/state.js';
 import type { Entities } from '../actors/entities/state.js';
-import type { ClientRequest, InternalRequests } from '../actors/gateway/state.js';
+import type { ClientRequest, InternalRequests, Joining } from '../actors/gateway/state.js';
 import type { Acquired, Floors } from '../actors/holds/holds.js';
 import type { Hosting } from '../actors/hosting/state.js';
 import type { Placement } from '../actors/placement/state.js';
@@ -73,6 +73,7 @@ export interface NodeState {
   readonly tokensOf: OrderedMap<readonly number[]>;
   readonly requestAlarms: DeadlineHeap | undefined;
   readonly internal?: InternalRequests | undefined;
+  readonly joining?: Joining | undefined;
 
   // Consensus.
   readonly reads: RadixArray<PendingRead>;

@@ -20,17 +20,10 @@ import type {
   TransactionWrite,
 } from './transaction-command.js';
 import type { RangeOutcome, RangeRead, RangeWrite } from './range-command.js';
+import type { RequestId } from './request-id.js';
 
 export * from './key-value-command.js';
-
-/**
- * Identifies one intended operation of a client: a retry has the same id and takes effect once. Any text of 1 to 128
- * characters that no other operation uses.
- */
-export type RequestId = string & { readonly requestId: unique symbol };
-
-/** The prefix of request ids that a node makes for clients which give none. */
-export const OWN_REQUEST_ID_PREFIX = 'n:';
+export * from './request-id.js';
 
 /** An operation of the store: that of a client, or of the coordinator of a transaction. */
 export type Operation = WriteOperation | ReadOperation | TransactionLockOperation | AskEntityOperation;

@@ -10,7 +10,9 @@ import type { Timestamp } from '../clock/hybrid-clock.js';
 import type { KeyBound } from '../keys/key-span.js';
 import type { GroupId, LogIndex, Revision, Term } from '../machine/units.js';
 import type { CommitRefusal } from './commit-refusal.js';
-import type { KeyValueOutcome, Value } from './key-value-command.js';
+import type { KeyValueOutcome, KeyValueWrite, Value } from './key-value-command.js';
+import type { LockOutcome, LockWrite } from './lock-command.js';
+import type { RequestId } from './request-id.js';
 
 /**
  * Identifies a transaction: its timestamp, which the client knows, and the run of the node that began it. Never used
@@ -174,6 +176,27 @@ export interface CommitAtOnceOperation extends Writing {
   /** See `Since`. */
   readonly since?: Since;
   readonly ephemeral?: true;
+  /** Only among joined writes: the transaction has no locks and gets no record. The retry record of its entry has its outcome. */
+  readonly unrecorded?: true;
+  /** Makes this the command of several independent writes (`joined-writes.ts`). It then has no writes or reads of its own. */
+  readonly joined?: readonly JoinedWrite[];
+}
+
+export type JoinableOperation =
+  KeyValueWrite | LockWrite | PrepareOperation | CommitAtOnceOperation | SettleOperation;
+
+export interface JoinedWrite {
+  /** Only if a client gave it. */
+  readonly requestId?: RequestId;
+  /** Absent if the leader has put the write off. */
+  readonly operation?: JoinableOperation;
+}
+
+/** The result of a joined write. With the code `mustRetry` it was put off: no copy of its command ever executes it. */
+export interface JoinedAnswer {
+  readonly outcome: KeyValueOutcome | LockOutcome | TransactionOutcome;
+  /** The reason for a refusal, as text for people. */
+  readonly reason?: string;
 }
 
 /**
@@ -319,6 +342,8 @@ export interface TransactionOutcome {
   readonly grant?: number;
   /** Why the leader refused the operation without a log entry; absent for a conflict. */
   readonly refusal?: CommitRefusal;
+  /** For joined writes: the result of each, in their order. */
+  readonly joined?: readonly JoinedAnswer[];
 }
 
 /**

@@ -20,6 +20,7 @@ import { problemWithSequence } from './validate-sequence.js';
 import { problemWithTransaction } from './validate-transaction.js';
 import { isAboutHistoryHold } from './hold-command.js';
 import { isKeyRead, isOfFamily, isRangeOperation } from './operation-table.js';
+import { isJoinable, isJoined, operationsIn, type JoinedOperation } from './joined-writes.js';
 
 /** The longest request id, in UTF-16 units. */
 export const MAX_REQUEST_ID_LENGTH = 128;
@@ -51,6 +52,10 @@ export function problemWith(operation: Operation): string | undefined {
 /** The same outside of transactions and scripts, where the reserved keys of entities may be read. Nodes may also use those of history holds. */
 export function problemWithRequest(operation: Operation, isInternal: boolean = false): string | undefined {
   if (isInternal && isRangeOperation(operation)) return undefined;
+  if (operation.type === 'CommitAtOnce') {
+    if (isJoined(operation)) return isInternal ? problemWithJoined(operation) : 'only nodes may join writes';
+    if (operation.unrecorded === true) return 'only a joined transaction may be without a record';
+  }
   if (isInternal && isAboutHistoryHold(operation)) {
     if (operation.type === 'Set') return problemWithSet(operation);
     if (isKeyRead(operation)) return problemWithRead(operation);
@@ -59,6 +64,17 @@ export function problemWithRequest(operation: Operation, isInternal: boolean = f
     return problemWith({ type: 'Delete', key: operation.key });
   if (operation.type !== 'Get' || !isEntityKey(operation.key)) return problemWith(operation);
   return problemWithEntityKey(operation.key) ?? problemWithRead(operation);
+}
+
+function problemWithJoined(whole: JoinedOperation): string | undefined {
+  const operations = operationsIn(whole);
+  const locks = operations.filter((operation) => 'resource' in operation).length;
+  if (locks > 0 && locks < operations.length) return 'writes of locks and of keys cannot be joined';
+  for (const operation of operations) {
+    const problem = isJoinable(operation) ? problemWith(operation) : 'an operation cannot be joined';
+    if (problem !== undefined) return problem;
+  }
+  return undefined;
 }
 
 function problemWithPoint(operation: KeyRead | KeyValueWrite): string | undefined {

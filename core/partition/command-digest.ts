@@ -51,6 +51,17 @@ export function mixCommand(digest: number, index: LogIndex, command: Command, ou
   }
 }
 
+/** Mixes in the joined writes that an entry has executed. */
+export function mixJoined(
+  digest: number,
+  index: LogIndex,
+  executed: readonly { readonly command: Command; readonly outcome: Outcome }[] = [],
+): number {
+  let mixed = digest;
+  for (const { command, outcome } of executed) mixed = mixCommand(mixed, index, command, outcome);
+  return mixed;
+}
+
 /** Mixes in what the outcome does not say about the change. The outcome of a deletion says everything. */
 function mixOperation(digest: number, operation: Operation): number {
   switch (operation.type) {

@@ -17,6 +17,7 @@ import { mayChange } from './ranges/ownership.js';
 import { MAX_PAGE_BYTES, walkPage } from './scan.js';
 import { intentOn } from './transactions/write-intents.js';
 import { sizeOf } from './value-reference.js';
+import { isJoined, operationsIn } from '../operations/joined-writes.js';
 
 export type HasEnded = (space: Expiry['space'], name: string, entry: Expiring) => boolean;
 type Expiring = KeyEntry | LockEntry | HoldEntry;
@@ -33,6 +34,8 @@ export function expiriesIn(contents: Contents, operation: Operation, hasEnded: H
   if ('resource' in operation) {
     return expiryOf('lock', operation.resource, mapGet(contents.locks, operation.resource), hasEnded);
   }
+  if (isJoined(operation))
+    return operationsIn(operation).flatMap((one) => expiriesIn(contents, one, hasEnded));
   if (isAboutHolds(operation)) return expiredHolds(contents, hasEnded);
   return operation.type === 'Scan' ? expiriesInPage(contents, operation, hasEnded) : NONE;
 }

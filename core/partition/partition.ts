@@ -15,7 +15,7 @@ import { logIndex, type LogIndex } from '../machine/units.js';
 import { comeTo, intentsIn } from './transactions/blocking.js';
 import type { Command, Operation, Outcome, ReadOperation } from '../operations/command.js';
 import { KeyValueCode } from '../operations/key-value-command.js';
-import { mixCommand } from './command-digest.js';
+import { mixCommand, mixJoined } from './command-digest.js';
 import { NOTHING_SEPARATED, type Answer, type Change, type Contents, type Separated } from './contents.js';
 import { endHold, readFloor, setFloor, writeHold } from './mvcc/holds.js';
 import { endKey, readKeys, writeKey } from './keys.js';
@@ -33,11 +33,14 @@ import {
 import { NO_TRANSACTIONS } from './transactions/write-intents.js';
 import { withRetention } from './contents.js';
 import {
+  countWrites,
   EMPTY_RETRY_TABLE,
+  entriesKept,
   findRetry,
   forgetOldRequests,
   packRetries,
   rememberRequest,
+  type RetryRecord,
   type RetryTable,
 } from './retry-table.js';
 import { readSequence, writeSequence } from './sequences.js';
@@ -54,6 +57,8 @@ import { RangeCode } from '../operations/range-command.js';
 import { eraseKey } from './dead/erase.js';
 import { reclaim, type Reclaimed } from './dead/reclaim.js';
 import { isKeyRead, isRangeOperation, isRead, nameIn } from '../operations/operation-table.js';
+import { isJoined } from '../operations/joined-writes.js';
+import { applyJoined, type ExecutedWrite, type JoinedChange } from './joined-writes.js';
 
 export interface PartitionState extends Contents {
   readonly retries: RetryTable;
@@ -78,6 +83,8 @@ export interface Applied extends Answer {
   readonly state: PartitionState;
   /** Pages of archived revisions that the command writes or removes; absent for none. */
   readonly pages?: HistoryChange;
+  /** Of joined writes: those that were executed now. Each has its own pages. */
+  readonly executed?: readonly ExecutedWrite[];
 }
 
 /** Advances past an entry without a command, such as a new leader's first one. */
@@ -114,8 +121,9 @@ export function applyCommand(
 ): Applied {
   const { operation, requestId } = command;
   const retries = forgetOldRequests(state.retries, index, window);
+  const kept = entriesKept(retries, index, window);
 
-  if (index - command.basis > window) {
+  if (index - command.basis > kept) {
     const reason = `the request is older than the ${window} writes for which this partition remembers retries`;
     return { state: applyNothing(state, index, window), outcome: refusalOf(operation, 'mustRetry'), reason };
   }
@@ -137,7 +145,9 @@ export function applyCommand(
     apart.isPreviousRelease,
   );
   const reclaimed = command.reclaim && reclaim(trimmed, command.reclaim);
-  const change = execute(reclaimed?.contents ?? trimmed, { index, command, window, apart });
+  const moment = { index, command, window: kept, apart };
+  const joined = isJoined(operation) ? applyJoined(trimmed, retries, moment, operation, execute) : undefined;
+  const change = joined ?? execute(reclaimed?.contents ?? trimmed, moment);
   const { outcome, reason, lacks, fence } = change;
   const pages = pagesOf(change, removed, reclaimed);
   const { contents: after } = change;
@@ -156,12 +166,14 @@ export function applyCommand(
     sequences,
     transactions: forgetRecords(contents.transactions, state.retries.forgotten, retries.forgotten),
     retries: isRemembered(operation, outcome)
-      ? rememberRequest(packRetries(retries, window, apart.retryCodec), record)
+      ? remember(packRetries(retries, window, apart.retryCodec), record, joined, window)
       : retries,
     applied: index,
     lastModified,
-    digest: mixCommand(state.digest, index, command, outcome),
+    digest: mixCommand(mixJoined(state.digest, index, joined?.executed), index, command, outcome),
   };
+  if (joined !== undefined)
+    return { state: withRetention(next, contents), outcome, executed: joined.executed };
   if (reason === undefined && lacks === undefined && pages === undefined)
     return { state: withRetention(next, contents), outcome };
   return {
@@ -172,6 +184,18 @@ export function applyCommand(
     ...(fence === undefined ? {} : { fence }),
     ...(pages === undefined ? {} : { pages }),
   };
+}
+
+function remember(
+  retries: RetryTable,
+  record: RetryRecord,
+  joined: JoinedChange | undefined,
+  window: number,
+): RetryTable {
+  if (joined === undefined) return rememberRequest(retries, record);
+  const { named, outcome } = joined;
+  const remembered = rememberRequest(retries, named.length === 0 ? record : { ...record, named });
+  return countWrites(remembered, record.index, outcome.joined.length, window);
 }
 
 /** A command that trims or reclaims has a read as its operation, which changes no pages. */

@@ -6,6 +6,7 @@
 import { finish, mixText } from '../data/digest.js';
 import type { LogIndex } from '../machine/units.js';
 import type { Outcome, RequestId } from '../operations/command.js';
+import { present } from '../machine/assert.js';
 
 export interface RetryRecord {
   readonly requestId: RequestId;
@@ -13,6 +14,31 @@ export interface RetryRecord {
   /** Distinguishes a retry from another operation that has the same id by mistake. */
   readonly operation: string;
   readonly outcome: Outcome;
+  /** Of joined writes: those that took effect under an id of a client. Absent for none. */
+  readonly named?: readonly NamedWrite[];
+}
+
+export interface NamedWrite extends Pick<RetryRecord, 'requestId' | 'operation'> {
+  /** Its place among the answers of the joined writes. */
+  readonly place: number;
+}
+
+/** The record of one request: the record itself, or that of a write that it has joined. */
+export function recordFor(record: RetryRecord, requestId: RequestId): RetryRecord | undefined {
+  if (record.requestId === requestId) return record;
+  const write = record.named?.find((each) => each.requestId === requestId);
+  return write && recordOfWrite(record, write);
+}
+
+export function recordOfWrite(
+  { index, outcome }: RetryRecord,
+  { requestId, operation, place }: NamedWrite,
+): RetryRecord {
+  const answer = present(
+    outcome.family === 'transaction' ? outcome.joined?.[place] : undefined,
+    () => `the retry record at index ${index} has no answer for request ${requestId}`,
+  );
+  return { requestId, index, operation, outcome: answer.outcome };
 }
 
 export interface RetryCodec {
@@ -28,7 +54,7 @@ export interface RetryBlock {
   readonly indexes: readonly number[];
   /** A Bloom filter of the request ids. All bits of an id are in one byte; its length is a power of two. */
   readonly filter: Uint8Array;
-  /** For each record the hash of its id times `POSITIONS`, plus its position; ascending. */
+  /** For each request id its hash times `POSITIONS`, plus the position of its record; ascending. */
   readonly byHash: readonly number[];
 }
 
@@ -37,12 +63,18 @@ export const POSITIONS = 1 << 20;
 
 /** @param records in the order of the log; at least one. */
 export function makeBlock(records: readonly RetryRecord[], codec: RetryCodec): RetryBlock {
-  const filter = new Uint8Array(1 << (32 - Math.clz32(4 * records.length - 1)));
-  const byHash = records.map(({ requestId }, position) => {
+  const ids = records.reduce((sum, { named }) => sum + 1 + (named?.length ?? 0), 0);
+  const filter = new Uint8Array(1 << (32 - Math.clz32(4 * ids - 1)));
+  const byHash: number[] = [];
+  const add = (requestId: RequestId, position: number): void => {
     const hash = hashOf(requestId);
     const at = hash & (filter.length - 1);
     filter[at] = (filter[at] as number) | bitsOf(hash);
-    return hash * POSITIONS + position;
+    byHash.push(hash * POSITIONS + position);
+  };
+  records.forEach(({ requestId, named = [] }, position) => {
+    add(requestId, position);
+    for (const write of named) add(write.requestId, position);
   });
   const { bytes, offsets } = codec.encode(records);
   return {
@@ -70,8 +102,9 @@ export function findInBlocks(
     for (let at = countUpTo(byHash, hash * POSITIONS - 1); at < byHash.length; at += 1) {
       const position = (byHash[at] as number) - hash * POSITIONS;
       if (position >= POSITIONS) break;
-      const record = codec.decode(bytes.subarray(offsets[position], offsets[position + 1]));
-      if (record.requestId === requestId && record.index > forgotten) return record;
+      const stored = codec.decode(bytes.subarray(offsets[position], offsets[position + 1]));
+      const record = recordFor(stored, requestId);
+      if (record !== undefined && record.index > forgotten) return record;
     }
   }
   return undefined;

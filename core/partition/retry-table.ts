@@ -17,6 +17,8 @@
  *
  * A client that retries through another node gets a new basis. Its retry is then recognised only if fewer than
  * `window` writes to the partition came between.
+ *
+ * An entry with joined writes has one record, and each of its writes counts towards the window (`write-count.ts`).
  */
 
 import { emptyOrderedMap, mapDelete, mapGet, mapSet, type OrderedMap } from '../collections/ordered-map.js';
@@ -37,12 +39,14 @@ import {
   findInBlocks,
   makeBlock,
   POSITIONS,
+  recordFor,
   type RetryBlock,
   type RetryCodec,
   type RetryRecord,
 } from './retry-blocks.js';
+import { indexBefore, withoutMarksThrough, withWrites, type WriteCount } from './write-count.js';
 
-/** For how many further log entries of its partition a request is recorded. The same on every node. */
+/** For how many further writes of its partition a request is recorded. The same on every node. */
 export const RETRY_WINDOW = 32_768;
 
 export type { RetryRecord };
@@ -54,6 +58,8 @@ export interface RetryTable {
   readonly forgotten: LogIndex;
   /** Records that are older than those above, oldest first; absent for none. The first block may begin with removed ones. */
   readonly blocks?: readonly RetryBlock[];
+  /** Absent until writes are joined. */
+  readonly count?: WriteCount;
 }
 
 export const EMPTY_RETRY_TABLE: RetryTable = {
@@ -73,7 +79,8 @@ export function findRetry(
   basis: number = 0,
 ): RetryRecord | undefined {
   const index = mapGet(table.indexOf, requestId);
-  if (index !== undefined) return radixGet(table.records, index);
+  const record = index === undefined ? undefined : radixGet(table.records, index);
+  if (record !== undefined) return recordFor(record, requestId);
   if (table.blocks === undefined) return undefined;
   const after = hasOneBasis(requestId) ? Math.max(basis, table.forgotten) : table.forgotten;
   if (after >= (table.blocks.at(-1)?.indexes.at(-1) ?? 0)) return undefined;
@@ -119,13 +126,21 @@ const SMALLEST_BLOCK = 64;
 /** The table with its newest records in a block, if they are enough for one. */
 export function packRetries(table: RetryTable, window: number, codec: RetryCodec | undefined): RetryTable {
   const size = Math.min(POSITIONS, Math.max(SMALLEST_BLOCK, Math.ceil(window / BLOCKS_PER_WINDOW)));
-  if (codec === undefined || table.indexOf.size < size) return table;
+  if (codec === undefined || unpackedWrites(table) < size) return table;
   const records: RetryRecord[] = [];
   radixForEach(table.records, (record) => records.push(record));
   const blocks = [...(table.blocks ?? [])];
   for (let at = 0; at < records.length; at += size)
     blocks.push(makeBlock(records.slice(at, at + size), codec));
-  return tableOf(emptyOrderedMap(), emptyRadixArray(), table.forgotten, blocks);
+  return tableOf(emptyOrderedMap(), emptyRadixArray(), table.forgotten, blocks, table.count);
+}
+
+/** About how many writes have their outcomes in objects. */
+function unpackedWrites({ indexOf, blocks, count }: RetryTable): number {
+  if (count === undefined) return indexOf.size;
+  const packed = blocks?.at(-1)?.indexes.at(-1) ?? 0;
+  const first = count.marks.find(({ index }) => index > packed);
+  return Math.max(indexOf.size, first === undefined ? 0 : count.extra - first.extra);
 }
 
 function tableOf(
@@ -133,24 +148,36 @@ function tableOf(
   records: RetryTable['records'],
   forgotten: LogIndex,
   blocks: RetryTable['blocks'],
+  count: RetryTable['count'],
 ): RetryTable {
-  return blocks === undefined || blocks.length === 0
-    ? { indexOf, records, forgotten }
-    : { indexOf, records, forgotten, blocks };
+  if (blocks === undefined || blocks.length === 0)
+    return count === undefined ? { indexOf, records, forgotten } : { indexOf, records, forgotten, count };
+  return count === undefined
+    ? { indexOf, records, forgotten, blocks }
+    : { indexOf, records, forgotten, blocks, count };
 }
 
 export function rememberRequest(table: RetryTable, record: RetryRecord): RetryTable {
-  return tableOf(
-    mapSet(table.indexOf, record.requestId, record.index),
-    radixSet(table.records, record.index, record),
-    table.forgotten,
-    table.blocks,
-  );
+  const { index, named } = record;
+  let indexOf = mapSet(table.indexOf, record.requestId, index);
+  if (named !== undefined) for (const { requestId } of named) indexOf = mapSet(indexOf, requestId, index);
+  return tableOf(indexOf, radixSet(table.records, index, record), table.forgotten, table.blocks, table.count);
+}
+
+/** The table after the entry at `index`, which has joined so many writes. */
+export function countWrites(table: RetryTable, index: LogIndex, writes: number, window: number): RetryTable {
+  const { indexOf, records, forgotten, blocks, count } = table;
+  return tableOf(indexOf, records, forgotten, blocks, withWrites(count, index, writes, window));
+}
+
+/** For how many entries before the one at `index` the table has all records. */
+export function entriesKept({ count, forgotten }: RetryTable, index: LogIndex, window: number): number {
+  return count === undefined || forgotten === 0 ? window : Math.min(window, index - forgotten);
 }
 
 /** The table at log index `applied`, without the records that have left the window. */
 export function forgetOldRequests(table: RetryTable, applied: LogIndex, window: number): RetryTable {
-  const forgotten = applied - window;
+  const forgotten = indexBefore(table.count, applied, window);
   if (forgotten <= table.forgotten) return table;
   let { indexOf, records, blocks } = table;
   while ((blocks?.[0]?.indexes.at(-1) ?? Infinity) <= forgotten) blocks = blocks?.slice(1);
@@ -159,7 +186,8 @@ export function forgetOldRequests(table: RetryTable, applied: LogIndex, window: 
     const record = radixGet(records, index);
     if (record === undefined) continue;
     indexOf = mapDelete(indexOf, record.requestId);
+    for (const { requestId } of record.named ?? []) indexOf = mapDelete(indexOf, requestId);
     records = radixDelete(records, index);
   }
-  return tableOf(indexOf, records, logIndex(forgotten), blocks);
+  return tableOf(indexOf, records, logIndex(forgotten), blocks, withoutMarksThrough(table.count, forgotten));
 }

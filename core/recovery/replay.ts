@@ -37,6 +37,7 @@ import { withPageLoaded } from '../wire/records/leaf-pages.js';
 import { RETRY_CODEC } from '../wire/records/retry-blocks.js';
 import type { BestLog } from './best-log.js';
 import { damaged, type Folder } from './survivors.js';
+import { operationsIn } from '../operations/joined-writes.js';
 
 /** The settings on which the result of a log depends. They must be those of the old cluster. */
 export type ReplayTuning = Pick<FullTuning, 'retryWindow' | 'separateValuesFrom' | 'hotRevisions'>;
@@ -104,7 +105,8 @@ export function* replay(log: BestLog, through: LogIndex, tuning: ReplayTuning): 
       throw damaged(survivor.folder.name, `entry ${index} of partition ${raft.group}: ${command.reason}`);
     const before = partition.state;
     yield* applyNext(partition, command.value);
-    noteTransaction(partition, before, command.value);
+    for (const operation of operationsIn(command.value.operation))
+      noteTransaction(partition, before, operation);
     const { ranges, transfer } = partition.state.ownership ?? {};
     if (transfer?.phase === 'ceded' && ranges !== before.ownership?.ranges)
       partition.ceded.push({ span: transfer.span, move: transfer.move, state: before });
@@ -146,7 +148,8 @@ function tryToApply(partition: Replayed, command: Command): Outcome {
   const index = logIndex(state.applied + 1);
   const applied = applyCommand(state, index, command, tuning.retryWindow, keptApart(partition));
   partition.state = takeStalePages(applied.state).contents;
-  for (const { page, bytes } of applied.pages?.written ?? []) written.set(page.versions.index, bytes);
+  for (const { pages } of applied.executed ?? [applied])
+    for (const { page, bytes } of pages?.written ?? []) written.set(page.versions.index, bytes);
   const { operation } = command;
   if (
     operation.type === 'Set' &&
@@ -196,7 +199,7 @@ function sight({ state, sightings }: Replayed, transaction: TransactionId): Sigh
   return sighting;
 }
 
-function noteTransaction(partition: Replayed, before: PartitionState, { operation }: Command): void {
+function noteTransaction(partition: Replayed, before: PartitionState, operation: Operation): void {
   if (!('transaction' in operation) || operation.type === 'GetDecision') return;
   const { transaction } = operation;
   const sighting = sight(partition, transaction);

@@ -206,6 +206,20 @@ export const NODE_TUNING = {
     about:
       'Time after which a node sends a request again that it has forwarded to a leader without an answer.',
   },
+  maxJoinedWrites: {
+    default: 256,
+    least: 1,
+    most: 4_096,
+    about:
+      'Writes of one partition that a node joins into one log entry, at most. Each keeps its own outcome. With 1, nothing is joined.',
+  },
+  joinWaitMs: {
+    default: 10,
+    least: 0,
+    most: 1_000,
+    about:
+      'While many writes of a node are unanswered, new ones wait at most so long for those, and are then sent together. With few, none waits. With 0, only writes that arrive together are joined.',
+  },
   retryWindow: {
     default: RETRY_WINDOW,
     least: 1,

@@ -3,7 +3,7 @@
  * state that it depends on, and is executed on the transaction's view.
  */
 
-import { compareTimestamps, ZERO_TIMESTAMP } from '../clock/hybrid-clock.js';
+import { compareTimestamps } from '../clock/hybrid-clock.js';
 import { mapDelete, mapForEach, mapGet, mapSet } from '../collections/ordered-map.js';
 import { unreachable } from '../machine/assert.js';
 import {
@@ -66,6 +66,7 @@ import { statementRead } from './statement-snapshot.js';
 import { isRegistered } from '../placement/partition-map.js';
 import { bucketNamed } from '../keys/partition-of-key.js';
 import { firstPart, isOutdated } from '../placement/routing.js';
+import { UNREAD } from './fixed-keys.js';
 
 type PointRead = GetOperation | ExistsOperation;
 type ForOperation = Extract<Asked, { readonly type: 'ForOperation' }>;
@@ -194,9 +195,6 @@ function write(turn: SessionTurn, id: string, operation: SessionWrite, isLocked:
   if (view.committed === undefined || !isShown(turn, view)) return readKey(turn, id, operation, 'Get');
   executeWrite(turn, id, operation, view, view.committed);
 }
-
-/** Stands for the committed state in a blind transaction, where nothing depends on it. */
-const UNREAD: KeyView['base'] = { exists: false, revision: -1, lastModified: ZERO_TIMESTAMP };
 
 function executeWrite(
   turn: SessionTurn,

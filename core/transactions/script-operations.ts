@@ -54,7 +54,10 @@ export function storeCallOf(
   partitions: number,
   map: PartitionMap = mapIn(partitions),
 ): StoreCall {
-  if ('prefix' in asked) return pageCall(asked, map);
+  return 'prefix' in asked ? pageCall(asked, map) : pointCall(asked);
+}
+
+export function pointCall(asked: Exclude<StoreOperation, ScriptPageRead>): StoreCall {
   return { asked, next: pointOperation(asked), groups: [], found: [] };
 }
 

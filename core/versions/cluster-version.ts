@@ -40,6 +40,8 @@ export const CLUSTER_VERSIONS = {
       'longLeases',
       // Keys remember the expiries that extensions have replaced.
       'expiryHistory',
+      // Several writes in one command.
+      'joinedWrites',
     ],
   },
 } as const;

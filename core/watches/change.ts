@@ -79,7 +79,7 @@ export interface KeyErased {
 /** What a step of a node reports in `Step.notices`. */
 export type ChangeNotice = KeyChange | StateReplaced | RangeMoved | ReplicaDropped | KeyErased;
 
-/** An entry that was applied for the first time under its request id. */
+/** A write that was applied for the first time under its request id, and the states around its entry. */
 export interface AppliedEntry {
   readonly group: GroupId;
   readonly command: Command;
@@ -117,8 +117,9 @@ export function changesOfEntry(entry: AppliedEntry): readonly KeyChange[] {
     }
     case 'CommitAtOnce': {
       const { transaction } = operation;
+      if (outcome.family !== 'transaction' || outcome.at === undefined) return EMPTY_LIST;
       const isNew = outcome.code === TransactionCode.committed && recordOf(before, transaction) === undefined;
-      return isNew ? published(entry, transaction, operation, after.lastModified) : EMPTY_LIST;
+      return isNew ? published(entry, transaction, operation, outcome.at) : EMPTY_LIST;
     }
     case 'Settle': {
       const { transaction, decision } = operation;

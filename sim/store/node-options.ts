@@ -19,6 +19,7 @@ export function nodeOptionsOf({ nodes, settings }: KeyValueScenario, node: NodeI
     hotRevisions: MAX_HISTORY,
     shortCommits: 0,
     detectLostLocks: 0,
+    maxJoinedWrites: 1,
     node,
     voters,
     partitions: settings.partitions,

@@ -37,6 +37,8 @@ import {
 } from './state.js';
 import { countFromHere, isUnwritten, writeValue } from './value-writer.js';
 import { knownValues } from './values.js';
+import { writesApplied } from '../../partition/write-count.js';
+import type { PartitionState } from '../../partition/partition.js';
 
 /** Takes a checkpoint once enough was applied since the last one, or continues with the one that is being taken. */
 export function checkpointIfDue(
@@ -61,7 +63,7 @@ export function checkpointIfDue(
 
 function isDue(turn: Turn, own: BackgroundWriter, group: GroupId, freedBytes: number): boolean {
   const { partition, raft } = groupView(turn, group);
-  const since = partition.applied - (raft.snapshot?.index ?? 0);
+  const since = writesSince(raft.snapshot?.state, partition);
   if (since > 0 && buggify(turn.bend, SNAPSHOT_NOW)) return true;
   if (isWorthCheckpoint(turn, groupView(turn, group))) return true;
   const { snapshotEveryEntries, snapshotEveryValueBytes } = turn.options;
@@ -83,6 +85,20 @@ function isDue(turn: Turn, own: BackgroundWriter, group: GroupId, freedBytes: nu
     return isItsTurn(turn, group, since, Math.max(snapshotEveryEntries, share));
 
   return since > 0 && appliedBytes >= Math.max(snapshotEveryValueBytes, share * RECORD_BYTES);
+}
+
+function writesSince(snapshot: PartitionState | undefined, state: PartitionState): number {
+  return writesApplied(state) - (snapshot === undefined ? 0 : writesApplied(snapshot));
+}
+
+/** `keepEntries` counts writes. So fewer entries stay when the entries since the last checkpoint have joined some. */
+function entriesToKeep(turn: Turn, group: GroupId, state: PartitionState): number {
+  const snapshot = groupView(turn, group).raft.snapshot?.state;
+  const entries = state.applied - (snapshot?.applied ?? 0);
+  const writes = writesSince(snapshot, state);
+  return writes > entries
+    ? Math.ceil((turn.options.keepEntries * entries) / writes)
+    : turn.options.keepEntries;
 }
 
 /**
@@ -163,7 +179,9 @@ function writeChunk(turn: Turn, own: BackgroundWriter, writing: SnapshotWriting)
     const generation = knownValues(own, group)?.generation;
     const written = { number, chunks: chunks + 1, digest };
     setSnapshotRecords(own, group, state, generation === undefined ? written : { ...written, generation });
-    const keepEntries = buggify(turn.bend, 'nothing kept behind a snapshot') ? 0 : options.keepEntries;
+    const keepEntries = buggify(turn.bend, 'nothing kept behind a snapshot')
+      ? 0
+      : entriesToKeep(turn, group, state);
     return send(turn, {
       to: 'consensus',
       type: 'Compact',

@@ -14,6 +14,7 @@ import {
   KeyValueCode,
   SetFlag,
   type Command,
+  type Operation,
   type Outcome,
   type ReadOperation,
 } from '../../operations/command.js';
@@ -49,6 +50,9 @@ import { answerApplied } from './proposals.js';
 import { addKeyBytes, isLeading, setKeyBytes, type Consensus, type OpenGroup, type Waiter } from './state.js';
 import { noteApplied } from './ticks.js';
 import { isRead, nameIn } from '../../operations/operation-table.js';
+import { operationsIn } from '../../operations/joined-writes.js';
+import type { ExecutedWrite } from '../../partition/joined-writes.js';
+import { writesApplied } from '../../partition/write-count.js';
 
 /** Executes the committed entries, up to one whose keys are on the disk, and answers the requests that wait for them. */
 export function applyCommitted(turn: Turn, own: Consensus, opened: OpenGroup): void {
@@ -72,8 +76,13 @@ export function applyCommitted(turn: Turn, own: Consensus, opened: OpenGroup): v
       command !== undefined &&
       (keys !== before.keys || locks !== before.locks || sequences !== before.sequences)
     ) {
-      addKeyBytes(own, opened, addedBy(before, command));
-      deaths += deathsBy(before, command);
+      let bytes = 0;
+      deaths += (command.lapsed?.length ?? 0) + (command.reclaim?.keys.length ?? 0);
+      for (const operation of operationsIn(command.operation)) {
+        bytes += addedBy(before, operation);
+        deaths += deathsBy(before, operation);
+      }
+      addKeyBytes(own, opened, bytes);
     }
     if (waiter !== undefined) {
       opened.waiting = radixDelete(opened.waiting, index);
@@ -103,35 +112,37 @@ export function applyCommitted(turn: Turn, own: Consensus, opened: OpenGroup): v
   send(turn, { to: 'background-writer', type: 'DropPages', group, pages, index: contents.applied });
 }
 
-const ENTRIES_PER_TURN = 1_024;
+const WRITES_PER_TURN = 1_024;
 
 /** A large partition that is far behind continues in the next turn: leaves are evicted only at the end of one. */
 export function hasAppliedEnough({ partition, before }: OpenGroup): boolean {
-  return partition.paged !== undefined && partition.applied - before.partition.applied >= ENTRIES_PER_TURN;
+  return (
+    partition.paged !== undefined &&
+    writesApplied(partition) - writesApplied(before.partition) >= WRITES_PER_TURN
+  );
 }
 
-/** At most so much more memory is taken by the keys after a command. */
-function addedBy(before: PartitionState, { operation }: Command): number {
+/** At most so much more memory is taken by the keys after an operation. */
+function addedBy(before: PartitionState, operation: Operation): number {
   if (operation.type === 'ImportRange')
     return operation.keys.reduce((sum, { stored }) => sum + KEYS.weigh(stored.key, stored.entry), 0);
   if (operation.type !== 'CommitAtOnce' && operation.type !== 'Settle') return addedByWrite(operation);
   return writtenBy(before, operation).reduce((sum, write) => sum + addedByWrite(write), 0);
 }
 
-/** At most so many dead entries are written by a command. */
-function deathsBy(before: PartitionState, { operation, lapsed, reclaim }: Command): number {
-  const others = (lapsed?.length ?? 0) + (reclaim?.keys.length ?? 0);
+/** At most so many dead entries are written by an operation. */
+function deathsBy(before: PartitionState, operation: Operation): number {
   switch (operation.type) {
     case 'Delete':
     case 'ReleaseLock':
-      return others + 1;
+      return 1;
     case 'CommitAtOnce':
     case 'Settle':
-      return others + writtenBy(before, operation).filter(({ type }) => type === 'Delete').length;
+      return writtenBy(before, operation).filter(({ type }) => type === 'Delete').length;
     case 'ImportRange':
-      return others + operation.keys.filter(({ stored }) => !isLive(stored.entry)).length;
+      return operation.keys.filter(({ stored }) => !isLive(stored.entry)).length;
     default:
-      return others;
+      return 0;
   }
 }
 
@@ -274,28 +285,32 @@ function applyEntry(turn: Turn, opened: OpenGroup, index: LogIndex, payload: Uin
   }
   const after = applied.state;
   opened.partition = after;
-  if (after.keys !== before.keys && group !== META_GROUP) {
-    const entry = { group, command: command.value, outcome: applied.outcome, before, after };
-    for (const change of changesOfEntry(entry)) notify(turn, change);
+  if (applied.executed !== undefined)
+    for (const write of applied.executed) noticeWrite(turn, group, write, before, after);
+  else {
+    const { outcome, pages } = applied;
+    const write = { command: command.value, outcome };
+    noticeWrite(turn, group, pages === undefined ? write : { ...write, pages }, before, after);
   }
-  if (applied.pages?.freedBytes === CHECKPOINT_NOW)
-    notify(turn, { type: 'KeyErased', key: nameIn(command.value.operation) });
   if (after.ownership !== before.ownership) noticeMove(turn, group, command.value, before, after);
-  if (applied.pages !== undefined || (after.keys !== before.keys && !isPlainSet(turn, command.value))) {
-    const { operation } = command.value;
-    const { pages } = applied;
-    send(turn, {
-      to: 'background-writer',
-      type: 'Applied',
-      group,
-      operation,
-      before,
-      after,
-      index,
-      pages,
-    });
-  }
   return { command: command.value, given: applied, missing };
+}
+
+/** Tells the change feed and the background writer of a write. The states are those around its entry. */
+function noticeWrite(
+  turn: Turn,
+  group: GroupId,
+  { command, outcome, pages }: ExecutedWrite,
+  before: PartitionState,
+  after: PartitionState,
+): void {
+  const { operation } = command;
+  if (after.keys !== before.keys && group !== META_GROUP)
+    for (const change of changesOfEntry({ group, command, outcome, before, after })) notify(turn, change);
+  if (pages?.freedBytes === CHECKPOINT_NOW) notify(turn, { type: 'KeyErased', key: nameIn(operation) });
+  if (pages === undefined && (after.keys === before.keys || isPlainWrite(turn, operation))) return;
+  const index = after.applied;
+  send(turn, { to: 'background-writer', type: 'Applied', group, operation, before, after, index, pages });
 }
 
 function noticeMove(
@@ -318,8 +333,10 @@ function noticeMove(
   );
 }
 
-/** The most frequent write brings in no separated value and drops none, so the background writer need not hear of it. */
-function isPlainSet({ options }: Turn, { operation }: Command): boolean {
+/** The most frequent writes bring in no separated value and drop none, so the background writer need not hear of them. */
+function isPlainWrite({ options }: Turn, operation: Operation): boolean {
+  if (operation.type === 'CommitAtOnce')
+    return operation.writes.every((write) => write.type !== 'Set' || write.noRevision !== true);
   return (
     operation.type === 'Set' &&
     (operation.flags & SetFlag.noRevision) === 0 &&

@@ -24,7 +24,7 @@ import { actorFor, isEphemeral, isTransactionLocking, modeOf } from '../operatio
 import { send, type Turn } from '../turn.js';
 import { groupView } from '../views.js';
 import { noticeLeadership, wakeToLead } from './leadership.js';
-import { isInBacklog, isRepetition, proposeOperation } from './proposals.js';
+import { isInBacklog, isJoinedInFlight, isRepetition, proposeOperation } from './proposals.js';
 import { isLeading, openGroup, type Consensus, type OpenGroup, type PendingRead } from './state.js';
 import { missingForOperation } from '../../partition/paging/footprint.js';
 import { awaitPages, takeReadyWork } from './page-faults.js';
@@ -33,6 +33,8 @@ import { mapGet } from '../../collections/ordered-map.js';
 import type { Answer as PartitionAnswer } from '../../partition/contents.js';
 import { isEnabled } from '../../versions/cluster-version.js';
 import { isRead } from '../../operations/operation-table.js';
+import { isJoined, withoutPutOff } from '../../operations/joined-writes.js';
+import { entriesKept } from '../../partition/retry-table.js';
 
 /** Starts an operation. Its result comes now or in a later turn, unless this node crashes first. */
 export function submit(turn: Turn, own: Consensus, given: Execution): void {
@@ -138,8 +140,12 @@ export function reserve(turn: Turn, opened: OpenGroup, execution: Execution, con
 }
 
 /** Has the key-values or locks actor execute a write, unless it is a repetition, or refused here. */
-export function write(turn: Turn, own: Consensus, opened: OpenGroup, execution: Execution): void {
-  if (isRepetition(turn, opened, execution)) return;
+export function write(turn: Turn, own: Consensus, opened: OpenGroup, given: Execution): void {
+  if (isRepetition(turn, opened, given)) return;
+  const execution =
+    own.isDiskLow === true && isJoined(given.operation)
+      ? { ...given, operation: withoutPutOff(given.operation, addsData) }
+      : given;
   const { operation } = execution;
   const { partition, raft } = opened;
   const ofMove = answerOfMove(turn, partition, execution);
@@ -147,11 +153,11 @@ export function write(turn: Turn, own: Consensus, opened: OpenGroup, execution: 
     return answer(turn, execution, executed(ofMove, partition.applied, execution.basis));
   const noRoom = refusedByDisk(turn, own, execution);
   if (noRoom !== undefined) {
-    // Until then an entry of an earlier leader may still carry out the request.
-    const isCurrent = partition.applied >= raft.termStart;
+    // An entry of an earlier leader may still carry out the request, and so may one that has joined it.
+    const isCurrent = partition.applied >= raft.termStart && !isJoinedInFlight(opened, execution);
     const refused = isCurrent
       ? executed(noRoom, partition.applied)
-      : tryAgain(opened, 'the leader has not applied the log of earlier leaders yet');
+      : tryAgain(opened, 'the leader has not applied all entries that may have the write yet');
     return answer(turn, execution, refused);
   }
   if (operation.type === 'SetFloor' && knowsFloor(partition, operation.position)) {
@@ -172,7 +178,9 @@ function answerOfMove(
   if (adopted?.operation === describeOperation(operation)) return { outcome: adopted.outcome };
   // Only a state that has reached the basis, and still has all retry records since, knows that the write was not applied.
   const age = partition.applied - basis;
-  return age >= 0 && age < options.retryWindow ? fenced(partition, operation, basis) : undefined;
+  return age >= 0 && age < entriesKept(partition.retries, partition.applied, options.retryWindow)
+    ? fenced(partition, operation, basis)
+    : undefined;
 }
 
 /** Why a write cannot be taken now; undefined when it can. The cluster's own writes always can. */

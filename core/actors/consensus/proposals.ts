@@ -36,6 +36,7 @@ import { send, type Turn } from '../turn.js';
 import { refusedHold } from './hold-limits.js';
 import type { OpenGroup, Waiter } from './state.js';
 import { changeLead, tickForTimers, tickOf, tickProposed } from './ticks.js';
+import { isJoined } from '../../operations/joined-writes.js';
 
 /**
  * Whether a request is already applied, or on its way: then it is answered from the retry table, or waits for the entry that is proposed.
@@ -56,6 +57,15 @@ export function isRepetition(turn: Turn, opened: OpenGroup, execution: Execution
 export function isInFlight(opened: OpenGroup, { requestId, operation, replyTo }: Execution): boolean {
   const inFlight = mapGet(opened.proposed, requestId);
   return inFlight !== undefined && joinWaiters(opened, inFlight, operation, replyTo);
+}
+
+/** Whether a request is among the joined writes of an entry that is proposed and not yet applied. */
+export function isJoinedInFlight({ waiting }: OpenGroup, { requestId }: Execution): boolean {
+  let isFound = false;
+  radixForEach(waiting, ({ operation }) => {
+    isFound ||= isJoined(operation) && operation.joined.some((write) => write.requestId === requestId);
+  });
+  return isFound;
 }
 
 /** A log with so many proposals that are not applied is behind. */
@@ -160,6 +170,8 @@ function payloadOf({ published }: Turn, command: Command): Uint8Array {
 }
 
 function mayExtend(operation: Operation): boolean {
+  if (isJoined(operation))
+    return operation.joined.some((write) => write.operation && mayExtend(write.operation));
   if (operation.type === 'CommitAtOnce') return operation.writes.some(({ type }) => type === 'Extend');
   return operation.type === 'Extend' || operation.type === 'Settle';
 }

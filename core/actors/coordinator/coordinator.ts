@@ -37,8 +37,11 @@ export function receive(turn: Turn, own: Coordinator, message: ToCoordinator): v
       return step(turn, own, message.session, message.input, false);
     case 'LateAnswer':
       return lateAnswer(turn, own, message.answer);
-    case 'BeginSession':
-      return beginForScript(turn, own, message);
+    case 'BeginSession': {
+      const handle = beginForScript(turn, own, message);
+      if (handle === undefined || message.staged === undefined) return;
+      return called(turn, own, { type: 'Script', site: message.site }, { type: 'CommitTransaction', handle });
+    }
     case 'CallSession':
       return called(turn, own, { type: 'Script', site: message.site }, message.call);
     case 'DiscardSession':

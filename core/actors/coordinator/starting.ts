@@ -2,14 +2,19 @@
 
 import { compareTimestamps, nextName, RUN_TAGS } from '../../clock/hybrid-clock.js';
 import { finish, mixText } from '../../data/digest.js';
-import { mapSet } from '../../collections/ordered-map.js';
+import { emptyOrderedMap, mapSet } from '../../collections/ordered-map.js';
 import { radixGet, radixSet } from '../../collections/radix-array.js';
 import type { ToCoordinator } from '../../messages/to-coordinator.js';
 import { transactionIdOf } from '../../operations/transaction-command.js';
-import { SessionCode, type SessionOptions, type TransactionPriority } from '../../transactions/calls.js';
+import {
+  SessionCode,
+  type SessionOptions,
+  type TransactionHandle,
+  type TransactionPriority,
+} from '../../transactions/calls.js';
 import { ownerIn } from '../../transactions/owner.js';
 import { newSession } from '../../transactions/session.js';
-import type { SessionState } from '../../transactions/session-state.js';
+import type { KeyView, SessionState } from '../../transactions/session-state.js';
 import { effectiveOptions, problemWithStart, withKeptOrigin } from '../../transactions/start.js';
 import { enter, leave, moveUp } from '../admission.js';
 import { newNumber, setAlarm } from '../alarms.js';
@@ -17,6 +22,7 @@ import { whyFull } from '../mailbox.js';
 import { reply } from '../outbox.js';
 import { send, type Turn } from '../turn.js';
 import type { Admitted, Coordinator, WaitingStart } from './state.js';
+import { placeOf } from '../../transactions/session-turn.js';
 
 /** A client begins a transaction. */
 export function start(turn: Turn, own: Coordinator, { token, call: asked }: WaitingStart): void {
@@ -40,7 +46,14 @@ function started(
   priority: TransactionPriority | undefined,
 ): void {
   const admitted = priority === undefined ? undefined : ({ by: 'coordinator', priority } as const);
-  const { stamp } = openSession(turn, own, call.options, admitted, ownerIn(call.coordinatorKey));
+  const owner = ownerIn(call.coordinatorKey);
+  const { stamp } = openSession(
+    turn,
+    own,
+    call.options,
+    admitted,
+    owner === undefined ? undefined : { owner },
+  );
   reply(turn, token, { family: 'session', code: SessionCode.set, id: stamp });
 }
 
@@ -48,21 +61,35 @@ function refuseStart(turn: Turn, token: number, code: SessionCode, reason: strin
   reply(turn, token, { family: 'session', code, reason });
 }
 
-/** Begins a session for a script. */
+/** Begins a session for a script. Gives its handle; undefined if it is refused. */
 export function beginForScript(
   turn: Turn,
   own: Coordinator,
-  { site, options, admittedAs: priority }: Extract<ToCoordinator, { readonly type: 'BeginSession' }>,
-): void {
+  { site, options, admittedAs: priority, staged }: Extract<ToCoordinator, { readonly type: 'BeginSession' }>,
+): TransactionHandle | undefined {
   const admitted = priority === undefined ? undefined : ({ by: 'scripts', priority } as const);
   const full = whyFull(turn, 'coordinator', own.sessionCount);
   if (full !== undefined) {
     if (admitted !== undefined) freePlace(turn, own, admitted);
-    return send(turn, { to: 'scripts', type: 'SessionRefused', site, reason: full });
+    send(turn, { to: 'scripts', type: 'SessionRefused', site, reason: full });
+    return undefined;
   }
-  const { stamp } = openSession(turn, own, options, admitted);
+  const { stamp } = openSession(turn, own, options, admitted, staged && withViews(staged));
   const handle = { id: stamp, coordinatorKey: 'script' };
   send(turn, { to: 'scripts', type: 'SessionBegun', site, handle });
+  return handle;
+}
+
+function withViews({
+  views,
+  lastKey,
+}: {
+  readonly views: readonly KeyView[];
+  readonly lastKey: string;
+}): Partial<SessionState> {
+  let keys = emptyOrderedMap<KeyView>();
+  for (const view of views) keys = mapSet(keys, placeOf(view.key, view.participant), view);
+  return { keys, lastKey };
 }
 
 function openSession(
@@ -70,7 +97,7 @@ function openSession(
   own: Coordinator,
   options: SessionOptions,
   admitted: Admitted | undefined,
-  owner?: string,
+  further: Partial<SessionState> | undefined,
 ): SessionState {
   const { now, clock, incarnation } = turn;
   // A client that still has a transaction of an earlier run must not be able to speak for one of this run.
@@ -84,7 +111,7 @@ function openSession(
   const id = transactionIdOf(stamp, incarnation);
   const session = newSession({ id, stamp, options: effectiveOptions(options), now: now.monotonic });
   const number = newNumber(own);
-  own.sessions = radixSet(own.sessions, number, owner === undefined ? session : { ...session, owner });
+  own.sessions = radixSet(own.sessions, number, Object.assign(session, further));
   own.numbers = mapSet(own.numbers, id, number);
   own.sessionCount += 1;
   if (admitted !== undefined) own.admitted = radixSet(own.admitted, number, admitted);

@@ -46,7 +46,7 @@ function askRange(turn: Turn, { token, deadline, within }: ClientRequest, scan: 
 export function rangeAnswered(
   turn: Turn,
   own: Gateway,
-  { asker, operation }: ClientRequest,
+  { asker, operation }: Pick<ClientRequest, 'asker' | 'operation'>,
   answer: ClientAnswer,
 ): { readonly whole: ClientRequest; readonly answer: ClientAnswer } | undefined {
   if (asker?.type !== 'RangeScan' || operation.type !== 'Scan') return undefined;

@@ -3,7 +3,7 @@
  *
  * A request is executed here or forwarded to the leader, and tried again under the same id when leadership moves or no answer comes. So a
  * client sees an election as a pause and not as an error. At the request's deadline the gateway gives up. Then nobody knows whether a
- * write took effect, and a retry with the same id finds out.
+ * write took effect, and a retry with the same id finds out. Small writes of one partition travel as one request (`joining.ts`).
  */
 
 import { addDeadline, dropEarliest } from '../../collections/deadlines.js';
@@ -12,22 +12,16 @@ import { mapDelete, mapGet, mapSet } from '../../collections/ordered-map.js';
 import { unreachable } from '../../machine/assert.js';
 import { logIndex, monotonicMs, NO_NODE, type GroupId, type NodeId } from '../../machine/units.js';
 import type { Ask } from '../../messages/asking.js';
-import type { Executed, Fence, ForwardAnswer, ForwardResult } from '../../messages/node-message.js';
+import type { Fence, ForwardAnswer, ForwardResult } from '../../messages/node-message.js';
 import type { ToGateway } from '../../messages/to-gateway.js';
-import {
-  OWN_REQUEST_ID_PREFIX,
-  type ClientAnswer,
-  type ClientCall,
-  type Operation,
-  type RequestId,
-} from '../../operations/command.js';
+import type { ClientAnswer, ClientCall, Operation } from '../../operations/command.js';
 import { describeOperation, isAboutHolds, refusalOf, valueBytesIn } from '../../operations/operation.js';
 import { problemWithId, problemWithRequest } from '../../operations/validate.js';
 import { withoutSpentAlarms } from '../alarms.js';
 import { isRefusalByDisk } from '../disk-space.js';
 import { whyNotHosted } from '../hosted.js';
 import { whyFull } from '../mailbox.js';
-import { isLastRelease, isTransactionLocking, modeOf } from '../operation-kinds.js';
+import { isEphemeral, isLastRelease, isTransactionLocking, modeOf } from '../operation-kinds.js';
 import { reply, sendAtOnce } from '../outbox.js';
 import { whyLeaseMustWait } from '../long-leases.js';
 import { whyRequestMustWait } from '../previous-release.js';
@@ -37,18 +31,22 @@ import { basisOf, isHosted, isMemberHere, leaderOf, mapOf, replicaOf, useRoute }
 import {
   enterRequest,
   forEachRequest,
-  NO_INTERNAL_REQUESTS,
+  newToken,
   removeRequest,
   requestUnder,
   type ClientRequest,
   type Gateway,
+  type Member,
 } from './state.js';
 import { isRemoved, mapVersion } from '../../placement/partition-map.js';
 import { isOutdated, routeOperation } from '../../placement/routing.js';
 import { divide, isRangeScan, rangeAnswered } from './divided-requests.js';
 import { answerOfRemoved } from './removed.js';
 import { META_GROUP } from '../../placement/roster.js';
-import { isRead } from '../../operations/operation-table.js';
+import { isKeyWrite, isRead } from '../../operations/operation-table.js';
+import { alone, requestFor, resultFor } from './joined-requests.js';
+import { batchesOf, join, mayJoin, noteAnswered, takeWaiting } from './joining.js';
+import { answerWith, newRequest } from './requests.js';
 
 export function receive(turn: Turn, own: Gateway, message: ToGateway): void {
   switch (message.type) {
@@ -102,29 +100,32 @@ function clientRequested(turn: Turn, own: Gateway, token: number, request: Clien
   if (full !== undefined) return reply(turn, token, { ...refusalOf(operation, 'mustRetry'), reason: full });
   const { options, now } = turn;
   const group = routeOperation(mapOf(turn), operation);
-  const accepted: ClientRequest = {
-    token,
-    group,
-    requestId: requestIdOf(turn, token, request),
-    basis: basisOf(turn, group),
-    operation,
-    deadline: monotonicMs(now.monotonic + options.requestTimeoutMs + movingMs(operation)),
-    retryAt: now.monotonic,
-    sentTo: NO_NODE,
-    redirects: 0,
-    wasSent: false,
-  };
-  const cutOff = whyNobody(turn, accepted);
-  if (cutOff === undefined) return begin(turn, own, accepted);
-  const reason = `${cutOff}; nothing was done here: ask another node`;
-  reply(turn, token, { ...refusalOf(operation, 'mustRetry'), reason });
+  const cutOff = whyNobody(turn, group, operation);
+  if (cutOff !== undefined) {
+    const reason = `${cutOff}; nothing was done here: ask another node`;
+    return reply(turn, token, { ...refusalOf(operation, 'mustRetry'), reason });
+  }
+  const requestId = isRead(operation) ? undefined : request.requestId;
+  const deadline = monotonicMs(now.monotonic + options.requestTimeoutMs + movingMs(operation));
+  const accepted = { token, group, requestId, operation, deadline, within: undefined, asker: undefined };
+  accept(turn, own, accepted, request.isInternal !== true);
 }
 
-/** Reads are never entered in the retry table, so each attempt to read is its own. */
-export function requestIdOf(turn: Turn, token: number, request: ClientCall): RequestId {
-  return isRead(request.operation)
-    ? ownRequestId(turn, token)
-    : (request.requestId ?? ownRequestId(turn, token));
+/** Begins a request, or has it wait to be joined with others. */
+function accept(turn: Turn, own: Gateway, accepted: Parameters<typeof newRequest>[1], joins: boolean): void {
+  const { operation } = accepted;
+  if (joins && mayJoin(turn, operation)) return join(own, accepted as Member);
+  // A write must not overtake those that came before it.
+  if (isKeyWrite(operation) && !isEphemeral(operation)) sendWaitingWrites(turn, own, true);
+  begin(turn, own, newRequest(turn, accepted));
+}
+
+/** Sends the writes that are to be joined, unless they should wait. The node calls this when no message waits. */
+export function sendWaitingWrites(turn: Turn, own: Gateway, isUrgent: boolean = false): void {
+  const waiting = takeWaiting(turn, own, isUrgent);
+  if (waiting.length === 0) return;
+  const since = own.joining?.since;
+  for (const members of batchesOf(turn, waiting)) begin(turn, own, requestFor(turn, own, members, since));
 }
 
 function continued(
@@ -151,29 +152,16 @@ function continued(
 /** An actor of this node asks. */
 function asked(turn: Turn, own: Gateway, { operation, asker, requestId, within, timeoutMs }: Ask): void {
   const { options, now } = turn;
-  const { requests, given: before } = own.internal ?? NO_INTERNAL_REQUESTS;
-  const given = before + 1;
-  const token = -given;
-  own.internal = { requests, given };
+  const token = newToken(own);
   const group = routeOperation(mapOf(turn), operation);
-  begin(turn, own, {
-    token,
-    group,
-    requestId: requestId ?? ownRequestId(turn, token),
-    basis: basisOf(turn, group),
-    operation,
-    deadline: monotonicMs(now.monotonic + (timeoutMs ?? options.requestTimeoutMs)),
-    retryAt: now.monotonic,
-    sentTo: NO_NODE,
-    redirects: 0,
-    wasSent: false,
-    within,
-    asker,
-  });
+  const deadline = monotonicMs(now.monotonic + (timeoutMs ?? options.requestTimeoutMs));
+  const isOfTransaction = asker.type === 'Session' && 'transaction' in operation;
+  const accepted = { token, group, requestId, operation, deadline, within, asker };
+  accept(turn, own, accepted, isOfTransaction || asker.type === 'Script');
 }
 
 /** Why no node can execute the request now, nor soon; undefined while there is hope. */
-function whyNobody(turn: Turn, { operation, group }: ClientRequest): string | undefined {
+function whyNobody(turn: Turn, group: GroupId, operation: Operation): string | undefined {
   if (isLastRelease(operation)) return undefined;
   const isWaiting = placeOf(turn, group, operation, leaderOf(turn, group)) === NO_NODE;
   return isWaiting ? whyCutOff(turn, group) : undefined;
@@ -194,6 +182,7 @@ function begin(turn: Turn, own: Gateway, accepted: ClientRequest): void {
   const clash = others.find((other) => contradicts(own, other, accepted));
   if (clash !== undefined) {
     const reason = `operation id ${accepted.requestId} is under way for another operation of this partition`;
+    noteAnswered(own, accepted);
     tell(turn, own, accepted, refusedFor(operation, reason));
     return;
   }
@@ -247,11 +236,6 @@ function mapChanged(turn: Turn, own: Gateway): void {
 }
 
 // Attempts.
-
-/** What differs comes first: ids are compared often, and those of one node share the rest. */
-function ownRequestId(turn: Turn, token: number): RequestId {
-  return `${OWN_REQUEST_ID_PREFIX}${token}:${turn.incarnation}` as RequestId;
-}
 
 function refusedFor(operation: Operation, reason: string): ClientAnswer {
   return { ...refusalOf(operation, 'invalidInput'), reason };
@@ -312,7 +296,18 @@ function withRecentBasis(turn: Turn, request: ClientRequest): ClientRequest {
 function keep(
   { options, now }: Turn,
   own: Gateway,
-  { token, group, requestId, basis, operation, deadline, within, asker }: ClientRequest,
+  {
+    token,
+    group,
+    requestId,
+    basis,
+    operation,
+    deadline,
+    within,
+    asker,
+    members,
+    countedSince,
+  }: ClientRequest,
   sending: Pick<ClientRequest, 'sentTo' | 'redirects' | 'wasSent' | 'isRepeated'>,
 ): void {
   const { sentTo, redirects, wasSent, isRepeated } = sending;
@@ -334,6 +329,8 @@ function keep(
     isRepeated,
     within,
     asker,
+    members,
+    countedSince,
   });
   own.requestAlarms = addDeadline(own.requestAlarms, retryAt, token);
 }
@@ -357,7 +354,7 @@ function requestDue(turn: Turn, own: Gateway, token: number, at: number): void {
     });
     return;
   }
-  const cutOff = whyNobody(turn, request);
+  const cutOff = whyNobody(turn, request.group, request.operation);
   if (cutOff !== undefined) {
     const reason = `${cutOff}; ${whatIsKnown(request)}`;
     finish(turn, own, request, { ...refusalOf(request.operation, 'mustRetry'), reason });
@@ -420,7 +417,12 @@ function settle(
   if (request.group !== group || request.isDivided === true) return;
   if (result.type === 'Executed') {
     const isKnown = request.isRepeated !== true || !isRefusalByDisk(request.operation, result.outcome);
-    finish(turn, own, request, isKnown ? executedAnswer(group, result) : lateRefusal(request));
+    finish(
+      turn,
+      own,
+      request,
+      isKnown ? answerWith(result, { group, index: result.index }) : lateRefusal(request),
+    );
     return;
   }
   if (request.sentTo !== from) return;
@@ -451,18 +453,10 @@ function lateRefusal(request: ClientRequest): ClientAnswer {
   return { ...refusalOf(request.operation, 'mustRetry'), reason };
 }
 
-export function executedAnswer(group: GroupId, { outcome, index, reason }: Executed): ClientAnswer {
-  const servedAt = { group, index };
-  if (reason === undefined && outcome.family === undefined && outcome.expires === undefined) {
-    // The answer to most requests. A literal is many times faster than a spread that adds a field.
-    const { code, revision, value, lastModified } = outcome;
-    return { code, revision, value, lastModified, servedAt };
-  }
-  return reason === undefined ? Object.assign({}, outcome, { servedAt }) : { ...outcome, reason, servedAt };
-}
-
 function finish(turn: Turn, own: Gateway, request: ClientRequest, given: ClientAnswer): void {
-  const { token, requestId } = request;
+  const { token, requestId, members } = request;
+  noteAnswered(own, request);
+  if (members !== undefined && !answerMembers(turn, own, request, members, given)) return;
   removeRequest(own, token);
   own.requestAlarms = withoutSpentAlarms(
     own.requestAlarms,
@@ -473,7 +467,33 @@ function finish(turn: Turn, own: Gateway, request: ClientRequest, given: ClientA
     known.length === 1 && known[0] === token ? EMPTY_LIST : known.filter((other) => other !== token);
   own.tokensOf =
     others.length === 0 ? mapDelete(own.tokensOf, requestId) : mapSet(own.tokensOf, requestId, others);
-  tell(turn, own, request, given);
+  if (members === undefined) tell(turn, own, request, given);
+}
+
+/** Answers joined writes, and sends those on their own that were put off. False if their request goes on for some. */
+function answerMembers(
+  turn: Turn,
+  own: Gateway,
+  request: ClientRequest,
+  members: readonly (Member | undefined)[],
+  whole: ClientAnswer,
+): boolean {
+  let deadline = Number.POSITIVE_INFINITY;
+  const staying = members.map((member, place) => {
+    if (member === undefined) return undefined;
+    const result = resultFor(turn, request, member, place, whole);
+    if (result === 'stays') deadline = Math.min(deadline, member.deadline);
+    else if (result === 'alone') begin(turn, own, alone(turn, own, member));
+    else {
+      if (member.token >= 0) own.requestCount -= 1;
+      tell(turn, own, member, result);
+    }
+    return result === 'stays' ? member : undefined;
+  });
+  if (deadline === Number.POSITIVE_INFINITY) return true;
+  const rest = { ...request, members: staying, deadline: monotonicMs(deadline), countedSince: undefined };
+  keep(turn, own, rest, { sentTo: NO_NODE, redirects: 0, wasSent: true, isRepeated: true });
+  return false;
 }
 
 const ACTOR_OF = {
@@ -484,7 +504,12 @@ const ACTOR_OF = {
 } as const;
 
 /** The end of a request: its client gets the answer, or the actor that asked. */
-function tell(turn: Turn, own: Gateway, request: ClientRequest, answer: ClientAnswer): void {
+function tell(
+  turn: Turn,
+  own: Gateway,
+  request: Pick<ClientRequest, 'token' | 'asker' | 'operation'>,
+  answer: ClientAnswer,
+): void {
   const { token, asker, operation } = request;
   if (asker === undefined) return reply(turn, token, answer);
   if (asker.type !== 'RangeScan')

@@ -18,7 +18,7 @@ import {
 import type { GroupId, LogIndex, MonotonicMs, NodeId } from '../../machine/units.js';
 import type { Asker } from '../../messages/asking.js';
 import type { Operation, RequestId } from '../../operations/command.js';
-import type { TransactionId } from '../../operations/transaction-command.js';
+import type { JoinableOperation, TransactionId } from '../../operations/transaction-command.js';
 
 /** What the gateway owns. */
 export interface Gateway {
@@ -31,6 +31,28 @@ export interface Gateway {
   /** When to look at which request again. An alarm that was set for an earlier attempt has no effect. */
   requestAlarms: DeadlineHeap | undefined;
   internal: InternalRequests | undefined;
+  /** Undefined while no write that can be joined waits or is unanswered. */
+  joining: Joining | undefined;
+  /** The writes of this turn that are to be joined. Empty between turns. */
+  arrived: readonly Member[];
+}
+
+/** See `joining.ts`. */
+export interface Joining {
+  /** In the order of arrival. */
+  readonly waiting: readonly Member[];
+  /** How many writes were sent since this time, and are unanswered. */
+  readonly since: MonotonicMs;
+  readonly unanswered: number;
+  /** Writes wait no longer than this. */
+  readonly until: MonotonicMs;
+}
+
+/** A write that waits to be joined, or is joined. That of a client counts as a request. */
+export interface Member extends Pick<ClientRequest, 'token' | 'group' | 'deadline' | 'asker' | 'within'> {
+  readonly operation: JoinableOperation;
+  /** Undefined if nobody gave one. */
+  readonly requestId: RequestId | undefined;
 }
 
 export interface InternalRequests {
@@ -64,12 +86,23 @@ export interface ClientRequest {
   readonly asker?: Asker | undefined;
   /** A scan of a registered key space. It is not sent anywhere: internal requests read its ranges. */
   readonly isDivided?: true;
+  /** Of joined writes: who waits for each. Undefined in the place of one that was given up. */
+  readonly members?: readonly (Member | undefined)[] | undefined;
+  /** The `since` of the `Joining` that counts this request as unanswered. */
+  readonly countedSince?: MonotonicMs | undefined;
 }
 
 export const NO_INTERNAL_REQUESTS: InternalRequests = {
   requests: emptyRadixArray(),
   given: 0,
 };
+
+/** A token for an internal request. */
+export function newToken(own: Gateway): number {
+  const { requests, given } = own.internal ?? NO_INTERNAL_REQUESTS;
+  own.internal = { requests, given: given + 1 };
+  return -(given + 1);
+}
 
 /** The request with that token; undefined when it was answered, or never was. */
 export function requestUnder(

@@ -12,7 +12,7 @@ import type { Execution } from '../../messages/execution.js';
 import type { ForwardResult } from '../../messages/node-message.js';
 import type { ToKeyValues } from '../../messages/to-key-values.js';
 import { intentsIn, isAhead } from '../../partition/transactions/blocking.js';
-import type { Operation, ReadOperation } from '../../operations/command.js';
+import type { Operation, Outcome, ReadOperation } from '../../operations/command.js';
 import type { Contents } from '../../partition/contents.js';
 import { refusalOf } from '../../operations/operation.js';
 import { isAnyDue, isAnyEnding } from '../../leases/leases.js';
@@ -39,6 +39,7 @@ import { loadOf } from './range-load.js';
 import { beginReclaiming, reclaimIfDue, reclaimNow, reclaimProposed } from './reclaiming.js';
 import { reclaimEphemeralIfDue } from '../dead-ephemeral.js';
 import { isRead } from '../../operations/operation-table.js';
+import { isJoined, isUnrecorded, wasPutOff, withoutPutOff } from '../../operations/joined-writes.js';
 
 export function receive(turn: Turn, own: KeyValues, message: ToKeyValues): void {
   switch (message.type) {
@@ -100,12 +101,25 @@ function leadershipChanged(
   radixForEach(lost.byArrival, ({ execution: { replyTo } }) => answer(turn, { group, replyTo }, result));
 }
 
-function executeWrite(turn: Turn, own: KeyValues, execution: Execution): void {
+function executeWrite(turn: Turn, own: KeyValues, given: Execution): void {
   const state = leadingState(own);
   const { partition } = own.group;
-  if (state !== undefined && isHeldUp(turn, own, execution, partition)) return;
+  if (state !== undefined && isHeldUp(turn, own, given, partition)) return;
+  const execution = state === undefined ? given : withoutRefused(turn, own, given);
   const lapsed = state === undefined ? undefined : expiriesFor(turn, state, own.group, execution.operation);
   send(turn, { to: 'consensus', type: 'Propose', execution, lapsed });
+}
+
+/** Puts off the joined writes that this leader would refuse. Write intents put writes off when they are applied. */
+function withoutRefused(turn: Turn, own: KeyValues, execution: Execution): Execution {
+  if (!isJoined(execution.operation)) return execution;
+  const operation = withoutPutOff(
+    execution.operation,
+    (one) =>
+      (refusedByLock(turn, own, { operation: one }) ?? refusedByBound(turn, own.group.partition, one)) !==
+      undefined,
+  );
+  return { ...execution, operation };
 }
 
 /**
@@ -267,7 +281,17 @@ function applied(
     after.ownership.ranges !== before.ownership?.ranges
   )
     displaceLocks(own, after.ownership.transfer.span);
+  if (!isJoined(operation)) return transactionApplied(turn, own, operation, outcome);
+  if (outcome.family !== 'transaction') return;
+  outcome.joined?.forEach((answer, place) => {
+    const one = operation.joined[place]?.operation;
+    if (one !== undefined && !wasPutOff(answer)) transactionApplied(turn, own, one, answer.outcome);
+  });
+}
+
+function transactionApplied(turn: Turn, own: KeyValues, operation: Operation, outcome: Outcome): void {
   if (!isTransactionWrite(operation)) return;
+  if (isUnrecorded(operation)) return resolveBlocker(turn, own, 'persistent', outcome);
   const { type, transaction } = operation;
   releaseAfter(own, operation, outcome, turn.now.monotonic);
   tellResolver(turn, own, 'persistent', transaction);

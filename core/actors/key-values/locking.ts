@@ -157,7 +157,7 @@ function shownUnder(
 export function refusedByLock(
   turn: Turn,
   own: KeyValues,
-  { operation, within }: Execution,
+  { operation, within }: Pick<Execution, 'operation' | 'within'>,
 ): Answer | undefined {
   const lost = refusedByTerm(own, operation);
   const before = tableFor(presentState(own), operation);

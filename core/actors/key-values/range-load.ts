@@ -8,6 +8,7 @@ import { entryAt } from '../../raft/log.js';
 import { decodeCommand } from '../../wire/operations/command.js';
 import type { GroupView, Turn } from '../turn.js';
 import { isKeyWrite } from '../../operations/operation-table.js';
+import { operationsIn } from '../../operations/joined-writes.js';
 
 /** At most so many entries and bytes are read, and so many keys reported. */
 const MAX_ENTRIES = 512;
@@ -35,7 +36,8 @@ export function loadOf(
     bytes += payload.length;
     coveredMs = Math.min(windowMs, Math.max(1, now.wall - command.value.stampedAt.wall));
     if (coveredMs === windowMs) break;
-    for (const key of keysOf(command.value.operation)) if (isInSpan(span, key)) written.push(key);
+    for (const key of operationsIn(command.value.operation).flatMap(keysOf))
+      if (isInSpan(span, key)) written.push(key);
   }
   // Before the first entry of a partition there were no writes.
   const writesPerSecond = Math.floor((1_000 * written.length) / (index === 0 ? windowMs : coveredMs));

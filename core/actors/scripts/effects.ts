@@ -90,9 +90,14 @@ function admitted(
     if (admittedAs !== undefined) send(turn, { to: 'scripts', type: 'PlaceFree', priority: admittedAs });
     return;
   }
+  const options = sessionOptionsOf(turn, run, effect);
+  send(turn, { to: 'coordinator', type: 'BeginSession', site, options, admittedAs });
+}
+
+export function sessionOptionsOf(turn: Turn, run: ScriptRun, effect: BeginEffect): SessionOptions {
   const { snapshotMs, locking, timeoutMs, asyncRelease, priority, admissionWaitMs } = effect.options;
   const { readValidation = 'none', decisionDurability = 'bestEffort' } = effect.options;
-  const options: SessionOptions = {
+  return {
     ...SCRIPT_SESSION,
     readValidation,
     decisionDurability,
@@ -106,7 +111,6 @@ function admitted(
     ...(turn.options.shortCommits === 1 &&
       onlySets(run.evaluation.plan) && { onlySets: run.blind === undefined ? 'locked' : 'blind' }),
   };
-  send(turn, { to: 'coordinator', type: 'BeginSession', site, options, admittedAs });
 }
 
 /** Begins the transactions that may begin now, and refuses those that have waited too long. */
@@ -278,8 +282,8 @@ export function sessionAnswered(turn: Turn, own: Scripts, site: CallSite, answer
   }
 }
 
-/** A blind transaction was aborted. Its script runs again with locks, unless it has waited long: then a partition does not answer. */
-function beginsAgain(turn: Turn, own: Scripts, site: CallSite, run: ScriptRun): boolean {
+/** A transaction without locks was aborted. Its script runs again with locks, unless it has waited long: then a partition does not answer. */
+export function beginsAgain(turn: Turn, own: Scripts, site: CallSite, run: ScriptRun): boolean {
   const { blind } = run;
   if (blind === undefined || turn.now.monotonic - blind.at >= turn.options.requestTimeoutMs) return false;
   const { evaluation, effects } = blind.step;

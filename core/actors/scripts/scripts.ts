@@ -13,7 +13,7 @@ import type { ToScripts } from '../../messages/to-scripts.js';
 import { ScriptCode, type Effect } from '../../script/effects.js';
 import type { Evaluation, ScriptInput, ScriptOutcome, ScriptStep } from '../../script/evaluation.js';
 import { DEFAULT_SCRIPT_LIMITS } from '../../script/limits.js';
-import { findPlan } from '../../script/plan-cache.js';
+import { findPlan, type PreparedScript } from '../../script/plan-cache.js';
 import { onlySets } from '../../script/planner.js';
 import { describeProblem } from '../../script/problem.js';
 import { startScript, stepScript } from '../../script/step.js';
@@ -27,6 +27,10 @@ import { send, type Turn } from '../turn.js';
 import { isMemberHere } from '../views.js';
 import { admitNext, carryOutEffect, partitionAnswered, sessionAnswered, sessionBegun } from './effects.js';
 import { answered, newRun, runWaiting, saveRun, type ScriptRun, type Scripts, type Wait } from './state.js';
+import { answeredWithoutSession, needsNoSession, startWithoutSession } from './sessionless.js';
+import { EMPTY_LIST } from '../../collections/list.js';
+import type { AskerAnswer } from '../../messages/asking.js';
+import { valuesEqual } from '../../partition/value-reference.js';
 
 /** How often scripts continue in one turn, at most: the node does nothing else while they compute. */
 const SLICES_PER_TURN = 1_024;
@@ -39,7 +43,7 @@ export function receive(turn: Turn, own: Scripts, message: ToScripts): void {
     case 'ScriptRequested':
       return requested(turn, own, message.token, message.call);
     case 'Answered':
-      return partitionAnswered(turn, own, message);
+      return storeAnswered(turn, own, message);
     case 'SessionBegun':
       return sessionBegun(turn, own, message.site, message.handle);
     case 'SessionRefused': {
@@ -73,14 +77,7 @@ function requested(turn: Turn, own: Scripts, token: number, call: RunScript): vo
   }
   const full = whyFull(turn, 'scripts', own.count);
   if (full !== undefined) return refuse(ScriptCode.mustRetry, full);
-  const { hash } = call;
-  const wanted = {
-    source: textOfBytes(call.script),
-    now: now.monotonic,
-    ...(hash !== undefined && { hash }),
-  };
-  const { cache, prepared } = findPlan(own.plans, wanted);
-  own.plans = cache;
+  const prepared = planOf(turn, own, call);
   if (prepared.type === 'Refused') return refuse(ScriptCode.errored, describeProblem(prepared.problem));
   const stamp = newTimestamp(turn);
   const step = startScript({
@@ -94,13 +91,47 @@ function requested(turn: Turn, own: Scripts, token: number, call: RunScript): vo
   const number = newNumber(own);
   own.count += 1;
   const { evaluation } = step;
-  const isBlind = turn.options.shortCommits === 1 && step.type === 'Needs' && onlySets(prepared.plan);
-  const run = newRun(
-    { token, priority: call.priority, evaluation, waits: [], round: 0 },
-    isBlind ? { step, at: now.monotonic } : undefined,
-  );
+  const fields = { token, priority: call.priority, evaluation, waits: EMPTY_LIST, round: 0 };
+  const first = step.type === 'Needs' ? { step, at: now.monotonic } : undefined;
+  if (own.slices < SLICES_PER_TURN && needsNoSession(turn, prepared.plan)) {
+    own.slices += 1;
+    if (startWithoutSession(turn, own, number, newRun(fields, first))) return;
+  }
+  const run = newRun(fields, turn.options.shortCommits === 1 && onlySets(prepared.plan) ? first : undefined);
   saveRun(own, number, run);
   stepped(turn, own, number, run, step);
+}
+
+/** The plan of a script of at most so many bytes is kept until another such script comes. */
+const SHORT_SCRIPT_BYTES = 1_024;
+
+function planOf({ now }: Turn, own: Scripts, { script, hash }: RunScript): PreparedScript {
+  const { newest } = own;
+  if (newest !== undefined && valuesEqual(newest.script, script))
+    return { type: 'Prepared', plan: newest.plan };
+  const wanted = { source: textOfBytes(script), now: now.monotonic, ...(hash !== undefined && { hash }) };
+  const { cache, prepared } = findPlan(own.plans, wanted);
+  own.plans = cache;
+  if (prepared.type === 'Prepared' && script.length <= SHORT_SCRIPT_BYTES)
+    own.newest = { script: Uint8Array.from(script), plan: prepared.plan };
+  return prepared;
+}
+
+function storeAnswered(turn: Turn, own: Scripts, message: AskerAnswer): void {
+  const { asker, answer } = message;
+  if (asker.type !== 'Script') return;
+  const { site } = asker;
+  const run = runWaiting(own, site);
+  if (run?.sessionless === undefined) return partitionAnswered(turn, own, message);
+  const end = answeredWithoutSession(turn, own, site, run, answer);
+  if (end === undefined) return;
+  stepped(
+    turn,
+    own,
+    site.run,
+    run,
+    stepScript(run.evaluation, { type: 'Answered', now: turn.now, answers: [end] }),
+  );
 }
 
 function answerOf({ code, entries, reason }: ScriptOutcome): RunAnswer {

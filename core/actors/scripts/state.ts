@@ -10,6 +10,8 @@ import type { LockInTransaction, RunScript, TransactionHandle } from '../../tran
 import type { StoreCall } from '../../transactions/script-operations.js';
 import { NO_ADMISSIONS, type Admissions } from '../admission.js';
 import { send, type Turn } from '../turn.js';
+import type { Plan } from '../../script/plan.js';
+import type { KeyView } from '../../transactions/session-state.js';
 
 /** The transactions of scripts wait to be admitted where they begin. */
 export interface Scripts extends Admissions<CallSite> {
@@ -17,6 +19,8 @@ export interface Scripts extends Admissions<CallSite> {
   runs: RadixArray<ScriptRun>;
   count: number;
   plans: PlanCache;
+  /** The newest short script. Most clients send the same one again and again, and few send a hash. */
+  newest: { readonly script: Uint8Array; readonly plan: Plan } | undefined;
   /** How many slices scripts have had in this turn, and how many of those came after a pause. */
   slices: number;
   resumed: number;
@@ -32,6 +36,7 @@ export const NO_SCRIPTS: ScriptsState = {
   runs: emptyRadixArray(),
   count: 0,
   plans: emptyPlanCache(),
+  newest: undefined,
   ...NEW_TURN,
 };
 
@@ -54,10 +59,21 @@ export interface ScriptRun {
   readonly deadline: MonotonicMs | undefined;
   /** When it continues by itself: after a sleep, or a pause. */
   readonly continueAt: MonotonicMs | undefined;
-  /** While it runs as a blind transaction: its first step and the time of that. After a conflict it begins there again, with locks. */
+  /** While it runs without a session: how far it is. */
+  readonly sessionless: Sessionless | undefined;
+  /** While it runs without locks: its first step and the time of that. After a conflict it begins there again, with locks. */
   readonly blind:
     { readonly step: Extract<ScriptStep, { readonly type: 'Needs' }>; readonly at: MonotonicMs } | undefined;
 }
+
+/** See `sessionless.ts`. */
+export type Sessionless =
+  /** The keys that are read already are observed. */
+  | { readonly type: 'Reading'; readonly views: readonly KeyView[] }
+  /** It writes nothing, and what it has read must hold at one time. */
+  | { readonly type: 'Validating' }
+  /** `shown`: the place of the write whose revision the script returns; -1 if it knows that itself. */
+  | { readonly type: 'Committing'; readonly shown: number };
 
 /** All runs have the same fields, which makes their copies many times faster. */
 export function newRun(
@@ -67,7 +83,7 @@ export function newRun(
     evaluation,
     waits,
     round,
-  }: Omit<ScriptRun, 'handle' | 'deadline' | 'continueAt' | 'blind'>,
+  }: Omit<ScriptRun, 'handle' | 'deadline' | 'continueAt' | 'sessionless' | 'blind'>,
   blind: ScriptRun['blind'],
 ): ScriptRun {
   return {
@@ -79,6 +95,7 @@ export function newRun(
     round,
     deadline: undefined,
     continueAt: undefined,
+    sessionless: undefined,
     blind,
   };
 }

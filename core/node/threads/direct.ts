@@ -6,7 +6,8 @@
  */
 
 import { radixDelete, radixForEach, radixGet, radixSet } from '../../collections/radix-array.js';
-import { executedAnswer, movingMs, requestIdOf } from '../../actors/gateway/gateway.js';
+import { movingMs } from '../../actors/gateway/gateway.js';
+import { answerWith, requestIdOf } from '../../actors/gateway/requests.js';
 import { whyFull } from '../../actors/mailbox.js';
 import { reply } from '../../actors/outbox.js';
 import { send, type Turn } from '../../actors/turn.js';
@@ -84,7 +85,7 @@ export function directAnswered(
     turn,
     token,
     result.type === 'Executed'
-      ? executedAnswer(group, result)
+      ? answerWith(result, { group, index: result.index })
       : { ...refusalOf(request.execution.operation, 'mustRetry'), reason: result.reason },
   );
 }

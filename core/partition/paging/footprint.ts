@@ -22,6 +22,7 @@ import { mayHavePages } from '../dead/reclaim.js';
 import { forEachWantedLeaf } from '../../collections/census.js';
 import { forEachNotDead, keysNotDeadAt } from '../dead/walk.js';
 import { isKeyWrite, isKeyRead, isOfFamily } from '../../operations/operation-table.js';
+import { isJoined, operationsIn } from '../../operations/joined-writes.js';
 
 /** A leader's search through a partition, from a name on. */
 export type Search =
@@ -45,6 +46,8 @@ const EMPTY_HANDED: AtHand = { valueOf: () => new Uint8Array(0), versionsOf: () 
 export function missingForOperation(contents: Contents, operation: Operation): readonly Page[] {
   if (contents.paged === undefined || ('ephemeral' in operation && operation.ephemeral === true)) return NONE;
   if (isKeyWrite(operation)) return forKey(contents, operation.key);
+  if (isJoined(operation))
+    return operationsIn(operation).flatMap((one) => missingForOperation(contents, one));
   if (isKeyRead(operation))
     return operation.at === undefined && operation.revision === undefined
       ? forKey(contents, operation.key)

@@ -8,7 +8,7 @@ import { mapForEach } from '../../collections/ordered-map.js';
 import { OWN_REQUEST_ID_PREFIX } from '../../operations/command.js';
 import type { Cursor, ExportRange, MovedRetry } from '../../operations/range-command.js';
 import { isInSpan, type KeySpan } from '../../keys/key-span.js';
-import type { RetryCodec } from '../retry-blocks.js';
+import { recordOfWrite, type RetryCodec } from '../retry-blocks.js';
 import { forEachRetryAfter, type RetryTable } from '../retry-table.js';
 import type { Ownership } from './ownership.js';
 
@@ -39,18 +39,17 @@ export function exportRetries(
   let next: Cursor | undefined;
   let room = limit * RECORDS_PER_KEY;
   if (table === undefined) return { retries, next };
-  forEachRetryAfter(
-    table,
-    Math.max(since, cursor.number),
-    codec,
-    ({ requestId, index, operation, outcome }) => {
+  forEachRetryAfter(table, Math.max(since, cursor.number), codec, (record) => {
+    const all = record.named?.map((write) => recordOfWrite(record, write)) ?? [record];
+    for (const { requestId, operation, outcome } of all) {
       const isOfClient = !requestId.startsWith(OWN_REQUEST_ID_PREFIX);
       if (isOfClient && outcome.family === undefined && isWriteIn(span, operation))
         retries.push({ requestId, operation, outcome });
-      if (--room === 0) next = { name: '', number: index };
-      return room > 0;
-    },
-  );
+    }
+    room -= all.length;
+    if (room <= 0) next = { name: '', number: record.index };
+    return room > 0;
+  });
   return { retries, next };
 }
 

@@ -8,9 +8,9 @@
  */
 
 import { ZERO_TIMESTAMP } from '../../clock/hybrid-clock.js';
-import { EMPTY_LIST } from '../../collections/list.js';
+import { EMPTY_LIST, listWith } from '../../collections/list.js';
 import { mapDelete, mapForEach, mapGet, mapSet, type OrderedMap } from '../../collections/ordered-map.js';
-import { radixDelete, radixGet, radixSet } from '../../collections/radix-array.js';
+import { emptyRadixArray, radixDelete, radixGet, radixSet } from '../../collections/radix-array.js';
 import type { LogIndex } from '../../machine/units.js';
 import {
   NO_TRANSACTIONS,
@@ -82,15 +82,19 @@ export function withClosed(
   transaction: TransactionId,
   record: TransactionRecord,
 ): Transactions {
+  const { index } = record;
   const receipt = mapGet(transactions.closed, transaction);
   const closedAt =
-    receipt === undefined ? transactions.closedAt : radixDelete(transactions.closedAt, receipt.index);
-  return {
-    ...transactions,
-    open: mapDelete(transactions.open, transaction),
-    closed: mapSet(transactions.closed, transaction, record),
-    closedAt: radixSet(closedAt, record.index, transaction),
-  };
+    receipt !== undefined && radixGet(transactions.closedAt, receipt.index) === transaction
+      ? radixDelete(transactions.closedAt, receipt.index)
+      : transactions.closedAt;
+  const open = mapDelete(transactions.open, transaction);
+  const closed = mapSet(transactions.closed, transaction, record);
+  if (radixGet(closedAt, index) === undefined)
+    return { ...transactions, open, closed, closedAt: radixSet(closedAt, index, transaction) };
+  const { alsoClosedAt = emptyRadixArray() } = transactions;
+  const others = listWith(radixGet(alsoClosedAt, index) ?? EMPTY_LIST, transaction);
+  return { ...transactions, open, closed, closedAt, alsoClosedAt: radixSet(alsoClosedAt, index, others) };
 }
 
 /** Records that a part was settled here, unless there is a decision already. */
@@ -133,16 +137,21 @@ export function decisionOutcome(record: TransactionRecord | undefined): Transact
 /** Removes the records that were closed after `from`, up to and including `to`. */
 export function forgetRecords(transactions: Transactions, from: LogIndex, to: LogIndex): Transactions {
   if (transactions.closed.size === 0) return transactions;
-  let { closed, closedAt } = transactions;
+  let { closed, closedAt, alsoClosedAt } = transactions;
   for (let index = from + 1; index <= to; index += 1) {
     const transaction = radixGet(closedAt, index);
-    if (transaction === undefined) continue;
-    closed = mapDelete(closed, transaction);
-    closedAt = radixDelete(closedAt, index);
+    if (transaction !== undefined) {
+      closed = mapDelete(closed, transaction);
+      closedAt = radixDelete(closedAt, index);
+    }
+    const others = alsoClosedAt && radixGet(alsoClosedAt, index);
+    if (alsoClosedAt === undefined || others === undefined) continue;
+    for (const other of others) if (mapGet(closed, other)?.index === index) closed = mapDelete(closed, other);
+    alsoClosedAt = radixDelete(alsoClosedAt, index);
   }
-  if (closed === transactions.closed) return transactions;
+  if (closed === transactions.closed && alsoClosedAt === transactions.alsoClosedAt) return transactions;
   const { prepared, intents, open } = transactions;
-  return unlessEmpty({ prepared, intents, open, closed, closedAt });
+  return unlessEmpty({ prepared, intents, open, closed, closedAt, ...(alsoClosedAt && { alsoClosedAt }) });
 }
 
 /** Without any transaction, returns `NO_TRANSACTIONS`, so that equal states are also the same object. */

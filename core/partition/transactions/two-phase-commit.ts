@@ -11,7 +11,14 @@ import { mapGet } from '../../collections/ordered-map.js';
 import { assert } from '../../machine/assert.js';
 import type { LogIndex } from '../../machine/units.js';
 import type { Command } from '../../operations/command.js';
-import { nextStamp, type Answer, type Change, type Contents, type Separated } from '../contents.js';
+import {
+  nextStamp,
+  withRetention,
+  type Answer,
+  type Change,
+  type Contents,
+  type Separated,
+} from '../contents.js';
 import { isLive } from '../mvcc/key-history.js';
 import { checkObservations, foreignIntent, type Conflict } from './observations.js';
 import { preparedIn, withoutPrepared, withPrepared, type TransactionRecord } from './write-intents.js';
@@ -125,10 +132,13 @@ function prepare(contents: Contents, moment: Moment, operation: PrepareOperation
 
 function commitAtOnce(contents: Contents, moment: Moment, operation: CommitAtOnceOperation): Change {
   const { transaction, group, ephemeral, writes, reads, since } = operation;
-  const record = recordOf(contents, transaction);
-  if (record !== undefined) return { contents, ...committedBefore(contents, transaction, record) };
-  if (isTooOld(moment, since)) return { contents, ...tooOld(moment) };
-  if (preparedIn(contents, transaction) !== undefined) return { contents, ...underWay(transaction) };
+  const isRecorded = operation.unrecorded !== true;
+  if (isRecorded) {
+    const record = recordOf(contents, transaction);
+    if (record !== undefined) return { contents, ...committedBefore(contents, transaction, record) };
+    if (isTooOld(moment, since)) return { contents, ...tooOld(moment) };
+    if (preparedIn(contents, transaction) !== undefined) return { contents, ...underWay(transaction) };
+  }
   const conflict = conflictOf(contents, transaction, writes) ?? conflictWith(contents, transaction, reads);
   if (conflict !== undefined) return { contents, ...refused(contents, conflict) };
 
@@ -138,6 +148,12 @@ function commitAtOnce(contents: Contents, moment: Moment, operation: CommitAtOnc
   const at = compareTimestamps(notBefore, next) > 0 ? notBefore : next;
   const publication = { index, command, at, unchangedSince: at, apart };
   const { contents: published, revisions, pages } = publish(contents, writes, publication);
+  if (!isRecorded) {
+    const { keys, locks, sequences, transactions } = published;
+    const after = withRetention({ keys, locks, sequences, transactions, lastModified: at }, published);
+    const outcome = { family: 'transaction', code: TransactionCode.committed, at, revisions } as const;
+    return pages === undefined ? { contents: after, outcome } : { contents: after, outcome, pages };
+  }
   const participants = operation.participants ?? [{ group, ...(ephemeral === true ? { ephemeral } : {}) }];
   const done: TransactionRecord = { state: 'Committed', at, participants, revisions, index };
   const withRecord = operation.participants === undefined ? withClosed : withOpen;

@@ -28,6 +28,8 @@ export interface Transactions {
   readonly closed: OrderedMap<TransactionRecord>;
   /** Which record was closed by the entry at an index; derived from `closed`. */
   readonly closedAt: RadixArray<TransactionId>;
+  /** The further records that an entry with joined writes has closed. Some may have been closed again since. Absent for none. */
+  readonly alsoClosedAt?: RadixArray<readonly TransactionId[]>;
 }
 
 /** Used by every partition that has no transaction, so that this can be checked by identity. */

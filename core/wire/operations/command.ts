@@ -10,9 +10,10 @@ import type {
   SequenceTake,
   Tick,
   Trim,
+  Value,
 } from '../../operations/command.js';
 import { isRead } from '../../operations/operation-table.js';
-import { decoded, encoded, malformed, positive, type Reader } from '../fields.js';
+import { decoded, encoded, keepable, malformed, positive, type Reader } from '../fields.js';
 import type { Codec } from '../schema/field.js';
 import { hotMessage } from '../schema/hot-message.js';
 import { bool, needed, signed, text, unsigned, writtenAs } from '../schema/kinds.js';
@@ -24,7 +25,8 @@ import { timestamp } from '../schema/values.js';
 import { checkedKey, checkedRequestId } from '../values.js';
 import { keepableSet } from './key-operations.js';
 import { OPERATIONS } from './operations.js';
-import { keepableWrite } from './transaction-parts.js';
+import { isJoined } from '../../operations/joined-writes.js';
+import type { JoinableOperation } from '../../operations/transaction-command.js';
 
 /** The bytes of a command: the payload of its log entry. Equal commands give equal bytes. */
 export function encodeCommand(command: Command): Uint8Array {
@@ -176,8 +178,21 @@ function keepableOperation(operation: Operation): Operation {
       return keepableSet(operation);
     case 'Prepare':
     case 'CommitAtOnce':
-      return { ...operation, writes: operation.writes.map(keepableWrite) };
+      if (isJoined(operation)) for (const write of operation.joined) makeKeepable(write.operation);
+      else makeKeepable(operation);
+      return operation;
     default:
       return operation;
   }
+}
+
+/** Changes an operation that was just made, so nobody sees it. */
+function makeKeepable(operation: JoinableOperation | undefined): void {
+  if (operation === undefined) return;
+  if ('writes' in operation) for (const write of operation.writes) keepValueOf(write);
+  else keepValueOf(operation);
+}
+
+function keepValueOf(write: { readonly type: string; value?: Value }): void {
+  if (write.value) write.value = keepable(write.value);
 }

@@ -2,8 +2,14 @@
 
 import { ZERO_TIMESTAMP, type Timestamp } from '../../clock/hybrid-clock.js';
 import type { GroupId, Term } from '../../machine/units.js';
+import type { RequestId } from '../../operations/command.js';
 import type {
+  CommitAtOnceOperation,
   Decision,
+  JoinableOperation,
+  JoinedWrite,
+  PrepareOperation,
+  SettleOperation,
   Since,
   TransactionId,
   TransactionOperation,
@@ -15,9 +21,13 @@ import { numbered } from '../schema/message.js';
 import { explicitUnsigned, optional } from '../schema/optional.js';
 import { repeated } from '../schema/parts.js';
 import { EPHEMERAL as ephemeral, timestamp } from '../schema/values.js';
-import { checkedExpiry, checkedTransaction } from '../values.js';
+import { checkedExpiry, checkedRequestId, checkedTransaction } from '../values.js';
 import { PARTICIPANT } from './transaction-outcomes.js';
 import { LOCK_NEED, OBSERVATION, STAGED_WRITE } from './transaction-parts.js';
+import { hotMessage } from '../schema/hot-message.js';
+import { oneOf, type Alternatives } from '../schema/one-of.js';
+import { KEY_OPERATIONS } from './key-operations.js';
+import { LOCK_OPERATIONS } from './lock-operations.js';
 
 const COMMIT_TIME = timestamp(8);
 
@@ -49,9 +59,66 @@ const needs = repeated(10, LOCK_NEED); // Only of locks; to release, absent for 
 const lockTerm = optional(unsigned<Term>(15));
 const origin = optional(text(16)); // To prepare and to commit at once: the label of the transaction.
 
+/** Only to commit at once, with participants: another transaction whose record is finished. */
+const finishes = optional(text<TransactionId>(14, checkedTransaction));
+const anchor = unsigned<GroupId>(4, positive); // The group that holds the record.
+
+const JOINED_PREPARE = hotMessage<Omit<PrepareOperation, 'ephemeral'>>('JoinedPrepare', {
+  type: 'Prepare',
+  ...common,
+  anchor,
+  participants,
+  writes,
+  reads,
+  since,
+  lockTerm,
+  origin,
+});
+
+const JOINED_COMMIT = hotMessage<Omit<CommitAtOnceOperation, 'ephemeral' | 'joined'>>('JoinedCommit', {
+  type: 'CommitAtOnce',
+  ...common,
+  writes,
+  reads,
+  since,
+  participants,
+  notBefore: optional(COMMIT_TIME),
+  finishes,
+  lockTerm,
+  origin,
+  unrecorded: optional(bool(17)), // The transaction has no locks and gets no record.
+});
+
+const JOINED_SETTLE = hotMessage<Omit<SettleOperation, 'ephemeral'>>('JoinedSettle', {
+  type: 'Settle',
+  ...common,
+  decision,
+});
+
+/** One of several independent writes in a command. It has no operation if the leader has put it off. */
+const JOINED_WRITE = hotMessage<JoinedWrite>('JoinedWrite', {
+  requestId: optional(text<RequestId>(1, checkedRequestId)), // Only if a client gave it.
+  operation: optional(
+    oneOf<JoinableOperation>({
+      Set: [2, KEY_OPERATIONS.Set[1]],
+      Delete: [3, KEY_OPERATIONS.Delete[1]],
+      Extend: [4, KEY_OPERATIONS.Extend[1]],
+      AcquireLock: [5, LOCK_OPERATIONS.AcquireLock],
+      ExtendLock: [6, LOCK_OPERATIONS.ExtendLock],
+      ReleaseLock: [7, LOCK_OPERATIONS.ReleaseLock],
+      Prepare: [8, JOINED_PREPARE],
+      CommitAtOnce: [9, JOINED_COMMIT],
+      Settle: [10, JOINED_SETTLE],
+    } as Alternatives<JoinableOperation>),
+  ),
+});
+
+/** Only a joined transaction may be without a record. */
+type Alone = Exclude<TransactionOperation, CommitAtOnceOperation> | Omit<CommitAtOnceOperation, 'unrecorded'>;
+
 // The values in it are views of the input.
 /** A request of a transaction's coordinator to a partition. */
-export const TRANSACTION_OPERATION = numbered<TransactionOperation>(
+export const TRANSACTION_OPERATION = numbered<Alone>(
   'TransactionOperation',
   [
     'Prepare',
@@ -68,7 +135,7 @@ export const TRANSACTION_OPERATION = numbered<TransactionOperation>(
     Prepare: {
       type: 'Prepare',
       ...common,
-      anchor: unsigned(4, positive), // The group that holds the record.
+      anchor,
       participants,
       writes,
       reads,
@@ -90,10 +157,11 @@ export const TRANSACTION_OPERATION = numbered<TransactionOperation>(
        * once: the earliest time.
        */
       notBefore: called('at', optional(COMMIT_TIME)),
-      /** Only to commit at once, with participants: another transaction whose record is finished. */
-      finishes: optional(text<TransactionId>(14, checkedTransaction)),
+      finishes,
       lockTerm,
       origin,
+      /** Independent writes, in a commit at once that has none of its own. From cluster version 3 on. */
+      joined: optional(repeated(19, JOINED_WRITE)),
     },
     Validate: { type: 'Validate', ...common, reads, at: optional(COMMIT_TIME), ephemeral, lockTerm },
     Decide: {

@@ -4,17 +4,22 @@ import { COMMIT_REFUSALS } from '../../operations/commit-refusal.js';
 import {
   TransactionCode,
   type CommittedKey,
+  type JoinedAnswer,
   type Participant,
   type TransactionOutcome,
 } from '../../operations/transaction-command.js';
 import { positive } from '../fields.js';
 import { choice, code, list, text, unsigned } from '../schema/kinds.js';
 import { message } from '../schema/message.js';
-import { optional, told } from '../schema/optional.js';
+import { explicitText, optional, told } from '../schema/optional.js';
 import { part, repeated } from '../schema/parts.js';
 import { EPHEMERAL, timestamp } from '../schema/values.js';
 import { checkedKey, checkedTransaction } from '../values.js';
 import { KEPT_OUTCOME } from './outcomes.js';
+import type { Table } from '../schema/field.js';
+import { hotMessage } from '../schema/hot-message.js';
+import { oneOf } from '../schema/one-of.js';
+import { LOCK_OUTCOME } from './lock-operations.js';
 
 /** A partition's part in a transaction. */
 export const PARTICIPANT = message<Participant>('Participant', {
@@ -28,8 +33,7 @@ const COMMITTED_KEY = message<CommittedKey>('CommittedKey', {
   outcome: part(2, KEPT_OUTCOME), // Got, exists (the value is not told), or does not exist.
 });
 
-/** The outcome of an operation of a transaction. */
-export const TRANSACTION_OUTCOME = message<TransactionOutcome>('TransactionOutcome', {
+const OUTCOME_FIELDS: Table<Omit<TransactionOutcome, 'joined'>> = {
   family: 'transaction',
   code: code(1, TransactionCode, 'TransactionCode'),
   at: optional(timestamp(2)),
@@ -42,4 +46,30 @@ export const TRANSACTION_OUTCOME = message<TransactionOutcome>('TransactionOutco
   lockTerm: optional(unsigned(11)),
   grant: optional(unsigned(12)),
   refusal: optional(choice(13, COMMIT_REFUSALS)), // Kahuna's class of a refused commit.
+};
+
+const { keys: _keys, lockTerm: _lockTerm, grant: _grant, ...OF_WRITES } = OUTCOME_FIELDS;
+
+/** The outcome of a joined step of a transaction. */
+const JOINED_TRANSACTION_OUTCOME = hotMessage<
+  Omit<TransactionOutcome, 'joined' | 'keys' | 'lockTerm' | 'grant'>
+>('JoinedTransactionOutcome', {
+  ...OF_WRITES,
+  participants: optional(repeated(3, PARTICIPANT)),
+  revisions: optional(list(4)),
+});
+
+/** The result of a joined write. With the code "must retry" it was put off, and is never executed under its command. */
+const JOINED_ANSWER = hotMessage<JoinedAnswer>('JoinedAnswer', {
+  outcome: oneOf<JoinedAnswer['outcome']>(
+    { key: [1, KEPT_OUTCOME], lock: [2, LOCK_OUTCOME], transaction: [3, JOINED_TRANSACTION_OUTCOME] },
+    'JoinedAnswer holds no outcome that this version knows',
+  ),
+  reason: explicitText(4), // Why the write was refused, as text for people.
+});
+
+/** The outcome of an operation of a transaction. */
+export const TRANSACTION_OUTCOME = message<TransactionOutcome>('TransactionOutcome', {
+  ...OUTCOME_FIELDS,
+  joined: optional(repeated(14, JOINED_ANSWER)), // Only of joined writes, in their order.
 });

@@ -45,7 +45,7 @@ export const KEPT_WRITE: Codec<StagedWrite> = {
 };
 
 /** The write with its value where it may stay. */
-export function keepableWrite(write: StagedWrite): StagedWrite {
+function keepableWrite(write: StagedWrite): StagedWrite {
   return write.type === 'Set' && write.value !== null ? { ...write, value: keepable(write.value) } : write;
 }
 

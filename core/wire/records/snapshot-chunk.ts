@@ -255,6 +255,7 @@ function headOf(state: PartitionState): StateHead {
     ...(state.ownership && { ownership: state.ownership }),
     ...(state.removed && { removed: state.removed }),
     ...(state.clock && { clock: state.clock }),
+    ...(retries.count && { count: retries.count }),
   };
 }
 
@@ -529,7 +530,7 @@ export function wholeState({
     locks,
     sequences,
     transactions: about.transactions,
-    retries: { ...retries, forgotten },
+    retries: { ...retries, forgotten, ...(head.count && { count: head.count }) },
     applied,
     lastModified,
     digest,

@@ -21,6 +21,7 @@ import { REMOVED } from './removed.js';
 import { SEQUENCE_ENTRY } from './sequence-records.js';
 import { KEY_ENTRY, RETRY_RECORD } from './state-records.js';
 import { PREPARED_TRANSACTION, TRANSACTION_RECORD } from './transaction-records.js';
+import type { WriteCount, WriteMark } from '../../partition/write-count.js';
 
 export interface StateHead {
   readonly applied: LogIndex;
@@ -33,12 +34,22 @@ export interface StateHead {
   readonly ownership?: OwnershipHead;
   readonly removed?: Removed;
   readonly clock?: LeaseClock;
+  readonly count?: WriteCount;
   /** How many pages of history were ever written. */
   readonly pagesWritten: number;
   /** See `Paged`. */
   readonly leafPagesWritten: number;
   readonly recordsSaved: number;
 }
+
+/** What `WriteCount.extra` was after the entry at an index. */
+const WRITE_MARK = message<WriteMark>('WriteMark', { index: unsigned(1), extra: unsigned(2) });
+
+/** Counts the writes of a partition, where one entry may have many. */
+const WRITE_COUNT = message<WriteCount>('WriteCount', {
+  extra: unsigned(1), // How many more writes than entries were applied.
+  marks: repeated(2, WRITE_MARK), // Oldest first.
+});
 
 /** The fields of a state that are no records. */
 export const STATE_HEAD = message<StateHead>(
@@ -57,6 +68,7 @@ export const STATE_HEAD = message<StateHead>(
     ownership: optionalPart(55, OWNERSHIP_HEAD), // Absent until the partition takes part in the move of a range.
     removed: optionalPart(60, REMOVED), // Absent until a dead entry is removed.
     clock: optionalPart(90, LEASE_CLOCK), // Absent until the first tick.
+    count: optionalPart(100, WRITE_COUNT), // Absent until writes are joined.
   },
   (reader, { applied, holdsChangedAt, floor }) => {
     if (holdsChangedAt === undefined) return;
@@ -74,7 +86,7 @@ const RECORDS = {
   sequences: repeated(5, SEQUENCE_ENTRY), // In ascending order of names.
   prepared: repeated(6, PREPARED_TRANSACTION), // In ascending order of transactions; no two write the same key.
   open: repeated(7, TRANSACTION_RECORD), // In ascending order of transactions: undecided, or committed and not finished.
-  closed: repeated(8, TRANSACTION_RECORD), // In ascending order of transactions, each of another index. None is undecided or open.
+  closed: repeated(8, TRANSACTION_RECORD), // In ascending order of transactions. None is undecided or open.
   holds: repeated(50, HOLD_ENTRY), // In ascending order of ids.
   past: repeated(51, HISTORY_PAGE), // In ascending order of key length, key, and oldest revision.
   leafPages: repeated(52, LEAF_PAGE), // Each stands in the place of its entries.

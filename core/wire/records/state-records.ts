@@ -23,6 +23,7 @@ import { timestamp, value } from '../schema/values.js';
 import { checkArmed, checkedExpiry, checkedKey, checkedRequestId } from '../values.js';
 import { SEQUENCE_OUTCOME } from './sequence-records.js';
 import { VALUE_REFERENCE } from './value-reference.js';
+import type { NamedWrite } from '../../partition/retry-blocks.js';
 
 /** An expiry that an extension has replaced. */
 const EARLIER_EXPIRY = message<EarlierExpiry>('EarlierExpiry', {
@@ -163,14 +164,32 @@ const REMEMBERED = oneOf<Exclude<Outcome, PageOutcome | RangeOutcome>>(
   'RetryRecord holds no outcome that this version knows',
 );
 
-/** A request that was applied, and what its client was told. */
-export const RETRY_RECORD = hotMessage<RetryRecord>('RetryRecord', {
+/** A joined write that took effect under an id of a client. */
+const NAMED_WRITE = hotMessage<NamedWrite>('NamedWrite', {
   requestId: text(1, checkedRequestId),
-  index: unsigned(2, positive), // Where in the log it was applied.
-  operation: text(3), // Detects another operation that was given the same id by mistake.
-  /** Outcomes of reads are not stored. */
-  outcome: {
-    ...declared({ oneof: 'result' }, REMEMBERED),
-    writings: writtenIf(({ family }: Outcome) => family !== 'page' && family !== 'range', REMEMBERED),
-  },
+  operation: text(2),
+  place: unsigned(3), // Among the answers of the joined writes, from 0.
 });
+
+function checkNamed(reader: Reader, { outcome, named = [] }: RetryRecord): void {
+  const answers = outcome.family === 'transaction' ? (outcome.joined?.length ?? 0) : 0;
+  if (named.some(({ place }) => place >= answers))
+    malformed(reader, `a NamedWrite has no place among the ${answers} answers of its RetryRecord`);
+}
+
+/** A request that was applied, and what its client was told. */
+export const RETRY_RECORD = hotMessage<RetryRecord>(
+  'RetryRecord',
+  {
+    requestId: text(1, checkedRequestId),
+    index: unsigned(2, positive), // Where in the log it was applied.
+    operation: text(3), // Detects another operation that was given the same id by mistake.
+    /** Outcomes of reads are not stored. */
+    outcome: {
+      ...declared({ oneof: 'result' }, REMEMBERED),
+      writings: writtenIf(({ family }: Outcome) => family !== 'page' && family !== 'range', REMEMBERED),
+    },
+    named: optional(repeated(60, NAMED_WRITE)),
+  },
+  checkNamed,
+);

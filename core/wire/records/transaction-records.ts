@@ -1,7 +1,6 @@
 /** The records of a partition's state that are about transactions, and what is read of them from the chunks of a snapshot. */
 
 import { mapGet } from '../../collections/ordered-map.js';
-import { radixGet } from '../../collections/radix-array.js';
 import type { TransactionId } from '../../operations/transaction-command.js';
 import { withClosed, withOpen } from '../../partition/transactions/transaction-records.js';
 import {
@@ -110,13 +109,10 @@ export function addOpen(reader: Reader, read: ReadTransactions): ReadTransaction
 
 export function addClosed(reader: Reader, read: ReadTransactions): ReadTransactions {
   const { name: transaction, record } = readNested(reader, TRANSACTION_RECORD.read);
-  const { open, closedAt } = read.transactions;
+  const { open } = read.transactions;
   checkOrder(reader, transaction, read.lastClosed);
   if (record.state === 'Undecided') malformed(reader, 'a TransactionRecord is closed, but Undecided');
   if (mapGet(open, transaction) !== undefined) malformed(reader, 'a TransactionRecord is open and closed');
-  if (radixGet(closedAt, record.index) !== undefined) {
-    malformed(reader, `two TransactionRecords were closed at ${record.index}`);
-  }
   const transactions = withClosed(read.transactions, transaction, record);
   const { index } = record;
   return {

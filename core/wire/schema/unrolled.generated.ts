@@ -273,6 +273,132 @@ export const UNROLLED: Readonly<Record<string, Unroll>> = {
       return made;
     },
   }),
+  'JoinedWrite requestId?():10 operation?:18+/18':
+  ({ requestId, operation }: Columns<'requestId' | 'operation'>, rule) => ({
+    write(writer, it) {
+      if (it.requestId !== undefined) requestId.write(writer, 10, it.requestId);
+      if (it.operation !== undefined) operation.write(writer, 18, it.operation);
+    },
+    read(reader) {
+      let $requestId = requestId.initial, $operation = operation.initial, other;
+      while (reader.pos < reader.len) {
+        const tag = reader.tag();
+        if (tag === 10) $requestId = requestId.read(reader, requestId.what, $requestId);
+        else if (tag === 18) $operation = operation.read(reader, operation.what, $operation);
+        else if ((other = operation.readingOf(tag))) $operation = other.read(reader, other.what, $operation);
+        else skipField(reader, tag);
+      }
+      const made: Record<string, unknown> = {  };
+      if ($requestId !== requestId.initial) made.requestId = requestId.value(reader, $requestId, requestId.what);
+      if ($operation !== operation.initial) made.operation = $operation;
+      rule?.(reader, made);
+      return made;
+    },
+  }),
+  'JoinedPrepare type=Prepare group():16 transaction():26 anchor():32 participants?():42 writes():50 reads():58 since?:72 lockTerm?:120 origin?:130':
+  ({ group, transaction, anchor, participants, writes, reads, since, lockTerm, origin }: Columns<'group' | 'transaction' | 'anchor' | 'participants' | 'writes' | 'reads' | 'since' | 'lockTerm' | 'origin'>, rule) => ({
+    write(writer, it) {
+      group.write(writer, 16, it.group);
+      transaction.write(writer, 26, it.transaction);
+      anchor.write(writer, 32, it.anchor);
+      if (it.participants !== undefined) participants.write(writer, 42, it.participants);
+      writes.write(writer, 50, it.writes);
+      reads.write(writer, 58, it.reads);
+      if (it.since !== undefined) since.write(writer, 72, it.since);
+      if (it.lockTerm !== undefined) lockTerm.write(writer, 120, it.lockTerm);
+      if (it.origin !== undefined) origin.write(writer, 130, it.origin);
+    },
+    read(reader) {
+      let $group = group.initial, $transaction = transaction.initial, $anchor = anchor.initial, $participants = participants.initial, $writes = writes.initial, $reads = reads.initial, $since = since.initial, $lockTerm = lockTerm.initial, $origin = origin.initial;
+      while (reader.pos < reader.len) {
+        const tag = reader.tag();
+        if (tag === 16) $group = group.read(reader, group.what, $group);
+        else if (tag === 26) $transaction = transaction.read(reader, transaction.what, $transaction);
+        else if (tag === 32) $anchor = anchor.read(reader, anchor.what, $anchor);
+        else if (tag === 42) $participants = participants.read(reader, participants.what, $participants);
+        else if (tag === 50) $writes = writes.read(reader, writes.what, $writes);
+        else if (tag === 58) $reads = reads.read(reader, reads.what, $reads);
+        else if (tag === 72) $since = since.read(reader, since.what, $since);
+        else if (tag === 120) $lockTerm = lockTerm.read(reader, lockTerm.what, $lockTerm);
+        else if (tag === 130) $origin = origin.read(reader, origin.what, $origin);
+        else skipField(reader, tag);
+      }
+      const made: Record<string, unknown> = { type: 'Prepare', group: group.value(reader, $group, group.what), transaction: transaction.value(reader, $transaction, transaction.what), anchor: anchor.value(reader, $anchor, anchor.what) };
+      if ($participants !== participants.initial) made.participants = participants.value(reader, $participants, participants.what);
+      made.writes = writes.value(reader, $writes, writes.what);
+      made.reads = reads.value(reader, $reads, reads.what);
+      if ($since !== since.initial) made.since = $since;
+      if ($lockTerm !== lockTerm.initial) made.lockTerm = $lockTerm;
+      if ($origin !== origin.initial) made.origin = $origin;
+      rule?.(reader, made);
+      return made;
+    },
+  }),
+  'JoinedCommit type=CommitAtOnce group():16 transaction():26 writes():50 reads():58 since?:72 participants?():42 notBefore?:66 finishes?():114 lockTerm?:120 origin?:130 unrecorded?:136':
+  ({ group, transaction, writes, reads, since, participants, notBefore, finishes, lockTerm, origin, unrecorded }: Columns<'group' | 'transaction' | 'writes' | 'reads' | 'since' | 'participants' | 'notBefore' | 'finishes' | 'lockTerm' | 'origin' | 'unrecorded'>, rule) => ({
+    write(writer, it) {
+      group.write(writer, 16, it.group);
+      transaction.write(writer, 26, it.transaction);
+      if (it.participants !== undefined) participants.write(writer, 42, it.participants);
+      writes.write(writer, 50, it.writes);
+      reads.write(writer, 58, it.reads);
+      if (it.notBefore !== undefined) notBefore.write(writer, 66, it.notBefore);
+      if (it.since !== undefined) since.write(writer, 72, it.since);
+      if (it.finishes !== undefined) finishes.write(writer, 114, it.finishes);
+      if (it.lockTerm !== undefined) lockTerm.write(writer, 120, it.lockTerm);
+      if (it.origin !== undefined) origin.write(writer, 130, it.origin);
+      if (it.unrecorded !== undefined) unrecorded.write(writer, 136, it.unrecorded);
+    },
+    read(reader) {
+      let $group = group.initial, $transaction = transaction.initial, $writes = writes.initial, $reads = reads.initial, $since = since.initial, $participants = participants.initial, $notBefore = notBefore.initial, $finishes = finishes.initial, $lockTerm = lockTerm.initial, $origin = origin.initial, $unrecorded = unrecorded.initial;
+      while (reader.pos < reader.len) {
+        const tag = reader.tag();
+        if (tag === 16) $group = group.read(reader, group.what, $group);
+        else if (tag === 26) $transaction = transaction.read(reader, transaction.what, $transaction);
+        else if (tag === 50) $writes = writes.read(reader, writes.what, $writes);
+        else if (tag === 58) $reads = reads.read(reader, reads.what, $reads);
+        else if (tag === 72) $since = since.read(reader, since.what, $since);
+        else if (tag === 42) $participants = participants.read(reader, participants.what, $participants);
+        else if (tag === 66) $notBefore = notBefore.read(reader, notBefore.what, $notBefore);
+        else if (tag === 114) $finishes = finishes.read(reader, finishes.what, $finishes);
+        else if (tag === 120) $lockTerm = lockTerm.read(reader, lockTerm.what, $lockTerm);
+        else if (tag === 130) $origin = origin.read(reader, origin.what, $origin);
+        else if (tag === 136) $unrecorded = unrecorded.read(reader, unrecorded.what, $unrecorded);
+        else skipField(reader, tag);
+      }
+      const made: Record<string, unknown> = { type: 'CommitAtOnce', group: group.value(reader, $group, group.what), transaction: transaction.value(reader, $transaction, transaction.what), writes: writes.value(reader, $writes, writes.what), reads: reads.value(reader, $reads, reads.what) };
+      if ($since !== since.initial) made.since = $since;
+      if ($participants !== participants.initial) made.participants = participants.value(reader, $participants, participants.what);
+      if ($notBefore !== notBefore.initial) made.notBefore = $notBefore;
+      if ($finishes !== finishes.initial) made.finishes = finishes.value(reader, $finishes, finishes.what);
+      if ($lockTerm !== lockTerm.initial) made.lockTerm = $lockTerm;
+      if ($origin !== origin.initial) made.origin = $origin;
+      if ($unrecorded !== unrecorded.initial) made.unrecorded = $unrecorded;
+      rule?.(reader, made);
+      return made;
+    },
+  }),
+  'JoinedSettle type=Settle group():16 transaction():26 decision():66':
+  ({ group, transaction, decision }: Columns<'group' | 'transaction' | 'decision'>, rule) => ({
+    write(writer, it) {
+      group.write(writer, 16, it.group);
+      transaction.write(writer, 26, it.transaction);
+      decision.write(writer, 66, it.decision);
+    },
+    read(reader) {
+      let $group = group.initial, $transaction = transaction.initial, $decision = decision.initial;
+      while (reader.pos < reader.len) {
+        const tag = reader.tag();
+        if (tag === 16) $group = group.read(reader, group.what, $group);
+        else if (tag === 26) $transaction = transaction.read(reader, transaction.what, $transaction);
+        else if (tag === 66) $decision = decision.read(reader, decision.what, $decision);
+        else skipField(reader, tag);
+      }
+      const made: Record<string, unknown> = { type: 'Settle', group: group.value(reader, $group, group.what), transaction: transaction.value(reader, $transaction, transaction.what), decision: decision.value(reader, $decision, decision.what) };
+      rule?.(reader, made);
+      return made;
+    },
+  }),
   'KeyEntry key():10 entry{value:18+/18,98 revision:24 deleted:32 lastModified!:42 expires:50 lapsedAt:58 expiresMs:64 armedAt:72 history():82 forgotten?:88 revisions?:104 isStripped?:160 earlierExpiries?():170}':
   ({ key, value, revision, deleted, lastModified, expires, lapsedAt, expiresMs, armedAt, history, forgotten, revisions, isStripped, earlierExpiries }: Columns<'key' | 'value' | 'revision' | 'deleted' | 'lastModified' | 'expires' | 'lapsedAt' | 'expiresMs' | 'armedAt' | 'history' | 'forgotten' | 'revisions' | 'isStripped' | 'earlierExpiries'>, rule) => ({
     write(writer, it) {
@@ -457,6 +583,63 @@ export const UNROLLED: Readonly<Record<string, Unroll>> = {
       }
       const made: Record<string, unknown> = { key: key.value(reader, $key, key.what), value: $value, revision: $revision, lastModified: $lastModified };
       if ($expires !== expires.initial) made.expires = $expires;
+      rule?.(reader, made);
+      return made;
+    },
+  }),
+  'JoinedAnswer outcome!:10+/10 reason?:34':
+  ({ outcome, reason }: Columns<'outcome' | 'reason'>, rule) => ({
+    write(writer, it) {
+      outcome.write(writer, 10, it.outcome);
+      if (it.reason !== undefined) reason.write(writer, 34, it.reason);
+    },
+    read(reader) {
+      let $outcome = outcome.initial, $reason = reason.initial, other;
+      while (reader.pos < reader.len) {
+        const tag = reader.tag();
+        if (tag === 10) $outcome = outcome.read(reader, outcome.what, $outcome);
+        else if (tag === 34) $reason = reason.read(reader, reason.what, $reason);
+        else if ((other = outcome.readingOf(tag))) $outcome = other.read(reader, other.what, $outcome);
+        else skipField(reader, tag);
+      }
+      if ($outcome === outcome.initial) malformed(reader, outcome.missing);
+      const made: Record<string, unknown> = { outcome: $outcome };
+      if ($reason !== reason.initial) made.reason = $reason;
+      rule?.(reader, made);
+      return made;
+    },
+  }),
+  'JoinedTransactionOutcome family=transaction code():8 at?:18 participants?():26 revisions?:34 blocker?():42 blockerAnchor?:48 refusal?():104':
+  ({ code, at, participants, revisions, blocker, blockerAnchor, refusal }: Columns<'code' | 'at' | 'participants' | 'revisions' | 'blocker' | 'blockerAnchor' | 'refusal'>, rule) => ({
+    write(writer, it) {
+      code.write(writer, 8, it.code);
+      if (it.at !== undefined) at.write(writer, 18, it.at);
+      if (it.participants !== undefined) participants.write(writer, 26, it.participants);
+      if (it.revisions !== undefined) revisions.write(writer, 34, it.revisions);
+      if (it.blocker !== undefined) blocker.write(writer, 42, it.blocker);
+      if (it.blockerAnchor !== undefined) blockerAnchor.write(writer, 48, it.blockerAnchor);
+      if (it.refusal !== undefined) refusal.write(writer, 104, it.refusal);
+    },
+    read(reader) {
+      let $code = code.initial, $at = at.initial, $participants = participants.initial, $revisions = revisions.initial, $blocker = blocker.initial, $blockerAnchor = blockerAnchor.initial, $refusal = refusal.initial;
+      while (reader.pos < reader.len) {
+        const tag = reader.tag();
+        if (tag === 8) $code = code.read(reader, code.what, $code);
+        else if (tag === 18) $at = at.read(reader, at.what, $at);
+        else if (tag === 26) $participants = participants.read(reader, participants.what, $participants);
+        else if (tag === 34) $revisions = revisions.read(reader, revisions.what, $revisions);
+        else if (tag === 42) $blocker = blocker.read(reader, blocker.what, $blocker);
+        else if (tag === 48) $blockerAnchor = blockerAnchor.read(reader, blockerAnchor.what, $blockerAnchor);
+        else if (tag === 104) $refusal = refusal.read(reader, refusal.what, $refusal);
+        else skipField(reader, tag);
+      }
+      const made: Record<string, unknown> = { family: 'transaction', code: code.value(reader, $code, code.what) };
+      if ($at !== at.initial) made.at = $at;
+      if ($participants !== participants.initial) made.participants = participants.value(reader, $participants, participants.what);
+      if ($revisions !== revisions.initial) made.revisions = $revisions;
+      if ($blocker !== blocker.initial) made.blocker = blocker.value(reader, $blocker, blocker.what);
+      if ($blockerAnchor !== blockerAnchor.initial) made.blockerAnchor = $blockerAnchor;
+      if ($refusal !== refusal.initial) made.refusal = refusal.value(reader, $refusal, refusal.what);
       rule?.(reader, made);
       return made;
     },
@@ -712,27 +895,51 @@ export const UNROLLED: Readonly<Record<string, Unroll>> = {
       return made;
     },
   }),
-  'RetryRecord requestId():10 index():16 operation:26 outcome!:34+/34':
-  ({ requestId, index, operation, outcome }: Columns<'requestId' | 'index' | 'operation' | 'outcome'>, rule) => ({
+  'RetryRecord requestId():10 index():16 operation:26 outcome!:34+/34 named?():482':
+  ({ requestId, index, operation, outcome, named }: Columns<'requestId' | 'index' | 'operation' | 'outcome' | 'named'>, rule) => ({
     write(writer, it) {
       requestId.write(writer, 10, it.requestId);
       index.write(writer, 16, it.index);
       operation.write(writer, 26, it.operation);
       outcome.write(writer, 34, it.outcome);
+      if (it.named !== undefined) named.write(writer, 482, it.named);
     },
     read(reader) {
-      let $requestId = requestId.initial, $index = index.initial, $operation = operation.initial, $outcome = outcome.initial, other;
+      let $requestId = requestId.initial, $index = index.initial, $operation = operation.initial, $outcome = outcome.initial, $named = named.initial, other;
       while (reader.pos < reader.len) {
         const tag = reader.tag();
         if (tag === 10) $requestId = requestId.read(reader, requestId.what, $requestId);
         else if (tag === 16) $index = index.read(reader, index.what, $index);
         else if (tag === 26) $operation = operation.read(reader, operation.what, $operation);
         else if (tag === 34) $outcome = outcome.read(reader, outcome.what, $outcome);
+        else if (tag === 482) $named = named.read(reader, named.what, $named);
         else if ((other = outcome.readingOf(tag))) $outcome = other.read(reader, other.what, $outcome);
         else skipField(reader, tag);
       }
       if ($outcome === outcome.initial) malformed(reader, outcome.missing);
       const made: Record<string, unknown> = { requestId: requestId.value(reader, $requestId, requestId.what), index: index.value(reader, $index, index.what), operation: $operation, outcome: $outcome };
+      if ($named !== named.initial) made.named = named.value(reader, $named, named.what);
+      rule?.(reader, made);
+      return made;
+    },
+  }),
+  'NamedWrite requestId():10 operation:18 place:24':
+  ({ requestId, operation, place }: Columns<'requestId' | 'operation' | 'place'>, rule) => ({
+    write(writer, it) {
+      requestId.write(writer, 10, it.requestId);
+      operation.write(writer, 18, it.operation);
+      place.write(writer, 24, it.place);
+    },
+    read(reader) {
+      let $requestId = requestId.initial, $operation = operation.initial, $place = place.initial;
+      while (reader.pos < reader.len) {
+        const tag = reader.tag();
+        if (tag === 10) $requestId = requestId.read(reader, requestId.what, $requestId);
+        else if (tag === 18) $operation = operation.read(reader, operation.what, $operation);
+        else if (tag === 24) $place = place.read(reader, place.what, $place);
+        else skipField(reader, tag);
+      }
+      const made: Record<string, unknown> = { requestId: requestId.value(reader, $requestId, requestId.what), operation: $operation, place: $place };
       rule?.(reader, made);
       return made;
     },

@@ -271,7 +271,10 @@ function expiriesOf(
   const all = history.filter(({ state }) => state.revision === revision);
   const armed = all.filter(({ index, state }, i) => i === 0 || state.armedAt === index);
   const mayBeEarly = ({ index, state, reference }: KeyMoment): boolean =>
-    state.expires.wall - state.expiresMs <= at.wall || reference.effects[index]?.settled !== undefined;
+    state.expires.wall - state.expiresMs <= at.wall ||
+    (reference.effects[index]?.parts ?? [reference.effects[index]]).some(
+      (effect) => effect?.settled !== undefined,
+    );
   const seen = lastWithin(history, backup.before);
   if (at.wall !== backup.manifest.timeMs) {
     // An extension that the backup has seen is taken back if it is later than the time.

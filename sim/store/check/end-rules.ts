@@ -169,12 +169,14 @@ function sweepsAll(keyValues: GroupState['keyValues']): boolean {
 
 /** The index of the plain write with this time, if it is at `from` or later. */
 function writeAt({ effects }: Reference, from: number, at: Timestamp): number | undefined {
-  const index = effects.findIndex(
-    ({ outcome }) =>
-      outcome !== undefined &&
-      outcome.family === undefined &&
-      outcome.code === KeyValueCode.set &&
-      compareTimestamps(outcome.lastModified, at) === 0,
+  const index = effects.findIndex((effect) =>
+    (effect.parts ?? [effect]).some(
+      ({ outcome }) =>
+        outcome !== undefined &&
+        outcome.family === undefined &&
+        outcome.code === KeyValueCode.set &&
+        compareTimestamps(outcome.lastModified, at) === 0,
+    ),
   );
   return index >= from ? index : undefined;
 }

@@ -27,6 +27,7 @@ import type { RangeRules } from './range-rules.js';
 import { checkForgotten, compareAll, compareChanges, execute, type Reference } from './reference.js';
 import type { ThreadTurn } from './thread-turn.js';
 import type { TransactionRules } from './transaction-rules.js';
+import { operationsIn } from '../../../core/operations/joined-writes.js';
 
 export function checkGroups(
   rules: NodeRuleState,
@@ -190,10 +191,11 @@ function catchUp(
       command?.value.operation.type === 'GetFloor' &&
       ((command.value.reclaim ?? command.value.tick) !== undefined ||
         command.value.requestId.startsWith('n:checkpoint-'));
-    if (command !== undefined && !isOwn && !mayCommit(reference, command.value.operation, ranges)) {
+    for (const operation of command === undefined || isOwn ? [] : operationsIn(command.value.operation)) {
+      if (mayCommit(reference, operation, ranges)) continue;
       throw new PropertyBroken(
         'keys have one place',
-        `group ${reference.group} has committed a write of ${nameIn(command.value.operation)}, which is not its own`,
+        `group ${reference.group} has committed a write of ${nameIn(operation)}, which is not its own`,
       );
     }
     if (command !== undefined && 'ephemeral' in command.value.operation) {

@@ -148,7 +148,7 @@ export function checkOutcome(
     checkGift(reference, node, requestId, operation, index, told);
   } else if (operation.type === 'SetFloor' && !isLogged) {
     checkKnownFloor(reference, node, operation, index);
-  } else checkWritten(reference, node, requestId, index, told);
+  } else checkWritten(reference, node, requestId, index, told, operation);
 }
 
 /** Who is told that nothing was written can rely on it: the request does not wait in the log to be committed. */

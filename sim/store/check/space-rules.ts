@@ -18,6 +18,7 @@ import type { ThreadStep } from '../threads/machine.js';
 import type { NodeObserver } from './node-observer.js';
 import type { Raft } from './raft/group-history.js';
 import { isErrored } from './reference.js';
+import { isJoined, operationsIn } from '../../../core/operations/joined-writes.js';
 
 export interface SpaceRules {
   /** The same observer, with these rules beside it. It sees nodes, and not members. */
@@ -110,7 +111,7 @@ function proposedIn(before: Raft, { role, term, log }: Raft): readonly Operation
     // What others proposed was for them to refuse.
     if (entry === undefined || entry.term !== term || entry.payload.length === 0) continue;
     const decoded = decodeCommand(entry.payload);
-    if (decoded.ok) operations.push(decoded.value.operation);
+    if (decoded.ok) operations.push(...operationsIn(decoded.value.operation));
   }
   return operations;
 }
@@ -147,7 +148,10 @@ export function placeInLog(
   for (let index = Math.max(applied, log.baseIndex) + 1; index <= log.lastIndex; index += 1) {
     const payload = radixGet(log.entries, index)?.payload;
     const decoded = payload === undefined || payload.length === 0 ? undefined : decodeCommand(payload);
-    if (decoded?.ok === true && decoded.value.requestId === requestId) return index;
+    if (decoded?.ok !== true || requestId === undefined) continue;
+    const { operation } = decoded.value;
+    const requests = isJoined(operation) ? operation.joined : [decoded.value];
+    if (requests.some((request) => request.requestId === requestId)) return index;
   }
   return undefined;
 }

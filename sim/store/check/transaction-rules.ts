@@ -5,10 +5,12 @@
  */
 
 import { compareTimestamps, type Timestamp } from '../../../core/clock/hybrid-clock.js';
-import type { Command } from '../../../core/operations/command.js';
+import type { Command, Operation } from '../../../core/operations/command.js';
 import { TransactionCode, type Participant } from '../../../core/operations/transaction-command.js';
 import { PropertyBroken } from '../../world/world.js';
 import type { Reference } from './reference.js';
+import { isUnrecorded } from '../../../core/operations/joined-writes.js';
+import type { Effect } from './reference/state.js';
 
 export interface TransactionRules {
   /** The reference of a group has executed the command at an index. */
@@ -127,57 +129,70 @@ export function createTransactionRules(reach: (feature: string) => void): Transa
     if (course.orphaned) reach('a transaction without a coordinator was settled');
   };
 
+  const executed = (effect: Effect | undefined, index: number, operation: Operation | undefined): void => {
+    if (operation === undefined || !('transaction' in operation)) return;
+    const outcome = effect?.outcome;
+    if (outcome?.family !== 'transaction' || effect?.first !== index) return;
+    const { code, at } = outcome;
+    if (isUnrecorded(operation))
+      return code === TransactionCode.committed ? reach('a script committed without a session') : undefined;
+    const course = courseOf(operation.transaction);
+    const { group } = operation;
+    switch (operation.type) {
+      case 'Prepare':
+        if (code !== TransactionCode.prepared || at === undefined) return;
+        course.prepared.set(group, at);
+        if (operation.writes.length > 0) course.writing.add(group);
+        if (operation.participants !== undefined) course.participants = operation.participants;
+        return;
+      case 'CommitAtOnce':
+        if (operation.finishes !== undefined) finish(courseOf(operation.finishes));
+        if (code !== TransactionCode.committed) return;
+        decide(course, group, true, at);
+        reach('a transaction committed at once');
+        if (operation.participants === undefined || at === undefined) return;
+        course.participants = operation.participants;
+        course.prepared.set(group, at);
+        checkPrepared(course, at);
+        reach('the last prepare carried the decision');
+        return;
+      case 'Decide': {
+        if (code !== TransactionCode.committed && code !== TransactionCode.aborted) return;
+        const isFirst = course.decided === undefined;
+        decide(course, group, code === TransactionCode.committed, at);
+        if (isFirst && code === TransactionCode.committed && at !== undefined) checkPrepared(course, at);
+        return;
+      }
+      case 'Settle':
+        if (effect.settled === undefined) return;
+        settle(
+          course,
+          group,
+          operation.decision.type,
+          'at' in operation.decision ? operation.decision.at : undefined,
+        );
+        return;
+      case 'Finish':
+        finish(course);
+        return;
+      case 'Validate':
+      case 'GetDecision':
+      case 'AcquireTransactionLocks':
+      case 'ReleaseTransactionLocks':
+        return;
+    }
+  };
+
   return {
     executed({ effects }, index, { operation }) {
-      if (!('transaction' in operation)) return;
       const effect = effects[index];
-      const outcome = effect?.outcome;
-      if (outcome?.family !== 'transaction' || effect?.first !== index) return;
-      const { code, at } = outcome;
-      const course = courseOf(operation.transaction);
-      const { group } = operation;
-      switch (operation.type) {
-        case 'Prepare':
-          if (code !== TransactionCode.prepared || at === undefined) return;
-          course.prepared.set(group, at);
-          if (operation.writes.length > 0) course.writing.add(group);
-          if (operation.participants !== undefined) course.participants = operation.participants;
-          return;
-        case 'CommitAtOnce':
-          if (operation.finishes !== undefined) finish(courseOf(operation.finishes));
-          if (code !== TransactionCode.committed) return;
-          decide(course, group, true, at);
-          reach('a transaction committed at once');
-          if (operation.participants === undefined || at === undefined) return;
-          course.participants = operation.participants;
-          course.prepared.set(group, at);
-          checkPrepared(course, at);
-          reach('the last prepare carried the decision');
-          return;
-        case 'Decide': {
-          if (code !== TransactionCode.committed && code !== TransactionCode.aborted) return;
-          const isFirst = course.decided === undefined;
-          decide(course, group, code === TransactionCode.committed, at);
-          if (isFirst && code === TransactionCode.committed && at !== undefined) checkPrepared(course, at);
-          return;
-        }
-        case 'Settle':
-          if (effect.settled === undefined) return;
-          settle(
-            course,
-            group,
-            operation.decision.type,
-            'at' in operation.decision ? operation.decision.at : undefined,
-          );
-          return;
-        case 'Finish':
-          finish(course);
-          return;
-        case 'Validate':
-        case 'GetDecision':
-        case 'AcquireTransactionLocks':
-        case 'ReleaseTransactionLocks':
-          return;
+      if (effect?.parts === undefined) return executed(effect, index, operation);
+      if (effect.first !== index) return reach('joined writes were repeated');
+      reach('writes were joined');
+      for (const part of effect.parts) {
+        if (part.outcome?.code === TransactionCode.mustRetry) reach('a joined write was put off');
+        else if (part.first !== index) reach('a joined write was a repetition');
+        executed(part, index, part.operation);
       }
     },
     crashed(node) {

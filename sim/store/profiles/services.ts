@@ -42,6 +42,7 @@ import {
   takeSnapshots,
   UNSEATING,
 } from './variations.js';
+import { DEFAULT_TUNING } from '../../../core/settings/tuning.js';
 
 interface Profile {
   readonly about: string;
@@ -242,10 +243,20 @@ export function profileScenario(name: ProfileName, seed: number, paces?: number)
   const { kinds, change, isPlanned, storm: kind }: Profile = PROFILES[name];
   const storm = stormScenario(seed);
   const focused = kinds === undefined ? storm : ofKinds(storm, kinds);
-  const whole = change === undefined ? focused : change(focused);
+  const whole = withJoinedWrites(change === undefined ? focused : change(focused));
   if (whole.settings.months === true) return whole;
   const cut = paces === undefined ? whole : cutTo(paces, whole, isPlanned);
   return withTrueDrift(kind === undefined ? cut : underStorm(kind, cut));
+}
+
+/** Most clusters join writes. With small commands even a few clients wait for each other, so that many writes are joined. */
+function withJoinedWrites(scenario: KeyValueScenario): KeyValueScenario {
+  const { seed, settings } = scenario;
+  const pick = sizesOf(seed);
+  const maxJoinedWrites = pick('joined writes', [1, 4, 4, DEFAULT_TUNING.maxJoinedWrites]);
+  if (maxJoinedWrites === 1) return scenario;
+  const node = { ...settings.node, maxJoinedWrites, joinWaitMs: pick('wait to join', [2, 10, 50]) };
+  return { ...scenario, settings: { ...settings, node } };
 }
 
 /** Adds options that fit any profile, each by a draw of its own: short commits, yielding transactions and little memory for keys. */

@@ -29,6 +29,7 @@ import { tellEffect, tellEvent, type Words } from '../../trace/host-words.js';
 import { tellRangeCommand, tellRangeOperation } from './range-words.js';
 import { nameOfCode, tellBytes, tellJson } from './words.js';
 import { isKeyRead, isRangeOperation } from '../../../core/operations/operation-table.js';
+import { isJoined } from '../../../core/operations/joined-writes.js';
 
 const WORDS: Words<NodeMessage, NodeRequest, NodeAnswer, Stored> = {
   message: describeMessage,
@@ -345,6 +346,7 @@ function tellAsked(operation: Operation): string {
       return `get sequence ${operation.name}`;
     case 'Prepare':
     case 'CommitAtOnce': {
+      if (isJoined(operation)) return `${operation.joined.length} joined writes`;
       const { type, transaction, writes, reads } = operation;
       return `${type} ${transaction}: ${writes.length} writes, ${reads.length} seen`;
     }

@@ -30,6 +30,7 @@ describe('the default sweep', () => {
     ['backups', ({ settings }) => settings.backups],
     ['yielding transactions', ({ settings }) => settings.transactions?.yielding],
     ['short commits', ({ settings }) => settings.node.shortCommits],
+    ['joined writes', ({ settings }) => settings.node.maxJoinedWrites],
     ['cold keys', ({ settings }) => settings.node.hotRevisions],
     ['faults at steps', ({ faults }) => rulesIn(faults).length],
   ])('has %s within its first 40 seeds', (_name, has) => {

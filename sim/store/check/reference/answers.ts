@@ -19,15 +19,25 @@ import { wrongLockRead } from './locks.js';
 import { ownsAllAt, ownsAt } from './ownership.js';
 import { broken, NO_EFFECT } from './reference.js';
 import { tellSequence, wrongGift } from './sequences.js';
-import type { Reference } from './state.js';
+import type { Effect, Reference } from './state.js';
 import { stateAt } from './timeline.js';
 import { blockedRead, wrongTransactionRead } from './transactions.js';
 import { isRead, nameIn } from '../../../../core/operations/operation-table.js';
 
-/** What is wrong with what the command at an index is said to have led to; undefined for nothing. */
-export function wrongOutcome(reference: Reference, index: number, told: Outcome): string | undefined {
-  const { outcome, read, first } = reference.effects[index] ?? NO_EFFECT;
+/** What is wrong with what a request is said to have led to; undefined for nothing. */
+export function wrongOutcome(
+  reference: Reference,
+  effect: Effect | undefined,
+  told: Outcome,
+): string | undefined {
+  const { outcome, read, first, parts } = effect ?? NO_EFFECT;
   if (read !== undefined) return wrongAnswer(reference, first, read, told);
+  if (parts !== undefined) {
+    const answers = (told.family === 'transaction' ? told.joined : undefined) ?? [];
+    if (answers.length !== parts.length) return `there it had ${parts.length} writes, not ${answers.length}`;
+    const wrong = answers.map((answer, place) => wrongOutcome(reference, parts[place], answer.outcome));
+    return wrong.find((each) => each !== undefined);
+  }
   const expected = outcome === undefined ? 'nothing' : tell(outcome);
   return tell(told) === expected ? undefined : `there it had ${expected}, not ${tell(told)}`;
 }
@@ -129,22 +139,41 @@ export function checkWritten(
   requestId: string | undefined,
   index: number,
   told: Outcome,
+  operation?: Operation,
 ): void {
-  const effect = reference.effects[index];
-  if (effect === undefined || isPutOff(told)) return;
+  const whole = reference.effects[index];
+  if (whole === undefined || isPutOff(told)) return;
+  const effects = effectsOf(whole, requestId, operation);
   const first = reference.cluster.writes.get(requestId ?? '');
   // A partition answers from a retry record that came with a range.
-  if (first !== undefined && first.reference !== reference && effect.requestId !== requestId)
-    return checkWritten(first.reference, node, requestId, first.index, told);
-  const isOther = requestId !== undefined && effect.requestId !== requestId;
-  const wrong = isOther
-    ? `there stands request ${effect.requestId ?? 'none'}`
-    : wrongOutcome(reference, index, told);
+  if (first !== undefined && first.reference !== reference && effects.length === 0)
+    return checkWritten(first.reference, node, requestId, first.index, told, operation);
+  const wrongs = effects.map((effect) => wrongOutcome(reference, effect, told));
+  const wrong = wrongs.includes(undefined)
+    ? undefined
+    : (wrongs[0] ?? `there stands request ${whole.requestId ?? 'none'}`);
   if (wrong === undefined) return;
   broken(
     'answers are true',
     reference,
     `node ${node} answers request ${requestId ?? 'without id'} with ${tell(told)} from index ${index}; ${wrong}`,
+  );
+}
+
+/** What an entry may have done for a write. Joined writes without an id are known only by what they do. */
+function effectsOf(
+  whole: Effect,
+  requestId: string | undefined,
+  operation: Operation | undefined,
+): readonly Effect[] {
+  if (whole.parts === undefined || whole.requestId === requestId)
+    return requestId === undefined || whole.requestId === requestId ? [whole] : [];
+  return whole.parts.filter(
+    (part) =>
+      part.requestId === requestId &&
+      part.operation !== undefined &&
+      (requestId !== undefined ||
+        (operation !== undefined && describeOperation(part.operation) === describeOperation(operation))),
   );
 }
 
@@ -198,7 +227,8 @@ export function isOfRequest(
   if (isRead(operation)) {
     return effect?.read !== undefined && describeRead(effect.read) === describeRead(operation);
   }
-  return requestId !== undefined && effect?.requestId === requestId && effect.read === undefined;
+  if (requestId === undefined || effect === undefined || effect.read !== undefined) return false;
+  return effectsOf(effect, requestId, operation).length > 0;
 }
 
 /** Reads of one name at different times are different requests. */

@@ -14,7 +14,7 @@ import { holdsAt, wrongFloor, wrongHold } from './holds.js';
 import { unlessRemoved, wrongEntry } from './keys.js';
 import { wrongLock } from './locks.js';
 import { liesIn, ownsAt, stageAt } from './ownership.js';
-import { broken, NO_EFFECT } from './reference.js';
+import { broken, effectFor, NO_EFFECT } from './reference.js';
 import { wrongSequence } from './sequences.js';
 import type { Place, Reference } from './state.js';
 import { sameBytes, stateAt } from './timeline.js';
@@ -28,9 +28,10 @@ export function compareChanges(
   state: PartitionState,
 ): void {
   for (let index = from + 1; index <= state.applied; index += 1) {
-    const { touched, requestId } = reference.effects[index] ?? NO_EFFECT;
+    const { touched, requestId, parts = [] } = reference.effects[index] ?? NO_EFFECT;
     for (const place of touched) comparePlace(reference, node, place, state);
-    if (requestId !== undefined) compareRetry(reference, node, requestId, state);
+    for (const id of [requestId, ...parts.map((part) => part.requestId)])
+      if (id !== undefined) compareRetry(reference, node, id, state);
   }
 }
 
@@ -232,7 +233,9 @@ function compareRetry(reference: Reference, node: number, requestId: string, sta
   if (first === undefined || first > state.applied || first <= state.retries.forgotten) return;
   const record = findRetry(state.retries, requestId as Command['requestId']);
   const isKnown = record?.requestId === requestId;
-  const wrong = isKnown ? wrongOutcome(reference, first, record.outcome) : 'nothing';
+  const wrong = isKnown
+    ? wrongOutcome(reference, effectFor(reference.effects[first], requestId), record.outcome)
+    : 'nothing';
   if (wrong === undefined) return;
   broken(
     'requests are remembered',
@@ -250,7 +253,8 @@ export function checkForgotten(
   window: number,
 ): void {
   const { forgotten } = state.retries;
-  if (forgotten <= Math.max(0, state.applied - window)) return;
+  const { writes } = reference.window;
+  if (forgotten === 0 || (writes[state.applied] as number) - (writes[forgotten] as number) >= window) return;
   broken(
     'requests are remembered',
     reference,

@@ -26,9 +26,13 @@ import {
   type KeyValueRead,
   type KeyValueWrite,
 } from '../../../../core/operations/key-value-command.js';
-import { refusalOf } from '../../../../core/operations/operation.js';
+import { refusal, refusalOf } from '../../../../core/operations/operation.js';
 import { MAP_HEAD_KEY, type ChangeMapOperation } from '../../../../core/operations/range-command.js';
-import type { ValidateOperation } from '../../../../core/operations/transaction-command.js';
+import {
+  TransactionCode,
+  type JoinedWrite,
+  type ValidateOperation,
+} from '../../../../core/operations/transaction-command.js';
 import { PropertyBroken } from '../../../world/world.js';
 import { eraseDead, reclaimDead } from './dead.js';
 import { floorsAt } from './floors.js';
@@ -38,10 +42,12 @@ import { endLock, writeLock } from './locks.js';
 import { writeMove } from './moves.js';
 import { canValidate, isOlderThanRange, isWritable, ownsAllAt, ownsAt } from './ownership.js';
 import { createSequences, writeSequence } from './sequences.js';
-import type { Cluster, Effect, Place, Reference } from './state.js';
+import type { Cluster, Effect, Part, Place, Reference } from './state.js';
 import { latest, put, stateAt } from './timeline.js';
 import { createTransactionFacts, intentOf, writeTransaction, type Course } from './transactions.js';
 import { isRead, nameIn, isRangeOperation } from '../../../../core/operations/operation-table.js';
+import { isJoined } from '../../../../core/operations/joined-writes.js';
+import { beginEntry, countJoined, createWindow } from './window.js';
 
 export function createCluster(pool = 0, references: Cluster['references'] = []): Cluster {
   return { erased: new Set(), pool, references, writes: new Map() };
@@ -80,37 +86,111 @@ export function createReference(group: number, paged = false, cluster: Cluster =
     pasts: createHistories(),
     floors: new Map(),
     firstOf: new Map(),
+    window: createWindow(),
     ticks: [],
     lastModified: ZERO_TIMESTAMP,
   };
 }
 
 /** Executes the next committed command; undefined for an entry without one. */
-export function execute(reference: Reference, command: Command | undefined, window: number): void {
-  const { effects, firstOf } = reference;
+export function execute(reference: Reference, command: Command | undefined, size: number): void {
+  const { effects } = reference;
   const index = effects.length;
+  const window = beginEntry(reference.window, size);
   if (command === undefined || index - command.basis > window) {
     effects.push(NO_EFFECT);
     return;
   }
+  const effect = repetitionOf(reference, command, window) ?? effectOf(reference, command, window);
+  if (effect.first === index) countJoined(reference.window, effect.parts?.length ?? 1, size);
+  effects.push(effect);
+}
+
+/**
+ * What a request does that has taken effect before; undefined for a new one.
+ *
+ * @param parts the joined writes that came before it in its own entry.
+ */
+function repetitionOf(
+  reference: Reference,
+  command: Command,
+  window: number,
+  parts?: readonly Part[],
+): Effect | undefined {
+  const { effects, firstOf } = reference;
+  const index = effects.length;
   const { requestId, operation } = command;
-  const meaning = `${operation.type} ${nameIn(operation)}`;
   // A read may be executed as often as it is asked; nobody remembers it.
   const earlier = isRead(operation) ? undefined : firstOf.get(requestId);
   if (earlier !== undefined && earlier.index > index - window) {
-    const isSame = earlier.operation === meaning;
-    const { outcome, read } = (isSame ? effects[earlier.index] : undefined) ?? {
-      outcome: refusalOf(operation, 'invalidInput'),
-      read: undefined,
-    };
-    effects.push({ requestId, touched: [], outcome, read, first: earlier.index });
-    return;
+    const repeated = { requestId, touched: [], read: undefined, first: earlier.index };
+    if (earlier.operation !== meaningOf(operation))
+      return { ...repeated, outcome: refusalOf(operation, 'invalidInput') };
+    const first = effectFor(effects[earlier.index] ?? { ...NO_EFFECT, parts: parts ?? [] }, requestId);
+    return { ...repeated, outcome: first?.outcome, ...(first?.parts && { parts: first.parts }) };
   }
   const elsewhere = isKeyWrite(operation) ? doneElsewhere(reference, command, operation) : undefined;
-  if (elsewhere !== undefined) {
-    effects.push({ requestId, touched: [], outcome: elsewhere, read: undefined, first: 0 });
-    return;
+  return elsewhere && { requestId, touched: [], outcome: elsewhere, read: undefined, first: 0 };
+}
+
+function meaningOf(operation: Operation): string {
+  return `${operation.type} ${nameIn(operation)}`;
+}
+
+/** What an entry does for the request with this id: as a whole, or in the first of its joined writes that was not put off. */
+export function effectFor(effect: Effect | undefined, requestId: string | undefined): Effect | undefined {
+  if (effect === undefined || effect.requestId === requestId) return effect;
+  return effect.parts?.find((part) => part.requestId === requestId && !isMustRetry(part.outcome));
+}
+
+const PUT_OFF: Outcome = refusal(KeyValueCode.mustRetry);
+
+/** Executes joined writes one after the other. A key is written at most once in an entry. */
+function executeJoined(
+  reference: Reference,
+  { basis, stampedAt, requestId: ofAll }: Command,
+  joined: readonly JoinedWrite[],
+  window: number,
+): readonly Part[] {
+  const index = reference.effects.length;
+  const parts: Part[] = [];
+  const written = new Set<string>();
+  for (const { requestId, operation } of joined) {
+    let effect: Effect = { ...NO_EFFECT, outcome: PUT_OFF };
+    if (operation !== undefined) {
+      const command = { requestId: requestId ?? ofAll, basis, stampedAt, operation };
+      const earlier = requestId === undefined ? undefined : repetitionOf(reference, command, window, parts);
+      const keys = keysOf(reference, operation, index);
+      if (earlier !== undefined) effect = earlier;
+      else if (keys?.every((key) => !written.has(key)) === true) {
+        for (const key of keys) written.add(key);
+        effect = effectOf(reference, command, window, requestId !== undefined);
+      }
+    }
+    parts.push({ ...effect, requestId, operation, ...(isMustRetry(effect.outcome) && { outcome: PUT_OFF }) });
   }
+  return parts;
+}
+
+/** The keys that a write may change; undefined for the settling of what the same entry has prepared. */
+function keysOf(
+  { transactions }: Reference,
+  operation: Operation,
+  index: number,
+): readonly string[] | undefined {
+  if ('key' in operation) return [operation.key];
+  if (operation.type === 'CommitAtOnce') return operation.writes.map(({ key }) => key);
+  if (operation.type !== 'Settle') return [];
+  const newest = transactions.prepared.get(operation.transaction)?.at(-1);
+  if (newest?.state == null) return [];
+  return newest.index === index ? undefined : newest.state.writes.map(({ key }) => key);
+}
+
+/** Executes a request for the first time. */
+function effectOf(reference: Reference, command: Command, window: number, isNamed: boolean = true): Effect {
+  const { effects, firstOf } = reference;
+  const index = effects.length;
+  const { requestId, operation } = command;
   const { lapsed = [] } = command;
   const touched: Place[] = lapsed.map(({ space, name }) => ({ space, name }));
   const moment = momentOf(reference, index, command);
@@ -133,24 +213,31 @@ export function execute(reference: Reference, command: Command | undefined, wind
     for (const name of trimKeys(reference.keys, moment, command.trim)) touched.push({ space: 'key', name });
   }
   if (command.reclaim !== undefined) touched.push(...reclaimDead(reference, moment, command.reclaim));
+  if (isJoined(operation)) {
+    const parts = executeJoined(reference, command, operation.joined, window);
+    firstOf.set(requestId, { index, operation: meaningOf(operation) });
+    touched.push(...parts.flatMap((part) => part.touched));
+    const outcome = { family: 'transaction', code: TransactionCode.done } as const;
+    return { requestId, touched, outcome, read: undefined, first: index, parts };
+  }
   const { outcome, wrote, settled } = write(reference, { ...moment, window }, command);
   for (const name of wrote) touched.push({ space: 'key', name });
   if (operation.type === 'ChangeMap')
     for (const { key } of operation.records) touched.push({ space: 'map', name: key });
   else if (!isRead(operation)) touched.push(placeOf(operation));
   // What was only put off is not done under its name.
-  const isKept = outcome !== undefined && !isMustRetry(outcome);
-  if (!isRead(operation) && isKept) firstOf.set(requestId, { index, operation: meaning });
+  const isKept = isNamed && outcome !== undefined && !isMustRetry(outcome);
+  if (!isRead(operation) && isKept) firstOf.set(requestId, { index, operation: meaningOf(operation) });
   if (isKept && isKeyWrite(operation)) reference.cluster.writes.set(requestId, { reference, index });
   // What a read was told is judged where its answer is.
-  effects.push({
+  return {
     requestId,
     touched,
     outcome,
     read: isRead(operation) ? operation : undefined,
     first: index,
     ...(settled === undefined ? {} : { settled }),
-  });
+  };
 }
 
 function isKeyWrite(operation: Operation): operation is KeyValueWrite {
@@ -180,7 +267,7 @@ function doneElsewhere(
       reference,
       `${requestId} took effect in group ${first.reference.group} before`,
     );
-  return first.reference.effects[first.index]?.outcome;
+  return effectFor(first.reference.effects[first.index], requestId)?.outcome;
 }
 
 function changeMap({ map }: Reference, moment: Moment, { version, records }: ChangeMapOperation): void {
@@ -189,7 +276,8 @@ function changeMap({ map }: Reference, moment: Moment, { version, records }: Cha
   for (const { key, value } of records) put(map, key, moment.index, { value, revision: version + 1 });
 }
 
-function isMustRetry({ family, code }: Outcome): boolean {
+function isMustRetry(outcome: Outcome | undefined): boolean {
+  const { family, code } = outcome ?? {};
   return (family === undefined || family === 'transaction') && code === KeyValueCode.mustRetry;
 }
 

@@ -1,7 +1,7 @@
 /** The state of the reference model. */
 
 import type { Timestamp } from '../../../../core/clock/hybrid-clock.js';
-import type { Outcome, ReadOperation, Trim } from '../../../../core/operations/command.js';
+import type { Operation, Outcome, ReadOperation, Trim } from '../../../../core/operations/command.js';
 import type { Value } from '../../../../core/operations/key-value-command.js';
 import type { Floors } from './floors.js';
 import type { Histories } from './holds.js';
@@ -12,6 +12,7 @@ import type { Handover, MoveStage, Owner } from './ownership.js';
 import type { Sequences } from './sequences.js';
 import type { Timeline } from './timeline.js';
 import type { PreparedFact, TransactionFacts } from './transactions.js';
+import type { Window } from './window.js';
 
 /** What the command at an index does. */
 export interface Effect {
@@ -26,6 +27,13 @@ export interface Effect {
   readonly first: number;
   /** The part of a transaction that it made into versions, or dropped. */
   readonly settled?: PreparedFact;
+  /** Of joined writes: what each does, in their order. */
+  readonly parts?: readonly Part[];
+}
+
+/** One of the joined writes of a command. It has an id only if a client gave one, and no operation if the leader has put it off. */
+export interface Part extends Effect {
+  readonly operation: Operation | undefined;
 }
 
 export interface Place {
@@ -71,6 +79,8 @@ export interface Reference extends Owner {
   readonly floors: Timeline<Floors>;
   /** By request id: where it took effect. */
   readonly firstOf: Map<string, { readonly index: number; readonly operation: string }>;
+  /** The writes that count towards the retry window. */
+  readonly window: Window;
   /** The ticks of the lease clock, in their order. */
   readonly ticks: Ticks;
   /** The time of the newest change. */

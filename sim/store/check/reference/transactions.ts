@@ -129,6 +129,7 @@ export function writeTransaction(facts: HasFacts, course: Course, operation: Tra
       const at = notBefore !== undefined && compareTimestamps(own, notBefore) < 0 ? notBefore : own;
       course.comeTo(at);
       const wrote = writes.map((write) => publishKey(facts.keys, course, write, at));
+      if (operation.unrecorded === true) return { ...told('committed', { at }), wrote };
       put(records, transaction, index, {
         state: 'committed',
         at,

@@ -1,0 +1,79 @@
+/** The request for joined writes, and what its answer means for each of them. */
+
+import { monotonicMs, NO_NODE, type MonotonicMs } from '../../machine/units.js';
+import type { ClientAnswer } from '../../operations/command.js';
+import { isUnrecorded, joinWrites, wasPutOff } from '../../operations/joined-writes.js';
+import { refusalOf } from '../../operations/operation.js';
+import { TransactionCode, type JoinedWrite } from '../../operations/transaction-command.js';
+import { isRemoved } from '../../placement/partition-map.js';
+import type { Turn } from '../turn.js';
+import { basisOf, mapOf } from '../views.js';
+import { answerOfRemoved } from './removed.js';
+import { answerWith, newRequest, ownRequestId } from './requests.js';
+import { newToken, type ClientRequest, type Gateway, type Member } from './state.js';
+
+/** The request for the writes of one command. A single write needs none, unless only the log may refuse it. */
+export function requestFor(
+  turn: Turn,
+  own: Gateway,
+  members: readonly Member[],
+  countedSince: MonotonicMs | undefined,
+): ClientRequest {
+  const [first] = members as [Member];
+  if (members.length === 1 && !isUnrecorded(first.operation)) return alone(turn, own, first, countedSince);
+  const { group } = first;
+  const token = newToken(own);
+  let deadline = turn.now.monotonic + turn.options.requestTimeoutMs;
+  const writes = members.map(({ token: ofMember, requestId, operation, deadline: own }): JoinedWrite => {
+    deadline = Math.min(deadline, own);
+    // The steps of transactions need no ids: their records make repetitions harmless.
+    return ofMember >= 0 && requestId !== undefined ? { requestId, operation } : { operation };
+  });
+  return {
+    token,
+    group,
+    requestId: ownRequestId(turn, token),
+    basis: basisOf(turn, group),
+    operation: joinWrites(group, writes),
+    deadline: monotonicMs(deadline),
+    retryAt: turn.now.monotonic,
+    sentTo: NO_NODE,
+    redirects: 0,
+    wasSent: false,
+    members,
+    countedSince,
+  };
+}
+
+/** The request of a write on its own. From now on that counts in its place. */
+export function alone(turn: Turn, own: Gateway, member: Member, countedSince?: MonotonicMs): ClientRequest {
+  if (member.token >= 0) own.requestCount -= 1;
+  return newRequest(turn, member, countedSince);
+}
+
+/**
+ * What follows for a joined write from the end of its request.
+ *
+ * @returns its answer; `alone` if it was not executed and is to be sent on its own; `stays` if the request must go on for it.
+ */
+export function resultFor(
+  turn: Turn,
+  { group, wasSent }: ClientRequest,
+  { operation, asker, deadline }: Member,
+  place: number,
+  whole: ClientAnswer,
+): ClientAnswer | 'alone' | 'stays' {
+  const { servedAt, reason = 'the write was put off' } = whole;
+  const given = whole.family === 'transaction' ? whole.joined?.[place] : undefined;
+  if (given !== undefined && servedAt !== undefined && !wasPutOff(given)) return answerWith(given, servedAt);
+  const isGone = isRemoved(mapOf(turn), group);
+  if (isUnrecorded(operation)) {
+    if (given !== undefined || !wasSent)
+      return { family: 'transaction', code: TransactionCode.aborted, reason };
+    // It has no record to look up later, so only an answer to this request says whether it was committed.
+    if (servedAt === undefined && !isGone && turn.now.monotonic < deadline) return 'stays';
+  } else if (given !== undefined || (isGone && !wasSent)) return 'alone';
+  else if (isGone) return answerOfRemoved(operation, asker);
+  const isInvalid = whole.code === TransactionCode.invalidInput;
+  return { ...refusalOf(operation, isInvalid ? 'invalidInput' : 'mustRetry'), reason };
+}

@@ -1,0 +1,142 @@
+/**
+ * Which writes the gateway joins, and when it sends them (`operations/joined-writes.ts`).
+ *
+ * The writes of a turn are sent when no message waits, as one request for each partition. While many earlier writes are unanswered, new
+ * ones wait for those: then all partitions share their turns, syncs and frames. A single write never waits. No write waits longer than
+ * `joinWaitMs`, so a partition without a leader cannot stop the others.
+ */
+
+import { added, EMPTY_LIST } from '../../collections/list.js';
+import { monotonicMs, type MonotonicMs } from '../../machine/units.js';
+import type { Operation } from '../../operations/command.js';
+import { isAboutHistoryHold } from '../../operations/hold-command.js';
+import { isJoinable } from '../../operations/joined-writes.js';
+import type { JoinableOperation } from '../../operations/transaction-command.js';
+import { isEnabled } from '../../versions/cluster-version.js';
+import type { Turn } from '../turn.js';
+import type { ClientRequest, Gateway, Member } from './state.js';
+
+/** With fewer unanswered writes, waiting would cost more time than it saves. Small commands lower it. */
+const MANY_WRITES = 8;
+
+/** A larger write gains little from being joined, and would delay the others. */
+const MAX_WRITE_BYTES = 16 << 10;
+const MAX_JOINED_BYTES = 256 << 10;
+
+export function joinsWrites(turn: Turn): boolean {
+  return turn.options.maxJoinedWrites > 1 && isEnabled(turn, 'joinedWrites');
+}
+
+export function mayJoin(turn: Turn, operation: Operation): operation is JoinableOperation {
+  if (!isJoinable(operation) || !joinsWrites(turn) || isAboutHistoryHold(operation)) return false;
+  const isSeparated =
+    operation.type === 'Set' && (operation.value?.length ?? 0) >= turn.options.separateValuesFrom;
+  return !isSeparated && bytesOf(operation) <= MAX_WRITE_BYTES;
+}
+
+/** About what a write takes in its entry. */
+function bytesOf(operation: JoinableOperation): number {
+  switch (operation.type) {
+    case 'Set':
+      return operation.key.length + (operation.value?.length ?? 0) + (operation.compareValue?.length ?? 0);
+    case 'Delete':
+    case 'Extend':
+      return operation.key.length;
+    case 'Settle':
+      return operation.transaction.length;
+    case 'Prepare':
+    case 'CommitAtOnce': {
+      let bytes = operation.transaction.length;
+      for (const write of operation.writes)
+        bytes += write.key.length + (write.type === 'Set' ? (write.value?.length ?? 0) : 0);
+      for (const read of operation.reads) bytes += (read.type === 'Key' ? read.key : read.prefix).length;
+      return bytes;
+    }
+    default:
+      return operation.resource.length + operation.owner.length;
+  }
+}
+
+export function join(own: Gateway, member: Member): void {
+  if (member.token >= 0) own.requestCount += 1;
+  own.arrived = added(own.arrived, member);
+}
+
+/**
+ * Takes the writes that are to be sent now, and counts them as unanswered.
+ *
+ * @param isUrgent none may wait.
+ */
+export function takeWaiting({ now, options }: Turn, own: Gateway, isUrgent: boolean): readonly Member[] {
+  const { arrived, joining } = own;
+  if (arrived.length === 0 && (joining?.waiting.length ?? 0) === 0) return EMPTY_LIST;
+  own.arrived = EMPTY_LIST;
+  const earlier = joining?.waiting ?? EMPTY_LIST;
+  const waiting = earlier.length === 0 ? arrived : arrived.length === 0 ? earlier : earlier.concat(arrived);
+  // Writes that take longer than the wait are no longer counted.
+  const recent = joining !== undefined && now.monotonic < joining.until ? joining : undefined;
+  const many = Math.min(MANY_WRITES, options.maxJoinedWrites / 4);
+  if (recent !== undefined && recent.unanswered >= many && !isUrgent) {
+    if (waiting !== earlier) own.joining = { ...recent, waiting };
+    return EMPTY_LIST;
+  }
+  own.joining = {
+    waiting: EMPTY_LIST,
+    since: recent?.since ?? now.monotonic,
+    unanswered: (recent?.unanswered ?? 0) + waiting.length,
+    until: monotonicMs(now.monotonic + options.joinWaitMs),
+  };
+  return waiting;
+}
+
+/** A request has ended, or is no longer waited for. */
+export function noteAnswered(own: Gateway, { countedSince, members }: ClientRequest): void {
+  const { joining } = own;
+  if (joining === undefined || joining.since !== countedSince) return;
+  const unanswered = joining.unanswered - (members?.length ?? 1);
+  own.joining = unanswered <= 0 && joining.waiting.length === 0 ? undefined : { ...joining, unanswered };
+}
+
+export function joiningAlarm({ joining }: Pick<Gateway, 'joining'>): MonotonicMs | undefined {
+  return joining !== undefined && joining.waiting.length > 0 ? joining.until : undefined;
+}
+
+interface Batch {
+  readonly members: Member[];
+  readonly keys: Set<string>;
+  bytes: number;
+}
+
+/** Divides writes into those of one command each. The writes of a partition's keys keep their order, and so do those of its locks. */
+export function batchesOf({ options }: Turn, waiting: readonly Member[]): readonly (readonly Member[])[] {
+  if (waiting.length === 1) return [waiting];
+  const batches: Member[][] = [];
+  const open = new Map<number, Batch>();
+  // A command with more writes than the retry window would make the commands after it too old.
+  const most = Math.min(options.maxJoinedWrites, Math.ceil(options.retryWindow / 4));
+  for (const member of waiting) {
+    const { group, operation } = member;
+    const lane = 2 * group + ('resource' in operation ? 1 : 0);
+    const keys = keysOf(operation);
+    let batch = open.get(lane);
+    if (batch === undefined || batch.members.length >= most || !hasRoom(batch, keys)) {
+      batch = { members: [], keys: new Set(), bytes: 0 };
+      open.set(lane, batch);
+      batches.push(batch.members);
+    }
+    batch.members.push(member);
+    batch.bytes += bytesOf(operation);
+    for (const { key } of keys) batch.keys.add(key);
+  }
+  return batches;
+}
+
+/** An entry changes a key at most once. */
+function hasRoom(batch: Batch, keys: readonly { readonly key: string }[]): boolean {
+  return batch.bytes < MAX_JOINED_BYTES && !keys.some(({ key }) => batch.keys.has(key));
+}
+
+function keysOf(operation: JoinableOperation): readonly { readonly key: string }[] {
+  if ('key' in operation) return [operation];
+  return operation.type === 'CommitAtOnce' ? operation.writes : EMPTY_LIST;
+}

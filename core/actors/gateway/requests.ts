@@ -1,0 +1,70 @@
+/** New requests, and their answers. */
+
+import { NO_NODE, type MonotonicMs } from '../../machine/units.js';
+import {
+  OWN_REQUEST_ID_PREFIX,
+  type ClientAnswer,
+  type ClientCall,
+  type Operation,
+  type Outcome,
+  type RequestId,
+  type Told,
+} from '../../operations/command.js';
+import { isRead } from '../../operations/operation-table.js';
+import type { Turn } from '../turn.js';
+import { basisOf } from '../views.js';
+import type { ClientRequest, Member } from './state.js';
+
+export function newRequest(
+  turn: Turn,
+  {
+    token,
+    group,
+    requestId,
+    operation,
+    deadline,
+    within,
+    asker,
+  }: Omit<Member, 'operation'> & { readonly operation: Operation },
+  countedSince?: MonotonicMs,
+): ClientRequest {
+  return {
+    token,
+    group,
+    requestId: requestId ?? ownRequestId(turn, token),
+    basis: basisOf(turn, group),
+    operation,
+    deadline,
+    retryAt: turn.now.monotonic,
+    sentTo: NO_NODE,
+    redirects: 0,
+    wasSent: false,
+    within,
+    asker,
+    countedSince,
+  };
+}
+
+/** Reads are never entered in the retry table, so each attempt to read is its own. */
+export function requestIdOf(turn: Turn, token: number, request: ClientCall): RequestId {
+  return isRead(request.operation)
+    ? ownRequestId(turn, token)
+    : (request.requestId ?? ownRequestId(turn, token));
+}
+
+/** What differs comes first: ids are compared often, and those of one node share the rest. */
+export function ownRequestId(turn: Turn, token: number): RequestId {
+  return `${OWN_REQUEST_ID_PREFIX}${token}:${turn.incarnation}` as RequestId;
+}
+
+export function answerWith(
+  { outcome, reason }: { readonly outcome: Outcome; readonly reason?: string },
+  servedAt: NonNullable<Told['servedAt']>,
+): ClientAnswer {
+  if (reason === undefined && outcome.family === undefined && outcome.expires === undefined) {
+    // The answer to most requests. A literal is many times faster than a spread that adds a field.
+    const { code, revision, value, lastModified } = outcome;
+    return { code, revision, value, lastModified, servedAt };
+  }
+  return reason === undefined ? Object.assign({}, outcome, { servedAt }) : { ...outcome, reason, servedAt };
+}

@@ -1,0 +1,61 @@
+/**
+ * Counts the writes of a partition, where one entry may have many.
+ *
+ * Limits of memory and of replay count writes, not entries. The retry table needs the index at which a number of writes ago lies. Marks
+ * give it with an error of at most a 64th of the window, and the table then keeps too much, never too little.
+ */
+
+import type { LogIndex } from '../machine/units.js';
+
+export interface WriteCount {
+  /** How many more writes than entries were applied. */
+  readonly extra: number;
+  /** Oldest first. All are within the retry window. */
+  readonly marks: readonly WriteMark[];
+}
+
+/** What `extra` was after the entry at `index`. */
+export interface WriteMark {
+  readonly index: LogIndex;
+  readonly extra: number;
+}
+
+const MARKS_PER_WINDOW = 64;
+
+/** The count after an entry with so many writes. */
+export function withWrites(
+  count: WriteCount | undefined,
+  index: LogIndex,
+  writes: number,
+  window: number,
+): WriteCount | undefined {
+  if (writes <= 1) return count;
+  const extra = (count?.extra ?? 0) + writes - 1;
+  const marks = count?.marks ?? [];
+  const isNear = extra - (marks.at(-1)?.extra ?? Number.NEGATIVE_INFINITY) < window / MARKS_PER_WINDOW;
+  return { extra, marks: isNear ? marks : [...marks, { index, extra }] };
+}
+
+/** The highest index that is known to lie at least `window` writes before the entry at `index`. */
+export function indexBefore(count: WriteCount | undefined, index: LogIndex, window: number): number {
+  let before = index - window;
+  if (count === undefined) return before;
+  for (const mark of count.marks) {
+    if (index + count.extra - (mark.index + mark.extra) < window) break;
+    before = Math.max(before, mark.index);
+  }
+  return before;
+}
+
+export function withoutMarksThrough(count: WriteCount | undefined, index: number): WriteCount | undefined {
+  if (count === undefined || (count.marks[0]?.index ?? Number.POSITIVE_INFINITY) > index) return count;
+  return { extra: count.extra, marks: count.marks.filter((mark) => mark.index > index) };
+}
+
+/** The entries that a partition has applied, with each joined write as one. */
+export function writesApplied(state: {
+  readonly applied: LogIndex;
+  readonly retries: { readonly count?: WriteCount };
+}): number {
+  return state.applied + (state.retries.count?.extra ?? 0);
+}

@@ -1,0 +1,39 @@
+/** How far back a partition remembers requests, when its entries have several writes. */
+
+export interface Window {
+  /** By index: how many writes were applied up to there. An entry without any counts as one. */
+  readonly writes: number[];
+  /** The entries at which a partition may begin to forget, apart from those that are old by their index. */
+  readonly marks: number[];
+  /** All requests at or below this index are forgotten. */
+  forgotten: number;
+}
+
+export function createWindow(): Window {
+  return { writes: [0], marks: [], forgotten: 0 };
+}
+
+/** Begins the next entry. Gives for how many entries before it the requests are remembered. */
+export function beginEntry(window: Window, size: number): number {
+  const { writes, marks } = window;
+  const index = writes.length;
+  const now = (writes[index - 1] as number) + 1;
+  writes.push(now);
+  window.forgotten = Math.max(window.forgotten, index - size);
+  while (
+    marks[0] !== undefined &&
+    (now - (writes[marks[0]] as number) >= size || marks[0] <= window.forgotten)
+  )
+    window.forgotten = Math.max(window.forgotten, marks.shift() as number);
+  return window.forgotten === 0 ? size : index - window.forgotten;
+}
+
+/** The newest entry has executed so many joined writes. A partition has a mark for each 64th of its window. */
+export function countJoined({ writes, marks }: Window, count: number, size: number): void {
+  if (count <= 1) return;
+  const index = writes.length - 1;
+  writes[index] = (writes[index] as number) + count - 1;
+  const extraAt = (at: number): number => (writes[at] as number) - at;
+  const last = marks.at(-1);
+  if (last === undefined || extraAt(index) - extraAt(last) >= size / 64) marks.push(index);
+}
