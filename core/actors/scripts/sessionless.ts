@@ -81,7 +81,7 @@ function evaluate(
   given: readonly KeyView[],
 ): boolean {
   const stamp = newTimestamp(turn);
-  const evaluated = evaluateOn(run.evaluation, given, turn.now, stamp);
+  const evaluated = evaluateOn(run.evaluation, given, turn.now, { ...stamp, counter: 0 });
   if (evaluated === undefined) return false;
   const { evaluation, effect, views, lastKey } = evaluated;
   const writes = effect.type === 'Commit' ? writesOf(views) : EMPTY_LIST;

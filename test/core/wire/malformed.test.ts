@@ -727,15 +727,6 @@ describe('decoding says what is wrong, and where', () => {
         undefined,
         'open and closed',
       ],
-      [
-        'one index twice',
-        [
-          [66, record('a', 3, 2)],
-          [66, record('b', 3, 2)],
-        ],
-        undefined,
-        'closed at 2',
-      ],
       ['what is to come', [[50, intent('a', 'k')]], headAt(1, 0), 'not after 1'],
       ['what is forgotten', [[66, record('a', 3, 2)]], headAt(9, 2), 'must lie after 2'],
     ])('transactions with %s are refused', (_what, parts, head, words) => {

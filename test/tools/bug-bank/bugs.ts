@@ -8,6 +8,7 @@ import { DURABILITY } from './bugs/durability.js';
 import { ELECTIONS } from './bugs/elections.js';
 import { ENTITIES } from './bugs/entities.js';
 import { IDENTITIES } from './bugs/identity.js';
+import { JOINED_WRITES } from './bugs/joined-writes.js';
 import { LEASE_CLOCK } from './bugs/lease-clock.js';
 import { LIMITS } from './bugs/limits.js';
 import { LIVENESS } from './bugs/liveness.js';
@@ -51,6 +52,7 @@ export const BUGS: readonly Bug[] = [
   ...RECOVERY,
   ...SNAPSHOTS,
   ...STATE_MACHINE,
+  ...JOINED_WRITES,
   ...CLOCKS,
   ...NODE,
   ...LIMITS,

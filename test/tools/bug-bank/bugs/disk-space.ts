@@ -48,8 +48,8 @@ export const DISK_SPACES: readonly Bug[] = [
     'a new leader refuses a write for want of disk space, although it may stand in its log',
     edit(
       'core/actors/consensus/execute.ts',
-      'const isCurrent = partition.applied >= raft.termStart;',
-      'const isCurrent = true;',
+      'const isCurrent = partition.applied >= raft.termStart &&',
+      'const isCurrent =',
     ),
   ),
   bug(

@@ -79,8 +79,8 @@ export const NODE: readonly Bug[] = [
     'one node places every key in the first partition',
     edit(
       'core/actors/gateway/gateway.ts',
-      '  const group = routeOperation(mapOf(turn), operation);\n  const accepted',
-      '  const group = routeOperation({ ...mapOf(turn), pool: options.node === 2 ? 1 : options.partitions }, operation);\n  const accepted',
+      '  const group = routeOperation(mapOf(turn), operation);\n  const cutOff',
+      '  const group = routeOperation({ ...mapOf(turn), pool: options.node === 2 ? 1 : options.partitions }, operation);\n  const cutOff',
     ),
   ),
   bug(

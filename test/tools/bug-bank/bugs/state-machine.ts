@@ -145,7 +145,11 @@ export const STATE_MACHINE: readonly Bug[] = [
   bug(
     'retries-forgotten-early',
     'a request is forgotten after twenty entries',
-    edit(RETRIES, 'const forgotten = applied - window;', 'const forgotten = applied - Math.min(window, 20);'),
+    edit(
+      RETRIES,
+      'indexBefore(table.count, applied, window)',
+      'indexBefore(table.count, applied, Math.min(window, 20))',
+    ),
   ),
   bug(
     'retry-ids-cut',
@@ -157,8 +161,8 @@ export const STATE_MACHINE: readonly Bug[] = [
     ),
     edit(
       RETRIES,
-      'mapSet(table.indexOf, record.requestId, record.index)',
-      'mapSet(table.indexOf, record.requestId.slice(0, 5), record.index)',
+      'mapSet(table.indexOf, record.requestId, index)',
+      'mapSet(table.indexOf, record.requestId.slice(0, 5), index)',
     ),
   ),
   bug(

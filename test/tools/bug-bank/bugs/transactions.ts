@@ -150,8 +150,8 @@ const MISTAKES: readonly Bug[] = [
     'a commit at once does not look for the intents of others on what it writes',
     edit(
       TRANSACTIONS,
-      '  if (preparedIn(contents, transaction) !== undefined) return { contents, ...underWay(transaction) };\n  const conflict = conflictOf(contents, transaction, writes) ?? conflictWith(contents, transaction, reads);',
-      '  if (preparedIn(contents, transaction) !== undefined) return { contents, ...underWay(transaction) };\n  const conflict = conflictWith(contents, transaction, reads);',
+      '  }\n  const conflict = conflictOf(contents, transaction, writes) ?? conflictWith(contents, transaction, reads);',
+      '  }\n  const conflict = conflictWith(contents, transaction, reads);',
     ),
   ),
   bug(

@@ -1,0 +1,114 @@
+/** Mistakes in joined writes, and in scripts without a session. */
+
+import { bugsOf, edit, type Bug } from './bug.js';
+
+const bug = bugsOf('state machine');
+const ofScripts = bugsOf('transactions');
+
+const APPLYING = 'core/partition/joined-writes.ts';
+const REQUESTS = 'core/actors/gateway/joined-requests.ts';
+const SESSIONLESS = 'core/actors/scripts/sessionless.ts';
+
+export const JOINED_WRITES: readonly Bug[] = [
+  bug(
+    'joined-ids-dropped',
+    'a joined write loses the operation id of its client',
+    edit(REQUESTS, 'ofMember >= 0 && requestId !== undefined ?', 'ofMember >= 0 && requestId === "" ?'),
+  ),
+  bug(
+    'joined-ids-forgotten',
+    'the retry table does not find the operation ids of joined writes',
+    edit('core/partition/partition.ts', 'named.length === 0 ? record : { ...record, named }', 'record'),
+  ),
+  bug(
+    'joined-repetition-executed',
+    'a joined write is executed although the retry table has its operation id',
+    edit(APPLYING, 'findRetry(retries, requestId, apart.retryCodec) ??', ''),
+  ),
+  bug(
+    'joined-answers-mixed-up',
+    'all joined writes get the answer of the first one',
+    edit(REQUESTS, 'whole.joined?.[place]', 'whole.joined?.[Math.min(0, place)]'),
+  ),
+  bug(
+    'joined-sent-again-alone',
+    'joined writes without an answer are sent again on their own, under new ids',
+    edit(REQUESTS, 'given !== undefined || (isGone && !wasSent)', 'given !== undefined || wasSent'),
+  ),
+  bug(
+    'joined-key-twice',
+    'an entry writes a key twice',
+    edit(APPLYING, 'keys.size < keys.add(operation.key).size', 'true'),
+    edit(
+      'core/actors/gateway/joining.ts',
+      '!keys.some(({ key }) => batch.keys.has(key))',
+      'keys.length >= 0',
+    ),
+  ),
+  bug(
+    'joined-passes-locks',
+    'a joined write does not look for the locks of transactions',
+    edit('core/actors/key-values/key-values.ts', 'refusedByLock(turn, own, { operation: one }) ??', ''),
+  ),
+  bug(
+    'joined-sees-expired',
+    'joined writes find keys and locks that have expired',
+    edit(
+      'core/partition/expired.ts',
+      'operationsIn(operation).flatMap((one) => expiriesIn(contents, one, hasEnded))',
+      'NONE',
+    ),
+  ),
+  bug(
+    'joined-leases-unknown',
+    'the leader does not note the leases of joined writes',
+    edit(
+      'core/actors/expiry.ts',
+      'next = leasesAfterWrite(turn, next, before, contents, index, write.operation);',
+      'void 0;',
+    ),
+  ),
+  bug(
+    'joined-not-watched',
+    'watchers get only the first of the joined writes',
+    edit(
+      'core/actors/consensus/applying.ts',
+      'for (const write of applied.executed)',
+      'for (const write of applied.executed.slice(0, 1))',
+    ),
+  ),
+  bug(
+    'joined-not-moved',
+    'a range that moves misses what joined writes change',
+    edit(APPLYING, '      ownership === undefined\n', '      ownership === undefined || index > 0\n'),
+  ),
+  bug(
+    'joined-fill-low-disk',
+    'joined writes add data to a disk that is almost full',
+    edit('core/actors/consensus/execute.ts', 'withoutPutOff(given.operation, addsData)', 'given.operation'),
+  ),
+  bug(
+    'joined-window-too-short',
+    'the retry table forgets joined writes before the window has passed',
+    edit(
+      'core/partition/write-count.ts',
+      '(mark.index + mark.extra) < window)',
+      '(mark.index + mark.extra) < Math.min(window, 3))',
+    ),
+  ),
+  bug(
+    'joined-writes-never-sent',
+    'writes that wait for others have no alarm',
+    edit('core/node/close.ts', '    joiningAlarm(gateway) ?? never,\n', ''),
+  ),
+  ofScripts(
+    'sessionless-reads-unchecked',
+    'the commit of a script without a session does not check what it has read',
+    edit(SESSIONLESS, 'isBlind ? EMPTY_LIST : views.map(observationOf)', 'EMPTY_LIST'),
+  ),
+  ofScripts(
+    'sessionless-unknown-aborted',
+    'a commit without a record and without an answer counts as aborted',
+    edit(REQUESTS, 'if (given !== undefined || !wasSent)', 'if (given === undefined || wasPutOff(given))'),
+  ),
+];
