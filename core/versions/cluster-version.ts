@@ -27,7 +27,7 @@ export const CLUSTER_VERSIONS = {
   3: {
     release: 'release 0.2.0',
     protocol: 9,
-    dataFormat: 8,
+    dataFormat: 9,
     backupFormat: 3,
     features: [
       // Retention for a prefix, set at run time, and `erase`.

@@ -18,7 +18,7 @@ export interface DeadSpace {
 }
 
 /** What `level` has in Node.js, and leaves out of its types. */
-interface Compactable {
+export interface Compactable {
   approximateSize(from: string, to: string): Promise<number>;
   compactRange(from: string, to: string): Promise<void>;
 }
@@ -32,8 +32,8 @@ interface Span {
   stride: number;
 }
 
-const MIN_DEAD_BYTES = 8 << 20;
-const DEAD_PART = 1 / 4;
+export const MIN_DEAD_BYTES = 8 << 20;
+export const DEAD_PART = 1 / 4;
 const MAX_SAMPLES = 32;
 /** Before and after every key that is in use. */
 const [FIRST_KEY, LAST_KEY] = ['\x00', '\x7f'];

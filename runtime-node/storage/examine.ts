@@ -27,7 +27,7 @@ export type Found =
 
 /** What LevelDB makes before it has a `CURRENT`. */
 const FIRST_FILES = /^(LOCK|LOG|LOG\.old|MANIFEST-000001|000001\.dbtmp)$/;
-const DATABASE_FILES = /^(LOCK|LOG|LOG\.old|CURRENT|MANIFEST-\d+|\d+\.(log|ldb|sst|dbtmp))$/;
+const DATABASE_FILES = /^(records|LOCK|LOG|LOG\.old|CURRENT|MANIFEST-\d+|\d+\.(log|ldb|sst|dbtmp))$/;
 
 /**
  * Makes the folder where it is missing, durably.

@@ -16,8 +16,10 @@ import { damagedFolder } from './damage.js';
 
 /** Grows when what this program writes cannot be read by older ones. */
 export const FORMAT_VERSION: number = CLUSTER_VERSIONS[CLUSTER_VERSION].dataFormat;
-/** The first that has the log in files of its own. Later ones only add kinds of records. */
+/** The first that has the log in files of its own. */
 export const FORMAT_WITH_LOG = 3;
+/** The first that has records in files beside LevelDB (`filed-records.ts`). */
+export const FORMAT_WITH_RECORD_FILES = 9;
 /** The oldest that this program reads. Format 1 held a snapshot in a single record. */
 export const OLDEST_FORMAT: number = CLUSTER_VERSIONS[FIRST_CLUSTER_VERSION].dataFormat;
 

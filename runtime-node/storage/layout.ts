@@ -10,6 +10,10 @@ export interface Layout {
   readonly isState: (key: string) => boolean;
   readonly store: BatchStore;
   readonly progress: StateProgress;
+  /** Keys of LevelDB that the log says were to be removed, and that a crash may have kept. */
+  readonly removedAgain: readonly string[];
+  /** Whether the folder's format has files of records by now. */
+  readonly hasRecordFiles: () => boolean;
   /** Makes sure that the folder has this format no later than the next write is durable. */
   raiseFormat(format: number): Promise<void>;
   /** Visits the records of the log files, which it then forgets. */

@@ -21,7 +21,7 @@ const HEADER_BYTES = 7;
 const [FULL, FIRST, LAST] = [1, 2, 4];
 
 /** So much of the tables is read as a whole at a start, in a few seconds; of what is behind it records are checked when they are read. */
-const CHECKED_BYTES = 1 << 30;
+export const CHECKED_BYTES = 1 << 30;
 
 export type DatabaseCheck =
   | {

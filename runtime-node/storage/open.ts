@@ -2,7 +2,7 @@
  * Opens the data folder of a node, or refuses with words: a folder of somebody else, of a newer format, in use, damaged, or
  * on a disk that is full. What is refused is left as it was found.
  *
- * The log lies in files of its own (`log-folder.ts`), and LevelDB holds the materialized state.
+ * The log lies in files of its own (`log-folder.ts`), and the materialized state in LevelDB and in files of records (`filed-records.ts`).
  */
 
 import { resolve } from 'node:path';
@@ -30,13 +30,23 @@ import type { StoragePort, WriteListener } from '../host/host.js';
 import { StartRefused } from '../support/start-refused.js';
 import { damagedFolder } from './damage.js';
 import { examineFolder, folderInUse, missingBatches, type Found } from './examine.js';
-import { checkIdentity, encodeIdentity, hasLogFiles, type DataIdentity } from './identity.js';
+import { RowDamaged } from './file-index.js';
+import { openFiledRecords, type FiledRecords } from './filed-records.js';
+import {
+  checkIdentity,
+  encodeIdentity,
+  FORMAT_VERSION,
+  FORMAT_WITH_RECORD_FILES,
+  hasLogFiles,
+  type DataIdentity,
+} from './identity.js';
 import type { Layout } from './layout.js';
 import { createLogWriter } from './log-writer.js';
-import type { Database } from './peek.js';
+import { rowsIn, type Database } from './peek.js';
 import { firstLayout, versionToOpen, type PreviousFormatOptions } from './previous-format.js';
 import {
   BATCHES_KEY,
+  DATA_PREFIX,
   IDENTITY_KEY,
   machineKey,
   REMOVED_KEY,
@@ -46,7 +56,7 @@ import {
   WARM_RANGES,
 } from './record.js';
 import { startShrinking, type Shrinking } from './shrinking.js';
-import { createStateStore, type StateProgress } from './state-store.js';
+import { createStateStore, type BatchStore, type StateProgress } from './state-store.js';
 import { codeOf, reasonOf, refusalFor } from './trouble.js';
 import { giveLog, raiseFormat } from './upgrade.js';
 import { createWriteQueue, type WriteQueue } from './write-queue.js';
@@ -91,6 +101,11 @@ export interface StorageOptions<Stored> extends PreviousFormatOptions {
    * bear that a crash leaves state to which no record of the log refers yet. Everything lies in LevelDB when absent.
    */
   readonly isState?: (key: string) => boolean;
+  /**
+   * For state that never changes: the kind of plain file that holds it instead of LevelDB, in lower-case letters. Records of one kind
+   * should live about equally long. It must give the same at every start.
+   */
+  readonly fileKindOf?: (key: string) => string | undefined;
   /** Whether LevelDB gets small buffers and tables. */
   readonly savesMemory?: boolean;
 }
@@ -99,7 +114,6 @@ export interface StorageOptions<Stored> extends PreviousFormatOptions {
 const USUAL_SIZES = { writeBufferSize: 4 << 20 };
 /** LevelDB maps the tables that it has open, and what was read of them counts as memory of the process. It allows no fewer or smaller ones. */
 const SMALL_SIZES = { ...USUAL_SIZES, cacheSize: 1 << 20, maxOpenFiles: 74, maxFileSize: 1 << 20 };
-const RECORDS_PER_READ = 1_000;
 
 /** Folders that this process has open: the lock of a file keeps out other processes alone. */
 const openFolders = new Set<string>();
@@ -117,17 +131,21 @@ export async function openStorage<Stored>(options: StorageOptions<Stored>): Prom
     return await openFolder(folder, options);
   } catch (error) {
     openFolders.delete(folder);
+    if (error instanceof RowDamaged) throw damagedFolder(folder, error.message);
     throw (error instanceof StartRefused ? undefined : refusalFor(folder, error)) ?? error;
   }
 }
 
 async function openFolder<Stored>(folder: string, options: StorageOptions<Stored>): Promise<Storage<Stored>> {
-  const { codec } = options;
+  const { codec, fileKindOf } = options;
   const found = await examineFolder(folder, options.identity);
   const clusterVersion = await versionToOpen(folder, found, options);
-  const format = CLUSTER_VERSIONS[clusterVersion].dataFormat;
+  const { dataFormat } = CLUSTER_VERSIONS[clusterVersion];
+  // A running node has raised the format, so there is no way back.
+  const format = found.type === 'Current' && found.identity.format > dataFormat ? FORMAT_VERSION : dataFormat;
   const isOldFormat = clusterVersion < CLUSTER_VERSION;
   const database = await openDatabase(folder, options.savesMemory === true);
+  let opened: FiledRecords | undefined;
   try {
     const layout =
       clusterVersion === FIRST_CLUSTER_VERSION
@@ -135,12 +153,21 @@ async function openFolder<Stored>(folder: string, options: StorageOptions<Stored
         : await currentLayout(database, folder, found, format, options);
     const { identity, isState, progress } = layout;
     const isConverted = found.type !== 'New' && found.identity.format < format;
+    const filed = await openFiledRecords({
+      database,
+      store: layout.store,
+      folder,
+      kindOf: (key) => (key.startsWith(DATA_PREFIX) ? fileKindOf?.(machineKey(key)) : undefined),
+      isEnabled: () => fileKindOf !== undefined && layout.hasRecordFiles(),
+    });
+    opened = filed;
+    await removeAgain(filed, layout.removedAgain);
 
     let queue: WriteQueue<Stored> | undefined;
     let shrinking: Shrinking | undefined;
     let pins = 0;
     let failedEarly: unknown;
-    const state = createStateStore(layout.store, codec, progress, (error) => {
+    const state = createStateStore(filed, codec, progress, (error) => {
       failedEarly = error;
       queue?.fail(error);
     });
@@ -150,9 +177,7 @@ async function openFolder<Stored>(folder: string, options: StorageOptions<Stored
       snapshot?: ReturnType<Database['snapshot']>,
     ): Promise<Stored | undefined> => {
       const stored = storageKey(key);
-      const found = snapshot === undefined ? database.get(stored) : database.get(stored, { snapshot });
-      // The types say that there is always a value; LevelDB knows better.
-      const sealed = (await found) as Uint8Array | undefined;
+      const sealed = await filed.get(stored, snapshot);
       if (sealed === undefined) return undefined;
       const record = recordIn(codec, stored, sealed);
       if (!record.ok) throw new Error(`the record cannot be read (${record.reason})`);
@@ -165,7 +190,7 @@ async function openFolder<Stored>(folder: string, options: StorageOptions<Stored
       isOldFormat,
       clusterVersion,
       async load() {
-        const records = await loadRecords(database, folder, codec);
+        const records = await loadRecords(filed, folder, codec);
         layout.takeLogged((key, value) => {
           // A copy: what is decoded may refer to the bytes, and would keep a whole file of the log in memory.
           records.push(recordOf(folder, key, decodeSafely(codec, new Uint8Array(value))));
@@ -191,7 +216,7 @@ async function openFolder<Stored>(folder: string, options: StorageOptions<Stored
           listener,
         );
         shrinking = startShrinking({
-          database,
+          records: filed,
           log,
           queue,
           settle: () => state.settle(),
@@ -218,11 +243,13 @@ async function openFolder<Stored>(folder: string, options: StorageOptions<Stored
         await shrinking?.close();
         await queue?.settled();
         await log.close();
+        await filed.files.close();
         await database.close();
         openFolders.delete(folder);
       },
     };
   } catch (error) {
+    await opened?.files.close();
     await database.close();
     throw error;
   }
@@ -270,15 +297,20 @@ async function currentLayout<Stored>(
     log: recovered,
   } = await claimFolder(database, folder, options.identity, found, format, isState);
   const progress = await readProgress(database, folder, recovered);
-  await removeAgain(database, recovered, progress);
+  let formatNow = format;
   return {
     identity,
     isState,
     store: database,
     progress,
+    removedAgain: recovered.stateDrops.flatMap(({ sequence, key }) =>
+      sequence > progress.removedUpTo ? [storageKey(key)] : [],
+    ),
+    hasRecordFiles: () => formatNow >= FORMAT_WITH_RECORD_FILES,
     async raiseFormat(raised) {
-      if (raised > format)
-        await raiseFormat(database, folder, { ...identity, folder: id, format: raised, raisedFrom: format });
+      if (raised <= formatNow) return;
+      await raiseFormat(database, folder, { ...identity, folder: id, format: raised, raisedFrom: format });
+      formatNow = raised;
     },
     takeLogged(visit) {
       recovered.live.forEach((key, { value }) => {
@@ -347,35 +379,28 @@ async function readProgress(database: Database, folder: string, log: RecoveredLo
   return { batches, removedUpTo: await numberOf(REMOVED_KEY) };
 }
 
-/** Carries out what the log says was to be removed, and a crash may have kept. */
-async function removeAgain(
-  database: Database,
-  { stateDrops }: RecoveredLog,
-  { removedUpTo }: StateProgress,
-): Promise<void> {
-  const batch = database.batch();
-  for (const { sequence, key } of stateDrops) if (sequence > removedUpTo) batch.del(storageKey(key));
-  if (batch.length > 0) await batch.write({ sync: true });
-  else await batch.close();
+async function removeAgain(store: BatchStore, keys: readonly string[]): Promise<void> {
+  if (keys.length === 0) return;
+  const batch = store.batch();
+  for (const key of keys) batch.del(key);
+  await batch.write({ sync: true });
 }
 
 async function loadRecords<Stored>(
-  database: Database,
+  filed: FiledRecords,
   folder: string,
   codec: Codec<Stored>,
 ): Promise<StoredRecord<Stored>[]> {
   const records: StoredRecord<Stored>[] = [];
-  for (const range of WARM_RANGES) {
-    const iterator = database.iterator(range);
-    try {
-      for (;;) {
-        const rows = await iterator.nextv(RECORDS_PER_READ);
-        if (rows.length === 0) break;
+  try {
+    for (const range of WARM_RANGES) {
+      for await (const rows of rowsIn(filed.database, range))
         for (const [key, sealed] of rows) records.push(readRecord(folder, codec, key, sealed));
-      }
-    } finally {
-      await iterator.close();
+      for await (const [key, sealed] of filed.recordsIn(range))
+        records.push(readRecord(folder, codec, key, sealed));
     }
+  } catch (error) {
+    throw error instanceof RowDamaged ? damagedFolder(folder, error.message) : error;
   }
   return records;
 }

@@ -38,9 +38,9 @@ export async function gather(pieces: readonly Uint8Array[], more: number): Promi
   return whole;
 }
 
-/** The CRC-32 of the parts together. */
-export async function checksumOf(parts: readonly Uint8Array[]): Promise<number> {
-  let sum = 0;
+/** The CRC-32 of the parts together, continued from that of the bytes before them. */
+export async function checksumOf(parts: readonly Uint8Array[], before = 0): Promise<number> {
+  let sum = before;
   let unpaused = 0;
   for (const part of parts) {
     for (let at = 0; at < part.length; at += STEP_BYTES) {

@@ -15,6 +15,20 @@ export const PEEK_FOLDER = 'peek.tmp';
 
 export type Database = Level<string, Uint8Array>;
 
+/** The rows of a range, at most 1,000 or about a megabyte at a time. */
+export async function* rowsIn(
+  database: Database,
+  range: { readonly gte: string; readonly lt: string },
+): AsyncGenerator<readonly (readonly [string, Uint8Array])[]> {
+  const iterator = database.iterator({ ...range, highWaterMarkBytes: 1 << 20 });
+  try {
+    for (let rows = await iterator.nextv(1_000); rows.length > 0; rows = await iterator.nextv(1_000))
+      yield rows;
+  } finally {
+    await iterator.close();
+  }
+}
+
 /** @throws what LevelDB says, such as that another process has the database open. */
 export async function peek<Result>(
   folder: string,

@@ -63,6 +63,8 @@ export async function firstLayout(database: Database, found: Found, expected: Da
       return Promise.resolve();
     },
     progress: { batches: 0, removedUpTo: 0 },
+    removedAgain: [],
+    hasRecordFiles: () => false,
     takeLogged: () => undefined,
     openLog: () =>
       Promise.resolve({

@@ -14,7 +14,7 @@ export const IDENTITY_KEY = 'identity';
 export const BATCHES_KEY = 'batches';
 /** The last record of the log whose removals were carried out. */
 export const REMOVED_KEY = 'removed';
-const DATA_PREFIX = 'data/';
+export const DATA_PREFIX = 'data/';
 /** The first text behind every key with the prefix: `0` follows `/`. */
 const DATA_END = 'data0';
 const COLD = DATA_PREFIX + COLD_PREFIX;

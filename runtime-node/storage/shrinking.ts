@@ -4,8 +4,9 @@ import { setTimeout as sleep } from 'node:timers/promises';
 
 import type { Removal } from '../../core/wal/write-order.js';
 import { createDeadSpace } from './dead-space.js';
+import { createFileCleaning } from './file-cleaning.js';
+import type { FiledRecords } from './filed-records.js';
 import type { LogWriter } from './log-writer.js';
-import type { Database } from './peek.js';
 import type { WriteQueue } from './write-queue.js';
 
 export interface Shrinking {
@@ -16,12 +17,12 @@ export interface Shrinking {
 }
 
 export interface ShrinkingOptions {
-  readonly database: Database;
+  readonly records: FiledRecords;
   readonly log: Pick<LogWriter, 'append' | 'isUntidy' | 'retire' | 'removed'>;
   readonly queue: Pick<WriteQueue<unknown>, 'between' | 'fail'>;
   /** Resolves when the removals from LevelDB are durable. */
   readonly settle: () => Promise<void>;
-  /** LevelDB keeps what a pinned state refers to. */
+  /** What a pinned state refers to stays. */
   readonly isPinned: () => boolean;
 }
 
@@ -29,9 +30,10 @@ const LOOK_EVERY_MS = 5_000;
 /** The log reads what it must copy in the background. */
 const TIDY_PAUSE_MS = 5;
 
-export function startShrinking({ database, log, queue, settle, isPinned }: ShrinkingOptions): Shrinking {
+export function startShrinking({ records, log, queue, settle, isPinned }: ShrinkingOptions): Shrinking {
   const closing = new AbortController();
-  const deadSpace = createDeadSpace(database, closing.signal);
+  const deadSpace = createDeadSpace(records.database, closing.signal);
+  const cleaning = createFileCleaning(records, isPinned, closing.signal);
   let last: Promise<void> = Promise.resolve();
   const timer = setTimeout(() => void inTurn(look).catch(() => undefined), LOOK_EVERY_MS).unref();
 
@@ -53,6 +55,7 @@ export function startShrinking({ database, log, queue, settle, isPinned }: Shrin
 
   async function look(): Promise<void> {
     await tidyLog();
+    if (!isPinned()) await cleaning.cleanIfDue();
     if (!isPinned()) await deadSpace.compactIfDue(settle);
     if (!closing.signal.aborted) timer.refresh();
   }
@@ -65,6 +68,7 @@ export function startShrinking({ database, log, queue, settle, isPinned }: Shrin
         await queue.between(() => Promise.resolve());
         await tidyLog();
         await settle();
+        await cleaning.cleanAll();
         await deadSpace.compactAll();
         await queue.between(() => log.retire());
         await tidyLog();

@@ -1,5 +1,6 @@
 /**
- * The state store: LevelDB, which holds what is large and written once (chunks of snapshots, separated values).
+ * The state store holds what is large and written once (chunks of snapshots, separated values): in LevelDB, or in files whose index is
+ * there (`filed-records.ts`).
  *
  * Each batch counts the batches so far, and the log says how many there were: so batches that are missing are noticed.
  * Ranges are cleared beside the batches, since nobody waits for them and clearing thousands of keys takes a while; only a

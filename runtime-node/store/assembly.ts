@@ -1,7 +1,7 @@
 /** The part of a node's start that `startServer` and `startEmbedded` share: its settings, its data folder, and its running machine. */
 
 import '../host/digests.js';
-import { isStateKey } from '../../core/actors/background-writer/journal.js';
+import { fileKindOf, isStateKey } from '../../core/actors/background-writer/journal.js';
 import type { StoredRecord } from '../../core/machine/machine.js';
 import type { Stored } from '../../core/messages/disk.js';
 import type { NodeMessage } from '../../core/messages/node-message.js';
@@ -32,13 +32,14 @@ export function checkedOptions<Options extends ThreadedNodeOptions>(
 
 /** @throws StartRefused when the folder cannot be used. */
 export async function openNodeData(
-  options: Omit<OpenDataOptions<Stored>, 'codec' | 'isState'>,
+  options: Omit<OpenDataOptions<Stored>, 'codec' | 'isState' | 'fileKindOf'>,
   parts: OpenParts,
 ): Promise<OpenedData<Stored>> {
   const { storage, stored } = await openData<Stored>({
     ...options,
     codec: STORED_CODEC,
     isState: isStateKey,
+    fileKindOf,
   });
   parts.add('storage', () => storage.close());
   return { storage, stored };

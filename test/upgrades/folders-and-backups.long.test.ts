@@ -1,7 +1,7 @@
 /** What the real programs of earlier releases have written is read completely, and they read what we write until the upgrade is finalized. */
 
 import { cpSync, readdirSync, readFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { extname, join } from 'node:path';
 import { expect, onTestFailed, onTestFinished, test } from 'vitest';
 
 import { createClient, type WavetankClient } from '../../runtime-node/client/index.js';
@@ -88,10 +88,16 @@ test.each([1, 2] as const)(
     await expectAll(embedded);
     await restart(cluster, client, CURRENT);
     await expectAll(client);
+    expect(readdirSync(cluster.folderOf(1))).not.toContain('records');
     await post(cluster, '/v1/cluster/upgrade/finalize');
     await restart(cluster, client, CURRENT);
     await expectAll(client);
-    expect(readFileSync(join(cluster.folderOf(1), 'wal/identity'), 'latin1')).toContain('"format":8');
+    expect(readFileSync(join(cluster.folderOf(1), 'wal/identity'), 'latin1')).toContain('"format":9');
+    await expect.poll(() => readdirSync(cluster.folderOf(1)), { timeout: 60_000 }).toContain('records');
+    const kinds = () => readdirSync(join(cluster.folderOf(1), 'records')).map((name) => extname(name));
+    await expect.poll(kinds, { timeout: 60_000 }).toContain('.history');
+    await restart(cluster, client, CURRENT);
+    await expectAll(client);
   },
 );
 

@@ -121,7 +121,7 @@ test.each([
       ],
       release,
     );
-    expect(refused.text).toContain('has format version 8');
+    expect(refused.text).toContain('has format version 9');
     while (!cluster.logs().includes(`it runs ${name}`)) await pause();
     await restart(1, CURRENT);
     expect(existsSync(join(cluster.folderOf(1), 'wal'))).toBe(true);

@@ -31,6 +31,7 @@ import {
 } from '../../collections/radix-array.js';
 import { COLD_PREFIX, type StorageChange, type StoredRecord } from '../../machine/machine.js';
 import { groupId, logIndex, NO_NODE, term, type GroupId, type LogIndex } from '../../machine/units.js';
+import { FIRST_LEAF_PAGE, FIRST_PAGE } from '../../partition/mvcc/archived-revisions.js';
 import type { PartitionState } from '../../partition/partition.js';
 import type { RaftWrite } from '../../raft/durability.js';
 import type { Entry } from '../../raft/messages.js';
@@ -48,7 +49,7 @@ import {
 } from '../../messages/disk.js';
 import { hexadecimal } from '../../collections/hexadecimal.js';
 import { groupPrefix } from '../../messages/commit-record.js';
-import { dropGenerations, generationOf } from './value-records.js';
+import { dropGenerations, generationOf, indexInKey } from './value-records.js';
 
 const CHUNKS = 'snapshot/';
 /** Of `group/00000001/`. */
@@ -60,6 +61,17 @@ const PREFIX_LENGTH = 15;
  */
 export function isStateKey(key: string): boolean {
   return key.startsWith(COLD_PREFIX) || (key.startsWith('group/') && key.startsWith(CHUNKS, PREFIX_LENGTH));
+}
+
+/**
+ * The kind of file for a record of the state; records of one kind live about equally long. Undefined for pages of keys, which are replaced
+ * often and compress well.
+ */
+export function fileKindOf(key: string): 'snapshot' | 'history' | 'values' | undefined {
+  if (!key.startsWith(COLD_PREFIX)) return isStateKey(key) ? 'snapshot' : undefined;
+  const index = indexInKey(key);
+  if (index >= FIRST_LEAF_PAGE) return undefined;
+  return index >= FIRST_PAGE ? 'history' : 'values';
 }
 
 export interface Journal {

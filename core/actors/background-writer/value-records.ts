@@ -16,6 +16,11 @@ export function valueKey(group: GroupId, generation: number, index: LogIndex): s
   return generationKey(group, generation) + hexadecimal(index, 16);
 }
 
+/** The index in a key that `valueKey` has made. */
+export function indexInKey(key: string): number {
+  return Number.parseInt(key.slice(key.lastIndexOf('/') + 1), 16);
+}
+
 /** The beginning of the keys of all values of a generation. */
 export function generationKey(group: GroupId, generation: number): string {
   return `${COLD_PREFIX}${hexadecimal(group, 8)}/${hexadecimal(generation, 16)}/`;

@@ -7,7 +7,7 @@ import { randomBytes } from 'node:crypto';
 import { lstat, mkdir, mkdtemp, readdir, rename, rm, stat } from 'node:fs/promises';
 import { basename, dirname, join, resolve } from 'node:path';
 
-import { isStateKey } from '../../../core/actors/background-writer/journal.js';
+import { fileKindOf, isStateKey } from '../../../core/actors/background-writer/journal.js';
 import { putValue } from '../../../core/actors/background-writer/value-records.js';
 import { foundedClusterId, foundingIdentity, snapshotChanges } from '../../../core/backup/founding.js';
 import { BackupError } from '../../../core/backup/outcome.js';
@@ -165,6 +165,7 @@ async function openNodeFolder(folder: string, plan: NewCluster, node: NodeId): P
     identity: { cluster, node, partitions, voters },
     codec: { encode: encodeStored, encodePieces: encodeStoredPieces, decode: decodeStored },
     isState: isStateKey,
+    fileKindOf,
     savesMemory: true,
   });
   let writes = 0;

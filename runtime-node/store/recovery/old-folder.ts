@@ -1,6 +1,6 @@
 /**
  * Reads a data folder without changing a byte of it. Opening a folder repairs, converts and compacts it, so a private copy is
- * opened. The tables, which are most of the data, are only linked. The folder's lock is held meanwhile, so that no node starts on it.
+ * opened. The tables and the files of records, which are most of the data, are only linked. The folder's lock is held meanwhile, so that no node starts on it.
  */
 
 import { chmod, copyFile, link, mkdir, readdir, symlink } from 'node:fs/promises';
@@ -8,7 +8,7 @@ import { join, resolve } from 'node:path';
 
 import { Level } from 'level';
 
-import { isStateKey } from '../../../core/actors/background-writer/journal.js';
+import { fileKindOf, isStateKey } from '../../../core/actors/background-writer/journal.js';
 import type { Stored } from '../../../core/messages/disk.js';
 import { damaged, holdsNoData, RecoveryRefused, type Folder } from '../../../core/recovery/survivors.js';
 import { decodeStored, encodeStored } from '../../../core/wire/records/stored.js';
@@ -19,6 +19,7 @@ import { checkDatabase, liveTables } from '../../storage/leveldb-check.js';
 import { logFolder, readLogIdentity } from '../../storage/log-folder.js';
 import { openStorage, type Storage } from '../../storage/open.js';
 import { peek } from '../../storage/peek.js';
+import { recordFilesIn, RECORDS_FOLDER } from '../../storage/record-files.js';
 import { IDENTITY_KEY, unsealRecord } from '../../storage/record.js';
 import { codeOf, reasonOf } from '../../storage/trouble.js';
 
@@ -53,7 +54,13 @@ export async function openOldFolder(path: string, work: string): Promise<OldFold
     await copyFolder(path, copy);
     const identity = await identityOf(path, copy);
     const codec = { encode: encodeStored, decode: decodeStored };
-    const opened = await openStorage<Stored>({ folder: copy, identity, codec, isState: isStateKey });
+    const opened = await openStorage<Stored>({
+      folder: copy,
+      identity,
+      codec,
+      isState: isStateKey,
+      fileKindOf,
+    });
     storage = opened;
     const { cluster, node, partitions, voters } = identity;
     const read = (key: string): Promise<Stored | undefined> =>
@@ -114,7 +121,11 @@ async function copyFolder(from: string, to: string): Promise<void> {
     if (/^\d+\.(ldb|sst)$/.test(name) && tables.has(Number.parseInt(name, 10)))
       await linkTo(resolve(from, name), join(to, name));
     else if (/^(CURRENT|MANIFEST-\d+|\d+\.log)$/.test(name)) await copyWritable(from, to, name);
-    else if (join(from, name) === logFolder(from)) {
+    else if (name === RECORDS_FOLDER) {
+      await mkdir(join(to, name));
+      for (const file of await recordFilesIn(from))
+        await linkTo(resolve(from, name, file), join(to, name, file));
+    } else if (join(from, name) === logFolder(from)) {
       await mkdir(logFolder(to));
       for (const file of await readdir(logFolder(from)))
         await copyWritable(logFolder(from), logFolder(to), file);

@@ -102,7 +102,7 @@ it('a folder shrinks by itself when its data is gone', async () => {
     persistentRevisionCleanupMs: 200,
   });
   const keys = Array.from({ length: 100 }, (_, i) => `bucket-${i % 4}/${i}`);
-  const tables = (): number => sizeOf(filesIn(folder).filter((file) => file.endsWith('.ldb')));
+  const tables = (): number => sizeOf(filesIn(folder).filter((file) => /\.(ldb|values)$/.test(file)));
   for (const key of keys) await client.keys.set(key, randomBytes(MB / 2));
   await until(() => tables() > 25 * MB);
 

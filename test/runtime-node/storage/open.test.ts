@@ -195,10 +195,12 @@ describe('a data folder is refused', () => {
   it('when a newer version wrote it', async () => {
     const folder = await temporaryFolder();
     await withDatabase(folder, (database) =>
-      database.put('identity', JSON.stringify({ format: 9, ...identity, somethingNew: true })),
+      database.put('identity', JSON.stringify({ format: 10, ...identity, somethingNew: true })),
     );
 
-    await expect(opened(folder)).rejects.toThrow(/format version 9, but this program reads versions up to 8/);
+    await expect(opened(folder)).rejects.toThrow(
+      /format version 10, but this program reads versions up to 9/,
+    );
   });
 
   it('when an older version wrote it, in a form that is no longer read', async () => {

@@ -1,5 +1,6 @@
 /** A node on LevelDB without a network, for the bench of restarts. */
 
+import { fileKindOf } from '../../../core/actors/background-writer/journal.js';
 import {
   createNode,
   decodeStored,
@@ -33,6 +34,7 @@ export async function openNodeOn(folder: string, maxValueBytesInMemory: number):
     identity: { cluster: 'bench', node: 1, partitions: PARTITIONS, voters },
     codec: { encode: encodeStored, decode: decodeStored },
     isState: isStateKey,
+    fileKindOf,
   });
   const stored = await storage.load();
   const loadedAt = performance.now();

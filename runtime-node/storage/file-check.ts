@@ -1,0 +1,47 @@
+/** Compares the files of records with their rows in LevelDB, at a start. */
+
+import { crc32 } from 'node:zlib';
+
+import { damagedFolder } from './damage.js';
+import { FILE_PREFIX, rangeUnder, unsealRow, type FileUse } from './file-index.js';
+import { CHECKED_BYTES } from './leveldb-check.js';
+import { rowsIn, type Database } from './peek.js';
+import { RECORDS_FOLDER, type RecordFiles } from './record-files.js';
+
+const READ_BYTES = 1 << 20;
+
+/**
+ * Makes sure that each file with a row is whole, and then removes the others. It reads the newest files, up to `CHECKED_BYTES`.
+ *
+ * @throws FolderDamaged or RowDamaged
+ */
+export async function checkFiles(
+  database: Database,
+  folder: string,
+  files: RecordFiles,
+): Promise<Map<string, FileUse>> {
+  const uses = new Map<string, FileUse>();
+  for await (const rows of rowsIn(database, rangeUnder(FILE_PREFIX)))
+    for (const [key, sealed] of rows)
+      uses.set(key.slice(FILE_PREFIX.length), unsealRow(key, sealed) as FileUse);
+  // One buffer for all reads: a new one for each would cause many garbage collections.
+  const buffer = Buffer.allocUnsafeSlow(uses.size === 0 ? 0 : READ_BYTES);
+  let checked = 0;
+  for (const [file, { end, checksum }] of [...uses].reverse()) {
+    const size = files.sizes.get(file);
+    const name = `its file ${RECORDS_FOLDER}/${file}`;
+    if (size === undefined) throw damagedFolder(folder, `${name} is missing`);
+    if (size < end) throw damagedFolder(folder, `${name} has ${size} bytes, but was written with ${end}`);
+    checked += end;
+    if (checked > CHECKED_BYTES) continue;
+    let sum = 0;
+    for (let offset = 0; offset < end; offset += READ_BYTES)
+      sum = crc32(
+        await files.read({ file, offset, length: Math.min(READ_BYTES, end - offset) }, buffer),
+        sum,
+      );
+    if (sum !== checksum) throw damagedFolder(folder, `${name} has a wrong checksum`);
+  }
+  for (const file of [...files.sizes.keys()]) if (!uses.has(file)) await files.remove(file);
+  return uses;
+}

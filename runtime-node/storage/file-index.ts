@@ -1,0 +1,52 @@
+/**
+ * The rows of LevelDB that describe the files of records. Each is JSON with a checksum.
+ *
+ *     place/data/cold/…                  where the record of that key is
+ *     file/0000000007.history            what was written to the file, and how much of it is in use
+ *     batch/0000000007.history/4096      the keys of the records that were appended at that offset
+ *     filed                              LevelDB itself has no record any more that belongs into a file
+ */
+
+import { sealRecord, unsealRecord } from './record.js';
+
+export const PLACE_PREFIX = 'place/';
+export const FILE_PREFIX = 'file/';
+export const ALL_FILED_KEY = 'filed';
+
+export interface FileUse {
+  /** The bytes that were written, and their CRC-32. A crash may leave more bytes behind them. */
+  readonly end: number;
+  readonly checksum: number;
+  readonly liveBytes: number;
+}
+
+export interface KeyRange {
+  readonly gte: string;
+  readonly lt: string;
+}
+
+export function batchPrefix(file: string): string {
+  return `batch/${file}/`;
+}
+
+/** All keys with a prefix that ends with `/`, which `0` follows. */
+export function rangeUnder(prefix: string): KeyRange {
+  return { gte: prefix, lt: `${prefix.slice(0, -1)}0` };
+}
+
+export function placesOf({ gte, lt }: KeyRange): KeyRange {
+  return { gte: PLACE_PREFIX + gte, lt: PLACE_PREFIX + lt };
+}
+
+export function sealRow(key: string, row: unknown): Uint8Array {
+  return sealRecord(key, Buffer.from(JSON.stringify(row)));
+}
+
+export class RowDamaged extends Error {}
+
+/** @throws RowDamaged */
+export function unsealRow(key: string, sealed: Uint8Array): unknown {
+  const bytes = unsealRecord(key, sealed);
+  if (bytes === undefined) throw new RowDamaged(`the record "${key}" of its database cannot be read`);
+  return JSON.parse(Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString());
+}

@@ -1,0 +1,213 @@
+/**
+ * Keeps records that never change in plain files, so that LevelDB's compaction does not copy them (WiscKey, Lu et al., 2016). LevelDB has
+ * only their places (`file-index.ts`). To the state store, both together look like LevelDB alone.
+ *
+ * - Bytes are durable in their file before the batch that names their places. A crash in between leaves bytes that count as dead, or a
+ *   file without a row, which the next start removes.
+ * - The same batch updates the live bytes of each file, so that number is exact after any crash.
+ * - A file is removed after its row is durably gone (`file-cleaning.ts`).
+ */
+
+import { checkFiles } from './file-check.js';
+import {
+  ALL_FILED_KEY,
+  batchPrefix,
+  FILE_PREFIX,
+  PLACE_PREFIX,
+  placesOf,
+  rangeUnder,
+  sealRow,
+  unsealRow,
+  type FileUse,
+  type KeyRange,
+} from './file-index.js';
+import { checksumOf } from './paced.js';
+import { rowsIn, type Database } from './peek.js';
+import { openRecordFiles, type Place, type RecordFiles } from './record-files.js';
+import type { BatchStore, ChainedBatch } from './state-store.js';
+
+/** Sealed records by their keys in LevelDB; undefined removes one. */
+export type Changes = ReadonlyMap<string, Uint8Array | undefined>;
+
+export interface FiledOptions {
+  readonly database: Database;
+  /** Writes to the database. */
+  readonly store: BatchStore;
+  readonly folder: string;
+  /** The kind of file for a key of LevelDB; undefined for a record that stays in LevelDB. */
+  readonly kindOf: (key: string) => string | undefined;
+  /** Whether the format of the folder has these files. It never changes back to false. */
+  readonly isEnabled: () => boolean;
+}
+
+export interface FiledRecords extends BatchStore, Pick<FiledOptions, 'database' | 'kindOf' | 'isEnabled'> {
+  readonly files: RecordFiles;
+  readonly uses: ReadonlyMap<string, FileUse>;
+  /** The sealed record, wherever it is. */
+  get(key: string, snapshot?: ReturnType<Database['snapshot']>): Promise<Uint8Array | undefined>;
+  /** The sealed records of a range that are in files. */
+  recordsIn(range: KeyRange): AsyncGenerator<readonly [string, Uint8Array]>;
+  placesOf(keys: readonly string[]): Promise<readonly (Place | undefined)[]>;
+  /** Durably writes changes that depend on what is stored. Nothing else is written while `decide` runs. */
+  rewrite(decide: () => Promise<Changes>): Promise<void>;
+  /** Removes a file that has no live bytes, and otherwise appends no more to it. */
+  giveUp(file: string, mayRemove: () => boolean): Promise<void>;
+  /** Whether LevelDB may still have records of an earlier format that belong into files. */
+  hasUnfiled(): boolean;
+  noteAllFiled(): Promise<void>;
+}
+
+/** @throws FolderDamaged or RowDamaged */
+export async function openFiledRecords(options: FiledOptions): Promise<FiledRecords> {
+  const { database, store, folder, kindOf, isEnabled } = options;
+  const files = await openRecordFiles(folder);
+  const uses = await checkFiles(database, folder, files).catch(async (error: unknown) => {
+    await files.close();
+    throw error;
+  });
+  let hasUnfiled = !(await database.has(ALL_FILED_KEY));
+  let last: Promise<unknown> = Promise.resolve();
+
+  function inTurn(job: () => Promise<void>): Promise<void> {
+    const done = last.then(job);
+    // The caller gets the failure.
+    last = done.catch(() => undefined);
+    return done;
+  }
+
+  async function lookUp(keys: readonly string[]): Promise<readonly (Place | undefined)[]> {
+    const rows = await database.getMany(keys.map((key) => PLACE_PREFIX + key));
+    return keys.map((key, i) => placeIn(key, rows[i]));
+  }
+
+  async function commit(changes: Changes, sync: boolean): Promise<void> {
+    const batch = store.batch();
+    const filed: string[] = [];
+    const byKind = new Map<string, Map<string, Uint8Array>>();
+    for (const [key, sealed] of changes) {
+      const kind = kindOf(key);
+      if (kind === undefined) {
+        if (sealed === undefined) batch.del(key);
+        else batch.put(key, sealed);
+        continue;
+      }
+      filed.push(key);
+      if (hasUnfiled) batch.del(key);
+      if (sealed === undefined) batch.del(PLACE_PREFIX + key);
+      else byKind.set(kind, (byKind.get(kind) ?? new Map<string, Uint8Array>()).set(key, sealed));
+    }
+    const [replaced, ...appended] = await Promise.all([
+      lookUp(filed),
+      ...[...byKind].map(([kind, records]) => append(batch, kind, records)),
+    ]);
+    const changed = new Map(appended);
+    for (const place of replaced) {
+      const use = place && (changed.get(place.file) ?? uses.get(place.file));
+      if (place && use) changed.set(place.file, { ...use, liveBytes: use.liveBytes - place.length });
+    }
+    for (const [file, use] of changed) putRow(batch, FILE_PREFIX + file, use);
+    await batch.write({ sync });
+    for (const [file, use] of changed) uses.set(file, use);
+  }
+
+  async function append(
+    batch: ChainedBatch,
+    kind: string,
+    records: Map<string, Uint8Array>,
+  ): Promise<readonly [string, FileUse]> {
+    const parts = [...records.values()];
+    const whole = await files.append(kind, parts);
+    const { file } = whole;
+    let { offset } = whole;
+    putRow(batch, batchPrefix(file) + String(offset), [...records.keys()]);
+    for (const [key, { length }] of records) {
+      putRow(batch, PLACE_PREFIX + key, [file, offset, length]);
+      offset += length;
+    }
+    const { checksum = 0, liveBytes = 0 } = uses.get(file) ?? {};
+    return [
+      file,
+      { end: offset, checksum: await checksumOf(parts, checksum), liveBytes: liveBytes + whole.length },
+    ];
+  }
+
+  async function get(
+    key: string,
+    snapshot?: ReturnType<Database['snapshot']>,
+    removedFile?: string,
+  ): Promise<Uint8Array | undefined> {
+    // Both at one moment, because the record may be moving out of LevelDB.
+    const keys = kindOf(key) === undefined ? [key] : [key, PLACE_PREFIX + key];
+    const [own, row] = await database.getMany(keys, snapshot === undefined ? {} : { snapshot });
+    const place = placeIn(key, row);
+    if (place === undefined || place.file === removedFile) return own;
+    // Otherwise the record was moved or removed after LevelDB has answered.
+    return files.sizes.has(place.file) ? files.read(place) : get(key, snapshot, place.file);
+  }
+
+  return {
+    database,
+    kindOf,
+    isEnabled,
+    files,
+    uses,
+    get,
+    placesOf: lookUp,
+    batch() {
+      if (!isEnabled()) return store.batch();
+      const changes = new Map<string, Uint8Array | undefined>();
+      return {
+        put: (key, sealed) => changes.set(key, sealed),
+        del: (key) => changes.set(key, undefined),
+        write: ({ sync }) => inTurn(() => commit(changes, sync)),
+      };
+    },
+    async clear(range) {
+      await store.clear(range);
+      if (!isEnabled()) return;
+      // A record that is moving out of LevelDB gets its place first.
+      await last;
+      for await (const rows of rowsIn(database, placesOf(range))) {
+        const changes = new Map(rows.map(([row]) => [row.slice(PLACE_PREFIX.length), undefined]));
+        await inTurn(() => commit(changes, false));
+      }
+    },
+    async *recordsIn(range) {
+      for await (const rows of rowsIn(database, placesOf(range))) {
+        for (const [row, sealed] of rows) {
+          const key = row.slice(PLACE_PREFIX.length);
+          const place = placeIn(key, sealed);
+          if (place !== undefined && uses.has(place.file)) yield [key, await files.read(place)];
+        }
+      }
+    },
+    rewrite: (decide) =>
+      inTurn(async () => {
+        const changes = await decide();
+        if (changes.size > 0) await commit(changes, true);
+      }),
+    async giveUp(file, mayRemove) {
+      await inTurn(() => files.retire(file));
+      if (uses.get(file)?.liveBytes !== 0 || !mayRemove()) return;
+      await store.clear(rangeUnder(batchPrefix(file)));
+      await database.del(FILE_PREFIX + file, { sync: true });
+      uses.delete(file);
+      await files.remove(file);
+    },
+    hasUnfiled: () => hasUnfiled,
+    async noteAllFiled() {
+      await database.put(ALL_FILED_KEY, sealRow(ALL_FILED_KEY, true), { sync: true });
+      hasUnfiled = false;
+    },
+  };
+}
+
+function putRow(batch: ChainedBatch, key: string, row: unknown): void {
+  batch.put(key, sealRow(key, row));
+}
+
+function placeIn(key: string, sealed: Uint8Array | undefined): Place | undefined {
+  if (sealed === undefined) return undefined;
+  const [file, offset, length] = unsealRow(PLACE_PREFIX + key, sealed) as [string, number, number];
+  return { file, offset, length };
+}

@@ -1,0 +1,128 @@
+/**
+ * The files under `records/`. They hold only the bytes of records, one after another; LevelDB knows where each one is
+ * (`filed-records.ts`). A file has records of one kind. It is appended to by the run that created it, and never changed otherwise.
+ */
+
+import { constants } from 'node:fs';
+import { mkdir, open, readdir, rm, stat, type FileHandle } from 'node:fs/promises';
+import { join } from 'node:path';
+
+import { syncFolder } from './files.js';
+import { FOR_RECORDS, writeAndSync } from './synced-write.js';
+import { codeOf } from './trouble.js';
+
+export const RECORDS_FOLDER = 'records';
+
+/** A file takes no further batch from this size on. */
+const FILE_BYTES = 8 << 20;
+/** Files that stay open for reading. */
+const MAX_OPEN_FILES = 64;
+
+export interface Place {
+  readonly file: string;
+  readonly offset: number;
+  readonly length: number;
+}
+
+/** `append` and `remove` are called one at a time for a kind. */
+export interface RecordFiles {
+  /** The size of each file, by its name. */
+  readonly sizes: ReadonlyMap<string, number>;
+  /** Resolves when the parts are durable, with the place of all of them together. */
+  append(kind: string, parts: readonly Uint8Array[]): Promise<Place>;
+  /** Gives fewer bytes if the file ends early. */
+  read(place: Place, into?: Buffer): Promise<Uint8Array>;
+  /** Nothing more is appended to this file. */
+  retire(file: string): Promise<void>;
+  /** Reads that have begun still succeed. */
+  remove(file: string): Promise<void>;
+  close(): Promise<void>;
+}
+
+interface Appending {
+  readonly file: string;
+  readonly handle: FileHandle;
+}
+
+export async function openRecordFiles(dataFolder: string): Promise<RecordFiles> {
+  const folder = join(dataFolder, RECORDS_FOLDER);
+  const sizes = new Map<string, number>();
+  let lastNumber = 0;
+  for (const file of await recordFilesIn(dataFolder)) {
+    sizes.set(file, (await stat(join(folder, file))).size);
+    lastNumber = Math.max(lastNumber, Number.parseInt(file, 10));
+  }
+  const appending = new Map<string, Appending>();
+  /** The least recently used first. */
+  const reading = new Map<string, Promise<FileHandle>>();
+  let made: Promise<void> | undefined;
+
+  async function create(kind: string): Promise<Appending> {
+    lastNumber += 1;
+    const file = `${String(lastNumber).padStart(10, '0')}.${kind}`;
+    await (made ??= mkdir(folder, { recursive: true }).then(() => syncFolder(dataFolder)));
+    const handle = await open(join(folder, file), FOR_RECORDS | constants.O_CREAT | constants.O_EXCL);
+    appending.set(kind, { file, handle });
+    await syncFolder(folder);
+    return { file, handle };
+  }
+
+  async function retire(file: string): Promise<void> {
+    for (const [kind, known] of appending) {
+      if (known.file !== file) continue;
+      appending.delete(kind);
+      await known.handle.close();
+    }
+  }
+
+  /** A handle closes after the reads that were asked of it. A file that could not be opened has failed its reads already. */
+  async function stopReading(file: string): Promise<void> {
+    const opening = reading.get(file);
+    reading.delete(file);
+    await opening?.then((handle) => handle.close()).catch(() => undefined);
+  }
+
+  return {
+    sizes,
+    async append(kind, parts) {
+      const { file, handle } = appending.get(kind) ?? (await create(kind));
+      const offset = sizes.get(file) ?? 0;
+      const length = parts.reduce((sum, part) => sum + part.length, 0);
+      await writeAndSync(handle.fd, parts, offset);
+      sizes.set(file, offset + length);
+      if (offset + length >= FILE_BYTES) await retire(file);
+      return { file, offset, length };
+    },
+    read({ file, offset, length }, into = Buffer.allocUnsafeSlow(length)) {
+      const opening = reading.get(file) ?? open(join(folder, file), 'r');
+      reading.delete(file);
+      reading.set(file, opening);
+      const [oldest = file] = reading.keys();
+      if (reading.size > MAX_OPEN_FILES) void stopReading(oldest);
+      return opening
+        .then((handle) => handle.read(into, 0, length, offset))
+        .then(({ buffer, bytesRead }) => buffer.subarray(0, bytesRead));
+    },
+    retire,
+    async remove(file) {
+      sizes.delete(file);
+      await retire(file);
+      await stopReading(file);
+      await rm(join(folder, file));
+    },
+    async close() {
+      for (const { file } of [...appending.values()]) await retire(file);
+      for (const file of [...reading.keys()]) await stopReading(file);
+    },
+  };
+}
+
+/** The names of the files of records in a data folder. */
+export async function recordFilesIn(dataFolder: string): Promise<readonly string[]> {
+  try {
+    return (await readdir(join(dataFolder, RECORDS_FOLDER))).filter((name) => /^\d{10}\.[a-z]+$/.test(name));
+  } catch (error) {
+    if (codeOf(error) === 'ENOENT') return [];
+    throw error;
+  }
+}
