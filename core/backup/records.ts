@@ -13,7 +13,7 @@ import { isReference } from '../partition/value-reference.js';
 import { decoded, encoded, malformed, positive } from '../wire/fields.js';
 import { REMOVED } from '../wire/records/removed.js';
 import { SEQUENCE_ENTRY } from '../wire/records/sequence-records.js';
-import { KEY_VERSION } from '../wire/records/state-records.js';
+import { KEY_VERSION } from '../wire/records/key-version.js';
 import { text, unsigned } from '../wire/schema/kinds.js';
 import { message } from '../wire/schema/message.js';
 import { oneOf } from '../wire/schema/one-of.js';

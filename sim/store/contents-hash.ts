@@ -3,10 +3,11 @@
 import { mixNumber, mixWord } from '../../core/data/digest.js';
 import { emptyOrderedMap, mapForEach } from '../../core/collections/ordered-map.js';
 import type { Contents } from '../../core/partition/contents.js';
+import { unpacked } from '../../core/partition/mvcc/packed-versions.js';
 import type { HoldEntry } from '../../core/partition/mvcc/retention.js';
 import { hashValue } from '../trace/state-hash.js';
 
-/** All that a partition holds but its retry table, without the shape of its trees. */
+/** All that a partition holds but its retry table, without the shape of its trees and packs. */
 export function hashContents({
   keys,
   locks,
@@ -15,12 +16,14 @@ export function hashContents({
   retention,
 }: Omit<Contents, 'lastModified'>): number {
   let hash = 0;
+  const add = (name: string, entry: unknown): void => {
+    hash = mixWord(mixWord(hash, hashValue(name)), hashValue(entry));
+  };
   const { prepared, intents, open, closed } = transactions;
   const holds = retention?.type === 'Holds' ? retention.live : emptyOrderedMap<HoldEntry>();
-  for (const map of [keys, locks, sequences, prepared, intents, open, closed, holds] as const) {
-    mapForEach<unknown>(map, (name, entry) => {
-      hash = mixWord(mixWord(hash, hashValue(name)), hashValue(entry));
-    });
+  mapForEach(keys, (name, entry) => add(name, unpacked(entry)));
+  for (const map of [locks, sequences, prepared, intents, open, closed, holds] as const) {
+    mapForEach<unknown>(map, add);
   }
   if (retention?.type === 'Holds') return mixNumber(hash, retention.changedAt);
   return retention === undefined ? hash : mixWord(hash, hashValue(retention));

@@ -12,7 +12,7 @@ import { explicitUnsigned, orElse } from '../schema/optional.js';
 import { part, repeated } from '../schema/parts.js';
 import { timestamp } from '../schema/values.js';
 import { checkedKey } from '../values.js';
-import { KEY_VERSION } from './state-records.js';
+import { KEY_VERSION } from './key-version.js';
 import { PAGE_REFERENCE, VALUE_REFERENCE } from './value-reference.js';
 
 interface PageVersions {

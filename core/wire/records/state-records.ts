@@ -1,71 +1,34 @@
 /** The records that make up most of a partition's state: keys with their history, and retry records. */
 
 import type { Outcome } from '../../operations/command.js';
-import type { EarlierExpiry, KeptValue, KeyEntry, KeyVersion } from '../../operations/entries.js';
+import type { KeyEntry, KeyVersion } from '../../operations/entries.js';
 import type { PageOutcome } from '../../operations/key-value-command.js';
 import type { RangeOutcome } from '../../operations/range-command.js';
-import { MAX_EARLIER_EXPIRIES } from '../../partition/earlier-expiries.js';
-import type { RetryRecord } from '../../partition/retry-blocks.js';
-import { isReference } from '../../partition/value-reference.js';
-import { keepable, malformed, positive, type Reader } from '../fields.js';
+import type { NamedWrite, RetryRecord } from '../../partition/retry-blocks.js';
+import { malformed, positive, type Reader } from '../fields.js';
 import { HOLD_OUTCOME } from '../operations/hold-operations.js';
 import { LOCK_OUTCOME } from '../operations/lock-operations.js';
 import { KEPT_OUTCOME } from '../operations/outcomes.js';
 import { TRANSACTION_OUTCOME } from '../operations/transaction-outcomes.js';
-import type { Codec, Field } from '../schema/field.js';
+import type { Codec } from '../schema/field.js';
 import { hotMessage } from '../schema/hot-message.js';
-import { bool, called, declared, needed, text, unsigned } from '../schema/kinds.js';
-import { message, within } from '../schema/message.js';
+import { bool, declared, needed, text, unsigned } from '../schema/kinds.js';
+import { within } from '../schema/message.js';
 import { oneOf } from '../schema/one-of.js';
 import { explicitUnsigned, optional, writtenIf } from '../schema/optional.js';
-import { optionalPart, repeated } from '../schema/parts.js';
-import { timestamp, value } from '../schema/values.js';
-import { checkArmed, checkedExpiry, checkedKey, checkedRequestId } from '../values.js';
+import { repeated } from '../schema/parts.js';
+import { timestamp } from '../schema/values.js';
+import { checkArmed, checkedKey, checkedRequestId } from '../values.js';
+import {
+  bytesOrReference,
+  checkVersion,
+  earlierExpiries,
+  isStripped,
+  keepValue,
+  packedBehind,
+  VERSION_WITH_VIEW,
+} from './key-version.js';
 import { SEQUENCE_OUTCOME } from './sequence-records.js';
-import { VALUE_REFERENCE } from './value-reference.js';
-import type { NamedWrite } from '../../partition/retry-blocks.js';
-
-/** An expiry that an extension has replaced. */
-const EARLIER_EXPIRY = message<EarlierExpiry>('EarlierExpiry', {
-  untilMs: unsigned(1), // The wall time of the extension.
-  expires: timestamp(2), // As in KeyEntry.
-  expiresMs: unsigned(3, (reader, ms, what) => (ms === 0 ? 0 : checkedExpiry(reader, ms, what))),
-});
-
-/** The bytes of a value in one field, or the reference to a separated value in another. */
-function bytesOrReference(number: number, referenceNumber: number): Field<KeptValue> {
-  const own = value(number);
-  const reference = called('*_apart', optionalPart(referenceNumber, VALUE_REFERENCE));
-  return {
-    readings: [...own.readings, ...reference.readings],
-    writings: [
-      ...writtenIf((kept: KeptValue) => !isReference(kept), own),
-      ...writtenIf(isReference, reference),
-    ],
-    initial: null,
-  };
-}
-
-const isStripped = optional(bool<true>(20)); // It has expired, and retention has removed its value.
-/** What extensions have replaced, oldest first: the first expiry and the newest three. */
-const earlierExpiries = optional(repeated(21, EARLIER_EXPIRY));
-
-/** An earlier value of a key, or its absence. */
-const VERSION_WITH_VIEW = hotMessage<KeyVersion>(
-  'KeyVersion',
-  {
-    value: bytesOrReference(1, 7), // A separated value is in `value_apart`.
-    revision: unsigned(2),
-    deleted: bool(3), // True for a tombstone, which has no value.
-    lastModified: needed(timestamp(4)),
-    expires: timestamp(5), // As in KeyEntry.
-    lapsedAt: timestamp(6),
-    revisions: optional(unsigned(8)), // As in KeyEntry.
-    isStripped,
-    earlierExpiries,
-  },
-  (reader, version) => checkVersion(reader, version, 'KeyVersion'),
-);
 
 export interface NamedEntry {
   readonly key: string;
@@ -99,8 +62,9 @@ export const KEY_ENTRY_WITH_VIEWS = hotMessage<NamedEntry>(
       forgotten: explicitUnsigned(11), // The newest revision that the history dropped for lack of room.
       /** How many revisions one transaction gave the key: 2 or more, and at most all. Absent for one. */
       revisions: optional(unsigned(13)),
-      isStripped,
-      earlierExpiries,
+      isStripped, // It has expired, and retention has removed its value.
+      earlierExpiries, // What extensions have replaced, oldest first: the first expiry and the newest three.
+      packed: packedBehind(10),
     }),
   },
   checkEntry,
@@ -116,17 +80,6 @@ export const KEY_ENTRY: Codec<NamedEntry> = {
   },
 };
 
-export const KEY_VERSION: Codec<KeyVersion> = {
-  ...VERSION_WITH_VIEW,
-  read: (reader) => keepValue(VERSION_WITH_VIEW.read(reader)),
-};
-
-/** Changes a version that was just read. A copy of it would cost more than the reading. */
-function keepValue<V extends { value: KeptValue }>(version: V): V {
-  if (version.value !== null && !isReference(version.value)) version.value = keepable(version.value);
-  return version;
-}
-
 function checkEntry(reader: Reader, { entry }: NamedEntry): void {
   checkVersion(reader, entry, 'KeyEntry');
   checkArmed(reader, entry.expiresMs, entry.armedAt, 'KeyEntry');
@@ -137,20 +90,6 @@ function checkEntry(reader: Reader, { entry }: NamedEntry): void {
     if (revision >= newer) malformed(reader, `in KeyEntry.history, ${revision} comes after ${newer}`);
     newer = revision;
   }
-}
-
-function checkVersion(
-  reader: Reader,
-  { deleted, value, revision, revisions, isStripped, earlierExpiries }: KeyVersion,
-  what: string,
-): void {
-  if ((earlierExpiries?.length ?? 0) > MAX_EARLIER_EXPIRIES)
-    malformed(reader, `${what}.earlier_expiries has too many`);
-  if (isStripped && value !== null) malformed(reader, `a ${what} is stripped, but has a value`);
-  if (revisions !== undefined && (revisions < 2 || revisions > revision + 1)) {
-    malformed(reader, `${what}.revisions is ${revisions}, but its revision is ${revision}`);
-  }
-  if (deleted && value !== null) malformed(reader, `a ${what} is deleted, but has a value`);
 }
 
 const REMEMBERED = oneOf<Exclude<Outcome, PageOutcome | RangeOutcome>>(

@@ -6,6 +6,7 @@ import { CLUSTER_VERSION_RECORD, hasFeature, type Feature } from '../../../core/
 import type { NodeMessage } from '../../../core/messages/node-message.js';
 import { KeyValueCode } from '../../../core/operations/command.js';
 import { SessionCode } from '../../../core/transactions/calls.js';
+import { historyOf } from '../../../core/partition/mvcc/packed-versions.js';
 import { setFor } from './operations.js';
 import { effectsOf, groupOf, set, startCluster, type InFlight, type TestCluster } from './support.js';
 
@@ -53,7 +54,8 @@ function hasRecord(cluster: TestCluster, id: number): boolean {
 }
 
 function hotRevisionsOn(cluster: TestCluster, id: number): number | undefined {
-  return mapGet(groupOf(cluster.node(id).state, 1).partition.keys, 'k')?.history.length;
+  const entry = mapGet(groupOf(cluster.node(id).state, 1).partition.keys, 'k');
+  return entry && historyOf(entry).length;
 }
 
 /** Node 1 has finalized in its memory. Its write is under way, and no other node has heard of it. */

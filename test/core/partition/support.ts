@@ -151,8 +151,11 @@ export function emptyPartition(): PartitionUnderTest {
 }
 
 /** Keeps them in pages, whose bytes are in the map by the names of the pages. */
-export function pagedPartition(kept = new Map<number, Uint8Array>()): PartitionUnderTest {
-  return partitionKeeping({ ...NOTHING_SEPARATED, encodeVersions }, kept);
+export function pagedPartition(
+  kept = new Map<number, Uint8Array>(),
+  apart: Partial<Separated> = {},
+): PartitionUnderTest {
+  return partitionKeeping({ ...NOTHING_SEPARATED, encodeVersions, ...apart }, kept);
 }
 
 function partitionKeeping(apart: Separated, kept: Map<number, Uint8Array>): PartitionUnderTest {

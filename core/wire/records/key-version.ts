@@ -1,0 +1,142 @@
+/** One version of a key, and several of them packed (`partition/mvcc/packed-versions.ts`). */
+
+import type { EarlierExpiry, KeptValue, KeyVersion, PackedVersions } from '../../operations/entries.js';
+import { assert } from '../../machine/assert.js';
+import { MAX_EARLIER_EXPIRIES } from '../../partition/earlier-expiries.js';
+import { isReference } from '../../partition/value-reference.js';
+import {
+  decoded,
+  encoded,
+  keepable,
+  malformed,
+  readNested,
+  writeNested,
+  type Reader,
+  type Writer,
+} from '../fields.js';
+import { lengthTag, type Codec, type Field, type Optional } from '../schema/field.js';
+import { hotMessage } from '../schema/hot-message.js';
+import { bool, called, needed, unsigned } from '../schema/kinds.js';
+import { message } from '../schema/message.js';
+import { optional, writtenIf } from '../schema/optional.js';
+import { optionalPart, repeated } from '../schema/parts.js';
+import { timestamp, value } from '../schema/values.js';
+import { checkedExpiry } from '../values.js';
+import { VALUE_REFERENCE } from './value-reference.js';
+
+/** An expiry that an extension has replaced. */
+const EARLIER_EXPIRY = message<EarlierExpiry>('EarlierExpiry', {
+  untilMs: unsigned(1), // The wall time of the extension.
+  expires: timestamp(2), // As in KeyEntry.
+  expiresMs: unsigned(3, (reader, ms, what) => (ms === 0 ? 0 : checkedExpiry(reader, ms, what))),
+});
+
+/** The bytes of a value in one field, or the reference to a separated value in another. */
+export function bytesOrReference(number: number, referenceNumber: number): Field<KeptValue> {
+  const own = value(number);
+  const reference = called('*_apart', optionalPart(referenceNumber, VALUE_REFERENCE));
+  return {
+    readings: [...own.readings, ...reference.readings],
+    writings: [
+      ...writtenIf((kept: KeptValue) => !isReference(kept), own),
+      ...writtenIf(isReference, reference),
+    ],
+    initial: null,
+  };
+}
+
+export const isStripped = optional(bool<true>(20)); // It has expired, and retention has removed its value.
+/** What extensions have replaced, oldest first: the first expiry and the newest three. */
+export const earlierExpiries = optional(repeated(21, EARLIER_EXPIRY));
+
+/** An earlier value of a key, or its absence. */
+export const VERSION_WITH_VIEW = hotMessage<KeyVersion>(
+  'KeyVersion',
+  {
+    value: bytesOrReference(1, 7), // A separated value is in `value_apart`.
+    revision: unsigned(2),
+    deleted: bool(3), // True for a tombstone, which has no value.
+    lastModified: needed(timestamp(4)),
+    expires: timestamp(5), // As in KeyEntry.
+    lapsedAt: timestamp(6),
+    revisions: optional(unsigned(8)), // As in KeyEntry.
+    isStripped,
+    earlierExpiries,
+  },
+  (reader, version) => checkVersion(reader, version, 'KeyVersion'),
+);
+
+export const KEY_VERSION: Codec<KeyVersion> = {
+  ...VERSION_WITH_VIEW,
+  read: (reader) => keepValue(VERSION_WITH_VIEW.read(reader)),
+};
+
+/** Changes a version that was just read. A copy of it would cost more than the reading. */
+export function keepValue<V extends { value: KeptValue }>(version: V): V {
+  if (version.value !== null && !isReference(version.value)) version.value = keepable(version.value);
+  return version;
+}
+
+export function checkVersion(
+  reader: Reader,
+  { deleted, value, revision, revisions, isStripped, earlierExpiries }: KeyVersion,
+  what: string,
+): void {
+  if ((earlierExpiries?.length ?? 0) > MAX_EARLIER_EXPIRIES)
+    malformed(reader, `${what}.earlier_expiries has too many`);
+  if (isStripped && value !== null) malformed(reader, `a ${what} is stripped, but has a value`);
+  if (revisions !== undefined && (revisions < 2 || revisions > revision + 1)) {
+    malformed(reader, `${what}.revisions is ${revisions}, but its revision is ${revision}`);
+  }
+  if (deleted && value !== null) malformed(reader, `a ${what} is deleted, but has a value`);
+}
+
+// Packed versions are encoded as in PageVersions.
+const PACKED_TAG = lengthTag(1);
+
+export function writePacked(versions: readonly KeyVersion[]): Uint8Array {
+  return encoded(versions, writeVersions);
+}
+
+function writeVersions(writer: Writer, versions: readonly KeyVersion[]): void {
+  for (const version of versions) writeNested(writer, PACKED_TAG, version, VERSION_WITH_VIEW.write);
+}
+
+/** The values are views of the bytes, which must be from `writePacked`. */
+export function readPacked(bytes: Uint8Array): readonly KeyVersion[] {
+  const versions = decoded(bytes, 'packed versions', readVersions);
+  assert(versions.ok, () => (versions.ok ? '' : versions.reason));
+  return versions.value;
+}
+
+function readVersions(reader: Reader): readonly KeyVersion[] {
+  const versions: KeyVersion[] = [];
+  while (reader.pos < reader.len) {
+    reader.tag();
+    versions.push(readNested(reader, VERSION_WITH_VIEW.read));
+  }
+  return versions;
+}
+
+/** Writes packed versions as further values of the repeated field with this number, which is below 16. They are read with that field. */
+export function packedBehind(number: number): Optional<readonly PackedVersions[]> {
+  const tag = lengthTag(number);
+  return { isOptional: true, readings: [], writings: [{ tag, order: tag + 1, write: copyPacked }] };
+}
+
+/** Only the tag of each version changes. It has one byte. */
+function copyPacked(writer: Writer, tag: number, packs: readonly PackedVersions[]): void {
+  let at = writer.pos;
+  for (const { bytes } of packs) writer.raw(bytes);
+  const { buf, pos } = writer;
+  while (at < pos) {
+    buf[at] = tag;
+    let length = 0;
+    for (let shift = 0, byte = 0x80; byte >= 0x80; shift += 7) {
+      at += 1;
+      byte = buf[at] as number;
+      length |= (byte & 0x7f) << shift;
+    }
+    at += 1 + length;
+  }
+}
