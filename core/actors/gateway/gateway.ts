@@ -20,6 +20,7 @@ import { problemWithId, problemWithRequest } from '../../operations/validate.js'
 import { withoutSpentAlarms } from '../alarms.js';
 import { isRefusalByDisk } from '../disk-space.js';
 import { whyNotHosted } from '../hosted.js';
+import { mayJoin } from '../joinable.js';
 import { whyFull } from '../mailbox.js';
 import { isEphemeral, isLastRelease, isTransactionLocking, modeOf } from '../operation-kinds.js';
 import { reply, sendAtOnce } from '../outbox.js';
@@ -45,7 +46,7 @@ import { answerOfRemoved } from './removed.js';
 import { META_GROUP } from '../../placement/roster.js';
 import { isKeyWrite, isRead } from '../../operations/operation-table.js';
 import { alone, requestFor, resultFor } from './joined-requests.js';
-import { batchesOf, join, mayJoin, noteAnswered, takeWaiting } from './joining.js';
+import { batchesOf, join, noteAnswered, takeWaiting } from './joining.js';
 import { answerWith, newRequest } from './requests.js';
 
 export function receive(turn: Turn, own: Gateway, message: ToGateway): void {

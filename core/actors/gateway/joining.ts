@@ -1,5 +1,5 @@
 /**
- * Which writes the gateway joins, and when it sends them (`operations/joined-writes.ts`).
+ * When the gateway sends the writes that it joins (`operations/joined-writes.ts`).
  *
  * The writes of a turn are sent when no message waits, as one request for each partition. While many earlier writes are unanswered, new
  * ones wait for those: then all partitions share their turns, syncs and frames. A single write never waits. No write waits longer than
@@ -8,54 +8,16 @@
 
 import { added, EMPTY_LIST } from '../../collections/list.js';
 import { monotonicMs, type MonotonicMs } from '../../machine/units.js';
-import type { Operation } from '../../operations/command.js';
-import { isAboutHistoryHold } from '../../operations/hold-command.js';
-import { isJoinable } from '../../operations/joined-writes.js';
 import type { JoinableOperation } from '../../operations/transaction-command.js';
-import { isEnabled } from '../../versions/cluster-version.js';
+import { bytesOfWrite } from '../joinable.js';
 import type { Turn } from '../turn.js';
 import type { ClientRequest, Gateway, Member } from './state.js';
 
 /** With fewer unanswered writes, waiting would cost more time than it saves. Small commands lower it. */
 const MANY_WRITES = 8;
 
-/** A larger write gains little from being joined, and would delay the others. */
-const MAX_WRITE_BYTES = 16 << 10;
+/** A command with so many bytes takes no further write. */
 const MAX_JOINED_BYTES = 256 << 10;
-
-export function joinsWrites(turn: Turn): boolean {
-  return turn.options.maxJoinedWrites > 1 && isEnabled(turn, 'joinedWrites');
-}
-
-export function mayJoin(turn: Turn, operation: Operation): operation is JoinableOperation {
-  if (!isJoinable(operation) || !joinsWrites(turn) || isAboutHistoryHold(operation)) return false;
-  const isSeparated =
-    operation.type === 'Set' && (operation.value?.length ?? 0) >= turn.options.separateValuesFrom;
-  return !isSeparated && bytesOf(operation) <= MAX_WRITE_BYTES;
-}
-
-/** About what a write takes in its entry. */
-function bytesOf(operation: JoinableOperation): number {
-  switch (operation.type) {
-    case 'Set':
-      return operation.key.length + (operation.value?.length ?? 0) + (operation.compareValue?.length ?? 0);
-    case 'Delete':
-    case 'Extend':
-      return operation.key.length;
-    case 'Settle':
-      return operation.transaction.length;
-    case 'Prepare':
-    case 'CommitAtOnce': {
-      let bytes = operation.transaction.length;
-      for (const write of operation.writes)
-        bytes += write.key.length + (write.type === 'Set' ? (write.value?.length ?? 0) : 0);
-      for (const read of operation.reads) bytes += (read.type === 'Key' ? read.key : read.prefix).length;
-      return bytes;
-    }
-    default:
-      return operation.resource.length + operation.owner.length;
-  }
-}
 
 export function join(own: Gateway, member: Member): void {
   if (member.token >= 0) own.requestCount += 1;
@@ -125,7 +87,7 @@ export function batchesOf({ options }: Turn, waiting: readonly Member[]): readon
       batches.push(batch.members);
     }
     batch.members.push(member);
-    batch.bytes += bytesOf(operation);
+    batch.bytes += bytesOfWrite(operation);
     for (const { key } of keys) batch.keys.add(key);
   }
   return batches;

@@ -20,7 +20,7 @@ import { keyOf } from '../../script/statement.js';
 import { evaluateOn, hasFixedKeys, UNREAD, viewOfRead } from '../../transactions/fixed-keys.js';
 import { observationOf } from '../../transactions/key-view.js';
 import { MAX_STAGED_BYTES, type KeyView } from '../../transactions/session-state.js';
-import { joinsWrites, mayJoin } from '../gateway/joining.js';
+import { joinsWrites, mayJoin } from '../joinable.js';
 import { whyLeaseMustWait } from '../long-leases.js';
 import { newTimestamp } from '../outbox.js';
 import { send, type Turn } from '../turn.js';

@@ -182,7 +182,7 @@ function keysOf(
   if (operation.type === 'CommitAtOnce') return operation.writes.map(({ key }) => key);
   if (operation.type !== 'Settle') return [];
   const newest = transactions.prepared.get(operation.transaction)?.at(-1);
-  if (newest?.state == null) return [];
+  if (newest === undefined || newest.state === null) return [];
   return newest.index === index ? undefined : newest.state.writes.map(({ key }) => key);
 }
 

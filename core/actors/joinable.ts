@@ -1,0 +1,45 @@
+/** Which writes a node joins with others (`gateway/joining.ts`). */
+
+import type { Operation } from '../operations/command.js';
+import { isAboutHistoryHold } from '../operations/hold-command.js';
+import { isJoinable } from '../operations/joined-writes.js';
+import type { JoinableOperation } from '../operations/transaction-command.js';
+import { isEnabled } from '../versions/cluster-version.js';
+import type { Turn } from './turn.js';
+
+/** A larger write gains little from being joined, and would delay the others. */
+const MAX_WRITE_BYTES = 16 << 10;
+
+export function joinsWrites(turn: Turn): boolean {
+  return turn.options.maxJoinedWrites > 1 && isEnabled(turn, 'joinedWrites');
+}
+
+export function mayJoin(turn: Turn, operation: Operation): operation is JoinableOperation {
+  if (!isJoinable(operation) || !joinsWrites(turn) || isAboutHistoryHold(operation)) return false;
+  const isSeparated =
+    operation.type === 'Set' && (operation.value?.length ?? 0) >= turn.options.separateValuesFrom;
+  return !isSeparated && bytesOfWrite(operation) <= MAX_WRITE_BYTES;
+}
+
+/** About what a write takes in its entry. */
+export function bytesOfWrite(operation: JoinableOperation): number {
+  switch (operation.type) {
+    case 'Set':
+      return operation.key.length + (operation.value?.length ?? 0) + (operation.compareValue?.length ?? 0);
+    case 'Delete':
+    case 'Extend':
+      return operation.key.length;
+    case 'Settle':
+      return operation.transaction.length;
+    case 'Prepare':
+    case 'CommitAtOnce': {
+      let bytes = operation.transaction.length;
+      for (const write of operation.writes)
+        bytes += write.key.length + (write.type === 'Set' ? (write.value?.length ?? 0) : 0);
+      for (const read of operation.reads) bytes += (read.type === 'Key' ? read.key : read.prefix).length;
+      return bytes;
+    }
+    default:
+      return operation.resource.length + operation.owner.length;
+  }
+}
