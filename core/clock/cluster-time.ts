@@ -140,6 +140,11 @@ export function clockReported(
   return compareOwnClock(estimated, now, applied.maxClockErrorMs);
 }
 
+/** Whether a report of that node at this time would replace the known one, however late it is. */
+export function needsReport({ reports }: ClusterTime, from: NodeId, at: MonotonicMs): boolean {
+  return !reports.some((report) => report.node === from && at - report.at < REPORT_KEPT_MS);
+}
+
 function isFresh(at: MonotonicMs, now: MonotonicMs): boolean {
   return now - at < REPORT_EXPIRES_MS;
 }

@@ -122,6 +122,11 @@ export interface Send<Message> {
   readonly type: 'Send';
   readonly to: NodeId;
   readonly messages: readonly Message[];
+  /**
+   * The host keeps the messages until this write is durable, and then sends them without a turn. Only the store's node uses it, and only
+   * with the option `savesTurns`.
+   */
+  readonly after?: WriteNumber;
 }
 
 /**
@@ -211,4 +216,9 @@ export interface Machine<State, Message, Request, Answer, Stored> {
     state: State,
     turn: Turn<HostEvent<Message, Request, Stored>>,
   ): Step<State, HostEffect<Message, Answer, Stored>>;
+  /**
+   * Whether an event needs no turn of its own. The host then keeps it for the next turn, which the machine's timer starts at the latest. Pure;
+   * `state` has not seen the other events that wait. A host may ignore this function.
+   */
+  mayWait?(state: State, event: HostEvent<Message, Request, Stored>): boolean;
 }

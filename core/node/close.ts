@@ -10,7 +10,14 @@ import { added, EMPTY_LIST } from '../collections/list.js';
 import { radixSet } from '../collections/radix-array.js';
 import { ImpossibleState } from '../machine/assert.js';
 import type { Step } from '../machine/machine.js';
-import { monotonicMs, NO_NODE, type GroupId, type MonotonicMs, type NodeId } from '../machine/units.js';
+import {
+  monotonicMs,
+  NO_NODE,
+  type GroupId,
+  type MonotonicMs,
+  type NodeId,
+  type WriteNumber,
+} from '../machine/units.js';
 import { writeGroup } from '../actors/background-writer/background-writer.js';
 import { endOfPause } from '../actors/background-writer/checkpoint.js';
 import { checkReceiving } from '../actors/background-writer/snapshot-receiving.js';
@@ -37,7 +44,7 @@ import type { Outgoing } from '../raft/turn.js';
 import { clockReading } from './clock-reports.js';
 import { noteDiskWork } from './disk-stall.js';
 import { mailed } from './member-mail.js';
-import type { GroupState, NodeState } from './state.js';
+import type { GroupState, Held, NodeState } from './state.js';
 import type { NodeTurn, PartitionActors } from './turn.js';
 import type { NodeEffect } from './host.js';
 import { hasDeadRecords, isWorthCheckpoint } from '../actors/garbage.js';
@@ -209,18 +216,27 @@ function finish({ turn, groups, writing }: Closing): Step<NodeState, NodeEffect>
   }
   let effects: readonly NodeEffect[] = EMPTY_LIST;
   let { lastWrite } = turn.before;
+  // Nothing waits for what was heard of other nodes, which is added below.
+  const isHeldByHost = onlyAppends(turn);
   if (outbox.changes.length > 0) {
     saveWhatWasHeard(turn, identity);
     lastWrite = turn.write;
     effects = added(effects, { type: 'Persist', write: turn.write, changes: outbox.changes });
   }
-  if (writing.length > 0 || outbox.heldMessages.length > 0) {
+  if (isHeldByHost) {
+    const held: Held = { write: lastWrite, groups: writing, messages: EMPTY_LIST, onlyAppends: true };
+    turn.held = fifoPush(turn.held, held);
+  } else if (writing.length > 0 || outbox.heldMessages.length > 0) {
     // A message that depends on an earlier write waits for the newest one: later than needed, never too early.
     turn.held = fifoPush(turn.held, { write: lastWrite, groups: writing, messages: outbox.heldMessages });
   }
   for (const read of outbox.reads) effects = added(effects, read);
   // The main thread sends the messages of a worker.
-  if (turn.shared === undefined) effects = addFrames(effects, mailOf(turn));
+  if (turn.shared === undefined) effects = addFrames(effects, mailOf(turn, outbox.messages));
+  if (isHeldByHost) {
+    for (const frame of addFrames(EMPTY_LIST, mailOf(turn, outbox.heldMessages), lastWrite))
+      effects = added(effects, frame);
+  }
   for (const { token, answer } of outbox.replies) {
     effects = added(effects, { type: 'Reply', token, answer });
   }
@@ -232,6 +248,21 @@ function finish({ turn, groups, writing }: Closing): Step<NodeState, NodeEffect>
   if (turn.threads?.state.own === MAIN_THREAD) effects = withPostsToWorkers(turn, turn.threads, effects);
   if (turn.shared === undefined) noteDiskWork(turn, effects);
   return { state: stateOf(turn, groups, lastWrite), effects };
+}
+
+/** Whether the turn writes only entries to an idle disk, and only acknowledgements wait for them. The host then sends those. */
+function onlyAppends({ options, outbox, threads, before, durableWrite }: NodeTurn): boolean {
+  if (options.savesTurns !== true || outbox.changes.length === 0) return false;
+  // A busy node has turns anyway, in which acknowledgements share their frames with other messages.
+  if (durableWrite < before.lastWrite) return false;
+  if (threads !== undefined && (threads.state.own !== MAIN_THREAD || threads.state.shared !== undefined))
+    return false;
+  return (
+    outbox.changes.every((change) => change.type === 'Put' && change.value.type === 'Segment') &&
+    outbox.heldMessages.every(
+      ({ message }) => message.type === 'Group' && message.message.type === 'AppendAccepted',
+    )
+  );
 }
 
 function stateOf(turn: NodeTurn, groups: NodeState['groups'], lastWrite: NodeState['lastWrite']): NodeState {
@@ -293,21 +324,25 @@ function tidyGroup(turn: NodeTurn, opened: OpenGroup, hasWritten: boolean): void
 }
 
 /** The messages as they travel between nodes. */
-function mailOf(turn: NodeTurn): readonly Addressed[] {
-  const { outbox, options, membership, identity } = turn;
-  const { messages } = outbox;
+function mailOf(turn: NodeTurn, messages: readonly Addressed[]): readonly Addressed[] {
+  const { options, membership, identity } = turn;
   if (messages.length === 0) return messages;
-  if (announcesUpgrade(membership.state)) return upgradedMail(turn);
+  if (announcesUpgrade(membership.state)) return upgradedMail(turn, messages);
   return identity.state === undefined ? messages : messages.map((message) => mailed(options.node, message));
 }
 
 /** One `Send` for each destination, in the order in which destinations first appear. */
-function addFrames(effects: readonly NodeEffect[], messages: readonly Addressed[]): readonly NodeEffect[] {
+function addFrames(
+  effects: readonly NodeEffect[],
+  messages: readonly Addressed[],
+  after?: WriteNumber,
+): readonly NodeEffect[] {
   let all = effects;
   for (const { to, message } of messages) {
     const frame = frameTo(all, to);
-    if (frame === undefined) all = added(all, { type: 'Send', to, messages: [message] });
-    else added(frame, message);
+    if (frame !== undefined) added(frame, message);
+    else if (after === undefined) all = added(all, { type: 'Send', to, messages: [message] });
+    else all = added(all, { type: 'Send', to, messages: [message], after });
   }
   return all;
 }

@@ -36,6 +36,7 @@ import { inFixedOrder } from './option-order.js';
 import { drawnTimeoutOf, restoredProgress, restoreNode } from './restore.js';
 import type { NodeState } from './state.js';
 import type { NodeTurn } from './turn.js';
+import { mayWait } from './waiting-events.js';
 import { finishPurges } from './replicas.js';
 import { send } from '../actors/turn.js';
 import { mapOf } from '../actors/views.js';
@@ -51,8 +52,11 @@ export function createNode(given: ThreadedNodeOptions): NodeMachine {
   const options = inFixedOrder(withDefaultTuning(given));
   const problems = checkNodeOptions(options);
   assert(problems.length === 0, () => `node options: ${problems.join('; ')}`);
-  const machine = options.checksIdentity === true ? withIdentity(options) : withoutIdentity(options);
-  return options.clusterVersion === FIRST_CLUSTER_VERSION ? untilUpgraded(options, machine) : machine;
+  const current = options.checksIdentity === true ? withIdentity(options) : withoutIdentity(options);
+  const machine =
+    options.clusterVersion === FIRST_CLUSTER_VERSION ? untilUpgraded(options, current) : current;
+  if (options.savesTurns !== true) return machine;
+  return { ...machine, mayWait: (state, event) => mayWait(options, state, event) };
 }
 
 /** A node that runs as the first release does while it has that cluster version, and then as `current`. */

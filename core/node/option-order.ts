@@ -13,6 +13,7 @@ const WITHOUT_DEFAULTS: Partial<Record<keyof FullNodeOptions, undefined>> = {
   zone: undefined,
   entities: undefined,
   clusterVersion: undefined,
+  savesTurns: undefined,
 };
 
 /** The same options, with all fields in one order. */

@@ -136,4 +136,6 @@ export interface Held {
   readonly write: WriteNumber;
   readonly groups: readonly GroupId[];
   readonly messages: readonly Addressed[];
+  /** The write has only entries of logs, and the host has the messages that wait for it. */
+  readonly onlyAppends?: true;
 }

@@ -38,12 +38,12 @@ export function announcesUpgrade(membership: { readonly upgrade?: Upgrade }): bo
 }
 
 /** The messages of a turn as they leave a node that has finalized. */
-export function upgradedMail(turn: NodeTurn): readonly Addressed[] {
+export function upgradedMail(turn: NodeTurn, messages: readonly Addressed[]): readonly Addressed[] {
   const roster = rosterOf(turn);
   const from = turn.options.node;
   const { state } = turn.membership;
   const clusterVersion = versionInUse(state);
-  return turn.outbox.messages.map(({ to, message }) => {
+  return messages.map(({ to, message }) => {
     const node = nodeOfMember(to);
     const mail: { -readonly [Key in keyof MemberMessage]: MemberMessage[Key] } = {
       type: 'MemberMessage',

@@ -6,12 +6,13 @@ import type { RaftState } from './state.js';
 import { AT_ONCE, send, type RaftTurn } from './turn.js';
 
 /**
- * Sends a heartbeat to every follower. It carries the newest read round, so a later round makes up for one that was
+ * Sends a heartbeat to every follower, or `only` to some. It carries the newest read round, so a later round makes up for one that was
  * lost.
  */
-export function sendHeartbeats<Image>(turn: RaftTurn<Image>): void {
+export function sendHeartbeats<Image>(turn: RaftTurn<Image>, only?: readonly NodeId[]): void {
   const { raft } = turn;
   for (const { peer, match } of raft.peers) {
+    if (only?.includes(peer) === false) continue;
     const { term, round } = raft;
     const commit = logIndex(Math.min(raft.commit, match));
     const heartbeat: Heartbeat = asksToQuiesce(raft, peer)

@@ -13,11 +13,11 @@
 import { fifoPeek, fifoPop, fifoPush } from '../collections/fifo.js';
 import { added, EMPTY_LIST } from '../collections/list.js';
 import { NO_NODE, type NodeId } from '../machine/units.js';
-import { sendHeartbeats } from './heartbeat-round.js';
 import { extendLease, holdsLease } from './lease.js';
 import type { ReadIndexRequest } from './messages.js';
 import { reachedByMembers } from './progress.js';
 import { wake } from './quiescence.js';
+import { askForRound, noteFastest } from './read-quorum.js';
 import type { Progress } from './state.js';
 import { afterHardState, AT_ONCE, send, type RaftTurn } from './turn.js';
 
@@ -71,8 +71,14 @@ export function openReadRound<Image>(turn: RaftTurn<Image>): void {
   raft.earlyReads = EMPTY_LIST;
   raft.earlyAsks = EMPTY_LIST;
   raft.round += 1;
-  raft.readRounds = fifoPush(raft.readRounds, { round: raft.round, index: raft.commit, tokens, asks });
-  sendHeartbeats(turn);
+  const fallbackAt = askForRound(turn, asks.length > 0);
+  raft.readRounds = fifoPush(raft.readRounds, {
+    round: raft.round,
+    index: raft.commit,
+    tokens,
+    asks,
+    fallbackAt,
+  });
   confirmRounds(turn);
 }
 
@@ -101,6 +107,7 @@ export function confirmRounds<Image>(turn: RaftTurn<Image>): void {
   if (fifoPeek(raft.readRounds) === undefined && fifoPeek(raft.lease.unconfirmed) === undefined) return;
   const confirmed = reachedByMembers(raft, raft.round, roundOf);
   extendLease(turn, confirmed);
+  noteFastest(turn, confirmed);
   for (let read = fifoPeek(raft.readRounds); read !== undefined; read = fifoPeek(raft.readRounds)) {
     if (read.round > confirmed) return;
     const { index, tokens, asks } = read;

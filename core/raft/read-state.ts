@@ -3,7 +3,7 @@
  * follower.
  */
 
-import { emptyFifo, type Fifo } from '../collections/fifo.js';
+import { emptyFifo, fifoPeek, type Fifo } from '../collections/fifo.js';
 import { monotonicMs, type LogIndex, type MonotonicMs, type NodeId } from '../machine/units.js';
 
 /** Reads that one round of heartbeats confirms. */
@@ -13,6 +13,28 @@ export interface ReadRound {
   readonly index: LogIndex;
   readonly tokens: readonly number[];
   readonly asks: readonly ReadAsk[];
+  /** When the leader asks all followers; absent if it has asked them at once. */
+  readonly fallbackAt?: MonotonicMs | undefined;
+}
+
+/** The followers that get a leader's rounds of reads (`read-quorum.ts`). */
+export interface ReadQuorum {
+  /** The round that went to all. */
+  readonly round: number;
+  /** Those that answered it first; none until it is confirmed. */
+  readonly peers: readonly NodeId[];
+  readonly until: MonotonicMs;
+}
+
+/** When a leader must ask the followers that its oldest round has left out; undefined if it need not. */
+export function readFallbackAt(raft: {
+  readonly readQuorum?: ReadQuorum | undefined;
+  readonly readRounds: Fifo<ReadRound>;
+}): MonotonicMs | undefined {
+  const { readQuorum, readRounds } = raft;
+  return readQuorum === undefined || readQuorum.peers.length === 0
+    ? undefined
+    : fifoPeek(readRounds)?.fallbackAt;
 }
 
 /** A follower that waits for a read index, and its number for that batch of reads. */

@@ -126,6 +126,7 @@ function dropReads<Image>(turn: RaftTurn<Image>): void {
   for (const { node, batch } of asks) {
     send(turn, node, { type: 'ReadIndexRefused', term: raft.term, batch }, after);
   }
+  raft.readQuorum = undefined;
   raft.readRounds = emptyFifo();
   raft.earlyReads = EMPTY_LIST;
   raft.earlyAsks = EMPTY_LIST;

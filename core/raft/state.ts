@@ -28,9 +28,11 @@ import { simpleConfiguration, type Configuration, type PlacedConfiguration } fro
 import {
   NO_FOLLOWER_READS,
   NO_LEASE,
+  readFallbackAt,
   type FollowerReads,
   type Lease,
   type ReadAsk,
+  type ReadQuorum,
   type ReadRound,
 } from './read-state.js';
 import { appendEntry, emptyLogAfter, type RaftLog } from './log.js';
@@ -52,6 +54,7 @@ export interface RaftOptions {
   readonly leaseMs: number;
   readonly maxClockDriftPercent: number;
   readonly quiesceAfterMs: number;
+  readonly readFallbackMs?: number;
 }
 
 export interface RaftState<Image> {
@@ -112,6 +115,7 @@ export interface RaftState<Image> {
   readonly round: number;
   /** Reads that wait for the confirmation of their round, oldest first. */
   readonly readRounds: Fifo<ReadRound>;
+  readonly readQuorum?: ReadQuorum | undefined;
   /** Reads that arrived before the leader's first entry was committed. */
   readonly earlyReads: readonly number[];
   /** The same for followers that asked for a read index. */
@@ -297,6 +301,7 @@ export function restoreRaft<Image>(
     uncommittedBytes: 0,
     round: 0,
     readRounds: emptyFifo(),
+    readQuorum: undefined,
     earlyReads: EMPTY_LIST,
     transfer: undefined,
     askedToCampaign: false,
@@ -330,5 +335,6 @@ export function newestOf(configs: readonly PlacedConfiguration[]): PlacedConfigu
 /** When this group next has to act without input; undefined while it is quiescent. */
 export function nextDeadline<Image>(raft: RaftState<Image>): MonotonicMs | undefined {
   if (raft.rest.asleep) return undefined;
-  return raft.role === 'leader' ? raft.heartbeatAt : raft.electionDeadline;
+  if (raft.role !== 'leader') return raft.electionDeadline;
+  return monotonicMs(Math.min(raft.heartbeatAt, readFallbackAt(raft) ?? Infinity));
 }

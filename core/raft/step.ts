@@ -36,6 +36,7 @@ import {
   requestRead,
   type Confirmation,
 } from './read-index.js';
+import { readFallbackTick } from './read-quorum.js';
 import { staysQuiescent, wokenBy } from './quiescence.js';
 import {
   advanceCommit,
@@ -132,6 +133,7 @@ export function tick<Image>(turn: RaftTurn<Image>): void {
   if (turn.raft.rest.asleep) return;
   electionTick(turn);
   heartbeatTick(turn);
+  readFallbackTick(turn);
   // A leader that is a majority by itself needs no answers.
   confirmRounds(turn);
 }

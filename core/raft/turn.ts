@@ -105,6 +105,7 @@ export function openTurn<Image>(state: RaftState<Image>, context: TurnContext): 
       uncommittedBytes: state.uncommittedBytes,
       round: state.round,
       readRounds: state.readRounds,
+      readQuorum: state.readQuorum,
       earlyReads: state.earlyReads,
       transfer: state.transfer,
       askedToCampaign: state.askedToCampaign,

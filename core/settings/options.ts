@@ -60,6 +60,8 @@ export interface NodeOptions extends NodeTuning {
 export interface ThreadedNodeOptions extends NodeOptions {
   /** How many threads may have groups, the main thread included; absent for one. */
   readonly threads?: number;
+  /** The host follows `Send.after`. The machine then uses it, and has `mayWait`. */
+  readonly savesTurns?: boolean;
 }
 
 /** Options that have every setting. */

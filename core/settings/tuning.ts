@@ -25,6 +25,12 @@ export const NODE_TUNING = {
     about:
       'Time for which a voter supports no election after it has heard from its leader. The leader answers lease reads alone for nearly this long. The same on every node, and at most electionTimeoutMs. With 0, lease reads are confirmed by a majority.',
   },
+  readFallbackMs: {
+    default: 20,
+    least: 0,
+    about:
+      'A leader asks only its fastest majority to confirm frequent reads. It asks the other followers when about this time has passed without an answer. With 0, it always asks all.',
+  },
   maxClockDriftPercent: {
     default: 1,
     least: 0,

@@ -4,18 +4,21 @@
  * What arrives within one turn of the event loop (messages, requests, the timer, finished writes) is gathered and
  * handed over as one `Turn`, in the check phase, when all sockets that were ready have been read: so one write and
  * one frame per destination serve as many requests as came in. Effects are performed in order, at once.
+ * An event that the machine lets wait (`Machine.mayWait`) starts no turn, and is part of the next one.
  *
  * A machine that throws, halts or cannot write has no future: nothing more is performed, everybody who waits is
  * told, and `onFatal` ends the process. The next start reads back what is durable.
  */
 
 import { unreachable } from '../../core/machine/assert.js';
+import { takeDurable } from '../../core/machine/held-sends.js';
 import type {
   Clocks,
   HostEffect,
   HostEvent,
   Machine,
   Persist,
+  Send,
   StoredRecord,
 } from '../../core/machine/machine.js';
 import type { MonotonicMs, NodeId, WriteNumber } from '../../core/machine/units.js';
@@ -101,6 +104,8 @@ export function startHost<State, Message, Request, Answer, Stored>(
   const senses = options.senses ?? realEnvironment();
   const waiting = new TokenTable<Waiting<Answer>>();
   let events: HostEvent<Message, Request, Stored>[] = [];
+  const held: Send<Message>[] = [];
+  let durableWrite = 0;
   let turnIsDue = false;
   let timerFired = false;
   let stopped = false;
@@ -110,7 +115,14 @@ export function startHost<State, Message, Request, Answer, Stored>(
   function happened(event: HostEvent<Message, Request, Stored>): void {
     if (stopped) return;
     events.push(event);
-    takeTurnSoon();
+    if (!turnIsDue && machine.mayWait?.(state, event) !== true) takeTurnSoon();
+  }
+
+  function writeCompleted(write: WriteNumber): void {
+    if (stopped) return;
+    durableWrite = write;
+    for (const { to, messages } of takeDurable(held, write)) transport.send(to, messages);
+    happened({ type: 'WriteCompleted', write });
   }
 
   function takeTurnSoon(): void {
@@ -144,7 +156,8 @@ export function startHost<State, Message, Request, Answer, Stored>(
       if (stopped) return;
       switch (effect.type) {
         case 'Send':
-          transport.send(effect.to, effect.messages);
+          if ((effect.after ?? 0) > durableWrite) held.push(effect);
+          else transport.send(effect.to, effect.messages);
           break;
         case 'Persist':
           storage.write(effect);
@@ -218,7 +231,7 @@ export function startHost<State, Message, Request, Answer, Stored>(
   const start = machine.start({ now, entropy, incarnation, stored: options.stored });
   let state = start.state;
   storage.start({
-    completed: (write) => happened({ type: 'WriteCompleted', write }),
+    completed: writeCompleted,
     // The machine could only halt; what it would still want done must not be.
     failed: (write, reason) => die(`write ${write} failed: ${reason}`, {}),
   });

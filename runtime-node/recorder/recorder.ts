@@ -192,6 +192,7 @@ export async function openRecorder(
   return {
     tap: frames.tap,
     around: (machine) => ({
+      ...machine,
       start(boot) {
         const step = machine.start(boot);
         ({ incarnation } = boot);

@@ -65,6 +65,7 @@ export function nodeOptionsOf(options: ServerOptions, founders: readonly number[
     voters,
     addresses: voters.map((id) => formatKnown(options.peers.get(id))),
     partitions: options.partitions,
+    savesTurns: true,
     ...(threads === 1 ? {} : { threads }),
     ...(options.zone ? { zone: options.zone } : {}),
   };

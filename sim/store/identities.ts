@@ -164,6 +164,6 @@ function effectsOfMember(effects: readonly NodeEffect[]): readonly NodeEffect[] 
       frame.push(isNamed ? message.message : message);
       frames.set(to, frame);
     }
-    return [...frames].map(([to, messages]) => ({ type: 'Send', to, messages }));
+    return [...frames].map(([to, messages]) => ({ ...effect, to, messages }));
   });
 }

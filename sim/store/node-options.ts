@@ -20,10 +20,12 @@ export function nodeOptionsOf({ nodes, settings }: KeyValueScenario, node: NodeI
     shortCommits: 0,
     detectLostLocks: 0,
     maxJoinedWrites: 1,
+    readFallbackMs: 0,
     node,
     voters,
     partitions: settings.partitions,
     ...settings.node,
+    ...(settings.savesTurns === true && { savesTurns: true }),
     ...(settings.months === true && { entities: { types: [ALARM] } }),
   };
 }

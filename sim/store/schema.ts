@@ -98,6 +98,11 @@ const fields: Readonly<Record<keyof KeyValueSettings, Shape>> = {
     type: 'truth',
     about: 'Rounds of churn over months replace the clients, and all sizes must level off.',
   },
+  savesTurns: {
+    type: 'truth',
+    about:
+      'Hosts send acknowledgements without a turn, and keep events that change nothing for the next one.',
+  },
   ranges: RANGES_SHAPE,
   threads: THREADS_SHAPE,
 };
@@ -107,7 +112,17 @@ export const keyValueRules: SystemRules = {
     type: 'record',
     about: 'What the nodes and clients of the key/value store are told.',
     fields,
-    optional: ['services', 'serviceKind', 'transactions', 'backups', 'erases', 'months', 'ranges', 'threads'],
+    optional: [
+      'services',
+      'serviceKind',
+      'transactions',
+      'backups',
+      'erases',
+      'months',
+      'savesTurns',
+      'ranges',
+      'threads',
+    ],
   },
   groups: (settings) => (settings as KeyValueSettings).partitions,
   versions: 2,

@@ -28,6 +28,8 @@ export interface KeyValueSettings {
   readonly ranges?: RangeSettings;
   /** Rounds of churn over months replace the clients and their checks (`months/run-hooks.ts`); absent for an ordinary run. */
   readonly months?: boolean;
+  /** Hosts send acknowledgements without a turn, and let events wait; absent for a turn after every event. */
+  readonly savesTurns?: boolean;
   /** Absent for one thread on every node. */
   readonly threads?: ThreadSettings;
 }

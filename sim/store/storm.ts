@@ -117,10 +117,12 @@ function stormOver(seed: number, nodes: number, spares = 0): KeyValueScenario {
       specialReadPercent: pick('special reads', [0, 50, 50, 90]),
       ...servicesOf(seed),
       ...transactions,
+      ...(pick('saves turns', [false, true, true, true]) && { savesTurns: true }),
       node: {
         heartbeatIntervalMs,
         electionTimeoutMs,
         leaseMs: pick('lease', [electionTimeoutMs, electionTimeoutMs, electionTimeoutMs >>> 1, 0]),
+        readFallbackMs: pick('read fallback', [0, 2, 20, 20]),
         // Whatever the clocks of this storm do: see `withTrueDrift`.
         maxClockDriftPercent: 0,
         maxClockErrorMs: pick('clock error', [100, 500, 500]),

@@ -15,6 +15,7 @@ import { runSystem, type Report } from '../system/run.js';
 import type { System } from '../system/system.js';
 import type { TraceLine } from '../trace/record.js';
 import type { NodeObserver } from './check/node-observer.js';
+import { checkingWaits } from './check/waiting-rules.js';
 import { MUST_REACH } from './check/raft/coverage-points.js';
 import { bytesOf, kindOf } from './message-info.js';
 import { beginMonths } from './months/run-hooks.js';
@@ -75,7 +76,8 @@ export function keyValueSystem(
     machineOf: (scenario) => (node, version) => {
       const options = { ...nodeOptionsOf(scenario, node), ...changesOf(scenario.settings, version) };
       const { threads } = scenario.settings;
-      return threads === undefined ? makeMachine(options) : createThreadedNode(options, threads, makeMachine);
+      const makeMain = (given: NodeOptions): NodeMachine => checkingWaits(makeMachine(given));
+      return threads === undefined ? makeMain(options) : createThreadedNode(options, threads, makeMain);
     },
     begin: (scenario, context) =>
       scenario.settings.months === true ? beginMonths(scenario, context) : beginRun(scenario, context),

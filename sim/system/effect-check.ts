@@ -11,11 +11,13 @@ type Fields = Readonly<Record<string, unknown>>;
 
 /** What each effect must have. Gives what is wrong; undefined when nothing is. */
 const EFFECTS: Readonly<Record<string, (effect: Fields, nodes: number) => string | undefined>> = {
-  Send: ({ to, messages }, nodes) =>
+  Send: ({ to, messages, after }, nodes) =>
     !isWhole(to) || to < 1 || to > nodes
       ? `has "to": ${inWords(to)}; the nodes are 1 to ${nodes}`
       : Array.isArray(messages)
-        ? undefined
+        ? after === undefined
+          ? undefined
+          : 'has "after", which only the store may use; send the messages at WriteCompleted'
         : 'has no list "messages"',
   Persist: ({ write, changes }) =>
     isWhole(write)

@@ -32,7 +32,7 @@ export function tellEvent<M, Q, A, D>(words: Words<M, Q, A, D>, event: HostEvent
 export function tellEffect<M, Q, A, D>(words: Words<M, Q, A, D>, effect: HostEffect<M, A, D>): string {
   switch (effect.type) {
     case 'Send':
-      return `to ${effect.to}: ${effect.messages.map((message) => words.message(message)).join(', ')}`;
+      return `to ${effect.to}${effect.after === undefined ? '' : ` after write ${effect.after}`}: ${effect.messages.map((message) => words.message(message)).join(', ')}`;
     case 'Persist':
       return `write ${effect.write}: ${effect.changes.map(({ type }) => type).join(', ')}`;
     case 'Read':

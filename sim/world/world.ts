@@ -7,6 +7,7 @@
  */
 
 import { assert, ImpossibleState } from '../../core/machine/assert.js';
+import { takeDurable } from '../../core/machine/held-sends.js';
 import type {
   Boot,
   HostEffect,
@@ -14,11 +15,18 @@ import type {
   Machine,
   Persist,
   Read,
+  Send,
   Step,
   StorageChange,
   Turn,
 } from '../../core/machine/machine.js';
-import { nodeId, type MonotonicMs, type NodeId } from '../../core/machine/units.js';
+import {
+  nodeId,
+  writeNumber,
+  type MonotonicMs,
+  type NodeId,
+  type WriteNumber,
+} from '../../core/machine/units.js';
 import { orderOf } from '../../core/wal/write-order.js';
 import type { ConflictRow } from '../check/linearizability/report.js';
 import type { Fault, FileDamage } from '../scenario/fault.js';
@@ -159,6 +167,11 @@ export interface SimNode<State, Message, Request, Answer, Stored> {
   reads: number;
   readonly stuckReads: Read[];
   inbox: HostEvent<Message, Request, Stored>[];
+  /** The inbox has an event that may not wait (`Machine.mayWait`). */
+  needsTurn: boolean;
+  /** Sends that wait for a write, and the newest write of this run that is durable. */
+  readonly heldSends: Send<Message>[];
+  durableWrite: WriteNumber;
   /** Until then the node is busy, or paused. */
   busyUntilUs: number;
   /** Until then all its threads are paused. */
@@ -275,6 +288,9 @@ export function createWorld<State, Message, Request, Answer, Stored>(
       reads: 0,
       stuckReads: [],
       inbox: NOTHING,
+      needsTurn: false,
+      heldSends: [],
+      durableWrite: writeNumber(0),
       busyUntilUs: 0,
       pausedUntilUs: 0,
       readyScheduled: false,
@@ -409,6 +425,8 @@ export function arrive<S, M, Q, A, D>(
   // The shared empty list until something comes: the first push on a list of its own reserves room for many.
   if (node.inbox.length === 0) node.inbox = [event];
   else node.inbox.push(event);
+  // A paused host sends nothing, so what it holds leaves with its next turn.
+  node.needsTurn ||= world.nowUs < node.pausedUntilUs || node.machine.mayWait?.(node.state, event) !== true;
   takeTurnIfFree(world, node);
 }
 
@@ -427,7 +445,7 @@ function receiveRequest<S, M, Q, A, D>(
 }
 
 function takeTurnIfFree<S, M, Q, A, D>(world: AnyWorld<S, M, Q, A, D>, node: SimNode<S, M, Q, A, D>): void {
-  if (node.inbox.length === 0 || node.readyScheduled) return;
+  if (!node.needsTurn || node.readyScheduled) return;
   if (world.nowUs < node.busyUntilUs) {
     node.readyScheduled = true;
     pushEvent(world.queue, node.busyUntilUs, { type: 'Ready', node: node.id, run: node.run });
@@ -438,8 +456,10 @@ function takeTurnIfFree<S, M, Q, A, D>(world: AnyWorld<S, M, Q, A, D>, node: Sim
 
 function takeTurn<S, M, Q, A, D>(world: AnyWorld<S, M, Q, A, D>, node: SimNode<S, M, Q, A, D>): void {
   if (node.state === undefined) return;
+  sendDurable(world, node);
   const events = node.inbox;
   node.inbox = NOTHING;
+  node.needsTurn = false;
   node.busyUntilUs = Math.max(node.busyUntilUs, world.nowUs + node.turnUs);
   takeTurnWith(world, node, events);
 }
@@ -504,7 +524,8 @@ function perform<S, M, Q, A, D>(
   for (const effect of effects) {
     switch (effect.type) {
       case 'Send':
-        for (const message of effect.messages) sendMessage(world, node.id, effect.to, message);
+        if ((effect.after ?? 0) > node.durableWrite) node.heldSends.push(effect);
+        else for (const message of effect.messages) sendMessage(world, node.id, effect.to, message);
         break;
       case 'Persist':
         enqueueWrite(node.disk, effect);
@@ -535,6 +556,12 @@ function perform<S, M, Q, A, D>(
     node.crashAtWrite = undefined;
     crashAtWrite();
   }
+}
+
+function sendDurable<S, M, Q, A, D>(world: AnyWorld<S, M, Q, A, D>, node: SimNode<S, M, Q, A, D>): void {
+  if (node.heldSends.length === 0) return;
+  for (const { to, messages } of takeDurable(node.heldSends, node.durableWrite))
+    for (const message of messages) sendMessage(world, node.id, to, message);
 }
 
 function sendMessage<S, M, Q, A, D>(
@@ -617,7 +644,10 @@ function syncFinished<S, M, Q, A, D>(
   world.observer.synced(node.id, done);
   startSync(world, node);
   const last = done[done.length - 1];
-  if (last !== undefined) arrive(world, node, { type: 'WriteCompleted', write: last.write });
+  if (last === undefined) return;
+  node.durableWrite = last.write;
+  if (world.nowUs >= node.pausedUntilUs) sendDurable(world, node);
+  arrive(world, node, { type: 'WriteCompleted', write: last.write });
 }
 
 /** The disk gives up on everything that is not durable yet: some prefix of it may be there all the same. */
@@ -715,6 +745,9 @@ export function crashNode<S, M, Q, A, D>(world: AnyWorld<S, M, Q, A, D>, id: Nod
   if (node.state === undefined) return;
   node.state = undefined;
   node.inbox = NOTHING;
+  node.needsTurn = false;
+  node.heldSends.length = 0;
+  node.durableWrite = writeNumber(0);
   node.readyScheduled = false;
   node.timerAt = undefined;
   node.crashAtWrite = undefined;

@@ -100,6 +100,7 @@ export function createCutter(node: CutNode, timeoutMs: number): Cutter {
 
   return {
     around: (machine) => ({
+      ...machine,
       start(boot) {
         const step = machine.start(boot);
         state = step.state;

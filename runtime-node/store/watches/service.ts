@@ -167,6 +167,7 @@ export function createWatchService(
   return {
     settings,
     around: (machine) => ({
+      ...machine,
       start(boot) {
         const step = machine.start(boot);
         const own = startFeed(step, options, settings);

@@ -36,7 +36,7 @@ export function checkEffects(
   nowMs: number,
   thread?: ThreadTurn,
 ): void {
-  const { limits, leases, answers, replicas, historyOf, viewOf, raftHistoryOf } = rules;
+  const { limits, leases, answers, replicas, historyOf, raftHistoryOf } = rules;
   const turn: Served = {
     events,
     before: (group) => (before === undefined ? undefined : radixGet(before.groups, group)?.raft),
@@ -59,6 +59,8 @@ export function checkEffects(
 
   for (const effect of effects) {
     if (effect.type === 'Send') {
+      // What the host sends after the newest write may rely on all that is written.
+      const viewOf = (effect.after ?? -1) >= state.lastWrite ? rules.writtenOf : rules.viewOf;
       for (const message of effect.messages) {
         answers.said(node, effect.to, message, turn);
         checkMessageBounds(node, message, limits.get(node) as NodeLimits);

@@ -87,6 +87,10 @@ export function createThreadedNode(
       return { ...main, state: stateOf(main.state.groups, machines, empty, empty) };
     },
     step: (state, turn) => stepThread(machineOf, copiesParcels, state as ThreadedState, turn),
+    mayWait(state, event) {
+      const main = machineOf((state as ThreadedState).machines.length, MAIN_THREAD);
+      return main.mayWait?.(mainStateOf(state), event) === true;
+    },
   };
 }
 

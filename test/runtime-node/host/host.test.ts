@@ -26,7 +26,7 @@ interface Rig {
   receive(from: number, messages: readonly string[]): void;
 }
 
-function rig(): Rig {
+function rig(machine = journalMachine): Rig {
   const log = recordingLog();
   const persists: Persist<string>[] = [];
   const sent: { readonly to: NodeId; readonly messages: readonly string[] }[] = [];
@@ -49,7 +49,7 @@ function rig(): Rig {
     fatals.push(reason);
     isFatal(reason);
   };
-  const host = startHost({ machine: journalMachine, stored: [], storage, transport, log, onFatal });
+  const host = startHost({ machine, stored: [], storage, transport, log, onFatal });
   return {
     host,
     log,
@@ -67,6 +67,59 @@ function rig(): Rig {
 async function turnsTaken(): Promise<void> {
   for (let i = 0; i < 5; i += 1) await new Promise((resolve) => setImmediate(resolve));
 }
+
+describe('a machine that saves turns', () => {
+  const saving: typeof journalMachine = {
+    ...journalMachine,
+    step(state, turn) {
+      const step = journalMachine.step(state, turn);
+      const sends = step.effects.flatMap((effect) =>
+        effect.type === 'Persist'
+          ? [
+              {
+                type: 'Send',
+                to: nodeId(2),
+                messages: [`wrote ${effect.write}`],
+                after: effect.write,
+              } as const,
+            ]
+          : [],
+      );
+      return { state: step.state, effects: [...step.effects, ...sends] };
+    },
+    mayWait: (_, { type }) => type === 'WriteCompleted',
+  };
+
+  it('has each message sent when its write is durable, and hears of the write in its next turn', async () => {
+    const { host, sent, complete } = rig(saving);
+    const first = host.request('a');
+    await turnsTaken();
+    void host.request('b');
+    await turnsTaken();
+    const before = { state: host.state(), sent: [...sent] };
+
+    complete(1);
+    await turnsTaken();
+
+    expect(before.sent).toEqual([]);
+    expect(sent).toEqual([{ to: 2, messages: ['wrote 1'] }]);
+    expect(host.state()).toBe(before.state);
+    void host.request('c');
+    await expect(first).resolves.toBeDefined();
+  });
+
+  it('has nothing sent after it has stopped', async () => {
+    const { host, sent, complete } = rig(saving);
+    const answer = host.request('a');
+    await turnsTaken();
+
+    host.stop();
+    complete(1);
+
+    await expect(answer).rejects.toThrow(HostStopped);
+    expect(sent).toEqual([]);
+  });
+});
 
 describe('a turn', () => {
   it('holds all that came in one turn of the event loop, in order, and makes one write of it', async () => {

@@ -168,6 +168,30 @@ describe('the world', () => {
     expect(logOf(world, 1)).toEqual(['RequestReceived', 'wrote 2']);
   });
 
+  it('sends a message that waits for a write when that is durable', () => {
+    const world = open();
+
+    wish(world, [write(1), { type: 'Send', to: TWO, messages: ['a'], after: writeNumber(1) }]);
+    runWorld(world, () => logOf(world, 2)?.length === 1);
+
+    expect(logOf(world, 2)).toEqual(['1 said a']);
+    expect(logOf(world, 1)).toContain('wrote 1');
+  });
+
+  it('loses such a message in a crash, although the next run has a write of that number', () => {
+    const world = open();
+    wish(world, [write(1), { type: 'Send', to: TWO, messages: ['a'], after: writeNumber(1) }]);
+    runWorld(world, () => logOf(world, 1)?.length === 1);
+
+    crashNode(world, ONE);
+    startNode(world, ONE);
+    wish(world, [write(1)]);
+    runWorld(world, forever);
+
+    expect(logOf(world, 1)).toContain('wrote 1');
+    expect(logOf(world, 2)).toEqual([]);
+  });
+
   it('starts a node from what its disk kept', () => {
     const world = open();
     wish(world, [write(1, 'kept')]);

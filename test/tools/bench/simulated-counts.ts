@@ -62,7 +62,15 @@ export function startSimulatedCluster(options: Partial<ThreadedNodeOptions> = {}
   const voters = [1, 2, 3].map(nodeId);
   const world: NodeWorld = createWorld(
     SETTINGS,
-    (node) => createNode({ ...DEFAULT_NODE_OPTIONS, checksIdentity: true, node, voters, ...options }),
+    (node) =>
+      createNode({
+        ...DEFAULT_NODE_OPTIONS,
+        checksIdentity: true,
+        savesTurns: true,
+        node,
+        voters,
+        ...options,
+      }),
     { started: ignore, stepped: ignore, synced: ignore, crashed: ignore },
   );
   for (const node of voters) startNode(world, node);

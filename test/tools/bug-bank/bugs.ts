@@ -33,6 +33,7 @@ import { SNAPSHOTS } from './bugs/snapshots.js';
 import { STATE_MACHINE } from './bugs/state-machine.js';
 import { THREADS } from './bugs/threads.js';
 import { TRANSACTION_BUGS } from './bugs/transactions.js';
+import { TURNS } from './bugs/turns.js';
 import { UPGRADES } from './bugs/upgrades.js';
 import { VALUES } from './bugs/values.js';
 import { WAL } from './bugs/wal.js';
@@ -74,6 +75,7 @@ export const BUGS: readonly Bug[] = [
   ...TRANSACTION_BUGS,
   ...SHORT_COMMITS,
   ...YIELDING,
+  ...TURNS,
   ...RANGES,
   ...PLACEMENT,
   ...THREADS,

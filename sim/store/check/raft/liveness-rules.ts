@@ -125,7 +125,9 @@ export function checkAwake(
   limits: GroupLimits,
 ): void {
   if (raft.rest.asleep) return;
-  const dueMs = raft.role === 'leader' ? raft.heartbeatAt : raft.electionDeadline;
+  const hasLeftOut = (raft.readQuorum?.peers.length ?? 0) > 0;
+  const fallbackMs = (hasLeftOut ? fifoPeek(raft.readRounds)?.fallbackAt : undefined) ?? Infinity;
+  const dueMs = raft.role === 'leader' ? Math.min(raft.heartbeatAt, fallbackMs) : raft.electionDeadline;
   if (alarmMs === undefined || alarmMs > dueMs) {
     broken(
       'nobody oversleeps',

@@ -1,0 +1,11 @@
+/** The sends that a host keeps until a write is durable (`Send.after`). */
+
+import type { Send } from './machine.js';
+import type { WriteNumber } from './units.js';
+
+/** Removes those that may leave when this write is durable, and returns them. `held` is in the order of the writes. */
+export function takeDurable<Message>(held: Send<Message>[], durable: WriteNumber): readonly Send<Message>[] {
+  let count = 0;
+  while ((held[count]?.after ?? Infinity) <= durable) count += 1;
+  return held.splice(0, count);
+}

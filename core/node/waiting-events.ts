@@ -1,0 +1,101 @@
+/**
+ * Which events need no turn of their own (`Machine.mayWait`): those after which a turn would send, write and answer nothing.
+ *
+ * Such an event is handled at the start of the next turn, so no guarantee depends on these rules. To the node it is a late message or a slow
+ * disk. A wrong rule delays a request until the next heartbeat.
+ */
+
+import { needsReport } from '../clock/cluster-time.js';
+import { fifoPeek, fifoPop } from '../collections/fifo.js';
+import { radixGet } from '../collections/radix-array.js';
+import type { GroupId, MonotonicMs, NodeId, WriteNumber } from '../machine/units.js';
+import type { HeartbeatAnswers, NodeMessage } from '../messages/node-message.js';
+import type { PartitionState } from '../partition/partition.js';
+import type { AppendAccepted } from '../raft/messages.js';
+import { placeOf, reachedByMembers } from '../raft/progress.js';
+import type { RaftState } from '../raft/state.js';
+import { isMuted } from '../actors/identity/state.js';
+import { linkOf } from '../actors/links.js';
+import type { FullNodeOptions } from '../settings/options.js';
+import { isUpgradePending } from '../versions/cluster-version.js';
+import { isDiskStalled } from './disk-stall.js';
+import type { NodeEvent } from './host.js';
+import type { NodeState } from './state.js';
+
+type Raft = RaftState<PartitionState>;
+
+export function mayWait(options: FullNodeOptions, state: NodeState, event: NodeEvent): boolean {
+  const { timerAt } = state;
+  if (timerAt === undefined || isMuted(state) || state.threads?.shared !== undefined) return false;
+  if (event.type === 'MessageReceived') return isOnlyNoted(state, event.from, event.message, timerAt);
+  if (event.type !== 'WriteCompleted') return false;
+  // Health checks read the state between turns, and must not see a stall.
+  return !isDiskStalled(state.diskWork, timerAt, options.diskStallMs) && releasesNothing(state, event.write);
+}
+
+/** Whether the writes up to this one have only appended entries, and nothing waits for them in this node. */
+function releasesNothing(state: NodeState, durable: WriteNumber): boolean {
+  if (state.writing.length > 0 || state.receiving.length > 0) return false;
+  let { held } = state;
+  for (let write = state.durableWrite + 1; write <= durable; write += 1) {
+    const first = fifoPeek(held);
+    if (first?.write !== write || first.onlyAppends !== true) return false;
+    if (first.groups.some((group) => waitsForDisk(raftOf(state, group)))) return false;
+    held = fifoPop(held);
+  }
+  return (fifoPeek(held)?.write ?? Infinity) > durable;
+}
+
+/** A leader does when its own copy would complete a majority. */
+function waitsForDisk(raft: Raft | undefined): boolean {
+  if (raft?.role !== 'leader') return raft?.role !== 'follower';
+  return reachedByMembers(raft, raft.log.lastIndex, ({ match }) => match) > raft.commit;
+}
+
+/** Whether a message is only noted, such as the answer of a follower after those of a majority. */
+function isOnlyNoted(state: NodeState, from: NodeId, message: NodeMessage, timerAt: MonotonicMs): boolean {
+  switch (message.type) {
+    case 'Group':
+      return (
+        message.message.type === 'AppendAccepted' &&
+        acceptsCommitted(raftOf(state, message.group), from, message.message)
+      );
+    case 'HeartbeatAnswers':
+      // A late report of a clock is less exact.
+      return !needsReport(state.time, from, timerAt) && confirmsNothing(state, from, message);
+    case 'ProgressNote':
+      return true;
+    case 'MemberMessage':
+      // It may finalize an upgrade.
+      return !isUpgradePending(state) && isOnlyNoted(state, message.from, message.message, timerAt);
+    default:
+      return false;
+  }
+}
+
+function acceptsCommitted(raft: Raft | undefined, from: NodeId, { term, index }: AppendAccepted): boolean {
+  if (!leadsSteadily(raft, term)) return false;
+  const progress = raft.peers[placeOf(raft.peers, from)];
+  // Otherwise the answer makes room for entries that the follower has not been sent.
+  const hasAll = progress?.mode === 'replicate' && progress.next > raft.log.lastIndex;
+  return hasAll && index <= raft.commit;
+}
+
+function confirmsNothing(state: NodeState, from: NodeId, { items, agrees }: HeartbeatAnswers): boolean {
+  if (agrees !== undefined || linkOf(state.links, from).lacking > 0) return false;
+  return items.every(({ group, message }) => {
+    const raft = raftOf(state, group);
+    return leadsSteadily(raft, message.term) && fifoPeek(raft.readRounds) === undefined;
+  });
+}
+
+/** Whether this node leads in this term, and neither hands over nor becomes quiescent. */
+function leadsSteadily(raft: Raft | undefined, term: number): raft is Raft {
+  return (
+    raft?.role === 'leader' && raft.term === term && raft.transfer === undefined && raft.rest.round === 0
+  );
+}
+
+function raftOf({ groups }: NodeState, group: GroupId): Raft | undefined {
+  return radixGet(groups, group)?.raft;
+}

@@ -1,0 +1,48 @@
+/** The rule for events that a node lets wait: a turn with such an event would commit, answer and replicate nothing. */
+
+import { radixForEach, radixGet } from '../../../core/collections/radix-array.js';
+import type { Clocks, Step } from '../../../core/machine/machine.js';
+import { groupMessagesOf } from '../../../core/messages/group-messages.js';
+import type { NodeEffect, NodeMachine } from '../../../core/node/host.js';
+import type { NodeState } from '../../../core/node/state.js';
+import { PropertyBroken } from '../../world/world.js';
+
+/** The same machine, which tries each event that may wait in a turn that is thrown away. */
+export function checkingWaits(machine: NodeMachine): NodeMachine {
+  if (machine.mayWait === undefined) return machine;
+  // The time of the last turn, so that nothing else has become due.
+  let now: Clocks | undefined;
+  return {
+    start(boot) {
+      ({ now } = boot);
+      return machine.start(boot);
+    },
+    step(state, turn) {
+      ({ now } = turn);
+      return machine.step(state, turn);
+    },
+    mayWait(state, event) {
+      if (machine.mayWait?.(state, event) !== true) return false;
+      if (now === undefined || (state.timerAt ?? Infinity) <= now.monotonic) return true;
+      const work = workOf(state, machine.step(state, { now, entropy: 0, events: [event] }));
+      if (work === undefined) return true;
+      throw new PropertyBroken('only idle events wait', `${event.type} may wait, although its turn ${work}`);
+    },
+  };
+}
+
+function workOf(before: NodeState, { state, effects }: Step<NodeState, NodeEffect>): string | undefined {
+  let work: string | undefined;
+  radixForEach(state.groups, ({ raft }, id) => {
+    if (raft.commit > (radixGet(before.groups, id)?.raft.commit ?? Infinity))
+      work = `commits index ${raft.commit} of group ${id}`;
+  });
+  // A leader may start background work in any turn that opens its group.
+  if (work !== undefined || effects.some(({ type }) => type === 'Persist')) return work;
+  for (const effect of effects) {
+    if (effect.type === 'Reply') return 'answers a client';
+    const [first] = effect.type === 'Send' ? effect.messages.flatMap(groupMessagesOf) : [];
+    if (first !== undefined) return `sends ${first.message.type} of group ${first.group}`;
+  }
+  return undefined;
+}

@@ -1,0 +1,50 @@
+/** Mistakes in the rules that save turns and messages. */
+
+import { bugsOf, edit, type Bug } from './bug.js';
+
+const CLOSE = 'core/node/close.ts';
+const WAITING = 'core/node/waiting-events.ts';
+
+const bug = bugsOf('node');
+
+export const TURNS: readonly Bug[] = [
+  bug(
+    'host-acknowledges-early',
+    'the host sends an acknowledgement when the write before its entries is durable',
+    edit(CLOSE, 'outbox.heldMessages), lastWrite)', 'outbox.heldMessages), turn.before.lastWrite)'),
+  ),
+  bug(
+    'own-write-waits',
+    'the end of a write waits although it completes a majority',
+    edit(WAITING, '({ match }) => match) > raft.commit;', '({ match }) => match) > raft.log.lastIndex;'),
+  ),
+  bug(
+    'held-message-waits',
+    'the end of a write waits although the node holds messages for it',
+    edit(WAITING, ' || first.onlyAppends !== true', ''),
+  ),
+  bug(
+    'first-acknowledgement-waits',
+    'an acknowledgement waits although its entries are not committed',
+    edit(WAITING, 'hasAll && index <= raft.commit', 'hasAll && index <= raft.log.lastIndex'),
+  ),
+  bug(
+    'window-waits',
+    'an acknowledgement waits although it makes room for further entries',
+    edit(WAITING, ' && progress.next > raft.log.lastIndex', ''),
+  ),
+  bug(
+    'confirmation-waits',
+    'the answer to a heartbeat waits although reads need it',
+    edit(WAITING, ' && fifoPeek(raft.readRounds) === undefined', ''),
+  ),
+  bug(
+    'read-fallback-unset',
+    'a leader that asks only some followers for a read sets no timer to ask the others',
+    edit(
+      'core/raft/state.ts',
+      'Math.min(raft.heartbeatAt, readFallbackAt(raft) ?? Infinity)',
+      'raft.heartbeatAt',
+    ),
+  ),
+];
