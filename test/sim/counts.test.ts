@@ -14,15 +14,15 @@ import {
 
 /** Row, operations, and the most turns, syncs, frames and log entries for one of them. */
 const BOUNDS = [
-  ['put (1)', 100, 9, 3.1, 4.6, 1.05],
-  ['put (64)', 640, 0.31, 0.1, 0.31, 1.05],
-  ['put (256)', 1_280, 0.08, 0.026, 0.078, 1.05],
-  ['put, any node (64)', 640, 0.54, 0.21, 0.97, 1.05],
-  ['get (1)', 400, 5.4, 0.05, 4.3, 0],
-  ['one partition (1)', 50, 9, 3.1, 4.6, 1.05],
-  ['one partition (64)', 320, 0.43, 0.16, 0.5, 1.05],
-  ['two partitions (1)', 50, 28, 9.5, 18, 3.2],
-  ['two partitions (64)', 320, 0.96, 0.39, 1.8, 3.3],
+  ['put (1)', 100, 4.5, 3.1, 4.5, 1.1],
+  ['put (64)', 640, 0.26, 0.11, 0.31, 0.19],
+  ['put (256)', 1_280, 0.065, 0.026, 0.078, 0.048],
+  ['put, any node (64)', 640, 0.68, 0.27, 0.92, 0.62],
+  ['get (1)', 400, 3.4, 0.021, 2.3, 0],
+  ['one partition (1)', 50, 4.4, 3.1, 4.3, 1.1],
+  ['one partition (64)', 320, 0.26, 0.11, 0.31, 0.19],
+  ['two partitions (1)', 50, 17, 9.3, 18, 3.1],
+  ['two partitions (64)', 320, 1.3, 0.54, 1.7, 1.3],
 ] as const;
 
 /** About one and a half times what Node 20 allocates, the simulator included. */
