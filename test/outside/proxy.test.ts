@@ -113,7 +113,9 @@ it('a joined call that waits for a lock does not hold up the others behind the p
   const holder = await admin.begin();
   await holder.set('held/1', 'first');
   const order: string[] = [];
-  const set = (key: string) => admin.keys.set(key, 'second').then(() => order.push(key));
+  // After 3 s a call would be sent again alone, and that would hide a proxy that buffers.
+  const set = (key: string) =>
+    admin.keys.set(key, 'second', key === 'held/1' ? {} : { timeoutMs: 3_000 }).then(() => order.push(key));
 
   const [first, held, last] = [set('free/1'), set('held/1'), set('free/2')];
   await Promise.all([first, last]);

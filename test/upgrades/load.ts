@@ -61,6 +61,14 @@ export async function startLoad(endpoints: readonly string[]): Promise<Load> {
       );
       transactions += 1;
     },
+    // The client joins these, also for nodes of a release that lacks the route.
+    (client, round) =>
+      Promise.all(
+        Array.from({ length: 8 }, async (_, i) => {
+          await client.keys.set(`together-${i}/key`, `${round}`);
+          keys.set(`together-${i}/key`, `${round}`);
+        }),
+      ),
   ];
   const clients = works.map((_, first) =>
     createClient({
