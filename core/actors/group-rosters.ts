@@ -1,7 +1,7 @@
 /** The members that each group should have now. */
 
-import { NO_NODE, type GroupId } from '../machine/units.js';
-import type { Roster } from '../placement/roster.js';
+import { NO_NODE, type GroupId, type NodeId } from '../machine/units.js';
+import { META_GROUP, type Roster } from '../placement/roster.js';
 import { rosterOfPartition, withPreferredLeader } from '../placement/group-roster.js';
 import { partitionRecord } from '../placement/partition-map.js';
 import type { Turn } from './turn.js';
@@ -18,9 +18,16 @@ export function membersOfGroup(turn: Turn, group: GroupId): Roster {
   return rosterOfPartition(rosterOf(turn), partitionRecord(mapOf(turn), group), learners);
 }
 
-/** With the leader that the partition map prefers. */
+/** The node that is to lead all partitions of which it has a replica; none while leaders are spread. */
+export function nodeOfAllLeaders({ published }: Turn): NodeId {
+  return published.placement.state?.leaders?.node ?? NO_NODE;
+}
+
+/** With the preferred leader: the node of all leaders if it may lead the group, or else the one in the partition map. */
 export function rosterOfGroup(turn: Turn, group: GroupId): Roster {
   const members = membersOfGroup(turn, group);
+  const together = group === META_GROUP ? members : withPreferredLeader(members, nodeOfAllLeaders(turn));
+  if (together !== members) return together;
   const leader = partitionRecord(mapOf(turn), group)?.leader ?? NO_NODE;
   return leader === NO_NODE ? members : withPreferredLeader(members, leader);
 }

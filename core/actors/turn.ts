@@ -23,7 +23,7 @@ import type { RaftState } from '../raft/state.js';
 import type { FullNodeOptions } from '../settings/options.js';
 import type { HybridClock, Outbox } from './outbox.js';
 import type { StoredReplica } from '../messages/disk.js';
-import type { LedPartition, LoadReport } from '../messages/placement-messages.js';
+import type { LeaderPlace, LedPartition, LoadReport } from '../messages/placement-messages.js';
 import type { ClusterTime } from '../clock/cluster-time.js';
 import type { Timestamp } from '../clock/hybrid-clock.js';
 import type { OwnedSpan } from '../watches/ownership.js';
@@ -210,6 +210,8 @@ export interface Route {
 export interface PlacementView {
   /** Only on the leader of the meta partition. */
   readonly survey: SurveyView | undefined;
+  /** The newest announcement of a leader of the meta partition that has the setting `leadersTogether`. */
+  readonly leaders?: LeaderPlace | undefined;
 }
 
 export interface SurveyView {
@@ -221,7 +223,7 @@ export interface SurveyView {
   readonly drain: { readonly members: readonly NodeId[]; readonly until: MonotonicMs } | undefined;
 }
 
-export interface NodeLoad extends Pick<LoadReport, 'zone' | 'diskBytes' | 'freeDiskBytes'> {
+export interface NodeLoad extends Pick<LoadReport, 'zone' | 'diskBytes' | 'freeDiskBytes' | 'cpu'> {
   readonly node: NodeId;
   readonly firstAskedAt: MonotonicMs;
   readonly reportedAt: MonotonicMs | undefined;

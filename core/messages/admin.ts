@@ -3,6 +3,7 @@
  * to any node; all may be repeated, since a wish that is fulfilled already is a success that changes nothing.
  */
 
+import type { CpuLoad } from '../placement/gathering.js';
 import type { GroupId, LogIndex, NodeId, Term } from '../machine/units.js';
 import type { ClientAnswer, ClientCall } from '../operations/command.js';
 import type { TransactionAnswer, TransactionRequest } from '../transactions/calls.js';
@@ -42,7 +43,7 @@ export function isAdminAnswer(answer: NodeAnswer): answer is AdminAnswer {
 }
 
 export interface AdminRequest {
-  readonly admin: AdminCommand | ReportSpace | Compact;
+  readonly admin: AdminCommand | ReportSpace | ReportCpu | Compact;
 }
 
 /** The host begins a step of `node/compaction.ts`; answered with `Done` at once. */
@@ -56,6 +57,12 @@ export interface ReportSpace {
   readonly type: 'ReportSpace';
   readonly freeBytes: number;
   readonly totalBytes: number;
+}
+
+/** The host tells how busy the processor is; answered with `Done`. */
+export interface ReportCpu {
+  readonly type: 'ReportCpu';
+  readonly cpu: CpuLoad;
 }
 
 export type AdminCommand =

@@ -1,6 +1,7 @@
 /** What nodes say to each other about where partitions are, and how large and busy. */
 
 import type { GroupId, LogIndex, NodeId, Term } from '../machine/units.js';
+import type { CpuLoad } from '../placement/gathering.js';
 
 export type PlacementMessage = RouteAsk | RouteAnswer | LoadAsk | LoadReport;
 
@@ -28,6 +29,15 @@ export interface ReplicaStatus {
 /** The leader of the meta partition asks a node for its load. */
 export interface LoadAsk {
   readonly type: 'LoadAsk';
+  /** Only with the setting `leadersTogether`. */
+  readonly leaders?: LeaderPlace;
+}
+
+/** Where leaders are to be while the meta partition has this term. */
+export interface LeaderPlace {
+  readonly term: Term;
+  /** 0 when they are spread. */
+  readonly node: NodeId;
 }
 
 export interface LoadReport {
@@ -38,6 +48,8 @@ export interface LoadReport {
   readonly freeDiskBytes: number;
   /** The data partitions that the sender leads. */
   readonly partitions: readonly LedPartition[];
+  /** Absent while the host has not reported it. */
+  readonly cpu?: CpuLoad;
 }
 
 export interface LedPartition {

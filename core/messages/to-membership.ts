@@ -28,6 +28,8 @@ export type ToMembership =
   | { readonly to: 'membership'; readonly type: 'GroupChanged'; readonly group: GroupId }
   /** The partition map may want other members or another leader for a group that this node leads. */
   | { readonly to: 'membership'; readonly type: 'RecordChanged'; readonly group: GroupId }
+  /** Leaders are to be together on another node, or spread. Unless that is urgent, they wait for `placementSettleMs`. */
+  | { readonly to: 'membership'; readonly type: 'LeaderPlaceChanged'; readonly isUrgent: boolean }
   /** Placement has proposed the change that the request asks for. */
   | { readonly to: 'membership'; readonly type: 'PlacementProposed'; readonly task: number }
   | {

@@ -1,6 +1,7 @@
 /** Messages to the placement actor. On the leader of the meta partition it decides where replicas and leaders are to be; elsewhere it only reports. */
 
 import type { MonotonicMs, NodeId } from '../machine/units.js';
+import type { CpuLoad } from '../placement/gathering.js';
 import type { PlacementCommand } from './placement-admin.js';
 import type { LoadAsk, LoadReport } from './placement-messages.js';
 
@@ -31,4 +32,5 @@ export type ToPlacement =
       readonly freeBytes: number;
       readonly totalBytes: number;
     }
+  | { readonly to: 'placement'; readonly type: 'CpuReported'; readonly cpu: CpuLoad }
   | { readonly to: 'placement'; readonly type: 'TimerDue' };

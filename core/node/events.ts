@@ -67,6 +67,10 @@ function requested(turn: NodeTurn, token: number, request: NodeRequest): void {
     beginCompaction(turn, command);
     return reply(turn, token, { outcome: 'Done', reason: '', version: rosterOf(turn).version });
   }
+  if (command.type === 'ReportCpu') {
+    send(turn, { to: 'placement', type: 'CpuReported', cpu: command.cpu });
+    return reply(turn, token, { outcome: 'Done', reason: '', version: rosterOf(turn).version });
+  }
   if (command.type !== 'ReportSpace') {
     return send(turn, { to: 'membership', type: 'AdminRequested', token, command });
   }

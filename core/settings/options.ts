@@ -90,8 +90,9 @@ export function configuresPlacement({
   replicationFactor,
   placementRebalancer,
   leaderBalancer,
+  leadersTogether,
 }: FullNodeOptions): boolean {
-  return replicationFactor > 0 || placementRebalancer === 1 || leaderBalancer === 1;
+  return replicationFactor > 0 || placementRebalancer === 1 || leaderBalancer === 1 || leadersTogether === 1;
 }
 
 const MAX_ZONE_LENGTH = 100;
@@ -139,7 +140,9 @@ export function checkNodeOptions(given: ThreadedNodeOptions): readonly string[] 
   const { voters, addresses, meta, zone = '' } = options;
   if (zone.length > MAX_ZONE_LENGTH)
     problems.push(`zone must have at most ${MAX_ZONE_LENGTH} characters, but has ${zone.length}`);
-  if (!meta && configuresPlacement(options)) {
+  if (!meta && options.leadersTogether === 1) {
+    problems.push('leadersTogether needs meta: the leader of group 0 takes the other leaders');
+  } else if (!meta && configuresPlacement(options)) {
     problems.push(
       'replicationFactor, placementRebalancer and leaderBalancer need meta: group 0 has the partition map',
     );

@@ -519,11 +519,18 @@ export const NODE_TUNING = {
     about:
       'With 1, leaders move to balance the write load of the nodes, which splits by load need. With 0, only the number of leaders is balanced.',
   },
+  leadersTogether: {
+    default: 0,
+    least: 0,
+    most: 1,
+    about:
+      'With 1, one node leads all partitions, which needs less processor time. Leaders spread while its main thread is busy and another node has a core to spare. A crash of that node stops all partitions for one election. The same on every node.',
+  },
   loadReportIntervalMs: {
     default: 1_000,
     least: 1,
     about:
-      'Time between the reports of size and load that each node sends to the leader of the meta partition, if the cluster has a partition map.',
+      'Time between the reports of size and load that each node sends to the leader of the meta partition, if the cluster has a partition map or leadersTogether.',
   },
   maxReplicaMoves: {
     default: 4,

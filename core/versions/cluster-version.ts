@@ -40,6 +40,8 @@ export const CLUSTER_VERSIONS = {
       'longLeases',
       // Keys remember the expiries that extensions have replaced.
       'expiryHistory',
+      // The leader of the meta partition may take all leaders.
+      'leadersTogether',
       // Several writes in one command.
       'joinedWrites',
     ],

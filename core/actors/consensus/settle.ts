@@ -13,6 +13,7 @@ import { isSweepDue } from '../leader-state.js';
 import { configuresPlacement } from '../../settings/options.js';
 import { reclaimsSpace } from '../policies.js';
 import { isWorthCheckpoint } from '../garbage.js';
+import { nodeOfAllLeaders } from '../group-rosters.js';
 import { send, type Turn } from '../turn.js';
 import { applyCommitted } from './applying.js';
 import { resumeWork, serveReads } from './execute.js';
@@ -129,7 +130,8 @@ function tellOfRoster(turn: Turn, { partition, before }: OpenGroup): void {
 function tellOfMap(turn: Turn, opened: OpenGroup): void {
   const { partition, before } = opened;
   const version = mapVersion(partition);
-  if (version > 0 || configuresPlacement(turn.options)) send(turn, { to: 'placement', type: 'MetaSettled' });
+  if (version > 0 || configuresPlacement(turn.options) || nodeOfAllLeaders(turn) !== NO_NODE)
+    send(turn, { to: 'placement', type: 'MetaSettled' });
   if (version === 0) return;
   if (partition.keys !== before.partition.keys) send(turn, { to: 'hosting', type: 'MetaApplied' });
   // Once for each version: the gateway repeats its waiting requests, and one that the meta partition refuses again settles the group again.

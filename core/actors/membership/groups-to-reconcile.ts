@@ -46,9 +46,9 @@ function reviewReluctance({ options }: Turn, own: MembershipActor): void {
   own.state = withFields(state, { reluctant: isReluctant(isDraining(state), state.roster, options.node) });
 }
 
-function noteAllLed(turn: Turn, own: MembershipActor): void {
+export function noteAllLed(turn: Turn, own: MembershipActor, isUrgent = false): void {
   forEachGroup(turn, ({ raft }, group) => {
-    if (raft.role === 'leader') noteGroup(turn, own, group);
+    if (raft.role === 'leader') noteGroup(turn, own, group, isUrgent);
   });
 }
 

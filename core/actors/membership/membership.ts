@@ -16,7 +16,7 @@ import {
   placementProposed,
 } from './admin.js';
 import { rosterWritten } from './change-members.js';
-import { diskStallChanged, maintainAt, noteGroup } from './groups-to-reconcile.js';
+import { diskStallChanged, maintainAt, noteAllLed, noteGroup } from './groups-to-reconcile.js';
 import { leaderMoved, maintain, metaApplied, reconciled, rosterAsked, rosterNews } from './maintenance.js';
 import { knowsNewestRoster, writeRoster } from './roster-writing.js';
 import type { MembershipActor } from './state.js';
@@ -40,6 +40,8 @@ export function receive(turn: Turn, own: MembershipActor, message: ToMembership)
       return noteGroup(turn, own, message.group);
     case 'RecordChanged':
       return noteGroup(turn, own, message.group, true);
+    case 'LeaderPlaceChanged':
+      return noteAllLed(turn, own, message.isUrgent);
     case 'PlacementProposed':
       return placementProposed(own, message.task);
     case 'PlacementAnswered':

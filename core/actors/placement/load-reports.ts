@@ -2,7 +2,7 @@
 
 import { radixGet, radixSet } from '../../collections/radix-array.js';
 import type { MonotonicMs, NodeId } from '../../machine/units.js';
-import type { LedPartition, LoadReport } from '../../messages/placement-messages.js';
+import type { LedPartition, LoadAsk, LoadReport } from '../../messages/placement-messages.js';
 import { META_GROUP } from '../../placement/roster.js';
 import { sizeOfGroup } from '../group-contents.js';
 import { isRemoved } from '../../placement/partition-map.js';
@@ -11,6 +11,7 @@ import { newestOf } from '../../raft/state.js';
 import { sendAtOnce } from '../outbox.js';
 import type { NodeLoad, PartitionLoad, Turn } from '../turn.js';
 import { forEachGroup, mapOf, rosterOf } from '../views.js';
+import { decideLeaderPlace } from './leaders-together.js';
 import { changeSurvey, NO_PLACEMENT, type PlacementActor, type Survey } from './state.js';
 import { silenceMs } from '../cluster-load.js';
 
@@ -30,8 +31,15 @@ export function ownReport(turn: Turn, { state = NO_PLACEMENT }: PlacementActor):
       isCommitted: index <= raft.commit && !isJoint(config),
     });
   });
-  const { diskBytes, freeDiskBytes } = state;
-  return { type: 'LoadReport', zone: turn.options.zone ?? '', diskBytes, freeDiskBytes, partitions };
+  const { diskBytes, freeDiskBytes, cpu } = state;
+  return {
+    type: 'LoadReport',
+    zone: turn.options.zone ?? '',
+    diskBytes,
+    freeDiskBytes,
+    partitions,
+    ...(cpu && { cpu }),
+  };
 }
 
 export function askForReports(turn: Turn, own: PlacementActor, survey: Survey): void {
@@ -48,7 +56,9 @@ export function askForReports(turn: Turn, own: PlacementActor, survey: Survey): 
       },
   );
   changeSurvey(own, { nodes, askedAt: now.monotonic });
-  for (const { node } of nodes) if (node !== options.node) sendAtOnce(turn, node, { type: 'LoadAsk' });
+  const leaders = decideLeaderPlace(turn, own, survey);
+  const ask: LoadAsk = { type: 'LoadAsk', ...(leaders && { leaders }) };
+  for (const { node } of nodes) if (node !== options.node) sendAtOnce(turn, node, ask);
   takeReport(turn, own, options.node, ownReport(turn, own));
 }
 
@@ -56,9 +66,9 @@ export function takeReport(turn: Turn, own: PlacementActor, from: NodeId, report
   const survey = own.state?.survey;
   if (survey === undefined) return;
   const reportedAt = turn.now.monotonic;
-  const { zone, diskBytes, freeDiskBytes } = report;
+  const { zone, diskBytes, freeDiskBytes, cpu } = report;
   const nodes = survey.nodes.map((one) =>
-    one.node === from ? { ...one, reportedAt, zone, diskBytes, freeDiskBytes } : one,
+    one.node === from ? { ...one, reportedAt, zone, diskBytes, freeDiskBytes, ...(cpu && { cpu }) } : one,
   );
   let { loads } = survey;
   for (const led of report.partitions) {

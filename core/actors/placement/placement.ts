@@ -21,6 +21,7 @@ import { whyMapMustWait } from '../previous-release.js';
 import { send, type Turn } from '../turn.js';
 import { groupView, leadsMeta, mapOf, rosterOf } from '../views.js';
 import { judge } from './commands.js';
+import { endLeaderPlace, leaderPlaceHeard } from './leaders-together.js';
 import { askForReports, hasReportsSince, ownReport, takeReport } from './load-reports.js';
 import { mayWrite, writeRecords } from './map-writing.js';
 import { nextRecords } from './rebalancing.js';
@@ -30,6 +31,7 @@ import { changePlacement, changeSurvey, type PlacementActor, type Survey } from 
 export function receive(turn: Turn, own: PlacementActor, message: ToPlacement): void {
   switch (message.type) {
     case 'MetaSettled':
+      endLeaderPlace(turn, own);
       if (whyMapMustWait(turn) === undefined && surveyOf(turn, own) !== undefined) noteMapChanges(turn, own);
       return;
     case 'Command':
@@ -40,9 +42,12 @@ export function receive(turn: Turn, own: PlacementActor, message: ToPlacement): 
       if (message.message.type === 'LoadReport') return takeReport(turn, own, message.from, message.message);
       // From now on this node keeps what it hears of its disk.
       changePlacement(own, {});
+      if (message.message.leaders !== undefined) leaderPlaceHeard(turn, own, message.message.leaders);
       return sendAtOnce(turn, message.from, ownReport(turn, own));
     case 'SpaceReported':
       return changePlacement(own, { diskBytes: message.totalBytes, freeDiskBytes: message.freeBytes });
+    case 'CpuReported':
+      return changePlacement(own, { cpu: message.cpu });
     case 'TimerDue':
       return timerDue(turn, own);
     default:

@@ -18,7 +18,7 @@ import { placePartitions, planPlacement } from '../../planner/planner.js';
 import { balancesLeaders, hasLeader, loadOf, plannerCluster, recordOf } from '../cluster-load.js';
 import type { Turn } from '../turn.js';
 import { rosterOf } from '../views.js';
-import { isPlaced } from '../group-rosters.js';
+import { isPlaced, nodeOfAllLeaders } from '../group-rosters.js';
 
 /** What may be planned. */
 export interface Switches {
@@ -76,13 +76,15 @@ function formerMembers(turn: Turn, { nodes, partitions }: PlannerCluster): reado
   return [...serving].map((node) => ({ node, liveness: 'alive', isLeaving: true, ...unknown }));
 }
 
-function limitsOf({ options }: Turn, { replicas, leaders }: Switches): PlannerLimits {
+function limitsOf(turn: Turn, { replicas, leaders }: Switches): PlannerLimits {
+  const { options } = turn;
+  const movesLeaders = (replicas || leaders) && nodeOfAllLeaders(turn) === NO_NODE;
   const limits = plannerLimitsFor(options.maxReplicaMoves);
   const { atOnce, leaderMovesPerPass } = limits;
   return {
     ...limits,
     atOnce: replicas ? atOnce : { ...atOnce, balance: 0 },
-    leaderMovesPerPass: (replicas || leaders) && options.placementIntervalMs > 0 ? leaderMovesPerPass : 0,
+    leaderMovesPerPass: movesLeaders && options.placementIntervalMs > 0 ? leaderMovesPerPass : 0,
   };
 }
 

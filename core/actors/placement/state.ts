@@ -1,6 +1,7 @@
 /** What the placement actor owns. */
 
 import type { Term, MonotonicMs } from '../../machine/units.js';
+import type { CpuLoad, Gathering } from '../../placement/gathering.js';
 import type { PlacementView, SurveyView } from '../turn.js';
 
 export interface PlacementActor {
@@ -12,6 +13,7 @@ export interface Placement extends PlacementView {
   /** This node's disk, as its host has last reported it; 0 before that. */
   readonly diskBytes: number;
   readonly freeDiskBytes: number;
+  readonly cpu?: CpuLoad;
   readonly survey: Survey | undefined;
   readonly wakeAt: MonotonicMs | undefined;
 }
@@ -31,6 +33,8 @@ export interface Survey extends SurveyView {
   readonly mapVersion: number;
   /** The version of the map for which a change was last proposed, and when. */
   readonly proposed: { readonly version: number; readonly at: MonotonicMs } | undefined;
+  /** Only with the setting `leadersTogether`; `at` is the time of the last decision. */
+  readonly gathering?: Gathering & { readonly at: MonotonicMs };
 }
 
 export const NO_PLACEMENT: Placement = {

@@ -16,6 +16,7 @@ import {
   type SetReplicationFactor,
 } from '../../messages/placement-admin.js';
 import type {
+  LeaderPlace,
   LedPartition,
   LoadAsk,
   LoadReport,
@@ -24,11 +25,12 @@ import type {
   RouteAnswer,
   RouteAsk,
 } from '../../messages/placement-messages.js';
+import type { CpuLoad } from '../../placement/gathering.js';
 import { positive } from '../fields.js';
 import { bool, choice, list, text, unsigned } from '../schema/kinds.js';
 import { message } from '../schema/message.js';
 import type { Alternatives } from '../schema/one-of.js';
-import { repeated } from '../schema/parts.js';
+import { optionalPart, repeated } from '../schema/parts.js';
 
 /** The state of one replica. */
 const REPLICA_STATUS = message<ReplicaStatus>('ReplicaStatus', {
@@ -51,12 +53,20 @@ const LED_PARTITION = message<LedPartition>('LedPartition', {
   isCommitted: bool(8), // The configuration is simple and committed.
 });
 
+/** The load of the sender's main thread and machine. 100 percent are one core. */
+const CPU_LOAD = message<CpuLoad>('CpuLoad', {
+  busyPercent: unsigned(1),
+  availablePercent: unsigned(2),
+  idlePercent: unsigned(3),
+});
+
 const LOAD_REPORT = message<LoadReport>('LoadReport', {
   type: 'LoadReport',
   zone: text(1),
   diskBytes: unsigned(2), // Both are 0 when they are not known.
   freeDiskBytes: unsigned(3),
   partitions: repeated(4, LED_PARTITION),
+  cpu: optionalPart(5, CPU_LOAD),
 });
 
 /** Asks whether the receiver leads these groups. The sender has no replica of them, or is to give up its replica. */
@@ -68,8 +78,14 @@ const ROUTE_ANSWER = message<RouteAnswer>('RouteAnswer', {
   replicas: repeated(1, REPLICA_STATUS),
 });
 
+/** Where leaders are to be while the meta partition has this term. */
+const LEADER_PLACE = message<LeaderPlace>('LeaderPlace', {
+  term: unsigned(1),
+  node: unsigned(2), // 0 when they are spread.
+});
+
 /** The leader of the meta partition asks a node for its load. */
-const LOAD_ASK = message<LoadAsk>('LoadAsk', { type: 'LoadAsk' });
+const LOAD_ASK = message<LoadAsk>('LoadAsk', { type: 'LoadAsk', leaders: optionalPart(1, LEADER_PLACE) });
 
 export const PLACEMENT_MESSAGES: Alternatives<PlacementMessage> = {
   RouteAsk: [90, ROUTE_ASK],

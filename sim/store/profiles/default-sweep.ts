@@ -49,9 +49,19 @@ export function profileOfSeed(seed: number): ProfileName {
   return profileTurns(seed);
 }
 
+/** Of the clusters that have a meta partition, every fourth. */
+function withLeadersTogether(scenario: KeyValueScenario): KeyValueScenario {
+  const { settings, seed } = scenario;
+  const isChosen = sizesOf(seed)('with leaders together', [false, false, false, true]);
+  if (!isChosen || !settings.node.meta || settings.months === true) return scenario;
+  return { ...scenario, settings: { ...settings, node: { ...settings.node, leadersTogether: 1 } } };
+}
+
 /** The scenario of a seed in the default sweep. */
 export function sweepScenario(seed: number): KeyValueScenario {
-  const scenario = withOptions(profileScenario(profileOfSeed(seed), seed, pacesOfSeed(seed)));
+  const scenario = withLeadersTogether(
+    withOptions(profileScenario(profileOfSeed(seed), seed, pacesOfSeed(seed))),
+  );
   const addsThreads = sizesOf(seed)('with threads', [false, false, false, true]);
   return addsThreads && scenario.settings.months !== true ? withThreads(scenario) : scenario;
 }

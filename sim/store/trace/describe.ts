@@ -199,6 +199,8 @@ function describeCommand(command: AdminRequest['admin']): string {
       return 'finalize the upgrade';
     case 'Compact':
       return `compact: ${command.step}`;
+    case 'ReportCpu':
+      return `the main thread is ${command.cpu.busyPercent} % busy`;
     case 'ReportSpace':
       return `${command.freeBytes} of ${command.totalBytes} bytes are free on the disk`;
     case 'HandOver':

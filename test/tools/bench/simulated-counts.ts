@@ -8,6 +8,7 @@ import { nodeId, revision, type NodeId } from '../../../core/machine/units.js';
 import type { NodeAnswer, NodeRequest } from '../../../core/messages/admin.js';
 import type { Stored } from '../../../core/messages/disk.js';
 import type { NodeMessage } from '../../../core/messages/node-message.js';
+import type { NodeMachine } from '../../../core/node/host.js';
 import { createNode } from '../../../core/node/node.js';
 import type { NodeState } from '../../../core/node/state.js';
 import { KeyValueCode, SetFlag } from '../../../core/index.js';
@@ -55,25 +56,29 @@ const SETTINGS: WorldSettings = {
   bends: { onChance: 0, fireChance: 0, off: [] },
 };
 
+const VOTERS = [1, 2, 3].map(nodeId);
+
+type Options = Partial<ThreadedNodeOptions>;
+
+/** A node as a server makes it. */
+export function simulatedNode(node: NodeId, options: Options): NodeMachine {
+  const asServer = { checksIdentity: true, savesTurns: true };
+  return createNode({ ...DEFAULT_NODE_OPTIONS, ...asServer, node, voters: VOTERS, ...options });
+}
+
 const ignore = (): void => undefined;
 
 /** Three nodes whose leaders have reached their places. */
-export function startSimulatedCluster(options: Partial<ThreadedNodeOptions> = {}): NodeWorld {
-  const voters = [1, 2, 3].map(nodeId);
+export function startSimulatedCluster(
+  options: Options = {},
+  optionsOf?: (node: NodeId) => Options,
+): NodeWorld {
   const world: NodeWorld = createWorld(
     SETTINGS,
-    (node) =>
-      createNode({
-        ...DEFAULT_NODE_OPTIONS,
-        checksIdentity: true,
-        savesTurns: true,
-        node,
-        voters,
-        ...options,
-      }),
+    (node) => simulatedNode(node, { ...options, ...optionsOf?.(node) }),
     { started: ignore, stepped: ignore, synced: ignore, crashed: ignore },
   );
-  for (const node of voters) startNode(world, node);
+  for (const node of VOTERS) startNode(world, node);
   pass(world, 2 * DEFAULT_NODE_OPTIONS.placementSettleMs);
   return world;
 }

@@ -23,7 +23,7 @@ const TOPICS: readonly (readonly [title: string, names: RegExp])[] = [
   ['Memory and disk', /InMemory|^separate|ValueReads|disk/i],
   ['Transactions', /transaction|Session|Scripts|intent|Blocked|Commits|LostLocks|Slots|priority|Admission/i],
   ['Key ranges', /^range|Partitions/],
-  ['Placement', /placement|replica|balance|deadNode|drain|loadReport/i],
+  ['Placement', /placement|replica|balance|deadNode|drain|loadReport|leadersTogether/i],
   ['Watches', /^(watch|historyHold)/],
 ];
 const OTHER_OF_NODE = 'Requests';

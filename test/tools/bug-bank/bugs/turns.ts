@@ -5,7 +5,10 @@ import { bugsOf, edit, type Bug } from './bug.js';
 const CLOSE = 'core/node/close.ts';
 const WAITING = 'core/node/waiting-events.ts';
 
+const GATHERING = 'core/placement/gathering.ts';
+
 const bug = bugsOf('node');
+const placementBug = bugsOf('placement');
 
 export const TURNS: readonly Bug[] = [
   bug(
@@ -46,5 +49,15 @@ export const TURNS: readonly Bug[] = [
       'Math.min(raft.heartbeatAt, readFallbackAt(raft) ?? Infinity)',
       'raft.heartbeatAt',
     ),
+  ),
+  placementBug(
+    'leaders-oscillate',
+    'leaders come together whenever their former node is not busy',
+    edit(GATHERING, 'fitsOneNode([own, ...others])', 'fitsOneNode([own])'),
+  ),
+  placementBug(
+    'leaders-spread-in-vain',
+    'leaders spread although no other node has a core to spare',
+    edit(GATHERING, ' && others.some(hasCpuToSpare)', ''),
   ),
 ];

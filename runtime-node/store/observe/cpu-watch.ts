@@ -1,0 +1,70 @@
+/** Tells the machine how busy its main thread and its processors are, while the cluster keeps its leaders together. */
+
+import { readFileSync } from 'node:fs';
+import { cpus } from 'node:os';
+
+import type { CpuLoad } from '../../../core/placement/gathering.js';
+import type { NodeHost } from '../node-host.js';
+
+/** Times in milliseconds, since some start. */
+export interface CpuTimes {
+  readonly atMs: number;
+  readonly busyMs: number;
+  /** The cores on which this process may run, and the sum of their idle times. */
+  readonly cores: number;
+  readonly idleMs: number;
+  /** Of a container with a limit: its cores, and the time that its processes have used. */
+  readonly quota: { readonly cores: number; readonly usedMs: number } | undefined;
+}
+
+/** Returns the function that stops it. */
+export function watchCpu(host: Pick<NodeHost, 'request' | 'state'>, intervalMs: number): () => void {
+  let before: CpuTimes | undefined;
+  const interval = setInterval(() => {
+    const now = host.state().placement?.leaders === undefined ? undefined : readCpuTimes();
+    if (before !== undefined && now !== undefined) {
+      // It is rejected only when the node stops.
+      host.request({ admin: { type: 'ReportCpu', cpu: loadBetween(before, now) } }).catch(() => undefined);
+    }
+    before = now;
+  }, intervalMs).unref();
+  return () => clearInterval(interval);
+}
+
+export function loadBetween(before: CpuTimes, now: CpuTimes): CpuLoad {
+  const ms = Math.max(1, now.atMs - before.atMs);
+  const percent = (cores: number): number => Math.max(0, Math.round(100 * cores));
+  const cores = Math.min(now.cores, now.quota?.cores ?? Infinity);
+  const leftOfQuota =
+    now.quota && before.quota ? now.quota.cores - (now.quota.usedMs - before.quota.usedMs) / ms : Infinity;
+  return {
+    busyPercent: percent((now.busyMs - before.busyMs) / ms),
+    availablePercent: percent(cores),
+    idlePercent: percent(Math.min((now.idleMs - before.idleMs) / ms, leftOfQuota, cores)),
+  };
+}
+
+function readCpuTimes(): CpuTimes {
+  const mask = /^Cpus_allowed:\s*([\da-f,]+)/m.exec(textOf('/proc/self/status'))?.[1];
+  const allowed = mask === undefined ? -1n : BigInt(`0x0${mask.replaceAll(',', '')}`);
+  const cores = cpus().filter((_, core) => ((allowed >> BigInt(core)) & 1n) === 1n);
+  const [quota = NaN, period = NaN] = textOf('/sys/fs/cgroup/cpu.max').split(' ').map(Number);
+  const usedUs = Number(/^usage_usec (\d+)/m.exec(textOf('/sys/fs/cgroup/cpu.stat'))?.[1]);
+  return {
+    atMs: performance.now(),
+    busyMs: performance.eventLoopUtilization().active,
+    cores: cores.length,
+    idleMs: cores.reduce((sum, { times }) => sum + times.idle, 0),
+    quota:
+      quota > 0 && period > 0 && usedUs >= 0 ? { cores: quota / period, usedMs: usedUs / 1_000 } : undefined,
+  };
+}
+
+/** Empty on a system that has no such file. */
+function textOf(file: string): string {
+  try {
+    return readFileSync(file, 'utf8');
+  } catch {
+    return '';
+  }
+}
