@@ -7,9 +7,9 @@ import { describe, expect, it } from 'vitest';
 import { createNode, decodeNodeMessage, encodeNodeMessage, type NodeMachine } from '../../core/index.js';
 import { run, scenarioOf, type Report } from '../../sim/index.js';
 
-function throughBytes({ start, step }: NodeMachine): NodeMachine {
+function throughBytes(machine: NodeMachine): NodeMachine {
   return {
-    start,
+    ...machine,
     step: (state, turn) => {
       const events = turn.events.map((event) => {
         if (event.type !== 'MessageReceived') return event;
@@ -17,7 +17,7 @@ function throughBytes({ start, step }: NodeMachine): NodeMachine {
         if (!decoded.ok) throw new Error(decoded.reason);
         return { ...event, message: decoded.value };
       });
-      return step(state, { ...turn, events });
+      return machine.step(state, { ...turn, events });
     },
   };
 }

@@ -263,7 +263,9 @@ export function noteProgress(
   const inMs = (ms: number): MonotonicMs => monotonicMs(turn.now.monotonic + ms);
   const { heartbeatIntervalMs, electionTimeoutMs } = turn.options;
   const progress = state.progress + written;
-  const tellAt = state.tellAt ?? inMs(heartbeatIntervalMs);
+  // With the heartbeats, the note needs no turn and no frame of its own.
+  const earlierMs = turn.options.savesTurns === true ? turn.now.monotonic % heartbeatIntervalMs : 0;
+  const tellAt = state.tellAt ?? inMs(heartbeatIntervalMs - earlierMs);
   const commitAt = committing.length === 0 ? undefined : (state.commitAt ?? inMs(electionTimeoutMs));
   own.state = { ...state, progress, committing, tellAt, commitAt };
 }

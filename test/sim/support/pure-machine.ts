@@ -39,6 +39,7 @@ export function pureMachine(machine: NodeMachine, proof: Proof): NodeMachine {
     return deepFreeze(first);
   };
   return {
+    ...machine,
     start(boot: Boot<Stored>) {
       noteBytes(proof, boot.stored);
       return twice('a start', [boot], () => machine.start(boot));

@@ -59,7 +59,7 @@ describe('two traces', () => {
       machineOf: (options) => {
         const machine = createNode(options);
         return {
-          start: (boot) => machine.start(boot),
+          ...machine,
           step: (state, turn) => {
             const step = machine.step(state, turn);
             // Node 2 of this build forgets to count its writes once it has issued the first.

@@ -71,6 +71,7 @@ function watchSteps(file: string): void {
 export function createNode(options) {
   const node = createNode$watched(options);
   return {
+    ...node,
     start: (boot) => takeStep(boot, (given) => node.start(given)),
     step: (state, turn) => takeStep(turn, (given) => node.step(state, given)),
   };

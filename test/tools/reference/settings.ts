@@ -16,7 +16,7 @@ const KAHUNA: Readonly<Record<string, number | undefined>> = {
 const TOPICS: readonly (readonly [title: string, names: RegExp])[] = [
   [
     'Raft and clocks',
-    /^(heartbeat|election|lease|quiesce|expiry)|Clock|Append|InflightBytes|Uncommitted|Promotion/,
+    /^(heartbeat|election|lease|readFallback|quiesce|expiry)|Clock|Append|InflightBytes|Uncommitted|Promotion/,
   ],
   ['Snapshots', /snapshot|keep(Entries|Bytes)|Chunks/i],
   ['History', /Revision|DeadEntries|^max\w*Hold/],

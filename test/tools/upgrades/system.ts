@@ -114,6 +114,7 @@ function machineOf(release: Release, options: NodeOptions, program: number, clus
       inUse.set(node, versionOf(release, state));
       return machineFor(isOfRelease(state)).step(state, turn);
     },
+    mayWait: (state, event) => machineFor(isOfRelease(state)).mayWait?.(state, event) === true,
   };
 }
 
