@@ -81,7 +81,7 @@ export const NODE_TUNING = {
     default: 10_000,
     least: 1,
     about:
-      'Applied log entries that a partition needs for its next checkpoint, which is a snapshot on its own disk. snapshotPercentOfRecords must be reached too.',
+      'Applied log entries that a partition needs for its next checkpoint, which is a snapshot on its own disk. Each joined write counts as an entry. snapshotPercentOfRecords must be reached too.',
   },
   snapshotPercentOfRecords: {
     // Of records that are all new there are more than entries, by those of the retry table: 100 would be never.
@@ -93,7 +93,7 @@ export const NODE_TUNING = {
   keepEntries: {
     default: 1_000,
     least: 0,
-    about: 'Log entries that stay behind a snapshot, for followers that lag a little.',
+    about: 'Log entries that stay behind a snapshot, for followers that lag a little. Each joined write counts as an entry.',
   },
   maxKeepEntries: {
     default: 50_000,
@@ -302,7 +302,7 @@ export const NODE_TUNING = {
     least: 0,
     most: 1,
     about:
-      'With 1, the last prepare of a transaction carries its decision where possible, and scripts that only set keys first run without locks. With 0, every step of a commit has its own log entry.',
+      'With 1, the last prepare of a transaction carries its decision where possible, and scripts with fixed keys first run without locks. With 0, every step of a commit has its own log entry.',
   },
   detectLostLocks: {
     default: 1,
