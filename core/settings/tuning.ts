@@ -220,7 +220,7 @@ export const NODE_TUNING = {
       'Writes of one partition that a node joins into one log entry, at most. Each keeps its own outcome. With 1, nothing is joined.',
   },
   joinWaitMs: {
-    default: 10,
+    default: 25,
     least: 0,
     most: 1_000,
     about:

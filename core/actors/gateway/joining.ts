@@ -13,8 +13,11 @@ import { bytesOfWrite } from '../joinable.js';
 import type { Turn } from '../turn.js';
 import type { ClientRequest, Gateway, Member } from './state.js';
 
-/** With fewer unanswered writes, waiting would cost more time than it saves. Small commands lower it. */
-const MANY_WRITES = 8;
+/** Writes begin to wait at so many unanswered ones. With fewer, waiting would cost more time than it saves. Small commands lower it. */
+const MANY_WRITES = 4;
+
+/** They go on when fewer are left than this. So a single blocked write holds up nobody. */
+const FEW_WRITES = 2;
 
 /** A command with so many bytes takes no further write. */
 const MAX_JOINED_BYTES = 256 << 10;
@@ -37,7 +40,7 @@ export function takeWaiting({ now, options }: Turn, own: Gateway, isUrgent: bool
   const waiting = earlier.length === 0 ? arrived : arrived.length === 0 ? earlier : earlier.concat(arrived);
   // Writes that take longer than the wait are no longer counted.
   const recent = joining !== undefined && now.monotonic < joining.until ? joining : undefined;
-  const many = Math.min(MANY_WRITES, options.maxJoinedWrites / 4);
+  const many = Math.min(earlier.length === 0 ? MANY_WRITES : FEW_WRITES, options.maxJoinedWrites / 4);
   if (recent !== undefined && recent.unanswered >= many && !isUrgent) {
     if (waiting !== earlier) own.joining = { ...recent, waiting };
     return EMPTY_LIST;
