@@ -114,6 +114,17 @@ export function withRetention<T extends object>(
   return made;
 }
 
+/** The contents with other keys, transactions and time. A spread of contents, which have many shapes, is ten times slower. */
+export function withChanges(
+  contents: Contents,
+  keys: Contents['keys'],
+  transactions: Transactions,
+  lastModified: Timestamp,
+): Contents {
+  const { locks, sequences } = contents;
+  return withRetention({ keys, locks, sequences, transactions, lastModified }, contents);
+}
+
 interface OptionalContents {
   retention?: Retention;
   past?: ArchivedHistory;

@@ -139,7 +139,7 @@ export function packRetries(table: RetryTable, window: number, codec: RetryCodec
 function unpackedWrites({ indexOf, blocks, count }: RetryTable): number {
   if (count === undefined) return indexOf.size;
   const packed = blocks?.at(-1)?.indexes.at(-1) ?? 0;
-  const first = count.marks.find(({ index }) => index > packed);
+  const first = count.marks[count.marks.findLastIndex(({ index }) => index <= packed) + 1];
   return Math.max(indexOf.size, first === undefined ? 0 : count.extra - first.extra);
 }
 

@@ -111,6 +111,8 @@ function prepareSet(statement: SetStatement, key: string, scope: Scope): Prepare
   if (value.type === 'failure') return value;
   const stored = encoded(value, 'stored', line, scope.meter);
   if ('type' in stored) return stored;
+  if (statement.options.length === 0 && !statement.ephemeral)
+    return { type: 'Ask', operation: { type: 'Set', key, value: stored.bytes, flags } };
   const { expiresMs, ...others } = operands;
   const expiry = expiresMs === undefined || expiresMs === 0 ? {} : { expiresMs };
   const space = statement.ephemeral ? ({ ephemeral: true } as const) : {};

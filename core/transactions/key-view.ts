@@ -153,17 +153,18 @@ function extended({ key, staged }: KeyView, lifetime: { readonly expiresMs?: num
 }
 
 function withStaged(
-  { staged: _staged, stagedExpires: _expires, ...before }: KeyView,
+  before: KeyView,
   code: KeyValueCode,
   staged: StagedWrite,
   expires: Timestamp | undefined,
   stamp: Timestamp,
 ): Viewed {
-  const view: KeyView = {
-    ...before,
+  // Many times faster than a spread that leaves a field out.
+  const view: Omit<KeyView, 'stagedExpires'> & { stagedExpires?: Timestamp } = Object.assign({}, before, {
     staged,
-    ...(expires !== undefined && { stagedExpires: expires }),
-  };
+  });
+  if (expires !== undefined) view.stagedExpires = expires;
+  else if (view.stagedExpires !== undefined) delete view.stagedExpires;
   return { outcome: outcomeOf(code, view, stamp), view };
 }
 

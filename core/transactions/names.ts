@@ -4,10 +4,13 @@ import type { Timestamp } from '../clock/hybrid-clock.js';
 import { nodeId, wallMs } from '../machine/units.js';
 import type { TransactionId } from '../operations/transaction-command.js';
 
+const NAME = /^(\d+)\.(\d+)\.(\d+)(?:\.|$)/;
+
 /** The timestamp in the id of a transaction; undefined for an invalid id. */
 export function timestampOf(transaction: TransactionId): Timestamp | undefined {
-  const parts = transaction.split('.', 3).map(Number);
-  const [node = 0, wall = 0, counter = 0] = parts;
-  if (parts.length < 3 || !parts.every((part) => Number.isSafeInteger(part) && part >= 0)) return undefined;
-  return node === 0 ? undefined : { node: nodeId(node), wall: wallMs(wall), counter };
+  const parts = NAME.exec(transaction);
+  if (parts === null) return undefined;
+  const [node, wall, counter] = [Number(parts[1]), Number(parts[2]), Number(parts[3])];
+  const isValid = node > 0 && Math.max(node, wall, counter) <= Number.MAX_SAFE_INTEGER;
+  return isValid ? { node: nodeId(node), wall: wallMs(wall), counter } : undefined;
 }

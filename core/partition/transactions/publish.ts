@@ -7,7 +7,7 @@ import type { LogIndex, Revision } from '../../machine/units.js';
 import type { Command } from '../../operations/command.js';
 import type { KeyEntry } from '../../operations/entries.js';
 import type { StagedWrite } from '../../operations/transaction-command.js';
-import type { Contents, Separated } from '../contents.js';
+import { withChanges, type Contents, type Separated } from '../contents.js';
 import { beforeExtension } from '../earlier-expiries.js';
 import { firstVersion, FOR_EVER, lifetime, pageOf, superseding, type NewVersion } from '../keys.js';
 import { withPage, type HistoryChange, type WrittenPage } from '../mvcc/archived-revisions.js';
@@ -54,8 +54,9 @@ export function publish(
     past = withPage(past, page);
     written.push(page);
   }
-  if (past === undefined || written.length === 0) return { contents: { ...contents, keys }, revisions };
-  return { contents: { ...contents, keys, past }, revisions, pages: { written, removed: [] } };
+  const after = withChanges(contents, keys, contents.transactions, contents.lastModified);
+  if (past === undefined || written.length === 0) return { contents: after, revisions };
+  return { contents: { ...after, past }, revisions, pages: { written, removed: [] } };
 }
 
 function checkUnchanged(key: string, current: KeyEntry | undefined, since: Timestamp): void {

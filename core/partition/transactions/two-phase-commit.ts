@@ -13,7 +13,7 @@ import type { LogIndex } from '../../machine/units.js';
 import type { Command } from '../../operations/command.js';
 import {
   nextStamp,
-  withRetention,
+  withChanges,
   type Answer,
   type Change,
   type Contents,
@@ -127,7 +127,7 @@ function prepare(contents: Contents, moment: Moment, operation: PrepareOperation
       origin === undefined ? prepared : { ...prepared, origin },
     );
   }
-  return { contents: { ...contents, transactions, lastModified: at }, outcome: preparedAt(at) };
+  return { contents: withChanges(contents, contents.keys, transactions, at), outcome: preparedAt(at) };
 }
 
 function commitAtOnce(contents: Contents, moment: Moment, operation: CommitAtOnceOperation): Change {
@@ -149,8 +149,7 @@ function commitAtOnce(contents: Contents, moment: Moment, operation: CommitAtOnc
   const publication = { index, command, at, unchangedSince: at, apart };
   const { contents: published, revisions, pages } = publish(contents, writes, publication);
   if (!isRecorded) {
-    const { keys, locks, sequences, transactions } = published;
-    const after = withRetention({ keys, locks, sequences, transactions, lastModified: at }, published);
+    const after = withChanges(published, published.keys, published.transactions, at);
     const outcome = { family: 'transaction', code: TransactionCode.committed, at, revisions } as const;
     return pages === undefined ? { contents: after, outcome } : { contents: after, outcome, pages };
   }
@@ -159,7 +158,7 @@ function commitAtOnce(contents: Contents, moment: Moment, operation: CommitAtOnc
   const withRecord = operation.participants === undefined ? withClosed : withOpen;
   const transactions = withRecord(contents.transactions, transaction, done);
   return {
-    contents: { ...published, transactions, lastModified: at },
+    contents: withChanges(published, published.keys, transactions, at),
     outcome: { family: 'transaction', code: TransactionCode.committed, at, participants, revisions },
     ...(pages === undefined ? {} : { pages }),
   };
@@ -213,9 +212,9 @@ function settle(contents: Contents, { index, command, apart }: Moment, operation
   checkAgainstRecord(contents, operation);
   const outcome = outcomeOf(TransactionCode.done);
   const prepared = preparedIn(contents, transaction);
-  const settled = { ...contents, transactions: withReceipt(contents, transaction, index) };
-  if (prepared === undefined) return { contents: settled, outcome };
-  const transactions = withoutPrepared(settled.transactions, transaction, prepared);
+  const settled = withReceipt(contents, transaction, index);
+  if (prepared === undefined) return { contents: { ...contents, transactions: settled }, outcome };
+  const transactions = withoutPrepared(settled, transaction, prepared);
   if (decision.type === 'Abort') return { contents: { ...contents, transactions }, outcome };
 
   const { at } = decision;
@@ -230,7 +229,7 @@ function settle(contents: Contents, { index, command, apart }: Moment, operation
   const { lastModified } = contents;
   const latest = compareTimestamps(at, lastModified) > 0 ? at : lastModified;
   return {
-    contents: { ...published, transactions, lastModified: latest },
+    contents: withChanges(published, published.keys, transactions, latest),
     outcome,
     ...(pages === undefined ? {} : { pages }),
   };
@@ -256,7 +255,8 @@ function finish(
   if (record === undefined) return { contents, outcome: outcomeOf(TransactionCode.done) };
   if (record.state === 'Undecided') return { contents, outcome: decisionOutcome(record) };
   const transactions = withClosed(contents.transactions, transaction, { ...record, index });
-  return { contents: { ...contents, transactions }, outcome: outcomeOf(TransactionCode.done) };
+  const after = withChanges(contents, contents.keys, transactions, contents.lastModified);
+  return { contents: after, outcome: outcomeOf(TransactionCode.done) };
 }
 
 /** Why the writes cannot be placed, apart from what the transaction has read. */
