@@ -216,7 +216,13 @@ describe('a transaction that is committed and not settled', () => {
     const last = ask(1, prepare('T', [staged(B, 'new')], { group: SECOND, anchor: FIRST, ephemeral: true }));
     ask(1, decide('T', commitAt(timeIn(answer(last)))));
 
-    expect(textOf(answer(ask(1, ephemeral(get(B)))))).toBe('new');
+    const read = ask(1, ephemeral(get(B)));
+    // The blocked read sets a timer that is due at once.
+    const { id, timerAt, now } = cluster.leader(SECOND);
+    if (timerAt <= now) cluster.turn(id, { type: 'TimerFired' });
+    cluster.settle();
+
+    expect(textOf(answer(read))).toBe('new');
     cluster.pass(GRACE_MS + 1000);
     expect(textOf(answer(ask(1, get(A))))).toBe('new');
     expect(left(cluster)).toEqual([0, 0]);
