@@ -18,7 +18,7 @@ import { runs } from '../../tiers.js';
 let timeline: Timeline;
 
 beforeAll(() => {
-  timeline = buildTimeline(recorded(shortStorm(5)));
+  timeline = buildTimeline(recorded(shortStorm(9)));
 });
 
 function linesWhere(source: string): readonly number[] {

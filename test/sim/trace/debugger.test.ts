@@ -19,7 +19,7 @@ let start: Session;
 let last: number;
 
 beforeAll(() => {
-  timeline = buildTimeline(recorded(shortStorm(5)));
+  timeline = buildTimeline(recorded(shortStorm(9)));
   start = openSession(timeline);
   last = lastLine(timeline);
 });
