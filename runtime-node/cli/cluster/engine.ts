@@ -6,12 +6,15 @@ import { isMainThread } from 'node:worker_threads';
 import { isLittleMemory, memoryLimit } from '../../support/memory-limit.js';
 import { continueInThread } from '../shared/command-thread.js';
 
-const SEMI_SPACE_MB = 64;
+/** The young generation takes twice this of resident memory. */
+const SEMI_SPACE_MB = 16;
+/** From this version on, which Node 24 has, V8 lets a semi-space grow larger by default. */
+const V8_WITH_LARGE_SEMI_SPACE = 13;
 
 export function tuneEngine(memoryBytes: number | undefined): void {
   const flags = [
     // By default the heap may grow to four times its live objects before it is collected.
-    `heap-growing-percent=${isLittleMemory(memoryLimit(memoryBytes)) ? 25 : 70}`,
+    `heap-growing-percent=${isLittleMemory(memoryLimit(memoryBytes)) ? 25 : 40}`,
     // The same few functions make the nodes of all trees. V8 would take them all for long-lived, because some are.
     'no-allocation-site-pretenuring',
     // A step reaches most of the core. With the default, each new kind of request makes V8 compile very large functions again.
@@ -22,7 +25,7 @@ export function tuneEngine(memoryBytes: number | undefined): void {
     if (!given.includes(flag.replace(/^no-|=.*/g, ''))) setFlagsFromString(`--${flag}`);
 }
 
-/** A larger young generation makes a busy node faster. V8 takes its size only when a process or a thread starts. */
+/** Limits the young generation. V8 takes its size only when a process or a thread starts. */
 export function startFlags(
   limitBytes: number = memoryLimit(),
   nodeOptions: string = process.env.NODE_OPTIONS ?? '',
@@ -33,7 +36,8 @@ export function startFlags(
 }
 
 /** For a process that was started without `startFlags`. Returns only if the node is to run in this thread. */
-export async function enlargeYoungGeneration(memoryBytes: number | undefined): Promise<void> {
+export async function limitYoungGeneration(memoryBytes: number | undefined): Promise<void> {
+  if (Number.parseInt(process.versions.v8, 10) < V8_WITH_LARGE_SEMI_SPACE) return;
   const given = [...process.execArgv, process.env.NODE_OPTIONS].join(' ');
   // The channel to a parent and the debugger belong to the main thread.
   if (!isMainThread || process.send !== undefined || given.includes('--inspect')) return;
