@@ -4,10 +4,11 @@ import { firstWhere } from '../collections/binary-search.js';
 import { advanced, BEGINNING, type WatchCursor } from '../watches/cursor.js';
 import {
   bytesOfItem,
+  itemOf,
   lostWith,
   reachesBackTo,
   type ChangeHistory,
-  type HistoryItem,
+  type KeptItem,
 } from '../watches/history.js';
 import type { HistoryAnswer, HistoryAsk, HistoryRefusal } from '../watches/relay-messages.js';
 import type { Standing } from './source.js';
@@ -29,12 +30,10 @@ export function excerptFor(
     continues && after !== undefined
       ? { first: firstAfter(changes, after.index), lost: undefined }
       : beginningFor(history, after);
-  const items = changes.slice(
-    first,
-    endOfAnswer(changes, first, Math.min(ANSWER_BYTES, watchMaxBufferedBytes / 4)),
-  );
+  const end = endOfAnswer(changes, first, Math.min(ANSWER_BYTES, watchMaxBufferedBytes / 4));
+  const items = changes.slice(first, end).map(itemOf);
   const last = items.at(-1);
-  const hasMore = last !== changes.at(-1) && last !== undefined;
+  const hasMore = end < changes.length && last !== undefined;
   const reached = hasMore
     ? { ...standing.reached, timestamp: BEGINNING, index: last.index }
     : standing.reached;
@@ -68,14 +67,14 @@ function beginningFor(
   return { first, lost };
 }
 
-function firstAfter(changes: readonly HistoryItem[], index: number): number {
+function firstAfter(changes: readonly KeptItem[], index: number): number {
   return firstWhere(changes, (change) => change.index > index);
 }
 
-function endOfAnswer(changes: readonly HistoryItem[], first: number, maxBytes: number): number {
+function endOfAnswer(changes: readonly KeptItem[], first: number, maxBytes: number): number {
   let bytes = 0;
   for (let at = first; at < changes.length; at += 1) {
-    const item = changes[at] as HistoryItem;
+    const item = changes[at] as KeptItem;
     const isFull = bytes >= maxBytes || at - first >= ANSWER_ITEMS;
     if (isFull && item.index !== changes[at - 1]?.index) return at;
     bytes += bytesOfItem(item);

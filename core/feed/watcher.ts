@@ -20,7 +20,13 @@ import {
   type WatchScope,
 } from '../watches/frames.js';
 import type { RangeHandover } from '../watches/handover.js';
-import { reachesBackTo, type ChangeHistory, type HistoryItem } from '../watches/history.js';
+import {
+  itemOf,
+  reachesBackTo,
+  type ChangeHistory,
+  type HistoryItem,
+  type KeptItem,
+} from '../watches/history.js';
 import type { Plan } from './opening.js';
 import { covers, isAllowed, touches } from '../watches/scope.js';
 import type { Source } from './source.js';
@@ -209,7 +215,7 @@ function replay(watcher: Watcher, current: Replay, frames: WatchFrame[]): void {
   }
   const first = Math.max(0, current.next - dropped);
   for (let at = first; at < changes.length; at += 1) {
-    const change = changes[at] as HistoryItem;
+    const change = itemOf(changes[at] as KeptItem);
     const isFull =
       watcher.bytes >= BATCH_BYTES || watcher.queue.length >= watcher.capacity || at - first >= BATCH_LOOKS;
     if (isFull && !isSameEntry(change, changes[at - 1])) {
@@ -270,6 +276,6 @@ function isSameTransaction(change: KeyChange, other: KeyChange | undefined): boo
   );
 }
 
-function isSameEntry(change: HistoryItem, other: HistoryItem | undefined): boolean {
+function isSameEntry(change: HistoryItem, other: KeptItem | undefined): boolean {
   return change.index === other?.index && change.partition === other.partition;
 }

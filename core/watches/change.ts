@@ -159,7 +159,7 @@ function published(
 }
 
 /** About what the record of a change and its timestamp take in memory. */
-const RECORD_BYTES = 200;
+export const RECORD_BYTES = 200;
 
 export function bytesOfChange({ key, value }: KeyChange): number {
   return RECORD_BYTES + key.length + (value?.length ?? 0);

@@ -6,15 +6,24 @@
 
 import { compareTimestamps, nextTimestamp, type Timestamp } from '../clock/hybrid-clock.js';
 import type { PartitionState } from '../partition/partition.js';
-import { bytesOfChange, type KeyChange } from './change.js';
+import { bytesOfChange, RECORD_BYTES, type KeyChange } from './change.js';
 import { adjacent, laterOf, type WatchCursor } from './cursor.js';
 import type { RangeHandover } from './handover.js';
+import { changeOf, compacted, type OpenBuffer, type SmallSet } from './small-sets.js';
 
 export type HistoryItem = KeyChange | RangeHandover;
 
+/** An item as a history keeps it. */
+export type KeptItem = HistoryItem | SmallSet;
+
+export function itemOf(kept: KeptItem): HistoryItem {
+  return kept.type === 'SmallSet' ? changeOf(kept) : kept;
+}
+
 export interface ChangeHistory {
   /** In log order. */
-  readonly changes: HistoryItem[];
+  readonly changes: KeptItem[];
+  readonly buffer: OpenBuffer;
   /** The handovers among them. */
   readonly handovers: RangeHandover[];
   /** How many were dropped from the front, less those that were added there. */
@@ -28,6 +37,7 @@ export interface ChangeHistory {
 }
 
 const MIN_CLEAN_AT = 4;
+const NO_BYTES = new Uint8Array(0);
 /** About what a handover takes in memory, without its borders. */
 const HANDOVER_BYTES = 200;
 
@@ -40,6 +50,7 @@ export function historyFrom(
   const lost = { partition, index: applied, timestamp: adjacent(lastModified, 1) };
   return {
     changes: [],
+    buffer: { bytes: NO_BYTES, used: 0 },
     handovers: [],
     dropped: 0,
     bytes: 0,
@@ -66,15 +77,18 @@ export function appendChange(history: ChangeHistory, applied: KeyChange): KeyCha
     ? applied
     : { ...applied, commitTimestamp: nextTimestamp(previous, own.node, own.wall) };
   if (!isLater || change.kind === 'extended') ahead.set(key, change.commitTimestamp);
-  history.changes.push(change);
+  history.changes.push(compacted(change, history.buffer, history.bytes));
   history.bytes += bytesOfChange(change);
   return change;
 }
 
 /** The changes of the key stay, without their values. */
 export function eraseValues(history: ChangeHistory, key: string): void {
-  history.changes.forEach((item, at) => {
-    if (item.type !== 'Change' || item.key !== key || item.value === null) return;
+  history.changes.forEach((kept, at) => {
+    if (!('key' in kept) || kept.key !== key) return;
+    const item = kept.type === 'SmallSet' ? changeOf(kept) : kept;
+    if (item.value === null) return;
+    if (kept.type === 'SmallSet') kept.buffer.fill(0, kept.start, kept.start + kept.length);
     history.changes[at] = { ...item, value: null };
     history.bytes -= item.value.length;
   });
@@ -99,12 +113,13 @@ export function prependFrom(history: ChangeHistory, longer: ChangeHistory): void
   history.lost = longer.lost;
 }
 
-export function bytesOfItem(item: HistoryItem): number {
+export function bytesOfItem(item: KeptItem): number {
+  if (item.type === 'SmallSet') return RECORD_BYTES + item.key.length + item.length;
   return item.type === 'Change' ? bytesOfChange(item) : HANDOVER_BYTES + item.start.length + item.end.length;
 }
 
 /** What a history has lost when the item is dropped too. */
-export function lostWith({ partition, timestamp, index }: WatchCursor, item: HistoryItem): WatchCursor {
+export function lostWith({ partition, timestamp, index }: WatchCursor, item: KeptItem): WatchCursor {
   return {
     partition,
     timestamp: laterOf(timestamp, item.commitTimestamp),
@@ -134,7 +149,7 @@ export function trimHistories(
   held: ReadonlyMap<number, Timestamp>,
   limits: HistoryLimits,
 ): void {
-  const isHeld = ({ partition, commitTimestamp }: HistoryItem): boolean => {
+  const isHeld = ({ partition, commitTimestamp }: KeptItem): boolean => {
     const from = held.get(partition);
     return from !== undefined && compareTimestamps(commitTimestamp, from) > 0;
   };
@@ -148,7 +163,7 @@ const TRIMMED_PART = 1 / 8;
 function trimLargest(
   histories: readonly ChangeHistory[],
   maxBytes: number,
-  mayGo: (change: HistoryItem) => boolean,
+  mayGo: (change: KeptItem) => boolean,
 ): void {
   for (;;) {
     const pool = histories.filter(({ changes: [oldest] }) => oldest !== undefined && mayGo(oldest));
@@ -159,17 +174,13 @@ function trimLargest(
   }
 }
 
-function dropOldest(
-  history: ChangeHistory,
-  keepBytes: number,
-  mayGo: (change: HistoryItem) => boolean,
-): void {
+function dropOldest(history: ChangeHistory, keepBytes: number, mayGo: (change: KeptItem) => boolean): void {
   let count = 0;
   for (const change of history.changes) {
     if (history.bytes <= keepBytes || !mayGo(change)) break;
     history.bytes -= bytesOfItem(change);
     history.lost = lostWith(history.lost, change);
-    if (change.type !== 'Change') history.handovers.shift();
+    if (!('key' in change)) history.handovers.shift();
     count += 1;
   }
   history.changes.splice(0, count);

@@ -72,7 +72,7 @@ export function createWatchers(seed: number, partitions: number): Watchers {
   function drawScope(feed: Feed): WatchScope {
     const replicas = [...feed.replicas.values()];
     const changes = replicas.length === 0 ? [] : oneOf(replicas).history.changes;
-    const key = changes.findLast((change) => change.type === 'Change')?.key ?? 'key-0';
+    const key = changes.findLast((change) => 'key' in change)?.key ?? 'key-0';
     const keySpace = key.replace(/\/[^/]*$/, '');
     return oneOf([
       { key },

@@ -5,7 +5,9 @@ import type { ChangeKind, KeyChange } from '../../../core/watches/change.js';
 import {
   appendChange,
   cleanAhead,
+  eraseValues,
   historyFrom,
+  itemOf,
   reachesBackTo,
   trimHistories,
 } from '../../../core/watches/history.js';
@@ -56,4 +58,37 @@ it('neither a busy nor a held partition takes the history of a quiet one', () =>
   });
 
   expect(histories.map(({ changes }) => changes.length)).toEqual([2, 8, 80]);
+});
+
+function historyOfSets(keys: readonly string[]) {
+  const history = historyFrom(1, SNAPSHOT);
+  const sets = keys.map((key, i) => ({
+    ...change('set', 20 + i),
+    key,
+    value: new Uint8Array(20).fill(i + 1),
+  }));
+  for (const set of sets) appendChange(history, set);
+  const buffers = new Set(history.changes.flatMap((kept) => (kept.type === 'SmallSet' ? [kept.buffer] : [])));
+  return { history, sets, buffers };
+}
+
+it('small values share buffers, and come back as they were', () => {
+  const { history, sets, buffers } = historyOfSets(Array.from({ length: 200 }, (_, i) => `k${i}`));
+
+  expect(history.changes.map(itemOf)).toEqual(sets);
+  expect(buffers.size).toBeGreaterThan(0);
+  expect(buffers.size).toBeLessThan(10);
+});
+
+it('an erased value leaves its buffer, but not the changes that were read before', () => {
+  const { history, sets, buffers } = historyOfSets(['a', 'b', 'c', 'd', 'secret', 'e']);
+  const read = history.changes.map(itemOf);
+
+  eraseValues(history, 'secret');
+
+  expect(history.changes.map(itemOf)).toEqual(
+    sets.map((set) => (set.key === 'secret' ? { ...set, value: null } : set)),
+  );
+  expect([...buffers].filter((buffer) => buffer.includes(5))).toEqual([]);
+  expect(read).toEqual(sets);
 });

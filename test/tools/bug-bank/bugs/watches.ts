@@ -15,6 +15,11 @@ const WATCHER = 'core/feed/watcher.ts';
 
 export const WATCHES: readonly Bug[] = [
   bug(
+    'small-values-overlap',
+    'a history writes a small value over the one before it',
+    edit('core/watches/small-sets.ts', 'open.used += length;', 'open.used += length >>> 1;'),
+  ),
+  bug(
     'watch-overflow-silent',
     'a watch that overflows drops its changes without saying so',
     edit(FEED, 'lag(feed, watcher, LagReason.overflow);', ''),
