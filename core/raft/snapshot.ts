@@ -14,7 +14,7 @@ import { dropThrough, emptyLogAfter, entryAt, termAt } from './log.js';
 import type { InstallSnapshot, Snapshot } from './messages.js';
 import { isSilent, replacePeer, withSnapshot } from './progress.js';
 import { becomeFollower, followLeader } from './role.js';
-import { AWAKE, type Progress } from './state.js';
+import { AWAKE, type Progress, type RaftState } from './state.js';
 import { afterEverything, afterHardState, AT_ONCE, forgetDurableFrom, send, type RaftTurn } from './turn.js';
 
 /**
@@ -29,20 +29,30 @@ export function compact<Image>(
   keepEntries: number,
 ): void {
   const { raft } = turn;
+  const snapshot = snapshotAt(raft, index, state);
+  const configs = raft.configs.slice(placeAt(raft.configs, index));
+  const { config } = snapshot;
+  // A node that has not received the entry that adds it knows no members; its snapshot would say that there are none.
+  if (config.voters.length === 0) return;
+  raft.configs = configs;
+  raft.snapshot = snapshot;
+  turn.newSnapshot = snapshot;
+  raft.log = dropThrough(raft.log, keptFrom(turn, index, keepEntries));
+}
+
+/** A snapshot of the state after the committed entry at `index`. */
+export function snapshotAt<Image>(
+  raft: Pick<RaftState<Image>, 'log' | 'commit' | 'configs'>,
+  index: number,
+  state: Image,
+): Snapshot<Image> {
   const term = termAt(raft.log, index);
   assert(
     index <= raft.commit && term !== undefined,
     () => `a snapshot at ${index} needs an entry there, and none above the commit index ${raft.commit}`,
   );
-  const configs = raft.configs.slice(placeAt(raft.configs, index));
-  const { config } = configs[0] as PlacedConfiguration;
-  // A node that has not received the entry that adds it knows no members; its snapshot would say that there are none.
-  if (config.voters.length === 0) return;
-  raft.configs = configs;
-  const snapshot: Snapshot<Image> = { index: logIndex(index), term, config, state };
-  raft.snapshot = snapshot;
-  turn.newSnapshot = snapshot;
-  raft.log = dropThrough(raft.log, keptFrom(turn, index, keepEntries));
+  const { config } = raft.configs[placeAt(raft.configs, index)] as PlacedConfiguration;
+  return { index: logIndex(index), term, config, state };
 }
 
 /** The position in `configs` of the configuration that is in force at this index of the log. */

@@ -27,6 +27,7 @@ import { store } from '../outbox.js';
 import { send, type Turn } from '../turn.js';
 import { groupView } from '../views.js';
 import { dropChunks, putChunk } from './journal.js';
+import { outlineOf } from './outline.js';
 import {
   beginSnapshot,
   openedRecords,
@@ -178,7 +179,9 @@ function writeChunk(turn: Turn, own: BackgroundWriter, writing: SnapshotWriting)
   if (next.in === 'end') {
     const generation = knownValues(own, group)?.generation;
     const written = { number, chunks: chunks + 1, digest };
-    setSnapshotRecords(own, group, state, generation === undefined ? written : { ...written, generation });
+    const isBusy = writesSince(groupView(turn, group).raft.snapshot?.state, state) >= STAGGERED_FROM;
+    const image = isBusy || buggify(turn.bend, 'only the outline of a snapshot') ? outlineOf(state) : state;
+    setSnapshotRecords(own, group, image, generation === undefined ? written : { ...written, generation });
     const keepEntries = buggify(turn.bend, 'nothing kept behind a snapshot')
       ? 0
       : entriesToKeep(turn, group, state);
@@ -186,7 +189,7 @@ function writeChunk(turn: Turn, own: BackgroundWriter, writing: SnapshotWriting)
       to: 'consensus',
       type: 'Compact',
       group,
-      state,
+      state: image,
       keepEntries: keepsNoEntries ? 0 : keepEntries,
     });
   }

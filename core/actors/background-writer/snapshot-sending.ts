@@ -33,6 +33,7 @@ import { encodeChunk, FIRST_CHUNK, type Chunk, type ChunkPlace } from '../../wir
 import { sendAtOnce } from '../outbox.js';
 import { send, type GroupView, type Turn } from '../turn.js';
 import { groupView } from '../views.js';
+import { snapshotToSend } from './outline.js';
 import type { BackgroundWriter, ChunkCut, SnapshotSending } from './state.js';
 import { dropWait, gather, loadForSending, waitOf } from './value-reading.js';
 import type { SendingWait } from './values.js';
@@ -44,15 +45,16 @@ const NO_BYTES = new Uint8Array(0);
 /**
  * Raft offers a follower its snapshot; called when the group's turn closes.
  *
- * @returns the index of the snapshot whose transfer continues instead; undefined for none.
+ * @returns the index of the snapshot that is sent instead, or whose transfer continues; undefined for none.
  */
 export function offerSnapshot(
   turn: Turn,
   own: BackgroundWriter,
-  { raft: { group, term, log } }: GroupView,
+  view: GroupView,
   peer: NodeId,
   snapshot: Snapshot<PartitionState>,
 ): LogIndex | undefined {
+  const { group, term, log } = view.raft;
   const known = own.sending.find((one) => one.group === group && one.peer === peer);
   const goesOn =
     known !== undefined &&
@@ -69,7 +71,7 @@ export function offerSnapshot(
     group,
     peer,
     term,
-    snapshot,
+    snapshot: snapshotToSend(view, snapshot),
     cuts: radixSet(emptyRadixArray<ChunkCut>(), 0, { place: FIRST_CHUNK, digest: 0 }),
     lastCut: 0,
     acked: 0,
@@ -80,7 +82,7 @@ export function offerSnapshot(
   };
   own.sending = listWith(own.sending, begun);
   change(own, begun, (sending) => sendChunks(turn, own, sending));
-  return undefined;
+  return begun.snapshot === snapshot ? undefined : begun.snapshot.index;
 }
 
 /** Whether one more may be sent; one that waits for a silent or busy follower is given up for it. */

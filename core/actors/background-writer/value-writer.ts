@@ -164,7 +164,9 @@ export function supersede(
   if (held.type === 'Unwritten') {
     // The image of a checkpoint that is being written refers to it, perhaps in a chunk that is still to come.
     const isInImage = own.writing.some((each) => each.group === group && mayReferTo(each.state, index));
-    if (!isInImage) return letGo(own, group, index, held);
+    // So may a state that is being sent and is no checkpoint (`outline.ts`).
+    const isSent = own.sending.some((each) => each.group === group && mayReferTo(each.snapshot.state, index));
+    if (!isInImage && !isSent) return letGo(own, group, index, held);
     writeValue(turn, own, group, index);
   }
   if (held.type === 'Durable') return letGo(own, group, index, held);

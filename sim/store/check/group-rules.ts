@@ -238,7 +238,7 @@ function checkPartition(
   if (snapshot !== undefined && snapshot !== before?.raft.snapshot && snapshot.state !== partition) {
     // A checkpoint is a state whose changes were compared step by step, so only some are compared as a whole.
     const isCheckpoint = before !== undefined && snapshot.index <= before.partition.applied;
-    if (isCheckpoint && snapshot.index % WHOLE_CHECKPOINT_EVERY !== 0) return;
+    if (isCheckpoint && (snapshot.index % WHOLE_CHECKPOINT_EVERY !== 0 || snapshot.state.isOutline)) return;
     compareAll(reference, raft.self, whole(snapshot.state));
   }
 }

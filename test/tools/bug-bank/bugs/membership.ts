@@ -85,8 +85,8 @@ export const MEMBERSHIP: readonly Bug[] = [
     'a snapshot holds the configuration in force, not the one at its index',
     edit(
       'core/raft/snapshot.ts',
-      'const snapshot: Snapshot<Image> = { index: logIndex(index), term, config, state };',
-      'const snapshot: Snapshot<Image> = { index: logIndex(index), term, config: raft.config, state };',
+      'return { index: logIndex(index), term, config, state };',
+      'return { index: logIndex(index), term, config: raft.config, state };',
     ),
   ),
   membership(

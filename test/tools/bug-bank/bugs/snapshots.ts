@@ -19,6 +19,15 @@ export const SNAPSHOTS: readonly Bug[] = [
     edit(SNAPSHOT, 'if (index > raft.commit) {', 'if (index > 0) {'),
   ),
   bug(
+    'outline-sent',
+    'a follower is sent the outline of a checkpoint, which has no keys',
+    edit(
+      SENDING,
+      'snapshot: snapshotToSend(view, snapshot),',
+      'snapshot: view.partition.applied < 0 ? snapshotToSend(view, snapshot) : snapshot,',
+    ),
+  ),
+  bug(
     'conflicting-suffix-kept',
     'what follows an installed snapshot is kept although the logs parted before it',
     edit(

@@ -1,0 +1,34 @@
+/**
+ * Outlines: what memory keeps of a busy partition's checkpoint.
+ *
+ * The image of a checkpoint keeps every version alive that is superseded later, until the next checkpoint. It is needed only for followers
+ * that are far behind. So a busy partition keeps only an outline of it, and sends such a follower its present state.
+ */
+
+import { withoutCache } from '../../partition/paging/paged-maps.js';
+import { EMPTY_PARTITION, type PartitionState } from '../../partition/partition.js';
+import type { Snapshot } from '../../raft/messages.js';
+import { snapshotAt } from '../../raft/snapshot.js';
+import type { GroupView } from '../turn.js';
+
+/** The position of a state, and the counts from which the next checkpoint becomes due. */
+export function outlineOf({ applied, lastModified, digest, paged, retries }: PartitionState): PartitionState {
+  return {
+    ...EMPTY_PARTITION,
+    applied,
+    lastModified,
+    digest,
+    retries: { ...EMPTY_PARTITION.retries, ...(retries.count && { count: retries.count }) },
+    ...(paged && { paged }),
+    isOutline: true,
+  };
+}
+
+/** What a follower gets for the snapshot that Raft offers: that one, or a newer one in place of an outline. */
+export function snapshotToSend(
+  { raft, partition }: GroupView,
+  offered: Snapshot<PartitionState>,
+): Snapshot<PartitionState> {
+  if (offered.state.isOutline !== true) return offered;
+  return snapshotAt(raft, partition.applied, withoutCache(partition));
+}
