@@ -10,13 +10,14 @@ import { temporaryFolder } from '../support/temporary-folder.js';
 const MAIN = fileURLToPath(new URL('../../../dist/runtime-node/cli/main.js', import.meta.url));
 const TELL_SIZE = 'fs.writeSync(2, `young generation ${threads.resourceLimits.maxYoungGenerationSizeMb}\\n`)';
 
-/** Starts a node, and waits until it has printed `awaited`. Its worker thread first runs `inWorker`. */
+/** Starts a node as on Node 24, and waits until it has printed `awaited`. Its worker thread first runs `inWorker`. */
 async function serve(inWorker: string, awaited: string, ...args: readonly string[]) {
   const folder = await temporaryFolder();
   const preload = join(folder, 'preload.cjs');
   writeFileSync(
     preload,
-    `const fs = require('fs'), threads = require('worker_threads'); if (threads.workerData?.handlesSignals) { ${inWorker} }`,
+    `Object.defineProperty(process.versions, 'v8', { value: '13.6' });
+    const fs = require('fs'), threads = require('worker_threads'); if (threads.workerData?.handlesSignals) { ${inWorker} }`,
   );
   const [client, peer] = await freePorts(2);
   const addresses = ['--client', `127.0.0.1:${client}`, '--peers', `1=127.0.0.1:${peer}`];
@@ -43,14 +44,14 @@ async function serve(inWorker: string, awaited: string, ...args: readonly string
 }
 
 it.each(['SIGINT', 'SIGTERM', 'SIGHUP'] as const)(
-  'a node has a large young generation, and %s stops it cleanly',
+  'a node has a limited young generation, and %s stops it cleanly',
   async (signal) => {
     const whenReady = `setInterval(() => threads.workerData.handlesSignals[0] && ${TELL_SIZE}, 20)`;
     const { child, ended, log } = await serve(whenReady, 'young generation');
 
     child.kill(signal);
 
-    expect(log).toContain('young generation 192');
+    expect(log).toContain('young generation 48');
     expect(await ended).toEqual([0, null]);
   },
 );
