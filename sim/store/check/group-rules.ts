@@ -238,7 +238,9 @@ function checkPartition(
   if (snapshot !== undefined && snapshot !== before?.raft.snapshot && snapshot.state !== partition) {
     // A checkpoint is a state whose changes were compared step by step, so only some are compared as a whole.
     const isCheckpoint = before !== undefined && snapshot.index <= before.partition.applied;
-    if (isCheckpoint && (snapshot.index % WHOLE_CHECKPOINT_EVERY !== 0 || snapshot.state.isOutline)) return;
+    if (isCheckpoint && snapshot.index % WHOLE_CHECKPOINT_EVERY !== 0) return;
+    // An outline has no entries. The chunks of its checkpoint are compared when a node starts from them.
+    if (snapshot.state.isOutline === true) return;
     compareAll(reference, raft.self, whole(snapshot.state));
   }
 }
