@@ -1,5 +1,6 @@
 /** Settings of V8 for a process that is a node. A flag on Node's own command line comes first. */
 
+import { availableParallelism } from 'node:os';
 import { setFlagsFromString } from 'node:v8';
 import { isMainThread } from 'node:worker_threads';
 
@@ -10,15 +11,18 @@ import { continueInThread } from '../shared/command-thread.js';
 const SEMI_SPACE_MB = 16;
 /** From this version on, which Node 24 has, V8 lets a semi-space grow larger by default. */
 const V8_WITH_LARGE_SEMI_SPACE = 13;
+const FEW_CORES = 2;
 
 export function tuneEngine(memoryBytes: number | undefined): void {
   const flags = [
     // By default the heap may grow to four times its live objects before it is collected.
-    `heap-growing-percent=${isLittleMemory(memoryLimit(memoryBytes)) ? 25 : 40}`,
+    `heap-growing-percent=${isLittleMemory(memoryLimit(memoryBytes)) ? 25 : 70}`,
     // The same few functions make the nodes of all trees. V8 would take them all for long-lived, because some are.
     'no-allocation-site-pretenuring',
     // A step reaches most of the core. With the default, each new kind of request makes V8 compile very large functions again.
     'max-inlined-bytecode-size-cumulative=200',
+    // Helper threads that find no free core only wait for each other.
+    ...(availableParallelism() <= FEW_CORES ? ['no-parallel-scavenge'] : []),
   ];
   const given = process.execArgv.join(' ').replaceAll('_', '-');
   for (const flag of flags)

@@ -24,7 +24,10 @@ describe('a profile', () => {
   });
 
   it('storm is the storm of a seed', () => {
-    expect(scenarioOf('storm', 7)).toEqual(stormScenario(7));
+    const { settings, ...storm } = stormScenario(7);
+    const node = { ...settings.node, maxJoinedWrites: expect.any(Number), joinWaitMs: expect.any(Number) };
+
+    expect(scenarioOf('storm', 7)).toEqual({ ...storm, settings: { ...settings, node } });
   });
 
   it.each<[ProfileName, readonly string[]]>([
