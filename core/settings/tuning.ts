@@ -93,7 +93,8 @@ export const NODE_TUNING = {
   keepEntries: {
     default: 1_000,
     least: 0,
-    about: 'Log entries that stay behind a snapshot, for followers that lag a little. Each joined write counts as an entry.',
+    about:
+      'Log entries that stay behind a snapshot, for followers that lag a little. Each joined write counts as an entry.',
   },
   maxKeepEntries: {
     default: 50_000,

@@ -27,11 +27,11 @@ const BOUNDS = [
 
 /** About one and a half times what Node 20 allocates, the simulator included. */
 const MOST_KILOBYTES = {
-  'put (1)': 140,
-  'put (64)': 45,
-  'get (1)': 65,
-  'one partition (64)': 165,
-  'two partitions (64)': 330,
+  'put (1)': 126,
+  'put (64)': 36,
+  'get (1)': 50,
+  'one partition (64)': 92,
+  'two partitions (64)': 258,
 };
 
 describe('the work of three simulated nodes for one operation', () => {

@@ -18,7 +18,9 @@ const TOGETHER = { leadersTogether: 1 };
 const PARTITIONS = [1, 2, 3, 4, 5, 6, 7, 8];
 
 function leaders(world: NodeWorld): readonly (number | undefined)[] {
-  return [...new Set(PARTITIONS.map((partition) => leaderOf(world, partition)))].sort();
+  return [...new Set(PARTITIONS.map((partition) => leaderOf(world, partition)))].sort(
+    (a, b) => Number(a) - Number(b),
+  );
 }
 
 function order(world: NodeWorld, node: number, admin: AdminCommand): void {

@@ -100,10 +100,11 @@ export function serveBatchStream(
       writeSoon();
       encoded.push(answer);
     },
-    answered: ({ kind, requestId }: RawItem | HotItem, answer: Message) => answered(kind.type, requestId, kind.payload, answer),
+    answered: ({ kind, requestId }: RawItem | HotItem, answer: Message) =>
+      answered(kind.type, requestId, kind.payload, answer),
     returned: (item) => run(item.decode(), item.kind.payload),
     failed: ({ kind, requestId }: RawItem | HotItem, error: unknown) =>
- answered(kind.type, requestId, kind.payload, failure(kind.payload, {}, error)),
+      answered(kind.type, requestId, kind.payload, failure(kind.payload, {}, error)),
   };
 
   if (payloads === KEY_VALUE_PAYLOADS) {
@@ -114,7 +115,12 @@ export function serveBatchStream(
   stream.on('data', (request: Item) => {
     if (isEnding) return;
     room = roomOf(request);
-    if (request instanceof HotItem || request instanceof RawItem || request.Type !== FRAME || payloads !== KEY_VALUE_PAYLOADS)
+    if (
+      request instanceof HotItem ||
+      request instanceof RawItem ||
+      request.Type !== FRAME ||
+      payloads !== KEY_VALUE_PAYLOADS
+    )
       waiting.push(request);
     else {
       knowsFrames = true;

@@ -99,7 +99,8 @@ class PointCall implements AnswerReceiver {
 function answerScript(item: HotItem, receiver: HotReceiver, answer: RunAnswer, startedAt: number): void {
   const fields = runMessage(answer, Math.round(performance.now() - startedAt));
   let bytes = answer.reason?.length ?? 0;
-  for (const { key, value } of answer.entries) bytes += ENTRY_BYTES + (key?.length ?? 0) + (value?.length ?? 0);
+  for (const { key, value } of answer.entries)
+    bytes += ENTRY_BYTES + (key?.length ?? 0) + (value?.length ?? 0);
   if (bytes >= LARGE_VALUE_BYTES) receiver.answered(item, fields);
   else receiver.encoded(encode(item, fields, undefined));
 }

@@ -39,7 +39,8 @@ export function layoutOf({ fieldsArray: fields }: protobuf.Type): Layout {
     if (type !== undefined) byTag[tagOf(field)] = { slot, type, hasPresence: field.partOf !== null };
     const name = field.name.charAt(0).toLowerCase() + field.name.slice(1);
     const isTime =
-      fields[slot + 1]?.name.endsWith('Physical') === true && fields[slot + 2]?.name.endsWith('Counter') === true;
+      fields[slot + 1]?.name.endsWith('Physical') === true &&
+      fields[slot + 2]?.name.endsWith('Counter') === true;
     slots.set(interned(isTime ? name.replace(/Node$/, '') : name), slot);
   });
   return { byTag, slots, size: fields.length };

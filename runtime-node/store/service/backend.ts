@@ -102,7 +102,9 @@ export async function requestOf(backend: ApiBackend, request: ClientCall): Promi
 
 /** Undefined for an error that does not say that the node has stopped. */
 export function answerIfStopped(operation: Operation, error: unknown): ClientAnswer | undefined {
-  return error instanceof HostStopped ? { ...refusalOf(operation, 'mustRetry'), reason: error.message } : undefined;
+  return error instanceof HostStopped
+    ? { ...refusalOf(operation, 'mustRetry'), reason: error.message }
+    : undefined;
 }
 
 /** Who serves the name that was asked for; nothing is said of what nobody has executed. */

@@ -6,6 +6,7 @@ import { KeyValueCode } from '../../../core/operations/command.js';
 import { groupOfOperation } from '../../../core/operations/operation.js';
 import { partitionOfKey } from '../../../core/keys/partition-of-key.js';
 import {
+  groupOf,
   effectsOf,
   get,
   remove,
@@ -20,6 +21,7 @@ import {
   type InFlight,
   type TestCluster,
 } from './support.js';
+import { writesApplied } from '../../../core/partition/write-count.js';
 
 type GroupMessageType = SpokenMessage['type'];
 
@@ -321,7 +323,7 @@ describe('a cluster', () => {
     const statuses = cluster.ids.map((id) => cluster.node(id).group());
     expect(new Set(statuses.map(({ applied }) => applied)).size).toBe(1);
     expect(new Set(statuses.map(({ digest }) => digest)).size).toBe(1);
-    expect(statuses[0]?.applied).toBeGreaterThan(20);
+    expect(writesApplied(groupOf(cluster.node(1).state, 1).partition)).toBeGreaterThan(20);
   });
 
   it('a message of a group that nobody configured is ignored', () => {

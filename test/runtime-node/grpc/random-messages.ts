@@ -9,7 +9,24 @@ import type { Message } from '../../../runtime-node/store/grpc/messages/reader.j
 import { RawItem, type Item } from '../../../runtime-node/store/grpc/raw-items.js';
 
 const NAMES = ['', 'k', 'a/b', 'a|x/b', 'größe/😀', '\ufeffmark', `${'long'.repeat(40)}/k`];
-const NUMBERS = [0, 1, 1, 2, -1, 127, 128, 2 ** 31 - 1, 2 ** 31, 2 ** 32, 2 ** 40, 2 ** 53 - 1, 2 ** 53 + 2, 2 ** 62, -(2 ** 31), -(2 ** 40)];
+const NUMBERS = [
+  0,
+  1,
+  1,
+  2,
+  -1,
+  127,
+  128,
+  2 ** 31 - 1,
+  2 ** 31,
+  2 ** 32,
+  2 ** 40,
+  2 ** 53 - 1,
+  2 ** 53 + 2,
+  2 ** 62,
+  -(2 ** 31),
+  -(2 ** 40),
+];
 
 export function generator(stream: string, seed: string) {
   const random = seedrandom(seed);
@@ -33,7 +50,9 @@ export function generator(stream: string, seed: string) {
 
   function field({ id, name, type, resolvedType }: protobuf.Field): Uint8Array[] {
     if (resolvedType instanceof protobuf.Type)
- return Array.from({ length: below(4) }, () => delimited((id << 3) | 2, joined(resolvedType.fieldsArray.flatMap(field))));
+      return Array.from({ length: below(4) }, () =>
+        delimited((id << 3) | 2, joined(resolvedType.fieldsArray.flatMap(field))),
+      );
     const isRare = /^(TransactionId|CoordinatorKey|Read)/.test(name);
     if (random() < (isRare ? 0.9 : 0.2)) return [];
     return Array.from({ length: seldom() ? 2 : 1 }, () => {
@@ -45,7 +64,7 @@ export function generator(stream: string, seed: string) {
 
   function item(): Buffer {
     const { type, tag, payload: row } = pick(kinds);
- const request = fieldOf(envelope, row.field).resolvedType as protobuf.Type;
+    const request = fieldOf(envelope, row.field).resolvedType as protobuf.Type;
     const payload = joined(request.fieldsArray.flatMap(field));
     const parts = [number(8, seldom() ? below(17) : type), number(16, pick(NUMBERS))];
     return joined([...parts, delimited(seldom() ? pick(kinds).tag : tag, payload)]);
@@ -71,4 +90,3 @@ export function attempt<T>(run: () => T): T | Error {
     return error as Error;
   }
 }
-

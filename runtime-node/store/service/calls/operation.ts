@@ -60,7 +60,12 @@ function tell(receiver: AnswerReceiver, answer: Answered['answer']): void {
   }
 }
 
-function tellWithRoute(receiver: AnswerReceiver, backend: ApiBackend, operation: Operation, answer: ClientAnswer): void {
+function tellWithRoute(
+  receiver: AnswerReceiver,
+  backend: ApiBackend,
+  operation: Operation,
+  answer: ClientAnswer,
+): void {
   try {
     receiver.answered({ answer, route: routeOf(backend, operation, answer) });
   } catch (error) {

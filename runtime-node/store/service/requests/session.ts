@@ -250,7 +250,10 @@ export const readJsonRun: (reader: RequestReader) => ParsedCall = readRun(jsonPr
 /** gRPC omits an empty text. An empty script is a syntax error, not a missing field. */
 export const readGrpcRun: (reader: RequestReader) => ParsedCall = readRun(grpcPriority, new Uint8Array(0));
 
-function readRun(priorityOf: ReadPriority, omitted: Uint8Array | null): (reader: RequestReader) => ParsedCall {
+function readRun(
+  priorityOf: ReadPriority,
+  omitted: Uint8Array | null,
+): (reader: RequestReader) => ParsedCall {
   return (reader) => {
     const script = reader.bytes('script') ?? omitted;
     const hash = reader.text('hash');
