@@ -41,11 +41,7 @@ export function compact<Image>(
 }
 
 /** A snapshot of the state after the committed entry at `index`. */
-export function snapshotAt<Image>(
-  raft: Pick<RaftState<Image>, 'log' | 'commit' | 'configs'>,
-  index: number,
-  state: Image,
-): Snapshot<Image> {
+export function snapshotAt<Image>(raft: RaftState<Image>, index: number, state: Image): Snapshot<Image> {
   const term = termAt(raft.log, index);
   assert(
     index <= raft.commit && term !== undefined,

@@ -128,7 +128,8 @@ function scenarioOf({ nodes }: NodeBound): KeyValueScenario {
   const calm = profileScenario('calm', 0);
   const workload = { ...calm.workload, clients: 0 };
   const { partitions, ...node } = NODE;
-  return { ...calm, nodes, settings: { ...calm.settings, partitions, node }, workload };
+  const { savesTurns: _, ...settings } = calm.settings;
+  return { ...calm, nodes, settings: { ...settings, partitions, node }, workload };
 }
 
 function viewOf(stored: readonly StoredRecord<Stored>[]): DurableView {

@@ -192,6 +192,8 @@ describe('joined writes take effect once', () => {
     for (const answer of answers())
       expect(answer?.reason).toContain('whether the operation took effect is not known');
     expect(cluster.node(follower).state.requestCount).toBe(0);
+    cluster.pass(1_000);
+    expect(revisionOf(answersTo(cluster, follower, get('a'))[0])).toBe(0);
   });
 });
 

@@ -160,3 +160,12 @@ it('a joined command is read as it was written, its values are copies, and damag
     for (const flip of [1, 0x10, 0x80])
       expect(decodeCommand(payload.with(at, (payload[at] as number) ^ flip))).toHaveProperty('ok');
 });
+
+it('a partition that sends a range notes what joined writes change in it', () => {
+  const span = { keySpace: 'x', start: '', end: '' };
+  const { state } = apply(EMPTY_PARTITION, { type: 'BeginSending', group, move: 1, span });
+
+  const after = apply(state, joined(set('x/a', null), set('y/b', null), set('x/c', null))).state;
+
+  expect(after.ownership?.changed.size).toBe(2);
+});

@@ -43,7 +43,7 @@ export const NODE: readonly Bug[] = [
     edit(
       'core/actors/gateway/gateway.ts',
       '  attemptAnew(turn, own, request);\n}\n\nfunction whyGivenUp',
-      "  const again = request.operation.type === 'Get' || request.operation.type === 'Exists' ? request : { ...request, requestId: `${request.requestId}+` as RequestId };\n  if (again !== request) own.tokensOf = mapSet(own.tokensOf, again.requestId, [token]);\n  attemptAnew(turn, own, again);\n}\n\nfunction whyGivenUp",
+      "  const again = request.operation.type === 'Get' || request.operation.type === 'Exists' ? request : { ...request, requestId: `${request.requestId}+` as typeof request.requestId };\n  if (again !== request) own.tokensOf = mapSet(own.tokensOf, again.requestId, [token]);\n  attemptAnew(turn, own, again);\n}\n\nfunction whyGivenUp",
     ),
   ),
   bug(
