@@ -20,6 +20,8 @@ import type { KeyValueScenario } from '../../../sim/store/settings.js';
 import { keyValueSystem } from '../../../sim/store/system.js';
 import { beginRun } from '../../../sim/system/run.js';
 import { bootRecords } from '../../../sim/world/disk.js';
+import type { Operation } from '../../../core/operations/command.js';
+import { operationsIn } from '../../../core/operations/joined-writes.js';
 
 export interface Disk extends Folder {
   readonly records: ReadonlyMap<string, Stored>;
@@ -134,7 +136,10 @@ export function* momentsOf(scenario: KeyValueScenario, every: number, most: numb
 function noteTransaction({ transactions }: Truth, { payload }: Entry): void {
   const command = payload.length === 0 ? undefined : decodeCommand(payload);
   if (command?.ok !== true) return;
-  const { operation } = command.value;
+  for (const operation of operationsIn(command.value.operation)) noteOperation(transactions, operation);
+}
+
+function noteOperation(transactions: Truth['transactions'], operation: Operation): void {
   if (operation.type !== 'Prepare' && operation.type !== 'CommitAtOnce' && operation.type !== 'Settle')
     return;
   const known: Committing = transactions.get(operation.transaction) ?? { keys: new Set() };

@@ -26,11 +26,12 @@ const SEEDS = Number(process.env['RECOVERY_SEEDS'] ?? 0);
 const RUNS: readonly (readonly [profile: string, seed: number, every: number])[] = [
   ['transactions', 1, 52],
   ['transactions', 4, 52],
+  ['transactions', 8, 52],
   ['short-commits', 1, 39],
   ['cold-transactions', 5, 26],
   ['cold-keys', 8, 13],
   ['membership', 9, 26],
-  ['losses', 5, 26],
+  ['losses', 24, 13],
   ['range-transactions', 1, 53],
   ['placement', 1, 53],
 ];

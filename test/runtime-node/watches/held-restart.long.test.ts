@@ -32,6 +32,11 @@ it('every node resumes held history after a rolling restart', { timeout: 120_000
     );
   await using client = clientOf(0);
   await client.keys.set('a/seen', 'v');
+  // A follower applies the write after its answer, and a watch that opens before would deliver it.
+  await until(
+    () => metric(0, 'wavetank_watch_history_bytes'),
+    (bytes) => bytes > 0,
+  );
   const first = client.keys.watch('a/');
   await first.opened;
   const from = first.cursors;
