@@ -42,11 +42,17 @@ export function disrupt(what: Disruption, place: Place, stream: Stream, counter:
         ...window,
         target: { node: each },
       }));
+    case 'kill':
+    case 'terminate':
+      return [{ type: 'Crash', ...window, target, signal: what === 'kill' ? 'SIGKILL' : 'SIGTERM' }];
+    case 'slow reader':
+      return [{ type: 'Pause', ...window, target, only: 'reading' }];
     case 'slow disk':
       return [{ type: 'StuckDisk', ...window, target }];
-    case 'wall clock jump': {
+    case 'wall clock jump':
+    case 'wall clock jump of one': {
       const wallMs = lengthMs * drawOne(stream, [1, 8, -1, -8], counter, 42);
-      return [node, ...some(0, nodes - 1)].map((each) => ({
+      return [node, ...(what === 'wall clock jump' ? some(0, nodes - 1) : [])].map((each) => ({
         type: 'ClockJump',
         atMs,
         target: { node: each },

@@ -17,6 +17,7 @@ import {
   destroyDisk,
   nodeOf,
   pauseNode,
+  receiveRequest,
   reportSpace,
   resumeDisk,
   rotDisk,
@@ -304,6 +305,15 @@ function injectAtNode<S, M, Q, A, D>(
   const later = (undo: () => void): void => {
     if ('untilMs' in fault) callAt(world, fault.untilMs * MS, undo);
   };
+  const pass = (isOver: boolean): boolean => {
+    const request = world.passFault?.(fault, isOver);
+    if (request !== undefined) receiveRequest(world, node, request, () => undefined);
+    return request !== undefined;
+  };
+  if (pass(false)) {
+    countEffect(world.felt, fault.type);
+    return later(() => pass(true));
+  }
   switch (fault.type) {
     case 'Isolate':
       return cut(world, fault, (from, to) => from === target || to === target);

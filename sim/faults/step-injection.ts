@@ -96,6 +96,7 @@ export function createStepInjector<S, M, Q, A, D>(
     const faultsFor = (one: Applied, name: string, kind: Kind, salt: number): number => {
       const { aim, maxMs } = one.rule;
       if (atMs < one.rule.atMs || atMs >= one.rule.untilMs || one.strikes >= MAX_STRIKES) return 0;
+      if (one.rule.nodes?.includes(node) === false) return 0;
       if (aim === 'races') {
         const leftMs = name.startsWith('sends ') ? Math.floor((rivalInUs?.() ?? 0) / 1_000) : 0;
         if (leftMs === 0) return 0;

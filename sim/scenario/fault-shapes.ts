@@ -54,6 +54,7 @@ const stepRule: Shape = {
       of: { type: 'choice', about: 'What happens around the node that took the step.', of: DISRUPTIONS },
     },
     aim: { type: 'choice', about: 'Which steps get faults.', of: AIMS },
+    nodes: { type: 'list', about: 'Only steps of these nodes get faults.', least: 1, of: nodeNumber },
     kindChance: perMillion('The kinds of step for which the rule is on.'),
     strikeChance: perMillion('The steps that get a fault, of those that the rule aims at.'),
     maxLaterSteps: count('The fault comes up to so many steps of the node later.', 0, 1_000),
@@ -61,6 +62,7 @@ const stepRule: Shape = {
     minMs: milliseconds('The shortest fault.', 1),
     maxMs: milliseconds('The longest fault.', 1),
   },
+  optional: ['nodes'],
 };
 
 /** Of each fault: what it does, and its fields besides `type`. */
@@ -170,7 +172,15 @@ const FAULTS: {
       driftPpm: count('Parts per million by which they run fast; negative for slow.', -900_000, 10_000_000),
     },
   ],
-  Crash: ["The target's process ends, and starts again from its disk.", { atMs, untilMs, target }],
+  Crash: [
+    "The target's process ends, and starts again from its disk.",
+    {
+      atMs,
+      untilMs,
+      target,
+      signal: { type: 'choice', about: 'The host of a program keeps its power.', of: ['SIGKILL', 'SIGTERM'] },
+    },
+  ],
   CrashAtWrite: ['The same, when the target next writes to its disk.', { atMs, downMs, target }],
   CrashLoop: [
     'The target crashes again and again.',
@@ -183,7 +193,15 @@ const FAULTS: {
     },
   ],
   Blackout: ['All nodes crash at once, and start again one after another.', { atMs, untilMs }],
-  Pause: ["The target's process stands still; what arrives waits.", { atMs, untilMs, target }],
+  Pause: [
+    "The target's process stands still; what arrives waits.",
+    {
+      atMs,
+      untilMs,
+      target,
+      only: { type: 'choice', about: 'A program runs on, but does not read its sockets.', of: ['reading'] },
+    },
+  ],
   SlowNode: [
     'Every turn of the target takes longer.',
     { atMs, untilMs, target, turnUs: microseconds('By how much, in microseconds.') },
@@ -221,7 +239,7 @@ const FAULTS: {
 };
 
 /** Fields that some faults may leave out. */
-const OPTIONAL = ['how', 'stepRule', 'atStep'];
+const OPTIONAL = ['signal', 'only', 'how', 'stepRule', 'atStep'];
 
 const atStep: Shape = {
   type: 'record',

@@ -122,16 +122,16 @@ export type ClockFault =
   | ({ readonly type: 'ClockDrift'; readonly driftPpm: number } & TimedFault);
 
 export type ProcessFault =
-  /** The target's process ends, and starts again from its disk. */
-  | ({ readonly type: 'Crash' } & TimedFault)
+  /** The target's process ends, and starts again from its disk. With a signal, the host of a program keeps its power. */
+  | ({ readonly type: 'Crash'; readonly signal?: 'SIGKILL' | 'SIGTERM' } & TimedFault)
   /** The same, at the moment when the target next hands a write to its disk. */
   | { readonly type: 'CrashAtWrite'; readonly atMs: number; readonly downMs: number; readonly target: Target }
   /** The target crashes again and again: up for `upMs`, down for `downMs`. */
   | ({ readonly type: 'CrashLoop'; readonly upMs: number; readonly downMs: number } & TimedFault)
   /** All nodes crash at once, and start again one after another. */
   | ({ readonly type: 'Blackout' } & Window)
-  /** The target's process stands still; what arrives waits. */
-  | ({ readonly type: 'Pause' } & TimedFault)
+  /** The target's process stands still; what arrives waits. With `only`, a program runs on but does not read its sockets. */
+  | ({ readonly type: 'Pause'; readonly only?: 'reading' } & TimedFault)
   /** Every turn of the target takes so long. */
   | ({ readonly type: 'SlowNode'; readonly turnUs: number } & TimedFault);
 

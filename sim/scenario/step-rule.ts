@@ -13,6 +13,8 @@ export interface StepRule {
    * - `the busiest node`: the same for the node that took the most steps lately. Mostly that is the leader.
    */
   readonly aim: (typeof AIMS)[number];
+  /** Only steps of these nodes get faults; those of all nodes when absent. */
+  readonly nodes?: readonly number[];
   /** Of a million kinds of step, the rule is on for so many. The seed decides which. */
   readonly kindChance: number;
   /** Of a million steps that the rule aims at, so many get a fault. */
@@ -38,6 +40,10 @@ export const DISRUPTIONS = [
   'pause of several',
   'slow disk',
   'wall clock jump',
+  'wall clock jump of one',
+  'kill',
+  'terminate',
+  'slow reader',
 ] as const;
 
 export type Disruption = (typeof DISRUPTIONS)[number];

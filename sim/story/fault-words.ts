@@ -104,13 +104,13 @@ function tellWhat(fault: Fault, who: string): string {
     case 'ClockDrift':
       return `the clocks of ${who} run ${tellRate(fault.driftPpm)}`;
     case 'Crash':
-      return `${who} crashes`;
+      return fault.signal === undefined ? `${who} crashes` : `${who} gets ${fault.signal}`;
     case 'CrashLoop':
       return `${who} crashes again and again (up ${fault.upMs} ms, down ${fault.downMs} ms)`;
     case 'Blackout':
       return 'all nodes crash, and start one after another';
     case 'Pause':
-      return `${who} is paused`;
+      return fault.only === undefined ? `${who} is paused` : `${who} does not read its sockets`;
     case 'SlowNode':
       return `each step of ${who} takes ${fault.turnUs / 1_000} ms`;
     case 'Upgrade':

@@ -172,6 +172,7 @@ export function beginRun<Settings, State, Message, Request, Answer, Stored>(
   world.network.onFate = options.onFate;
   world.onOperation = options.onOperation;
   world.reportSpace = hooks.reportSpace;
+  world.passFault = hooks.passFault;
   const operator =
     hooks.orders === undefined ? undefined : createOperator(world, hooks.orders, scenario.expect);
   for (const { id } of world.nodes) callAt(world, 0, () => startNode(world, id));

@@ -9,7 +9,7 @@ import type { Machine } from '../../core/machine/machine.js';
 import type { NodeId } from '../../core/machine/units.js';
 import type { Operation } from '../check/linearizability/history.js';
 import type { Orders } from '../faults/operator.js';
-import type { Scenario } from '../scenario/scenario.js';
+import type { Fault, Scenario } from '../scenario/scenario.js';
 import type { SystemRules } from '../scenario/schema.js';
 import type { SystemSubject } from '../trace/subject.js';
 import type { Workload } from '../workload/workload.js';
@@ -121,6 +121,8 @@ export interface RunHooks<State, Message, Request, Answer, Stored> {
   readonly orders?: Orders<Request, Answer>;
   /** How a host tells a node whether its disk has little free space; absent where nodes do not care. */
   readonly reportSpace?: (isLow: boolean) => Request;
+  /** How a machine is told of the start and the end of a fault that it carries out itself; undefined for other faults. */
+  readonly passFault?: (fault: Fault, isOver: boolean) => Request | undefined;
   /** Starts the simulated clients. */
   startClients(world: World<State, Message, Request, Answer, Stored>): void;
   /** The number of clients that still have something to do. */

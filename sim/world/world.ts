@@ -87,6 +87,8 @@ export interface World<State, Message, Request, Answer, Stored> {
   readonly felt: FaultEffects;
   /** How a host tells its machine whether the disk has little free space; undefined where machines do not care. */
   reportSpace: ((isLow: boolean) => Request) | undefined;
+  /** How a machine is told of a fault that it carries out itself; undefined for a fault that the world carries out. */
+  passFault?: ((fault: Fault, isOver: boolean) => Request | undefined) | undefined;
   /** Takes a request to another thread of its node than the main one, and says whether it did. */
   divert?: ((node: NodeId, request: Request, answered: (answer: Answer) => void) => boolean) | undefined;
   /** Called with the answers that reach the clients of interventions. */
@@ -314,6 +316,7 @@ export function createWorld<State, Message, Request, Answer, Stored>(
     bends: createBuggifiers(seed, settings.bends, felt),
     felt,
     reportSpace: undefined,
+    passFault: undefined,
     divert: undefined,
     onAnswer: undefined,
     onOperation: undefined,
@@ -431,7 +434,7 @@ export function arrive<S, M, Q, A, D>(
 }
 
 /** The host of a node that is up gives a request its token. */
-function receiveRequest<S, M, Q, A, D>(
+export function receiveRequest<S, M, Q, A, D>(
   world: AnyWorld<S, M, Q, A, D>,
   node: SimNode<S, M, Q, A, D>,
   request: Q,

@@ -6,10 +6,11 @@ const CORE_STORE = `wire/fields.ts keys operations entities script partition/key
   partition leases planner placement transactions watches messages wire settings actors node feed backup recovery`;
 
 const SIM_FRAMEWORK =
-  'check scenario world workload faults trace system story recording sweep shrink why explore arbitraries';
+  'check scenario world workload faults trace system story recording sweep shrink why explore arbitraries processes';
 const SIM_STORE = 'store page';
 
-const RUNTIME_FRAMEWORK = 'support modules tls host storage transport recorder http security machines';
+const RUNTIME_FRAMEWORK =
+  'support modules tls host storage transport recorder http security machines facts processes';
 const RUNTIME_STORE = `protocol client store/node-host.ts store/observe store/ranges store/watches store/backups store/recovery
   store/upgrades store/retention store/service store/rest store/grpc/messages store/endpoints store/grpc
   store/threads gallery page store store/embedded

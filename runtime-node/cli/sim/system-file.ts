@@ -12,6 +12,7 @@ import type { AnySystem } from '../../../sim/system/system.js';
 import { withThreads } from '../../../sim/store/threads/scenarios.js';
 import { MAX_THREADS } from '../../../sim/store/threads/settings.js';
 import { keyValueSubject } from '../../../sim/store/trace/key-value-subject.js';
+import { inOwnTask } from '../../support/own-task.js';
 import { refuseArguments } from '../shared/refuse.js';
 import { loadService } from '../shared/service-file.js';
 
@@ -78,7 +79,7 @@ export async function trySystem<Result>(
   problem = 'throws',
 ): Promise<Result> {
   try {
-    return await run();
+    return await inOwnTask(run);
   } catch (error) {
     if (file === undefined || error instanceof CommanderError) throw error;
     return refuseArguments(command, `the system in ${file} ${problem} ${thrownInWords(error)}`);

@@ -1,0 +1,120 @@
+/**
+ * Makes one script of a program and its packages. Each evaluation of the script is a new process with new module state. Importing the files
+ * again would not do: Node keeps every imported module for ever.
+ */
+
+import { readFile } from 'node:fs/promises';
+import { createRequire, isBuiltin } from 'node:module';
+import { dirname, extname } from 'node:path';
+import { pathToFileURL } from 'node:url';
+import { build, type Loader, type Plugin } from 'esbuild';
+import { countSteps } from './count-steps.js';
+
+/** Plain data, so that it can go to another thread. */
+export interface Bundle {
+  readonly file: string;
+  readonly code: string;
+  /** Its sources are relative to the folder of `file`. */
+  readonly sourceMap: string;
+  /** The paths of the modules that are not in the script. */
+  readonly shared: readonly string[];
+}
+
+const WS = createRequire(import.meta.url).resolve('ws');
+
+/** The global `WebSocket` is the client of the `ws` package, which is evaluated at its first use. */
+function entryFor(file: string): string {
+  return `import ${JSON.stringify(WEB_SOCKET)}; import ${JSON.stringify(file)};`;
+}
+const WEB_SOCKET = 'wavetank:web-socket';
+const WEB_SOCKET_CODE = `
+let Client;
+Object.defineProperty(globalThis, 'WebSocket', {
+  configurable: true,
+  set: (other) => void (Client = other),
+  get: () => Client ??= class WebSocket extends require(${JSON.stringify(WS)}) {
+    constructor(url, protocols) {
+      super(url, protocols, { perMessageDeflate: false });
+      this.binaryType = 'blob';
+      this.on('error', () => {});
+    }
+  },
+});`;
+
+/** @throws Error with the messages of the bundler. */
+export async function bundleProgram(
+  file: string,
+  isShared: (path: string) => boolean = () => false,
+): Promise<Bundle> {
+  const shared = new Set<string>();
+  const { outputFiles } = await build({
+    stdin: { contents: entryFor(file), resolveDir: dirname(file) },
+    absWorkingDir: dirname(file),
+    outfile: 'program.js',
+    bundle: true,
+    write: false,
+    // Only this format has top-level await. The plugin leaves no import in it.
+    format: 'esm',
+    platform: 'node',
+    // The same code for every version of Node.
+    target: 'node20',
+    sourcemap: 'external',
+    sourcesContent: false,
+    legalComments: 'none',
+    logLevel: 'silent',
+    // A real `import()` needs the real event loop. `countSteps` needs strings of one line.
+    supported: { 'dynamic-import': false, 'template-literal': false },
+    define: {
+      'import.meta': '__importMeta',
+      __dirname: '__importMeta.dirname',
+      __filename: '__importMeta.filename',
+      fetch: 'globalThis.fetch',
+      WebSocket: 'globalThis.WebSocket',
+    },
+    plugins: [modules(file, isShared, shared)],
+  });
+  const textOf = (extension: string): string =>
+    outputFiles.find(({ path }) => path.endsWith(extension))?.text ?? '';
+  return { file, code: countSteps(textOf('.js')), sourceMap: textOf('.map'), shared: [...shared] };
+}
+
+const LOADERS: Readonly<Record<string, Loader>> = { '.ts': 'ts', '.mts': 'ts', '.cts': 'ts', '.tsx': 'tsx' };
+
+function modules(entry: string, isShared: (path: string) => boolean, shared: Set<string>): Plugin {
+  const required = (name: string): { contents: string } => ({
+    contents: `module.exports = __load(${JSON.stringify(name)});`,
+  });
+  return {
+    name: 'simulated modules',
+    setup(bundler) {
+      bundler.onResolve({ filter: /^[\w:/-]+$/ }, ({ path }) => {
+        if (path === WEB_SOCKET) return { path, namespace: 'global' };
+        return isBuiltin(path) || path.startsWith('node:') ? { path, namespace: 'builtin' } : undefined;
+      });
+      bundler.onLoad({ filter: /./, namespace: 'global' }, () => ({
+        contents: WEB_SOCKET_CODE,
+        resolveDir: dirname(WS),
+      }));
+      bundler.onLoad({ filter: /./, namespace: 'builtin' }, ({ path }) => required(path));
+      bundler.onLoad({ filter: /\.node$/, namespace: 'file' }, ({ path }) => required(path));
+      bundler.onLoad({ filter: /\.([cm]?[jt]s|tsx)$/, namespace: 'file' }, async ({ path }) => {
+        if (path !== entry && isShared(path)) {
+          shared.add(path);
+          return required(path);
+        }
+        const text = await readFile(path, 'utf8');
+        const isMain = path === entry;
+        if (!/import\.meta|__dirname|__filename|require\.main/.test(text)) return undefined;
+        const meta = { url: pathToFileURL(path).href, filename: path, dirname: dirname(path), main: isMain };
+        // On the first line, so that all lines keep their numbers.
+        const code = text
+          .replace(/^#!/, '//')
+          .replace(/require\.main ===? module|module ===? require\.main/g, String(isMain));
+        return {
+          contents: `const __importMeta = ${JSON.stringify(meta)}; ${code}`,
+          loader: LOADERS[extname(path)] ?? 'js',
+        };
+      });
+    },
+  };
+}

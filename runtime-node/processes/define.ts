@@ -1,0 +1,103 @@
+/** A system from programs on named hosts. */
+
+import type { Operation } from '../../sim/check/linearizability/history.js';
+import { HOST_FAULTS, type Environment } from '../../sim/processes/protocol.js';
+import type { Watcher } from '../../sim/processes/run-hooks.js';
+import { processSystem, type ProcessSystem } from '../../sim/processes/system.js';
+import type { Judgement } from '../../sim/workload/workload.js';
+import type { Program } from './program.js';
+import { hostMachine, surround } from './run/machine.js';
+
+/** The argument of `defineProcesses`. `Noted` is the type of the facts that the programs note. */
+export interface ProcessesDefinition<
+  Noted = Readonly<Record<string, unknown>>,
+  Input = unknown,
+  Output = unknown,
+> {
+  readonly name: string;
+  /** The programs, by the names of their hosts. They reach each other under these names. */
+  readonly processes: Readonly<Record<string, Program>>;
+  /** The longest lease or timeout of the programs, in milliseconds. Faults last about so long. Default 1,000. */
+  readonly paceMs?: number;
+  /** Makes the checker of the facts, once for each run. It gets the variables of `env`. */
+  readonly watch?: (env: Environment) => Watcher<Noted>;
+  /** Judges the calls that the programs made through `record`, for instance with `linearizable`. Times are virtual microseconds. */
+  readonly judge?: (history: readonly Operation<Input, Output>[]) => Judgement;
+  /** The goals of `reach` that some run of a sweep must reach. */
+  readonly sometimes?: readonly string[];
+  /** Draws variables for all programs of a run: `below(name, n)` gives a whole number from [0, n). */
+  readonly env?: (below: (name: string, n: number) => number) => Environment;
+  /** Other forms of the system by name, such as known bugs. All programs get the variables of the one that runs. */
+  readonly variants?: Readonly<Record<string, { readonly about: string; readonly env: Environment }>>;
+}
+
+const HOST_NAME = /^[a-z][a-z\d.-]*$/;
+const MAX_HOSTS = 64;
+const MAX_STEPS = 10_000_000;
+
+/**
+ * Makes a system that `check`, `runSystem` and the command line can try.
+ *
+ * @throws TypeError that says what is wrong with the definition.
+ */
+export function defineProcesses<Noted = Readonly<Record<string, unknown>>, Input = unknown, Output = unknown>(
+  definition: ProcessesDefinition<Noted, Input, Output>,
+): ProcessSystem {
+  const { name, processes, paceMs = 1_000, sometimes = [], env = () => ({}), variants } = definition;
+  const { watch, judge } = definition as ProcessesDefinition;
+  const problem = problemWith(processes, paceMs);
+  if (problem !== undefined) throw new TypeError(`defineProcesses of "${name}": ${problem}`);
+  const names = Object.keys(processes);
+  const programs = Object.values(processes);
+  return processSystem({
+    name,
+    names,
+    paceMs: Math.ceil(paceMs),
+    faults: programs.map(({ options }) => options.faults ?? HOST_FAULTS),
+    sometimes,
+    env,
+    variants,
+    watch,
+    judge,
+    surround,
+    machine(node, { settings, variant }) {
+      const chosen = programs[node - 1];
+      if (chosen === undefined)
+        throw new Error(`the scenario has a host ${node}, but "${name}" has only ${names.join(', ')}`);
+      const { bundle, options } = chosen;
+      return hostMachine(bundle, {
+        node,
+        names,
+        env: {
+          WAVETANK: '1',
+          HOSTNAME: names[node - 1] ?? '',
+          ...options.env,
+          ...settings,
+          ...variants?.[variant ?? '']?.env,
+        },
+        argv: [bundle.file, ...(options.argv ?? [])],
+        files: options.files ?? {},
+        mayThrow: options.mayThrow ?? false,
+        maxSteps: options.maxSteps ?? MAX_STEPS,
+      });
+    },
+  });
+}
+
+function problemWith(
+  processes: Readonly<Record<string, Program>> | undefined,
+  paceMs: number,
+): string | undefined {
+  const hosts = Object.entries(processes ?? {});
+  if (hosts.length === 0 || hosts.length > MAX_HOSTS)
+    return `\`processes\` has ${hosts.length} hosts, but must have 1 to ${MAX_HOSTS}.`;
+  if (!(paceMs >= 1 && paceMs < Infinity))
+    return `paceMs is ${paceMs}, but must be the longest timeout in milliseconds, at least 1.`;
+  for (const [host, program] of hosts) {
+    if (!HOST_NAME.test(host) || host === 'localhost')
+      return `"${host}" cannot name a host. Begin with a small letter, use small letters, digits, "-" and ".", and avoid "localhost".`;
+    if ((program as Partial<Program> | undefined)?.bundle === undefined)
+      return `processes.${host} is no program. Write \`await program(FILE)\`.`;
+  }
+  return undefined;
+}

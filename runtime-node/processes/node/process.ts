@@ -1,0 +1,284 @@
+/**
+ * One simulated process and its event loop. The simulated modules are shared by all processes, and find theirs with `current()`. That works
+ * because a turn leaves no promise job pending.
+ */
+
+import { AsyncResource } from 'node:async_hooks';
+import { EventEmitter } from 'node:events';
+import { inspect } from 'node:util';
+import type { Notice } from '../../../sim/processes/protocol.js';
+import { Alarms, type Alarm } from '../kernel/alarms.js';
+import { createRandom, type KernelBasics } from '../kernel/basics.js';
+import type { Network } from '../kernel/network.js';
+
+/** What a process needs of its host. */
+export interface Kernel extends KernelBasics {
+  readonly name: string;
+  readonly network: Network;
+  notify(notice: Notice): void;
+  /** Replaces the places in a stack trace by those of the source files. */
+  mapStack(text: string): string;
+}
+
+export interface Limits {
+  /** Loop iterations, async calls and ticks in one turn. */
+  readonly maxSteps: number;
+  readonly mayThrow: boolean;
+}
+
+/** A timer, socket or server. The process lives while one has a reference. */
+export interface Handle {
+  hasRef(): boolean;
+}
+
+type Task = () => void;
+
+/** Thrown through the program when its process has ended. */
+class Stop extends Error {}
+
+let running: Process | undefined;
+
+export function current(): Process {
+  if (running !== undefined) return running;
+  throw new Error('a simulated process was called from outside its turn');
+}
+
+export function currentIfAny(): Process | undefined {
+  return running;
+}
+
+/** After so many rounds in one turn, a process that keeps setting immediates gets one round in each millisecond. */
+const MAX_ROUNDS = 100;
+
+export class Process {
+  /** The global `process`. */
+  readonly emitter: EventEmitter & { exitCode?: number | string | undefined } = new EventEmitter();
+  readonly timers = new Alarms<Alarm & Handle>();
+  immediates: (Handle & { fire: Task })[] = [];
+  readonly handles = new Set<Handle>();
+  readonly rejections = new Map<Promise<unknown>, unknown>();
+  /** Release what the real process would otherwise keep. */
+  readonly cleanups = new Set<Task>();
+  readonly random: () => number;
+  readonly startedAt: number;
+  /** How it has ended; undefined while it lives. */
+  end: { readonly how: string; readonly isClean: boolean } | undefined;
+  /** Whether the entry file has been evaluated to its end. */
+  isLoaded = false;
+  usesAsyncContext = false;
+  readonly #locals = new Map<(process: Process) => unknown, unknown>();
+  readonly #ticks: Task[] = [];
+  #polled: Task[] = [];
+  #steps = 0;
+  #isSpinning = false;
+
+  constructor(
+    readonly kernel: Kernel,
+    readonly limits: Limits,
+  ) {
+    this.random = createRandom(kernel.random() * 2 ** 32);
+    this.startedAt = kernel.now.monotonic;
+  }
+
+  /** The value that `make` gives for this process. It is made once. */
+  local<Value>(make: (process: Process) => Value): Value {
+    if (!this.#locals.has(make)) this.#locals.set(make, make(this));
+    return this.#locals.get(make) as Value;
+  }
+
+  /** Keeps the stores of `AsyncLocalStorage` for a later call. */
+  bind(task: Task): Task {
+    if (!this.usesAsyncContext) return task;
+    const resource = new AsyncResource('Simulated');
+    return () => resource.runInAsyncScope(task);
+  }
+
+  nextTick(task: Task): void {
+    this.#ticks.push(this.bind(task));
+  }
+
+  /** Runs a task in the next phase for input and output. */
+  post(task: Task): void {
+    this.#polled.push(task);
+  }
+
+  /** Runs a task as the thread pool would: in this turn or a millisecond later. */
+  soon(task: Task): void {
+    const fire = this.bind(task);
+    if (this.kernel.random() < 0.75) this.post(fire);
+    else this.timers.set({ at: undefined, fire, hasRef: () => true }, this.kernel.now.monotonic + 1);
+  }
+
+  /** The bundler puts this call into every loop. */
+  readonly step = (): void => {
+    if ((this.#steps += 1) > this.limits.maxSteps) this.#stopLoop();
+  };
+
+  /** One turn. The caller runs all pending promise jobs at each `yield`. */
+  *run(): Generator<void, void> {
+    // eslint-disable-next-line @typescript-eslint/no-this-alias
+    running = this;
+    this.#steps = 0;
+    try {
+      const now = this.kernel.now.monotonic;
+      let rounds = this.#isSpinning ? 1 : MAX_ROUNDS;
+      for (let timer; (timer = this.timers.takeDue(now)) !== undefined;) yield* this.#task(timer.fire);
+      do {
+        const polled = this.#polled;
+        this.#polled = [];
+        for (const task of polled) yield* this.#task(task);
+        const { immediates } = this;
+        this.immediates = [];
+        for (const { fire } of immediates) yield* this.#task(fire);
+      } while (this.#hasWork() && (rounds -= 1) > 0);
+      this.#isSpinning = this.#hasWork();
+      if (this.#isIdle())
+        yield* this.#task(() => this.emitter.emit('beforeExit', this.emitter.exitCode ?? 0));
+      if (this.#isIdle()) yield* this.#task(() => this.#runOut());
+    } finally {
+      running = undefined;
+    }
+  }
+
+  /** When the next turn is due. */
+  due(): number {
+    return this.#hasWork() ? this.kernel.now.monotonic + 1 : this.timers.next();
+  }
+
+  /** Calls the program, and handles what it throws. */
+  guarded(task: Task): void {
+    if (this.end !== undefined) return;
+    try {
+      task();
+    } catch (error) {
+      this.uncaught(error, 'uncaughtException');
+    }
+  }
+
+  uncaught(error: unknown, origin: 'uncaughtException' | 'unhandledRejection'): void {
+    if (this.end !== undefined) return;
+    try {
+      if (this.emitter.emit('uncaughtException', error, origin)) return;
+    } catch (second) {
+      error = second;
+    }
+    const what = origin === 'uncaughtException' ? 'uncaught exception' : 'unhandled rejection';
+    const detail = `${what}: ${this.kernel.mapStack(inspect(error))}`;
+    if (!this.limits.mayThrow) return this.fail('no program throws', detail);
+    this.log(detail);
+    this.stop(what, false);
+  }
+
+  exit(code: number): never {
+    const listeners = this.emitter.listeners('exit');
+    this.emitter.removeAllListeners('exit');
+    for (const listener of listeners) this.guarded(() => listener(code));
+    this.stop(`exit code ${code}`, code === 0);
+    throw new Stop();
+  }
+
+  /** Its promises never settle, and no `finally` has any effect. */
+  stop(how: string, isClean: boolean): void {
+    if (this.end !== undefined) return;
+    this.kernel.network.closeAll();
+    this.kernel.network.flush();
+    this.kernel.notify({ type: 'Ended', how });
+    this.end = { how, isClean };
+    // A loop that catches `Stop` must end too.
+    this.#steps = Infinity;
+  }
+
+  /** Fails the run, even if the program catches what is thrown. */
+  refuse(call: string, remedy: string): never {
+    this.fail('every call is simulated', `${call} is not simulated. ${remedy}${this.#place()}`);
+    throw new Stop(`${call} is not simulated`);
+  }
+
+  fail(property: string, detail: string): void {
+    this.notify({ type: 'Failed', property, detail });
+    this.stop('it has failed', true);
+  }
+
+  notify(notice: Notice): void {
+    if (this.end === undefined) this.kernel.notify(notice);
+  }
+
+  log(text: string): void {
+    this.notify({ type: 'Log', text: this.kernel.mapStack(text.trimEnd()) });
+  }
+
+  dispose(): void {
+    for (const cleanup of this.cleanups) cleanup();
+    this.cleanups.clear();
+  }
+
+  /** A callback and all that follows from it, in Node's order: ticks, promise jobs, again, and then the unhandled rejections. */
+  *#task(task: Task): Generator<void, void> {
+    if (this.end !== undefined) return;
+    const ticks = this.#ticks;
+    // A resource of its own keeps `enterWith` from reaching the next task.
+    this.guarded(this.bind(task));
+    do {
+      for (let i = 0; i < ticks.length; i += 1) {
+        if (i > 0) this.guarded(this.step);
+        this.guarded(ticks[i] as Task);
+      }
+      ticks.length = 0;
+      yield;
+      if (ticks.length > 0) this.guarded(this.step);
+      else if (this.rejections.size > 0) this.#reportRejections();
+    } while (ticks.length > 0);
+  }
+
+  #reportRejections(): void {
+    for (const [promise, reason] of this.rejections) {
+      this.#ticks.push(() => {
+        if (!this.emitter.emit('unhandledRejection', reason, promise))
+          this.uncaught(reason, 'unhandledRejection');
+      });
+    }
+    this.rejections.clear();
+  }
+
+  #hasWork(): boolean {
+    return this.end === undefined && this.#polled.length + this.immediates.length > 0;
+  }
+
+  #isIdle(): boolean {
+    if (this.end !== undefined || this.#hasWork()) return false;
+    for (const handle of this.handles) if (handle.hasRef()) return false;
+    return !this.timers.list.some((timer) => timer.hasRef());
+  }
+
+  #runOut(): void {
+    if (this.isLoaded) this.exit(Number(this.emitter.exitCode ?? 0));
+    this.fail(
+      'no program hangs',
+      'a top-level await waits for a promise that nothing can settle: no timer, socket or server is left',
+    );
+  }
+
+  #stopLoop(): never {
+    if (this.end === undefined) {
+      const detail =
+        `an endless loop: more than ${this.limits.maxSteps} steps without waiting for a timer, a socket or a file. ` +
+        'Time stands still meanwhile, so wait with a timer. If the work is that long, raise `maxSteps` of the program.';
+      this.fail('no program hangs', `${detail}${this.#place()}`);
+    }
+    throw new Stop();
+  }
+
+  /** The frames of the program in the present stack. */
+  #place(): string {
+    const limit = Error.stackTraceLimit;
+    Error.stackTraceLimit = 30;
+    const { stack = '' } = new Error();
+    Error.stackTraceLimit = limit;
+    return this.kernel
+      .mapStack(stack)
+      .split('\n')
+      .slice(1, 6)
+      .map((line) => `\n${line}`)
+      .join('');
+  }
+}

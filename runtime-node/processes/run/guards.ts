@@ -1,0 +1,144 @@
+/**
+ * Keeps a run from the real world. A program gets simulated modules, but it can still reach real ones: through an object of Node, a shared
+ * module or `Function`. So while a process runs, the real functions are replaced too. Timers, clocks and `fetch` go to their simulated forms.
+ * Sockets, name lookups, file writes, child processes and threads fail the run. This guards against accidents; it is no security boundary.
+ */
+
+import childProcess from 'node:child_process';
+import dgram from 'node:dgram';
+import dns from 'node:dns';
+import fs from 'node:fs';
+import net from 'node:net';
+import workerThreads from 'node:worker_threads';
+import { fetch } from '../node/fetch.js';
+import { inheritedGlobals, SIGNALS } from '../node/globals.js';
+import { current, currentIfAny } from '../node/process.js';
+import { hrtime, nextTick, sinceStart, timers, wallClock } from '../node/timers.js';
+
+type Call = (...args: never[]) => unknown;
+
+interface Guard {
+  readonly owner: Record<string, unknown>;
+  readonly key: string;
+  /** What a process gets instead of the real function. */
+  readonly instead: (real: Call, self: unknown, args: never[]) => unknown;
+}
+
+const FILE_WRITES =
+  /^(appendFile|[fl]?ch(mod|own)|copyFile|cp|f?truncate|[fl]?utimes|link|mkdir|mkdtemp|rename|rm|rmdir|symlink|unlink|write|writev|writeFile|createWriteStream)(Sync)?$/;
+const LOOKUPS = /^(lookup|resolve|reverse)/;
+
+function refuseReal(name: string): never {
+  return current().refuse(
+    `the real ${name}`,
+    'The program reached it without an import that the bundler can see. Import the module by its name.',
+  );
+}
+
+function closed(name: string, owner: object, keys: RegExp): Guard[] {
+  return Object.getOwnPropertyNames(owner)
+    .filter((key) => keys.test(key) && typeof (owner as Guard['owner'])[key] === 'function')
+    .map((key) => ({ owner: owner as Guard['owner'], key, instead: () => refuseReal(`${name}.${key}`) }));
+}
+
+function redirected(owner: object, calls: Readonly<Record<string, Call>>): Guard[] {
+  return Object.entries(calls).map(([key, call]) => ({
+    owner: owner as Guard['owner'],
+    key,
+    instead: (_real, _self, args) => call(...args),
+  }));
+}
+
+/** Node opens files itself, to load modules and source maps. */
+function readOnly(owner: object, key: string): Guard {
+  return {
+    owner: owner as Guard['owner'],
+    key,
+    instead(real, self, args) {
+      const flags: unknown = args[1];
+      return flags === undefined || flags === 'r' || flags === 0
+        ? real.apply(self, args)
+        : refuseReal(`fs.${key}`);
+    },
+  };
+}
+
+const GUARDS: readonly Guard[] = [
+  ...closed('net.Socket', net.Socket.prototype, /^connect$/),
+  ...closed('net.Server', net.Server.prototype, /^listen$/),
+  ...closed('dgram.Socket', dgram.Socket.prototype, /^(bind|connect|send)$/),
+  ...closed('dns', dns, LOOKUPS),
+  ...closed('dns.promises', dns.promises, LOOKUPS),
+  ...closed('dns.Resolver', dns.Resolver.prototype, LOOKUPS),
+  ...closed('dns.promises.Resolver', dns.promises.Resolver.prototype, LOOKUPS),
+  ...closed('fs', fs, FILE_WRITES),
+  ...closed('fs.promises', fs.promises, FILE_WRITES),
+  ...closed('fs', fs, /^open$/),
+  ...closed('fs.promises', fs.promises, /^open$/),
+  readOnly(fs, 'openSync'),
+  ...closed('child_process', childProcess, /^(spawn|exec|fork)/),
+  ...closed('ChildProcess', childProcess.ChildProcess.prototype, /^spawn$/),
+  ...closed('worker_threads', workerThreads, /^Worker$/),
+  ...closed('process', process, /^(exit|kill|abort|chdir|dlopen)$/),
+  ...closed('globalThis', globalThis, /^(WebSocket|EventSource)$/),
+  ...redirected(globalThis, { ...timers, fetch }),
+  ...redirected(process, { nextTick, hrtime }),
+  ...redirected(process.hrtime, { bigint: hrtime.bigint }),
+  ...redirected(Math, { random: () => current().random() }),
+  ...redirected(Date, { now: wallClock }),
+  ...redirected(performance, { now: sinceStart }),
+  ...redirected(AbortSignal, SIGNALS),
+];
+
+/** For each guard: the real function, and its replacement. They are kept, so that compiled code sees the same function in every run. */
+const wrappers = new WeakMap<Guard, { readonly real: Call; readonly wrapper: Call }>();
+
+function wrapperOf(guard: Guard, real: Call): Call {
+  const known = wrappers.get(guard);
+  if (known?.real === real) return known.wrapper;
+  function wrapper(this: unknown, ...args: never[]): unknown {
+    if (currentIfAny() !== undefined) return guard.instead(real, this, args);
+    return (new.target as unknown) === undefined ? real.apply(this, args) : Reflect.construct(real, args);
+  }
+  Object.setPrototypeOf(wrapper, real);
+  wrappers.set(guard, { real, wrapper });
+  return wrapper;
+}
+
+/** Installs the guards, and gives the function that removes them. */
+export function installGuards(): () => void {
+  // Node loads some globals at their first use, which must not happen inside a process.
+  inheritedGlobals();
+  const originals = GUARDS.map(({ owner, key }) => owner[key] as Call);
+  GUARDS.forEach((guard, i) => (guard.owner[guard.key] = wrapperOf(guard, originals[i] as Call)));
+  // A rejection belongs to the simulated process. The test runner must not hear of it.
+  const events: NodeJS.EventEmitter = process;
+  const listeners = Object.entries({
+    unhandledRejection: (reason: unknown, promise: Promise<unknown>) => {
+      const rejections = currentIfAny()?.rejections;
+      if (rejections === undefined) strays.push(reason);
+      else rejections.set(promise, reason);
+    },
+    rejectionHandled: (promise: Promise<unknown>) => currentIfAny()?.rejections.delete(promise),
+  }).map(([event, listener]) => {
+    const before = events.rawListeners(event) as (() => void)[];
+    events.removeAllListeners(event).on(event, listener);
+    return { event, before };
+  });
+  const strays: unknown[] = [];
+  return () => {
+    GUARDS.forEach(({ owner, key }, i) => (owner[key] = originals[i]));
+    for (const { event, before } of listeners) {
+      events.removeAllListeners(event);
+      for (const listener of before) events.on(event, listener);
+    }
+    for (const reason of strays) void Promise.reject(reason as Error);
+  };
+}
+
+/** The real work that is under way. Node sets immediates of its own. */
+export function realWork(): readonly string[] {
+  return process
+    .getActiveResourcesInfo()
+    .filter((type) => /Req|TCPConnect|Timeout|ProcessWrap|UDP|TCPServer|TCPSocket/.test(type));
+}

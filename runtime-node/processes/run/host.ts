@@ -1,0 +1,159 @@
+/** A live host: its kernel, its process, and the supervisor that starts the process again. */
+
+import type { Boot, Clocks } from '../../../core/machine/machine.js';
+import { monotonicMs, nodeId } from '../../../core/machine/units.js';
+import type {
+  Environment,
+  HostFault,
+  HostInput,
+  HostOutput,
+  HostStep,
+  Notice,
+  Segment,
+} from '../../../sim/processes/protocol.js';
+import type { Bundle } from '../bundle.js';
+import { Alarms, type Alarm } from '../kernel/alarms.js';
+import { createRandom } from '../kernel/basics.js';
+import { Network } from '../kernel/network.js';
+import { deliverSignal } from '../node/globals.js';
+import { Process, type Kernel, type Limits } from '../node/process.js';
+import type { HttpSocket } from '../node/servers.js';
+import { Socket } from '../node/socket.js';
+import { scriptOf, type Script } from './script.js';
+
+/** Plain data. */
+export interface HostSettings extends Limits {
+  readonly node: number;
+  readonly names: readonly string[];
+  readonly env: Environment;
+  readonly argv: readonly string[];
+  readonly files: Readonly<Record<string, string | Uint8Array>>;
+}
+
+/** Plain data. The first turn of a host has no events. */
+export interface HostTurn {
+  readonly now: Clocks;
+  readonly events: readonly HostInput[];
+  readonly splitsWrites: boolean;
+}
+
+/** The supervisor starts a process again so long after it has failed. */
+const RESTART_MS = 100;
+const NO_NOTICES: readonly Notice[] = [];
+
+export class Host implements Kernel {
+  readonly name: string;
+  readonly alarms = new Alarms();
+  readonly network: Network;
+  readonly random: () => number;
+  now: Clocks;
+  readonly #settings: HostSettings;
+  readonly #script: Script;
+  #process: Process | undefined;
+  /** While above 0, a fault keeps the supervisor from starting the process. */
+  #kills = 0;
+  #isFinished = false;
+  #timerAt = Infinity;
+  #effects: HostOutput[] = [];
+  #notices: Notice[] = [];
+  readonly #restart: Alarm = { at: undefined, fire: () => this.#start() };
+
+  constructor(bundle: Bundle, settings: HostSettings, boot: Boot<string>) {
+    this.#settings = settings;
+    this.#script = scriptOf(bundle);
+    this.name = settings.names[settings.node - 1] ?? '';
+    this.now = boot.now;
+    this.random = createRandom(boot.entropy);
+    this.network = new Network(this, settings.node, settings.names, (to, segment) => this.#send(to, segment));
+    this.#start();
+  }
+
+  /** The caller runs all pending promise jobs at each `yield`. */
+  *turn({ now, events, splitsWrites }: HostTurn): Generator<void, HostStep> {
+    this.now = now;
+    this.network.splitsWrites = splitsWrites;
+    for (const event of events) this.#take(event);
+    for (let alarm; (alarm = this.alarms.takeDue(now.monotonic)) !== undefined;) alarm.fire();
+    if (this.#process !== undefined) yield* this.#process.run();
+    this.#reap();
+    this.network.flush();
+    return this.#finishTurn();
+  }
+
+  notify(notice: Notice): void {
+    this.#notices.push(notice);
+  }
+
+  mapStack(text: string): string {
+    return this.#script.mapStack(text);
+  }
+
+  /** Node's HTTP parser is a native object. It keeps its socket, and so the whole process, in memory until it is closed. */
+  dispose(): void {
+    for (const handle of this.#process?.handles ?? []) (handle as HttpSocket).parser?.close();
+    this.#process?.dispose();
+    this.#process = undefined;
+  }
+
+  #take(event: HostInput): void {
+    if (event.type === 'MessageReceived') this.network.receive(event.from, event.message);
+    else if (event.type === 'RequestReceived') this.#suffer(event.request);
+    else if (event.type === 'TimerFired') this.#timerAt = Infinity;
+  }
+
+  /** The end of a fault may come after a power cut, when the host no longer knows of its start. */
+  #suffer({ fault, isOver }: HostFault): void {
+    const process = this.#process;
+    if (fault === 'slow reader') {
+      this.network.slowReaders = Math.max(0, this.network.slowReaders + (isOver ? -1 : 1));
+      for (const handle of process?.handles ?? []) if (handle instanceof Socket) handle.wake();
+      return;
+    }
+    if (isOver && this.#kills === 0) return;
+    if (!isOver) this.#kills += 1;
+    if (process !== undefined) deliverSignal(process, isOver ? 'SIGKILL' : fault);
+    this.#reap();
+    if (isOver) this.#kills -= 1;
+    this.#start();
+  }
+
+  #start(): void {
+    if (this.#process !== undefined || this.#kills > 0 || this.#isFinished) return;
+    const process = new Process(this, this.#settings);
+    this.#process = process;
+    this.notify({ type: 'Started' });
+    process.post(() => this.#script.start(process, this.#settings));
+  }
+
+  /** A program that exits with code 0 by itself has finished. */
+  #reap(): void {
+    const end = this.#process?.end;
+    if (end === undefined) return;
+    this.dispose();
+    this.network.closeAll();
+    if (this.#kills > 0) return;
+    this.#isFinished = end.isClean;
+    if (!end.isClean) this.alarms.set(this.#restart, this.now.monotonic + RESTART_MS);
+  }
+
+  #send(to: number, segment: Segment): void {
+    if (to === this.#settings.node) this.network.loopBack(segment);
+    else this.#effects.push({ type: 'Send', to: nodeId(to), messages: [segment] });
+  }
+
+  #finishTurn(): HostStep {
+    const effects = this.#effects;
+    const notices = this.#notices.length === 0 ? NO_NOTICES : this.#notices;
+    this.#effects = [];
+    if (notices.length > 0) this.#notices = [];
+    const at = Math.min(this.alarms.next(), this.#process?.due() ?? Infinity);
+    if (at !== Infinity && at !== this.#timerAt)
+      effects.push({ type: 'SetTimer', at: monotonicMs((this.#timerAt = at)) });
+    const fact = notices.findLast((notice) => notice.type === 'Fact')?.fact['type'];
+    const status = this.#process === undefined ? 'ended' : 'running';
+    return {
+      state: { name: this.name, status, fact: typeof fact === 'string' ? fact : '', notices },
+      effects,
+    };
+  }
+}

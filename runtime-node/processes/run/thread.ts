@@ -1,0 +1,61 @@
+/** The worker thread of `thread-engine.ts`. Node runs all promise jobs before it calls the next immediate. */
+
+import { setImmediate } from 'node:timers';
+import { workerData } from 'node:worker_threads';
+import type { Bundle } from '../bundle.js';
+import { installGuards } from './guards.js';
+import { Host } from './host.js';
+import type { Order, ThreadData, TurnResult } from './thread-engine.js';
+
+const { port, signal } = workerData as ThreadData;
+const bundles = new Map<number, Bundle>();
+/** A host is made at its first turn, which can report an error. */
+const hosts = new Map<number, Host | (() => Host)>();
+
+function answer(result: TurnResult): void {
+  port.postMessage(result);
+  Atomics.store(signal, 0, 1);
+  Atomics.notify(signal, 0);
+}
+
+function takeTurn({ host: number, turn }: Extract<Order, { type: 'Turn' }>): void {
+  let running: ReturnType<Host['turn']> | undefined;
+  function resume(): void {
+    try {
+      if (running === undefined) {
+        const known = hosts.get(number);
+        const host = typeof known === 'function' ? known() : (known as Host);
+        hosts.set(number, host);
+        running = host.turn(turn);
+      }
+      const next = running.next();
+      if (next.done === true) answer({ step: next.value });
+      else setImmediate(resume);
+    } catch (error) {
+      answer({ error });
+    }
+  }
+  resume();
+}
+
+installGuards();
+port.on('message', (order: Order) => {
+  switch (order.type) {
+    case 'Load':
+      return void bundles.set(order.program, order.bundle);
+    case 'Unload':
+      return void bundles.delete(order.program);
+    case 'Open':
+      return void hosts.set(
+        order.host,
+        () => new Host(bundles.get(order.program) as Bundle, order.settings, order.boot),
+      );
+    case 'Turn':
+      return takeTurn(order);
+    case 'Dispose': {
+      const host = hosts.get(order.host);
+      if (host instanceof Host) host.dispose();
+      hosts.delete(order.host);
+    }
+  }
+});

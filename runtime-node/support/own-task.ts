@@ -1,0 +1,12 @@
+/** Calls `run` from a new task of the event loop. Simulated programs run faster there than inside a promise job, that is after an `await`. */
+export function inOwnTask<Result>(run: () => Result | Promise<Result>): Promise<Result> {
+  return new Promise((resolve, reject) => {
+    setImmediate(() => {
+      try {
+        resolve(run());
+      } catch (error) {
+        reject(error as Error);
+      }
+    });
+  });
+}

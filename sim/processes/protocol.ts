@@ -1,0 +1,61 @@
+/** What a simulated host exchanges with the world. A host is a machine: a small kernel, and one process that runs a program. */
+
+import type { HostEffect, HostEvent, Machine, Step } from '../../core/machine/machine.js';
+
+/** A packet of the simulated TCP. */
+export interface Segment {
+  /** `Read` tells the sender how many bytes the program has read. `Probe` is a keep-alive. */
+  readonly type: 'Connect' | 'Accept' | 'Data' | 'Close' | 'Read' | 'Probe' | 'Ack' | 'Reset';
+  /** The client draws it. */
+  readonly connection: number;
+  /** The server draws it, so that old copies of segments cannot open the connection again. 0 before the client knows it. */
+  readonly token: number;
+  readonly toClient: boolean;
+  readonly fromPort: number;
+  readonly toPort: number;
+  /** Counts from 1 in each direction; 0 for `Ack` and `Reset`, which are never sent again. */
+  readonly sequence: number;
+  /** All segments of the other direction up to this one have arrived. */
+  readonly ack: number;
+  /** Of `Data`: one character for each byte. Of `Read`: the count in decimal digits. */
+  readonly data: string;
+}
+
+/** A fault that the kernel of a host carries out. It is sent once when it begins and once when it is over. */
+export interface HostFault {
+  readonly fault: 'SIGKILL' | 'SIGTERM' | 'slow reader';
+  readonly isOver: boolean;
+}
+
+/** What a process did in one turn, apart from its effects. */
+export type Notice =
+  | { readonly type: 'Started' }
+  | { readonly type: 'Ended'; readonly how: string }
+  | { readonly type: 'Log'; readonly text: string }
+  | { readonly type: 'Fact'; readonly fact: Readonly<Record<string, unknown>> }
+  | { readonly type: 'Reached'; readonly goal: string }
+  | { readonly type: 'Invoked'; readonly call: number; readonly key: string; readonly input: unknown }
+  | { readonly type: 'Returned'; readonly call: number; readonly output: unknown }
+  | { readonly type: 'Failed'; readonly property: string; readonly detail: string };
+
+/** What the tools see of a host. The heap of the process is not in it. */
+export interface HostState {
+  readonly name: string;
+  readonly status: 'running' | 'syncing' | 'ended';
+  /** The `type` of the last fact of this turn, or empty. So faults can strike right after a fact. */
+  readonly fact: string;
+  readonly notices: readonly Notice[];
+}
+
+/** Records on the disk are text. */
+export type HostMachine = Machine<HostState, Segment, HostFault, never, string>;
+export type HostInput = HostEvent<Segment, HostFault, string>;
+export type HostOutput = HostEffect<Segment, never, string>;
+export type HostStep = Step<HostState, HostOutput>;
+
+/** The kinds of fault that a host can be given. */
+export const HOST_FAULTS = ['network', 'pause', 'slow reader', 'kill', 'power cut', 'disk', 'clock'] as const;
+export type HostFaultKind = (typeof HOST_FAULTS)[number];
+
+/** The `settings` of a scenario: variables that all programs of the run get. */
+export type Environment = Readonly<Record<string, string>>;

@@ -1,0 +1,156 @@
+/** The checks of one run of programs: it passes their facts to the user's watcher, and collects their history. */
+
+import { mixText } from '../../core/data/digest.js';
+import type { Operation } from '../check/linearizability/history.js';
+import type { Scenario } from '../scenario/scenario.js';
+import { fingerprint } from '../system/fingerprint.js';
+import type { RunContext, RunHooks } from '../system/system.js';
+import type { Judgement } from '../workload/workload.js';
+import { callAuthored } from '../world/authored.js';
+import { callAt, failureBy, PropertyBroken } from '../world/world.js';
+import type { Environment, HostFault, HostState, HostStep, Notice, Segment } from './protocol.js';
+
+/** What a program passed to `note`, with the name of its host and the true time in milliseconds. */
+export type Fact<Noted = Readonly<Record<string, unknown>>> = Noted & {
+  readonly process: string;
+  readonly atMs: number;
+};
+
+/**
+ * Checks the facts of one run. A method reports a broken property by returning a text such as `no update is lost: 3 was written twice`.
+ * The part before the colon names the property.
+ */
+export interface Watcher<Noted = Readonly<Record<string, unknown>>> {
+  note?(fact: Fact<Noted>): string | undefined | void;
+  /** A process has ended: by itself, by a signal or by a power cut. */
+  ended?(process: string): string | undefined | void;
+  /** Says what is still to be done, or nothing. The run fails if that lasts for long after the faults. */
+  unfinished?(): string | undefined | void;
+  atEnd?(): string | undefined | void;
+}
+
+export interface ProcessChecks {
+  readonly names: readonly string[];
+  readonly paceMs: number;
+  readonly watch: ((env: Environment) => Watcher) | undefined;
+  readonly judge: ((history: readonly Operation<unknown, unknown>[]) => Judgement) | undefined;
+}
+
+/** Programs go on for so many paces after the faults, so that they can notice what the last fault did. */
+const PACES_AFTER_FAULTS = 3;
+const VALID: Judgement = { verdict: 'valid', failure: undefined };
+
+export function createProcessHooks(
+  { names, paceMs, watch, judge }: ProcessChecks,
+  scenario: Scenario<Environment>,
+  context: RunContext,
+): RunHooks<HostState, Segment, HostFault, never, string> {
+  const watcher = watch?.(scenario.settings) ?? {};
+  const history: Operation<unknown, unknown>[] = [];
+  /** For each host whose process runs: the places of its open calls in the history. */
+  const open = new Map<string, Map<number, number>>();
+  const endUs = (scenario.calm.atMs + PACES_AFTER_FAULTS * paceMs) * 1_000;
+  let hash = 0;
+  let facts = 0;
+
+  function ended(process: string): void {
+    if (open.delete(process)) ask('ended', () => watcher.ended?.(process));
+  }
+
+  function hear(process: string, notice: Notice): void {
+    switch (notice.type) {
+      case 'Started':
+        return void open.set(process, new Map());
+      case 'Ended':
+        return ended(process);
+      case 'Log':
+        return;
+      case 'Reached':
+        return context.reach(notice.goal);
+      case 'Failed':
+        throw new PropertyBroken(notice.property, `${process}: ${notice.detail}`);
+      case 'Fact':
+        facts += 1;
+        hash = fingerprint([hash, notice.fact]);
+        return ask('note', () => watcher.note?.({ ...notice.fact, process, atMs: context.nowUs() / 1_000 }));
+      case 'Invoked': {
+        const { key, input } = notice;
+        const id = history.length;
+        open.get(process)?.set(notice.call, id);
+        const invokedAt = context.nowUs();
+        history.push({
+          id,
+          client: process,
+          key,
+          input,
+          invokedAt,
+          answeredAt: undefined,
+          output: undefined,
+        });
+        hash = fingerprint([hash, input]);
+        return;
+      }
+      case 'Returned': {
+        const operation = history[open.get(process)?.get(notice.call) ?? -1];
+        open.get(process)?.delete(notice.call);
+        if (operation === undefined) return;
+        history[operation.id] = { ...operation, answeredAt: context.nowUs(), output: notice.output };
+        hash = fingerprint([hash, notice.output]);
+      }
+    }
+  }
+
+  function look({ state, effects }: HostStep): void {
+    // Every byte counts, so a real clock or random number changes the hash of a repeated run.
+    for (const effect of effects)
+      if (effect.type === 'Send') for (const { data } of effect.messages) hash = mixText(hash, data);
+    for (const notice of state.notices) hear(state.name, notice);
+  }
+
+  const unfinished = (): string | undefined =>
+    callAuthored('unfinished', () => watcher.unfinished?.()) ?? undefined;
+  const answered = (): number => history.filter(({ answeredAt }) => answeredAt !== undefined).length;
+  return {
+    observer: {
+      started: (_node, _boot, step) => look(step),
+      stepped: (_node, _before, _turn, step) => look(step),
+      synced: () => undefined,
+      crashed: (node) => ended(names[node - 1] ?? ''),
+    },
+    passFault(fault, isOver) {
+      if (fault.type === 'Crash' && fault.signal !== undefined) return { fault: fault.signal, isOver };
+      return fault.type === 'Pause' && fault.only !== undefined
+        ? { fault: 'slow reader', isOver }
+        : undefined;
+    },
+    startClients: (world) => callAt(world, endUs, () => undefined),
+    unfinished: () => 0,
+    settled: () => context.nowUs() >= endUs && unfinished() === undefined,
+    describe: () => unfinished() ?? '',
+    explainStall: () => ({
+      property: 'liveness',
+      detail: `the programs have not finished ${Math.floor(context.nowUs() / 1_000) - scenario.calm.atMs} ms after the faults ended: ${unfinished() ?? ''}`,
+      atUs: context.nowUs(),
+    }),
+    judge() {
+      let judgement = VALID;
+      const failure = failureBy(() => {
+        ask('atEnd', () => watcher.atEnd?.());
+        judgement = callAuthored('judge', () => judge?.(history)) ?? VALID;
+      }, context.nowUs());
+      return failure === undefined ? judgement : { verdict: 'invalid', failure };
+    },
+    history: () => history,
+    checked: () => ({
+      ...(watcher.note !== undefined && { 'watch.note': facts > 0 }),
+      ...(judge !== undefined && { judge: answered() > 0 }),
+    }),
+    operations: () => ({ asked: history.length, answered: answered() }),
+    finalHash: () => hash,
+  };
+}
+
+function ask(method: string, call: () => unknown): void {
+  const broken = callAuthored(`watch.${method}`, call);
+  if (typeof broken === 'string') throw new PropertyBroken(broken.split(':', 1)[0] ?? broken, broken);
+}

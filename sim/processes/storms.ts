@@ -1,0 +1,250 @@
+/**
+ * The scenarios of programs. A program is idle most of the time, so most faults strike at its steps: when it sends, receives, writes or notes
+ * something. Each host gets only the kinds of fault that it allows.
+ */
+
+import { smooth } from '../faults/generic-profiles.js';
+import { drawConditions, drawFaults, type FaultKind } from '../faults/storm.js';
+import type { Fault } from '../scenario/fault.js';
+import type { Scenario } from '../scenario/scenario.js';
+import type { Disruption } from '../scenario/step-rule.js';
+import { asFault } from '../scenario/timed-rules.js';
+import type { Profile } from '../system/system.js';
+import { drawBelow, drawLogarithmic, drawOne, streamOf } from '../world/chance.js';
+import { HOST_FAULTS, type Environment, type HostFaultKind } from './protocol.js';
+
+export interface ProcessStormPlan {
+  readonly name: string;
+  /** For each host, the faults that it may get. */
+  readonly faults: readonly (readonly HostFaultKind[])[];
+  readonly paceMs: number;
+  readonly env: (below: (name: string, n: number) => number) => Environment;
+}
+
+/** What strikes at steps, and whether it lasts longer than a pace. */
+const AT_STEPS: Readonly<Record<HostFaultKind, readonly (readonly [Disruption, 'long' | 'short'])[]>> = {
+  network: [
+    ['late messages', 'long'],
+    ['isolation', 'long'],
+    ['one-way cut', 'long'],
+    ['cut link', 'long'],
+  ],
+  pause: [['pause', 'long']],
+  'slow reader': [['slow reader', 'long']],
+  kill: [
+    ['kill', 'short'],
+    ['kill', 'long'],
+    ['terminate', 'short'],
+  ],
+  'power cut': [
+    ['crash', 'short'],
+    ['crash', 'long'],
+  ],
+  disk: [['slow disk', 'long']],
+  clock: [['wall clock jump of one', 'long']],
+};
+
+/** What strikes at drawn times. */
+const AT_TIMES: Readonly<Record<HostFaultKind, readonly FaultKind[]>> = {
+  network: [
+    'Isolate',
+    'Deafen',
+    'Mute',
+    'Split',
+    'Partial',
+    'Bridge',
+    'Flap',
+    'Squall',
+    'Lag',
+    'SlowLink',
+    'Throttle',
+  ],
+  pause: ['Pause', 'SlowNode'],
+  'slow reader': [],
+  kill: [],
+  'power cut': ['Crash', 'CrashAtWrite', 'CrashLoop', 'Blackout'],
+  disk: ['SlowDisk', 'StuckDisk', 'FullDisk', 'FailSync'],
+  clock: ['ClockJump', 'ClockDrift'],
+};
+
+const PROFILES = {
+  pauses: {
+    about: 'Processes stand still, or stop reading their sockets.',
+    kinds: ['pause', 'pause', 'slow reader'],
+  },
+  partitions: { about: 'Links are cut or slow just when they are used.', kinds: ['network'] },
+  crashes: {
+    about: 'Processes are killed, and hosts lose power.',
+    kinds: ['kill', 'power cut', 'power cut'],
+  },
+  steps: { about: 'Faults of every kind strike where a process is active.', kinds: HOST_FAULTS },
+  storm: { about: 'Many faults of every kind at once, at drawn times.', kinds: HOST_FAULTS },
+  disks: {
+    about: 'Disks are slow, stuck or full, syncs fail, and hosts lose power.',
+    kinds: ['disk', 'power cut'],
+  },
+  clocks: { about: 'Wall clocks jump, and clocks run fast or slow.', kinds: ['clock'] },
+  calm: { about: 'No faults, and a network that loses nothing.', kinds: [] },
+} as const satisfies Record<string, { about: string; kinds: readonly HostFaultKind[] }>;
+
+type ProfileName = keyof typeof PROFILES;
+
+/** The profiles take turns in the default sweep. */
+const MIX: readonly ProfileName[] = [
+  'pauses',
+  'crashes',
+  'partitions',
+  'steps',
+  'storm',
+  'pauses',
+  'crashes',
+  'partitions',
+  'disks',
+  'clocks',
+];
+/** These also have faults at drawn times. */
+const TIMED: readonly ProfileName[] = ['storm', 'disks', 'clocks'];
+
+const STORM_PACES = { least: 12, most: 24 };
+const PHASES = 3;
+/** Longer than TCP needs to give up a connection, and `fetch` an answer. */
+const MIN_CALM_MS = 360_000;
+const MAX_DRIFT_PPM = 10_000;
+
+export function processProfiles(plan: ProcessStormPlan): readonly Profile<Environment>[] {
+  return Object.entries(PROFILES).map(([name, { about }]) => ({
+    name,
+    about,
+    storm: (seed) => stormOf(plan, name as ProfileName, seed),
+  }));
+}
+
+/** The default scenario of a seed. Profiles that no host allows are left out. */
+export function processStorm(plan: ProcessStormPlan, seed: number): Scenario<Environment> {
+  const mix = MIX.filter((name) => PROFILES[name].kinds.some((kind) => hostsWith(plan, kind).length > 0));
+  return stormOf(plan, mix[(seed + mix.length - 1) % mix.length] ?? 'calm', seed);
+}
+
+function hostsWith({ faults }: ProcessStormPlan, kind: HostFaultKind): readonly number[] {
+  return faults.flatMap((allowed, place) => (allowed.includes(kind) ? [place + 1] : []));
+}
+
+function stormOf(plan: ProcessStormPlan, profile: ProfileName, seed: number): Scenario<Environment> {
+  const { paceMs } = plan;
+  const nodes = plan.faults.length;
+  const stream = streamOf(seed, 'storm', 'processes');
+  const atMs = drawLogarithmic(stream, STORM_PACES.least * paceMs, STORM_PACES.most * paceMs, 0);
+  const { network, disk, clocks, host, bends } = drawConditions({
+    seed,
+    nodes,
+    groups: 0,
+    versions: 1,
+    paceMs,
+  });
+  const kinds = PROFILES[profile].kinds.filter((kind) => hostsWith(plan, kind).length > 0);
+  const allGet = (kind: HostFaultKind): boolean =>
+    TIMED.includes(profile) && kinds.includes(kind) && hostsWith(plan, kind).length === nodes;
+  const maxDelayUs = Math.max(network.minDelayUs, Math.min(network.maxDelayUs, 20 * paceMs));
+  const scenario: Scenario<Environment> = {
+    system: plan.name,
+    seed,
+    draws: 'by time',
+    nodes,
+    settings: plan.env((name, n) => drawBelow(streamOf(seed, 'setting', name), n, 0)),
+    network: {
+      ...network,
+      maxDelayUs,
+      duplicateBelow: 16,
+      ...(!allGet('network') && {
+        slowChance: 0,
+        lossChance: 0,
+        duplicateChance: 0,
+        corruptChance: 0,
+        bytesPerSecond: 0,
+      }),
+    },
+    disk: { ...disk, ...(!allGet('disk') && { slowChance: 0, failChance: 0 }) },
+    clocks: allGet('clock')
+      ? { ...clocks, maxDriftPpm: Math.min(clocks.maxDriftPpm, MAX_DRIFT_PPM) }
+      : { maxDriftPpm: 0, maxWallOffsetMs: 0 },
+    host: { ...host, turnUs: Math.min(host.turnUs, 200) },
+    bends,
+    workload: {
+      clients: 0,
+      operationsPerClient: 0,
+      thinkMs: 0,
+      clientTimeoutMs: paceMs,
+      giveUpChance: 0,
+      skip: [],
+    },
+    faults: [
+      ...drawRules(plan, kinds, seed, atMs),
+      ...(TIMED.includes(profile) ? drawTimedFaults(plan, kinds, seed, atMs) : []),
+    ].sort((a, b) => a.atMs - b.atMs),
+    calm: { atMs, heal: 'all', limitMs: Math.max(MIN_CALM_MS, 120 * paceMs) },
+    minimumMs: atMs,
+    expect: 'service',
+    budgets: { maxEvents: 2_000_000, maxCheckSteps: 4_000_000 },
+  };
+  return profile === 'calm' ? smooth(scenario) : scenario;
+}
+
+/** Each phase has one rule for any step, with one fault at a time, and one for rare steps. */
+function drawRules(
+  plan: ProcessStormPlan,
+  kinds: readonly HostFaultKind[],
+  seed: number,
+  calmAtMs: number,
+): readonly Fault[] {
+  if (kinds.length === 0) return [];
+  const { paceMs } = plan;
+  return Array.from({ length: 2 * PHASES }, (_, place) => {
+    const stream = streamOf(seed, 'process rule', place);
+    const phase = place >>> 1;
+    const isSteady = place % 2 === 0;
+    const kind = drawOne(stream, kinds, 0);
+    const [disruption, length] = drawOne(stream, AT_STEPS[kind], 1);
+    return asFault({
+      atMs: Math.floor((calmAtMs * phase) / PHASES),
+      untilMs: Math.floor((calmAtMs * (phase + 1)) / PHASES),
+      disruptions: [disruption],
+      nodes: hostsWith(plan, kind),
+      aim: isSteady ? 'any node' : 'rare steps',
+      kindChance: isSteady ? 1_000_000 : 250_000,
+      strikeChance: drawOne(stream, isSteady ? [100_000, 250_000, 500_000] : [50_000, 200_000], 2),
+      maxLaterSteps: drawOne(stream, [0, 0, 8], 3),
+      paceMs,
+      ...(length === 'long'
+        ? { minMs: paceMs, maxMs: 3 * paceMs }
+        : { minMs: 1, maxMs: Math.ceil(paceMs / 4) }),
+    });
+  });
+}
+
+/** Each seed leaves out most types of fault (swarm testing). */
+function drawTimedFaults(
+  plan: ProcessStormPlan,
+  kinds: readonly HostFaultKind[],
+  seed: number,
+  calmAtMs: number,
+): readonly Fault[] {
+  const { paceMs } = plan;
+  const nodes = plan.faults.length;
+  const shape = { seed, nodes, groups: 0, versions: 1, paceMs, gapUnitMs: paceMs };
+  return kinds.flatMap((kind) => {
+    const hosts = hostsWith(plan, kind);
+    const types = AT_TIMES[kind].filter(
+      (type) => drawBelow(streamOf(seed, 'process fault', type), kinds.length + 2, 0) < 3,
+    );
+    return drawFaults(shape, calmAtMs, types).faults.flatMap((fault): readonly Fault[] => {
+      if (!('target' in fault)) return hosts.length === nodes && nodes > 1 ? [fault] : [];
+      if (!('node' in fault.target) || !hosts.includes(fault.target.node)) return [];
+      if (fault.type === 'ClockJump') return [{ ...fault, monotonicMs: 0 }];
+      return [
+        fault.type === 'ClockDrift'
+          ? { ...fault, driftPpm: Math.sign(fault.driftPpm) * MAX_DRIFT_PPM }
+          : fault,
+      ];
+    });
+  });
+}

@@ -1,0 +1,61 @@
+/** Hosts as a `System`, so that sweeps, traces, the shrinker and `why` take programs like any machine. */
+
+import type { Scenario } from '../scenario/scenario.js';
+import { fingerprint } from '../system/fingerprint.js';
+import { plainSubject } from '../system/plain-subject.js';
+import type { System, Variant } from '../system/system.js';
+import type { Environment, HostFault, HostMachine, HostState, Segment } from './protocol.js';
+import { createProcessHooks, type ProcessChecks } from './run-hooks.js';
+import { processProfiles, processStorm, type ProcessStormPlan } from './storms.js';
+import { describeHostFault, describeNotice, describeSegment, segmentType } from './words.js';
+
+export type ProcessSystem = System<Environment, HostState, Segment, HostFault, never, string>;
+
+export interface ProcessPlan extends ProcessStormPlan, ProcessChecks {
+  readonly sometimes: readonly string[];
+  readonly variants: Readonly<Record<string, Variant>> | undefined;
+  /** The machine of a host, by its number from 1. */
+  machine(node: number, scenario: Scenario<Environment>): HostMachine;
+  readonly surround: <Result>(run: () => Result) => Result;
+}
+
+const HEADER_BYTES = 40;
+
+export function processSystem(plan: ProcessPlan): ProcessSystem {
+  const kindOf = (message: unknown): string => segmentType(message as Segment);
+  const system: ProcessSystem = {
+    name: plan.name,
+    sometimes: plan.sometimes,
+    ...(plan.variants !== undefined && { variants: plan.variants }),
+    sizes: [plan.names.length],
+    paceMs: () => plan.paceMs,
+    parcels: { kindOf, bytesOf: (message) => HEADER_BYTES + (message as Segment).data.length },
+    messageType: kindOf,
+    storm: (seed) => processStorm(plan, seed),
+    profiles: processProfiles(plan),
+    surround: plan.surround,
+    leads: () => false,
+    machineOf: (scenario) => (node) => plan.machine(node, scenario),
+    begin: (scenario, context) => createProcessHooks(plan, scenario, context),
+  };
+  const subject = plainSubject(system, {
+    describe: {
+      message: describeSegment,
+      messageType: segmentType,
+      request: describeHostFault,
+      state: ({ name, status, notices }) =>
+        [`${name} (${status})`, ...notices.map(describeNotice)].join('; '),
+    },
+  });
+  return { ...system, subject: { ...subject, hashOf } };
+}
+
+/** Log lines and stack traces hold paths, and differ between versions of Node. So they are not in the hash of a trace. */
+function hashOf(value: unknown): number {
+  if (Array.isArray(value)) return fingerprint(value);
+  const { status, notices } = value as HostState;
+  return fingerprint([
+    status,
+    notices.map((notice) => (notice.type === 'Log' || notice.type === 'Failed' ? notice.type : notice)),
+  ]);
+}

@@ -1,0 +1,87 @@
+/** Segments and notices, in the words of somebody who wrote a program. */
+
+import { showData } from '../system/plain-subject.js';
+import type { HostFault, Notice, Segment } from './protocol.js';
+
+const REQUEST = /^(GET|HEAD|POST|PUT|PATCH|DELETE|OPTIONS) (\S+) HTTP\/1\.[01]\r\n/;
+const RESPONSE = /^HTTP\/1\.[01] (\d{3}[^\r]*)\r\n/;
+const DATA_ROOM = 100;
+
+/** One word. Faults wait for these kinds, so the start of an HTTP message has its own. */
+export function segmentType({ type, data }: Segment): string {
+  if (type !== 'Data') return type;
+  return data.startsWith('HTTP/1.') ? 'Response' : (REQUEST.exec(data)?.[1] ?? type);
+}
+
+export function describeSegment({ type, data, toClient, toPort, fromPort }: Segment): string {
+  const port = toClient ? fromPort : toPort;
+  switch (type) {
+    case 'Data':
+      return describeData(data);
+    case 'Connect':
+      return `connect to port ${port}`;
+    case 'Accept':
+      return `accept on port ${port}`;
+    case 'Close':
+      return `close (port ${port})`;
+    case 'Reset':
+      return `reset (port ${port})`;
+    case 'Read':
+      return `TCP window: ${data} bytes read`;
+    case 'Probe':
+      return 'TCP keep-alive';
+    case 'Ack':
+      return 'TCP ack';
+  }
+}
+
+function describeData(data: string): string {
+  const start = REQUEST.exec(data) ?? RESPONSE.exec(data);
+  if (start === null) return quote(data);
+  const line = start[2] === undefined ? `HTTP ${start[1]}` : `${start[1]} ${start[2]}`;
+  const end = data.indexOf('\r\n\r\n');
+  if (end < 0) return `${line} …`;
+  const rest = data.slice(end + 4);
+  const isChunked = /^transfer-encoding: chunked/im.test(data.slice(0, end));
+  const body = isChunked ? rest.replace(/(^|\r\n)[\da-f]+\r\n(\r\n$)?/gi, '') : rest;
+  return body === '' ? line : `${line} ${quote(body)}`;
+}
+
+/** Text as it is, and other bytes as escapes. */
+function quote(data: string): string {
+  const shown = data
+    .slice(0, DATA_ROOM)
+    .replace(
+      /[^ -~]/g,
+      (byte) =>
+        ({ '\r': '\\r', '\n': '\\n' })[byte] ?? `\\x${byte.charCodeAt(0).toString(16).padStart(2, '0')}`,
+    );
+  return data.length > DATA_ROOM ? `${shown}… (${data.length} bytes)` : shown;
+}
+
+export function describeHostFault({ fault, isOver }: HostFault): string {
+  if (fault === 'slow reader')
+    return isOver ? 'the process reads its sockets again' : 'the process stops reading its sockets';
+  return isOver ? 'the supervisor starts the process again' : fault;
+}
+
+export function describeNotice(notice: Notice): string {
+  switch (notice.type) {
+    case 'Started':
+      return 'the process starts';
+    case 'Ended':
+      return `the process ends: ${notice.how}`;
+    case 'Log':
+      return `logs: ${notice.text}`;
+    case 'Fact':
+      return `notes ${showData(notice.fact, 160)}`;
+    case 'Reached':
+      return `reaches "${notice.goal}"`;
+    case 'Invoked':
+      return `begins call ${notice.call}: ${showData(notice.input, 160)}`;
+    case 'Returned':
+      return `ends call ${notice.call}: ${showData(notice.output, 160)}`;
+    case 'Failed':
+      return `fails: ${notice.detail}`;
+  }
+}

@@ -1,0 +1,146 @@
+import { describe, expect, it } from 'vitest';
+import { check, defineProcesses } from '../../../runtime-node/processes/index.js';
+import { runs } from '../../tiers.js';
+import { runWith, useFolder, valuesOf } from './support.js';
+
+const folder = useFolder();
+const target = { node: 1 };
+
+const ECHO = `import net from 'node:net'; net.createServer((socket) => socket.on('error', () => {}).pipe(socket)).listen(7);`;
+
+describe('TCP', () => {
+  it('delivers every byte once and in order under all faults of the network', async () => {
+    const faults = ['network', 'pause', 'slow reader'] as const;
+    const server = await folder.program(ECHO, { faults });
+    const client = await folder.program(
+      `import net from 'node:net'; import { randomBytes } from 'node:crypto'; import { buffer } from 'node:stream/consumers';
+      for (let round = 0; round < 5; round += 1) {
+        const socket = net.connect(7, 'server');
+        const echoed = buffer(socket);
+        const parts = Array.from({ length: 10 }, (_, i) => randomBytes(i === 5 && round === 0 ? 70_000 : 1 + i));
+        for (const part of parts) { socket.write(part); await sleep(Math.random() * 400); }
+        socket.end();
+        note({ isSame: (await echoed).equals(Buffer.concat(parts)) });
+      }`,
+      { faults },
+    );
+    const system = defineProcesses<{ isSame: boolean }>({
+      name: 'echo',
+      processes: { server, client },
+      watch() {
+        let rounds = 0;
+        return {
+          note: ({ isSame }) => (isSame ? void (rounds += 1) : 'the echo is the same: it is not'),
+          unfinished: () => (rounds < 5 ? `${rounds} rounds are done` : undefined),
+        };
+      },
+    });
+
+    await expect(check(system, { seeds: Math.min(40, runs(40)) })).resolves.toBeUndefined();
+  });
+
+  it('gives the errors of Node for a closed port, an unknown name and a port in use', async () => {
+    const server = await folder.program(
+      `import net from 'node:net'; net.createServer().listen(8, 'localhost');`,
+    );
+    const client =
+      await folder.program(`import net from 'node:net'; import { once } from 'node:events'; import { lookup } from 'node:dns/promises';
+      const tell = async (emitter) => note({ value: (await once(emitter, 'error'))[0].code });
+      await tell(net.connect(7, 'server'));
+      await tell(net.connect(8, 'server'));
+      net.createServer().listen(9);
+      await tell(net.createServer().listen(9));
+      note({ value: await lookup('server') });`);
+
+    expect(await valuesOf({ server, client })).toEqual([
+      'ECONNREFUSED',
+      'ECONNREFUSED',
+      'EADDRINUSE',
+      { address: '10.0.0.1', family: 4 },
+    ]);
+  });
+
+  it('tells the peer of kill -9 at once, and of a power cut only when it sends', async () => {
+    const server = await folder.program(ECHO);
+    const client = await folder.program(`import net from 'node:net';
+      const socket = net.connect(7, 'server').resume().on('error', () => {}).on('close', () => note({}));
+      setTimeout(() => socket.write('x'), 5000);`);
+    const crash = { type: 'Crash', atMs: 1000, untilMs: 2000, target } as const;
+
+    const killed = await runWith({ server, client }, [{ ...crash, signal: 'SIGKILL' }]);
+    const cut = await runWith({ server, client }, [crash]);
+
+    expect([killed, cut].map(({ facts }) => facts.map(({ atMs }) => Math.floor(atMs / 1000)))).toEqual([
+      [1],
+      [5],
+    ]);
+  });
+
+  it('makes a writer wait for a slow reader', async () => {
+    const server = await folder.program(
+      `import net from 'node:net'; net.createServer((socket) => socket.resume()).listen(7);`,
+    );
+    const client = await folder.program(`import net from 'node:net';
+      await sleep(100);
+      net.connect(7, 'server').write(Buffer.alloc(1 << 20), () => note({}));`);
+
+    const fast = await runWith({ server, client });
+    const slow = await runWith({ server, client }, [
+      { type: 'Pause', only: 'reading', atMs: 50, untilMs: 4000, target },
+    ]);
+
+    expect([fast, slow].map(({ facts }) => facts.map(({ atMs }) => Math.floor(atMs / 1000)))).toEqual([
+      [0],
+      [4],
+    ]);
+  });
+});
+
+describe('HTTP', () => {
+  it('runs fastify, and answers fetch and http.get', async () => {
+    const server = await folder.program(`import fastify from 'fastify'; import { gzipSync } from 'node:zlib';
+      const app = fastify();
+      app.post('/double', async ({ body }) => ({ result: 2 * body.n }));
+      app.get('/old', (_, reply) => reply.redirect('/packed'));
+      app.get('/packed', (_, reply) => reply.header('content-encoding', 'gzip').send(gzipSync('unpacked')));
+      app.get('/never', () => new Promise(() => {}));
+      await app.listen({ port: 80, host: '0.0.0.0' });`);
+    const client = await folder.program(`import http from 'node:http';
+      await sleep(100);
+      const post = { method: 'POST', headers: { 'content-type': 'application/json' }, body: '{"n":21}' };
+      note({ value: await (await fetch('http://server/double', post)).json() });
+      note({ value: await new Response((await fetch(new Request('http://server/double', post))).body).text() });
+      note({ value: await (await fetch('http://server/old')).text() });
+      note({ value: await fetch('http://server/never', { signal: AbortSignal.timeout(500) }).catch((error) => error.name) });
+      http.get('http://server/absent', (answer) => note({ value: answer.resume().statusCode }));`);
+
+    expect(await valuesOf({ server, client })).toEqual([
+      { result: 42 },
+      '{"result":42}',
+      'unpacked',
+      'TimeoutError',
+      404,
+    ]);
+  });
+
+  it('passes TLS through, on loopback too, and lets a server close', async () => {
+    const a = await folder.program(`import https from 'node:https';
+      const server = https.createServer({}, (request, response) => response.end(String(request.socket.encrypted))).listen(443);
+      note({ value: await (await fetch('https://localhost/')).text() });
+      server.close(() => note({ value: 'closed' }));
+      process.on('exit', () => note({ value: 'exit' }));`);
+
+    expect(await valuesOf({ a })).toEqual(['true', 'closed', 'exit']);
+  });
+
+  it('connects the global WebSocket to a server of the ws package', async () => {
+    const server = await folder.program(`import { WebSocketServer } from 'ws';
+      new WebSocketServer({ port: 80 }).on('connection', (socket) => socket.on('message', (data) => socket.send('re: ' + data)));`);
+    const client = await folder.program(`const socket = new WebSocket('ws://server');
+      socket.onopen = () => socket.send('hello');
+      socket.onmessage = ({ data }) => (note({ value: data }), socket.close(1000));
+      socket.onclose = ({ code }) => note({ value: code });`);
+
+    expect(await valuesOf({ server, client })).toEqual(['re: hello', 1000]);
+  });
+});
