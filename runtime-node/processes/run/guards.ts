@@ -66,6 +66,7 @@ function readOnly(owner: object, key: string): Guard {
 const GUARDS: readonly Guard[] = [
   ...closed('net.Socket', net.Socket.prototype, /^connect$/),
   ...closed('net.Server', net.Server.prototype, /^listen$/),
+  ...closed('dgram', dgram, /^createSocket$/),
   ...closed('dgram.Socket', dgram.Socket.prototype, /^(bind|connect|send)$/),
   ...closed('dns', dns, LOOKUPS),
   ...closed('dns.promises', dns.promises, LOOKUPS),

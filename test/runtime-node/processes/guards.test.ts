@@ -34,7 +34,7 @@ describe('a program that gets hold of a real module', () => {
   it.each([
     ['net.Socket.connect', `real('net').connect(PORT, '127.0.0.1')`],
     ['net.Server.listen', `real('net').createServer().listen(0, '127.0.0.1').unref()`],
-    ['dgram.Socket.bind', `real('dgram').createSocket('udp4').bind(0, '127.0.0.1').unref()`],
+    ['dgram.createSocket', `real('dgram').createSocket('udp4').bind(0, '127.0.0.1').unref()`],
     ['dns.lookup', `real('dns').lookup('127.0.0.1', () => {})`],
     ['dns.promises.lookup', `real('dns/promises').lookup('127.0.0.1')`],
     ['fs.writeFileSync', `real('fs').writeFileSync(FILE, 'x')`],
