@@ -1,11 +1,18 @@
 /** A sweep for a test runner. */
 
+import type { Environment } from '../../sim/processes/protocol.js';
 import type { ProcessSystem } from '../../sim/processes/system.js';
 import { shrinkRun } from '../../sim/shrink/run.js';
+import type { Shrunk } from '../../sim/shrink/shrink.js';
 import { describeShrunk } from '../../sim/shrink/story.js';
+import { tellFailure } from '../../sim/story/failure.js';
 import { chooseProfile } from '../../sim/system/choose-profile.js';
 import { chooseVariant } from '../../sim/system/choose-variant.js';
+import { subjectOf } from '../../sim/system/plain-subject.js';
+import { recordSystem } from '../../sim/system/record.js';
 import { runSystem } from '../../sim/system/run.js';
+import { TRACE_FORMAT } from '../../sim/trace/record.js';
+import { buildTimeline } from '../../sim/trace/timeline.js';
 import { inOwnTask } from '../support/own-task.js';
 
 /** The options of `check`. */
@@ -41,7 +48,9 @@ export async function check(plain: ProcessSystem, options: CheckOptions = {}): P
     if (report.failure !== undefined) {
       const shrunk = await inOwnTask(() => shrinkRun(system, scenario, { maxRuns: shrinkRuns }));
       const story =
-        shrunk === undefined ? `${report.failure.detail}\n${NOT_REPEATED}` : describeShrunk(shrunk);
+        shrunk === undefined
+          ? `${report.failure.detail}\n${NOT_REPEATED}`
+          : await inOwnTask(() => tell(system, shrunk));
       throw new Error(`${name} breaks "${report.failure.property}"\n\n${story}`);
     }
     if (report.verdict === 'unknown') throw new Error(`${name} has no verdict: ${report.excuse}`);
@@ -57,6 +66,21 @@ export async function check(plain: ProcessSystem, options: CheckOptions = {}): P
         `${what} had nothing to check in ${seeds} seeds. Call \`note\` or \`record\` of wavetank/facts in a program.`,
       );
   if (unreached.size > 0) throw new Error(`none of ${seeds} seeds reached: ${[...unreached].join(', ')}`);
+}
+
+function tell(system: ProcessSystem, shrunk: Shrunk<Environment>): string {
+  const { scenario, failure } = shrunk;
+  const subject = subjectOf(system);
+  const header = {
+    wavetank: 'trace',
+    format: TRACE_FORMAT,
+    version: '',
+    about: '',
+    scenario,
+    failure,
+  } as const;
+  const timeline = buildTimeline({ header, lines: recordSystem(system, scenario).lines }, subject);
+  return [describeShrunk(shrunk, subject.names), '', ...tellFailure(timeline, undefined, system)].join('\n');
 }
 
 const NOT_REPEATED =

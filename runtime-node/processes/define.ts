@@ -6,6 +6,7 @@ import type { Watcher } from '../../sim/processes/run-hooks.js';
 import { processSystem, type ProcessSystem } from '../../sim/processes/system.js';
 import type { Judgement } from '../../sim/workload/workload.js';
 import type { Program } from './program.js';
+import { stopInProgram } from './run/inspection.js';
 import { hostMachine, surround } from './run/machine.js';
 
 /** The argument of `defineProcesses`. `Noted` is the type of the facts that the programs note. */
@@ -60,6 +61,7 @@ export function defineProcesses<Noted = Readonly<Record<string, unknown>>, Input
     watch,
     judge,
     surround,
+    stopInProgram,
     machine(node, { settings, variant }) {
       const chosen = programs[node - 1];
       if (chosen === undefined)

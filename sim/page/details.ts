@@ -3,7 +3,7 @@
 import type { TraceLine } from '../trace/record.js';
 import { show, valueAt, type PathStep, type Unfold } from '../trace/show.js';
 import { diffStates, tellDiff } from '../trace/state-diff.js';
-import { tellInput } from '../trace/tell.js';
+import { tellInput, tellNode } from '../trace/tell.js';
 import { stateAt, stateBefore } from '../trace/timeline.js';
 import { chainTo } from '../trace/why.js';
 import type { StateDetails, StepDetails, View } from './protocol.js';
@@ -70,7 +70,7 @@ function isCompound(value: unknown): value is object {
 }
 
 export function tellLine(line: TraceLine): string {
-  return clip(`node ${line.node}: ${tellInput(line)}`);
+  return clip(`${tellNode(line)}: ${tellInput(line)}`);
 }
 
 export function clip(text: string): string {

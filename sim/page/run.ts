@@ -146,7 +146,8 @@ function marksOf(subject: TraceSubject, { line, before, after }: Moment): readon
 function followCalls(calls: CallRow[]): (moment: Moment) => void {
   const places = new Map<string, number>();
   return ({ line, events, effects }) => {
-    if (!('turn' in line)) return;
+    // The only requests to the host of a program are its faults.
+    if (!('turn' in line) || line.name !== undefined) return;
     const { n, node } = line;
     events.forEach((event, i) => {
       if (event.type !== 'RequestReceived') return;

@@ -4,10 +4,26 @@ import type { Scenario } from '../scenario/scenario.js';
 import { fingerprint } from '../system/fingerprint.js';
 import { plainSubject } from '../system/plain-subject.js';
 import type { System, Variant } from '../system/system.js';
-import type { Environment, HostFault, HostMachine, HostState, Segment } from './protocol.js';
+import type {
+  Environment,
+  HostFault,
+  HostInput,
+  HostMachine,
+  HostOutput,
+  HostState,
+  Segment,
+} from './protocol.js';
 import { createProcessHooks, type ProcessChecks } from './run-hooks.js';
 import { processProfiles, processStorm, type ProcessStormPlan } from './storms.js';
-import { describeHostFault, describeNotice, describeSegment, segmentType } from './words.js';
+import {
+  contentOf,
+  describeHostFault,
+  describeInput,
+  describeNotice,
+  describeOutput,
+  describeSegment,
+  segmentType,
+} from './words.js';
 
 export type ProcessSystem = System<Environment, HostState, Segment, HostFault, never, string>;
 
@@ -17,6 +33,7 @@ export interface ProcessPlan extends ProcessStormPlan, ProcessChecks {
   /** The machine of a host, by its number from 1. */
   machine(node: number, scenario: Scenario<Environment>): HostMachine;
   readonly surround: <Result>(run: () => Result) => Result;
+  readonly stopInProgram: () => () => boolean;
 }
 
 const HEADER_BYTES = 40;
@@ -43,11 +60,26 @@ export function processSystem(plan: ProcessPlan): ProcessSystem {
       message: describeSegment,
       messageType: segmentType,
       request: describeHostFault,
+      draw: ({ name, status }) => ({ role: name, facts: { process: status } }),
       state: ({ name, status, notices }) =>
         [`${name} (${status})`, ...notices.map(describeNotice)].join('; '),
     },
   });
-  return { ...system, subject: { ...subject, hashOf } };
+  const { names, stopInProgram } = plan;
+  return {
+    ...system,
+    subject: {
+      ...subject,
+      names,
+      stopInProgram,
+      hashOf,
+      contentOf: (message) => contentOf(message as Segment),
+      notesOf: (state) => (state as HostState).notices.map(describeNotice),
+      describeEvent: (event) => describeInput(event as HostInput, names) ?? subject.describeEvent(event),
+      describeEffect: (effect) =>
+        describeOutput(effect as HostOutput, names) ?? subject.describeEffect(effect),
+    },
+  };
 }
 
 /** Log lines and stack traces hold paths, and differ between versions of Node. So they are not in the hash of a trace. */

@@ -1,7 +1,7 @@
 /** Segments and notices, in the words of somebody who wrote a program. */
 
 import { showData } from '../system/plain-subject.js';
-import type { HostFault, Notice, Segment } from './protocol.js';
+import type { HostFault, HostInput, HostOutput, Notice, Segment } from './protocol.js';
 
 const REQUEST = /^(GET|HEAD|POST|PUT|PATCH|DELETE|OPTIONS) (\S+) HTTP\/1\.[01]\r\n/;
 const RESPONSE = /^HTTP\/1\.[01] (\d{3}[^\r]*)\r\n/;
@@ -57,6 +57,27 @@ function quote(data: string): string {
         ({ '\r': '\\r', '\n': '\\n' })[byte] ?? `\\x${byte.charCodeAt(0).toString(16).padStart(2, '0')}`,
     );
   return data.length > DATA_ROOM ? `${shown}… (${data.length} bytes)` : shown;
+}
+
+/** The same for a segment that is sent again. Undefined for those that TCP needs only for itself. */
+export function contentOf({ type, connection, toClient, sequence }: Segment): string | undefined {
+  const isTold = type === 'Data' || type === 'Connect' || type === 'Close' || type === 'Reset';
+  return isTold ? `${connection} ${toClient} ${sequence}` : undefined;
+}
+
+/** Undefined where the usual words fit. */
+export function describeInput(event: HostInput, names: readonly string[]): string | undefined {
+  if (event.type === 'RequestReceived') return describeHostFault(event.request);
+  return event.type === 'MessageReceived'
+    ? `from ${names[event.from - 1]}: ${describeSegment(event.message)}`
+    : undefined;
+}
+
+export function describeOutput(effect: HostOutput, names: readonly string[]): string | undefined {
+  if (effect.type === 'Persist') return `write ${effect.write} to the disk`;
+  return effect.type === 'Send'
+    ? `to ${names[effect.to - 1]}: ${effect.messages.map(describeSegment).join(', ')}`
+    : undefined;
 }
 
 export function describeHostFault({ fault, isOver }: HostFault): string {

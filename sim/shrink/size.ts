@@ -35,13 +35,17 @@ export function sizeOf({ workload, faults, nodes, spares = 0, network }: Scenari
   };
 }
 
-export function describeSize({ operations, clients, faults, nodes, decisions, ...run }: Size): string {
+/** @param hasClients false for programs, which make their own requests. */
+export function describeSize(
+  { operations, clients, faults, nodes, decisions, ...run }: Size,
+  hasClients = true,
+): string {
   const named = decisions === undefined ? '' : `, ${many(decisions, 'decision')} about messages`;
   const events = run.events === undefined ? '' : `, ${run.events} events`;
-  return (
-    `${many(faults, 'fault')}, ${many(operations, 'operation')} of ${many(clients, 'client')}, ` +
-    `${many(nodes, 'node')}${named}, ${run.virtualMs} virtual ms${events}`
-  );
+  const asked = hasClients
+    ? `, ${many(operations, 'operation')} of ${many(clients, 'client')}, ${many(nodes, 'node')}`
+    : '';
+  return `${many(faults, 'fault')}${asked}${named}, ${run.virtualMs} virtual ms${events}`;
 }
 
 function many(count: number, noun: string): string {

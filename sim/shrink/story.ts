@@ -2,22 +2,27 @@
 
 import type { Scenario } from '../scenario/scenario.js';
 import { tellConditions, tellDecision } from '../story/conditions.js';
-import { describeFault } from '../story/fault-words.js';
+import { describeFault, withNames } from '../story/fault-words.js';
 import { namesOf } from './cluster.js';
 import type { Shrunk } from './shrink.js';
 import { describeSize } from './size.js';
 
 /** What is left of a failure: who takes part, what goes wrong and when, and how it ends. */
-export function describeShrunk<S>({ scenario, failure, before, size, runs, unfinished }: Shrunk<S>): string {
+export function describeShrunk<S>(
+  { scenario, failure, before, size, runs, unfinished }: Shrunk<S>,
+  names?: readonly string[],
+): string {
   const { nodes, spares = 0, faults, calm, network } = scenario;
   const decisions = network.decisions?.list ?? [];
-  return [
-    `from       ${describeSize(before)}`,
-    `to         ${describeSize(size)}`,
+  const rows = [
+    `from       ${describeSize(before, names === undefined)}`,
+    `to         ${describeSize(size, names === undefined)}`,
     `after      ${runs} runs${unfinished ? ', which were all that it was given' : ''}`,
     ...tellConditions(scenario),
     '',
-    `${nodes} ${nodes === 1 ? 'node' : 'nodes'}${spares === 0 ? '' : ` and ${spares} spares`}, ${describeAsking(scenario)}.`,
+    names !== undefined
+      ? `The hosts are ${names.join(', ')}.`
+      : `${nodes} ${nodes === 1 ? 'node' : 'nodes'}${spares === 0 ? '' : ` and ${spares} spares`}, ${describeAsking(scenario)}.`,
     ...faults
       .slice(0, SHOWN)
       .map(
@@ -33,6 +38,9 @@ export function describeShrunk<S>({ scenario, failure, before, size, runs, unfin
     ...(decisions.length === 0 ? [] : ['Messages with a fate of their own:']),
     ...decisions.slice(0, SHOWN).map((decision) => `  ${tellDecision(decision)}`),
     ...(decisions.length > SHOWN ? [`  … and ${decisions.length - SHOWN} more`] : []),
+  ];
+  return [
+    ...rows.map((row) => withNames(row, names)),
     '',
     `broken     ${failure.property}, at ${Math.ceil(failure.atUs / 1_000)} ms`,
     failure.detail,

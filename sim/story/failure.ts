@@ -3,6 +3,7 @@
 import type { Scenario } from '../scenario/scenario.js';
 import type { System } from '../system/system.js';
 import { lastLine, stateAt, type Timeline } from '../trace/timeline.js';
+import { tellExchanges } from './exchanges.js';
 import { factsOfRun, factsOfScenario } from './facts.js';
 import { focusOf } from './focus.js';
 import { tellStory } from './story.js';
@@ -23,6 +24,18 @@ export function tellFailure<Settings, S, M, Q, A, D>(
   const scenario: Scenario = timeline.trace.header.scenario;
   const facts =
     system === undefined ? factsOfScenario(scenario) : factsOfRun(system, scenario as Scenario<Settings>);
+  if (subject.notesOf !== undefined) {
+    const untilUs = timeline.trace.header.failure?.atUs ?? Infinity;
+    const more = [
+      `more       npx wavetank replay ${file} --debug`,
+      `           npx wavetank replay ${file} --inspect LINE`,
+    ];
+    return [
+      'the run in order of time',
+      ...tellExchanges(timeline, facts, 0, untilUs),
+      ...(file === undefined ? [] : ['', ...more]),
+    ];
+  }
   const focus = focusOf(timeline, facts);
   const story = tellStory(timeline, facts, focus);
   const members = subject.describeCluster?.(nodes, (id) => stateAt(timeline, id, focus.until)) ?? [];

@@ -70,6 +70,7 @@ function entriesOf(
 }
 
 function losesMessages(fault: Fault): boolean {
+  if (fault.type === 'Crash' && fault.signal !== undefined) return false;
   return fault.type === 'Squall' ? fault.lossChance + fault.corruptChance > 0 : CUTS.includes(fault.type);
 }
 

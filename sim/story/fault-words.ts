@@ -40,6 +40,20 @@ export function tellNodes(nodes: readonly number[]): string {
   return `${nodes.length === 1 ? 'node' : 'nodes'} ${nodes.join(', ')}`;
 }
 
+/** A text about faults or conditions, for programs: hosts have names, and a crash is a power cut. */
+export function withNames(text: string, names: readonly string[] | undefined): string {
+  if (names === undefined) return text;
+  const nameOf = (node: string): string => names[Number(node) - 1] ?? node;
+  return text
+    .replace(/\b(node \d+|nodes \d+(, \d+)*|\d+–\d+)\b/g, (nodes) =>
+      nodes.replace(/^nodes? /, '').replace(/\d+/g, nameOf),
+    )
+    .replace(/ sets fact to /g, ' notes ')
+    .replace(/ crashes\b/g, ' loses power')
+    .replace(/ crash\b/g, ' lose power')
+    .replace(/ nodes\b/g, ' hosts');
+}
+
 export function tellRate(driftPpm: number): string {
   return `${percent(Math.abs(driftPpm))} ${driftPpm < 0 ? 'slow' : 'fast'}`;
 }

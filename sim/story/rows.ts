@@ -10,6 +10,8 @@ export interface Entry {
   /** Undefined for a fault. */
   readonly n?: number;
   readonly nodes: readonly number[];
+  /** Stands for the nodes. */
+  readonly name?: string | undefined;
   readonly parts: readonly string[];
 }
 
@@ -34,8 +36,8 @@ export function render(entries: readonly Entry[]): readonly string[] {
   return joined.flatMap(rowsOf);
 }
 
-export function rowsOf({ atUs, n, nodes, parts }: Entry): readonly string[] {
-  const who = n === undefined ? 'FAULT ' : tellNodes(nodes);
+export function rowsOf({ atUs, n, nodes, name, parts }: Entry): readonly string[] {
+  const who = n === undefined ? 'FAULT ' : (name?.padEnd(6) ?? tellNodes(nodes));
   const rows = wrap(`${String(n ?? '').padStart(6)} ${tellTime(atUs).padStart(13)}  ${who}  `, parts, INDENT);
   return rows.length <= MAX_ROWS_OF_STEP
     ? rows

@@ -1,6 +1,7 @@
 /** A short span of a run in the words of a story: its faults, its steps, and the steps that got what those sent. */
 
 import { lastLine, type Timeline } from '../trace/timeline.js';
+import { tellExchanges } from './exchanges.js';
 import type { InjectedFault } from './facts.js';
 import { tellFault } from './fault-words.js';
 import { trafficOf } from './messages.js';
@@ -20,6 +21,8 @@ export function tellSpan(
   fromUs: number,
   untilUs: number,
 ): readonly string[] {
+  if (timeline.subject.notesOf !== undefined)
+    return tellExchanges(timeline, { strikes, unhealed: [] }, fromUs, untilUs - 1);
   const isInside = (atUs: number): boolean => atUs >= fromUs && atUs < untilUs;
   const traffic = trafficOf(timeline);
   const inside = timeline.moments.filter(({ line }) => isInside(line.at)).map(({ line }) => line.n);

@@ -48,6 +48,8 @@ interface LineBase {
   /** Virtual microseconds. */
   readonly at: number;
   readonly node: number;
+  /** Of the host, where hosts have names. */
+  readonly name?: string;
   /** In a recording of real nodes: what a start or crash line stands for. */
   readonly says?: string;
 }

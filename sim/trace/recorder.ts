@@ -15,6 +15,9 @@ export interface TraceWriter extends Pick<Notation, 'writeRecord' | 'writeEvent'
   describeEffect(effect: AnyEffect): string;
   /** What a client asks, for lists of what can happen; as JSON when absent. */
   describeRequest?(request: unknown): string;
+  /** See `TraceSubject`. */
+  readonly names?: readonly string[];
+  notesOf?(state: unknown): readonly string[];
   /** A hash of a state or of effects; `hashValue` when absent. */
   hashOf?(value: unknown): number;
 }
@@ -27,10 +30,11 @@ export function createObserver<S, M, Q, A, D>(
 ): Observer<S, M, Q, A, D> {
   const hashes = new Map<number, number>();
   const departures = new WeakMap<object, number>();
-  const line = (node: NodeId): Pick<TraceLine, 'n' | 'at' | 'node'> => ({
+  const line = (node: NodeId): Pick<TraceLine, 'n' | 'at' | 'node' | 'name'> => ({
     n: lines.length + 1,
     at: nowUs(),
     node,
+    ...(writer.names !== undefined && { name: writer.names[node - 1] ?? '' }),
   });
   const outcome = (
     node: NodeId,
@@ -39,7 +43,8 @@ export function createObserver<S, M, Q, A, D>(
   ): { readonly did: readonly string[]; readonly hash: number } => {
     const hash = foldStep(hashBefore, step, writer.hashOf?.bind(writer));
     hashes.set(node, hash);
-    return { did: step.effects.map((effect) => writer.describeEffect(effect)), hash };
+    const did = step.effects.map((effect) => writer.describeEffect(effect));
+    return { did: writer.notesOf === undefined ? did : [...did, ...writer.notesOf(step.state)], hash };
   };
   const writeEvent = (event: AnyEvent): TraceEvent => {
     const written = writer.writeEvent(event);

@@ -168,7 +168,10 @@ export function createVerifier(
     const hash = foldStep('start' in line ? 0 : (hashes.get(node) ?? 0), { state: after, effects }, hashOf);
     hashes.set(node, hash);
     if (hash === line.hash) return undefined;
-    const now = effects.map((effect) => subject.describeEffect(effect));
+    const now = [
+      ...effects.map((effect) => subject.describeEffect(effect)),
+      ...(subject.notesOf?.(after) ?? []),
+    ];
     const how =
       format === FORMAT_WITHOUT_HASHES
         ? differenceIn(line.did.map(withoutDetails), now.map(withoutDetails))

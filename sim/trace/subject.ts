@@ -26,6 +26,15 @@ export interface TraceSubject {
   /** Of a recording, whose nodes need not be numbered 1, 2, 3 …; ascending. */
   readonly nodes?: readonly number[];
 
+  /** Of programs: the names of their hosts, from node 1 on. */
+  readonly names?: readonly string[];
+  /** Of programs: what the step that led to this state logged and noted. Their story consists of this and of their messages. */
+  notesOf?(state: unknown): readonly string[];
+  /** Of programs: equal for a message that is sent again; undefined for one that a story leaves out, such as an acknowledgement. */
+  contentOf?(message: unknown): string | undefined;
+  /** Of programs: makes their next statement stop in a debugger. The result takes that back, and says whether one has stopped. */
+  readonly stopInProgram?: () => () => boolean;
+
   describeEffect(effect: unknown): string;
   describeMessage(message: unknown): string;
   /** A few lines on a node's state. */

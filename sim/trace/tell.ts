@@ -11,8 +11,13 @@ export function tellTime(us: number): string {
 }
 
 /** Number, time and node of a line. */
-export function tellHead({ n, at, node }: TraceLine): string {
-  return `${String(n).padStart(6)} ${tellTime(at).padStart(13)}  node ${node}`;
+export function tellHead(line: TraceLine): string {
+  return `${String(line.n).padStart(6)} ${tellTime(line.at).padStart(13)}  ${tellNode(line)}`;
+}
+
+/** Commands take the number of a node, so it stands beside the name of a host. */
+export function tellNode({ node, name }: Pick<TraceLine, 'node' | 'name'>): string {
+  return name === undefined ? `node ${node}` : `node ${node} (${name})`;
 }
 
 /** What happened in a line, without what came of it. */
@@ -23,8 +28,9 @@ export function tellInput(line: TraceLine): string {
 }
 
 /** What the step of a line wanted done, in words. */
-export function tellEffects(timeline: Timeline, { effects }: Moment): readonly string[] {
-  return effects.map((effect) => timeline.subject.describeEffect(effect));
+export function tellEffects({ subject }: Timeline, { effects, after }: Moment): readonly string[] {
+  const notes = after === undefined ? undefined : subject.notesOf?.(after);
+  return [...effects.map((effect) => subject.describeEffect(effect)), ...(notes ?? [])];
 }
 
 /** A line in full: what happened, and below it what the node wanted done. */

@@ -36,7 +36,7 @@ export function explainFailure(
     '',
     `shrunk     ${small}.json`,
     line,
-    describeShrunk(shrunk),
+    describeShrunk(shrunk, system.subject?.names),
     '',
     ...tell(),
     `why        npx wavetank why ${quoted(`${small}.jsonl`)}`,

@@ -14,7 +14,7 @@ import { openSession } from '../../../sim/trace/debugger/session.js';
 import { FORMAT_WITHOUT_HASHES, type TraceLine } from '../../../sim/trace/record.js';
 import { walkTrace, type Trace, type Walk } from '../../../sim/trace/replay.js';
 import type { SystemSubject } from '../../../sim/trace/subject.js';
-import { tellInput } from '../../../sim/trace/tell.js';
+import { tellInput, tellNode } from '../../../sim/trace/tell.js';
 import { lastLine, type Timeline } from '../../../sim/trace/timeline.js';
 import { hasChanged, systemFileOf } from '../../modules/trace-source.js';
 import { readRecording } from '../../recorder/files.js';
@@ -24,6 +24,7 @@ import { seconds, wholeNumber } from '../shared/arguments.js';
 import { pc } from '../shared/colours.js';
 import { refuseArguments } from '../shared/refuse.js';
 import { debug } from './debug.js';
+import { inspectLine } from './inspect.js';
 import { isRecordingPath, recordedSystem } from './recording-source.js';
 import {
   breakView,
@@ -45,6 +46,7 @@ interface ReplayFlags {
   readonly state?: boolean;
   readonly json?: boolean;
   readonly debug?: boolean;
+  readonly inspect?: number;
   readonly break?: string;
   readonly why?: number;
   readonly diff?: string;
@@ -74,6 +76,11 @@ export function replayCommand(): Command {
     .option('--json', 'print one JSON object')
     .addOption(
       new Option('--debug', 'go through the trace, forward and back').conflicts(['why', 'diff', 'export']),
+    )
+    .addOption(
+      new Option('--inspect <n>', "stop at line N in Node's debugger")
+        .argParser(wholeNumber('--inspect', 1))
+        .conflicts(['debug', 'break', 'why', 'diff', 'export', 'to']),
     )
     .option('--break <condition>', 'find the first line at which a condition holds; with --debug: stop there')
     .addOption(
@@ -128,6 +135,7 @@ Examples:
       const open = await openPaths(file, more, flags, command);
       process.exitCode = await trySystem(open.systemFile, command, async () => {
         if (flags.debug === true) return runDebugger(openTimeline(open, command), flags, command);
+        if (flags.inspect !== undefined) return inspect(open, flags.inspect, command);
         if (!wantsView(flags)) return replay(open, flags, command);
         return showView(await viewOf(openTimeline(open, command), flags, command), flags);
       });
@@ -217,6 +225,14 @@ function replay(open: OpenTrace, flags: ReplayFlags, command: Command): number {
   const shown = flags.state === true ? [...states].sort(([a], [b]) => a - b) : undefined;
   if (flags.json === true) printJson(open, walk, shown);
   else printText(open, walk, shown);
+  return walk.parted === undefined ? VIEW_CODES.ok : VIEW_CODES.parts;
+}
+
+function inspect(open: OpenTrace, n: number, command: Command): number {
+  const { length } = open.trace.lines;
+  if (n > length) refuseArguments(command, `--inspect ${n} is beyond the last line, ${length}`);
+  const walk = orRefuse(open.file, command, () => inspectLine(open.subject, open.trace, n));
+  printText(open, walk, undefined);
   return walk.parted === undefined ? VIEW_CODES.ok : VIEW_CODES.parts;
 }
 
@@ -338,7 +354,7 @@ function printText(
 
 function describeLine(line: TraceLine): string {
   const head = pc.dim(
-    `${String(line.n).padStart(6)} ${(line.at / 1_000).toFixed(3).padStart(10)} ms  node ${line.node}`,
+    `${String(line.n).padStart(6)} ${(line.at / 1_000).toFixed(3).padStart(10)} ms  ${tellNode(line)}`,
   );
   const saw = tellInput(line);
   if ('crash' in line) return `${head}  ${saw}`;

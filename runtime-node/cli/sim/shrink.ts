@@ -84,7 +84,9 @@ function print(
     ...(flags.out === undefined ? [] : [`scenario   ${flags.out}`]),
     ...(trace === undefined ? tellRun(shrunk.scenario, system) : [trace.line, '', ...trace.tell()]),
   ];
-  process.stdout.write(`${[describeShrunk(shrunk), '', ...files].join('\n').trimEnd()}\n`);
+  process.stdout.write(
+    `${[describeShrunk(shrunk, system.subject?.names), '', ...files].join('\n').trimEnd()}\n`,
+  );
 }
 
 function printNothing({ json }: ShrinkFlags): void {

@@ -10,6 +10,7 @@ import zlib from 'node:zlib';
 import { networkError } from '../kernel/basics.js';
 import { addressOf, LOOPBACK_NAMES } from '../kernel/network.js';
 import { PURE_CRYPTO, simulatedCrypto, withCallback } from './crypto.js';
+import { fileFunctions, filePromises } from './fs.js';
 import { clientModule, HttpAgent, HttpsAgent } from './http-client.js';
 import { current, type Process } from './process.js';
 import { connectSecurely, HttpServer, HttpsServer, Server, TlsServer } from './servers.js';
@@ -209,6 +210,8 @@ const SIMULATED: Readonly<Record<string, (process: Process, require: (name: stri
       ...refusing('perf_hooks', /^createHistogram$/),
       performance: process.local(performanceOf),
     }),
+    fs: (_, require) => ({ ...refusing('fs'), ...fileFunctions, promises: require('fs/promises') }),
+    'fs/promises': () => ({ ...refusing('fs/promises'), ...filePromises }),
     os: operatingSystem,
     path: () => ({ ...paths, posix: paths }),
     'path/posix': () => paths,

@@ -9,12 +9,16 @@ import { inspect } from 'node:util';
 import type { Notice } from '../../../sim/processes/protocol.js';
 import { Alarms, type Alarm } from '../kernel/alarms.js';
 import { createRandom, type KernelBasics } from '../kernel/basics.js';
+import type { Entry, FileSystem } from '../kernel/file-system.js';
 import type { Network } from '../kernel/network.js';
 
 /** What a process needs of its host. */
 export interface Kernel extends KernelBasics {
   readonly name: string;
   readonly network: Network;
+  readonly files: FileSystem;
+  /** Syncs a file. The process does nothing more until that is done. */
+  block(entry: Entry): void;
   notify(notice: Notice): void;
   /** Replaces the places in a stack trace by those of the source files. */
   mapStack(text: string): string;

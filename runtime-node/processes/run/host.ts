@@ -1,7 +1,7 @@
 /** A live host: its kernel, its process, and the supervisor that starts the process again. */
 
 import type { Boot, Clocks } from '../../../core/machine/machine.js';
-import { monotonicMs, nodeId } from '../../../core/machine/units.js';
+import { monotonicMs, nodeId, writeNumber } from '../../../core/machine/units.js';
 import type {
   Environment,
   HostFault,
@@ -14,6 +14,7 @@ import type {
 import type { Bundle } from '../bundle.js';
 import { Alarms, type Alarm } from '../kernel/alarms.js';
 import { createRandom } from '../kernel/basics.js';
+import { FileSystem, type Entry } from '../kernel/file-system.js';
 import { Network } from '../kernel/network.js';
 import { deliverSignal } from '../node/globals.js';
 import { Process, type Kernel, type Limits } from '../node/process.js';
@@ -45,6 +46,7 @@ export class Host implements Kernel {
   readonly name: string;
   readonly alarms = new Alarms();
   readonly network: Network;
+  readonly files: FileSystem;
   readonly random: () => number;
   now: Clocks;
   readonly #settings: HostSettings;
@@ -56,6 +58,13 @@ export class Host implements Kernel {
   #timerAt = Infinity;
   #effects: HostOutput[] = [];
   #notices: Notice[] = [];
+  /**
+   * A turn cannot wait for `fsyncSync`. So the process runs on, but what it does afterwards is held back until this write is durable, and
+   * further inputs wait as long.
+   */
+  #barrier = 0;
+  readonly #held: { readonly barrier: number; readonly release: () => void }[] = [];
+  readonly #waiting: HostInput[] = [];
   readonly #restart: Alarm = { at: undefined, fire: () => this.#start() };
 
   constructor(bundle: Bundle, settings: HostSettings, boot: Boot<string>) {
@@ -65,6 +74,10 @@ export class Host implements Kernel {
     this.now = boot.now;
     this.random = createRandom(boot.entropy);
     this.network = new Network(this, settings.node, settings.names, (to, segment) => this.#send(to, segment));
+    this.files = new FileSystem(this, (write, changes) =>
+      this.#effects.push({ type: 'Persist', write: writeNumber(write), changes }),
+    );
+    this.files.mount(boot.stored, settings.files);
     this.#start();
   }
 
@@ -72,7 +85,17 @@ export class Host implements Kernel {
   *turn({ now, events, splitsWrites }: HostTurn): Generator<void, HostStep> {
     this.now = now;
     this.network.splitsWrites = splitsWrites;
-    for (const event of events) this.#take(event);
+    for (const event of events) {
+      if (event.type === 'TimerFired') this.#timerAt = Infinity;
+      else if (event.type === 'WriteCompleted') this.#synced(event.write);
+      else if (event.type !== 'WriteFailed') this.#waiting.push(event);
+      else if (this.#isBlocked())
+        this.#effects.push({ type: 'Halt', reason: 'a synchronous fsync has failed' });
+      else this.files.failed(event.reason === 'FullDisk' ? 'ENOSPC' : 'EIO');
+    }
+    if (this.#isBlocked()) return this.#finishTurn();
+    for (const event of this.#waiting) this.#take(event);
+    this.#waiting.length = 0;
     for (let alarm; (alarm = this.alarms.takeDue(now.monotonic)) !== undefined;) alarm.fire();
     if (this.#process !== undefined) yield* this.#process.run();
     this.#reap();
@@ -81,7 +104,16 @@ export class Host implements Kernel {
   }
 
   notify(notice: Notice): void {
-    this.#notices.push(notice);
+    if (this.#isBlocked())
+      this.#held.push({ barrier: this.#barrier, release: () => this.#notices.push(notice) });
+    else this.#notices.push(notice);
+  }
+
+  block(entry: Entry): void {
+    this.network.flush();
+    let isDurable = false;
+    this.files.sync(entry, () => (isDurable = true));
+    if (!isDurable) this.#barrier = this.files.lastWrite;
   }
 
   mapStack(text: string): string {
@@ -98,7 +130,16 @@ export class Host implements Kernel {
   #take(event: HostInput): void {
     if (event.type === 'MessageReceived') this.network.receive(event.from, event.message);
     else if (event.type === 'RequestReceived') this.#suffer(event.request);
-    else if (event.type === 'TimerFired') this.#timerAt = Infinity;
+  }
+
+  #isBlocked(): boolean {
+    return this.#barrier > this.files.durableWrite;
+  }
+
+  #synced(write: number): void {
+    this.files.completed(write);
+    const count = this.#held.findLastIndex(({ barrier }) => barrier <= write) + 1;
+    for (const { release } of this.#held.splice(0, count)) release();
   }
 
   /** The end of a fault may come after a power cut, when the host no longer knows of its start. */
@@ -137,6 +178,12 @@ export class Host implements Kernel {
   }
 
   #send(to: number, segment: Segment): void {
+    if (this.#isBlocked())
+      this.#held.push({ barrier: this.#barrier, release: () => this.#transmit(to, segment) });
+    else this.#transmit(to, segment);
+  }
+
+  #transmit(to: number, segment: Segment): void {
     if (to === this.#settings.node) this.network.loopBack(segment);
     else this.#effects.push({ type: 'Send', to: nodeId(to), messages: [segment] });
   }
@@ -146,11 +193,11 @@ export class Host implements Kernel {
     const notices = this.#notices.length === 0 ? NO_NOTICES : this.#notices;
     this.#effects = [];
     if (notices.length > 0) this.#notices = [];
-    const at = Math.min(this.alarms.next(), this.#process?.due() ?? Infinity);
+    const at = this.#isBlocked() ? Infinity : Math.min(this.alarms.next(), this.#process?.due() ?? Infinity);
     if (at !== Infinity && at !== this.#timerAt)
       effects.push({ type: 'SetTimer', at: monotonicMs((this.#timerAt = at)) });
     const fact = notices.findLast((notice) => notice.type === 'Fact')?.fact['type'];
-    const status = this.#process === undefined ? 'ended' : 'running';
+    const status = this.#isBlocked() ? 'syncing' : this.#process === undefined ? 'ended' : 'running';
     return {
       state: { name: this.name, status, fact: typeof fact === 'string' ? fact : '', notices },
       effects,

@@ -1,11 +1,13 @@
 /** A bundle as a function of this thread, and its stack traces with the places of the source files. */
 
+import inspector from 'node:inspector';
 import { createRequire, SourceMap, type SourceMapPayload } from 'node:module';
 import { dirname, relative, resolve } from 'node:path';
 import { compileFunction } from 'node:vm';
 import type { Bundle } from '../bundle.js';
 import { createGlobals, GLOBAL_NAMES, type Invocation } from '../node/globals.js';
 import type { Process } from '../node/process.js';
+import { inspectable, shouldStop } from './inspection.js';
 
 export interface Script {
   /** Evaluates all modules of the program in a process. */
@@ -24,11 +26,14 @@ export function scriptOf(bundle: Bundle): Script {
   return script;
 }
 
-function compile({ file, code, sourceMap, shared: paths }: Bundle): Script {
+function compile(bundle: Bundle): Script {
+  const { file, sourceMap, shared: paths } = bundle;
+  const { code, comment } =
+    inspector.url() === undefined ? { code: bundle.code, comment: '' } : inspectable(bundle);
   const filename = file + SUFFIX;
   const evaluate = compileFunction(
-    `'use strict'; return (async () => {${code}\n})();`,
-    ['require', '__load', '__step', ...GLOBAL_NAMES],
+    `'use strict'; return (async () => {${code}\n})();\n${comment}`,
+    ['require', '__load', '__step', '__stop', ...GLOBAL_NAMES],
     {
       filename,
     },
@@ -62,7 +67,9 @@ function compile({ file, code, sourceMap, shared: paths }: Bundle): Script {
       const { globals, require } = createGlobals(process, { ...invocation, shared });
       // Node evaluates an ES module in a promise job.
       void Promise.resolve()
-        .then(() => evaluate(require, require, process.step, ...GLOBAL_NAMES.map((name) => globals[name])))
+        .then(() =>
+          evaluate(require, require, process.step, shouldStop, ...GLOBAL_NAMES.map((name) => globals[name])),
+        )
         .catch((error: unknown) => process.uncaught(error, 'uncaughtException'))
         .then(() => (process.isLoaded = true));
     },

@@ -2,7 +2,7 @@
  * `npm run bench`: what the system costs and carries, on this machine, now.
  *
  *     npm run bench                    everything
- *     npm run bench -- simulation      one part: simulation, sweep, storms, guidance, step, snapshot, restart, counts, cluster, services, transactions,
+ *     npm run bench -- simulation      one part: simulation, sweep, processes, storms, guidance, step, snapshot, restart, counts, cluster, services, transactions,
  *                                      entities, etcd, steady, many-keys, many-locks, queue, watches, command, page, recorder, overload, groups, isolation, histories, explore, scripts,
  *                                      partition-map, pauses, large-values, churn, hot-spot, hot-spot-nemesis, logs, channel, channel-move or threads (which is
  *                                      threads-frames, threads-stream, threads-rest, threads-latency, threads-cores and threads-cluster)
@@ -35,6 +35,7 @@ import { benchOverload } from './overload.js';
 import { benchPage } from './page.js';
 import { benchPartitionMap } from './partition-map.js';
 import { benchPauses } from './pauses.js';
+import { benchProcesses } from './processes.js';
 import { benchRecorder } from './recorder.js';
 import { benchRestart } from './restart.js';
 import { benchEtcd, benchServices, benchTransactions } from './services.js';
@@ -58,6 +59,7 @@ const { values: options, positionals } = parseArgs({
 const PARTS: Readonly<Record<string, () => Section | Promise<Section>>> = {
   simulation: benchSimulation,
   sweep: benchSweep,
+  processes: benchProcesses,
   storms: benchStorms,
   guidance: benchGuidance,
   step: benchStep,

@@ -1,0 +1,86 @@
+import { describe, expect, it } from 'vitest';
+import { check, defineProcesses } from '../../../runtime-node/processes/index.js';
+import { linearizable } from '../../../sim/system/linearizable.js';
+import { runs } from '../../tiers.js';
+import { useFolder } from './support.js';
+import { system as journal } from './systems/journal.js';
+import { system as payments } from './systems/payments.js';
+
+const folder = useFolder();
+
+describe('check', () => {
+  it('finds an answer before fsync within 10 seeds, and tells the power cut', async () => {
+    await expect(check(journal, { seeds: 10, variant: 'early-answer' })).rejects.toThrow(
+      /breaks "no confirmed entry is lost".*server loses power.*sends HTTP 200 OK to client/s,
+    );
+  });
+
+  it('finds a retry without an idempotency key within 10 seeds, and tells the exchanges and the log', async () => {
+    await expect(check(payments, { seeds: 10, variant: 'no-key' })).rejects.toThrow(
+      /breaks "no order is charged twice".*sends POST \/orders\/\d+ to bank.*logs: order \d+ is tried again: TimeoutError/s,
+    );
+  });
+
+  it.each([journal, payments])('passes the correct $name', async (system) => {
+    await expect(check(system, { seeds: runs(200, 10) })).resolves.toBeUndefined();
+  });
+
+  it('gives the recorded calls to a checker of histories', async () => {
+    const server = await folder.program(`import { createServer } from 'node:http';
+      let count = 0;
+      createServer((_, response) => response.end(String((count += 1)))).listen(80);`);
+    const client = await folder.program(
+      `for (;; await sleep(500)) await record('next', async () => (await fetch('http://server')).json()).catch(() => {});`,
+    );
+    const judge = linearizable(0, (count: number, _: string) => [count + 1, count + 1]);
+    const counter = (faults: ('pause' | 'kill')[]): Promise<void> =>
+      check(
+        defineProcesses({
+          name: 'counter',
+          processes: { server: server.with({ faults }), client: client.with({ faults }) },
+          judge,
+        }),
+        {
+          seeds: 4,
+          shrinkRuns: 10,
+        },
+      );
+
+    await expect(counter(['pause'])).resolves.toBeUndefined();
+    await expect(counter(['kill'])).rejects.toThrow('breaks "linearizability"');
+  });
+
+  it('fails when the programs do not finish, note nothing, miss a goal or run differently twice', async () => {
+    const processes = { a: await folder.program(`reach('start');`) };
+    const sweep = (more: object): Promise<void> =>
+      check(defineProcesses({ name: 'idle', processes, ...more }), { seeds: 1, shrinkRuns: 5 });
+    const changing = await folder.program(`note({ runs: (Math.max.runs = (Math.max.runs ?? 0) + 1) });`);
+
+    await expect(sweep({ watch: () => ({ unfinished: () => 'the job is not done' }) })).rejects.toThrow(
+      /have not finished.*the job is not done/,
+    );
+    await expect(sweep({ watch: () => ({ note: () => undefined }) })).rejects.toThrow(
+      'watch.note had nothing to check',
+    );
+    await expect(sweep({ sometimes: ['start', 'end'] })).rejects.toThrow(/reached: end$/);
+    await expect(sweep({ processes: { changing } })).rejects.toThrow(
+      'A second run of the seed went another way',
+    );
+    Reflect.deleteProperty(Math.max, 'runs');
+  });
+
+  it('gives each host only the faults that it allows', async () => {
+    const steady = await folder.program(`note({}); setInterval(() => note({ type: 'tick' }), 100);`, {
+      faults: ['clock'],
+    });
+    const system = defineProcesses({
+      name: 'spared',
+      processes: { steady, other: steady.with({ faults: ['kill', 'power cut'] }) },
+      watch: () => ({
+        ended: (process) => (process === 'steady' ? 'steady lives: it has ended' : undefined),
+      }),
+    });
+
+    await expect(check(system, { seeds: 16 })).resolves.toBeUndefined();
+  });
+});

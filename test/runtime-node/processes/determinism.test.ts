@@ -1,0 +1,70 @@
+import { execFileSync } from 'node:child_process';
+import { createHash } from 'node:crypto';
+import { describe, expect, it } from 'vitest';
+import { inOwnTask } from '../../../runtime-node/support/own-task.js';
+import { subjectOf } from '../../../sim/system/plain-subject.js';
+import { recordSystem } from '../../../sim/system/record.js';
+import { TRACE_FORMAT, type TurnLine } from '../../../sim/trace/record.js';
+import { buildTimeline } from '../../../sim/trace/timeline.js';
+import { long, standard } from '../../tiers.js';
+import { system as journal } from './systems/journal.js';
+
+function report(...args: string[]): unknown {
+  const script = 'dist/test/runtime-node/processes/systems/report.js';
+  return JSON.parse(execFileSync(process.execPath, ['--expose-gc', script, ...args], { encoding: 'utf8' }));
+}
+
+/** `.ci/node-versions` runs this file with each version of Node. Renew the value when seeds are meant to give other runs. */
+const DIGEST = 'f45ea69936a79594';
+
+describe('runs of programs', () => {
+  standard.it('have the same hashes in every version of Node', () => {
+    expect(
+      createHash('sha256')
+        .update(JSON.stringify(report('hashes')))
+        .digest('hex')
+        .slice(0, 16),
+    ).toBe(DIGEST);
+  });
+
+  standard.it('have the same hashes without the deprecated function of Node', () => {
+    expect(
+      createHash('sha256')
+        .update(JSON.stringify(report('hashes', 'without-tick-callback')))
+        .digest('hex')
+        .slice(0, 16),
+    ).toBe(DIGEST);
+  });
+
+  it('replay, and can take a step again from an old state', async () => {
+    const scenario = journal.storm(2);
+    const subject = subjectOf(journal);
+    const header = {
+      wavetank: 'trace',
+      format: TRACE_FORMAT,
+      version: '',
+      about: '',
+      scenario,
+      failure: null,
+    } as const;
+    const { lines } = await inOwnTask(() => recordSystem(journal, scenario));
+
+    const { moments, parted } = await inOwnTask(() => buildTimeline({ header, lines }, subject));
+    const old = moments.findLast(
+      ({ line, effects }) =>
+        'turn' in line && line.node === 1 && effects.some(({ type }) => type === 'Persist'),
+    );
+    const again = await inOwnTask(() =>
+      subject.machineOf(header, 1, 0).step(old?.before, subject.turnOf(old?.line as TurnLine)),
+    );
+
+    expect(parted).toBeUndefined();
+    expect(again).toEqual({ state: old?.after, effects: old?.effects });
+  });
+
+  long.it('do not grow the heap in 1,000 seeds', () => {
+    const [before = 0, after = 0] = report('heap') as number[];
+
+    expect(after - before).toBeLessThan(2 << 20);
+  });
+});
