@@ -152,5 +152,7 @@ export function createProcessHooks(
 
 function ask(method: string, call: () => unknown): void {
   const broken = callAuthored(`watch.${method}`, call);
-  if (typeof broken === 'string') throw new PropertyBroken(broken.split(':', 1)[0] ?? broken, broken);
+  if (typeof broken !== 'string') return;
+  const [, property = broken, detail = broken] = /^([^:]+): *(.+)$/s.exec(broken) ?? [];
+  throw new PropertyBroken(property, detail);
 }

@@ -107,6 +107,8 @@ const TIMED: readonly ProfileName[] = ['storm', 'disks', 'clocks'];
 
 const STORM_PACES = { least: 12, most: 24 };
 const PHASES = 3;
+const OUTAGE_PACES = 3;
+const MAX_SINGLED = 6;
 /** Longer than TCP needs to give up a connection, and `fetch` an answer. */
 const MIN_CALM_MS = 360_000;
 const MAX_DRIFT_PPM = 10_000;
@@ -123,6 +125,28 @@ export function processProfiles(plan: ProcessStormPlan): readonly Profile<Enviro
 export function processStorm(plan: ProcessStormPlan, seed: number): Scenario<Environment> {
   const mix = MIX.filter((name) => PROFILES[name].kinds.some((kind) => hostsWith(plan, kind).length > 0));
   return stormOf(plan, mix[(seed + mix.length - 1) % mix.length] ?? 'calm', seed);
+}
+
+/** For the shrinker: each of a few faults alone, and as long as an outage can be. Two short faults often add up to one long one. */
+export function* singleFaults(
+  scenario: Scenario<Environment>,
+  paceMs: number,
+): Iterable<Scenario<Environment>> {
+  const { faults, calm } = scenario;
+  if (faults.length < 2 || faults.length > MAX_SINGLED) return;
+  for (const fault of faults.toReversed()) {
+    const lengthMs = OUTAGE_PACES * paceMs;
+    const longer: Fault =
+      'delayMs' in fault
+        ? { ...fault, delayMs: lengthMs }
+        : 'untilMs' in fault
+          ? { ...fault, untilMs: fault.atMs + lengthMs }
+          : fault;
+    // A fault that waits for a step may now wait longer.
+    const atMs = Math.max(calm.atMs, fault.atMs + 2 * lengthMs);
+    for (const one of [fault, longer])
+      yield { ...scenario, faults: [one], calm: { ...calm, atMs }, minimumMs: atMs };
+  }
 }
 
 function hostsWith({ faults }: ProcessStormPlan, kind: HostFaultKind): readonly number[] {
@@ -215,7 +239,7 @@ function drawRules(
       maxLaterSteps: drawOne(stream, [0, 0, 8], 3),
       paceMs,
       ...(length === 'long'
-        ? { minMs: paceMs, maxMs: 3 * paceMs }
+        ? { minMs: paceMs, maxMs: OUTAGE_PACES * paceMs }
         : { minMs: 1, maxMs: Math.ceil(paceMs / 4) }),
     });
   });

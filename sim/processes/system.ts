@@ -14,7 +14,7 @@ import type {
   Segment,
 } from './protocol.js';
 import { createProcessHooks, type ProcessChecks } from './run-hooks.js';
-import { processProfiles, processStorm, type ProcessStormPlan } from './storms.js';
+import { processProfiles, processStorm, singleFaults, type ProcessStormPlan } from './storms.js';
 import {
   contentOf,
   describeHostFault,
@@ -44,6 +44,24 @@ export function processSystem(plan: ProcessPlan): ProcessSystem {
     name: plan.name,
     sometimes: plan.sometimes,
     ...(plan.variants !== undefined && { variants: plan.variants }),
+    rules: {
+      settings: { type: 'anything', about: 'The variables that all programs get.' },
+      groups: () => 0,
+      versions: 1,
+      variants: Object.keys(plan.variants ?? {}),
+      check: ({ nodes }) =>
+        nodes === plan.names.length
+          ? []
+          : [
+              {
+                path: 'nodes',
+                seen: String(nodes),
+                expected: String(plan.names.length),
+                advice: `The hosts are ${plan.names.join(', ')}.`,
+              },
+            ],
+    },
+    smaller: (scenario) => singleFaults(scenario, plan.paceMs),
     sizes: [plan.names.length],
     paceMs: () => plan.paceMs,
     parcels: { kindOf, bytesOf: (message) => HEADER_BYTES + (message as Segment).data.length },

@@ -17,7 +17,7 @@ describe('check', () => {
 
   it('finds a retry without an idempotency key within 10 seeds, and tells the exchanges and the log', async () => {
     await expect(check(payments, { seeds: 10, variant: 'no-key' })).rejects.toThrow(
-      /breaks "no order is charged twice".*sends POST \/orders\/\d+ to bank.*logs: order \d+ is tried again: TimeoutError/s,
+      /breaks "no order is charged twice".*\nto +1 fault.*sends POST \/orders\/\d+ to bank.*logs: order \d+ is tried again: TimeoutError/s,
     );
   });
 

@@ -18,7 +18,7 @@ export const system = defineProcesses<{ type: string; order?: string }>({
     return {
       note({ type, order }) {
         if (type === 'done') isDone = true;
-        else if (charged.has(order)) return `no order is charged twice: ${order} was`;
+        else if (charged.has(order)) return `no order is charged twice: ${order} was charged again`;
         charged.add(order);
         return undefined;
       },
