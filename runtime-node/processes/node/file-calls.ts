@@ -33,7 +33,7 @@ interface Descriptor {
   position: number;
 }
 
-const { O_RDONLY, O_WRONLY, O_RDWR, O_CREAT, O_EXCL, O_TRUNC, O_APPEND, O_SYNC, O_DSYNC = 0 } = constants;
+const { O_RDONLY, O_WRONLY, O_RDWR, O_CREAT, O_EXCL, O_TRUNC, O_APPEND, O_SYNC, O_DSYNC } = constants;
 const FIRST_DESCRIPTOR = 3;
 
 /** What the calls of one process share. */

@@ -102,6 +102,8 @@ standard.describe('the tools, for programs', () => {
       ) => NodeJS.EventEmitter & { send(text: string): void };
       const socket = new Client(url).on('error', () => undefined);
       await once(socket, 'open');
+      let id = 0;
+      const send = (method: string): void => socket.send(JSON.stringify({ id: (id += 1), method }));
       const maps = new Map<string, string>();
       const paused = new Promise<{ scriptId: string; lineNumber: number; columnNumber: number }>((resolve) =>
         socket.on('message', (data) => {
@@ -109,14 +111,15 @@ standard.describe('the tools, for programs', () => {
             method: string;
             params: Record<string, never>;
           };
+          if (method === 'NodeRuntime.waitingForDebugger') send('Runtime.runIfWaitingForDebugger');
           if (method === 'Debugger.scriptParsed')
             maps.set(String(params['scriptId']), String(params['sourceMapURL']));
           if (method === 'Debugger.paused')
             resolve((params['callFrames'] as unknown as [{ location: never }])[0].location);
         }),
       );
-      for (const [id, method] of ['Debugger.enable', 'Runtime.runIfWaitingForDebugger'].entries())
-        socket.send(JSON.stringify({ id, method }));
+      send('Debugger.enable');
+      send('NodeRuntime.enable');
 
       const { scriptId, lineNumber, columnNumber } = await paused;
 
