@@ -72,7 +72,10 @@ export function createStepInjector<S, M, Q, A, D>(
       // A node that changes its role or makes a promise has most to lose.
       const weight =
         name.startsWith('sets ') || name.startsWith('sends ') ? 2 : name.startsWith('gets ') ? 0.5 : 1;
-      const on = applied.filter(({ rule }, place) => drawChance(stream, weight * rule.kindChance, place));
+      const on = applied.filter(
+        ({ rule }, place) =>
+          rule.skips?.includes(name) !== true && drawChance(stream, weight * rule.kindChance, place),
+      );
       kinds.set(name, (kind = { rules: on, steps: 0, races: 0, unsynced: 0 }));
     }
     return kind;

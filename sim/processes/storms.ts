@@ -24,7 +24,8 @@ export interface ProcessStormPlan {
 /** What strikes at steps, and whether it lasts longer than a pace. */
 const AT_STEPS: Readonly<Record<HostFaultKind, readonly (readonly [Disruption, 'long' | 'short'])[]>> = {
   network: [
-    ['late messages', 'long'],
+    // A single late segment would do nothing: TCP sends it again.
+    ['isolation', 'long'],
     ['isolation', 'long'],
     ['one-way cut', 'long'],
     ['cut link', 'long'],
@@ -104,6 +105,18 @@ const MIX: readonly ProfileName[] = [
 ];
 /** These also have faults at drawn times. */
 const TIMED: readonly ProfileName[] = ['storm', 'disks', 'clocks'];
+
+const stepsWith = (...types: readonly string[]): readonly string[] =>
+  types.flatMap((type) => [`gets ${type}`, `sends ${type}`]);
+/** The program takes no part in these steps. */
+const OF_TCP = stepsWith('Ack', 'Probe', 'Read');
+/** Every fault causes some of these. They would draw the next fault, so only the rule for rare steps takes them. */
+const OF_CONNECTIONS = [
+  'starts',
+  'sets status to running',
+  'sets status to ended',
+  ...stepsWith('Connect', 'Accept', 'Close', 'Reset'),
+];
 
 const STORM_PACES = { least: 12, most: 24 };
 const PHASES = 3;
@@ -233,6 +246,7 @@ function drawRules(
       untilMs: Math.floor((calmAtMs * (phase + 1)) / PHASES),
       disruptions: [disruption],
       nodes: hostsWith(plan, kind),
+      skips: isSteady ? [...OF_TCP, ...OF_CONNECTIONS] : OF_TCP,
       aim: isSteady ? 'any node' : 'rare steps',
       kindChance: isSteady ? 1_000_000 : 250_000,
       strikeChance: drawOne(stream, isSteady ? [100_000, 250_000, 500_000] : [50_000, 200_000], 2),

@@ -55,6 +55,12 @@ const stepRule: Shape = {
     },
     aim: { type: 'choice', about: 'Which steps get faults.', of: AIMS },
     nodes: { type: 'list', about: 'Only steps of these nodes get faults.', least: 1, of: nodeNumber },
+    skips: {
+      type: 'list',
+      about: 'The rule is never on for these kinds of step.',
+      least: 0,
+      of: { type: 'text', about: 'A kind of step.' },
+    },
     kindChance: perMillion('The kinds of step for which the rule is on.'),
     strikeChance: perMillion('The steps that get a fault, of those that the rule aims at.'),
     maxLaterSteps: count('The fault comes up to so many steps of the node later.', 0, 1_000),
@@ -62,7 +68,7 @@ const stepRule: Shape = {
     minMs: milliseconds('The shortest fault.', 1),
     maxMs: milliseconds('The longest fault.', 1),
   },
-  optional: ['nodes'],
+  optional: ['nodes', 'skips'],
 };
 
 /** Of each fault: what it does, and its fields besides `type`. */

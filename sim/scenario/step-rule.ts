@@ -15,6 +15,8 @@ export interface StepRule {
   readonly aim: (typeof AIMS)[number];
   /** Only steps of these nodes get faults; those of all nodes when absent. */
   readonly nodes?: readonly number[];
+  /** Kinds of step for which the rule is never on. */
+  readonly skips?: readonly string[];
   /** Of a million kinds of step, the rule is on for so many. The seed decides which. */
   readonly kindChance: number;
   /** Of a million steps that the rule aims at, so many get a fault. */

@@ -266,6 +266,21 @@ function readdir(name: Path, given?: Options | BufferEncoding): unknown[] {
     );
 }
 
+/** The folder is read at once. */
+function opendir(name: Path, options?: Options): object {
+  const entries = readdir(name, { ...options, withFileTypes: true });
+  return {
+    path: name,
+    readSync: () => entries.shift() ?? null,
+    read: () => Promise.resolve(entries.shift() ?? null),
+    closeSync: () => undefined,
+    close: () => Promise.resolve(),
+    async *[Symbol.asyncIterator]() {
+      yield* entries.splice(0);
+    },
+  };
+}
+
 function rename(oldName: Path, newName: Path): void {
   const [from, to] = [pathOf(oldName), pathOf(newName)];
   const entry = disk().find(from, 'rename');
@@ -323,7 +338,7 @@ function vectored(
 
 export const exists = (name: Path): boolean => disk().entries.has(pathOf(name));
 
-/** Owners and modes are accepted and not kept. */
+/** Owners, modes and times are accepted and not kept. */
 export const FILE_CALLS: Readonly<Record<string, (...args: never[]) => unknown>> = {
   ...{
     open,
@@ -344,6 +359,7 @@ export const FILE_CALLS: Readonly<Record<string, (...args: never[]) => unknown>>
     access,
   },
   ...{ chmod: access, chown: access, fchmod: checkOpen, fchown: checkOpen, fdatasync: fsync, lstat: stat },
+  ...{ opendir, utimes: access, futimes: checkOpen },
   readv: vectored(read),
   writev: vectored(write),
   writeFile: (file: Path, data: Data, options?: Options) => writeFile(file, data, options),

@@ -101,10 +101,18 @@ function streamOptions(options: unknown): object {
   };
 }
 
-const createReadStream = (path: string, options?: unknown): fs.ReadStream =>
-  new (fs.ReadStream as new (...args: unknown[]) => fs.ReadStream)(path, streamOptions(options));
-const createWriteStream = (path: string, options?: unknown): fs.WriteStream =>
-  new (fs.WriteStream as new (...args: unknown[]) => fs.WriteStream)(path, streamOptions(options));
+/** Not a class, because `graceful-fs` calls it on an object of its own. */
+function streamClass<Stream>(real: {
+  readonly prototype: Stream;
+}): (this: unknown, path: string, options?: unknown) => Stream {
+  function make(this: unknown, path: string, options?: unknown): Stream {
+    return Reflect.apply(real as unknown as Call, this, [path, streamOptions(options)]) as Stream;
+  }
+  return Object.assign(make, { prototype: real.prototype });
+}
+
+const createReadStream = streamClass(fs.ReadStream);
+const createWriteStream = streamClass(fs.WriteStream);
 
 class FileHandle {
   constructor(public fd: number) {}
@@ -159,6 +167,8 @@ export const fileFunctions = {
   ...withCallbacks,
   ...formsOf((_, call) => blocking(call), 'Sync'),
   existsSync: exists,
+  ReadStream: createReadStream,
+  WriteStream: createWriteStream,
   createReadStream,
   createWriteStream,
 };

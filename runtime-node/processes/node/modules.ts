@@ -5,7 +5,7 @@ import { EventEmitter } from 'node:events';
 import { createRequire, isBuiltin } from 'node:module';
 import { isIP } from 'node:net';
 import path from 'node:path';
-import { promisify } from 'node:util';
+import util, { promisify } from 'node:util';
 import zlib from 'node:zlib';
 import { networkError } from '../kernel/basics.js';
 import { addressOf, LOOPBACK_NAMES } from '../kernel/network.js';
@@ -22,8 +22,8 @@ type Module = Record<string, unknown>;
 const real = createRequire(import.meta.url) as (name: string) => Module;
 
 const PURE = new Set(
-  `assert assert/strict buffer constants diagnostics_channel events punycode querystring stream stream/consumers stream/promises stream/web
-  string_decoder url util util/types`.split(/\s+/),
+  `assert assert/strict buffer constants diagnostics_channel events punycode querystring readline readline/promises stream stream/consumers stream/promises stream/web
+  string_decoder url util/types`.split(/\s+/),
 );
 
 const REMEDIES: Readonly<Record<string, string>> = {
@@ -212,6 +212,11 @@ const SIMULATED: Readonly<Record<string, (process: Process, require: (name: stri
     }),
     fs: (_, require) => ({ ...refusing('fs'), ...fileFunctions, promises: require('fs/promises') }),
     'fs/promises': () => ({ ...refusing('fs/promises'), ...filePromises }),
+    util: (_, require) => ({
+      ...util,
+      parseArgs: (config?: object) =>
+        util.parseArgs({ args: (require('process') as NodeJS.Process).argv.slice(2), ...config }),
+    }),
     os: operatingSystem,
     path: () => ({ ...paths, posix: paths }),
     'path/posix': () => paths,

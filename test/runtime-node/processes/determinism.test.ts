@@ -15,7 +15,7 @@ function report(...args: string[]): unknown {
 }
 
 /** `.ci/node-versions` runs this file with each version of Node. Renew the value when seeds are meant to give other runs. */
-const DIGEST = 'f45ea69936a79594';
+const DIGEST = '0644a4b2c5d9382a';
 
 describe('runs of programs', () => {
   standard.it('have the same hashes in every version of Node', () => {

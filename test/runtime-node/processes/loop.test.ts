@@ -94,6 +94,14 @@ describe('a simulated process', () => {
     ]);
   });
 
+  it('parses its own arguments', async () => {
+    const a = await folder.program(
+      `import { parseArgs } from 'node:util'; note({ value: { ...parseArgs({ strict: false }).values } });`,
+    );
+
+    expect(await valuesOf({ a: a.with({ argv: ['--fast'] }) })).toEqual([{ fast: true }]);
+  });
+
   it('carries AsyncLocalStorage across timers, ticks and promises', async () => {
     const a = await folder.program(`import { AsyncLocalStorage } from 'node:async_hooks';
       const storage = new AsyncLocalStorage();
