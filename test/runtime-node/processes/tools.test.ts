@@ -3,12 +3,12 @@ import { once } from 'node:events';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { createRequire, SourceMap, type SourceMapPayload } from 'node:module';
 import { join } from 'node:path';
-import { beforeAll, expect } from 'vitest';
+import { beforeAll, expect, it } from 'vitest';
 import { createDriver, type PageRequest, type Reply } from '../../../runtime-node/page/driver.js';
 import { inOwnTask } from '../../../runtime-node/support/own-task.js';
 import { parseTrace } from '../../../sim/trace/replay.js';
 import type { AnySystem } from '../../../sim/system/system.js';
-import { standard } from '../../tiers.js';
+import { long } from '../../tiers.js';
 import { ROOT, useFolder } from './support.js';
 import { system as payments } from './systems/payments.js';
 
@@ -28,7 +28,7 @@ function wavetank(
   return { status, stdout: stdout + stderr };
 }
 
-standard.describe('the tools, for programs', () => {
+long.describe('the tools, for programs', () => {
   let shrunk = '';
   /** The line in which the shop logs its retry. */
   let retry = 0;
@@ -42,29 +42,29 @@ standard.describe('the tools, for programs', () => {
       lines.find((line) => 'did' in line && line.did.some((text) => text.startsWith('logs: order')))?.n ?? 0;
   });
 
-  standard.it('shrink tells the story with the names of hosts', () => {
+  it('shrink tells the story with the names of hosts', () => {
     expect(shrunk).toMatch(/shop +.*sends POST \/orders\/\d+ to bank/);
     expect(shrunk).not.toMatch(/node \d|replica|nobody asks/);
   });
 
-  standard.it('sim sweeps in worker threads', () => {
+  it('sim sweeps in worker threads', () => {
     expect(wavetank(['sim', ...SYSTEM, '--seeds', '4']).status).toBe(0);
   });
 
-  standard.it('why names the fault that is needed', () => {
+  it('why names the fault that is needed', () => {
     expect(wavetank(['why', trace, '--runs', '4', '--points', '2']).stdout).toMatch(
       /\n {2}needed .*(bank|shop)/,
     );
   });
 
-  standard.it('replay matches, and its debugger shows log lines', () => {
+  it('replay matches, and its debugger shows log lines', () => {
     expect(wavetank(['replay', trace]).stdout).toContain('bit for bit');
     expect(wavetank(['replay', trace, '--debug', '--to', String(retry)]).stdout).toMatch(
       /node 2 \(shop\).*\n.*logs: order \d+ is tried again/,
     );
   });
 
-  standard.it('the page shows the exchanges and log lines of a step', async () => {
+  it('the page shows the exchanges and log lines of a step', async () => {
     const answer = createDriver(payments as unknown as AnySystem);
     const driver = (request: PageRequest): Promise<Reply> => inOwnTask(() => answer(request));
     const view = { position: { n: retry }, group: 1, node: 2, path: [] };
@@ -80,7 +80,7 @@ standard.describe('the tools, for programs', () => {
     expect(JSON.stringify(await driver({ view, isIdle: true }))).toContain('logs: order');
   });
 
-  standard.it('replay --inspect stops in the source of the program', async () => {
+  it('replay --inspect stops in the source of the program', async () => {
     const child = spawn(process.execPath, [
       '--inspect=127.0.0.1:0',
       MAIN,

@@ -1,6 +1,9 @@
 /** What it costs to run ordinary programs in the simulator. */
 
+import { once } from 'node:events';
 import { mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import http from 'node:http';
+import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { defineProcesses, program, type Program } from '../../../runtime-node/processes/index.js';
@@ -54,6 +57,23 @@ async function measure(
   return best;
 }
 
+/** The CPU seconds of the same exchanges without the simulator, over loopback. */
+async function measureReal(): Promise<number> {
+  const server = http.createServer((_, response) => response.end('hello')).listen(0, '127.0.0.1');
+  await once(server, 'listening');
+  const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}/`;
+  let best = Infinity;
+  for (let round = 0; round < ROUNDS; round += 1) {
+    const before = process.cpuUsage();
+    for (let i = 0; i < EXCHANGES; i += 1)
+      await new Promise((resolve) => http.get(url, (answer) => answer.resume().on('end', resolve)));
+    const { user, system } = process.cpuUsage(before);
+    best = Math.min(best, (user + system) / 1e6);
+  }
+  server.close();
+  return best;
+}
+
 export async function benchProcesses(): Promise<Section> {
   const folder = mkdtempSync(join(tmpdir(), 'wavetank-bench-'));
   symlinkSync(resolve('node_modules'), join(folder, 'node_modules'));
@@ -77,6 +97,11 @@ export async function benchProcesses(): Promise<Section> {
       );
       rows.push([name, Math.round(events / seconds), ((1e3 * seconds) / EXCHANGES).toFixed(3)]);
     }
+    rows.push([
+      'http.get and node:http, without the simulator',
+      '',
+      ((1e3 * (await measureReal())) / EXCHANGES).toFixed(3),
+    ]);
     const crashes = Array.from({ length: STARTS - 1 }, (_, i): Fault => ({
       type: 'Crash',
       atMs: 10 * i + 5,
