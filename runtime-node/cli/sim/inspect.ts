@@ -19,7 +19,7 @@ export function inspectLine(subject: TraceSubject, trace: Trace, n: number): Wal
     if (next !== n) return step();
     const hasStopped = subject.stopInProgram?.();
     // Step into the next call to see the machine take its turn.
-    if (hasStopped === undefined) debugger;
+    if (hasStopped === undefined) debugger; // oxlint-disable-line no-debugger
     const result = step();
     if (hasStopped?.() === false)
       process.stderr.write(

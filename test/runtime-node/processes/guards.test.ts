@@ -21,9 +21,10 @@ afterAll(() => void server.close());
 
 /** Connects once. The server has then seen every earlier connection too. */
 async function earlierConnections(): Promise<number> {
-  connections = 0;
   await once(connect(port, '127.0.0.1').resume(), 'close');
-  return connections - 1;
+  const earlier = connections - 1;
+  connections = 0;
+  return earlier;
 }
 
 const REAL = `const real = (name) => Function('return process')().getBuiltinModule(name);`;
