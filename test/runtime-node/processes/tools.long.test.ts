@@ -3,12 +3,11 @@ import { once } from 'node:events';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { createRequire, SourceMap, type SourceMapPayload } from 'node:module';
 import { join } from 'node:path';
-import { beforeAll, expect, it } from 'vitest';
+import { beforeAll, describe, expect, it } from 'vitest';
 import { createDriver, type PageRequest, type Reply } from '../../../runtime-node/page/driver.js';
 import { inOwnTask } from '../../../runtime-node/support/own-task.js';
 import { parseTrace } from '../../../sim/trace/replay.js';
 import type { AnySystem } from '../../../sim/system/system.js';
-import { long } from '../../tiers.js';
 import { ROOT, useFolder } from './support.js';
 import { system as payments } from './systems/payments.js';
 
@@ -28,7 +27,7 @@ function wavetank(
   return { status, stdout: stdout + stderr };
 }
 
-long.describe('the tools, for programs', () => {
+describe('the tools, for programs', () => {
   let shrunk = '';
   /** The line in which the shop logs its retry. */
   let retry = 0;
