@@ -3,7 +3,7 @@
 import type { Operation } from '../operations/command.js';
 import { isAboutHistoryHold } from '../operations/hold-command.js';
 import { isJoinable } from '../operations/joined-writes.js';
-import type { JoinableOperation } from '../operations/transaction-command.js';
+import type { JoinableOperation, StagedWrite } from '../operations/transaction-command.js';
 import { isEnabled } from '../versions/cluster-version.js';
 import type { Turn } from './turn.js';
 
@@ -33,13 +33,18 @@ export function bytesOfWrite(operation: JoinableOperation): number {
       return operation.transaction.length;
     case 'Prepare':
     case 'CommitAtOnce': {
-      let bytes = operation.transaction.length;
-      for (const write of operation.writes)
-        bytes += write.key.length + (write.type === 'Set' ? (write.value?.length ?? 0) : 0);
+      let bytes = operation.transaction.length + bytesOfStaged(operation.writes);
       for (const read of operation.reads) bytes += (read.type === 'Key' ? read.key : read.prefix).length;
       return bytes;
     }
     default:
       return operation.resource.length + operation.owner.length;
   }
+}
+
+export function bytesOfStaged(writes: readonly StagedWrite[]): number {
+  let bytes = 0;
+  for (const write of writes)
+    bytes += write.key.length + (write.type === 'Set' ? (write.value?.length ?? 0) : 0);
+  return bytes;
 }

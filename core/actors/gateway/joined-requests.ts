@@ -24,8 +24,8 @@ export function requestFor(
   const { group } = first;
   const token = newToken(own);
   let deadline = turn.now.monotonic + turn.options.requestTimeoutMs;
-  const writes = members.map(({ token: ofMember, requestId, operation, deadline: own }): JoinedWrite => {
-    deadline = Math.min(deadline, own);
+  const writes = members.map(({ token: ofMember, requestId, operation, deadline: until }): JoinedWrite => {
+    deadline = Math.min(deadline, until);
     // The steps of transactions need no ids: their records make repetitions harmless.
     return ofMember >= 0 && requestId !== undefined ? { requestId, operation } : { operation };
   });

@@ -20,7 +20,7 @@ import { keyOf } from '../../script/statement.js';
 import { evaluateOn, hasFixedKeys, UNREAD, viewOfRead } from '../../transactions/fixed-keys.js';
 import { observationOf } from '../../transactions/key-view.js';
 import { MAX_STAGED_BYTES, type KeyView } from '../../transactions/session-state.js';
-import { joinsWrites, mayJoin } from '../joinable.js';
+import { bytesOfStaged, joinsWrites, mayJoin } from '../joinable.js';
 import { whyLeaseMustWait } from '../long-leases.js';
 import { newTimestamp } from '../outbox.js';
 import { send, type Turn } from '../turn.js';
@@ -110,7 +110,7 @@ function evaluate(
     send(turn, { to: 'gateway', type: 'Ask', operation, asker, timeoutMs: COMMIT_TIMEOUT_MS });
     return true;
   }
-  if (!isBlind || lastKey === undefined || bytesOf(writes) > MAX_STAGED_BYTES) return false;
+  if (!isBlind || lastKey === undefined || bytesOfStaged(writes) > MAX_STAGED_BYTES) return false;
   save(undefined);
   const options = sessionOptionsOf(turn, run, run.blind?.step.effects[0] as BeginEffect);
   const staged = { views, lastKey };
@@ -127,13 +127,6 @@ function writesOf(views: readonly KeyView[]): readonly StagedWrite[] {
   for (const { staged } of views) if (staged !== undefined) writes.push(staged);
   // Watchers get the writes of a transaction in the order of their keys.
   return writes.sort((a, b) => (a.key < b.key ? -1 : 1));
-}
-
-function bytesOf(writes: readonly StagedWrite[]): number {
-  return writes.reduce(
-    (sum, write) => sum + write.key.length + (write.type === 'Set' ? (write.value?.length ?? 0) : 0),
-    0,
-  );
 }
 
 /** A partition answers a script that has no session. Returns what ends the script's transaction; undefined while it goes on. */
