@@ -3,7 +3,8 @@
 import type { Operation } from '../operations/command.js';
 import { isAboutHistoryHold } from '../operations/hold-command.js';
 import { isJoinable } from '../operations/joined-writes.js';
-import type { JoinableOperation, StagedWrite } from '../operations/transaction-command.js';
+import type { JoinableOperation } from '../operations/transaction-command.js';
+import { bytesOfStaged } from '../operations/validate-transaction.js';
 import { isEnabled } from '../versions/cluster-version.js';
 import type { Turn } from './turn.js';
 
@@ -40,11 +41,4 @@ export function bytesOfWrite(operation: JoinableOperation): number {
     default:
       return operation.resource.length + operation.owner.length;
   }
-}
-
-export function bytesOfStaged(writes: readonly StagedWrite[]): number {
-  let bytes = 0;
-  for (const write of writes)
-    bytes += write.key.length + (write.type === 'Set' ? (write.value?.length ?? 0) : 0);
-  return bytes;
 }

@@ -10,14 +10,20 @@ import type { Timestamp } from '../clock/hybrid-clock.js';
 export type Asker =
   /** A session of the coordinator, at a step that it numbered. */
   | { readonly type: 'Session'; readonly session: string; readonly step: number }
-  /** A script that is a single command, at the place where it asked. */
+  /** A script without a session, at the place where it asked. */
   | { readonly type: 'Script'; readonly site: CallSite }
+  /** The same after its commit: one of `count` partitions is told to settle. */
+  | { readonly type: 'Settling'; readonly run: number; readonly anchor: GroupId; readonly count: number }
+  /** The answer is dropped. */
+  | { readonly type: 'Nobody' }
   /** The intent resolver of a group that this node leads, in that term, and the item that it works on. */
   | { readonly type: 'Resolver'; readonly group: GroupId; readonly term: Term; readonly item: string }
   /** The ranges actor, under a number that it gave. */
   | { readonly type: 'Ranges'; readonly number: number }
   /** The gateway itself, for one range of the scan that has this token. */
   | { readonly type: 'RangeScan'; readonly token: number; readonly scan: RangeScan };
+
+export const NOBODY: Asker = { type: 'Nobody' };
 
 /** How far a scan of a registered key space has come (`gateway/range-scans.ts`). */
 export interface RangeScan {

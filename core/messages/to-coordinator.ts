@@ -7,7 +7,7 @@ import type {
   TransactionHandle,
   TransactionPriority,
 } from '../transactions/calls.js';
-import type { KeyView, SessionCall, SessionInput } from '../transactions/session-state.js';
+import type { SessionCall, SessionInput } from '../transactions/session-state.js';
 import type { AskerAnswer } from './asking.js';
 import type { CallSite } from './call-site.js';
 import type { ForwardAnswer, SessionMessage } from './node-message.js';
@@ -48,8 +48,6 @@ export type ToCoordinator =
       readonly site: CallSite;
       readonly options: SessionOptions;
       readonly admittedAs: TransactionPriority | undefined;
-      /** All writes of a script that only sets keys. The session commits them at once, and the scripts actor gets its answer. */
-      readonly staged?: { readonly views: readonly KeyView[]; readonly lastKey: string };
     }
   /** A script calls its session. The scripts actor gets `SessionAnswered`. */
   | {

@@ -3,6 +3,7 @@
 import type { GroupId, NodeId } from '../machine/units.js';
 import type { RouteAnswer, RouteAsk } from './placement-messages.js';
 import type { ToCoordinator } from './to-coordinator.js';
+import type { ToScripts } from './to-scripts.js';
 
 export type ToRouting =
   /** Find the leader of the group, and keep it up to date for a while. The gateway gets `LeaderLearnt`. */
@@ -12,7 +13,7 @@ export type ToRouting =
       readonly to: 'routing';
       readonly type: 'AwaitRoutes';
       readonly groups: readonly GroupId[];
-      readonly then: ToCoordinator;
+      readonly then: ToCoordinator | ToScripts;
     }
   | {
       readonly to: 'routing';

@@ -17,7 +17,7 @@ export type ToScripts =
       readonly token: number;
       readonly call: RunScript;
     }
-  /** A partition answers a single command of a script. */
+  /** A partition answers a script that has no session. */
   | ({ readonly to: 'scripts'; readonly type: 'Answered' } & AskerAnswer)
   /** The coordinator has begun a session for a script. */
   | {
@@ -45,6 +45,8 @@ export type ToScripts =
       readonly type: 'PlaceFree';
       readonly priority: TransactionPriority;
     }
+  /** The commit of a script has waited for the indexes of partitions on other nodes. */
+  | { readonly to: 'scripts'; readonly type: 'RoutesKnown'; readonly run: number }
   /** A script has all answers that it waited for. */
   | { readonly to: 'scripts'; readonly type: 'Continue'; readonly run: number }
   | { readonly to: 'scripts'; readonly type: 'TimerDue' };

@@ -96,18 +96,25 @@ function problemWithWrites(writes: readonly StagedWrite[]): string | undefined {
   const problem = tooMany('writes', writes.length, MAX_STAGED_WRITES);
   if (problem !== undefined) return problem;
   const keys = new Set<string>();
-  let bytes = 0;
   for (const write of writes) {
     const wrong = problemWithWrite(write);
     if (wrong !== undefined) return wrong;
     if (keys.has(write.key)) return `the key "${write.key}" is written twice`;
     keys.add(write.key);
-    bytes += write.key.length + (write.type === 'Set' ? (write.value?.length ?? 0) : 0);
   }
+  const bytes = bytesOfStaged(writes);
   // All writes are in one message, and in one record of a snapshot.
   return bytes > MAX_VALUE_BYTES
     ? `the keys and values that are written have ${bytes} bytes; at most ${MAX_VALUE_BYTES} are allowed`
     : undefined;
+}
+
+/** The size of the keys and values. */
+export function bytesOfStaged(writes: readonly StagedWrite[]): number {
+  let bytes = 0;
+  for (const write of writes)
+    bytes += write.key.length + (write.type === 'Set' ? (write.value?.length ?? 0) : 0);
+  return bytes;
 }
 
 function problemWithWrite(write: StagedWrite): string | undefined {

@@ -21,11 +21,10 @@ import type { KeyView } from './session-state.js';
 /** A script without loops and with so few instructions runs to its end in one step of a node. */
 const MAX_INSTRUCTIONS = 128;
 
-/** Whether a pessimistic transaction writes, and uses only the newest state of single persistent keys. */
-export function hasFixedKeys({ mode, code, mayReadClock }: Plan): boolean {
-  if (mode.type !== 'Transaction' || mayReadClock === true || code.length > MAX_INSTRUCTIONS) return false;
-  const { locking, snapshotMs } = mode.options;
-  return locking === 'pessimistic' && snapshotMs === undefined && code.every(isSimple) && code.some(isWrite);
+/** Whether a transaction uses keys, and only the newest state of single persistent ones. */
+export function hasFixedKeys({ mode, code, keys }: Plan): boolean {
+  if (mode.type !== 'Transaction' || keys.length === 0 || code.length > MAX_INSTRUCTIONS) return false;
+  return mode.options.snapshotMs === undefined && code.every(isSimple);
 }
 
 function isSimple(instruction: Instruction): boolean {
@@ -33,10 +32,6 @@ function isSimple(instruction: Instruction): boolean {
   const { statement } = instruction;
   if (statement.ephemeral || statement.type === 'Bucket' || statement.type === 'Scan') return false;
   return !('at' in statement) && !('asOf' in statement);
-}
-
-function isWrite(instruction: Instruction): boolean {
-  return instruction.type === 'Store' && ['Set', 'Delete', 'Extend'].includes(instruction.statement.type);
 }
 
 /** A key as it was read. The commit checks it, whether the script looks at it or not. */
@@ -62,17 +57,23 @@ const BEGUN: readonly Answer[] = [{ type: 'Begun' }];
 /**
  * @param beginning a script that waits for its transaction to begin.
  * @param given all keys that it may use.
+ * @param clock read after all of them, so the script sees no write from its future.
  * @returns undefined if it does something that only a session can answer.
  */
 export function evaluateOn(
   beginning: Evaluation,
   given: readonly KeyView[],
   now: Clocks,
-  stamp: Timestamp,
+  clock: Timestamp,
 ): Evaluated | undefined {
+  const stamp = { ...clock, counter: 0 };
+  const timed =
+    beginning.plan.mayReadClock === true
+      ? { ...beginning, hlcMs: clock.wall, hlcCounter: clock.counter }
+      : beginning;
   const views = [...given];
   let lastKey: string | undefined;
-  let step: ScriptStep = stepScript(beginning, { type: 'Answered', now, answers: BEGUN });
+  let step: ScriptStep = stepScript(timed, { type: 'Answered', now, answers: BEGUN });
   while (step.type === 'Needs' && step.evaluation.steps < beginning.limits.maxStepsPerTurn) {
     const { evaluation, effects } = step;
     const answers: Answer[] = [];

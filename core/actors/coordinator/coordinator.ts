@@ -11,13 +11,13 @@ import { SessionCode, type StartTransaction } from '../../transactions/calls.js'
 import type { SessionCall } from '../../transactions/session-state.js';
 import { problemWithCall } from '../../transactions/validate-call.js';
 import { takeDue } from '../alarms.js';
+import { finishAll, FINISHING_ALARM } from '../finishing.js';
 import { whyLeaseMustWait } from '../long-leases.js';
 import { whyCallMustWait } from '../previous-release.js';
 import { send, type Turn } from '../turn.js';
 import { isMemberHere, rosterOf } from '../views.js';
 import { refuse } from './answers.js';
 import { probe, victimOf } from './deadlocks.js';
-import { finishAll, FINISHING_ALARM } from './finishing.js';
 import { forward, forwardAnswered, forwardDue } from './forwarding.js';
 import { lateAnswer } from './late-locks.js';
 import { callGone, LOOKUP, lookedUp } from './lookups.js';
@@ -37,11 +37,8 @@ export function receive(turn: Turn, own: Coordinator, message: ToCoordinator): v
       return step(turn, own, message.session, message.input, false);
     case 'LateAnswer':
       return lateAnswer(turn, own, message.answer);
-    case 'BeginSession': {
-      const handle = beginForScript(turn, own, message);
-      if (handle === undefined || message.staged === undefined) return;
-      return called(turn, own, { type: 'Script', site: message.site }, { type: 'CommitTransaction', handle });
-    }
+    case 'BeginSession':
+      return beginForScript(turn, own, message);
     case 'CallSession':
       return called(turn, own, { type: 'Script', site: message.site }, message.call);
     case 'DiscardSession':

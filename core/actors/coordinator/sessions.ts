@@ -31,12 +31,12 @@ import type {
 } from '../../transactions/session-state.js';
 import { answerOf } from '../../transactions/verdict.js';
 import { newNumber, setAlarm, withoutSpentAlarms } from '../alarms.js';
+import { FINISHING_ALARM, finishLater, takeUnfinished } from '../finishing.js';
 import { isLastRelease } from '../operation-kinds.js';
 import { send, type Turn } from '../turn.js';
 import { basisOf, groupView, hasRecentIndex, isHosted, mapOf } from '../views.js';
 import { refuse, tell, tooLate, wishOf } from './answers.js';
 import { probe, type Victim } from './deadlocks.js';
-import { FINISHING_ALARM, finishLater, withFinish } from './finishing.js';
 import { hasReleasedLocks, lockedTooLate, RELEASE_TIMEOUT_MS } from './late-locks.js';
 import { callGone } from './lookups.js';
 import { freePlace } from './starting.js';
@@ -166,10 +166,12 @@ function ask(
 ): void {
   const requestId =
     once === undefined ? {} : { requestId: `${OWN_REQUEST_ID_PREFIX}${once}:${id}` as RequestId };
+  const isShort = operation.type === 'CommitAtOnce' && operation.participants !== undefined;
+  const finishes = isShort ? takeUnfinished(own, operation.group) : undefined;
   send(turn, {
     to: 'gateway',
     type: 'Ask',
-    operation: withFinish(own, operation),
+    operation: isShort && finishes !== undefined ? { finishes, ...operation } : operation,
     asker: { type: 'Session', session: id, step: number },
     within: id,
     ...(isLastRelease(operation) ? { timeoutMs: RELEASE_TIMEOUT_MS } : requestId),

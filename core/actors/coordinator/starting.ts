@@ -2,19 +2,14 @@
 
 import { compareTimestamps, nextName, RUN_TAGS } from '../../clock/hybrid-clock.js';
 import { finish, mixText } from '../../data/digest.js';
-import { emptyOrderedMap, mapSet } from '../../collections/ordered-map.js';
+import { mapSet } from '../../collections/ordered-map.js';
 import { radixGet, radixSet } from '../../collections/radix-array.js';
 import type { ToCoordinator } from '../../messages/to-coordinator.js';
 import { transactionIdOf } from '../../operations/transaction-command.js';
-import {
-  SessionCode,
-  type SessionOptions,
-  type TransactionHandle,
-  type TransactionPriority,
-} from '../../transactions/calls.js';
+import { SessionCode, type SessionOptions, type TransactionPriority } from '../../transactions/calls.js';
 import { ownerIn } from '../../transactions/owner.js';
 import { newSession } from '../../transactions/session.js';
-import type { KeyView, SessionState } from '../../transactions/session-state.js';
+import type { SessionState } from '../../transactions/session-state.js';
 import { effectiveOptions, problemWithStart, withKeptOrigin } from '../../transactions/start.js';
 import { enter, leave, moveUp } from '../admission.js';
 import { newNumber, setAlarm } from '../alarms.js';
@@ -22,7 +17,6 @@ import { whyFull } from '../mailbox.js';
 import { reply } from '../outbox.js';
 import { send, type Turn } from '../turn.js';
 import type { Admitted, Coordinator, WaitingStart } from './state.js';
-import { placeOf } from '../../transactions/session-turn.js';
 
 /** A client begins a transaction. */
 export function start(turn: Turn, own: Coordinator, { token, call: asked }: WaitingStart): void {
@@ -61,35 +55,21 @@ function refuseStart(turn: Turn, token: number, code: SessionCode, reason: strin
   reply(turn, token, { family: 'session', code, reason });
 }
 
-/** Begins a session for a script. Gives its handle; undefined if it is refused. */
+/** Begins a session for a script. */
 export function beginForScript(
   turn: Turn,
   own: Coordinator,
-  { site, options, admittedAs: priority, staged }: Extract<ToCoordinator, { readonly type: 'BeginSession' }>,
-): TransactionHandle | undefined {
+  { site, options, admittedAs: priority }: Extract<ToCoordinator, { readonly type: 'BeginSession' }>,
+): void {
   const admitted = priority === undefined ? undefined : ({ by: 'scripts', priority } as const);
   const full = whyFull(turn, 'coordinator', own.sessionCount);
   if (full !== undefined) {
     if (admitted !== undefined) freePlace(turn, own, admitted);
-    send(turn, { to: 'scripts', type: 'SessionRefused', site, reason: full });
-    return undefined;
+    return send(turn, { to: 'scripts', type: 'SessionRefused', site, reason: full });
   }
-  const { stamp } = openSession(turn, own, options, admitted, staged && withViews(staged));
+  const { stamp } = openSession(turn, own, options, admitted, undefined);
   const handle = { id: stamp, coordinatorKey: 'script' };
   send(turn, { to: 'scripts', type: 'SessionBegun', site, handle });
-  return handle;
-}
-
-function withViews({
-  views,
-  lastKey,
-}: {
-  readonly views: readonly KeyView[];
-  readonly lastKey: string;
-}): Partial<SessionState> {
-  let keys = emptyOrderedMap<KeyView>();
-  for (const view of views) keys = mapSet(keys, placeOf(view.key, view.participant), view);
-  return { keys, lastKey };
 }
 
 function openSession(

@@ -6,12 +6,13 @@ import { emptyOrderedMap, type OrderedMap } from '../../collections/ordered-map.
 import { emptyRadixArray, type RadixArray } from '../../collections/radix-array.js';
 import type { MonotonicMs, NodeId } from '../../machine/units.js';
 import type { CallSite } from '../../messages/call-site.js';
-import type { FinishOperation, TransactionId } from '../../operations/transaction-command.js';
+import type { TransactionId } from '../../operations/transaction-command.js';
 import type { StartTransaction, TransactionPriority } from '../../transactions/calls.js';
 import type { SessionCall, SessionState, Verdict } from '../../transactions/session-state.js';
 import { NO_ADMISSIONS, type Admissions } from '../admission.js';
+import { NOTHING_TO_FINISH, type Finishing } from '../finishing.js';
 
-export interface Coordinator extends Admissions<WaitingStart> {
+export interface Coordinator extends Admissions<WaitingStart>, Finishing {
   /** The sessions that this node started and that are not over, by number. */
   sessions: RadixArray<SessionState>;
   sessionCount: number;
@@ -33,9 +34,6 @@ export interface Coordinator extends Admissions<WaitingStart> {
   lookups: RadixArray<Lookup>;
   /** How many sessions of this node were the victims of deadlocks, since it was started. */
   deadlocks: number;
-  /** See `finishing.ts`: what waits, and whether its alarm is set. */
-  unfinished: readonly FinishOperation[];
-  isFinishingDue: boolean;
 }
 
 /** The state of the coordinator between turns. */
@@ -97,6 +95,5 @@ export const NO_COORDINATION: Coordination = {
   forwarded: emptyRadixArray(),
   lookups: emptyRadixArray(),
   deadlocks: 0,
-  unfinished: [],
-  isFinishingDue: false,
+  ...NOTHING_TO_FINISH,
 };

@@ -156,7 +156,7 @@ function asked(turn: Turn, own: Gateway, { operation, asker, requestId, within, 
   const token = newToken(own);
   const group = routeOperation(mapOf(turn), operation);
   const deadline = monotonicMs(now.monotonic + (timeoutMs ?? options.requestTimeoutMs));
-  const isOfTransaction = asker.type === 'Session' && 'transaction' in operation;
+  const isOfTransaction = asker.type !== 'Resolver' && 'transaction' in operation;
   const accepted = { token, group, requestId, operation, deadline, within, asker };
   accept(turn, own, accepted, isOfTransaction || asker.type === 'Script');
 }
@@ -500,6 +500,7 @@ function answerMembers(
 const ACTOR_OF = {
   Session: 'coordinator',
   Script: 'scripts',
+  Settling: 'scripts',
   Resolver: 'intent-resolver',
   Ranges: 'ranges',
 } as const;
@@ -513,6 +514,7 @@ function tell(
 ): void {
   const { token, asker, operation } = request;
   if (asker === undefined) return reply(turn, token, answer);
+  if (asker.type === 'Nobody') return;
   if (asker.type !== 'RangeScan')
     return send(turn, { to: ACTOR_OF[asker.type], type: 'Answered', asker, operation, answer });
   const ended = rangeAnswered(turn, own, request, answer);

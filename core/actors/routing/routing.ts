@@ -21,6 +21,7 @@ import {
 import type { ReplicaStatus } from '../../messages/placement-messages.js';
 import { META_GROUP } from '../../placement/roster.js';
 import type { ToCoordinator } from '../../messages/to-coordinator.js';
+import type { ToScripts } from '../../messages/to-scripts.js';
 import type { ToRouting } from '../../messages/to-routing.js';
 import { currentMembers } from '../../placement/members.js';
 import { isRemoved, partitionRecord } from '../../placement/partition-map.js';
@@ -46,7 +47,7 @@ export interface Routing extends RoutingView {
 interface RouteWait {
   readonly groups: readonly GroupId[];
   readonly until: MonotonicMs;
-  readonly then: ToCoordinator;
+  readonly then: ToCoordinator | ToScripts;
 }
 
 const NO_ROUTING: Routing = {

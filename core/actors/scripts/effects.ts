@@ -15,6 +15,7 @@ import type {
 } from '../../operations/command.js';
 import { problemWith } from '../../operations/validate.js';
 import { ScriptCode, type BeginEffect, type Effect } from '../../script/effects.js';
+import type { Evaluation } from '../../script/evaluation.js';
 import { onlySets } from '../../script/planner.js';
 import {
   SessionCode,
@@ -94,7 +95,7 @@ function admitted(
   send(turn, { to: 'coordinator', type: 'BeginSession', site, options, admittedAs });
 }
 
-export function sessionOptionsOf(turn: Turn, run: ScriptRun, effect: BeginEffect): SessionOptions {
+function sessionOptionsOf(turn: Turn, run: ScriptRun, effect: BeginEffect): SessionOptions {
   const { snapshotMs, locking, timeoutMs, asyncRelease, priority, admissionWaitMs } = effect.options;
   const { readValidation = 'none', decisionDurability = 'bestEffort' } = effect.options;
   return {
@@ -276,20 +277,25 @@ export function sessionAnswered(turn: Turn, own: Scripts, site: CallSite, answer
       return stop(ScriptCode.errored);
     default:
       if (answer.refusal === 'lostLock') return stop(ScriptCode.mustRetry);
-      if (wait.effect.type === 'Commit' && beginsAgain(turn, own, site, run)) return;
+      if (wait.effect.type === 'Commit' && firstEvaluation(turn, run) !== undefined)
+        return beginAgain(turn, own, site.run, run);
       if (answer.refusal === 'rangeQuiesced') return stop(ScriptCode.mustRetry);
       return stop(ScriptCode.aborted);
   }
 }
 
-/** A transaction without locks was aborted. Its script runs again with locks, unless it has waited long: then a partition does not answer. */
-export function beginsAgain(turn: Turn, own: Scripts, site: CallSite, run: ScriptRun): boolean {
-  const { blind } = run;
-  if (blind === undefined || turn.now.monotonic - blind.at >= turn.options.requestTimeoutMs) return false;
-  const { evaluation, effects } = blind.step;
+/** Where a script without locks begins again after an abort. Undefined if it has waited long: then a partition does not answer. */
+export function firstEvaluation({ now, options }: Turn, { blind }: ScriptRun): Evaluation | undefined {
+  return blind !== undefined && now.monotonic - blind.at < options.requestTimeoutMs
+    ? blind.step.evaluation
+    : undefined;
+}
+
+/** Runs a script that had no locks again, in a session. */
+export function beginAgain(turn: Turn, own: Scripts, number: number, run: ScriptRun): void {
+  const { evaluation, effects } = (run.blind as NonNullable<ScriptRun['blind']>).step;
   const effect = effects[0] as BeginEffect;
   const round = run.round + 1;
-  saveRun(own, site.run, newRun({ ...run, evaluation, waits: [{ effect }], round }, undefined));
-  begin(turn, own, { run: site.run, round, place: 0 }, effect);
-  return true;
+  saveRun(own, number, newRun({ ...run, evaluation, waits: [{ effect }], round }, undefined));
+  begin(turn, own, { run: number, round, place: 0 }, effect);
 }

@@ -1,7 +1,7 @@
 /**
  * The scripts actor: it runs the scripts of this node's clients.
  *
- * A script runs on the node that was asked, and is lost with it; it then has committed nothing. It runs in slices and pauses after a number of
+ * A script runs on the node that was asked, and is lost with it; it then has committed all or nothing. It runs in slices and pauses after a number of
  * steps, so that it never delays the rest of the node for long. What it asks for is done in `effects.ts`.
  */
 
@@ -21,13 +21,20 @@ import { textOfBytes } from '../../script/text.js';
 import type { RunAnswer, RunScript } from '../../transactions/calls.js';
 import { leave } from '../admission.js';
 import { newNumber, setAlarm, takeDue, withoutSpentAlarms } from '../alarms.js';
+import { finishAll, FINISHING_ALARM } from '../finishing.js';
 import { whyFull } from '../mailbox.js';
 import { newTimestamp, reply } from '../outbox.js';
 import { send, type Turn } from '../turn.js';
 import { isMemberHere } from '../views.js';
 import { admitNext, carryOutEffect, partitionAnswered, sessionAnswered, sessionBegun } from './effects.js';
 import { answered, newRun, runWaiting, saveRun, type ScriptRun, type Scripts, type Wait } from './state.js';
-import { answeredWithoutSession, needsNoSession, startWithoutSession } from './sessionless.js';
+import {
+  answeredWithoutSession,
+  needsNoSession,
+  resumeWithoutSession,
+  startWithoutSession,
+} from './sessionless.js';
+import { settleAnswered } from './settling.js';
 import { EMPTY_LIST } from '../../collections/list.js';
 import type { AskerAnswer } from '../../messages/asking.js';
 import { valuesEqual } from '../../partition/value-reference.js';
@@ -55,6 +62,10 @@ export function receive(turn: Turn, own: Scripts, message: ToScripts): void {
     case 'PlaceFree':
       leave(own, message.priority);
       return admitNext(turn, own);
+    case 'RoutesKnown': {
+      const run = radixGet(own.runs, message.run);
+      return run && resumeWithoutSession(turn, own, message.run, run);
+    }
     case 'Continue':
       return continueRun(turn, own, message.run);
     case 'TimerDue':
@@ -119,7 +130,7 @@ function planOf({ now }: Turn, own: Scripts, { script, hash }: RunScript): Prepa
 
 function storeAnswered(turn: Turn, own: Scripts, message: AskerAnswer): void {
   const { asker, answer } = message;
-  if (asker.type !== 'Script') return;
+  if (asker.type !== 'Script') return settleAnswered(turn, own, message);
   const { site } = asker;
   const run = runWaiting(own, site);
   if (run?.sessionless === undefined) return partitionAnswered(turn, own, message);
@@ -148,7 +159,7 @@ function stepped(turn: Turn, own: Scripts, number: number, run: ScriptRun, step:
       own.count -= 1;
       own.alarms = withoutSpentAlarms(
         own.alarms,
-        (id) => (radixGet(own.runs, id) ?? radixGet(own.waiting, id)) !== undefined,
+        (id) => id === FINISHING_ALARM || (radixGet(own.runs, id) ?? radixGet(own.waiting, id)) !== undefined,
       );
       // A script can end without a commit or a rollback: for example when it gets some of its locks and is refused another.
       if (handle !== undefined) send(turn, { to: 'coordinator', type: 'DiscardSession', handle });
@@ -215,7 +226,8 @@ function withClock(turn: Turn, evaluation: Evaluation): Evaluation {
 function timerDue(turn: Turn, own: Scripts): void {
   for (const { id: number, at } of takeDue(own, turn.now.monotonic)) {
     const run = radixGet(own.runs, number);
-    if (run !== undefined) runDue(turn, own, number, run, at);
+    if (number === FINISHING_ALARM) finishAll(turn, own);
+    else if (run !== undefined) runDue(turn, own, number, run, at);
     else if (radixGet(own.waiting, number) !== undefined) admitNext(turn, own);
   }
 }
@@ -224,6 +236,7 @@ function timerDue(turn: Turn, own: Scripts): void {
 function runDue(turn: Turn, own: Scripts, number: number, run: ScriptRun, at: number): void {
   const { now } = turn;
   if (run.continueAt === at) {
+    if (run.sessionless !== undefined) return resumeWithoutSession(turn, own, number, run);
     const [wait] = run.waits;
     if (wait?.effect.type === 'Sleep' && wait.answer === undefined) {
       return answered(turn, own, { run: number, round: run.round, place: 0 }, { type: 'Done' });

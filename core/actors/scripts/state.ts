@@ -7,17 +7,23 @@ import type { Answer, Effect } from '../../script/effects.js';
 import type { Evaluation, ScriptStep } from '../../script/evaluation.js';
 import { emptyPlanCache, type PlanCache } from '../../script/plan-cache.js';
 import type { LockInTransaction, RunScript, TransactionHandle } from '../../transactions/calls.js';
+import type { TransactionId } from '../../operations/transaction-command.js';
+import type { FixedCommit } from '../../transactions/fixed-commit.js';
+import type { FixedPart } from '../../transactions/fixed-parts.js';
 import type { StoreCall } from '../../transactions/script-operations.js';
 import { NO_ADMISSIONS, type Admissions } from '../admission.js';
+import { NOTHING_TO_FINISH, type Finishing } from '../finishing.js';
 import { send, type Turn } from '../turn.js';
 import type { Plan } from '../../script/plan.js';
 import type { KeyView } from '../../transactions/session-state.js';
 
 /** The transactions of scripts wait to be admitted where they begin. */
-export interface Scripts extends Admissions<CallSite> {
+export interface Scripts extends Admissions<CallSite>, Finishing {
   /** By number. */
   runs: RadixArray<ScriptRun>;
   count: number;
+  /** By the number of a script that is over: the answers so far, while several partitions settle its commit. */
+  settling: RadixArray<{ readonly answered: number; readonly hasFailed: boolean }>;
   plans: PlanCache;
   /** The newest short script. Most clients send the same one again and again, and few send a hash. */
   newest: { readonly script: Uint8Array; readonly plan: Plan } | undefined;
@@ -35,6 +41,8 @@ export const NO_SCRIPTS: ScriptsState = {
   ...NO_ADMISSIONS,
   runs: emptyRadixArray(),
   count: 0,
+  settling: emptyRadixArray(),
+  ...NOTHING_TO_FINISH,
   plans: emptyPlanCache(),
   newest: undefined,
   ...NEW_TURN,
@@ -61,19 +69,27 @@ export interface ScriptRun {
   readonly continueAt: MonotonicMs | undefined;
   /** While it runs without a session: how far it is. */
   readonly sessionless: Sessionless | undefined;
-  /** While it runs without locks: its first step and the time of that. After a conflict it begins there again, with locks. */
+  /** While it runs without locks: its first step and the time of that. After a conflict it begins there again, in a session. */
   readonly blind:
     { readonly step: Extract<ScriptStep, { readonly type: 'Needs' }>; readonly at: MonotonicMs } | undefined;
 }
 
-/** See `sessionless.ts`. */
+/** See `sessionless.ts`. `shown` is the place of the anchor's write whose revision the script returns; -1 if it knows that itself. */
 export type Sessionless =
   /** The keys that are read already are observed. */
   | { readonly type: 'Reading'; readonly views: readonly KeyView[] }
-  /** It writes nothing, and what it has read must hold at one time. */
-  | { readonly type: 'Validating' }
-  /** `shown`: the place of the write whose revision the script returns; -1 if it knows that itself. */
-  | { readonly type: 'Committing'; readonly shown: number };
+  /** It has met a write intent, and begins again after a pause. */
+  | { readonly type: 'Blocked' }
+  /** Its commit is one joined write. */
+  | { readonly type: 'Joined'; readonly shown: number }
+  /** Its commit waits for the indexes of partitions on other nodes. */
+  | {
+      readonly type: 'Routing';
+      readonly transaction: TransactionId;
+      readonly parts: readonly FixedPart[];
+      readonly shown: number;
+    }
+  | { readonly type: 'Committing'; readonly commit: FixedCommit; readonly shown: number };
 
 /** All runs have the same fields, which makes their copies many times faster. */
 export function newRun(

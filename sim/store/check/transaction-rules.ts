@@ -41,6 +41,9 @@ interface Course {
   orphaned: boolean;
 }
 
+/** The end of the name of a script's transaction. */
+const WITHOUT_SESSION = /\.s\d+$/;
+
 /** @param reach takes note of what a run comes by. */
 export function createTransactionRules(reach: (feature: string) => void): TransactionRules {
   const courses = new Map<string, Course>();
@@ -74,6 +77,7 @@ export function createTransactionRules(reach: (feature: string) => void): Transa
       );
     }
     course.decided = { committed, at, group };
+    if (WITHOUT_SESSION.test(course.name)) reach(`a script without a session was ${words} by its record`);
     if (course.orphaned) reach(`a transaction without a coordinator was ${words}`);
     else reach(`a transaction was ${words} by its record`);
   };

@@ -67,7 +67,7 @@ const LONG_MS = 20_000;
 export function createTransactionLoad(
   environment: ClientEnvironment,
   settings: TransactionSettings,
-  hasBlindScripts: boolean = false,
+  hasShortCommits: boolean = false,
 ): TransactionLoad {
   const front = settings.yielding === true ? watchTakeovers(environment) : environment;
   const attempts: Attempt[] = [];
@@ -122,10 +122,13 @@ export function createTransactionLoad(
         plainly(front, { client, kind, dice, settings, name, open }, done);
         return true;
       }
-      const scriptsOfEight = kind === 'lists' ? 1 : kind === 'registers' && hasBlindScripts ? 4 : 0;
+      // With short commits, scripts have paths of their own.
+      const isOfScripts = kind === 'lists' || kind === 'registers';
+      const scriptsOfEight = isOfScripts && hasShortCommits ? 4 : kind === 'lists' ? 1 : 0;
       if (kind !== 'knots' && settings.keys > 1 && dice.below(8, 9) < scriptsOfEight) {
         const attempt = open(client, kind, 'script');
-        runScript(front, { attempt, dice, keys: settings.keys, mine: name }, () => {
+        const reads = hasShortCommits && kind === 'lists' && dice.below(4, 8) > 0;
+        runScript(front, { attempt, dice, keys: settings.keys, mine: name, reads }, () => {
           if (attempt.ending === 'unknown') client.alias += 1;
           else front.reach(`script ${attempt.ending}`);
           done();

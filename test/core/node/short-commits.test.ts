@@ -41,7 +41,7 @@ it('two partitions take three entries, and a record is finished by the next comm
 it('a transaction that has read a key which it does not write takes the separate steps', () => {
   const driver = new Driver(1);
 
-  run(driver, `get "other" ${BOTH}`);
+  run(driver, `get "${keyIn(3)}" ${BOTH}`);
 
   expect([...logOf(driver, 1), ...logOf(driver, 2)]).toContain('Decide');
 });
@@ -80,7 +80,7 @@ it.each([A, B])('a script without locks is aborted by a lock on %s, and writes n
   expect([A, B].map((each) => textOf(driver.plain(1, get(each))))).toEqual([null, null]);
 });
 
-it('a script that meets a write intent runs again with locks', () => {
+it('a script that meets a write intent commits after the other one', () => {
   const driver = new Driver(1);
 
   const both = [start(driver, BOTH), start(driver, BOTH)];

@@ -8,6 +8,7 @@ const ofScripts = bugsOf('transactions');
 const APPLYING = 'core/partition/joined-writes.ts';
 const REQUESTS = 'core/actors/gateway/joined-requests.ts';
 const SESSIONLESS = 'core/actors/scripts/sessionless.ts';
+const COMMIT = 'core/transactions/fixed-commit.ts';
 
 export const JOINED_WRITES: readonly Bug[] = [
   bug(
@@ -104,11 +105,55 @@ export const JOINED_WRITES: readonly Bug[] = [
   ofScripts(
     'sessionless-reads-unchecked',
     'the commit of a script without a session does not check what it has read',
-    edit(SESSIONLESS, 'isBlind ? EMPTY_LIST : views.map(observationOf)', 'EMPTY_LIST'),
+    edit(SESSIONLESS, 'unwritten.length === 0 ? written : written.concat(unwritten)', 'written.slice(0, 0)'),
   ),
   ofScripts(
     'sessionless-unknown-aborted',
     'a commit without a record and without an answer counts as aborted',
     edit(REQUESTS, 'if (given !== undefined || !wasSent)', 'if (given === undefined || wasPutOff(given))'),
+  ),
+  ofScripts(
+    'sessionless-prepare-unchecked',
+    'a script without a session prepares a key without a check of what it has read there',
+    edit(COMMIT, 'reads: written, since', 'reads: [], since'),
+  ),
+  ofScripts(
+    'sessionless-always-short',
+    'a script without a session does not validate the partitions that it only reads',
+    edit(COMMIT, 'place === 0 || unwritten.length === 0', 'place >= 0 || unwritten.length === 0'),
+  ),
+  ofScripts(
+    'sessionless-anchor-unchecked',
+    'the anchor of a script without a session does not validate the keys that are only read',
+    edit(COMMIT, 'unwritten.length === 0 ? written : written.concat(unwritten)', 'written'),
+  ),
+  ofScripts(
+    'sessionless-abort-undecided',
+    'a script without a session aborts without asking the record, although the anchor may have committed',
+    edit(COMMIT, "if (isShort && step === 'Preparing')", 'if (isShort)'),
+  ),
+  ofScripts(
+    'sessionless-commit-too-early',
+    'a script without a session commits at a time before a change that it has read',
+    edit(
+      COMMIT,
+      'compareTimestamps(at, before.at) > 0',
+      "step === 'Preparing' && compareTimestamps(at, before.at) > 0",
+    ),
+  ),
+  ofScripts(
+    'sessionless-finished-early',
+    'the record of a script is finished although a partition has not settled',
+    edit('core/actors/scripts/settling.ts', 'if (!hasFailed)', 'if (answered === count)'),
+  ),
+  ofScripts(
+    'sessionless-waits-for-ever',
+    'two scripts without a session wait for the write intents of each other without a bound',
+    edit(COMMIT, 'return tries < (isFirst', 'return 0 < (isFirst'),
+  ),
+  ofScripts(
+    'sessionless-blocked-locks',
+    'a script that only sets keys takes locks after a write intent, and aborts the others that wait',
+    edit(SESSIONLESS, 'run.round < MAX_BLOCKED_RUNS', 'run.round > MAX_BLOCKED_RUNS'),
   ),
 ];

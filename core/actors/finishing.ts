@@ -1,0 +1,54 @@
+/**
+ * Finishing records without an entry of their own. When all participants of a commit have settled, its record is finished by the actor's
+ * next short commit with the same anchor. If none comes soon, it gets its own request. If either is lost, the intent resolver of the anchor
+ * finishes the record.
+ */
+
+import { EMPTY_LIST, listWith, listWithout } from '../collections/list.js';
+import type { GroupId } from '../machine/units.js';
+import { NOBODY } from '../messages/asking.js';
+import type { FinishOperation, TransactionId } from '../operations/transaction-command.js';
+import { setAlarm, type Alarms } from './alarms.js';
+import { send, type Turn } from './turn.js';
+
+/** What an actor that commits transactions keeps for this. */
+export interface Finishing {
+  /** The oldest first. */
+  unfinished: readonly FinishOperation[];
+  isFinishingDue: boolean;
+}
+
+export const NOTHING_TO_FINISH: Readonly<Finishing> = { unfinished: EMPTY_LIST, isFinishingDue: false };
+
+/** No session or script has this number. */
+export const FINISHING_ALARM = -1;
+
+const WAIT_MS = 250;
+const MAX_WAITING = 256;
+
+export function finishLater(turn: Turn, own: Finishing & Alarms, operation: FinishOperation): void {
+  if (own.unfinished.length === MAX_WAITING) return finish(turn, operation);
+  own.unfinished = listWith(own.unfinished, operation);
+  if (own.isFinishingDue) return;
+  own.isFinishingDue = true;
+  setAlarm(own, FINISHING_ALARM, turn.now.monotonic + WAIT_MS);
+}
+
+/** Takes a transaction whose record a short commit in this anchor is to finish; undefined if none waits. */
+export function takeUnfinished(own: Finishing, anchor: GroupId): TransactionId | undefined {
+  const at = own.unfinished.findIndex(({ group }) => group === anchor);
+  if (at < 0) return undefined;
+  const { transaction } = own.unfinished[at] as FinishOperation;
+  own.unfinished = listWithout(own.unfinished, at);
+  return transaction;
+}
+
+export function finishAll(turn: Turn, own: Finishing): void {
+  for (const operation of own.unfinished) finish(turn, operation);
+  own.unfinished = EMPTY_LIST;
+  own.isFinishingDue = false;
+}
+
+function finish(turn: Turn, operation: FinishOperation): void {
+  send(turn, { to: 'gateway', type: 'Ask', operation, asker: NOBODY });
+}
