@@ -7,6 +7,7 @@ export interface FactSink {
   reach(goal: string): void;
   /** Gives the function that ends the call. */
   invoke(input: unknown, key: string): (output: unknown) => void;
+  probe(value: unknown): void;
 }
 
 function sink(): FactSink | undefined {
@@ -16,6 +17,11 @@ function sink(): FactSink | undefined {
 /** Passes a fact to the `watch` of the system. It is an object of plain data. Faults may strike right after a fact with a `type`. */
 export function note(fact: object): void {
   sink()?.note(fact);
+}
+
+/** Passes a value to the monitor of the program. It is not copied, so it must never change. */
+export function probe(value: unknown): void {
+  sink()?.probe(value);
 }
 
 /** Says that the program got somewhere. A sweep reports the goals of `sometimes` that no run has reached. */

@@ -7,6 +7,9 @@ import type { Scenario } from '../../sim/scenario/scenario.js';
 import type { SystemSource } from '../../sim/trace/record.js';
 import { localFilesOf } from './local-imports.js';
 
+/** The name of the system that runs our own client and nodes as programs. `--system` takes it in place of a file. */
+export const RUNTIME_SYSTEM = 'wavetank:runtime';
+
 /** What the header of a trace says of its system. */
 export interface Origin {
   readonly scenario: Pick<Scenario, 'system'>;
@@ -18,7 +21,7 @@ export function sourceFor(
   traceFile: string,
   systemFile: string | undefined,
 ): { readonly source?: SystemSource } {
-  if (systemFile === undefined) return {};
+  if (systemFile === undefined || systemFile === RUNTIME_SYSTEM) return {};
   const file = relative(dirname(resolve(traceFile)), resolve(systemFile))
     .split(sep)
     .join('/');
@@ -33,6 +36,7 @@ export function sourceFor(
 export function systemFileOf(traceFile: string, { scenario, source }: Origin): string | undefined {
   if (source === undefined) {
     if (scenario.system === 'key-value') return undefined;
+    if (scenario.system === RUNTIME_SYSTEM) return RUNTIME_SYSTEM;
     throw new Error(
       `${traceFile} is of the system "${scenario.system}", and does not say which file exports that; name it with --system FILE`,
     );

@@ -41,11 +41,16 @@ Object.defineProperty(globalThis, 'WebSocket', {
   },
 });`;
 
+export interface BundleOptions {
+  /** Whether a file is an ES module without state or default export, so that all processes can use the same instance. */
+  readonly isShared?: (path: string) => boolean;
+  /** Leaves out what is loaded only by `import()`. Such an import then fails. */
+  readonly omitsLazyModules?: boolean;
+}
+
 /** @throws Error with the messages of the bundler. */
-export async function bundleProgram(
-  file: string,
-  isShared: (path: string) => boolean = () => false,
-): Promise<Bundle> {
+export async function bundleProgram(file: string, options: BundleOptions = {}): Promise<Bundle> {
+  const { isShared = () => false, omitsLazyModules = false } = options;
   const shared = new Set<string>();
   const { outputFiles } = await build({
     stdin: { contents: entryFor(file), resolveDir: dirname(file) },
@@ -71,12 +76,20 @@ export async function bundleProgram(
       fetch: 'globalThis.fetch',
       WebSocket: 'globalThis.WebSocket',
     },
-    plugins: [modules(file, isShared, shared)],
+    plugins: [modules(file, isShared, shared), ...(omitsLazyModules ? [OMIT_LAZY_MODULES] : [])],
   });
   const textOf = (extension: string): string =>
     outputFiles.find(({ path }) => path.endsWith(extension))?.text ?? '';
   return { file, code: countSteps(textOf('.js')), sourceMap: textOf('.map'), shared: [...shared] };
 }
+
+const OMIT_LAZY_MODULES: Plugin = {
+  name: 'omit lazy modules',
+  setup: (bundler) =>
+    bundler.onResolve({ filter: /./ }, ({ kind }) =>
+      kind === 'dynamic-import' ? { external: true } : undefined,
+    ),
+};
 
 const LOADERS: Readonly<Record<string, Loader>> = { '.ts': 'ts', '.mts': 'ts', '.cts': 'ts', '.tsx': 'tsx' };
 
@@ -100,7 +113,8 @@ function modules(entry: string, isShared: (path: string) => boolean, shared: Set
       bundler.onLoad({ filter: /\.([cm]?[jt]s|tsx)$/, namespace: 'file' }, async ({ path }) => {
         if (path !== entry && isShared(path)) {
           shared.add(path);
-          return required(path);
+          const names = Object.keys((await import(pathToFileURL(path).href)) as object);
+          return { contents: `export const { ${names.join(', ')} } = __load(${JSON.stringify(path)});` };
         }
         const text = await readFile(path, 'utf8');
         const isMain = path === entry;

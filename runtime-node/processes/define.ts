@@ -55,6 +55,8 @@ export function defineProcesses<Noted = Readonly<Record<string, unknown>>, Input
     names,
     paceMs: Math.ceil(paceMs),
     faults: programs.map(({ options }) => options.faults ?? HOST_FAULTS),
+    monitors: programs.map(({ service }) => service?.monitor),
+    background: programs.flatMap(({ service }, place) => (service?.isUnderTest === false ? [place + 1] : [])),
     sometimes,
     env,
     variants,

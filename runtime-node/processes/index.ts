@@ -1,6 +1,7 @@
 /** `wavetank/processes`: runs ordinary async programs in the simulator. */
 
 export type { Fact, Watcher } from '../../sim/processes/run-hooks.js';
+export { cluster } from '../store/simulated/cluster.js';
 export { check, type CheckOptions } from './check.js';
 export { defineProcesses, type ProcessesDefinition } from './define.js';
 export { program, type Program, type ProgramOptions } from './program.js';

@@ -4,6 +4,7 @@ import { existsSync, realpathSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { HOST_FAULTS, type HostFaultKind } from '../../sim/processes/protocol.js';
+import type { Monitor } from '../../sim/processes/run-hooks.js';
 import { reasonOf } from '../support/reason.js';
 import { bundleProgram, type Bundle } from './bundle.js';
 
@@ -23,10 +24,19 @@ export interface ProgramOptions {
   readonly maxSteps?: number;
 }
 
+/** A program of ours that other programs use. */
+export interface Service {
+  readonly monitor: Monitor;
+  /** Otherwise most faults go to the other hosts. */
+  readonly isUnderTest: boolean;
+}
+
 /** A bundled program. Several hosts can run the same one. */
 export interface Program {
   readonly bundle: Bundle;
   readonly options: ProgramOptions;
+  /** Set for the nodes of `cluster`. */
+  readonly service?: Service | undefined;
   /** The same code with other options. `env` and `files` are added to the present ones. */
   with(options: ProgramOptions): Program;
 }
@@ -51,7 +61,7 @@ export async function program(file: string | URL, options: ProgramOptions = {}):
 
 const OPTIONS = ['env', 'argv', 'files', 'faults', 'mayThrow', 'maxSteps'];
 
-export function programOf(bundle: Bundle, options: ProgramOptions): Program {
+export function programOf(bundle: Bundle, options: ProgramOptions, service?: Service): Program {
   const option = Object.keys(options).find((name) => !OPTIONS.includes(name));
   if (option !== undefined)
     throw new TypeError(`a program has no option "${option}". It has ${OPTIONS.join(', ')}`);
@@ -61,12 +71,17 @@ export function programOf(bundle: Bundle, options: ProgramOptions): Program {
   return {
     bundle,
     options,
+    service,
     with: (more) =>
-      programOf(bundle, {
-        ...options,
-        ...more,
-        env: { ...options.env, ...more.env },
-        files: { ...options.files, ...more.files },
-      }),
+      programOf(
+        bundle,
+        {
+          ...options,
+          ...more,
+          env: { ...options.env, ...more.env },
+          files: { ...options.files, ...more.files },
+        },
+        service,
+      ),
   };
 }

@@ -6,7 +6,7 @@
  */
 
 import type { Removal } from '../../core/wal/write-order.js';
-import type { Database } from './peek.js';
+import type { Database } from './database.js';
 import { storageKey } from './record.js';
 
 export interface DeadSpace {
@@ -15,12 +15,6 @@ export interface DeadSpace {
   compactIfDue(settle: () => Promise<void>): Promise<void>;
   /** Rewrites all tables. */
   compactAll(): Promise<void>;
-}
-
-/** What `level` has in Node.js, and leaves out of its types. */
-export interface Compactable {
-  approximateSize(from: string, to: string): Promise<number>;
-  compactRange(from: string, to: string): Promise<void>;
 }
 
 interface Span {
@@ -39,7 +33,6 @@ const MAX_SAMPLES = 32;
 const [FIRST_KEY, LAST_KEY] = ['\x00', '\x7f'];
 
 export function createDeadSpace(database: Database, signal: AbortSignal): DeadSpace {
-  const level = database as unknown as Compactable;
   const spans = new Map<string, Span>();
   let hasNews = false;
 
@@ -62,9 +55,9 @@ export function createDeadSpace(database: Database, signal: AbortSignal): DeadSp
 
   /** What LevelDB has dropped by itself meanwhile has no size any more. */
   async function deadBytesIn({ from, to, count, samples }: Span): Promise<number> {
-    if (count === 0) return level.approximateSize(from, to);
+    if (count === 0) return database.approximateSize(from, to);
     let bytes = 0;
-    for (const key of samples) bytes += await level.approximateSize(key, `${key}\x00`);
+    for (const key of samples) bytes += await database.approximateSize(key, `${key}\x00`);
     return (bytes * count) / samples.length;
   }
 
@@ -88,21 +81,22 @@ export function createDeadSpace(database: Database, signal: AbortSignal): DeadSp
       for (const one of noted) if (!signal.aborted) one.deadBytes = await deadBytesIn(one.span);
       const deadBytes = noted.reduce((sum, one) => sum + one.deadBytes, 0);
       const isDue =
-        deadBytes >= Math.max(MIN_DEAD_BYTES, DEAD_PART * (await level.approximateSize(FIRST_KEY, LAST_KEY)));
+        deadBytes >=
+        Math.max(MIN_DEAD_BYTES, DEAD_PART * (await database.approximateSize(FIRST_KEY, LAST_KEY)));
       for (const { name, span, deadBytes: bytes } of noted) {
         if (signal.aborted) return;
         const isWorth =
-          isDue && bytes > 0 && bytes >= DEAD_PART * (await level.approximateSize(span.from, span.to));
+          isDue && bytes > 0 && bytes >= DEAD_PART * (await database.approximateSize(span.from, span.to));
         const now = spans.get(name);
         if ((isWorth || bytes === 0) && now?.count === span.count && now.to === span.to) spans.delete(name);
-        if (isWorth) await level.compactRange(span.from, span.to);
+        if (isWorth) await database.compactRange(span.from, span.to);
       }
     },
     async compactAll() {
       // A table that has a record and its removal is rewritten only if a newer table overlaps it. The first call makes that table.
-      await level.compactRange(FIRST_KEY, FIRST_KEY);
+      await database.compactRange(FIRST_KEY, FIRST_KEY);
       await database.batch().del(FIRST_KEY).del(LAST_KEY).write();
-      await level.compactRange(FIRST_KEY, LAST_KEY);
+      await database.compactRange(FIRST_KEY, LAST_KEY);
     },
   };
 }

@@ -9,11 +9,13 @@ import { dirname, join } from 'node:path';
 import type { RecoveredLog } from '../../core/wal/recovery.js';
 import { StartRefused } from '../support/start-refused.js';
 import { damagedFolder, FolderDamaged } from './damage.js';
+import type { DatabaseEngine } from './database.js';
 import { syncFolder } from './files.js';
 import { checkIdentity, hasLogFiles, type DataIdentity, type FolderIdentity } from './identity.js';
 import { checkDatabase } from './leveldb-check.js';
+import { LEVELDB } from './leveldb.js';
 import { LOG_NAMES, readLogIdentity, recoverLog } from './log-folder.js';
-import { isInUse, peek, PEEK_FOLDER, type Database } from './peek.js';
+import { peek, PEEK_FOLDER, type LevelDatabase } from './peek.js';
 import { IDENTITY_KEY, unsealRecord } from './record.js';
 import { isSetAside } from './set-aside.js';
 import { codeOf, reasonOf, refusalFor } from './trouble.js';
@@ -34,13 +36,17 @@ const DATABASE_FILES = /^(records|LOCK|LOG|LOG\.old|CURRENT|MANIFEST-\d+|\d+\.(l
  *
  * @throws StartRefused
  */
-export async function examineFolder(folder: string, expected: DataIdentity): Promise<Found> {
+export async function examineFolder(
+  folder: string,
+  expected: DataIdentity,
+  engine: DatabaseEngine = LEVELDB,
+): Promise<Found> {
   const names = await prepareFolder(folder);
   try {
-    return await examine(folder, names, expected);
+    return await examine(folder, names, expected, engine);
   } catch (error) {
     // Whoever reads while another process writes sees things that are not so.
-    if (error instanceof FolderDamaged && (await isInUse(folder))) throw folderInUse(folder);
+    if (error instanceof FolderDamaged && (await engine.isInUse(folder))) throw folderInUse(folder);
     throw error;
   }
 }
@@ -75,7 +81,12 @@ async function syncParents(folder: string, firstMade: string): Promise<void> {
   }
 }
 
-async function examine(folder: string, names: readonly string[], expected: DataIdentity): Promise<Found> {
+async function examine(
+  folder: string,
+  names: readonly string[],
+  expected: DataIdentity,
+  engine: DatabaseEngine,
+): Promise<Found> {
   const data = names.filter((name) => name !== PEEK_FOLDER && !isSetAside(name));
   if (!data.includes('CURRENT') && !data.includes('wal')) return examineRest(folder, data);
   const sealed = await readLogIdentity(folder);
@@ -86,7 +97,7 @@ async function examine(folder: string, names: readonly string[], expected: DataI
   const identity = checkIdentity(folder, bytes, expected);
   const log = await recoverLog(folder, identity.folder);
   if (!log.ok) throw damagedFolder(folder, log.damage);
-  const database = await checkDatabase(folder);
+  const database = await engine.check(folder);
   if (!database.ok) throw damagedFolder(folder, database.damage);
   const { stateBatches } = log.log;
   if (database.batches !== undefined && database.batches < stateBatches)
@@ -130,7 +141,7 @@ async function examineDatabase(folder: string, expected: DataIdentity): Promise<
   }
 }
 
-async function identify(folder: string, database: Database, expected: DataIdentity): Promise<Found> {
+async function identify(folder: string, database: LevelDatabase, expected: DataIdentity): Promise<Found> {
   // The types say that there is always a value; LevelDB knows better.
   const bytes = (await database.get(IDENTITY_KEY)) as Uint8Array | undefined;
   if (bytes === undefined) {

@@ -5,7 +5,7 @@ import { crc32 } from 'node:zlib';
 import { damagedFolder } from './damage.js';
 import { FILE_PREFIX, rangeUnder, unsealRow, type FileUse } from './file-index.js';
 import { CHECKED_BYTES } from './leveldb-check.js';
-import { rowsIn, type Database } from './peek.js';
+import { rowsIn, type Database } from './database.js';
 import { RECORDS_FOLDER, type RecordFiles } from './record-files.js';
 
 const READ_BYTES = 1 << 20;

@@ -5,10 +5,10 @@
  * new ones. So the bytes that are copied stay in proportion to those that are freed, and a store that removes nothing copies nothing.
  */
 
-import { DEAD_PART, MIN_DEAD_BYTES, type Compactable } from './dead-space.js';
+import { DEAD_PART, MIN_DEAD_BYTES } from './dead-space.js';
 import { batchPrefix, rangeUnder, unsealRow } from './file-index.js';
 import type { Changes, FiledRecords } from './filed-records.js';
-import { rowsIn } from './peek.js';
+import { rowsIn } from './database.js';
 import { RECORDS_FOLDER, type Place } from './record-files.js';
 import { DATA_PREFIX } from './record.js';
 
@@ -105,7 +105,7 @@ export function createFileCleaning(
       if (signal.aborted) return;
       if (seenBytes >= MIGRATION_BYTES) break;
     }
-    if (hasMoved) await (database as unknown as Compactable).compactRange(from, unfiled.gte);
+    if (hasMoved) await database.compactRange(from, unfiled.gte);
     if (seenBytes < MIGRATION_BYTES) await records.noteAllFiled();
   }
 

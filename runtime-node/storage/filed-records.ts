@@ -22,7 +22,7 @@ import {
   type KeyRange,
 } from './file-index.js';
 import { checksumOf } from './paced.js';
-import { rowsIn, type Database } from './peek.js';
+import { rowsIn, type Database } from './database.js';
 import { openRecordFiles, type Place, type RecordFiles } from './record-files.js';
 import type { BatchStore, ChainedBatch } from './state-store.js';
 

@@ -7,8 +7,6 @@
 
 import { resolve } from 'node:path';
 
-import { Level } from 'level';
-
 import { assert } from '../../core/machine/assert.js';
 import {
   COLD_PREFIX,
@@ -29,6 +27,7 @@ import { decodeSafely, type Codec, type Decoded } from '../host/codec.js';
 import type { StoragePort, WriteListener } from '../host/host.js';
 import { StartRefused } from '../support/start-refused.js';
 import { damagedFolder } from './damage.js';
+import { rowsIn, type Database, type DatabaseEngine } from './database.js';
 import { examineFolder, folderInUse, missingBatches, type Found } from './examine.js';
 import { RowDamaged } from './file-index.js';
 import { openFiledRecords, type FiledRecords } from './filed-records.js';
@@ -41,8 +40,8 @@ import {
   type DataIdentity,
 } from './identity.js';
 import type { Layout } from './layout.js';
+import { LEVELDB } from './leveldb.js';
 import { createLogWriter } from './log-writer.js';
-import { rowsIn, type Database } from './peek.js';
 import { firstLayout, versionToOpen, type PreviousFormatOptions } from './previous-format.js';
 import {
   BATCHES_KEY,
@@ -108,12 +107,9 @@ export interface StorageOptions<Stored> extends PreviousFormatOptions {
   readonly fileKindOf?: (key: string) => string | undefined;
   /** Whether LevelDB gets small buffers and tables. */
   readonly savesMemory?: boolean;
+  /** LevelDB unless given. */
+  readonly database?: DatabaseEngine | undefined;
 }
-
-/** `writeBufferSize`: bytes of journal that LevelDB gathers before it sorts them into a table. */
-const USUAL_SIZES = { writeBufferSize: 4 << 20 };
-/** LevelDB maps the tables that it has open, and what was read of them counts as memory of the process. It allows no fewer or smaller ones. */
-const SMALL_SIZES = { ...USUAL_SIZES, cacheSize: 1 << 20, maxOpenFiles: 74, maxFileSize: 1 << 20 };
 
 /** Folders that this process has open: the lock of a file keeps out other processes alone. */
 const openFolders = new Set<string>();
@@ -137,14 +133,14 @@ export async function openStorage<Stored>(options: StorageOptions<Stored>): Prom
 }
 
 async function openFolder<Stored>(folder: string, options: StorageOptions<Stored>): Promise<Storage<Stored>> {
-  const { codec, fileKindOf } = options;
-  const found = await examineFolder(folder, options.identity);
+  const { codec, fileKindOf, database: engine = LEVELDB } = options;
+  const found = await examineFolder(folder, options.identity, engine);
   const clusterVersion = await versionToOpen(folder, found, options);
   const { dataFormat } = CLUSTER_VERSIONS[clusterVersion];
   // A running node has raised the format, so there is no way back.
   const format = found.type === 'Current' && found.identity.format > dataFormat ? FORMAT_VERSION : dataFormat;
   const isOldFormat = clusterVersion < CLUSTER_VERSION;
-  const database = await openDatabase(folder, options.savesMemory === true);
+  const database = await openDatabase(engine, folder, options.savesMemory === true);
   let opened: FiledRecords | undefined;
   try {
     const layout =
@@ -266,15 +262,9 @@ function followVersion<Stored>(
   return layout.raiseFormat(CLUSTER_VERSIONS[version].dataFormat);
 }
 
-async function openDatabase(folder: string, savesMemory: boolean): Promise<Database> {
-  const database: Database = new Level(folder, {
-    keyEncoding: 'utf8',
-    valueEncoding: 'view',
-    ...(savesMemory ? SMALL_SIZES : USUAL_SIZES),
-  });
+async function openDatabase(engine: DatabaseEngine, folder: string, savesMemory: boolean): Promise<Database> {
   try {
-    await database.open();
-    return database;
+    return await engine.open(folder, savesMemory);
   } catch (error) {
     if (codeOf(error) === 'LEVEL_LOCKED') throw folderInUse(folder);
     throw (
@@ -344,8 +334,7 @@ async function claimFolder(
   }
   const { identity, log } = found;
   const id = identity.folder;
-  // The types say that there is always a value; LevelDB knows better.
-  const bytes = (await database.get(IDENTITY_KEY)) as Uint8Array | undefined;
+  const bytes = await database.get(IDENTITY_KEY);
   if (bytes === undefined) {
     if (log.sequence > 0) throw damagedFolder(folder, 'its database is empty, but its log is not');
     // The first start ended between making the log and this.
@@ -368,7 +357,7 @@ async function claimFolder(
 
 async function readProgress(database: Database, folder: string, log: RecoveredLog): Promise<StateProgress> {
   const numberOf = async (key: string): Promise<number> => {
-    const sealed = (await database.get(key)) as Uint8Array | undefined;
+    const sealed = await database.get(key);
     const number = sealed === undefined ? 0 : unsealNumber(key, sealed);
     if (number === undefined)
       throw damagedFolder(folder, `the record "${key}" of its database cannot be read`);

@@ -6,33 +6,25 @@
 import { copyFile, link, mkdir, readdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 
-import { Level } from 'level';
+import type { Level } from 'level';
 
 import { codeOf } from './trouble.js';
 
 /** The name of the folder of links, inside the data folder: it is gone when nobody looks. */
 export const PEEK_FOLDER = 'peek.tmp';
 
-export type Database = Level<string, Uint8Array>;
+export type LevelDatabase = Level<string, Uint8Array>;
 
-/** The rows of a range, at most 1,000 or about a megabyte at a time. */
-export async function* rowsIn(
-  database: Database,
-  range: { readonly gte: string; readonly lt: string },
-): AsyncGenerator<readonly (readonly [string, Uint8Array])[]> {
-  const iterator = database.iterator({ ...range, highWaterMarkBytes: 1 << 20 });
-  try {
-    for (let rows = await iterator.nextv(1_000); rows.length > 0; rows = await iterator.nextv(1_000))
-      yield rows;
-  } finally {
-    await iterator.close();
-  }
+/** The native addon is loaded at its first use, so a node with another database runs without it. */
+export async function newLevel(folder: string, sizes: object = {}): Promise<LevelDatabase> {
+  const { Level } = await import('level');
+  return new Level(folder, { keyEncoding: 'utf8', valueEncoding: 'view', ...sizes });
 }
 
 /** @throws what LevelDB says, such as that another process has the database open. */
 export async function peek<Result>(
   folder: string,
-  look: (database: Database) => Promise<Result>,
+  look: (database: LevelDatabase) => Promise<Result>,
 ): Promise<Result> {
   return inFolderOfLinks(folder, /^(CURRENT|LOCK|MANIFEST-\d+|\d+\.(log|ldb|sst))$/, look);
 }
@@ -50,7 +42,7 @@ export async function isInUse(folder: string): Promise<boolean> {
 async function inFolderOfLinks<Result>(
   folder: string,
   wanted: RegExp,
-  look: (database: Database) => Promise<Result>,
+  look: (database: LevelDatabase) => Promise<Result>,
 ): Promise<Result> {
   const links = join(folder, PEEK_FOLDER);
   await rm(links, { recursive: true, force: true });
@@ -62,7 +54,7 @@ async function inFolderOfLinks<Result>(
       if (/^LOCK$|\.(ldb|sst)$/.test(name)) await link(join(folder, name), join(links, name));
       else await copyFile(join(folder, name), join(links, name));
     }
-    const database: Database = new Level(links, { keyEncoding: 'utf8', valueEncoding: 'view' });
+    const database = await newLevel(links);
     await database.open();
     try {
       return await look(database);

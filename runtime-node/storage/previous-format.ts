@@ -23,7 +23,7 @@ import {
   type DataIdentity,
 } from './identity.js';
 import type { Layout } from './layout.js';
-import type { Database } from './peek.js';
+import type { Database } from './database.js';
 import { IDENTITY_KEY, storageKey } from './record.js';
 import { isSetAside } from './set-aside.js';
 import type { BatchStore } from './state-store.js';

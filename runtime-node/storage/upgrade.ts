@@ -13,7 +13,7 @@ import { damagedFolder } from './damage.js';
 import { encodeIdentity, type DataIdentity, type FolderIdentity } from './identity.js';
 import { createLog, recoverLog, replaceLogIdentity } from './log-folder.js';
 import { createLogWriter } from './log-writer.js';
-import type { Database } from './peek.js';
+import type { Database } from './database.js';
 import { IDENTITY_KEY, machineKey, sealRecord, unsealRecord, WARM_RANGES } from './record.js';
 
 /** What one record of the new log holds of the old one, about. */

@@ -25,7 +25,7 @@ import type { Security } from '../security/security.js';
 import type { Log } from '../support/log.js';
 import { fixedTls } from '../tls/port-tls.js';
 import type { TlsIdentity } from '../tls/server-certificate.js';
-import { createGrpc } from './grpc/server.js';
+import type { GrpcService } from './grpc/server.js';
 import type { ApiBackend } from './service/backend.js';
 import { guardBackend } from './service/guarded-backend.js';
 import { takingTurns } from './service/large-writes.js';
@@ -45,7 +45,11 @@ export interface ApiOptions {
   readonly memoryBytes?: number | undefined;
   /** Those that the node hosts. */
   readonly entities?: readonly AnyEntity[];
+  /** With `false`, gRPC is not loaded, and connections with HTTP/2 are closed. */
+  readonly hasGrpc?: boolean | undefined;
 }
+
+const NO_GRPC: GrpcService = { take: (connection) => connection.destroy(), close: () => undefined };
 
 /** How soon a connection is closed that has become idle while the API closes. */
 const IDLE_CHECK_MS = 100;
@@ -53,7 +57,15 @@ const IDLE_CHECK_MS = 100;
 export async function createApi(
   node: ApiBackend,
   log: Log,
-  { tls, security, limits: asked = {}, entities = [], adminApiKeys, memoryBytes }: ApiOptions = {},
+  {
+    tls,
+    security,
+    limits: asked = {},
+    entities = [],
+    adminApiKeys,
+    memoryBytes,
+    hasGrpc = true,
+  }: ApiOptions = {},
 ): Promise<Api> {
   const guard = adminApiKeys && createAdminGuard(adminApiKeys, log, security?.audit);
   const limits = openLimits(asked, log, memoryBytes);
@@ -68,7 +80,9 @@ export async function createApi(
     admission: { turns, maxRequestsUnderWay, maxResponseBytes },
   };
   const rest = restOnHttp2((request, response) => app.server.emit('request', request, response));
-  const grpc = createGrpc(backend, log, limits, rest, guard, security);
+  const grpc = hasGrpc
+    ? (await import('./grpc/server.js')).createGrpc(backend, log, limits, rest, guard, security)
+    : NO_GRPC;
   const sharedPort = createSharedPort(
     security?.tls ?? (tls && fixedTls(tls)),
     (connection) => grpc.take(connection),

@@ -37,6 +37,7 @@ export async function openServerData(
       identity: { cluster, node: asked.node, partitions, voters: asked.voters },
       savesMemory: isLittleMemory(memoryLimit(options.memoryBytes)),
       hasOthers: hasOthers(options, asked),
+      database: options.platform?.database,
       keepsOldFormat: true,
       beginsInOldFormat: () => versionToJoin({ ...options, nodeAuth: security.nodeAuth }),
       log,

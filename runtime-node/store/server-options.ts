@@ -2,13 +2,17 @@
 
 import type { AnyEntity } from '../../core/machine/entity.js';
 import { nodeId } from '../../core/machine/units.js';
+import type { Stored } from '../../core/messages/disk.js';
+import type { NodeMachine } from '../../core/node/host.js';
 import {
   DEFAULT_NODE_OPTIONS,
   type NodeOptions,
   type ThreadedNodeOptions,
 } from '../../core/settings/options.js';
+import type { StoragePort } from '../host/host.js';
 import type { ProcessOptions } from '../machines/process-options.js';
 import type { PageOptions } from '../page/live-server.js';
+import type { DatabaseEngine } from '../storage/database.js';
 import { formatAddress, type Address } from '../support/address.js';
 import { memoryLimit } from '../support/memory-limit.js';
 import { checkedOptions } from './assembly.js';
@@ -46,6 +50,17 @@ export interface ServerOptions extends ProcessOptions {
   readonly backups?: BackupOptions | undefined;
   /** With it, the node sends OpenTelemetry spans of its clients' requests to a collector. */
   readonly tracing?: TracingOptions | undefined;
+  /** For a node on a simulated host. `cluster` of `wavetank/processes` sets it. */
+  readonly platform?: Platform;
+}
+
+/** What differs on a host without native addons and HTTP/2, and where a simulator watches the node. */
+export interface Platform {
+  /** Takes the place of LevelDB. */
+  readonly database: DatabaseEngine;
+  readonly hasGrpc: boolean;
+  watchMachine(machine: NodeMachine, options: NodeOptions): NodeMachine;
+  watchStorage(storage: StoragePort<Stored>): StoragePort<Stored>;
 }
 
 /** @param founders the voters with whom the cluster began. */

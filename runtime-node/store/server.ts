@@ -187,6 +187,7 @@ async function openServices(opened: Opened): Promise<Services> {
     entities: options.entities ?? [],
     adminApiKeys: options.adminApiKeys,
     memoryBytes: options.memoryBytes,
+    hasGrpc: options.platform?.hasGrpc,
     ...(options.limits === undefined ? {} : { limits: options.limits }),
   });
   parts.add('api', () =>
@@ -211,13 +212,14 @@ function run(
 ): Server {
   const { options, nodeOptions, storage, recorder, threads, transport, monitor, parts, late } = opened;
   const { nodeService, watches, backups, pageUrl } = services;
-  const { log } = options;
-  const machine = createNode(opened.machineOptions);
+  const { log, platform } = options;
+  const plain = createNode(opened.machineOptions);
+  const machine = platform?.watchMachine(plain, opened.machineOptions) ?? plain;
   const { host, diskSpace } = assembleNode(
     {
       machine: recorder?.around(machine) ?? machine,
       around: backups?.around,
-      storage,
+      storage: platform?.watchStorage(storage) ?? storage,
       stored,
       folder: storage.folder,
       transport: threads?.around(transport) ?? transport,

@@ -51,7 +51,11 @@ export interface HostState {
 export type HostMachine = Machine<HostState, Segment, HostFault, never, string>;
 export type HostInput = HostEvent<Segment, HostFault, string>;
 export type HostOutput = HostEffect<Segment, never, string>;
-export type HostStep = Step<HostState, HostOutput>;
+
+export interface HostStep extends Step<HostState, HostOutput> {
+  /** What the program has passed to its monitor. It is plain data, and stays out of states and traces because it is large. */
+  readonly probes?: readonly unknown[];
+}
 
 /** The kinds of fault that a host can be given. */
 export const HOST_FAULTS = ['network', 'pause', 'slow reader', 'kill', 'power cut', 'disk', 'clock'] as const;

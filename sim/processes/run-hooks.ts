@@ -29,7 +29,12 @@ export interface Watcher<Noted = Readonly<Record<string, unknown>>> {
   atEnd?(): string | undefined | void;
 }
 
+/** Checks that come with a program. It is called once for each run, and gives the function that gets the probes of all hosts with that program. */
+export type Monitor = (context: RunContext) => (probe: unknown) => void;
+
 export interface ProcessChecks {
+  /** For each host. */
+  readonly monitors: readonly (Monitor | undefined)[];
   readonly names: readonly string[];
   readonly paceMs: number;
   readonly watch: ((env: Environment) => Watcher) | undefined;
@@ -41,7 +46,7 @@ const PACES_AFTER_FAULTS = 3;
 const VALID: Judgement = { verdict: 'valid', failure: undefined };
 
 export function createProcessHooks(
-  { names, paceMs, watch, judge }: ProcessChecks,
+  { names, paceMs, watch, judge, monitors }: ProcessChecks,
   scenario: Scenario<Environment>,
   context: RunContext,
 ): RunHooks<HostState, Segment, HostFault, never, string> {
@@ -50,6 +55,7 @@ export function createProcessHooks(
   /** For each host whose process runs: the places of its open calls in the history. */
   const open = new Map<string, Map<number, number>>();
   const endUs = (scenario.calm.atMs + PACES_AFTER_FAULTS * paceMs) * 1_000;
+  const monitoring = new Map([...new Set(monitors)].map((monitor) => [monitor, monitor?.(context)]));
   let hash = 0;
   let facts = 0;
 
@@ -100,7 +106,8 @@ export function createProcessHooks(
     }
   }
 
-  function look({ state, effects }: HostStep): void {
+  function look(node: number, { state, effects, probes }: HostStep): void {
+    if (probes !== undefined) for (const probe of probes) monitoring.get(monitors[node - 1])?.(probe);
     // Every byte counts, so a real clock or random number changes the hash of a repeated run.
     for (const effect of effects)
       if (effect.type === 'Send') for (const { data } of effect.messages) hash = mixText(hash, data);
@@ -112,8 +119,8 @@ export function createProcessHooks(
   const answered = (): number => history.filter(({ answeredAt }) => answeredAt !== undefined).length;
   return {
     observer: {
-      started: (_node, _boot, step) => look(step),
-      stepped: (_node, _before, _turn, step) => look(step),
+      started: (node, _boot, step) => look(node, step),
+      stepped: (node, _before, _turn, step) => look(node, step),
       synced: () => undefined,
       crashed: (node) => ended(names[node - 1] ?? ''),
     },

@@ -17,6 +17,8 @@ export interface ProcessStormPlan {
   readonly name: string;
   /** For each host, the faults that it may get. */
   readonly faults: readonly (readonly HostFaultKind[])[];
+  /** Hosts that only serve the programs under test, by their numbers. They get fewer faults. */
+  readonly background: readonly number[];
   readonly paceMs: number;
   readonly env: (below: (name: string, n: number) => number) => Environment;
 }
@@ -117,6 +119,11 @@ const OF_CONNECTIONS = [
   'sets status to ended',
   ...stepsWith('Connect', 'Accept', 'Close', 'Reset'),
 ];
+
+/** A message that is late does more harm than one that is read late, so half of the steady rules leave out these steps. */
+const OF_RECEIVERS = ['GET', 'HEAD', 'POST', 'PUT', 'PATCH', 'DELETE', 'Response'].map(
+  (type) => `gets ${type}`,
+);
 
 const STORM_PACES = { least: 12, most: 24 };
 const PHASES = 3;
@@ -226,7 +233,10 @@ function stormOf(plan: ProcessStormPlan, profile: ProfileName, seed: number): Sc
   return profile === 'calm' ? smooth(scenario) : scenario;
 }
 
-/** Each phase has one rule for any step, with one fault at a time, and one for rare steps. */
+/**
+ * Each phase has a steady rule for any step, with one fault at a time. Only one phase also has a rule for rare steps: its faults cause further
+ * rare steps, so programs get little work done while it lasts.
+ */
 function drawRules(
   plan: ProcessStormPlan,
   kinds: readonly HostFaultKind[],
@@ -235,18 +245,22 @@ function drawRules(
 ): readonly Fault[] {
   if (kinds.length === 0) return [];
   const { paceMs } = plan;
-  return Array.from({ length: 2 * PHASES }, (_, place) => {
+  return Array.from({ length: PHASES + 1 }, (_, place) => {
     const stream = streamOf(seed, 'process rule', place);
-    const phase = place >>> 1;
-    const isSteady = place % 2 === 0;
+    const isSteady = place < PHASES;
+    const phase = isSteady ? place : drawBelow(stream, PHASES, 6);
     const kind = drawOne(stream, kinds, 0);
     const [disruption, length] = drawOne(stream, AT_STEPS[kind], 1);
+    const hosts = hostsWith(plan, kind);
+    const tested = hosts.filter((node) => !plan.background.includes(node));
+    const sparesBackground = isSteady && tested.length > 0 && drawBelow(stream, 4, 4) > 0;
+    const aimsAtSenders = drawBelow(stream, 2, 5) === 0;
     return asFault({
       atMs: Math.floor((calmAtMs * phase) / PHASES),
       untilMs: Math.floor((calmAtMs * (phase + 1)) / PHASES),
       disruptions: [disruption],
-      nodes: hostsWith(plan, kind),
-      skips: isSteady ? [...OF_TCP, ...OF_CONNECTIONS] : OF_TCP,
+      nodes: sparesBackground ? tested : hosts,
+      skips: isSteady ? [...OF_TCP, ...OF_CONNECTIONS, ...(aimsAtSenders ? OF_RECEIVERS : [])] : OF_TCP,
       aim: isSteady ? 'any node' : 'rare steps',
       kindChance: isSteady ? 1_000_000 : 250_000,
       strikeChance: drawOne(stream, isSteady ? [100_000, 250_000, 500_000] : [50_000, 200_000], 2),

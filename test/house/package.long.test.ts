@@ -1,7 +1,15 @@
 /** The package as users get it, in a project that `wavetank new` has made. Its dependencies are links, so no network is needed. */
 
 import { execSync, spawnSync } from 'node:child_process';
-import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync } from 'node:fs';
+import {
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -54,6 +62,31 @@ it('the installed command runs an example inside the package', () => {
   expect(node(project, join(installed, MAIN), 'sim', '--system', example, '--seed', '1').output).toContain(
     'ids are unique',
   );
+});
+
+it('the worker with a lock loses an update without the fencing check, by one fault, and none with it', () => {
+  const args = ['new', 'lock', '--example', 'lock-worker', '--wavetank', '*'];
+  expect(node(project, join(installed, MAIN), ...args).status).toBe(0);
+  // Inside the first project, it finds the packages of that one.
+  const lock = join(project, 'lock');
+  const sim = (...more: string[]) =>
+    node(lock, join(installed, MAIN), 'sim', '--system', 'system.ts', ...more);
+  const fenced = readFileSync(join(lock, 'counter.ts'), 'utf8');
+  try {
+    expect(node(lock, '../node_modules/typescript/bin/tsc')).toEqual({ status: 0, output: '' });
+    writeFileSync(join(lock, 'counter.ts'), fenced.replace('boolean = false', 'boolean = true'));
+
+    const [failure] = JSON.parse(sim('--seeds', '10', '--jobs', '1', '--json').output).failures;
+    const file = `wavetank-failure-${failure.seed}.json`;
+    const shrunk = node(lock, join(installed, MAIN), 'shrink', file, '--system', 'system.ts', '--json');
+    writeFileSync(join(lock, 'counter.ts'), fenced);
+
+    expect(failure.property).toBe('no update is lost');
+    expect(JSON.parse(shrunk.output).scenario.faults).toHaveLength(1);
+    expect(sim('--scenario', file).status).toBe(0);
+  } finally {
+    rmSync(lock, { recursive: true });
+  }
 });
 
 it('a folder that is not empty is refused', () => {

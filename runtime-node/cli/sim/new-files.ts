@@ -12,7 +12,9 @@ export const EXAMPLES = {
   'quorum-register': 'system',
   'primary-backup-log': 'system',
 } as const;
-export type Example = keyof typeof EXAMPLES;
+/** An example of several ordinary programs, in a folder. */
+export const PROGRAMS_EXAMPLE = 'lock-worker';
+export type Example = keyof typeof EXAMPLES | typeof PROGRAMS_EXAMPLE;
 
 type Manifest = Readonly<
   Record<'engines' | 'dependencies' | 'devDependencies', Readonly<Record<string, string>>>
@@ -31,31 +33,43 @@ export function projectFiles(
   const read = (file: string): string => readFileSync(join(packageFolder(), file), 'utf8');
   const json = (value: object): string => `${JSON.stringify(value, null, 2)}\n`;
   const { engines, dependencies, devDependencies } = JSON.parse(read('package.json')) as Manifest;
+  const source = (file: string): string =>
+    read(`runtime-node/examples/${file}`).replace(
+      'PLANTED_BUG: boolean = true',
+      'PLANTED_BUG: boolean = false',
+    );
+  const isService = example !== PROGRAMS_EXAMPLE;
+  const own = isService
+    ? {
+        'service.ts': source(`${example}.ts`),
+        'service.test.ts': testOf(EXAMPLES[example]),
+        'README.md': `# ${name}\n${README}`,
+      }
+    : {
+        ...Object.fromEntries(PROGRAM_FILES.map((file) => [file, source(`${example}/${file}`)])),
+        'system.test.ts': PROGRAMS_TEST,
+        'README.md': `# ${name}\n${PROGRAMS_README}`,
+      };
   return {
+    ...own,
     'package.json': json({
       name,
       private: true,
       type: 'module',
       engines,
       scripts: {
-        start: 'wavetank up --system service.ts',
+        start: isService ? 'wavetank up --system service.ts' : 'wavetank up',
         test: 'tsc && vitest run .test.ts',
-        sim: 'wavetank sim --system service.ts --seeds 1000',
+        sim: `wavetank sim --system ${isService ? 'service.ts --seeds 1000' : 'system.ts --seeds 100'}`,
       },
-      dependencies: { 'fast-check': dependencies['fast-check'], wavetank },
+      dependencies: { ...(isService && { 'fast-check': dependencies['fast-check'] }), wavetank },
       devDependencies: Object.fromEntries(
         ['@types/node', 'typescript', 'vitest'].map((tool) => [tool, devDependencies[tool]]),
       ),
     }),
     'tsconfig.json': json({ compilerOptions: COMPILER_OPTIONS }),
-    'service.ts': read(`runtime-node/examples/${example}.ts`).replace(
-      'PLANTED_BUG: boolean = true',
-      'PLANTED_BUG: boolean = false',
-    ),
-    'service.test.ts': testOf(EXAMPLES[example]),
     '.github/workflows/ci.yml': WORKFLOW,
     '.gitignore': 'node_modules/\ndist/\n.wavetank/\nwavetank-failure-*\n',
-    'README.md': `# ${name}\n${README}`,
   };
 }
 
@@ -122,4 +136,29 @@ npm start     # three real processes, data in .wavetank/
 
 Set \`PLANTED_BUG\` in \`service.ts\` to \`true\` to see the simulator find a bug.
 [Getting started](node_modules/wavetank/runtime-node/docs/getting-started.md) goes on from there.
+`;
+
+const PROGRAM_FILES = ['worker.ts', 'counter.ts', 'system.ts'];
+
+const PROGRAMS_TEST = `import { test } from 'vitest';
+import { check } from 'wavetank/processes';
+import { system } from './system.js';
+
+test('no update is lost under faults', { timeout: 600_000 }, () => check(system, { seeds: 10 }));
+`;
+
+const PROGRAMS_README = `
+Ordinary programs in Wavetank's simulator. \`worker.ts\` holds a lock while it changes the value in \`counter.ts\`.
+\`system.ts\` runs both with three Wavetank nodes on simulated hosts, and checks that no update is lost.
+
+\`\`\`sh
+npm install
+npm test      # types, and 10 simulated runs
+npm run sim   # 100 simulated runs; a failure is shrunk and explained
+npm start     # three real nodes, data in .wavetank/
+\`\`\`
+
+Set \`PLANTED_BUG\` in \`counter.ts\` to \`true\` to leave out the fencing check, and see the simulator lose an update.
+With Node 24, \`node counter.ts\` and \`node worker.ts\` run the programs against the real nodes.
+[Programs](node_modules/wavetank/sim/docs/programs-reference.md) says what is simulated.
 `;

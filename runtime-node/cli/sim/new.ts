@@ -8,7 +8,7 @@ import { reasonOf } from '../../support/reason.js';
 import { packageVersion } from '../../support/version.js';
 import { quoted } from '../shared/quoted.js';
 import { refuse } from '../shared/refuse.js';
-import { EXAMPLES, packageFolder, projectFiles, type Example } from './new-files.js';
+import { EXAMPLES, packageFolder, PROGRAMS_EXAMPLE, projectFiles, type Example } from './new-files.js';
 import { printResult, withJsonOption, type JsonFlag } from '../shared/json-option.js';
 
 interface NewFlags extends JsonFlag {
@@ -22,7 +22,7 @@ export function newCommand(): Command {
     .argument('<folder>', 'a folder that does not exist, or is empty')
     .addOption(
       new Option('--example <name>', 'the service to start from')
-        .choices(Object.keys(EXAMPLES))
+        .choices([...Object.keys(EXAMPLES), PROGRAMS_EXAMPLE])
         .default('job-queue'),
     )
     .option(

@@ -1,8 +1,8 @@
 /** Worker threads that run scenarios, a few at a time, until there are no more or nobody wants more. */
 
-import { setImmediate } from 'node:timers/promises';
 import { Worker } from 'node:worker_threads';
 import type { AnySystem } from '../../../sim/system/system.js';
+import { inOwnTask } from '../../support/own-task.js';
 import { runTask, type OnResult, type Task } from './sim-task.js';
 import type { WorkerSettings, WorkerWord } from './sim-worker.js';
 
@@ -35,9 +35,9 @@ function inThisThread(system: AnySystem, recheckPercent: number): Pool {
   return {
     async run(next, onResult) {
       for (let task = next(); task !== undefined && task !== 'stop'; task = next()) {
-        runTask(task, system, recheckPercent, onResult);
-        // For signals, and for the promises that a user's machine may have left.
-        await setImmediate();
+        const piece = task;
+        // Between tasks there is also time for signals, and for the promises that a user's machine may have left.
+        await inOwnTask(() => runTask(piece, system, recheckPercent, onResult));
       }
     },
     close: () => undefined,

@@ -12,6 +12,7 @@ import type { AnySystem } from '../../../sim/system/system.js';
 import { withThreads } from '../../../sim/store/threads/scenarios.js';
 import { MAX_THREADS } from '../../../sim/store/threads/settings.js';
 import { keyValueSubject } from '../../../sim/store/trace/key-value-subject.js';
+import { RUNTIME_SYSTEM } from '../../modules/trace-source.js';
 import { inOwnTask } from '../../support/own-task.js';
 import { refuseArguments } from '../shared/refuse.js';
 import { loadService } from '../shared/service-file.js';
@@ -87,6 +88,10 @@ export async function trySystem<Result>(
 }
 
 async function importSystem(file: string): Promise<AnySystem> {
+  if (file === RUNTIME_SYSTEM) {
+    const { runtimeSystem } = await import('../../store/simulated/runtime-system.js');
+    return (await runtimeSystem()) as unknown as AnySystem;
+  }
   const { system, entities } = await loadService(file);
   if (system !== undefined) return system;
   // Loaded here, because it needs fast-check.

@@ -145,6 +145,7 @@ function sinkOf(process: Process): FactSink {
       process.notify({ type: 'Fact', fact: structuredClone(fact) as Members });
     },
     reach: (goal) => process.notify({ type: 'Reached', goal }),
+    probe: (value) => void (process.end === undefined && process.kernel.probes.push(value)),
     invoke(input, key) {
       const call = (calls += 1);
       process.notify({ type: 'Invoked', call, key, input: structuredClone(input) });

@@ -147,6 +147,7 @@ function operatingSystem({ kernel }: Process): Module {
   return {
     ...refusing('os'),
     EOL: '\n',
+    uptime: () => kernel.now.monotonic / 1_000,
     ...Object.fromEntries(Object.entries(answers).map(([name, answer]) => [name, () => answer])),
   };
 }

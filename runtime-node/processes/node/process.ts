@@ -17,6 +17,8 @@ export interface Kernel extends KernelBasics {
   readonly name: string;
   readonly network: Network;
   readonly files: FileSystem;
+  /** For the monitor of the program, at the end of the turn. */
+  readonly probes: unknown[];
   /** Syncs a file. The process does nothing more until that is done. */
   block(entry: Entry): void;
   notify(notice: Notice): void;

@@ -48,6 +48,7 @@ export class Host implements Kernel {
   readonly network: Network;
   readonly files: FileSystem;
   readonly random: () => number;
+  readonly probes: unknown[] = [];
   now: Clocks;
   readonly #settings: HostSettings;
   readonly #script: Script;
@@ -198,9 +199,7 @@ export class Host implements Kernel {
       effects.push({ type: 'SetTimer', at: monotonicMs((this.#timerAt = at)) });
     const fact = notices.findLast((notice) => notice.type === 'Fact')?.fact['type'];
     const status = this.#isBlocked() ? 'syncing' : this.#process === undefined ? 'ended' : 'running';
-    return {
-      state: { name: this.name, status, fact: typeof fact === 'string' ? fact : '', notices },
-      effects,
-    };
+    const state = { name: this.name, status, fact: typeof fact === 'string' ? fact : '', notices } as const;
+    return this.probes.length === 0 ? { state, effects } : { state, effects, probes: this.probes.splice(0) };
   }
 }

@@ -15,7 +15,7 @@ function report(...args: string[]): unknown {
 }
 
 /** `.ci/node-versions` runs this file with each version of Node. Renew the value when seeds are meant to give other runs. */
-const DIGEST = '0644a4b2c5d9382a';
+const DIGEST = 'ce1dba857a196e61';
 
 describe('runs of programs', () => {
   standard.it('have the same hashes in every version of Node', () => {

@@ -23,7 +23,7 @@ const USERS = {
     'runtime-node/cli/cluster/status.ts',
     'runtime-node/cli/cluster/up.ts',
   ],
-  node: ['runtime-node/store/server.ts'],
+  node: ['runtime-node/store/server.ts', 'runtime-node/store/grpc/server.ts'],
   simulator: ['sim/index.ts'],
 };
 

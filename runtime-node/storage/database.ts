@@ -1,0 +1,68 @@
+/** What the storage needs of its database. That is LevelDB, except on a simulated host, which cannot load a native addon. */
+
+import type { DatabaseCheck } from './leveldb-check.js';
+
+export interface KeyRange {
+  readonly gte: string;
+  readonly lt: string;
+}
+
+interface WriteOptions {
+  readonly sync: boolean;
+}
+
+export interface DatabaseBatch {
+  put(key: string, value: Uint8Array): DatabaseBatch;
+  del(key: string): DatabaseBatch;
+  /** Atomic. A synced batch makes all earlier ones durable too. */
+  write(options?: WriteOptions): Promise<void>;
+}
+
+export interface DatabaseSnapshot {
+  close(): Promise<void>;
+}
+
+/** The methods mean what they mean in the package `level`. */
+export interface Database {
+  get(key: string): Promise<Uint8Array | undefined>;
+  has(key: string): Promise<boolean>;
+  getMany(
+    keys: string[],
+    options?: { readonly snapshot?: DatabaseSnapshot | undefined },
+  ): Promise<(Uint8Array | undefined)[]>;
+  put(key: string, value: Uint8Array, options: WriteOptions): Promise<void>;
+  del(key: string, options: WriteOptions): Promise<void>;
+  batch(): DatabaseBatch;
+  clear(range: KeyRange): Promise<void>;
+  iterator(range: KeyRange & { readonly highWaterMarkBytes?: number }): {
+    nextv(count: number): Promise<[string, Uint8Array][]>;
+    close(): Promise<void>;
+  };
+  snapshot(): DatabaseSnapshot;
+  approximateSize(from: string, to: string): Promise<number>;
+  compactRange(from: string, to: string): Promise<void>;
+  close(): Promise<void>;
+}
+
+export interface DatabaseEngine {
+  /** Opens the database in a data folder, or creates it. */
+  open(folder: string, savesMemory: boolean): Promise<Database>;
+  /** Looks for damage, and changes nothing. */
+  check(folder: string): Promise<DatabaseCheck>;
+  /** Whether another process has the database open. */
+  isInUse(folder: string): Promise<boolean>;
+}
+
+/** The rows of a range, at most 1,000 or about a megabyte at a time. */
+export async function* rowsIn(
+  database: Pick<Database, 'iterator'>,
+  range: KeyRange,
+): AsyncGenerator<readonly (readonly [string, Uint8Array])[]> {
+  const iterator = database.iterator({ ...range, highWaterMarkBytes: 1 << 20 });
+  try {
+    for (let rows = await iterator.nextv(1_000); rows.length > 0; rows = await iterator.nextv(1_000))
+      yield rows;
+  } finally {
+    await iterator.close();
+  }
+}

@@ -1,0 +1,60 @@
+/** Nodes of the store as programs for simulated hosts. */
+
+import { extname, join, sep } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { monitorNodes } from '../../../sim/store/processes/node-monitor.js';
+import { bundleProgram, type Bundle } from '../../processes/bundle.js';
+import { programOf, type Program, type ProgramOptions } from '../../processes/program.js';
+
+const MAX_NODES = 9;
+const HERE = fileURLToPath(import.meta.url);
+const ROOT = join(HERE, '../../../..');
+/** A node reads this file of Linux. */
+const FILES = { '/proc/self/limits': 'Max open files 65536 65536 files\n' };
+
+let bundled: Promise<Bundle> | undefined;
+
+/**
+ * Real Wavetank nodes on the hosts `node1`, `node2` and so on, to be spread into `processes`. Programs reach them with `wavetank/client`
+ * at `http://node1:2070`. The invariants of Raft and of the store are checked in every turn. The nodes have no gRPC, and a small database in
+ * JavaScript takes the place of LevelDB.
+ *
+ * @param options for every node, such as `faults`. In `env`, `WAVETANK_PARTITIONS` is the number of partitions (default 2), and
+ * `WAVETANK_TUNING` has settings as a JSON object.
+ * @throws TypeError for a size that is not from 1 to 9.
+ */
+export function cluster(size: number, options: ProgramOptions = {}): Promise<Record<string, Program>> {
+  return nodePrograms(size, options, false);
+}
+
+export async function nodePrograms(
+  size: number,
+  options: ProgramOptions,
+  isUnderTest: boolean,
+): Promise<Record<string, Program>> {
+  if (!Number.isInteger(size) || size < 1 || size > MAX_NODES)
+    throw new TypeError(
+      `the size of a cluster is ${size}, but must be a whole number from 1 to ${MAX_NODES}`,
+    );
+  const node = programOf(
+    await (bundled ??= bundleOwn('node-program')),
+    { files: FILES },
+    { monitor: monitorNodes, isUnderTest },
+  ).with(options);
+  return Object.fromEntries(
+    Array.from({ length: size }, (_, place) => [
+      `node${place + 1}`,
+      node.with({ argv: [`${place + 1}`, `${size}`] }),
+    ]),
+  );
+}
+
+/** Bundles a program of this folder. The core has no state, so it is not evaluated again at every start. */
+export function bundleOwn(name: string): Promise<Bundle> {
+  const core = join(ROOT, 'core', sep);
+  return bundleProgram(join(HERE, '..', name + extname(HERE)), {
+    isShared: (path) =>
+      path.endsWith('.js') && (path.startsWith(core) || path === join(ROOT, 'runtime-node/host/digests.js')),
+    omitsLazyModules: true,
+  });
+}

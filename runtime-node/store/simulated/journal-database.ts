@@ -1,0 +1,99 @@
+/**
+ * The database of a simulated node, in place of LevelDB. All rows are in memory, and each batch is appended to one file as a line of JSON.
+ * As in LevelDB, a batch is atomic, and a power cut may lose it unless it or a later one was synced. The file is never compacted: it lives
+ * as long as one simulated run.
+ */
+
+import { open } from 'node:fs/promises';
+import { join } from 'node:path';
+import type { Database, DatabaseBatch, DatabaseEngine, KeyRange } from '../../storage/database.js';
+import { syncFolder } from '../../storage/files.js';
+
+/** A key and its value in Base64; `null` removes the key. */
+type Change = readonly [string, string | null];
+
+/** A name that a data folder may have. */
+const FILE = '000001.log';
+
+export const JOURNAL_DATABASE: DatabaseEngine = {
+  open: openJournal,
+  // The storage compares the number of batches with the log once the database is open.
+  check: () => Promise.resolve({ ok: true, batches: undefined }),
+  // A simulated host has one process.
+  isInUse: () => Promise.resolve(false),
+};
+
+async function openJournal(folder: string): Promise<Database> {
+  const rows = new Map<string, Uint8Array>();
+  const snapshots = new WeakMap<object, typeof rows>();
+  let last: Promise<void> = Promise.resolve();
+
+  function apply(changes: readonly Change[]): void {
+    for (const [key, value] of changes) {
+      if (value === null) rows.delete(key);
+      else rows.set(key, Buffer.from(value, 'base64'));
+    }
+  }
+
+  /** After a write has failed, all later ones fail. */
+  function append(changes: readonly Change[], sync: boolean): Promise<void> {
+    return (last = last.then(async () => {
+      await file.appendFile(`${JSON.stringify(changes)}\n`);
+      if (sync) await file.datasync();
+      apply(changes);
+    }));
+  }
+
+  function batch(): DatabaseBatch {
+    const changes: Change[] = [];
+    const chain: DatabaseBatch = {
+      put: (key, value) => (changes.push([key, Buffer.from(value).toString('base64')]), chain),
+      del: (key) => (changes.push([key, null]), chain),
+      write: (options) => append(changes, options?.sync === true),
+    };
+    return chain;
+  }
+
+  const rowsOf = ({ gte, lt }: KeyRange): [string, Uint8Array][] =>
+    [...rows].filter(([key]) => gte <= key && key < lt).sort(([a], [b]) => (a < b ? -1 : 1));
+
+  const file = await open(join(folder, FILE), 'a+');
+  const bytes = await file.readFile();
+  // A power cut may have left the start of a line.
+  const whole = bytes.lastIndexOf('\n') + 1;
+  for (const line of bytes.toString('utf8', 0, whole).split('\n').slice(0, -1))
+    apply(JSON.parse(line) as Change[]);
+  await file.truncate(whole);
+  await file.sync();
+  await syncFolder(folder);
+
+  return {
+    get: (key) => Promise.resolve(rows.get(key)),
+    has: (key) => Promise.resolve(rows.has(key)),
+    getMany(keys, { snapshot } = {}) {
+      const source = (snapshot && snapshots.get(snapshot)) ?? rows;
+      return Promise.resolve(keys.map((key) => source.get(key)));
+    },
+    put: (key, value, options) => batch().put(key, value).write(options),
+    del: (key, options) => batch().del(key).write(options),
+    batch,
+    clear: (range) =>
+      append(
+        rowsOf(range).map(([key]) => [key, null]),
+        false,
+      ),
+    iterator(range) {
+      const left = rowsOf(range);
+      return { nextv: (count) => Promise.resolve(left.splice(0, count)), close: () => Promise.resolve() };
+    },
+    snapshot() {
+      const snapshot = { close: () => Promise.resolve() };
+      snapshots.set(snapshot, new Map(rows));
+      return snapshot;
+    },
+    // Removed rows take no space that a compaction could free.
+    approximateSize: () => Promise.resolve(0),
+    compactRange: () => Promise.resolve(),
+    close: () => last.finally(() => file.close()),
+  };
+}

@@ -1,0 +1,83 @@
+/** The program of a node of `cluster`: the real server, which passes the inputs of its machine to the monitor. */
+
+import type { NodeProbe } from '../../../sim/store/processes/node-monitor.js';
+import { probe } from '../../facts/facts.js';
+import type { Log } from '../../support/log.js';
+import { reasonOf } from '../../support/reason.js';
+import type { Platform, ServerOptions } from '../server-options.js';
+import { startServer } from '../server.js';
+import { JOURNAL_DATABASE } from './journal-database.js';
+
+const CLIENT_PORT = 2070;
+const PEER_PORT = 2075;
+const [node, size] = process.argv.slice(2).map(Number) as [number, number];
+const show: (what: NodeProbe) => void = probe;
+
+const platform: Platform = {
+  database: JOURNAL_DATABASE,
+  hasGrpc: false,
+  watchMachine: (machine, options) => ({
+    ...machine,
+    start(boot) {
+      show({ type: 'Started', node: options.node, options, boot });
+      return machine.start(boot);
+    },
+    step(state, turn) {
+      show({ type: 'Stepped', node: options.node, turn });
+      return machine.step(state, turn);
+    },
+  }),
+  watchStorage: (storage) => ({
+    start: (listener) =>
+      storage.start({
+        completed(write) {
+          show({ type: 'Synced', node, write });
+          listener.completed(write);
+        },
+        failed: (write, reason) => listener.failed(write, reason),
+      }),
+    write: (persist) => storage.write(persist),
+    read: (key) => storage.read(key),
+  }),
+};
+
+const print: Log['info'] = (_fields, message) => console.log(message);
+
+/** A node ends when its disk fails, and is started again. Any other reason fails the run. */
+function onFatal(reason: string): void {
+  if (/^write \d+ failed/.test(reason)) process.exit(1);
+  process.nextTick(() => {
+    throw new Error(reason);
+  });
+}
+
+const hostOf = (id: number): string => `node${id}`;
+const ids = Array.from({ length: size }, (_, place) => place + 1);
+const server = await startServer({
+  cluster: 'simulated',
+  node,
+  peers: new Map(ids.map((id) => [id, { host: hostOf(id), port: PEER_PORT }])),
+  peerAddress: { host: hostOf(node), port: PEER_PORT },
+  clientAddress: { host: hostOf(node), port: CLIENT_PORT },
+  dataFolder: '/data',
+  partitions: Number(process.env['WAVETANK_PARTITIONS'] ?? 2),
+  tuning: {
+    // Simulated clocks drift by up to 1 %, and lose a little more by rounding.
+    maxClockDriftPercent: 2,
+    ...(JSON.parse(process.env['WAVETANK_TUNING'] ?? '{}') as ServerOptions['tuning']),
+  },
+  log: { debug: () => undefined, info: print, warn: print, error: print, fatal: print },
+  onFatal,
+  platform,
+}).catch((error: unknown) => {
+  if (!/\b(EIO|ENOSPC)\b/.test(reasonOf(error))) throw error;
+  console.log(reasonOf(error));
+  return process.exit(1);
+});
+
+process.once('SIGTERM', () => {
+  void server
+    .handOver()
+    .then(() => server.stop())
+    .then(() => process.exit(0));
+});

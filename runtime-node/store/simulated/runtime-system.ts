@@ -1,0 +1,37 @@
+/** Our own runtime as a system: two clients and three nodes, with the real client, API, host, transport and log files. */
+
+import { judgeClients, LEASE_MS, PACE_MS, watchClients } from '../../../sim/store/processes/client-checks.js';
+import type { ProcessSystem } from '../../../sim/processes/system.js';
+import { RUNTIME_SYSTEM } from '../../modules/trace-source.js';
+import { defineProcesses } from '../../processes/define.js';
+import { programOf, type Program } from '../../processes/program.js';
+import { bundleOwn, nodePrograms } from './cluster.js';
+
+/** With the second, a short run has snapshots, and keeps values in files of their own. */
+const TUNINGS = [
+  {},
+  { snapshotEveryEntries: 20, keepEntries: 5, snapshotChunkBytes: 1_024, separateValuesFrom: 64 },
+];
+const TIMEOUTS_MS = [1_500, 4_000, 10_000];
+
+export async function runtimeSystem(): Promise<ProcessSystem> {
+  const [nodes, bundle] = await Promise.all([nodePrograms(3, {}, true), bundleOwn('client-program')]);
+  const endpoints = Object.keys(nodes).map((host) => `http://${host}:2070`);
+  const clientOf = (order: readonly string[]): Program =>
+    programOf(bundle, {
+      argv: [String(LEASE_MS), ...order],
+    });
+  const clients = { alice: clientOf(endpoints), bob: clientOf(endpoints.toReversed()) };
+  return defineProcesses({
+    name: RUNTIME_SYSTEM,
+    processes: { ...nodes, ...clients },
+    paceMs: PACE_MS,
+    env: (below) => ({
+      WAVETANK_PARTITIONS: String(1 + below('partitions', 3)),
+      WAVETANK_TUNING: JSON.stringify(TUNINGS[below('tuning', TUNINGS.length)]),
+      TIMEOUT_MS: String(TIMEOUTS_MS[below('timeout', TIMEOUTS_MS.length)]),
+    }),
+    watch: () => watchClients(Object.keys(clients)),
+    judge: judgeClients,
+  });
+}
