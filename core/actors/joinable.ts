@@ -31,6 +31,7 @@ export function bytesOfWrite(operation: JoinableOperation): number {
     case 'Extend':
       return operation.key.length;
     case 'Settle':
+    case 'Finish':
       return operation.transaction.length;
     case 'Prepare':
     case 'CommitAtOnce': {

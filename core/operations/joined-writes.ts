@@ -44,6 +44,8 @@ export function isJoinable(operation: Operation): operation is JoinableOperation
     case 'Prepare':
     case 'Settle':
       return operation.ephemeral !== true;
+    case 'Finish':
+      return true;
     case 'Delete':
       return operation.ephemeral !== true && operation.erases !== true;
     case 'CommitAtOnce':

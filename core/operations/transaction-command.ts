@@ -183,7 +183,7 @@ export interface CommitAtOnceOperation extends Writing {
 }
 
 export type JoinableOperation =
-  KeyValueWrite | LockWrite | PrepareOperation | CommitAtOnceOperation | SettleOperation;
+  KeyValueWrite | LockWrite | PrepareOperation | CommitAtOnceOperation | SettleOperation | FinishOperation;
 
 export interface JoinedWrite {
   /** Only if a client gave it. */

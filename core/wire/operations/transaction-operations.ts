@@ -6,6 +6,7 @@ import type { RequestId } from '../../operations/command.js';
 import type {
   CommitAtOnceOperation,
   Decision,
+  FinishOperation,
   JoinableOperation,
   JoinedWrite,
   PrepareOperation,
@@ -95,6 +96,8 @@ const JOINED_SETTLE = hotMessage<Omit<SettleOperation, 'ephemeral'>>('JoinedSett
   decision,
 });
 
+const JOINED_FINISH = hotMessage<FinishOperation>('JoinedFinish', { type: 'Finish', ...common });
+
 /** One of several independent writes in a command. It has no operation if the leader has put it off. */
 const JOINED_WRITE = hotMessage<JoinedWrite>('JoinedWrite', {
   requestId: optional(text<RequestId>(1, checkedRequestId)), // Only if a client gave it.
@@ -109,6 +112,7 @@ const JOINED_WRITE = hotMessage<JoinedWrite>('JoinedWrite', {
       Prepare: [8, JOINED_PREPARE],
       CommitAtOnce: [9, JOINED_COMMIT],
       Settle: [10, JOINED_SETTLE],
+      Finish: [11, JOINED_FINISH],
     } as Alternatives<JoinableOperation>),
   ),
 });

@@ -399,6 +399,25 @@ export const UNROLLED: Readonly<Record<string, Unroll>> = {
       return made;
     },
   }),
+  'JoinedFinish type=Finish group():16 transaction():26':
+  ({ group, transaction }: Columns<'group' | 'transaction'>, rule) => ({
+    write(writer, it) {
+      group.write(writer, 16, it.group);
+      transaction.write(writer, 26, it.transaction);
+    },
+    read(reader) {
+      let $group = group.initial, $transaction = transaction.initial;
+      while (reader.pos < reader.len) {
+        const tag = reader.tag();
+        if (tag === 16) $group = group.read(reader, group.what, $group);
+        else if (tag === 26) $transaction = transaction.read(reader, transaction.what, $transaction);
+        else skipField(reader, tag);
+      }
+      const made: Record<string, unknown> = { type: 'Finish', group: group.value(reader, $group, group.what), transaction: transaction.value(reader, $transaction, transaction.what) };
+      rule?.(reader, made);
+      return made;
+    },
+  }),
   'KeyEntry key():10 entry{value:18+/18,98 revision:24 deleted:32 lastModified!:42 expires:50 lapsedAt:58 expiresMs:64 armedAt:72 history():82 forgotten?:88 revisions?:104 isStripped?:160 earlierExpiries?():170 packed?:/82@83}':
   ({ key, value, revision, deleted, lastModified, expires, lapsedAt, expiresMs, armedAt, history, forgotten, revisions, isStripped, earlierExpiries, packed }: Columns<'key' | 'value' | 'revision' | 'deleted' | 'lastModified' | 'expires' | 'lapsedAt' | 'expiresMs' | 'armedAt' | 'history' | 'forgotten' | 'revisions' | 'isStripped' | 'earlierExpiries' | 'packed'>, rule) => ({
     write(writer, it) {
