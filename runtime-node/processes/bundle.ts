@@ -46,11 +46,13 @@ export interface BundleOptions {
   readonly isShared?: (path: string) => boolean;
   /** Leaves out what is loaded only by `import()`. Such an import then fails. */
   readonly omitsLazyModules?: boolean;
+  /** Expressions that replace global names. */
+  readonly define?: Readonly<Record<string, string>>;
 }
 
 /** @throws Error with the messages of the bundler. */
 export async function bundleProgram(file: string, options: BundleOptions = {}): Promise<Bundle> {
-  const { isShared = () => false, omitsLazyModules = false } = options;
+  const { isShared = () => false, omitsLazyModules = false, define } = options;
   const shared = new Set<string>();
   const { outputFiles } = await build({
     stdin: { contents: entryFor(file), resolveDir: dirname(file) },
@@ -75,6 +77,7 @@ export async function bundleProgram(file: string, options: BundleOptions = {}): 
       __filename: '__importMeta.filename',
       fetch: 'globalThis.fetch',
       WebSocket: 'globalThis.WebSocket',
+      ...define,
     },
     plugins: [modules(file, isShared, shared), ...(omitsLazyModules ? [OMIT_LAZY_MODULES] : [])],
   });

@@ -5,3 +5,4 @@ export { cluster } from '../store/simulated/cluster.js';
 export { check, type CheckOptions } from './check.js';
 export { defineProcesses, type ProcessesDefinition } from './define.js';
 export { program, type Program, type ProgramOptions } from './program.js';
+export { redis } from './redis/program.js';

@@ -1,0 +1,105 @@
+/** The wire format of Redis, in its versions 2 and 3. A string has one character for each byte. */
+
+export type Reply =
+  | string
+  | number
+  | bigint
+  | null
+  | readonly Reply[]
+  | { readonly type: 'Status' | 'Error'; readonly text: string }
+  | { readonly type: 'Double'; readonly value: number }
+  /** The items of a `Map` are keys and values in turn. */
+  | { readonly type: 'Map' | 'Set' | 'Push'; readonly items: readonly Reply[] }
+  | { readonly type: 'NullArray' };
+
+export const OK: Reply = { type: 'Status', text: 'OK' };
+
+/** The client gets it as an error reply. */
+export class Refusal extends Error {}
+
+/** Fails the run. An error reply would not do: lock libraries take it for a lost vote, and the sweep would pass. */
+export class NotModelled extends Error {
+  constructor(what: string) {
+    super(
+      `the model of Redis lacks ${what}. Leave it out when \`process.env.WAVETANK\` is set, or write a model of your own.`,
+    );
+  }
+}
+
+export interface Request {
+  readonly words: readonly string[];
+  /** Where the next request begins. */
+  readonly end: number;
+}
+
+const MAX_HEAD = 16;
+const MAX_LENGTH = 2 ** 26;
+
+/**
+ * Reads the first request, or gives undefined while it is incomplete.
+ *
+ * @throws Refusal for anything but an array of strings.
+ */
+export function parseRequest(input: string): Request | undefined {
+  let at = 0;
+  function length(mark: string): number | undefined {
+    const head = input.slice(at, at + MAX_HEAD);
+    if (head !== '' && !head.startsWith(mark))
+      throw new Refusal(`ERR Protocol error: expected '${mark}', got '${head.charAt(0)}'`);
+    const end = head.indexOf('\r\n');
+    if (end < 0 && head.length < MAX_HEAD) return undefined;
+    const digits = head.slice(1, Math.max(end, 1));
+    if (!/^\d+$/.test(digits) || Number(digits) > MAX_LENGTH)
+      throw new Refusal('ERR Protocol error: invalid length');
+    at += end + 2;
+    return Number(digits);
+  }
+  const count = length('*');
+  if (count === undefined) return undefined;
+  const words: string[] = [];
+  while (words.length < count) {
+    const size = length('$');
+    if (size === undefined || input.length < at + size + 2) return undefined;
+    words.push(input.slice(at, at + size));
+    at += size + 2;
+  }
+  return { words, end: at };
+}
+
+export function encodeReply(reply: Reply, version: 2 | 3): string {
+  const list = (head: string, items: readonly Reply[]): string =>
+    `${version === 2 ? `*${items.length}` : head}\r\n${items.map((item) => encodeReply(item, version)).join('')}`;
+  if (reply === null) return version === 2 ? '$-1\r\n' : '_\r\n';
+  if (typeof reply === 'string') return `$${reply.length}\r\n${reply}\r\n`;
+  if (typeof reply !== 'object') return `:${reply}\r\n`;
+  if (!('type' in reply)) return list(`*${reply.length}`, reply);
+  switch (reply.type) {
+    case 'Status':
+    case 'Error':
+      return `${reply.type === 'Status' ? '+' : '-'}${reply.text.replace(/[\r\n]/g, ' ')}\r\n`;
+    case 'Double':
+      return version === 2 ? encodeReply(doubleText(reply.value), 2) : `,${doubleText(reply.value)}\r\n`;
+    case 'Map':
+      return list(`%${reply.items.length / 2}`, reply.items);
+    case 'Set':
+      return list(`~${reply.items.length}`, reply.items);
+    case 'Push':
+      return list(`>${reply.items.length}`, reply.items);
+    case 'NullArray':
+      return version === 2 ? '*-1\r\n' : '_\r\n';
+  }
+}
+
+export function doubleText(value: number): string {
+  return String(value).replace('Infinity', 'inf');
+}
+
+/** Gives the error reply for a `Refusal`. */
+export function replyOf(call: () => Reply): Reply {
+  try {
+    return call();
+  } catch (error) {
+    if (error instanceof Refusal) return { type: 'Error', text: error.message };
+    throw error;
+  }
+}

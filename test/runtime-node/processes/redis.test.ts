@@ -1,0 +1,93 @@
+import fc from 'fast-check';
+import { describe, expect, it } from 'vitest';
+import { redis } from '../../../runtime-node/processes/index.js';
+import { encodeReply, parseRequest, Refusal } from '../../../runtime-node/processes/redis/protocol.js';
+import { runs } from '../../tiers.js';
+import { REDIS_CLIENT } from './redis-client.js';
+import { runWith, useFolder, valuesOf } from './support.js';
+
+const folder = useFolder();
+
+/** The text has the connections `a` and `b`, and `tell` for a reply. */
+async function hosts(text: string): Promise<Parameters<typeof runWith>[0]> {
+  const client = await folder.program(`${REDIS_CLIENT}
+    const [a, b] = [connect(), connect()];
+    const tell = async (reply) => note({ value: (await reply).trim().replaceAll('\\r\\n', ' ') });
+    ${text}`);
+  return { redis: await redis(), client };
+}
+
+describe('the model of Redis', () => {
+  it('lets a lock expire in virtual time', async () => {
+    const text = `for (const ms of [0, 4000, 2000]) { await sleep(ms); await tell(a('SET', 'lock', ms, 'NX', 'PX', 5000)); }`;
+
+    expect(await valuesOf(await hosts(text))).toEqual(['+OK', '$-1', '+OK']);
+  });
+
+  it('runs scripts with the numbers of Lua 5.1', async () => {
+    const script = `redis.call('set', KEYS[1], tonumber(ARGV[1]) * 1000 + 60000 * 60000) return {redis.call('get', KEYS[1]), 4 / 2 .. ' 1', 2.7}`;
+
+    expect(await valuesOf(await hosts(`await tell(a('EVAL', "${script}", 1, 'k', 1700000000));`))).toEqual([
+      '*3 $13 1703600000000 $3 2 1 :2',
+    ]);
+  });
+
+  it('aborts a transaction whose watched key has changed, and passes messages on', async () => {
+    const text = `await a('WATCH', 'k'); await b('INCR', 'k'); await a('MULTI'); await a('INCR', 'k'); await tell(a('EXEC'));
+      await a('HELLO', 3); await a('SUBSCRIBE', 'news'); await b('PUBLISH', 'news', 'hi'); await tell(a('GET', 'k'));`;
+
+    expect(await valuesOf(await hosts(text))).toEqual(['*-1', '>3 $7 message $4 news $2 hi $1 1']);
+  });
+
+  it.each([
+    [`'XADD', 's', '*'`, /lacks the command "XADD" \(it has auth .* zscore\)\. Leave it out/],
+    [`'EVAL', 'pcall(redis.call, "xlen")', 0`, /lacks the command "xlen"/],
+    [`'EVAL', 'return cjson.encode(1)', 0`, /lacks cjson in scripts/],
+    [`'EVAL', 'while true do pcall(function() while true do end end) end', 0`, /an endless loop/],
+  ])('fails the run for %s', async (words, detail) => {
+    const { client, redis: server } = await hosts(`await a(${words});`);
+
+    const { failure } = await runWith({ client: client!, redis: server!.with({ maxSteps: 200_000 }) });
+
+    expect(failure?.detail).toMatch(detail);
+  });
+});
+
+describe('the parser of the model of Redis', () => {
+  const text = fc.string({ unit: fc.constantFrom(...'*$-019a\r\n\xff') });
+  const options = { seed: 1, numRuns: runs(2_000) };
+
+  it('reads a request exactly when all of it has arrived', () => {
+    fc.assert(
+      fc.property(fc.array(text), text, (words, rest) => {
+        const sent = encodeReply(words, 2);
+        for (let end = 0; end < sent.length; end += 1)
+          expect(parseRequest(sent.slice(0, end))).toBeUndefined();
+        expect(parseRequest(sent + rest)).toEqual({ words, end: sent.length });
+      }),
+      options,
+    );
+  });
+
+  it('refuses a damaged request, waits, or stays within it', () => {
+    fc.assert(
+      fc.property(fc.array(text), text, fc.nat(), fc.nat(3), (words, damage, place, cut) => {
+        const sent = encodeReply(words, 2);
+        const input = sent.slice(0, place % sent.length) + damage + sent.slice((place % sent.length) + cut);
+        let end = 1;
+        try {
+          end = parseRequest(input)?.end ?? end;
+        } catch (error) {
+          expect(error).toBeInstanceOf(Refusal);
+        }
+        expect(end).toBeGreaterThan(0);
+        expect(end).toBeLessThanOrEqual(Math.max(1, input.length));
+      }),
+      options,
+    );
+  });
+
+  it.each(['PING\r\n', '*-1\r\n', '*1\r\n$99999999999\r\n', `*${'1'.repeat(20)}`])('refuses %j', (input) => {
+    expect(() => parseRequest(input)).toThrow(/Protocol error/);
+  });
+});
