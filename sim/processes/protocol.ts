@@ -2,10 +2,10 @@
 
 import type { HostEffect, HostEvent, Machine, Step } from '../../core/machine/machine.js';
 
-/** A packet of the simulated TCP. */
+/** A packet of the simulated TCP, or a UDP datagram. */
 export interface Segment {
   /** `Read` tells the sender how many bytes the program has read. `Probe` is a keep-alive. */
-  readonly type: 'Connect' | 'Accept' | 'Data' | 'Close' | 'Read' | 'Probe' | 'Ack' | 'Reset';
+  readonly type: 'Connect' | 'Accept' | 'Data' | 'Close' | 'Read' | 'Probe' | 'Ack' | 'Reset' | 'Datagram';
   /** The client draws it. */
   readonly connection: number;
   /** The server draws it, so that old copies of segments cannot open the connection again. 0 before the client knows it. */
@@ -17,7 +17,7 @@ export interface Segment {
   readonly sequence: number;
   /** All segments of the other direction up to this one have arrived. */
   readonly ack: number;
-  /** Of `Data`: one character for each byte. Of `Read`: the count in decimal digits. */
+  /** Of `Data` and `Datagram`: one character for each byte. Of `Read`: the count in decimal digits. */
   readonly data: string;
 }
 

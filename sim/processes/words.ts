@@ -5,6 +5,7 @@ import type { HostFault, HostInput, HostOutput, Notice, Segment } from './protoc
 
 const REQUEST = /^(GET|HEAD|POST|PUT|PATCH|DELETE|OPTIONS) (\S+) HTTP\/1\.[01]\r\n/;
 const RESPONSE = /^HTTP\/1\.[01] (\d{3}[^\r]*)\r\n/;
+const REDIS_COMMANDS = /^\*\d+\r\n\$\d+\r\n/;
 const DATA_ROOM = 100;
 
 /** One word. Faults wait for these kinds, so the start of an HTTP message has its own. */
@@ -18,6 +19,8 @@ export function describeSegment({ type, data, toClient, toPort, fromPort }: Segm
   switch (type) {
     case 'Data':
       return describeData(data);
+    case 'Datagram':
+      return `UDP ${quote(data)}`;
     case 'Connect':
       return `connect to port ${port}`;
     case 'Accept':
@@ -36,6 +39,7 @@ export function describeSegment({ type, data, toClient, toPort, fromPort }: Segm
 }
 
 function describeData(data: string): string {
+  if (REDIS_COMMANDS.test(data)) return quote(redisWords(data), data.length);
   const start = REQUEST.exec(data) ?? RESPONSE.exec(data);
   if (start === null) return quote(data);
   const line = start[2] === undefined ? `HTTP ${start[1]}` : `${start[1]} ${start[2]}`;
@@ -47,8 +51,17 @@ function describeData(data: string): string {
   return body === '' ? line : `${line} ${quote(body)}`;
 }
 
+/** Arrays of strings in the protocol of Redis, without their lengths. */
+function redisWords(data: string): string {
+  return data
+    .replace(/^\*\d+\r\n\$\d+\r\n|\r\n$/g, '')
+    .replace(/\r\n\*\d+\r\n\$\d+\r\n/g, ', ')
+    .replace(/\r\n\$\d+\r\n/g, ' ')
+    .replace(/\s+/g, ' ');
+}
+
 /** Text as it is, and other bytes as escapes. */
-function quote(data: string): string {
+function quote(data: string, bytes = data.length): string {
   const shown = data
     .slice(0, DATA_ROOM)
     .replace(
@@ -56,12 +69,12 @@ function quote(data: string): string {
       (byte) =>
         ({ '\r': '\\r', '\n': '\\n' })[byte] ?? `\\x${byte.charCodeAt(0).toString(16).padStart(2, '0')}`,
     );
-  return data.length > DATA_ROOM ? `${shown}… (${data.length} bytes)` : shown;
+  return data.length > DATA_ROOM ? `${shown}… (${bytes} bytes)` : shown;
 }
 
 /** The same for a segment that is sent again. Undefined for those that TCP needs only for itself. */
 export function contentOf({ type, connection, toClient, sequence }: Segment): string | undefined {
-  const isTold = type === 'Data' || type === 'Connect' || type === 'Close' || type === 'Reset';
+  const isTold = type !== 'Accept' && type !== 'Ack' && type !== 'Read' && type !== 'Probe';
   return isTold ? `${connection} ${toClient} ${sequence}` : undefined;
 }
 

@@ -30,6 +30,7 @@ const ERRORS = {
   ENOSPC: [28, 'no space left on device'],
   EPIPE: [32, 'broken pipe'],
   ENOTEMPTY: [39, 'directory not empty'],
+  EMSGSIZE: [90, 'message too long'],
   EADDRINUSE: [98, 'address already in use'],
   ENETUNREACH: [101, 'network is unreachable'],
   ECONNRESET: [104, 'connection reset by peer'],

@@ -16,6 +16,8 @@ const PORTS = { first: 32_768, count: 28_000 };
 
 export class Network implements Wire {
   readonly listeners = new Map<number, Listener>();
+  /** The bound UDP ports. */
+  readonly receivers = new Map<number, (from: number, fromPort: number, data: string) => void>();
   /** While above 0, the process reads nothing from its sockets. */
   slowReaders = 0;
   /** Whether the data of this turn arrives in pieces. */
@@ -48,7 +50,7 @@ export class Network implements Wire {
 
   freePort(): number {
     const port = PORTS.first + ((this.#ports += 1) % PORTS.count);
-    return this.listeners.has(port) ? this.freePort() : port;
+    return this.listeners.has(port) || this.receivers.has(port) ? this.freePort() : port;
   }
 
   connect(peer: number, remotePort: number): Connection {
@@ -56,8 +58,26 @@ export class Network implements Wire {
     return this.#open(new Connection(this, ends));
   }
 
+  sendDatagram(peer: number, fromPort: number, toPort: number, data: string): void {
+    const connection = this.#draw();
+    this.send(peer, {
+      type: 'Datagram',
+      connection,
+      token: 0,
+      toClient: false,
+      fromPort,
+      toPort,
+      sequence: 0,
+      ack: 0,
+      data,
+    });
+  }
+
   receive(from: number, segment: Segment): void {
     const { type, connection: id, token, toClient, fromPort, toPort } = segment;
+    // A slow reader loses its datagrams, as if its buffer were full.
+    if (type === 'Datagram')
+      return this.slowReaders > 0 ? undefined : this.receivers.get(toPort)?.(from, fromPort, segment.data);
     const connection = this.#connections.get(keyOf(id, toClient));
     if (connection === undefined) {
       if (type !== 'Connect' || this.#listenerFor(from, toPort) === undefined)
@@ -93,6 +113,7 @@ export class Network implements Wire {
   /** The process has ended. */
   closeAll(): void {
     this.listeners.clear();
+    this.receivers.clear();
     for (const connection of this.#connections.values()) connection.close();
   }
 

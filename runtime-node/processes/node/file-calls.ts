@@ -1,6 +1,6 @@
 /** The synchronous functions of `fs`, by their names without `Sync`. The working directory is the root, and all files may be read and written. */
 
-import { constants } from 'node:fs';
+import { constants, readFileSync, statSync } from 'node:fs';
 import { posix } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { fileError } from '../kernel/basics.js';
@@ -85,6 +85,18 @@ function fileOf({ entry, flags }: Descriptor, syscall: 'read' | 'write'): File {
   return entry;
 }
 
+/** Packages read files of their own, such as Lua scripts. Only those come from the real disk. */
+function packageFile(path: string): File | undefined {
+  if (disk().entries.has(path) || !path.includes('/node_modules/')) return undefined;
+  if (statSync(path, { throwIfNoEntry: false })?.isFile() !== true) return undefined;
+  const bytes = readFileSync(path);
+  return { ...disk().newFile(0), bytes, size: bytes.length };
+}
+
+function findToRead(path: string, syscall: string): Entry {
+  return packageFile(path) ?? disk().find(path, syscall);
+}
+
 function checkFolderOf(path: string, syscall: string): void {
   const folder = disk().entries.get(posix.dirname(path));
   if (folder !== FOLDER) throw fileError(folder === undefined ? 'ENOENT' : 'ENOTDIR', syscall, path);
@@ -101,7 +113,7 @@ function open(name: Path, given: string | number | null = 'r'): number {
   const flags = flagsOf(given ?? 'r');
   if (flags & O_CREAT && (flags & O_EXCL || !disk().entries.has(path)))
     create(path, disk().newFile(), 'open');
-  const entry = disk().find(path, 'open');
+  const entry = flags === O_RDONLY ? findToRead(path, 'open') : disk().find(path, 'open');
   if (entry === FOLDER && flags & (O_WRONLY | O_RDWR)) throw fileError('EISDIR', 'open', path);
   if (entry !== FOLDER && flags & O_TRUNC) disk().resize(entry, 0);
   const { descriptors } = current().local(openFiles);
@@ -232,8 +244,8 @@ function statsOf(entry: Entry): object {
 }
 
 function stat(name: Path, options?: Options): object | undefined {
-  if (options?.throwIfNoEntry === false && !disk().entries.has(pathOf(name))) return undefined;
-  return statsOf(disk().find(pathOf(name), 'stat'));
+  if (options?.throwIfNoEntry === false && !exists(name)) return undefined;
+  return statsOf(findToRead(pathOf(name), 'stat'));
 }
 
 function mkdir(name: Path, options?: Options): string | undefined {
@@ -322,7 +334,7 @@ function link(from: Path, to: Path): void {
 
 const ftruncate = (fd: number, size = 0): void =>
   disk().resize(fileOf(descriptorOf(fd, 'ftruncate'), 'write'), size);
-const access = (name: Path): void => void disk().find(pathOf(name), 'access');
+const access = (name: Path): void => void findToRead(pathOf(name), 'access');
 const checkOpen = (fd: number): void => void descriptorOf(fd, 'fchmod');
 
 function vectored(
@@ -336,7 +348,8 @@ function vectored(
     );
 }
 
-export const exists = (name: Path): boolean => disk().entries.has(pathOf(name));
+export const exists = (name: Path): boolean =>
+  disk().entries.has(pathOf(name)) || packageFile(pathOf(name)) !== undefined;
 
 /** Owners, modes and times are accepted and not kept. */
 export const FILE_CALLS: Readonly<Record<string, (...args: never[]) => unknown>> = {

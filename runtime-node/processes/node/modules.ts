@@ -10,6 +10,7 @@ import zlib from 'node:zlib';
 import { networkError } from '../kernel/basics.js';
 import { addressOf, LOOPBACK_NAMES } from '../kernel/network.js';
 import { PURE_CRYPTO, simulatedCrypto, withCallback } from './crypto.js';
+import { DatagramSocket } from './dgram.js';
 import { fileFunctions, filePromises } from './fs.js';
 import { clientModule, HttpAgent, HttpsAgent } from './http-client.js';
 import { current, type Process } from './process.js';
@@ -31,7 +32,6 @@ const REMEDIES: Readonly<Record<string, string>> = {
   cluster: 'Run each worker on a host of its own.',
   worker_threads: 'Do the work on the main thread.',
   http2: 'Use HTTP/1.1.',
-  dgram: 'Use TCP.',
   zlib: 'Use a function that takes the whole data, such as zlib.gzip.',
 };
 export const GENERAL_REMEDY = 'Leave the call out when `process.env.WAVETANK` is set.';
@@ -169,6 +169,10 @@ const SIMULATED: Readonly<Record<string, (process: Process, require: (name: stri
       Socket,
       connect,
       createConnection: connect,
+    }),
+    dgram: () => ({
+      Socket: DatagramSocket,
+      createSocket: (...args: ConstructorParameters<typeof DatagramSocket>) => new DatagramSocket(...args),
     }),
     tls: () => ({
       ...refusing('tls'),

@@ -100,7 +100,7 @@ function wordAt(state: State, index: number): string {
 
 /** @param execute runs a command of a script. */
 export function scriptCommands(execute: (words: readonly string[]) => Reply): Commands {
-  const sources = new Map<string, string>();
+  const loaded = new Set<string>();
   let engine: State | undefined;
   /** Lua can catch what is thrown through it. */
   let lack: Error | undefined;
@@ -118,7 +118,7 @@ export function scriptCommands(execute: (words: readonly string[]) => Reply): Co
     return 1;
   }
 
-  /** Leaves only the result of the prelude on the stack. */
+  /** Leaves two values on the stack: the result of the prelude, and the table of compiled scripts. */
   function start(): State {
     if (engine === undefined) {
       lualib.luaL_openlibs((engine = lauxlib.luaL_newstate()));
@@ -128,15 +128,19 @@ export function scriptCommands(execute: (words: readonly string[]) => Reply): Co
         throw (lack = new NotModelled(`${textAt(state, 1)} in scripts`));
       });
       lua.lua_pcall(engine, 2, 1, 0);
+      lua.lua_newtable(engine);
     }
-    lua.lua_settop(engine, 1);
+    lua.lua_settop(engine, 2);
     return engine;
   }
 
   function register(source: string): string {
-    load(start(), source);
     const sha = createHash('sha1').update(source, 'latin1').digest('hex');
-    sources.set(sha, source);
+    if (loaded.has(sha)) return sha;
+    const state = start();
+    load(state, source);
+    lua.lua_setfield(state, 2, bytes(sha));
+    loaded.add(sha);
     return sha;
   }
 
@@ -144,11 +148,10 @@ export function scriptCommands(execute: (words: readonly string[]) => Reply): Co
     const keys = integer(count);
     if (keys > args.length) throw new Refusal("ERR Number of keys can't be greater than number of args");
     if (keys < 0) throw new Refusal("ERR Number of keys can't be negative");
-    const source = sources.get(sha.toLowerCase());
-    if (source === undefined) throw new Refusal('NOSCRIPT No matching script. Please use EVAL.');
+    if (!loaded.has(sha.toLowerCase())) throw new Refusal('NOSCRIPT No matching script. Please use EVAL.');
     const state = start();
     lua.lua_pushvalue(state, 1);
-    load(state, source);
+    lua.lua_getfield(state, 2, bytes(sha.toLowerCase()));
     push(state, args.slice(0, keys));
     push(state, args.slice(keys));
     lua.lua_pcall(state, 3, 1, 0);
@@ -161,9 +164,10 @@ export function scriptCommands(execute: (words: readonly string[]) => Reply): Co
       case 'load':
         return register(args[0] ?? '');
       case 'exists':
-        return args.map((sha) => Number(sources.has(sha.toLowerCase())));
+        return args.map((sha) => Number(loaded.has(sha.toLowerCase())));
       case 'flush':
-        sources.clear();
+        loaded.clear();
+        engine = undefined;
         return OK;
       default:
         throw new NotModelled(`SCRIPT ${action}`);

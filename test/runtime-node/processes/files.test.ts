@@ -72,6 +72,15 @@ describe('the simulated fs', () => {
     expect(await valuesOf({ a }, [POWER_CUT])).toEqual(['hello!', 'hello!']);
   });
 
+  it('lets a program read the files of installed packages, and no other real ones', async () => {
+    const a = await folder.program(`import fs from 'node:fs';
+      const file = import.meta.dirname + '/node_modules/ws/package.json';
+      note({ value: [JSON.parse(fs.readFileSync(file)).name, fs.existsSync(import.meta.filename)] });
+      await fs.promises.open(file, 'r+').catch(({ code }) => note({ value: code }));`);
+
+    expect(await valuesOf({ a })).toEqual([['ws', false], 'ENOENT']);
+  });
+
   const WRITER = `import fs from 'node:fs';
     if (fs.existsSync('first')) note({ value: fs.readdirSync('.').filter((name) => name !== 'tmp').map((name) => name + ':' + fs.readFileSync(name)) });
     else {

@@ -96,6 +96,23 @@ describe('TCP', () => {
   });
 });
 
+describe('UDP', () => {
+  it('passes datagrams on, and loses those that are sent during a partition', async () => {
+    const server = await folder.program(`import dgram from 'node:dgram';
+      const socket = dgram.createSocket('udp4', (data, { port, address }) => socket.send(['re ', data], port, address)).bind(7);
+      dgram.createSocket('udp4').bind({ port: 7 }).on('error', ({ code }) => note({ value: code }));`);
+    const client = await folder.program(`import dgram from 'node:dgram';
+      const socket = dgram.createSocket('udp4', (data) => note({ value: String(data) }));
+      for (const i of [0, 1, 2]) { await sleep(1000); socket.send('abc', i, 1, 7, 'server'); }
+      await sleep(1000);
+      socket.send(Buffer.alloc(70_000), 7, 'server', ({ code }) => socket.close(() => note({ value: code })));`);
+
+    expect(
+      await valuesOf({ server, client }, [{ type: 'Isolate', atMs: 1500, untilMs: 2500, target }]),
+    ).toEqual(['EADDRINUSE', 're a', 're c', 'EMSGSIZE']);
+  });
+});
+
 describe('HTTP', () => {
   it('runs fastify, and answers fetch and http.get', async () => {
     const server = await folder.program(`import fastify from 'fastify'; import { gzipSync } from 'node:zlib';

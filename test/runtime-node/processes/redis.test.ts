@@ -1,7 +1,9 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { redis } from '../../../runtime-node/processes/index.js';
+import { redis, type Program } from '../../../runtime-node/processes/index.js';
 import { encodeReply, parseRequest, Refusal } from '../../../runtime-node/processes/redis/protocol.js';
+import type { Segment } from '../../../sim/processes/protocol.js';
+import { describeSegment } from '../../../sim/processes/words.js';
 import { runs } from '../../tiers.js';
 import { REDIS_CLIENT } from './redis-client.js';
 import { runWith, useFolder, valuesOf } from './support.js';
@@ -9,7 +11,7 @@ import { runWith, useFolder, valuesOf } from './support.js';
 const folder = useFolder();
 
 /** The text has the connections `a` and `b`, and `tell` for a reply. */
-async function hosts(text: string): Promise<Parameters<typeof runWith>[0]> {
+async function hosts(text: string): Promise<{ redis: Program; client: Program }> {
   const client = await folder.program(`${REDIS_CLIENT}
     const [a, b] = [connect(), connect()];
     const tell = async (reply) => note({ value: (await reply).trim().replaceAll('\\r\\n', ' ') });
@@ -39,6 +41,12 @@ describe('the model of Redis', () => {
     expect(await valuesOf(await hosts(text))).toEqual(['*-1', '>3 $7 message $4 news $2 hi $1 1']);
   });
 
+  it('has its commands told as words', () => {
+    const data = encodeReply(['SET', 'k', 'v'], 2) + encodeReply(['GET', 'k'], 2);
+
+    expect(describeSegment({ type: 'Data', data } as Segment)).toBe('SET k v, GET k');
+  });
+
   it.each([
     [`'XADD', 's', '*'`, /lacks the command "XADD" \(it has auth .* zscore\)\. Leave it out/],
     [`'EVAL', 'pcall(redis.call, "xlen")', 0`, /lacks the command "xlen"/],
@@ -47,7 +55,7 @@ describe('the model of Redis', () => {
   ])('fails the run for %s', async (words, detail) => {
     const { client, redis: server } = await hosts(`await a(${words});`);
 
-    const { failure } = await runWith({ client: client!, redis: server!.with({ maxSteps: 200_000 }) });
+    const { failure } = await runWith({ client, redis: server.with({ maxSteps: 200_000 }) });
 
     expect(failure?.detail).toMatch(detail);
   });
