@@ -32,6 +32,7 @@ const GUIDES: readonly (readonly [guide: string, before: string | undefined])[] 
   ['core/docs/architecture.md', undefined],
   ['sim/docs/simulator.md', undefined],
   ['sim/docs/own-machine.md', undefined],
+  ['sim/docs/programs.md', undefined],
   ['sim/docs/workloads.md', undefined],
   ['sim/docs/traces.md', undefined],
   ['sim/docs/explorer.md', undefined],
