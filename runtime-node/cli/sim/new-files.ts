@@ -160,5 +160,5 @@ npm start     # three real nodes, data in .wavetank/
 
 Set \`PLANTED_BUG\` in \`counter.ts\` to \`true\` to leave out the fencing check, and see the simulator lose an update.
 With Node 24, \`node counter.ts\` and \`node worker.ts\` run the programs against the real nodes.
-[Programs](node_modules/wavetank/sim/docs/programs-reference.md) says what is simulated.
+[Programs](node_modules/wavetank/sim/docs/programs.md) says what is simulated.
 `;
