@@ -9,7 +9,7 @@ import type { CommitRefusal } from '../../core/operations/commit-refusal.js';
 import type { LockNeed } from '../../core/operations/transaction-command.js';
 import { SessionCode, type TransactionHandle } from '../../core/transactions/calls.js';
 import type { CallOptions } from './call-options.js';
-import { WavetankError } from './error.js';
+import { isWavetankError, WavetankError } from './error.js';
 import { spaceOf, type SpaceOptions } from './key-options.js';
 import { createKeys } from './keys.js';
 import type { SetItem } from './many-keys.js';
@@ -190,9 +190,12 @@ export function createSession(context: SessionContext): Session {
       const leftMs = Math.max(1, deadline - performance.now());
       const policy = { timeoutMs: leftMs, near, ...(signal === undefined ? {} : { signal }) };
       const settled = await persist(port, ask, policy).catch((error: unknown) => {
+        if (undecided === undefined || !isWavetankError(error)) throw error;
         // The last attempt was cut short by the deadline: what was said before says more.
-        if (undecided === undefined || performance.now() < deadline) throw error;
-        throw failure(ask, 'mustRetry', undecided, 'unresolved');
+        if (performance.now() >= deadline) throw failure(ask, 'mustRetry', undecided, 'unresolved');
+        // This attempt may have sent nothing, but an earlier one has reached a node.
+        const { operation, code, reason, attempts, cause } = error;
+        throw new WavetankError({ operation, code, reason, attempts, cause, isOutcomeUnknown: true });
       });
       const { code, anchorKey, reason, refusal } = settled.answer;
       switch (code) {

@@ -1,6 +1,6 @@
 /** What a session says to nodes, and makes of what they say: of nodes that answer as a list says. */
 
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 
 import type { Session } from '../../../runtime-node/client/index.js';
 import { fakeNode, type SeenRequest, type FakeAnswer, type FakeNode } from '../support/fake-node.js';
@@ -170,6 +170,19 @@ describe('a session', () => {
 
     expect([late.code, late.isOutcomeUnknown, undecided.state]).toEqual(['mustRetry', true, 'unknown']);
     expect([gone.code, gone.isOutcomeUnknown, forgotten.state]).toEqual(['errored', true, 'unknown']);
+  });
+
+  it('does not know the outcome of an undecided commit that is cancelled between two attempts', async () => {
+    const session = await sessionOn(await nodeWith({ 'commit-tx-session': [NOT_YET] }));
+    const cancelling = new AbortController();
+    // The length of the pause is drawn when it begins.
+    const draw = vi.spyOn(Math, 'random').mockImplementation(() => (cancelling.abort(), 0.5));
+
+    const error = await failureOf(session.commit({ signal: cancelling.signal })).finally(() =>
+      draw.mockRestore(),
+    );
+
+    expect([error.isOutcomeUnknown, session.state]).toEqual([true, 'unknown']);
   });
 
   it('says when a rollback came too late', async () => {
