@@ -9,7 +9,7 @@ import { subjectOf } from '../../../sim/system/plain-subject.js';
 import { recordSystem } from '../../../sim/system/record.js';
 import type { Report } from '../../../sim/system/run.js';
 import { formatTrace, type TraceAbout, type TraceLine } from '../../../sim/trace/record.js';
-import { sourceFor } from '../../modules/trace-source.js';
+import { RUNTIME_SYSTEM, sourceFor } from '../../modules/trace-source.js';
 import { reasonOf } from '../../support/reason.js';
 import { packageVersion } from '../../support/version.js';
 import { quoted } from '../shared/quoted.js';
@@ -109,6 +109,6 @@ export function writeFailure(
   return lines.join('\n');
 }
 
-export function nameOf({ seed }: Scenario): string {
-  return `wavetank-failure-${seed}`;
+export function nameOf({ seed, system }: Scenario): string {
+  return `wavetank-failure-${system === RUNTIME_SYSTEM ? 'runtime-' : ''}${seed}`;
 }

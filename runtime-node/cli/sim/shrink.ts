@@ -7,6 +7,7 @@ import { shrinkRun } from '../../../sim/shrink/run.js';
 import type { ShrinkProgress, Shrunk } from '../../../sim/shrink/shrink.js';
 import { describeSize } from '../../../sim/shrink/size.js';
 import { describeShrunk } from '../../../sim/shrink/story.js';
+import { inOwnTask } from '../../support/own-task.js';
 import { wholeNumber } from '../shared/arguments.js';
 import { pc } from '../shared/colours.js';
 import { inputOf, NOTHING_FAILS, withInputOptions, type InputFlags } from './failing-input.js';
@@ -59,11 +60,13 @@ The trace of another system than ours names its file itself.`,
       process.exitCode = shrunk === undefined ? NOTHING_FAILS : 0;
       if (shrunk === undefined) return printNothing(flags);
       if (flags.out !== undefined) writeScenario(flags.out, shrunk.scenario);
-      const trace =
-        flags.trace === undefined
-          ? undefined
-          : writeTrace(flags.trace, shrunk.scenario, system, flags.system);
-      print(shrunk, system, trace, flags);
+      await inOwnTask(() => {
+        const trace =
+          flags.trace === undefined
+            ? undefined
+            : writeTrace(flags.trace, shrunk.scenario, system, flags.system);
+        print(shrunk, system, trace, flags);
+      });
     });
 }
 

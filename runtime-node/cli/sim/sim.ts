@@ -15,11 +15,14 @@ import { failureOfSeed, type SeedResult, type Shard, type SweepFailure } from '.
 import { pinFaults } from '../../../sim/system/pin.js';
 import { systemsOf } from '../../../sim/system/rules.js';
 import type { Report } from '../../../sim/system/run.js';
+import { RUNTIME_SYSTEM } from '../../modules/trace-source.js';
+import { inOwnTask } from '../../support/own-task.js';
 import { wholeNumber } from '../shared/arguments.js';
 import { refuseArguments } from '../shared/refuse.js';
 import { writeFailure, writeScenario, writeTrace, type WrittenTrace } from './failure-files.js';
 import { describeReport, SIM_EXIT_CODES } from './report-text.js';
 import { againByFile, againBySeed } from './reproduce.js';
+import { STORE_SEEDS_PER_RUNTIME_SEED } from './runtime-sweep.js';
 import { readScenario, systemFileFor } from './scenario-file.js';
 import { tuneEngine } from './sim-engine.js';
 import { profileUsed, systemOf, type SimFlags } from './sim-flags.js';
@@ -76,6 +79,9 @@ hash every time, everywhere.
 
 Profiles, the kinds of scenarios:
 ${profileLines()}
+
+For every ${STORE_SEEDS_PER_RUNTIME_SEED} seeds, the default sweep also runs one with the real client, API, host, transport and log files.
+--system ${RUNTIME_SYSTEM} runs only those.
 
 With --system and a machine of your own, the seeds take turns at ${Object.keys(STORM_KINDS).join(', ')} and storm.
 These profiles suit any system too: ${ANY_SYSTEM.join(', ')}.
@@ -172,16 +178,22 @@ async function runOne(given: SimFlags, command: Command): Promise<number> {
       ? system.storm(flags.seed ?? 0)
       : readScenario(flags.scenario, system, command, flags.variant);
   // What is written lists the faults that were injected at steps.
-  const scenario = (flags.save ?? flags.trace) === undefined ? drawn : pinFaults(system, drawn);
+  const scenario =
+    (flags.save ?? flags.trace) === undefined ? drawn : await inOwnTask(() => pinFaults(system, drawn));
   if (flags.save !== undefined) writeScenario(flags.save, scenario);
   const startedAt = performance.now();
-  const result = runOnceOrTwice(system, scenario, flags.recheck);
+  const result = await inOwnTask(() => runOnceOrTwice(system, scenario, flags.recheck));
   const realMs = Math.round(performance.now() - startedAt);
+  const traceFile = flags.trace;
   const trace =
-    flags.trace === undefined ? undefined : writeTrace(flags.trace, scenario, system, flags.system);
+    traceFile === undefined
+      ? undefined
+      : await inOwnTask(() => writeTrace(traceFile, scenario, system, flags.system));
   if (flags.json === true) process.stdout.write(`${JSON.stringify(summaryOf(result, realMs, flags))}\n`);
-  else
-    process.stdout.write(`${describeOne({ result, realMs, scenario, system, trace }, flags).join('\n')}\n`);
+  else {
+    const lines = await inOwnTask(() => describeOne({ result, realMs, scenario, system, trace }, flags));
+    process.stdout.write(`${lines.join('\n')}\n`);
+  }
   return SIM_EXIT_CODES[failureOfSeed(result)?.verdict ?? 'valid'];
 }
 

@@ -12,7 +12,7 @@ import {
 export type Again = (failure: SweepFailure) => string;
 
 /** What `--json` prints: the whole report, its verdict, and how to run each failure again. */
-export function sweepJson(report: SweepReport, again: Again): unknown {
+export function sweepJson(report: SweepReport, again: Again): object {
   const { valid, invalid, unknown } = report.verdicts;
   const { failures, ...rest } = report;
   return {

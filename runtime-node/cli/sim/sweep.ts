@@ -15,6 +15,8 @@ import {
   type SweepFailure,
   type SweepReport,
 } from '../../../sim/sweep/report.js';
+import type { Verdict } from '../../../sim/system/system.js';
+import { inOwnTask } from '../../support/own-task.js';
 import { reasonOf } from '../../support/reason.js';
 import { readTextFile } from '../../support/text-file.js';
 import { packageVersion } from '../../support/version.js';
@@ -22,6 +24,7 @@ import { createProgress } from '../shared/progress.js';
 import { refuseArguments } from '../shared/refuse.js';
 import { createFindings, type Findings } from './findings.js';
 import { describeReport, SIM_EXIT_CODES } from './report-text.js';
+import { runtimeFlagsOf, whyNoBundler } from './runtime-sweep.js';
 import { tuneEngine } from './sim-engine.js';
 import { profileUsed, systemOf, type SimFlags } from './sim-flags.js';
 import { createPool, type Pool } from './sim-pool.js';
@@ -50,6 +53,53 @@ export async function sweep(
   command: Command,
   onShrunk?: (name: string) => void,
 ): Promise<number> {
+  const say = (text: string): void => void (flags.json === true || process.stdout.write(`${text}\n`));
+  const main = await sweepSystem(flags, command);
+  say(main.text);
+  if (main.shrunkTo !== undefined) onShrunk?.(main.shrunkTo);
+  const ofRuntime =
+    main.verdict === 'invalid' && flags.keepGoing !== true ? undefined : runtimeFlagsOf(flags);
+  const runtime = ofRuntime && (await sweepRuntime(ofRuntime, command));
+  if (runtime !== undefined) say(runtime.text);
+  const verdict =
+    main.verdict === 'invalid' || runtime?.verdict === undefined || runtime.verdict === 'valid'
+      ? main.verdict
+      : runtime.verdict;
+  if (flags.json === true)
+    process.stdout.write(`${JSON.stringify({ ...main.json, verdict, runtime: runtime?.json })}\n`);
+  return SIM_EXIT_CODES[verdict];
+}
+
+/** What a sweep of one system has to say. */
+interface Swept {
+  readonly verdict: Verdict;
+  readonly seeds: number;
+  readonly text: string;
+  readonly json: object;
+  readonly shrunkTo: string | undefined;
+}
+
+const RUNTIME_PARTS = 'client, API, host, transport and log files';
+
+async function sweepRuntime(
+  flags: SimFlags,
+  command: Command,
+): Promise<Pick<Swept, 'text' | 'json'> & { readonly verdict?: Verdict }> {
+  const reason = await whyNoBundler();
+  if (reason !== undefined)
+    return {
+      text: `runtime: the ${RUNTIME_PARTS} are not checked, because ${reason}`,
+      json: { notChecked: reason },
+    };
+  const swept = await sweepSystem(flags, command);
+  const line = `runtime: ${swept.verdict}: ${swept.seeds} seeds with the real ${RUNTIME_PARTS}`;
+  return {
+    ...swept,
+    text: swept.verdict === 'valid' && flags.coverage !== true ? line : `\n${line}\n${swept.text}`,
+  };
+}
+
+async function sweepSystem(flags: SimFlags, command: Command): Promise<Swept> {
   const system = await systemOf(flags, command);
   const start = startOf(flags, system, command);
   const tally = createTally(start);
@@ -94,10 +144,15 @@ export async function sweep(
   }
   const report = tally.report(realMs());
   if (flags.report !== undefined) save(flags.report, report);
-  print(flags, report, findings);
-  const shrunk = findings.shrunkTo();
-  if (shrunk !== undefined) onShrunk?.(shrunk);
-  return SIM_EXIT_CODES[verdictOf(report)];
+  const kept = await inOwnTask(() => findings.keep());
+  const { valid, invalid, unknown } = report.verdicts;
+  return {
+    verdict: verdictOf(report),
+    seeds: valid + invalid + unknown,
+    text: textOf(flags, report, findings, kept),
+    json: sweepJson(report, findings.again),
+    shrunkTo: findings.shrunkTo(),
+  };
 }
 
 function startOf(flags: SimFlags, system: AnySystem, command: Command): SweepReport {
@@ -231,12 +286,8 @@ async function guideBlock(
   }
 }
 
-function print(flags: SimFlags, report: SweepReport, findings: Findings): void {
-  const kept = findings.keep();
-  if (flags.json === true) {
-    process.stdout.write(`${JSON.stringify(sweepJson(report, findings.again))}\n`);
-    return;
-  }
+/** @param kept the lines that name the files of the failure. */
+function textOf(flags: SimFlags, report: SweepReport, findings: Findings, kept: readonly string[]): string {
   const worst = findings.worst();
   // The shrunk failure has the details.
   const headline = (failure: SweepFailure): SweepFailure =>
@@ -258,5 +309,5 @@ function print(flags: SimFlags, report: SweepReport, findings: Findings): void {
         ];
   const coverage = flags.coverage === true ? [describeCoverage(report), ''] : [];
   const summary = describeSweep(report, findings.again, worst?.failure);
-  process.stdout.write(`${[...told, ...coverage, summary].join('\n')}\n`);
+  return [...told, ...coverage, summary].join('\n');
 }

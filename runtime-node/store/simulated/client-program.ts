@@ -53,7 +53,11 @@ function isExpected(error: unknown): error is { readonly isOutcomeUnknown: boole
     'admissionRefused',
     'historyUnavailable',
   ];
-  return isWavetankError(error) && codes.includes(error.code);
+  if (!isWavetankError(error)) return false;
+  // A session ends with its node.
+  return (
+    codes.includes(error.code) || (error.code === 'errored' && error.reason.includes('no such transaction'))
+  );
 }
 
 async function write(key: string, value: string, options: SetOptions): Promise<boolean> {

@@ -1,0 +1,37 @@
+/** The second part of the store's default sweep: our client and nodes as programs. Its seeds cost more, so it has fewer. */
+
+import { RUNTIME_SYSTEM } from '../../modules/trace-source.js';
+import { reasonOf } from '../../support/reason.js';
+import type { SimFlags } from './sim-flags.js';
+import { DEFAULT_PROFILE } from './system-file.js';
+
+/** Seed N of the runtime belongs to the sweeps that have seed 50 N of the store. */
+export const STORE_SEEDS_PER_RUNTIME_SEED = 50;
+
+/** The flags of the runtime's part of a sweep; undefined if it has none. */
+export function runtimeFlagsOf(flags: SimFlags): SimFlags | undefined {
+  const { system, profile, threads, guided, from, seeds = 1, shard, report } = flags;
+  if (system !== undefined || profile !== DEFAULT_PROFILE || threads !== undefined || guided === true)
+    return undefined;
+  const first = Math.max(1, Math.ceil(from / STORE_SEEDS_PER_RUNTIME_SEED));
+  const count = Math.ceil((from + seeds) / STORE_SEEDS_PER_RUNTIME_SEED) - first;
+  if (count < (shard?.index ?? 1)) return undefined;
+  return {
+    ...flags,
+    system: RUNTIME_SYSTEM,
+    from: first,
+    seeds: count,
+    ...(report !== undefined && { report: `${report}.runtime` }),
+  };
+}
+
+/** The bundler has its binary in an optional package. */
+export async function whyNoBundler(): Promise<string | undefined> {
+  try {
+    await (await import('esbuild')).transform('');
+    return undefined;
+  } catch (error) {
+    const [reason] = reasonOf(error).trim().split('\n', 1);
+    return `esbuild cannot run (${reason}). Install the packages again, with the optional ones`;
+  }
+}

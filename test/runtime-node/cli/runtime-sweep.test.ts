@@ -1,0 +1,48 @@
+import { expect, it } from 'vitest';
+import { runtimeFlagsOf } from '../../../runtime-node/cli/sim/runtime-sweep.js';
+import type { SimFlags } from '../../../runtime-node/cli/sim/sim-flags.js';
+import { openWorkplace } from '../../guides/workplace.js';
+import { long } from '../../tiers.js';
+
+const SWEEP: SimFlags = { profile: 'all', from: 1, seeds: 250, jobs: 1, recheck: 2 };
+
+it.each([
+  [{}, { from: 1, seeds: 5 }],
+  [{ from: 251 }, { from: 6, seeds: 5 }],
+  [
+    { from: 50, seeds: 1 },
+    { from: 1, seeds: 1 },
+  ],
+  [{ report: 'r.json' }, { report: 'r.json.runtime' }],
+])('the runtime has one seed for every fiftieth of the store: %j', (flags, expected) => {
+  expect(runtimeFlagsOf({ ...SWEEP, ...flags })).toMatchObject({ system: 'wavetank:runtime', ...expected });
+});
+
+it.each([
+  { seeds: 49 },
+  { system: 'mine.ts' },
+  { profile: 'partitions' },
+  { threads: 2 },
+  { guided: true },
+  { shard: { index: 6, of: 8 } },
+])('a sweep with %j has no seeds of the runtime', (flags) => {
+  expect(runtimeFlagsOf({ ...SWEEP, ...flags })).toBeUndefined();
+});
+
+long.it('the default sweep runs the runtime, or says why it cannot', async ({ onTestFinished }) => {
+  const { run, close } = await openWorkplace();
+  onTestFinished(close);
+  const command = 'wavetank sim --from 50 --seeds 1';
+
+  const whole = await run(`${command} --json`);
+  const withoutBundler = await run(`ESBUILD_BINARY_PATH=/bin/false ${command}`);
+
+  expect(JSON.parse(whole.output)).toMatchObject({
+    verdict: 'valid',
+    runtime: { verdict: 'valid', seeds: 1, checked: { judge: 1, 'watch.note': 1 } },
+  });
+  expect(withoutBundler).toEqual({
+    code: 0,
+    output: expect.stringContaining('log files are not checked, because esbuild'),
+  });
+});
