@@ -22,7 +22,7 @@ const BOUNDS = [
   ['one partition (1)', 50, 4.4, 3.1, 4.3, 1.1],
   ['one partition (64)', 320, 0.26, 0.11, 0.31, 0.19],
   ['two partitions (1)', 50, 17, 9.3, 18, 3.1],
-  ['two partitions (64)', 320, 1.3, 0.54, 1.7, 1.3],
+  ['two partitions (64)', 320, 1.2, 0.48, 1.5, 1.15],
 ] as const;
 
 /** About one and a half times what Node 20 allocates, the simulator included. */
@@ -31,7 +31,7 @@ const MOST_KILOBYTES = {
   'put (64)': 36,
   'get (1)': 50,
   'one partition (64)': 92,
-  'two partitions (64)': 258,
+  'two partitions (64)': 210,
 };
 
 describe('the work of three simulated nodes for one operation', () => {

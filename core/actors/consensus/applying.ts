@@ -310,7 +310,7 @@ function noticeWrite(
   if (after.keys !== before.keys && group !== META_GROUP)
     for (const change of changesOfEntry({ group, command, outcome, before, after })) notify(turn, change);
   if (pages?.freedBytes === CHECKPOINT_NOW) notify(turn, { type: 'KeyErased', key: nameIn(operation) });
-  if (pages === undefined && (after.keys === before.keys || isPlainWrite(turn, operation))) return;
+  if (pages === undefined && (after.keys === before.keys || isPlainWrite(turn, before, operation))) return;
   const index = after.applied;
   send(turn, { to: 'background-writer', type: 'Applied', group, operation, before, after, index, pages });
 }
@@ -336,9 +336,9 @@ function noticeMove(
 }
 
 /** The most frequent writes bring in no separated value and drop none, so the background writer need not hear of them. */
-function isPlainWrite({ options }: Turn, operation: Operation): boolean {
-  if (operation.type === 'CommitAtOnce')
-    return operation.writes.every((write) => write.type !== 'Set' || write.noRevision !== true);
+function isPlainWrite({ options }: Turn, before: PartitionState, operation: Operation): boolean {
+  if (operation.type === 'CommitAtOnce' || operation.type === 'Settle')
+    return writtenBy(before, operation).every((write) => write.type !== 'Set' || write.noRevision !== true);
   return (
     operation.type === 'Set' &&
     (operation.flags & SetFlag.noRevision) === 0 &&

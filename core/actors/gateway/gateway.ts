@@ -183,7 +183,7 @@ function begin(turn: Turn, own: Gateway, accepted: ClientRequest): void {
   const clash = others.find((other) => contradicts(own, other, accepted));
   if (clash !== undefined) {
     const reason = `operation id ${accepted.requestId} is under way for another operation of this partition`;
-    noteAnswered(own, accepted);
+    noteAnswered(turn, own, accepted);
     tell(turn, own, accepted, refusedFor(operation, reason));
     return;
   }
@@ -456,7 +456,7 @@ function lateRefusal(request: ClientRequest): ClientAnswer {
 
 function finish(turn: Turn, own: Gateway, request: ClientRequest, given: ClientAnswer): void {
   const { token, requestId, members } = request;
-  noteAnswered(own, request);
+  noteAnswered(turn, own, request);
   if (members !== undefined && !answerMembers(turn, own, request, members, given)) return;
   removeRequest(own, token);
   own.requestAlarms = withoutSpentAlarms(

@@ -2,8 +2,9 @@
  * When the gateway sends the writes that it joins (`operations/joined-writes.ts`).
  *
  * The writes of a turn are sent when no message waits, as one request for each partition. While many earlier writes are unanswered, new
- * ones wait for those: then all partitions share their turns, syncs and frames. A single write never waits. No write waits longer than
- * `joinWaitMs`, so a partition without a leader cannot stop the others.
+ * ones wait for those: then all partitions share their turns, syncs and frames. A single write never waits. The wait ends after
+ * `joinWaitMs`, so a partition without a leader cannot stop the others. On a busy cluster answers take longer, and joining matters most:
+ * while the waiting writes are too few for large commands, each answer extends the wait, up to a bound.
  */
 
 import { added, EMPTY_LIST } from '../../collections/list.js';
@@ -18,6 +19,9 @@ const MANY_WRITES = 4;
 
 /** They go on when fewer are left than this. So a single blocked write holds up nobody. */
 const FEW_WRITES = 2;
+
+/** Answers extend a wait to at most so many times `joinWaitMs`. */
+const MAX_WAITS = 4;
 
 /** A command with so many bytes takes no further write. */
 const MAX_JOINED_BYTES = 256 << 10;
@@ -50,16 +54,26 @@ export function takeWaiting({ now, options }: Turn, own: Gateway, isUrgent: bool
     since: recent?.since ?? now.monotonic,
     unanswered: (recent?.unanswered ?? 0) + waiting.length,
     until: monotonicMs(now.monotonic + options.joinWaitMs),
+    atLatest: monotonicMs(now.monotonic + MAX_WAITS * options.joinWaitMs),
   };
   return waiting;
 }
 
 /** A request has ended, or is no longer waited for. */
-export function noteAnswered(own: Gateway, { countedSince, members }: ClientRequest): void {
+export function noteAnswered(
+  { now, options }: Turn,
+  own: Gateway,
+  { countedSince, members }: ClientRequest,
+): void {
   const { joining } = own;
   if (joining === undefined || joining.since !== countedSince) return;
   const unanswered = joining.unanswered - (members?.length ?? 1);
-  own.joining = unanswered <= 0 && joining.waiting.length === 0 ? undefined : { ...joining, unanswered };
+  const { waiting, atLatest } = joining;
+  const isExtended = waiting.length < options.maxJoinedWrites / 4;
+  const until = isExtended
+    ? monotonicMs(Math.min(now.monotonic + options.joinWaitMs, atLatest))
+    : joining.until;
+  own.joining = unanswered <= 0 && waiting.length === 0 ? undefined : { ...joining, unanswered, until };
 }
 
 export function joiningAlarm({ joining }: Pick<Gateway, 'joining'>): MonotonicMs | undefined {

@@ -46,6 +46,8 @@ export interface Joining {
   readonly unanswered: number;
   /** Writes wait no longer than this. */
   readonly until: MonotonicMs;
+  /** Answers may extend `until` to this. */
+  readonly atLatest: MonotonicMs;
 }
 
 /** A write that waits to be joined, or is joined. That of a client counts as a request. */

@@ -208,7 +208,8 @@ function resolveNow(
   const { unresolved } = state;
   const item = unresolved === undefined ? undefined : itemNamed(unresolved, itemName(space, transaction));
   if (unresolved === undefined || item?.at === undefined) return;
-  const askedAt = item.askedAt ?? Number.NEGATIVE_INFINITY;
+  // One that is only in the way of another transaction is left to its coordinator at first, which nearly always settles it by then.
+  const askedAt = item.askedAt ?? (isAwaited ? Number.NEGATIVE_INFINITY : item.since);
   const at = monotonicMs(Math.max(now.monotonic, askedAt + ASK_AGAIN_MS));
   if (at < item.at) own.state = { ...state, unresolved: withItem(unresolved, { ...item, at }) };
 }

@@ -22,7 +22,7 @@ import { oneOf } from '../schema/one-of.js';
 import { LOCK_OUTCOME } from './lock-operations.js';
 
 /** A partition's part in a transaction. */
-export const PARTICIPANT = message<Participant>('Participant', {
+export const PARTICIPANT = hotMessage<Participant>('Participant', {
   group: unsigned(1, positive),
   ephemeral: EPHEMERAL,
 });

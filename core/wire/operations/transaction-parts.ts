@@ -3,40 +3,60 @@
 import { ZERO_TIMESTAMP, type Timestamp } from '../../clock/hybrid-clock.js';
 import type { KeyBound } from '../../keys/key-span.js';
 import type { Revision } from '../../machine/units.js';
+import type { Value } from '../../operations/key-value-command.js';
 import type { LockNeed, Observation, RangeLock, StagedWrite } from '../../operations/transaction-command.js';
 import { keepable, malformed, positive, type Reader, type Writer } from '../fields.js';
-import type { Codec, Optional } from '../schema/field.js';
-import { bool, called, signed, text, unsigned } from '../schema/kinds.js';
-import { message, numbered } from '../schema/message.js';
+import type { Codec } from '../schema/field.js';
+import { hotMessage } from '../schema/hot-message.js';
+import { bool, called, choice, signed, text, unsigned } from '../schema/kinds.js';
+import { message } from '../schema/message.js';
 import { optional } from '../schema/optional.js';
 import { optionalPart } from '../schema/parts.js';
 import { timestamp, value } from '../schema/values.js';
 import { checkedExpiry, checkedKey } from '../values.js';
 import { KEY_BOUND } from './key-operations.js';
 
-const key = text(2, checkedKey);
-const revisions = unsigned(4, positive); // How much the revision grows.
-const expiresMs: Optional<number> = optional(unsigned(6, checkedExpiry)); // Only to set and to extend. Absent for no expiry.
+interface WriteFields {
+  readonly kind: StagedWrite['type'];
+  readonly key: string;
+  readonly value: Value;
+  readonly revisions: number;
+  readonly noRevision?: true | undefined;
+  readonly expiresMs?: number | undefined;
+}
 
 // The value is a view of the input.
 /** A transaction's write of one key. */
-export const STAGED_WRITE = numbered<StagedWrite>(
-  'StagedWrite',
-  ['Set', 'Delete', 'Extend'],
-  {
-    Set: {
-      type: 'Set',
-      key,
-      value: value(3), // Only to set.
-      revisions,
-      noRevision: optional(bool(5)), // Only to set.
-      expiresMs,
-    },
-    Delete: { type: 'Delete', key, revisions },
-    Extend: { type: 'Extend', key, expiresMs },
-  },
-  { key, expiresMs },
-);
+const WRITE_FIELDS = hotMessage<WriteFields>('StagedWrite', {
+  kind: called('type', choice(1, ['Set', 'Delete', 'Extend'], 1)),
+  key: text(2, checkedKey),
+  value: value(3), // Only to set.
+  revisions: unsigned(4), // How much the revision grows: 1 or more. Only to set and to delete.
+  noRevision: optional(bool(5)), // Only to set.
+  expiresMs: optional(unsigned(6, checkedExpiry)), // Only to set and to extend. Absent for no expiry.
+});
+
+export const STAGED_WRITE: Codec<StagedWrite> = {
+  write: writeStaged,
+  read: readStaged,
+  layout: WRITE_FIELDS.layout,
+};
+
+function writeStaged(writer: Writer, write: StagedWrite): void {
+  const { type: kind, key } = write;
+  const { value = null, revisions = 0, noRevision, expiresMs }: Partial<WriteFields> = write;
+  WRITE_FIELDS.write(writer, { kind, key, value, revisions, noRevision, expiresMs });
+}
+
+function readStaged(reader: Reader): StagedWrite {
+  const { kind: type, key, value, revisions, noRevision, expiresMs } = WRITE_FIELDS.read(reader);
+  if (type === 'Extend') return expiresMs === undefined ? { type, key } : { type, key, expiresMs };
+  positive(reader, revisions, 'StagedWrite.revisions');
+  if (type === 'Delete') return { type, key, revisions };
+  const set = { type, key, value, revisions };
+  if (noRevision === undefined && expiresMs === undefined) return set;
+  return { ...set, ...(noRevision && { noRevision }), ...(expiresMs !== undefined && { expiresMs }) };
+}
 
 /** The same with its value where it may stay. */
 export const KEPT_WRITE: Codec<StagedWrite> = {
@@ -60,7 +80,7 @@ interface ObservationFields {
 }
 
 /** A transaction's read of a key or of a range. */
-const OBSERVATION_FIELDS = message<ObservationFields>('Observation', {
+const OBSERVATION_FIELDS = hotMessage<ObservationFields>('Observation', {
   key: optional(text(1)), // Needed, not empty, for a key; absent for a range.
   exists: optional(bool(2)),
   revision: optional(signed(3)), // -1 for a key that was never written.

@@ -15,6 +15,7 @@ import { malformed, positive, readNested, type Reader } from '../fields.js';
 import { PARTICIPANT } from '../operations/transaction-outcomes.js';
 import { KEPT_WRITE } from '../operations/transaction-parts.js';
 import { called, choice, list, needed, text, unsigned } from '../schema/kinds.js';
+import { hotMessage } from '../schema/hot-message.js';
 import { message, within, type Named } from '../schema/message.js';
 import { optional } from '../schema/optional.js';
 import { repeated } from '../schema/parts.js';
@@ -42,7 +43,7 @@ export const PREPARED_TRANSACTION = message<OfTransaction<PreparedTransaction>>(
 );
 
 /** What is known of a transaction. */
-export const TRANSACTION_RECORD = message<OfTransaction<TransactionRecord>>(
+export const TRANSACTION_RECORD = hotMessage<OfTransaction<TransactionRecord>>(
   'TransactionRecord',
   {
     name: called('transaction', text(1, checkedTransaction)),

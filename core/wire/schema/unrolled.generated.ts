@@ -273,6 +273,91 @@ export const UNROLLED: Readonly<Record<string, Unroll>> = {
       return made;
     },
   }),
+  'Participant group():8 ephemeral?:168':
+  ({ group, ephemeral }: Columns<'group' | 'ephemeral'>, rule) => ({
+    write(writer, it) {
+      group.write(writer, 8, it.group);
+      if (it.ephemeral !== undefined) ephemeral.write(writer, 168, it.ephemeral);
+    },
+    read(reader) {
+      let $group = group.initial, $ephemeral = ephemeral.initial;
+      while (reader.pos < reader.len) {
+        const tag = reader.tag();
+        if (tag === 8) $group = group.read(reader, group.what, $group);
+        else if (tag === 168) $ephemeral = ephemeral.read(reader, ephemeral.what, $ephemeral);
+        else skipField(reader, tag);
+      }
+      const made: Record<string, unknown> = { group: group.value(reader, $group, group.what) };
+      if ($ephemeral !== ephemeral.initial) made.ephemeral = $ephemeral;
+      rule?.(reader, made);
+      return made;
+    },
+  }),
+  'StagedWrite kind():8 key():18 value:26 revisions:32 noRevision?:40 expiresMs?():48':
+  ({ kind, key, value, revisions, noRevision, expiresMs }: Columns<'kind' | 'key' | 'value' | 'revisions' | 'noRevision' | 'expiresMs'>, rule) => ({
+    write(writer, it) {
+      kind.write(writer, 8, it.kind);
+      key.write(writer, 18, it.key);
+      value.write(writer, 26, it.value);
+      revisions.write(writer, 32, it.revisions);
+      if (it.noRevision !== undefined) noRevision.write(writer, 40, it.noRevision);
+      if (it.expiresMs !== undefined) expiresMs.write(writer, 48, it.expiresMs);
+    },
+    read(reader) {
+      let $kind = kind.initial, $key = key.initial, $value = value.initial, $revisions = revisions.initial, $noRevision = noRevision.initial, $expiresMs = expiresMs.initial;
+      while (reader.pos < reader.len) {
+        const tag = reader.tag();
+        if (tag === 8) $kind = kind.read(reader, kind.what, $kind);
+        else if (tag === 18) $key = key.read(reader, key.what, $key);
+        else if (tag === 26) $value = value.read(reader, value.what, $value);
+        else if (tag === 32) $revisions = revisions.read(reader, revisions.what, $revisions);
+        else if (tag === 40) $noRevision = noRevision.read(reader, noRevision.what, $noRevision);
+        else if (tag === 48) $expiresMs = expiresMs.read(reader, expiresMs.what, $expiresMs);
+        else skipField(reader, tag);
+      }
+      const made: Record<string, unknown> = { kind: kind.value(reader, $kind, kind.what), key: key.value(reader, $key, key.what), value: $value, revisions: $revisions };
+      if ($noRevision !== noRevision.initial) made.noRevision = $noRevision;
+      if ($expiresMs !== expiresMs.initial) made.expiresMs = expiresMs.value(reader, $expiresMs, expiresMs.what);
+      rule?.(reader, made);
+      return made;
+    },
+  }),
+  'Observation key?:10 exists?:16 revision?:24 prefix?:34 from?:42 to?:50 at?:58':
+  ({ key, exists, revision, prefix, from, to, at }: Columns<'key' | 'exists' | 'revision' | 'prefix' | 'from' | 'to' | 'at'>, rule) => ({
+    write(writer, it) {
+      if (it.key !== undefined) key.write(writer, 10, it.key);
+      if (it.exists !== undefined) exists.write(writer, 16, it.exists);
+      if (it.revision !== undefined) revision.write(writer, 24, it.revision);
+      if (it.prefix !== undefined) prefix.write(writer, 34, it.prefix);
+      if (it.from !== undefined) from.write(writer, 42, it.from);
+      if (it.to !== undefined) to.write(writer, 50, it.to);
+      if (it.at !== undefined) at.write(writer, 58, it.at);
+    },
+    read(reader) {
+      let $key = key.initial, $exists = exists.initial, $revision = revision.initial, $prefix = prefix.initial, $from = from.initial, $to = to.initial, $at = at.initial;
+      while (reader.pos < reader.len) {
+        const tag = reader.tag();
+        if (tag === 10) $key = key.read(reader, key.what, $key);
+        else if (tag === 16) $exists = exists.read(reader, exists.what, $exists);
+        else if (tag === 24) $revision = revision.read(reader, revision.what, $revision);
+        else if (tag === 34) $prefix = prefix.read(reader, prefix.what, $prefix);
+        else if (tag === 42) $from = from.read(reader, from.what, $from);
+        else if (tag === 50) $to = to.read(reader, to.what, $to);
+        else if (tag === 58) $at = at.read(reader, at.what, $at);
+        else skipField(reader, tag);
+      }
+      const made: Record<string, unknown> = {  };
+      if ($key !== key.initial) made.key = $key;
+      if ($exists !== exists.initial) made.exists = $exists;
+      if ($revision !== revision.initial) made.revision = $revision;
+      if ($prefix !== prefix.initial) made.prefix = $prefix;
+      if ($from !== from.initial) made.from = $from;
+      if ($to !== to.initial) made.to = $to;
+      if ($at !== at.initial) made.at = $at;
+      rule?.(reader, made);
+      return made;
+    },
+  }),
   'JoinedWrite requestId?():10 operation?:18+/18':
   ({ requestId, operation }: Columns<'requestId' | 'operation'>, rule) => ({
     write(writer, it) {
@@ -962,6 +1047,34 @@ export const UNROLLED: Readonly<Record<string, Unroll>> = {
         else skipField(reader, tag);
       }
       const made: Record<string, unknown> = { requestId: requestId.value(reader, $requestId, requestId.what), operation: $operation, place: $place };
+      rule?.(reader, made);
+      return made;
+    },
+  }),
+  'TransactionRecord name():10 record{state():16 at:26 participants():34 revisions:42 index():48}':
+  ({ name, state, at, participants, revisions, index }: Columns<'name' | 'state' | 'at' | 'participants' | 'revisions' | 'index'>, rule) => ({
+    write(writer, it) {
+      name.write(writer, 10, it.name);
+      state.write(writer, 16, (it.record as Properties).state);
+      at.write(writer, 26, (it.record as Properties).at);
+      participants.write(writer, 34, (it.record as Properties).participants);
+      revisions.write(writer, 42, (it.record as Properties).revisions);
+      index.write(writer, 48, (it.record as Properties).index);
+    },
+    read(reader) {
+      let $name = name.initial, $state = state.initial, $at = at.initial, $participants = participants.initial, $revisions = revisions.initial, $index = index.initial;
+      while (reader.pos < reader.len) {
+        const tag = reader.tag();
+        if (tag === 10) $name = name.read(reader, name.what, $name);
+        else if (tag === 16) $state = state.read(reader, state.what, $state);
+        else if (tag === 26) $at = at.read(reader, at.what, $at);
+        else if (tag === 34) $participants = participants.read(reader, participants.what, $participants);
+        else if (tag === 42) $revisions = revisions.read(reader, revisions.what, $revisions);
+        else if (tag === 48) $index = index.read(reader, index.what, $index);
+        else skipField(reader, tag);
+      }
+      const $record: Record<string, unknown> = { state: state.value(reader, $state, state.what), at: $at, participants: participants.value(reader, $participants, participants.what), revisions: $revisions, index: index.value(reader, $index, index.what) };
+      const made: Record<string, unknown> = { name: name.value(reader, $name, name.what), record: $record };
       rule?.(reader, made);
       return made;
     },

@@ -271,7 +271,25 @@ describe('new writes', () => {
     expect([meanwhile, entriesOf(cluster)]).toEqual([[8], [8, 3]]);
   });
 
-  it('wait no longer than joinWaitMs, and ephemeral ones not at all', () => {
+  it('wait on while answers come, but no longer than four times joinWaitMs', () => {
+    const { cluster, follower } = started({ joinWaitMs: 30 });
+    // Each set of one key needs its own command, and has its own answer.
+    together(cluster, follower, ...Array.from({ length: 12 }, () => set('a', 'v')));
+    together(cluster, follower, set('later', 'v'));
+    const answers: InFlight[] = [];
+    cluster.settle((one) => one.message.type !== 'ForwardAnswer' || answers.push(one) === 0);
+
+    const entries = answers.slice(0, 6).map((answer) => {
+      cluster.pass(20, ({ message }) => message.type !== 'ForwardAnswer');
+      cluster.network.push(answer);
+      cluster.settle();
+      return entriesOf(cluster).length;
+    });
+
+    expect(entries).toEqual([12, 12, 12, 12, 12, 13]);
+  });
+
+  it('wait no longer than joinWaitMs without answers, and ephemeral ones not at all', () => {
     const { cluster, leader } = started({ joinWaitMs: 30 });
     together(cluster, leader, ...sets(8));
     together(cluster, leader, set('later', 'v'), ephemeral(set('other', 'v')));

@@ -155,6 +155,23 @@ it('two scripts that meet the write intents of each other both commit', () => {
   expect(driver.cluster.node(1).state.coordination).toBeUndefined();
 });
 
+it('nobody asks for the decision of a young transaction that is only in the way of another', () => {
+  const driver = new Driver(3);
+  const asked: InFlight[] = [];
+  const isNoCommit = (one: InFlight) => {
+    if (forwards('GetDecision', 2)(one)) asked.push(one);
+    return !forwards('CommitAtOnce', 2)(one);
+  };
+  const node = followerOf(driver, 2);
+  for (const other of [B, C]) start(driver, node, `set "${A}" "1" set "${other}" "1"`);
+
+  driver.cluster.pass(150, isNoCommit);
+  const early = asked.length;
+  driver.cluster.pass(100, isNoCommit);
+
+  expect([early, asked.length]).toEqual([0, 1]);
+});
+
 it('a script goes on in a session when a write intent stays', () => {
   const driver = new Driver(3);
   const node = followerOf(driver, 2);

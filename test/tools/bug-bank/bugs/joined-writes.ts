@@ -102,6 +102,15 @@ export const JOINED_WRITES: readonly Bug[] = [
     'writes that wait for others have no alarm',
     edit('core/node/close.ts', '    joiningAlarm(gateway) ?? never,\n', ''),
   ),
+  bug(
+    'joined-wait-unbounded',
+    'answers extend the wait of joined writes without a bound',
+    edit(
+      'core/actors/gateway/joining.ts',
+      'options.joinWaitMs, atLatest)',
+      'options.joinWaitMs, atLatest * 2)',
+    ),
+  ),
   ofScripts(
     'sessionless-reads-unchecked',
     'the commit of a script without a session does not check what it has read',
