@@ -1,29 +1,26 @@
 /**
- * `fetch` over the simulated HTTP client. Node's own has real sockets and timers. The `undici` package runs in a program too, but every start
+ * `fetch` over simulated sockets. Node's own has real sockets and timers. The `undici` package runs in a program too, but every start
  * of a process would evaluate a megabyte of code.
  */
 
-import http from 'node:http';
-import { Readable } from 'node:stream';
 import { brotliDecompressSync, gunzipSync, inflateSync } from 'node:zlib';
-import { HttpAgent, HttpsAgent } from './http-client.js';
-import { current } from './process.js';
+import { Exchange } from './exchange.js';
+import { headerOf, type Head } from './response-parser.js';
 
 interface Asked {
   readonly url: URL;
   readonly method: string;
-  readonly headers: Headers;
+  readonly headers: Record<string, string>;
   readonly body: Uint8Array | string | undefined;
   readonly signal: AbortSignal | undefined;
   readonly redirect: string;
   readonly redirects: number;
 }
 
-/** As in Node's own `fetch`. */
-const TIMEOUT_MS = 300_000;
-const AGENT = { keepAlive: true, keepAliveMsecs: 60_000, timeout: 4_000, scheduling: 'lifo' } as const;
 const MAX_REDIRECTS = 20;
 const REDIRECTS = [301, 302, 303, 307, 308];
+const OWN_HEADERS = ['accept', 'connection', 'content-length', 'host', 'transfer-encoding'];
+const WITH_BODY = ['POST', 'PUT', 'PATCH'];
 const WITHOUT_BODY = [204, 205, 304];
 const DECODERS: Readonly<Record<string, (bytes: Buffer) => Buffer>> = {
   gzip: gunzipSync,
@@ -31,20 +28,16 @@ const DECODERS: Readonly<Record<string, (bytes: Buffer) => Buffer>> = {
   br: brotliDecompressSync,
 };
 
-const agents = (): Readonly<Record<string, HttpAgent>> => ({
-  'http:': new HttpAgent(AGENT),
-  'https:': new HttpsAgent(AGENT),
-});
-
 export async function fetch(input: string | URL | Request, init: RequestInit = {}): Promise<Response> {
   const { body = null } = init;
   const isSimple =
     !(input instanceof Request) && (body === null || typeof body === 'string' || body instanceof Uint8Array);
   const request = isSimple ? undefined : new Request(input, init);
-  const headers = new Headers(request?.headers ?? init.headers);
-  if (typeof body === 'string' && !headers.has('content-type'))
-    headers.set('content-type', 'text/plain;charset=UTF-8');
+  const given = request?.headers ?? init.headers;
+  const headers = given === undefined ? {} : Object.fromEntries(new Headers(given));
+  if (typeof body === 'string') headers['content-type'] ??= 'text/plain;charset=UTF-8';
   const method = (request?.method ?? init.method ?? 'GET').toUpperCase();
+  if (!/^[A-Z_-]+$/.test(method)) throw new TypeError(`'${method}' is not a valid HTTP method.`);
   if (body !== null && (method === 'GET' || method === 'HEAD'))
     throw new TypeError('Request with GET/HEAD method cannot have body.');
   return send({
@@ -65,59 +58,45 @@ function failed(cause: unknown): TypeError {
   return new TypeError('fetch failed', { cause });
 }
 
+function requestOf({ url, method, headers, body }: Asked): string {
+  const data = body === undefined ? '' : Buffer.from(body).toString('latin1');
+  let head = `${method} ${url.pathname}${url.search} HTTP/1.1\r\naccept: ${headers['accept'] ?? '*/*'}\r\n`;
+  for (const [name, value] of Object.entries(headers))
+    if (!OWN_HEADERS.includes(name)) head += `${name}: ${value}\r\n`;
+  if (body !== undefined || WITH_BODY.includes(method)) head += `content-length: ${data.length}\r\n`;
+  return `${head}Host: ${url.host}\r\nConnection: ${headers['connection'] ?? 'keep-alive'}\r\n\r\n${data}`;
+}
+
 function send(asked: Asked): Promise<Response> {
-  const { url, method, body, signal } = asked;
+  const { url, method, signal } = asked;
   return new Promise((resolve, reject) => {
     signal?.throwIfAborted();
-    const agent = current().local(agents)[url.protocol];
-    if (agent === undefined) throw failed(new Error(`unknown scheme ${url.protocol}`));
-    const headers: Record<string, string | number> = { accept: '*/*', ...Object.fromEntries(asked.headers) };
-    if (body !== undefined) headers['content-length'] = Buffer.byteLength(body);
-    const { protocol, hostname, port, pathname, search } = url;
-    const request = new http.ClientRequest({
-      protocol,
-      hostname,
-      port,
-      path: pathname + search,
-      method,
-      headers,
-      agent,
-      timeout: TIMEOUT_MS,
-    });
-    let answer: http.IncomingMessage | undefined;
-    const stop = (reason: Error): void => void (answer ?? request).destroy(reason);
-    const abort = (): void => {
-      reject(signal?.reason as Error);
-      stop(signal?.reason as Error);
-    };
-    signal?.addEventListener('abort', abort, { once: true });
-    request.on('close', () => signal?.removeEventListener('abort', abort));
-    request.on('timeout', () =>
-      stop(Object.assign(new Error('Headers Timeout Error'), { code: 'UND_ERR_HEADERS_TIMEOUT' })),
-    );
-    request.on('error', (cause) => reject(failed(cause)));
-    request.on('response', (message: http.IncomingMessage) => {
-      answer = message.on('error', () => undefined);
-      const { location } = message.headers;
-      if (
-        location === undefined ||
-        asked.redirect === 'manual' ||
-        !REDIRECTS.includes(message.statusCode ?? 0)
-      )
-        return resolve(new FetchedResponse(asked, message));
-      message.resume();
+    if (url.protocol !== 'http:' && url.protocol !== 'https:')
+      throw failed(new Error(`unknown scheme ${url.protocol}`));
+    const exchange = new Exchange(url, method, requestOf(asked), signal, () => {
+      const { head } = exchange.parser;
+      if (head === undefined) {
+        if (exchange.isOver)
+          reject(signal?.aborted === true ? (signal.reason as Error) : failed(exchange.error));
+        return;
+      }
+      exchange.onChange = () => undefined;
+      const location = REDIRECTS.includes(head.status) ? headerOf(head, 'location') : undefined;
+      if (location === undefined || asked.redirect === 'manual')
+        return resolve(new FetchedResponse(asked, head, exchange));
+      exchange.fail(new Error('the body of a redirect is not read'));
       if (asked.redirect === 'error' || asked.redirects === MAX_REDIRECTS)
         return reject(failed(new Error('unexpected redirect')));
-      resolve(follow(asked, location, message.statusCode ?? 0));
+      resolve(follow(asked, location, head.status));
     });
-    request.end(body);
   });
 }
 
 async function follow(asked: Asked, location: string, status: number): Promise<Response> {
   const url = new URL(location, asked.url);
   const becomesGet = status === 303 ? asked.method !== 'HEAD' : status <= 302 && asked.method === 'POST';
-  if (url.origin !== asked.url.origin) asked.headers.delete('authorization');
+  if (url.origin !== asked.url.origin) delete asked.headers['authorization'];
+  if (becomesGet) delete asked.headers['content-type'];
   return send({
     ...asked,
     url,
@@ -130,6 +109,7 @@ async function follow(asked: Asked, location: string, status: number): Promise<R
 const BaseResponse = Response as new (body: null, init: ResponseInit) => Omit<Response, Overridden>;
 type Overridden =
   | 'url'
+  | 'headers'
   | 'redirected'
   | 'body'
   | 'bodyUsed'
@@ -143,62 +123,60 @@ type Overridden =
 /** It makes a web stream only when the program asks for one. They are slow, and their number of promise jobs depends on the version of Node. */
 class FetchedResponse extends BaseResponse {
   readonly #asked: Asked;
-  readonly #message: http.IncomingMessage;
+  readonly #head: Head;
+  readonly #exchange: Exchange;
+  #headers: Headers | undefined;
   #streamed: Response | undefined;
   #isUsed = false;
 
-  constructor(asked: Asked, message: http.IncomingMessage) {
-    super(null, { status: message.statusCode ?? 200, statusText: message.statusMessage ?? '' });
-    const { rawHeaders } = message;
-    for (let i = 0; i < rawHeaders.length; i += 2)
-      this.headers.append(rawHeaders[i] ?? '', rawHeaders[i + 1] ?? '');
+  constructor(asked: Asked, head: Head, exchange: Exchange) {
+    super(null, { status: head.status, statusText: head.statusText });
     this.#asked = asked;
-    this.#message = message;
-    // A small body that nobody reads must not keep the connection.
-    current().post(
-      () =>
-        message.complete &&
-        !this.#isUsed &&
-        this.#streamed === undefined &&
-        void this.#collect().catch(() => undefined),
-    );
+    this.#head = head;
+    this.#exchange = exchange;
   }
 
-  #collected: Promise<Buffer> | undefined;
-
-  #collect(): Promise<Buffer> {
-    const message = this.#message;
+  /** The next part of the body; empty at its end. */
+  async #read(): Promise<string> {
+    const exchange = this.#exchange;
     const { signal } = this.#asked;
-    return (this.#collected ??= new Promise<Buffer>((resolve, reject) => {
-      const chunks: Buffer[] = [];
-      const fail = (): void =>
-        reject(
-          signal?.aborted === true
-            ? (signal.reason as Error)
-            : new TypeError('terminated', { cause: message.errored }),
-        );
-      if (message.destroyed) return fail();
-      message.on('data', (chunk: Buffer) => chunks.push(chunk));
-      message.on('end', () => resolve(Buffer.concat(chunks)));
-      message.on('close', () => message.readableEnded || fail());
-    }).then((bytes) => (bytes.length > 0 && this.#decoder()?.(bytes)) || bytes));
+    for (;;) {
+      if (exchange.isOver && !exchange.parser.isComplete)
+        throw signal?.aborted === true
+          ? (signal.reason as Error)
+          : new TypeError('terminated', { cause: exchange.error });
+      const part = exchange.take();
+      if (part !== '' || exchange.isOver) return part;
+      await new Promise<void>((resolve) => (exchange.onChange = resolve));
+    }
+  }
+
+  async #collect(): Promise<Buffer> {
+    let text = '';
+    do text += await this.#read();
+    while (!this.#exchange.parser.isComplete);
+    const bytes = Buffer.from(text + this.#exchange.take(), 'latin1');
+    return (bytes.length > 0 && this.#decoder()?.(bytes)) || bytes;
   }
 
   #decoder(): ((bytes: Buffer) => Buffer) | undefined {
-    return DECODERS[this.#message.headers['content-encoding'] ?? ''];
+    return DECODERS[headerOf(this.#head, 'content-encoding') ?? ''];
   }
 
   #stream(): Response {
     if (this.#streamed !== undefined) return this.#streamed;
-    const isWhole = this.#collected !== undefined || this.#decoder() !== undefined;
-    const body = isWhole
-      ? new ReadableStream({
-          pull: async (controller) => {
-            controller.enqueue(new Uint8Array(await this.#collect()));
-            controller.close();
-          },
-        })
-      : (Readable.toWeb(this.#message) as ReadableStream);
+    const body = new ReadableStream(
+      {
+        pull: async (controller) => {
+          const bytes =
+            this.#decoder() === undefined ? Buffer.from(await this.#read(), 'latin1') : await this.#collect();
+          if (bytes.length === 0) controller.close();
+          else controller.enqueue(new Uint8Array(bytes));
+        },
+        cancel: (reason) => this.#exchange.fail(reason),
+      },
+      { highWaterMark: 0 },
+    );
     const { status, statusText, headers } = this;
     return (this.#streamed = new Response(WITHOUT_BODY.includes(status) ? null : body, {
       status,
@@ -211,6 +189,10 @@ class FetchedResponse extends BaseResponse {
     if (this.#isUsed) throw new TypeError('Body is unusable: Body has already been read');
     this.#isUsed = true;
     return this.#streamed === undefined ? this.#collect() : Buffer.from(await this.#streamed.arrayBuffer());
+  }
+
+  get headers(): Headers {
+    return (this.#headers ??= new Headers(this.#head.headers as [string, string][]));
   }
 
   get url(): string {

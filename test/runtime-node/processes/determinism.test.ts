@@ -15,7 +15,7 @@ function report(...args: string[]): unknown {
 }
 
 /** `.ci/node-versions` runs this file with each version of Node. Renew the value when seeds are meant to give other runs. */
-const DIGEST = 'ce1dba857a196e61';
+const DIGEST = '5c966226ec3432cd';
 
 describe('runs of programs', () => {
   standard.it('have the same hashes in every version of Node', () => {
