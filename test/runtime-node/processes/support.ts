@@ -11,6 +11,7 @@ import {
   type Program,
   type ProgramOptions,
 } from '../../../runtime-node/processes/index.js';
+import { surround } from '../../../runtime-node/processes/run/machine.js';
 import { inOwnTask } from '../../../runtime-node/support/own-task.js';
 import type { Fault } from '../../../sim/scenario/fault.js';
 import { chooseProfile } from '../../../sim/system/choose-profile.js';
@@ -51,6 +52,7 @@ export async function runWith(
   processes: Record<string, Program>,
   faults: readonly Fault[] = [],
   seed = 1,
+  limitMs?: number,
 ): Promise<Outcome> {
   const facts: Fact[] = [];
   const system = defineProcesses({
@@ -60,7 +62,7 @@ export async function runWith(
   });
   const calm = chooseProfile(system, 'calm').storm(seed);
   const scenario = { ...calm, faults, calm: { ...calm.calm, atMs: 20_000 } };
-  const report = await inOwnTask(() => runSystem(system, scenario));
+  const report = await inOwnTask(() => surround(() => runSystem(system, scenario), limitMs));
   return { ...report, facts, values: facts.map((fact) => fact['value']) };
 }
 
