@@ -48,6 +48,7 @@ export function tellExchanges(
   const isShown = (place: number): boolean =>
     place >= all.length - STEPS.atEnd ||
     places.some((at) => place >= at - STEPS.beforeFault && place <= at + STEPS.afterFault);
+  const nameRoom = Math.max(6, ...(subject.names ?? []).map(({ length }) => length));
   let skipped = 0;
   return all.flatMap((entry, place) => {
     if (!isShown(place)) {
@@ -56,7 +57,7 @@ export function tellExchanges(
     }
     const gap = skipped === 0 ? [] : [`${' '.repeat(22)}… ${skipped} more`];
     skipped = 0;
-    return [...gap, ...rowsOf(entry)];
+    return [...gap, ...rowsOf(entry, nameRoom)];
   });
 }
 

@@ -17,7 +17,7 @@ export interface Entry {
 
 const WIDTH = 160;
 const MAX_ROWS_OF_STEP = 4;
-const INDENT = ' '.repeat(32);
+const INDENT = 26;
 
 /** Neighbours that read the same on several nodes become one row. */
 export function render(entries: readonly Entry[]): readonly string[] {
@@ -33,12 +33,13 @@ export function render(entries: readonly Entry[]): readonly string[] {
     if (isSame) joined[joined.length - 1] = { ...before, nodes: [...before.nodes, ...entry.nodes] };
     else joined.push(entry);
   }
-  return joined.flatMap(rowsOf);
+  return joined.flatMap((entry) => rowsOf(entry));
 }
 
-export function rowsOf({ atUs, n, nodes, name, parts }: Entry): readonly string[] {
-  const who = n === undefined ? 'FAULT ' : (name?.padEnd(6) ?? tellNodes(nodes));
-  const rows = wrap(`${String(n ?? '').padStart(6)} ${tellTime(atUs).padStart(13)}  ${who}  `, parts, INDENT);
+export function rowsOf({ atUs, n, nodes, name, parts }: Entry, nameRoom = 6): readonly string[] {
+  const who = n === undefined ? 'FAULT'.padEnd(nameRoom) : (name?.padEnd(nameRoom) ?? tellNodes(nodes));
+  const indent = ' '.repeat(INDENT + nameRoom);
+  const rows = wrap(`${String(n ?? '').padStart(6)} ${tellTime(atUs).padStart(13)}  ${who}  `, parts, indent);
   return rows.length <= MAX_ROWS_OF_STEP
     ? rows
     : [...rows.slice(0, MAX_ROWS_OF_STEP - 1), `${rows[MAX_ROWS_OF_STEP - 1]} …`];

@@ -231,6 +231,32 @@ long.describe('wavetank view', () => {
     await expectStatesOfCommandLine([1, 2], 'found.jsonl');
   });
 
+  long.it('shows the exchanges, log lines and stack traces of programs', async () => {
+    const entry = JSON.stringify(new URL('../processes/index.js', PAGE_URL).href);
+    const files = {
+      'bank.mjs': `import http from 'node:http'; http.createServer((_, response) => response.end('42')).listen(80);`,
+      'shop.ts': `const total: string = await (await fetch('http://bank/total')).text();
+        console.log('${MARKUP}', total);
+        throw new Error('the total is wrong');`,
+      'system.mjs': `import { defineProcesses, program } from ${entry};
+        export const system = defineProcesses({ name: 'shop', processes: { bank: await program('bank.mjs'), shop: await program('shop.ts') } });`,
+    };
+    for (const [name, text] of Object.entries(files)) writeFileSync(join(folder, name), text);
+    await wavetank('sim', '--system', 'system.mjs', '--seed', '1', '--profile', 'calm');
+
+    await visit(page, await served('wavetank-failure-1.jsonl'));
+
+    expect(await panel(page, 'Violated: no program throws').innerText()).toMatch(
+      /the total is wrong\n +at shop\.ts:3:15/,
+    );
+    const last = await group('Input and effects').innerText();
+    expect(last).toContain('from bank: HTTP 200 OK 42');
+    expect(last).toContain(`logs: ${MARKUP} 42`);
+    await expectAccessible();
+    await press('ArrowLeft');
+    expect(await group('Input and effects').innerText()).toContain('from shop: GET /total');
+  });
+
   it('simulates such a system, and draws it with its function', async () => {
     writeFileSync(
       join(folder, 'counter.mjs'),

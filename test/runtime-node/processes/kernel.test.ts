@@ -1,0 +1,299 @@
+/** The rules of the simulated TCP and disk, without programs. */
+
+import { describe, expect, it, vi } from 'vitest';
+import type { StorageChange } from '../../../core/machine/machine.js';
+import { Alarms } from '../../../runtime-node/processes/kernel/alarms.js';
+import { createRandom } from '../../../runtime-node/processes/kernel/basics.js';
+import type { Connection } from '../../../runtime-node/processes/kernel/connection.js';
+import { FileSystem, FOLDER, type File } from '../../../runtime-node/processes/kernel/file-system.js';
+import { Network } from '../../../runtime-node/processes/kernel/network.js';
+import type { Segment } from '../../../sim/processes/protocol.js';
+
+class Clock {
+  readonly now = { monotonic: 0, wall: 0 };
+  readonly alarms = new Alarms();
+  readonly random = createRandom(1);
+
+  pass(ms: number, afterAlarm = (): unknown => undefined): void {
+    const end = this.now.monotonic + ms;
+    while (this.alarms.next() <= end) {
+      this.now.monotonic = this.alarms.next();
+      this.alarms.takeDue(end)?.fire();
+      afterAlarm();
+    }
+    this.now.monotonic = end;
+  }
+}
+
+/** A client on host 1 and a server on host 2. */
+class Pair extends Clock {
+  readonly inFlight: { readonly to: number; readonly segment: Segment }[] = [];
+  readonly accepted: Connection[] = [];
+  readonly hosts = [this.boot(1), this.boot(2)];
+  readonly client = (this.hosts[0] as Network).connect(2, 80);
+
+  get server(): Connection {
+    return this.accepted[0] ?? expect.fail('nothing was accepted');
+  }
+
+  boot(node: number): Network {
+    const network = new Network(this, node, ['a', 'b'], (to, segment) => this.inFlight.push({ to, segment }));
+    network.listeners.set(80, { isLoopbackOnly: false, accept: (one) => this.accepted.push(one) });
+    return network;
+  }
+
+  /** Takes what the hosts have sent out of the network. */
+  take(): Pair['inFlight'] {
+    for (const host of this.hosts) host.flush();
+    return this.inFlight.splice(0);
+  }
+
+  /** Delivers these segments, and all that follow from them. */
+  deliver(sent = this.take()): this {
+    for (const { to, segment } of sent) this.hosts[to - 1]?.receive(3 - to, segment);
+    return sent.length === 0 ? this : this.deliver();
+  }
+
+  run(ms: number): void {
+    this.deliver().pass(ms, () => this.deliver());
+  }
+}
+
+describe('the simulated TCP', () => {
+  it('delivers reordered and repeated segments once and in order', () => {
+    const pair = new Pair().deliver();
+    const sent = ['a', 'b', 'c'].flatMap((data) => (pair.client.write(data), pair.take()));
+
+    pair.deliver(sent.toReversed().flatMap((one) => [one, one]));
+
+    expect(pair.server.unread).toEqual(['a', 'b', 'c']);
+  });
+
+  it('sends again with backoff, and gives up after about two minutes', () => {
+    const pair = new Pair().deliver();
+    const times: number[] = [];
+    pair.client.write('a');
+    pair.take();
+
+    pair.pass(100_000, () => pair.take().length > 0 && times.push(pair.now.monotonic));
+    expect(times.slice(0, 7)).toEqual([200, 600, 1_400, 3_000, 6_200, 12_600, 19_000]);
+    expect(pair.client.error).toBeUndefined();
+    pair.pass(20_000);
+    expect(pair.client.error).toBe('ETIMEDOUT');
+  });
+
+  it('begins the backoff anew after an acknowledgement', () => {
+    const pair = new Pair().deliver();
+    pair.client.write('a');
+    pair.take();
+    pair.pass(10_000, () => pair.take());
+    pair.run(10_000);
+
+    pair.client.write('b');
+    pair.take();
+    pair.run(200);
+
+    expect(pair.server.unread).toEqual(['a', 'b']);
+  });
+
+  it('keeps a connection whose reader never writes', () => {
+    const pair = new Pair().deliver();
+
+    pair.client.write('a');
+    pair.run(200_000);
+
+    expect(pair.client.error).toBeUndefined();
+  });
+
+  it('resets when a socket closes with unread data, or gets data after it has closed', () => {
+    const [unread, late] = [new Pair().deliver(), new Pair().deliver()];
+
+    unread.client.write('a');
+    unread.deliver().server.close();
+    late.server.close();
+    late.deliver().client.write('a');
+
+    expect([unread, late].map((pair) => pair.deliver().client.error)).toEqual(['ECONNRESET', 'EPIPE']);
+  });
+
+  it('holds a writer until the other side has read', () => {
+    const pair = new Pair().deliver();
+
+    pair.client.write('x'.repeat(300 << 10));
+    expect(pair.deliver().client.isFull()).toBe(true);
+    pair.server.read();
+    expect(pair.deliver().client.isFull()).toBe(false);
+  });
+
+  it('splits a write when the scenario says so', () => {
+    const pair = new Pair().deliver();
+    (pair.hosts[0] as Network).splitsWrites = true;
+
+    pair.client.write('x'.repeat(100));
+
+    expect(pair.deliver().server.unread).toHaveLength(2);
+    expect(pair.server.unread.join('')).toHaveLength(100);
+  });
+
+  it('does not open a connection again for old copies of its segments', () => {
+    const pair = new Pair();
+    const connect = pair.take();
+    pair.deliver(connect).client.write('pay');
+    const data = pair.take();
+    pair.deliver(data).server.reset();
+
+    pair.deliver().deliver([...connect, ...data]);
+
+    expect(pair.accepted).toHaveLength(1);
+  });
+
+  it('notices a restarted peer only with keep-alive', () => {
+    const errors = [0, 5_000].map((ms) => {
+      const pair = new Pair().deliver();
+      pair.client.keepAlive(ms);
+      pair.hosts[1] = pair.boot(2);
+      pair.run(6_000);
+      return pair.client.error;
+    });
+
+    expect(errors).toEqual([undefined, 'ECONNRESET']);
+  });
+
+  it('forgets a closed connection whose peer never closes', () => {
+    const pair = new Pair().deliver();
+    const forget = vi.spyOn(pair.client.wire, 'forget');
+
+    pair.client.close();
+    pair.run(61_000);
+
+    expect(pair.server.hasEnded).toBe(true);
+    expect(forget).toHaveBeenCalledOnce();
+  });
+});
+
+class Disk extends Clock {
+  readonly writes: (readonly StorageChange<string>[])[] = [];
+  readonly files = new FileSystem(this, (_, changes) => this.writes.push(changes));
+
+  constructor(readonly stored: ReadonlyMap<string, string> = new Map()) {
+    super();
+    this.files.mount(
+      [...stored].map(([key, value]) => ({ key, value })),
+      {},
+    );
+  }
+
+  create(path: string, text: string): File {
+    const file = this.files.newFile();
+    this.files.name(path, file);
+    this.files.write(file, 0, Buffer.from(text));
+    return file;
+  }
+
+  sync(entry: File | typeof FOLDER): void {
+    this.files.sync(entry, () => undefined);
+  }
+
+  /** The disk after a power cut, which has kept the first `count` writes. */
+  restart(count = Infinity): Disk {
+    const stored = new Map(this.stored);
+    for (const change of this.writes.slice(0, count).flat())
+      if (change.type === 'Put') stored.set(change.key, change.value);
+      else if (change.type === 'Drop') stored.delete(change.key);
+    return new Disk(stored);
+  }
+
+  read(path: string): string | undefined {
+    const entry = this.files.entries.get(path);
+    return typeof entry === 'object' ? entry.bytes.toString('latin1', 0, entry.size) : entry;
+  }
+}
+
+describe('the simulated disk', () => {
+  it('writes names and data back by itself, within 30 seconds', () => {
+    const disk = new Disk();
+    disk.create('/a', 'data');
+
+    disk.pass(999);
+    expect(disk.restart().read('/a')).toBeUndefined();
+    disk.pass(29_001);
+    expect(disk.restart().read('/a')).toBe('data');
+  });
+
+  it('commits all names with every sync, but only the data of its file', () => {
+    const disk = new Disk();
+    disk.create('/a', 'lost');
+
+    disk.sync(disk.create('/b', 'kept'));
+
+    expect(['/a', '/b'].map((path) => disk.restart().read(path))).toEqual(['', 'kept']);
+  });
+
+  it('ends a sync only when its last write is durable', () => {
+    const disk = new Disk();
+    const results: unknown[] = [];
+    disk.files.sync(disk.create('/a', 'data'), (error) => results.push(error));
+
+    disk.files.completed(disk.writes.length - 1);
+    expect(results).toEqual([]);
+    disk.files.completed(disk.writes.length);
+    expect(results).toEqual([undefined]);
+  });
+
+  it('keeps only some pages of a sync that a power cut interrupts', () => {
+    const disk = new Disk();
+    const file = disk.create('/a', 'o'.repeat(8_192));
+    disk.sync(file);
+    const before = disk.writes.length;
+
+    disk.files.write(file, 0, Buffer.alloc(8_192, 'n'));
+    disk.sync(file);
+
+    expect(disk.restart(before + 1).read('/a')).toBe('n'.repeat(4_096) + 'o'.repeat(4_096));
+  });
+
+  it('does not bring back data that was truncated', () => {
+    const disk = new Disk();
+    const file = disk.create('/a', 'o'.repeat(9_000));
+    disk.sync(file);
+
+    disk.files.resize(file, 1);
+    disk.files.resize(file, 9_000);
+    disk.sync(file);
+
+    expect([disk.read('/a'), disk.restart().read('/a')]).toEqual(Array(2).fill('o'.padEnd(9_000, '\0')));
+  });
+
+  it('writes names and data again after a failed sync', () => {
+    const disk = new Disk();
+    const file = disk.create('/a', 'data');
+    disk.sync(file);
+
+    disk.writes.length = 0;
+    disk.files.failed('EIO');
+    disk.sync(file);
+
+    expect(disk.restart().read('/a')).toBe('data');
+  });
+
+  it('frees the pages of a removed file', () => {
+    const disk = new Disk();
+    disk.sync(disk.create('/a', 'o'.repeat(9_000)));
+
+    disk.files.name('/a', undefined);
+    disk.sync(FOLDER);
+
+    expect([...disk.restart().stored.keys()]).toEqual(['name:/']);
+  });
+
+  it('gives no new file the data of one whose name was lost', () => {
+    const first = new Disk();
+    first.sync(first.create('/a', 'secret'));
+    const second = first.restart(1);
+
+    second.create('/b', '');
+    second.sync(FOLDER);
+
+    expect(second.restart().read('/b')).toBe('');
+  });
+});
