@@ -79,7 +79,8 @@ function noteLeaving({ now, options }: Turn, own: MembershipActor, who: NodeId):
 function tellOfDraining(turn: Turn, own: MembershipActor): void {
   const { options, now } = turn;
   const { isDiskStalled, roster } = own.state;
-  if (!isDraining(own.state) || !options.meta) return;
+  // A stall is told even without a roster. Else nodes whose disks all stall would hand their groups back and forth for ever.
+  if (!isDraining(own.state) || (!options.meta && isDiskStalled !== true)) return;
   // A stall may last longer than the others remember this.
   if (isDiskStalled === true) maintainAt(own, monotonicMs(now.monotonic + options.electionTimeoutMs));
   const version = roster?.version ?? 0;

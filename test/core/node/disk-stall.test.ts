@@ -28,6 +28,24 @@ it.each([false, true])('a leader whose disk ends no write hands over (with a ros
   expect(cluster.leader().answers.get(token)?.code).toBe(KeyValueCode.set);
 });
 
+it.each([false, true])(
+  'nodes whose disks stall at each write do not hand over for ever (with a roster: %s)',
+  (meta) => {
+    const cluster = startReadyCluster(3, { diskStallMs: 100, meta });
+    for (const id of cluster.ids) cluster.stalled.add(id);
+    const termOf = () => Math.max(...cluster.ids.map((id) => cluster.node(id).group().term));
+    const first = termOf();
+
+    for (let round = 0; round < 30; round += 1) {
+      cluster.ask(1, (token += 1), set('k', `${token}`));
+      cluster.pass(200);
+      for (const id of cluster.ids) cluster.complete(id);
+    }
+
+    expect(termOf() - first).toBeLessThanOrEqual(2);
+  },
+);
+
 it('a leader whose disk ends no read hands over', () => {
   const cluster = startReadyCluster(3, {
     ...STALL,

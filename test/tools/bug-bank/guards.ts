@@ -88,6 +88,7 @@ export const GUARDS: readonly Guard[] = [
     mistakes: ['overwritten-entries-left-on-disk'],
     breaks: 'the disk is told all',
   },
+  { scenario: 'stalls-hand-over', mistakes: ['stall-untold-without-roster'], breaks: 'liveness' },
   {
     scenario: 'tick-at-pre-vote',
     mistakes: ['check-forbids-tick-at-pre-vote'],

@@ -58,6 +58,15 @@ export const DISK_SPACES: readonly Bug[] = [
     edit('core/actors/membership/state.ts', 'draining || isDiskStalled === true', 'draining'),
   ),
   bug(
+    'stall-untold-without-roster',
+    'without a meta partition nobody hears of a stall, so nodes with slow disks hand their groups back and forth',
+    edit(
+      'core/actors/membership/maintenance.ts',
+      '(!options.meta && isDiskStalled !== true)',
+      '!options.meta',
+    ),
+  ),
+  bug(
     'stall-begins-with-each-write',
     'each new write begins the wait for the disk again, so a busy node never notices a stall',
     edit('core/node/disk-stall.ts', 'else if (writesSince === undefined) setWork(', 'else setWork('),
