@@ -23,11 +23,11 @@ it('a follower gets the present state, with a value that is dropped while it is 
     void cluster.ask(leader.id, (token += 1), set(key, value, undefined, flags));
   while (token < 5_200) {
     for (let i = 0; i < 200; i += 1) write(`k${i}`, `${token}`);
+    // Whichever state is sent, it refers to a value that only memory has.
+    write('last', `a value that is separated: ${token}`, SetFlag.set | SetFlag.noRevision);
     cluster.settle(withoutIt);
   }
   cluster.pass(2_000, withoutIt);
-  write('last', 'a value that is separated');
-  cluster.settle(withoutIt);
   cluster.network = [];
   expect(snapshot()?.state).toMatchObject({ isOutline: true, keys: { size: 0 } });
 
@@ -37,6 +37,7 @@ it('a follower gets the present state, with a value that is dropped while it is 
   cluster.settle(withoutChunks);
   cluster.pass(4_000);
 
+  expect(sent?.state.keys.size).toBe(201);
   expect(sent?.index).toBeGreaterThan(snapshot()?.index ?? Infinity);
   expect(cluster.node(id).group()).toMatchObject({
     digest: leader.group().digest,

@@ -28,6 +28,11 @@ export const SNAPSHOTS: readonly Bug[] = [
     ),
   ),
   bug(
+    'value-of-sent-state-dropped',
+    'a superseded value is never written, although a state that is being sent refers to it',
+    edit('core/actors/background-writer/value-writer.ts', '!isInImage && !isSent', '!isInImage'),
+  ),
+  bug(
     'conflicting-suffix-kept',
     'what follows an installed snapshot is kept although the logs parted before it',
     edit(
