@@ -13,7 +13,8 @@ import type { RangeAnswer, RangeRequest } from './range-admin.js';
 import type { PlacementCommand, PlacementReport } from './placement-admin.js';
 
 /** What a client hands to a node. */
-export type NodeRequest = ClientCall | AdminRequest | TransactionRequest | RangeRequest | DirectCall;
+export type NodeRequest =
+  ClientCall | AdminRequest | HostRequest | TransactionRequest | RangeRequest | DirectCall;
 /** An answer of the store's node to a client or an operator. */
 export type NodeAnswer = ClientAnswer | AdminAnswer | TransactionAnswer | RangeAnswer;
 
@@ -43,7 +44,12 @@ export function isAdminAnswer(answer: NodeAnswer): answer is AdminAnswer {
 }
 
 export interface AdminRequest {
-  readonly admin: AdminCommand | ReportSpace | ReportCpu | Compact;
+  readonly admin: AdminCommand | ReportSpace;
+}
+
+/** Only the node's own host asks these. They are no part of `AdminRequest`, over which users may switch. */
+export interface HostRequest {
+  readonly admin: ReportCpu | Compact;
 }
 
 /** The host begins a step of `node/compaction.ts`; answered with `Done` at once. */

@@ -5,6 +5,7 @@ import {
   isRangeAnswer,
   isTransactionAnswer,
   type AdminRequest,
+  type HostRequest,
   type NodeAnswer,
   type NodeRequest,
 } from '../../../core/messages/admin.js';
@@ -185,7 +186,7 @@ function describeCall(call: TransactionCall): string {
   }
 }
 
-function describeCommand(command: AdminRequest['admin']): string {
+function describeCommand(command: (AdminRequest | HostRequest)['admin']): string {
   switch (command.type) {
     case 'ListMembers':
       return 'list the members';

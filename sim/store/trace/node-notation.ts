@@ -59,7 +59,7 @@ function writeRequest(token: number, request: NodeRequest): RequestEvent {
 
 function readRequest(event: RequestEvent): NodeRequest {
   if ('order' in event) return asRequest(readOrder(event.order));
-  if ('admin' in event) return { admin: event.admin };
+  if ('admin' in event) return { admin: event.admin } as NodeRequest;
   if ('ranges' in event) return { ranges: event.ranges };
   if ('transaction' in event) {
     return { transaction: valueOf(decodeTransactionCall(bytesOf(event.transaction))) };

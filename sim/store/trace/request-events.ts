@@ -1,6 +1,6 @@
 /** The requests to the store's node, as a trace has them. */
 
-import type { AdminRequest } from '../../../core/messages/admin.js';
+import type { AdminRequest, HostRequest } from '../../../core/messages/admin.js';
 import type { RangeRequest } from '../../../core/messages/range-admin.js';
 import type { Operation } from '../../../core/operations/command.js';
 import type { ThreadOrder } from '../threads/orders.js';
@@ -19,7 +19,7 @@ type Written<O> = O extends unknown
 declare module '../../trace/record.js' {
   interface RequestEvents {
     readonly store:
-      | { readonly token: number; readonly admin: AdminRequest['admin'] }
+      | { readonly token: number; readonly admin: (AdminRequest | HostRequest)['admin'] }
       | { readonly token: number; readonly ranges: RangeRequest['ranges'] }
       /** A call about a transaction, as its bytes in base64. */
       | { readonly token: number; readonly transaction: string }
