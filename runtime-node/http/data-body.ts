@@ -4,6 +4,7 @@ import type { FastifyRequest } from 'fastify';
 import { readValue } from '../../core/data/tagged-json.js';
 import { WANTS_JSON } from './errors.js';
 import { BadRequest } from '../support/problem.js';
+import { findRoundedNumber } from './exact-numbers.js';
 
 /** Far less than the codec takes, because a service puts a request into its own messages and records. */
 const DEEPEST = 100;
@@ -11,6 +12,17 @@ const DEEPEST = 100;
 /** @throws BadRequest */
 export function dataIn({ body }: FastifyRequest): unknown {
   if (typeof body !== 'string') throw new BadRequest(WANTS_JSON, 415);
+  const value = parse(body);
+  const rounded = findRoundedNumber(body);
+  if (rounded === undefined) return value;
+  throw new BadRequest(
+    `the number ${rounded.slice(0, DIGITS_SHOWN)} would be rounded: send it as a text, or a whole number as {"$bigint": "DIGITS"}`,
+  );
+}
+
+const DIGITS_SHOWN = 40;
+
+function parse(body: string): unknown {
   try {
     return readValue(body.replace(/^\uFEFF/, ''), DEEPEST);
   } catch (error) {
