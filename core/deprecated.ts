@@ -189,7 +189,6 @@ export {
   /** @deprecated */ isEntity,
   /** @deprecated */ entityNamed,
   /** @deprecated */ problemWithEntities,
-  /** @deprecated */ ENTITY_NAME,
   /** @deprecated */ MAX_ENTITY_BYTES,
 } from './machine/entity.js';
 export {
@@ -1041,3 +1040,4 @@ export {
   /** @deprecated */ encodeStored,
   /** @deprecated */ encodeStoredPieces,
 } from './wire/records/stored.js';
+export { /** @deprecated */ ENTITY_NAME } from './machine/definition-fields.js';

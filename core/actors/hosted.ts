@@ -1,5 +1,6 @@
 /** Which messages to entities this node can handle. */
 
+import { admitMessage } from '../entities/client-message.js';
 import { entityNamed } from '../machine/entity.js';
 import type { Operation } from '../operations/command.js';
 import { parseEntityKey } from '../operations/entity-command.js';
@@ -15,6 +16,15 @@ export function whyNotHosted({ entities, node }: NodeOptions, operation: Operati
     return `node ${node} hosts no entity "${name}" (it hosts: ${names}); start every node with --system and the file that exports it`;
   }
   const { length } = operation.message;
-  if (length <= entity.maxBytes) return undefined;
+  if (length <= entity.maxBytes || operation.envelope !== undefined) return undefined;
   return `the message has ${length} bytes, and the limit of "${name}" is ${entity.maxBytes}: send less, or raise its maxBytes`;
+}
+
+/** The operation with the message that the entity's schema gives, or why that refuses it. Only the node that a client asks does this. */
+export function admitted({ entities }: NodeOptions, operation: Operation): Operation | string {
+  if (operation.type !== 'AskEntity' || operation.envelope !== undefined) return operation;
+  const entity = entityNamed(entities?.types, parseEntityKey(operation.key).name);
+  if (entity?.schema === undefined) return operation;
+  const message = admitMessage(entity, operation.message);
+  return typeof message === 'string' ? message : { ...operation, message };
 }

@@ -15,6 +15,11 @@ export function reclaimsSpace(turn: Turn): boolean {
   return limitsHistory(options) || options.removeDeadEntriesAfterMs > 0 || policiesOf(turn).length > 0;
 }
 
+/** Destroyed entities lose their history without any retention. */
+export function reclaimsDead(turn: Turn): boolean {
+  return turn.options.entities !== undefined || reclaimsSpace(turn);
+}
+
 export function defaultPolicy(options: FullNodeOptions): RetentionPolicy {
   return {
     prefix: '',

@@ -2,26 +2,39 @@
 
 import { isDraftable } from 'immer';
 import { dataCodec, decodeOrThrow } from '../data/codec.js';
-import { drafts, withoutDrafts } from '../data/drafts.js';
-import { MAX_EXPIRES_MS, type Value } from '../operations/key-value-command.js';
-import type { Entity } from '../machine/entity.js';
-import type { EntityRecord, EntityTimer } from './record.js';
+import { drafts } from '../data/drafts.js';
+import { utf8Bytes, utf8Text } from '../data/utf8.js';
+import { entityNamed, type AnyEntity, type Entity } from '../machine/entity.js';
+import type { Result } from '../machine/target.js';
+import { parseEntityKey, plainEnvelope, type Envelope } from '../operations/entity-command.js';
+import { checkOutbox, contextOf, type Asked } from './context.js';
+import { checkSize, encodeWithin, storedReason, textOf } from './encoding.js';
+import { isHandled, withHandled } from './handled.js';
+import { messageId } from './message-ids.js';
+import type { EntityRecord, EntityTimer, Outgoing } from './record.js';
 
 export interface EntityInput {
   readonly id: string;
   readonly message: Uint8Array;
-  /** The timer that has fired; absent for a client's message. */
+  /** The timer that has fired, or where else the message comes from. Both are absent for a client's message. */
   readonly timer?: EntityTimer | undefined;
+  readonly envelope?: Envelope | undefined;
   readonly wallMs: number;
   /** The lease clock of the partition; absent for 0. */
   readonly clockMs?: number;
+  /** See `idPrefix`. Absent until the upgrade of the cluster is finalized. */
+  readonly ids?: string | undefined;
+  /** The entities whose replies may come as results. */
+  readonly types?: readonly AnyEntity[];
+  /** Gets what the user's code throws. The record has only its text, because a stack differs from machine to machine. */
+  readonly onThrown?: (thrown: unknown) => void;
 }
 
-/** What a timer counts towards `maxBytes` besides its message. */
+/** What a timer counts towards `maxBytes` besides its message and its name. */
 const TIMER_BYTES = 24;
-const LONGEST_ERROR = 1_000;
 const FIRST_RETRY_MS = 1_000;
 const LONGEST_RETRY_MS = 3_600_000;
+const NO_BYTES = new Uint8Array(0);
 
 const ABOUT_A_PROXY = /proxy that has been revoked|could not be cloned/;
 const DRAFT_REMEDY = 'the state is an immer draft: copy a part of it before you freeze, clone or keep it';
@@ -29,24 +42,49 @@ const DRAFT_REMEDY = 'the state is an immer draft: copy a part of it before you 
 /** The record after a message. Never throws. */
 export function handleMessage(entity: Entity, before: EntityRecord, input: EntityInput): EntityRecord {
   try {
+    if (input.envelope !== undefined) return handleEnvelope(entity, before, input, input.envelope);
     return runHandler(entity, before, input);
   } catch (error) {
+    input.onThrown?.(error);
     const text = textOf(error);
     return failMessage(before, input, ABOUT_A_PROXY.test(text) ? `${text}; ${DRAFT_REMEDY}` : text);
   }
 }
 
+/** Whether the record is that of a failed message that its sender repeats. Then it is not written. */
+export function isRepeatedLater({ error, envelope }: EntityRecord): boolean {
+  return error !== '' && envelope !== undefined && envelope.kind !== 'call' && envelope.kind !== 'upkeep';
+}
+
 /** The record after a message that failed: the same state. Nobody repeats a timer's message, so the timer is set again, with back-off. */
 export function failMessage(before: EntityRecord, input: EntityInput, reason: string): EntityRecord {
-  const { message, timer } = input;
-  const now = timeOf(before, input);
-  const error = reason.slice(0, LONGEST_ERROR).toWellFormed();
-  const failed = { ...before, message, now, timer: timer?.number ?? 0, reply: null, error };
+  const { timer, envelope, ids = '' } = input;
+  const error = storedReason(reason);
+  const failed = { ...unchanged(before, input), error };
+  if (envelope?.kind === 'call') {
+    const failure = answerTo(envelope, 'failure', utf8Bytes(error), messageId(ids, 1));
+    const handled = withHandled(before.handled, envelope);
+    return { ...failed, handled, outbox: [...(before.outbox ?? []), failure] };
+  }
   if (timer === undefined) return failed;
+  const { dueAt, message, name } = timer;
   const timersSet = before.timersSet + 1;
   const delayMs = Math.min(Math.max(FIRST_RETRY_MS, 2 * timer.delayMs), LONGEST_RETRY_MS);
-  const again = { number: timersSet, delayMs, dueAt: timer.dueAt, message: timer.message, ...setAt(input) };
+  const { clockMs } = input;
+  const again = {
+    number: timersSet,
+    delayMs,
+    dueAt,
+    message,
+    ...(clockMs && { setAtMs: clockMs }),
+    ...(name && { name }),
+  };
   return { ...failed, timersSet, timers: [...timersLeft(before, input), again] };
+}
+
+export function withOutbox(record: EntityRecord, outbox: readonly Outgoing[]): EntityRecord {
+  const { outbox: _, ...rest } = record;
+  return outbox.length === 0 ? rest : { ...rest, outbox };
 }
 
 /**
@@ -67,52 +105,126 @@ export function stateInRecord(entity: Entity, { state, version }: EntityRecord):
   return migrated;
 }
 
-function runHandler(entity: Entity, before: EntityRecord, input: EntityInput): EntityRecord {
-  const { id, message, timer } = input;
+function handleEnvelope(
+  entity: Entity,
+  before: EntityRecord,
+  input: EntityInput,
+  envelope: Envelope,
+): EntityRecord {
+  const { kind, id } = envelope;
+  if (kind === 'send' || kind === 'call') {
+    if (isHandled(before.handled, envelope)) return upkeep(before, input);
+    return runHandler(entity, { ...before, handled: withHandled(before.handled, envelope) }, input);
+  }
+  const { outbox = [] } = before;
+  const open = outbox.find((item) => item.id === id);
+  if (open === undefined) return upkeep(before, input);
+  const closed = withOutbox(
+    before,
+    outbox.filter((item) => item !== open),
+  );
+  if (open.next === null) return upkeep(closed, input);
+  const then = decodeOrThrow(entity.codec, open.next, 'the message for the result') as object;
+  // The result has passed the limit of its sender. It must not get stuck at another one.
+  const unlimited = { codec: entity.codec, maxBytes: Infinity };
+  const message = encodeWithin(unlimited, { ...then, result: resultOf(input, envelope) }, 'the result');
+  return runHandler(entity, closed, { ...input, message });
+}
+
+function resultOf({ message, types }: EntityInput, { kind, from }: Envelope): Result<unknown> {
+  if (kind !== 'result') {
+    const error = kind === 'drop' ? 'an operator has dropped the call' : (utf8Text(message) ?? '');
+    return { ok: false, error, isOutcomeUnknown: kind !== 'failure' };
+  }
+  const { name } = parseEntityKey(from);
+  const codec = from === '' ? dataCodec() : entityNamed(types, name)?.codec;
+  if (codec === undefined)
+    throw new Error(`this node hosts no entity "${name}", so it cannot read its reply`);
+  return { ok: true, value: message.length === 0 ? undefined : decodeOrThrow(codec, message, 'the result') };
+}
+
+/**
+ * A record without a run of the handler. A copy of a message gets one too: its commit proves that the first one was committed, and that
+ * this node leads.
+ */
+function upkeep(before: EntityRecord, input: EntityInput): EntityRecord {
+  const same = unchanged(before, { ...input, message: NO_BYTES, envelope: plainEnvelope('upkeep', '') });
+  // Without its error, an entity that has only had failures would count as destroyed.
+  return before.state === null ? { ...same, error: before.error } : same;
+}
+
+function unchanged(before: EntityRecord, input: EntityInput): EntityRecord {
+  const { events: _, envelope: __, ...kept } = before;
+  const { message, timer, envelope } = input;
   const now = timeOf(before, input);
-  const timers = timersLeft(before, input);
-  let { timersSet } = before;
-  let reply: Value = null;
-  let isOver = false;
-  const draft = drafts.createDraft(stateInRecord(entity, before) as object);
-  const returned: unknown = entity.receive(draft, decodeOrThrow(entity.codec, message, 'the message'), {
-    id,
+  return {
+    ...kept,
+    message,
     now,
-    reply(value) {
-      if (isOver) return;
-      if (reply !== null) throw new Error('reply was called twice; write `return reply(…)`');
-      reply = encode(entity, value, 'the reply');
-    },
-    after(ms, later) {
-      if (isOver) return;
-      if (!(ms >= 0 && ms <= MAX_EXPIRES_MS))
-        throw new Error(`after takes 0 to ${MAX_EXPIRES_MS} ms, but got ${ms}`);
-      const delayMs = Math.ceil(ms);
-      const bytes = encode(entity, later, 'the message of a timer');
-      timersSet += 1;
-      timers.push({ number: timersSet, delayMs, dueAt: now + delayMs, message: bytes, ...setAt(input) });
-    },
-  });
-  isOver = true;
+    timer: timer?.number ?? 0,
+    reply: null,
+    error: '',
+    ...(envelope && { envelope }),
+  };
+}
+
+function answerTo(call: Envelope, kind: Outgoing['kind'], message: Uint8Array, id: string): Outgoing {
+  return { kind, id, to: call.from, message, next: null, call: call.id };
+}
+
+function runHandler(entity: Entity, before: EntityRecord, input: EntityInput): EntityRecord {
+  const { id, message, timer, envelope, clockMs = 0, ids } = input;
+  const now = timeOf(before, input);
+  const asked: Asked = {
+    timers: timersLeft(before, input),
+    timersSet: before.timersSet,
+    outbox: [...(before.outbox ?? [])],
+    sent: 0,
+    events: [],
+    reply: null,
+    destroys: false,
+    isOver: false,
+  };
+  const draft = drafts.createDraft(stateInRecord(entity, before) as object);
+  const context = contextOf(entity, asked, { id, now, clockMs, ids });
+  const returned: unknown = entity.receive(
+    draft,
+    decodeOrThrow(entity.codec, message, 'the message'),
+    context,
+  );
+  asked.isOver = true;
   refuseReturned(returned);
-  const state = encode(entity, drafts.finishDraft(draft), 'the state');
-  const bytes = timers.reduce((sum, each) => sum + TIMER_BYTES + each.message.length, state.length);
+  checkOutbox(asked);
+  const { outbox, events, reply, destroys } = asked;
+  if (destroys && outbox.some(({ next }) => next !== null))
+    throw new Error('destroy would lose the results of open calls: wait for them first');
+  const timers = destroys ? [] : asked.timers;
+  const state = destroys ? null : encodeWithin(entity, drafts.finishDraft(draft), 'the state');
+  const bytes = timers.reduce((sum, each) => sum + bytesOfTimer(each), state?.length ?? 0);
   checkSize(entity, bytes, `the state with its ${timers.length} timers`);
+  const eventBytes = events.reduce((sum, event) => sum + event.bytes.length, events.length);
+  checkSize(entity, eventBytes, `the list of its ${events.length} events`);
+  if (envelope?.kind === 'call')
+    outbox.push(answerTo(envelope, 'result', reply ?? NO_BYTES, messageId(ids ?? '', asked.sent + 1)));
   return {
     version: entity.version,
     state,
     timers,
-    timersSet,
+    timersSet: asked.timersSet,
     message,
     now,
     timer: timer?.number ?? 0,
     reply,
     error: '',
+    ...(envelope && { envelope }),
+    ...(outbox.length > 0 && { outbox }),
+    ...(before.handled && { handled: before.handled }),
+    ...(events.length > 0 && { events }),
   };
 }
 
-function setAt({ clockMs = 0 }: EntityInput): Pick<EntityTimer, 'setAtMs'> {
-  return clockMs === 0 ? {} : { setAtMs: clockMs };
+function bytesOfTimer({ message, name = '' }: EntityTimer): number {
+  return TIMER_BYTES + message.length + name.length;
 }
 
 function timeOf(before: EntityRecord, { wallMs, timer }: EntityInput): number {
@@ -133,34 +245,4 @@ function refuseReturned(returned: unknown): void {
   // A rejection that nobody handles would end the process.
   pending.then(undefined, () => undefined);
   throw new Error('receive returned a promise; a handler cannot wait, so remove `async`');
-}
-
-function encode(entity: Entity, value: unknown, what: string): Uint8Array {
-  const { codec } = entity;
-  let bytes: unknown;
-  try {
-    bytes = codec.encode(codec === dataCodec() ? value : withoutDrafts(value));
-  } catch (error) {
-    throw new Error(`${what} cannot be stored: ${textOf(error)}`, { cause: error });
-  }
-  if (!(bytes instanceof Uint8Array)) throw new Error('codec.encode must return a Uint8Array');
-  checkSize(entity, bytes.length, what);
-  return bytes;
-}
-
-function checkSize({ maxBytes }: Entity, bytes: number, what: string): void {
-  if (bytes <= maxBytes) return;
-  throw new Error(
-    `${what} has ${bytes} bytes, and the limit is ${maxBytes}: keep less in one entity, or raise its maxBytes`,
-  );
-}
-
-/** Never empty, whatever was thrown. */
-function textOf(thrown: unknown): string {
-  try {
-    const text = String(thrown).replace(/^Error: /, '');
-    return text === '' ? 'it threw an empty text' : text;
-  } catch {
-    return 'it threw a value that has no text';
-  }
 }

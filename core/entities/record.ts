@@ -1,11 +1,12 @@
 /** What is stored of an entity. Every message makes one record, which is one revision of the entity's key. */
 
+import type { Envelope } from '../operations/entity-command.js';
 import type { Value } from '../operations/key-value-command.js';
 
 export interface EntityRecord {
   /** The version of the code that wrote the state; 0 while there is none. */
   readonly version: number;
-  /** Null until a message was handled without an error. */
+  /** Null until a message was handled without an error, and after `destroy`. */
   readonly state: Value;
   readonly timers: readonly EntityTimer[];
   /** How many timers were ever set. They are numbered from 1. */
@@ -18,6 +19,45 @@ export interface EntityRecord {
   readonly reply: Value;
   /** Why the message failed; empty when it did not. */
   readonly error: string;
+  /** Absent for the message of a client or a timer. */
+  readonly envelope?: Envelope;
+  /** In the order of their ids. These three lists are absent when they are empty. */
+  readonly outbox?: readonly Outgoing[];
+  readonly handled?: readonly Handled[];
+  /** Those that the message has published. */
+  readonly events?: readonly EntityEvent[];
+}
+
+export const OUTGOING_KINDS = ['send', 'call', 'result', 'failure', 'effect'] as const;
+
+/** A message stays in the outbox until it is delivered. A call or an effect stays until its result is handled. */
+export interface Outgoing {
+  readonly kind: (typeof OUTGOING_KINDS)[number];
+  /** Above all ids that the partition gave before. */
+  readonly id: string;
+  /** The key of an entity, or the name of an effect. */
+  readonly to: string;
+  readonly message: Uint8Array;
+  /** The message that gets the result; null if nobody waits for one. */
+  readonly next: Value;
+  /** Of a result or a failure: the id of its call. */
+  readonly call?: string;
+  /** Of an effect: the time for one attempt, and when it is given up. */
+  readonly timeoutMs?: number;
+  readonly deadline?: number;
+  /** Why it is stuck. */
+  readonly error?: string;
+}
+
+/** The entity has handled the messages that this partition sent to it with ids above `after`, up to `last`. */
+export interface Handled {
+  readonly channel: number;
+  readonly after: string;
+  readonly last: string;
+}
+
+export interface EntityEvent {
+  readonly bytes: Uint8Array;
 }
 
 export interface EntityTimer {
@@ -29,6 +69,14 @@ export interface EntityTimer {
   readonly message: Uint8Array;
   /** The lease clock of the partition when it was set; absent for 0. A later owner counts from there. */
   readonly setAtMs?: number;
+  readonly name?: string;
+  /** It fires at `dueAt` by the wall clock, and has no delay. */
+  readonly isDate?: true;
+}
+
+/** Whether the entity is destroyed. A record without a state and with an error is that of a first message that failed. */
+export function isDestroyed({ state, error }: EntityRecord): boolean {
+  return state === null && error === '';
 }
 
 /** Stands for the record of an entity that never got a message. */

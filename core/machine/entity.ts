@@ -3,15 +3,21 @@
 import type { Arbitrary } from 'fast-check';
 import { isDraftable, type Draft } from 'immer';
 import { dataCodec, type DataCodec } from '../data/codec.js';
+import { problemWithFields, problemWithTypeName } from './definition-fields.js';
+import { isEffect, type AnyEffect } from './effect.js';
+import { problemWithSchema, type Schema } from './standard-schema.js';
+import type { Target, Then } from './target.js';
 
 /** The argument of `defineEntity`. */
-export interface EntityDefinition<State, Message, Reply> {
+export interface EntityDefinition<State, Message, Reply, Event = never> {
   /** 1 to 64 letters, digits, `-` and `_`. The state is stored under it. */
   readonly name: string;
   /** The state before the first message: an object, an array, a `Map` or a `Set`. */
   readonly initial: State;
   /** Handles one message by changing the draft. It must be pure, and it cannot wait. If it throws, nothing changes. */
-  receive(state: Draft<State>, message: Message, context: EntityContext<Message, Reply>): void;
+  receive(state: Draft<State>, message: Message, context: EntityContext<Message, Reply, Event>): void;
+  /** What clients may send. The handler gets what the schema gives. Messages of timers and entities are not checked. */
+  readonly schema?: Schema<NoInfer<Message>>;
   /** Raise it when the shape of the state changes. Default 1. */
   readonly version?: number;
   /** Converts a state that an older version stored, before its next message. */
@@ -28,16 +34,39 @@ export interface EntityDefinition<State, Message, Reply> {
   >;
 }
 
-/** The last argument of an entity's `receive`: its id, the time, and the functions that reply and set timers. */
-export interface EntityContext<Message, Reply> {
+/** The last argument of an entity's `receive`: its id, the time, and what it can do. All of that is committed with the new state. */
+export interface EntityContext<Message, Reply, Event = never> {
   readonly id: string;
   /** Milliseconds since 1970. For one entity it never goes back, and for a timer it is at least the time that the timer was set for. */
   readonly now: number;
   /** Sets the answer. The caller gets it when the new state is durable. */
   readonly reply: (value: Reply) => void;
-  /** Sets a timer: the entity gets the message once, after at least so many milliseconds. */
-  readonly after: (ms: number, message: Message) => void;
+  /** Sets a timer: the entity gets the message once, after at least so many milliseconds. It replaces a timer of that name. */
+  readonly after: (ms: number, message: Message, name?: string) => void;
+  /** The same for a time in milliseconds since 1970, by the cluster's wall clock. */
+  readonly at: (time: number, message: Message, name?: string) => void;
+  /** Removes the timer of that name, if there is one. */
+  readonly cancel: (name: string) => void;
+  /** Sends a message to an entity, which handles it exactly once and in order. With an effect, it runs it and ignores the result. */
+  readonly send: <In>(to: Target<In, unknown>, input: NoInfer<In>) => void;
+  /** The same, and this entity later gets the message `{ ...then, result }`. */
+  readonly call: <In, Out>(
+    to: Target<In, Out>,
+    input: NoInfer<In>,
+    then: Then<Message, NoInfer<Out>>,
+  ) => void;
+  /** Gives an event to the subscribers of this entity. */
+  readonly publish: (event: Event) => void;
+  /** Removes the state, the timers and the history. The next message finds `initial`. It throws while calls are open. */
+  readonly destroy: () => void;
 }
+
+/** What a test must give when it calls `receive` itself. */
+type TestContext<Message, Reply, Event> = Pick<
+  EntityContext<Message, Reply>,
+  'id' | 'now' | 'reply' | 'after'
+> &
+  Partial<EntityContext<Message, Reply, Event>>;
 
 /** What led to a state. */
 export interface EntityStep<State, Message, Reply> {
@@ -54,14 +83,21 @@ export interface AnyEntity {
   readonly version: number;
   readonly codec: DataCodec;
   readonly maxBytes: number;
+  readonly isWorkflow?: true;
+}
+
+/** What `of` gives. */
+export interface EntityAtId {
+  readonly entity: AnyEntity;
+  readonly id: string;
 }
 
 /** A type of entity, as `defineEntity` returns it. Give it to a node, a client and the simulator. */
-export type Entity<State = unknown, Message = unknown, Reply = unknown> = EntityDefinition<
-  State,
-  Message,
-  Reply
-> &
+export type Entity<State = unknown, Message = unknown, Reply = unknown, Event = unknown> = {
+  receive(state: Draft<State>, message: Message, context: TestContext<Message, Reply, Event>): void;
+  /** The entity with this id, for `send` and `call`. */
+  of(id: string): Target<Message, Reply>;
+} & EntityDefinition<State, Message, Reply, Event> &
   AnyEntity;
 
 /**
@@ -81,6 +117,8 @@ export interface HostedEntities {
   readonly types: readonly AnyEntity[];
   /** Without it, a handler that never returns stops the node. */
   readonly timeLimit?: TimeLimit;
+  /** Gets what a handler throws, for the log. It must not change anything that the node reads. */
+  readonly onThrown?: (key: string, thrown: unknown) => void;
 }
 
 const DEFAULT_MAX_BYTES = 256 << 10;
@@ -90,19 +128,25 @@ const DEFAULT_MAX_BYTES = 256 << 10;
  *
  * @throws TypeError that says what is wrong with the definition.
  */
-export function defineEntity<State, Message, Reply = undefined>(
-  definition: EntityDefinition<State, Message, Reply>,
-): Entity<State, Message, Reply> {
+export function defineEntity<State, Message, Reply = undefined, Event = never>(
+  definition: EntityDefinition<State, Message, Reply, Event>,
+): Entity<State, Message, Reply, Event> {
+  // A definition may be a copy of another entity.
+  const { kind: _, of: __, ...given } = definition as Entity<State, Message, Reply, Event>;
   const { version = 1, codec = dataCodec(), maxBytes = DEFAULT_MAX_BYTES } = definition;
-  const entity: Entity<State, Message, Reply> = { ...definition, kind: 'entity', version, codec, maxBytes };
-  const problem = problemWithEntity(entity as AnyEntity as Entity);
+  const of = (id: string): EntityAtId => ({ entity, id });
+  const entity = { ...given, kind: 'entity', version, codec, maxBytes, of } as AnyEntity as Entity;
+  const problem = problemWithFields(given, FIELDS) ?? problemWithEntity(entity);
   if (problem !== undefined) throw new TypeError(`defineEntity ${JSON.stringify(entity.name)}: ${problem}`);
-  return entity;
+  return entity as AnyEntity as Entity<State, Message, Reply, Event>;
 }
 
-function problemWithEntity({ name, initial, receive, version, codec, maxBytes }: Entity): string | undefined {
-  if (typeof name !== 'string' || !ENTITY_NAME.test(name))
-    return 'name must have 1 to 64 letters, digits, "-" and "_"';
+const FIELDS = 'name initial receive schema version migrate codec maxBytes messages invariants'.split(' ');
+
+function problemWithEntity(entity: Entity): string | undefined {
+  const { name, initial, receive, schema, version, codec, maxBytes } = entity;
+  const problem = problemWithTypeName(name) ?? problemWithSchema(schema, 'schema');
+  if (problem !== undefined) return problem;
   if (typeof receive !== 'function') return 'receive must be a function (state, message, context)';
   if (!Number.isSafeInteger(version) || version < 1)
     return `version must be a whole number of 1 or more, but is ${version}`;
@@ -129,14 +173,15 @@ export function entityNamed(types: readonly AnyEntity[] | undefined, name: strin
 }
 
 /** Why these cannot be hosted together; undefined when they can. */
-export function problemWithEntities(types: readonly AnyEntity[]): string | undefined {
-  if (!types.every(isEntity)) return 'every entity must be made by defineEntity';
-  const twice = types.find((type) => entityNamed(types, type.name) !== type);
-  return twice === undefined
-    ? undefined
-    : `two entities have the name "${twice.name}": rename one, or leave it out`;
+export function problemWithEntities(parts: readonly (AnyEntity | AnyEffect)[]): string | undefined {
+  if (!parts.every((part) => isEntity(part) || isEffect(part)))
+    return 'every entity must be made by defineEntity, defineWorkflow or defineEffect';
+  const twice = parts.find(
+    (part) => parts.find(({ kind, name }) => kind === part.kind && name === part.name) !== part,
+  );
+  if (twice === undefined) return undefined;
+  return `two ${isEffect(twice) ? 'effects' : 'entities'} have the name "${twice.name}": rename one, or leave it out`;
 }
 
-export const ENTITY_NAME: RegExp = /^[\w-]{1,64}$/;
 /** The highest `maxBytes` of an entity. */
 export const MAX_ENTITY_BYTES: number = 4 << 20;

@@ -18,6 +18,14 @@ export type Asker =
   | { readonly type: 'Nobody' }
   /** The intent resolver of a group that this node leads, in that term, and the item that it works on. */
   | { readonly type: 'Resolver'; readonly group: GroupId; readonly term: Term; readonly item: string }
+  /** The entities actor of a group that this node leads, in that term, for a message in the outbox of that key. */
+  | {
+      readonly type: 'Courier';
+      readonly group: GroupId;
+      readonly term: Term;
+      readonly key: string;
+      readonly id: string;
+    }
   /** The ranges actor, under a number that it gave. */
   | { readonly type: 'Ranges'; readonly number: number }
   /** The gateway itself, for one range of the scan that has this token. */

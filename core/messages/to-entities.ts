@@ -1,6 +1,7 @@
 /** Messages to the entities actor, which runs the handlers of user-defined entities in the partitions that this node leads. */
 
 import type { GroupId, Term } from '../machine/units.js';
+import type { AskerAnswer } from './asking.js';
 import type { EntityAddress, Execution } from './execution.js';
 import type { ForwardResult } from './node-message.js';
 import type { SearchGoesOn } from './to-consensus.js';
@@ -14,7 +15,7 @@ export type ToEntities =
       readonly group: GroupId;
       readonly term: Term | undefined;
     }
-  /** A client's message to an entity. */
+  /** A message to an entity. */
   | { readonly to: 'entities'; readonly type: 'Execute'; readonly execution: Execution }
   /** The result of a read or a write of an entity's key. */
   | {
@@ -24,6 +25,8 @@ export type ToEntities =
       readonly address: EntityAddress;
       readonly result: ForwardResult;
     }
+  /** The answer to a delivery. */
+  | ({ readonly to: 'entities'; readonly type: 'Answered' } & AskerAnswer)
   /** From the actor to itself: run the handlers of all messages that have come by now. */
   | { readonly to: 'entities'; readonly type: 'Run' }
   | { readonly to: 'entities'; readonly type: 'TimerDue' };

@@ -1,5 +1,6 @@
 /** A message to an entity, and the reserved key that holds the entity. */
 
+import { ZERO_TIMESTAMP, type Timestamp } from '../clock/hybrid-clock.js';
 import { RESERVED_KEY_PREFIX } from './key-value-command.js';
 
 /**
@@ -11,6 +12,44 @@ export interface AskEntityOperation {
   /** See `entityKey`. */
   readonly key: string;
   readonly message: Uint8Array;
+  /** Absent for the message of a client. With it, the outcome is `set` when the sender need not try again. */
+  readonly envelope?: Envelope;
+}
+
+export const ENVELOPE_KINDS = [
+  // A message of another entity.
+  'send',
+  'call',
+  // The end of a call. The message of a `failure` or an `unknown` outcome is the reason in UTF-8.
+  'result',
+  'failure',
+  'unknown',
+  // From a host: an attempt of an effect has failed, for the reason in the message.
+  'attempt',
+  // From an operator, about a message in the entity's outbox.
+  'retry',
+  'drop',
+  // From the leader itself: the record is written without a handler.
+  'upkeep',
+] as const;
+
+/** Where a message comes from, if not from a client or a timer. */
+export interface Envelope {
+  readonly kind: (typeof ENVELOPE_KINDS)[number];
+  /** The id of the message, or of the call or the effect that it is about. */
+  readonly id: string;
+  /** The key of the entity that sent it; empty for none. */
+  readonly from: string;
+  /** Of `send` and `call`: the sender's partition. Its messages to this entity between `previous` and `id` are all handled. */
+  readonly channel: number;
+  readonly previous: string;
+  /** When the sender committed it. It is handled at a later time, so a backup never has the effect without the cause. */
+  readonly sentAt: Timestamp;
+}
+
+/** An envelope that no entity has sent. */
+export function plainEnvelope(kind: Envelope['kind'], id: string): Envelope {
+  return { kind, id, from: '', channel: 0, previous: '', sentAt: ZERO_TIMESTAMP };
 }
 
 export const ENTITY_KEY_PREFIX: string = `${RESERVED_KEY_PREFIX}entity:`;

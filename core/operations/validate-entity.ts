@@ -1,6 +1,6 @@
 /** Checks the keys of entities. */
 
-import { ENTITY_NAME } from '../machine/entity.js';
+import { ENTITY_NAME } from '../machine/definition-fields.js';
 import { isEntityKey, MAX_ENTITY_ID_LENGTH, parseEntityKey } from './entity-command.js';
 import { problemWithName } from './validate-name.js';
 

@@ -52,6 +52,8 @@ export function problemWith(operation: Operation): string | undefined {
 /** The same outside of transactions and scripts, where the reserved keys of entities may be read. Nodes may also use those of history holds. */
 export function problemWithRequest(operation: Operation, isInternal: boolean = false): string | undefined {
   if (isInternal && isRangeOperation(operation)) return undefined;
+  if (operation.type === 'AskEntity' && operation.envelope !== undefined && !isInternal)
+    return 'only nodes may send a message with an envelope';
   if (operation.type === 'CommitAtOnce') {
     if (isJoined(operation)) return isInternal ? problemWithJoined(operation) : 'only nodes may join writes';
     if (operation.unrecorded === true) return 'only a joined transaction may be without a record';

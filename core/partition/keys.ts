@@ -88,7 +88,12 @@ function setKey(
   apart: Separated,
 ): Change {
   const current = mapGet(contents.keys, operation.key);
-  if (!conditionsHold(operation, foundAs(current))) {
+  // The next writes of an entity build on the revision that this one gets, so it must be the one that the leader expects.
+  const isNewEntity = current === undefined && contents.removed !== undefined && isEntityKey(operation.key);
+  const found = isNewEntity
+    ? { ...foundAs(current), revision: firstRevisionOf(contents) - 1 }
+    : foundAs(current);
+  if (!conditionsHold(operation, found)) {
     if (isEntityKey(operation.key)) {
       // The retry table does not record this code, so the message is handled anew when it comes again.
       const reason = 'the result of an earlier message to the entity was not written';
@@ -104,7 +109,7 @@ function setKey(
   const life = lifetime(index, command, operation.expiresMs);
   const version =
     current === undefined
-      ? firstVersion(contents, operation.key, fresh, life, apart)
+      ? firstVersion(contents, fresh, life, apart)
       : superseding(current, keepsHistory, fresh, life, apart);
   return withVersion(contents, operation.key, KeyValueCode.set, version, apart);
 }
@@ -227,14 +232,8 @@ function newVersion(
 }
 
 /** The entry of a key that has none. It begins above the revisions that it may have had before. */
-export function firstVersion(
-  contents: Contents,
-  key: string,
-  fresh: Fresh,
-  life: Lifetime,
-  apart: Separated,
-): NewVersion {
-  const first = firstRevisionOf(contents, key);
+export function firstVersion(contents: Contents, fresh: Fresh, life: Lifetime, apart: Separated): NewVersion {
+  const first = firstRevisionOf(contents);
   if (first === 0) return superseding(undefined, false, fresh, life, apart);
   const above = { ...fresh, revisions: first + (fresh.revisions ?? 1) };
   const { entry } = superseding(undefined, false, above, life, apart);
@@ -332,8 +331,8 @@ export function readKeys(contents: Contents, operation: KeyRead | ScanOperation,
 
 /** The key was never written, or its entry was removed. */
 function withoutEntry(contents: Contents, operation: KeyRead): Answer {
-  const { key, revision: wanted, at, tombstone } = operation;
-  const first = firstRevisionOf(contents, key);
+  const { revision: wanted, at, tombstone } = operation;
+  const first = firstRevisionOf(contents);
   if (at === undefined ? (wanted ?? first) < first : hasRemovedAfter(contents, at))
     return noLongerKnown(operation);
   const outcome = absentOutcome(operation, first - 1);

@@ -44,6 +44,8 @@ export const CLUSTER_VERSIONS = {
       'leadersTogether',
       // Several writes in one command.
       'joinedWrites',
+      // Entities send, call, publish and destroy, and their timers have names and dates.
+      'entityMessages',
     ],
   },
 } as const;

@@ -1,5 +1,6 @@
 /** The typed client of a user-defined entity. */
 
+import { createHash } from 'node:crypto';
 import { decodeOrThrow } from '../../core/data/codec.js';
 import type { AnyEntity, Entity } from '../../core/machine/entity.js';
 import type { Revision } from '../../core/machine/units.js';
@@ -29,9 +30,14 @@ export interface EntityClient<State, Message, Reply> {
    *
    * @throws WavetankError; with the code `handlerFailed` the state has not changed.
    */
-  ask(message: Message, options?: CallOptions): Promise<Reply>;
+  ask(message: Message, options?: EntityAskOptions): Promise<Reply>;
   /** The newest revision, or an older one; undefined when there is none. It is linearizable, and writes nothing. @throws WavetankError */
   read(options?: EntityReadOptions): Promise<EntityRevision<State, Message, Reply> | undefined>;
+}
+
+export interface EntityAskOptions extends CallOptions {
+  /** A later call with this key and the same message gets the first reply, within `retryWindow`. With another message it is refused. */
+  readonly idempotencyKey?: string;
 }
 
 export interface EntityReadOptions extends CallOptions {
@@ -55,7 +61,10 @@ export function createEntities(port: ClientPort, defaultMs: number): Entities {
       return {
         async ask(message, options = {}) {
           const ask = { type: 'AskEntity', key, message: encodeMessage(type, key, message) } as const;
-          const settled = await persist(port, ask, retryPolicyOf(options));
+          const settled = await persist(port, ask, {
+            ...retryPolicyOf(options),
+            ...operationIdOf(key, options),
+          });
           const {
             answer: { code, value, reason = '' },
             attempts,
@@ -84,11 +93,27 @@ export function createEntities(port: ClientPort, defaultMs: number): Entities {
           if (settled.answer.code === KeyValueCode.doesNotExist) return undefined;
           if (settled.answer.code !== KeyValueCode.got) throw unexpectedAnswer(ask, settled);
           // Loaded here, so that other uses of the client start without immer and protobufjs.
-          const { revisionOf } = await import('../protocol/entity-revision.js');
+          const { isGone, revisionOf } = await import('../protocol/entity-revision.js');
+          if (revision === undefined && isGone(settled.answer)) return undefined;
           return revisionOf(type, settled.answer) as EntityRevision<State, Message, Reply>;
         },
       };
     },
+  };
+}
+
+const ID_BYTES = 6;
+
+/** A key counts for one entity, whichever others share its partition. */
+function operationIdOf(key: string, { idempotencyKey }: EntityAskOptions): Pick<RetryPolicy, 'operationId'> {
+  if (idempotencyKey === undefined) return {};
+  if (typeof idempotencyKey !== 'string' || idempotencyKey === '')
+    throw new TypeError('idempotencyKey must be a text that is not empty');
+  const hash = createHash('sha256')
+    .update(JSON.stringify([key, idempotencyKey]))
+    .digest();
+  return {
+    operationId: { high: 1 + hash.readUIntBE(0, ID_BYTES), low: hash.readUIntBE(ID_BYTES, ID_BYTES) },
   };
 }
 

@@ -19,6 +19,7 @@ import type {
   BeginRequest,
   ClientPort,
   ClientRequest,
+  OperationId,
   Prepared,
 } from './port.js';
 import { hasRows, isDoneOnce, isMustRetry } from './request.js';
@@ -72,10 +73,10 @@ export function createHttpPort({ endpoints, tls, routed = true, adminApiKey }: H
     return got.type === 'Answered' && got.status === 200 ? parseObject(got.body) : undefined;
   }
 
-  function prepare<A extends ClientRequest>(ask: A, near?: string): Prepared<A> {
+  function prepare<A extends ClientRequest>(ask: A, near?: string, id?: OperationId): Prepared<A> {
     const { path, body: fields, read } = routeOf(ask);
     const text = fields === undefined ? undefined : JSON.stringify(fields);
-    const body = text !== undefined && isDoneOnce(ask) ? withOperationId(text) : text;
+    const body = text !== undefined && isDoneOnce(ask) ? withOperationId(text, id) : text;
     const extraMs = waitMsOf(ask) + (body?.length ?? 0) / SLOWEST_BYTES_PER_MS;
     let place: number | undefined = placeNamed(near);
     // After a failure it goes alone, so that it works even where a proxy fails joined calls or delays their answers.
@@ -157,8 +158,8 @@ const random = new Uint32Array(1_024);
 let used = random.length;
 
 /** @param body a JSON object that has fields. */
-function withOperationId(body: string): string {
-  return `{"operationIdHigh":${randomHalf()},"operationIdLow":${randomHalf()},${body.slice(1)}`;
+function withOperationId(body: string, id?: OperationId): string {
+  return `{"operationIdHigh":${id?.high ?? randomHalf()},"operationIdLow":${id?.low ?? randomHalf()},${body.slice(1)}`;
 }
 
 /** 52 random bits: a number that JSON carries exactly, and never zero. */

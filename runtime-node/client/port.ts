@@ -195,12 +195,18 @@ export interface ClientPort {
    *
    * @param near the endpoint to ask first.
    */
-  prepare<A extends ClientRequest>(ask: A, near?: string): Prepared<A>;
+  prepare<A extends ClientRequest>(ask: A, near?: string, id?: OperationId): Prepared<A>;
   /** Absent in a session. */
   readonly watches?: WatchPort;
   readonly admin?: AdminPort;
   isClosed(): boolean;
   close(): Promise<void>;
+}
+
+/** The name under which a write takes effect once. */
+export interface OperationId {
+  readonly high: number;
+  readonly low: number;
 }
 
 export interface Prepared<A extends ClientRequest> {

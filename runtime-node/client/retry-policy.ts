@@ -9,7 +9,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { codeOfRefusal } from '../support/refusal.js';
 import type { CallOptions } from './call-options.js';
 import { WavetankError, type WavetankErrorCode } from './error.js';
-import type { Attempt, ClientPort, ClientRequest, Settled } from './port.js';
+import type { Attempt, ClientPort, ClientRequest, OperationId, Settled } from './port.js';
 import { changesSomething, describeAsk, isMustRetry } from './request.js';
 import { tellTroubles } from './troubles.js';
 
@@ -19,6 +19,8 @@ export interface RetryPolicy extends CallOptions {
   readonly isPatient?: boolean;
   /** Whether a write whose answer was lost may be asked again. Default true. */
   readonly mayRepeat?: boolean;
+  /** Instead of a new one. */
+  readonly operationId?: OperationId;
   /** The endpoint to ask first. */
   readonly near?: string;
   /** No node is waited for longer than this while there are others to ask: for what loses its worth sooner than `timeoutMs`. */
@@ -43,7 +45,7 @@ export async function persist<A extends ClientRequest>(
   const operation = describeAsk(ask);
   const startedAt = performance.now();
   const isWrite = changesSomething(ask) && port.isTentative !== true;
-  const prepared = port.prepare(ask, policy.near);
+  const prepared = port.prepare(ask, policy.near, policy.operationId);
   const troubles = new Map<string, string>();
   let deadline = startedAt + timeoutMs;
   let attempts = 0;

@@ -5,6 +5,7 @@ import type { AnyEntity, Entity } from '../../core/machine/entity.js';
 import { stateInRecord } from '../../core/entities/handle.js';
 import type { KeyValueOutcome } from '../../core/operations/key-value-command.js';
 import { decodeEntityRecord } from '../../core/wire/records/entity-record.js';
+import { isDestroyed } from '../../core/entities/record.js';
 
 /** An entity after one message. */
 export interface EntityRevision<State, Message, Reply> {
@@ -40,4 +41,10 @@ export function revisionOf(
     reply: reply === null ? undefined : decodeOrThrow(type.codec, reply, 'the reply'),
     error: error === '' ? undefined : error,
   };
+}
+
+/** Whether a read has found the record of a destroyed entity. */
+export function isGone({ value }: KeyValueOutcome): boolean {
+  const record = decodeEntityRecord(value ?? new Uint8Array(0));
+  return record.ok && isDestroyed(record.value);
 }

@@ -19,6 +19,9 @@ import { countingFrames, countingSyncs } from './observe/work-counts.js';
 import type { RangeService } from './ranges/service.js';
 import { STORED_CODEC } from './threads/encoded-records.js';
 import type { WatchService } from './watches/service.js';
+import { isEffect, type AnyEffect } from '../../core/machine/effect.js';
+import type { AnyEntity } from '../../core/machine/entity.js';
+import { createEffectRunner } from './effects.js';
 
 /** @throws StartRefused if the options have problems, or `others` names some. */
 export function checkedOptions<Options extends ThreadedNodeOptions>(
@@ -58,6 +61,8 @@ export interface Assembly {
   readonly ranges: RangeService;
   readonly watches: WatchService;
   readonly log: Log;
+  /** The entities and effects that the node hosts. */
+  readonly hosted: readonly (AnyEntity | AnyEffect)[] | undefined;
   /** Called after each turn. */
   readonly follow: (state: NodeState) => void;
   readonly onFatal: (reason: string) => void;
@@ -74,7 +79,12 @@ export function assembleNode(assembly: Assembly, parts: OpenParts): AssembledNod
   const { storage, stored, folder, transport, ranges, watches, log, follow, onFatal } = assembly;
   const machine = watches.around(assembly.machine);
   const work: WorkCounts = { turns: 0, syncs: 0, frames: 0 };
-  const started = startHost({
+  const effects = createEffectRunner(
+    (assembly.hosted ?? []).filter(isEffect),
+    (call) => started.request(call),
+    log,
+  );
+  const started: Omit<NodeHost, 'work'> = startHost({
     machine: assembly.around?.(machine) ?? machine,
     stored,
     storage: countingSyncs(storage, work),
@@ -82,16 +92,19 @@ export function assembleNode(assembly: Assembly, parts: OpenParts): AssembledNod
     log,
     onFatal(reason) {
       watches.close();
+      effects.stop();
       onFatal(reason);
     },
     watch(state) {
       work.turns += 1;
       follow(state);
       ranges.moves.follow(state);
+      effects.follow(state);
     },
   });
   const host: NodeHost = { ...started, work };
   parts.add('host', host.stop);
+  parts.add('host', effects.stop);
   const disk = folder === undefined ? undefined : watchDisk(folder, host, log);
   parts.add('observers', disk?.stop);
   return { host, diskSpace: () => disk?.space() };

@@ -1,16 +1,40 @@
 /** The options of a node that hosts entities in a Node process. */
 
+import { textOf } from '../../core/entities/encoding.js';
+import { isEffect, type AnyEffect } from '../../core/machine/effect.js';
+import type { AnyEntity } from '../../core/machine/entity.js';
+import { describeEntityKey } from '../../core/operations/entity-command.js';
 import type { NodeOptions } from '../../core/settings/options.js';
 import { DEFAULT_TUNING, type NodeTuning } from '../../core/settings/tuning.js';
-import type { AnyEntity } from '../../core/machine/entity.js';
 import { timeLimitOf } from '../host/time-limit.js';
+import { SILENT_LOG, type Log } from '../support/log.js';
+import { saySeldom } from '../support/rate-limited-log.js';
+
+const LOG_EVERY_MS = 10_000;
+
+export function entitiesIn(parts: readonly (AnyEntity | AnyEffect)[] = []): readonly AnyEntity[] {
+  return parts.filter((part): part is AnyEntity => !isEffect(part));
+}
 
 export function hosting(
-  types: readonly AnyEntity[] = [],
+  parts: readonly (AnyEntity | AnyEffect)[] | undefined,
   tuning: Partial<NodeTuning> = {},
+  log: Log = SILENT_LOG,
 ): Pick<NodeOptions, 'entities'> {
+  const types = entitiesIn(parts);
   if (types.length === 0) return {};
-  return {
-    entities: { types, timeLimit: timeLimitOf(tuning.entityTimeLimitMs ?? DEFAULT_TUNING.entityTimeLimitMs) },
-  };
+  const seldom = saySeldom(LOG_EVERY_MS);
+  // The time limit may interrupt a handler's batch anywhere, so the log is written after the turn.
+  const onThrown = (key: string, thrown: unknown): void =>
+    void setImmediate(() => {
+      const stack = thrown instanceof Error ? thrown.stack : undefined;
+      seldom.about(stack?.match(/^\s+at .*/m)?.[0] ?? '', (leftOut) =>
+        log.warn(
+          { stack, leftOut },
+          `the handler of ${describeEntityKey(key)} has failed: ${textOf(thrown)}`,
+        ),
+      );
+    });
+  const timeLimit = timeLimitOf(tuning.entityTimeLimitMs ?? DEFAULT_TUNING.entityTimeLimitMs);
+  return { entities: { types, timeLimit, onThrown } };
 }

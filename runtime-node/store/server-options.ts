@@ -21,6 +21,7 @@ import { hosting } from './entities.js';
 import { tuningWithin } from './memory.js';
 import type { TracingOptions } from './observe/tracing.js';
 import type { ThreadOptions } from './threads/options.js';
+import type { AnyEffect } from '../../core/machine/effect.js';
 
 /** The options of `startServer`. */
 export interface ServerOptions extends ProcessOptions {
@@ -36,8 +37,8 @@ export interface ServerOptions extends ProcessOptions {
   readonly zone?: string | undefined;
   /** Nodes in `peers` that need not answer when the cluster is created. The operator says that they hold no data. */
   readonly bootstrapWithout?: readonly number[];
-  /** The user-defined entities that this node hosts. Every node of a cluster needs the same ones. */
-  readonly entities?: readonly AnyEntity[];
+  /** The user-defined entities, workflows and effects that this node hosts. Every node of a cluster needs the same ones. */
+  readonly entities?: readonly (AnyEntity | AnyEffect)[];
   /** The memory that the node's caches must fit into, if that is less than its container and its heap have. */
   readonly memoryBytes?: number;
   /** One thread without it. A node with entities or a recorder has no more. */
@@ -74,7 +75,7 @@ export function nodeOptionsOf(options: ServerOptions, founders: readonly number[
     checksIdentity: options.tuning?.meta !== false,
     ...tuningWithin(memoryLimit(options.memoryBytes)),
     ...options.tuning,
-    ...hosting(options.entities, options.tuning),
+    ...hosting(options.entities, options.tuning, options.log),
     bootstrapWithout: (options.bootstrapWithout ?? []).map(nodeId),
     node: nodeId(options.node),
     voters,

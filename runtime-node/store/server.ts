@@ -45,6 +45,7 @@ import { nodeOptionsOf, type ServerOptions } from './server-options.js';
 import { openServerPeers, type PeerHooks, type ServerPeers } from './server-peers.js';
 import type { NodeThreads } from './threads/threads.js';
 import { createWatchService, type WatchService } from './watches/service.js';
+import { entitiesIn } from './entities.js';
 
 /** A running node of the store, as `startServer` returns it. */
 export interface Server {
@@ -184,7 +185,7 @@ async function openServices(opened: Opened): Promise<Services> {
   };
   const api = await createApi(backend, log, {
     security,
-    entities: options.entities ?? [],
+    entities: entitiesIn(options.entities),
     adminApiKeys: options.adminApiKeys,
     memoryBytes: options.memoryBytes,
     hasGrpc: options.platform?.hasGrpc,
@@ -226,6 +227,7 @@ function run(
       ranges: nodeService.ranges,
       watches,
       log,
+      hosted: options.entities,
       follow: opened.follow,
       onFatal,
     },

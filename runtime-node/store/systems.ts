@@ -10,13 +10,14 @@ import {
 import { defineSystem as defineForAnyHost, type Definition } from '../../sim/system/define.js';
 import type { System } from '../../sim/system/system.js';
 import { timeLimitOf } from '../host/time-limit.js';
+import type { AnyEffect } from '../../core/machine/effect.js';
 
 /** Far above what a correct handler takes, so that a busy machine changes no verdict. */
 const SIMULATED_LIMIT_MS = 1_000;
 
 /** Makes a system that runs entities on a simulated cluster, with all checks. A handler that does not return fails the run. */
 export function entitySystem(
-  entities: readonly AnyEntity[],
+  entities: readonly (AnyEntity | AnyEffect)[],
   options: EntitySystemOptions = {},
 ): EntitySystem {
   return pureEntitySystem(entities, { timeLimit: timeLimitOf(SIMULATED_LIMIT_MS), ...options });

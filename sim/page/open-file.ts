@@ -90,7 +90,7 @@ function openTrace(text: string, systems: readonly AnySystem[]): Omit<Opened, 't
   }
   requireScenario(scenario, system);
   return {
-    run: replayedRun(trace, subjectOf(system)),
+    run: replayedRun(trace, subjectOf(system, trace.header.scenario)),
     ...(isExplored ? {} : { origin: { system, scenario } }),
   };
 }

@@ -12,7 +12,7 @@ const SLICE_US = 50_000;
 
 /** @param toEnd whether it goes on to its verdict by itself. */
 export function simulatedRun(system: AnySystem, scenario: Scenario, toEnd: boolean): Run {
-  const { record, observer } = observeRecord(scenario, subjectOf(system));
+  const { record, observer } = observeRecord(scenario, subjectOf(system, scenario));
   const { lines } = record.timeline.trace;
   const surround = system.surround ?? ((run) => run());
   let nowUs = (): number => 0;

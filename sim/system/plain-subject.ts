@@ -13,6 +13,7 @@ import { unfoldCollection } from '../trace/unfold.js';
 import type { Codec } from '../world/encoding.js';
 import { fingerprint } from './fingerprint.js';
 import type { System } from './system.js';
+import type { Scenario } from '../scenario/scenario.js';
 
 /** How an author wants the values of a system to be told; by default as what they hold. */
 export interface Description<State, Message, Request, Answer> {
@@ -239,6 +240,9 @@ function scalarAt(state: unknown, name: string): number | string | undefined {
 }
 
 /** The subject of a system: its own where it has one. */
-export function subjectOf<Settings, S, M, Q, A, D>(system: System<Settings, S, M, Q, A, D>): SystemSubject {
-  return system.subject ?? plainSubject(system);
+export function subjectOf<Settings, S, M, Q, A, D>(
+  system: System<Settings, S, M, Q, A, D>,
+  scenario?: Scenario<Settings>,
+): SystemSubject {
+  return (scenario && system.subjectFor?.(scenario)) ?? system.subject ?? plainSubject(system);
 }

@@ -17,7 +17,7 @@ export function recordSystem<Settings, State, Message, Request, Answer, Stored>(
   scenario: Scenario<Settings>,
 ): { readonly report: Report; readonly lines: readonly TraceLine[] } {
   const lines: TraceLine[] = [];
-  const subject = subjectOf(system);
+  const subject = subjectOf(system, scenario);
   const report = runSystem(system, scenario, { observer: (nowUs) => createObserver(lines, nowUs, subject) });
   return { report, lines };
 }

@@ -16,6 +16,7 @@ import type { Workload } from '../workload/workload.js';
 import type { MessageInfo } from '../world/network.js';
 import type { Failure, MachineOf, Observer, World } from '../world/world.js';
 import type { Property } from './property.js';
+import type { AnyEffect } from '../../core/machine/effect.js';
 
 /** `unknown` when a checker ran out of its budget: not a pass. */
 export type Verdict = 'valid' | 'invalid' | 'unknown';
@@ -26,6 +27,8 @@ export interface System<Settings, State, Message, Request, Answer, Stored> {
   readonly name: string;
   /** The default scenario of a seed. */
   storm(seed: number): Scenario<Settings>;
+  /** The scenario of a seed in `wavetank sim`, where that is not always a storm with faults; `storm` when absent. */
+  readonly sweepStorm?: ((seed: number) => Scenario<Settings>) | undefined;
   /** Further kinds of scenario, among which a guided sweep chooses too; absent for none. */
   readonly flavours?: readonly ((seed: number) => Scenario<Settings>)[];
   /** Kinds of storm that can be asked for by name; none when absent. */
@@ -68,10 +71,15 @@ export interface System<Settings, State, Message, Request, Answer, Stored> {
   readonly ask?: (scenario: Scenario<Settings>, client: number, number: number) => Request;
   /** How traces store and describe its messages and states; by default as plain data. */
   readonly subject?: SystemSubject;
+  /** Another subject, for a scenario that runs another machine. */
+  readonly subjectFor?: (scenario: Scenario<Settings>) => SystemSubject | undefined;
+  /** Lines for the summary of a sweep, from the number of seeds that reached each feature. */
+  readonly remarks?: (reached: Readonly<Record<string, number>>) => readonly string[];
   /** A simpler system that `explore` takes instead, where this one has too many states. */
   readonly abstraction?: AnySystem;
   /** `wavetank serve` runs the store's node with these entities, or the machine of `deployment`. */
   readonly entities?: readonly AnyEntity[];
+  readonly effects?: readonly AnyEffect[];
   readonly deployment?: Deployment<State, Message, Request, Answer, Stored>;
   /** Checks and clients of one run. */
   begin(scenario: Scenario<Settings>, context: RunContext): RunHooks<State, Message, Request, Answer, Stored>;

@@ -55,7 +55,7 @@ export function describeProbability<Settings, S, M, Q, A, D>(
     scenario,
     failure,
   } as const;
-  const timeline = buildTimeline({ header, lines }, subjectOf(system));
+  const timeline = buildTimeline({ header, lines }, subjectOf(system, header.scenario));
   return [...table, head, ...tellSpan(timeline, faultsOfRun(system, scenario), from.atUs, to.atUs)].join(
     '\n',
   );

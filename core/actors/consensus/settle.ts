@@ -11,7 +11,7 @@ import { META_GROUP } from '../../placement/roster.js';
 import { closeReads, settleMembers } from '../../raft/step.js';
 import { isSweepDue } from '../leader-state.js';
 import { configuresPlacement } from '../../settings/options.js';
-import { reclaimsSpace } from '../policies.js';
+import { reclaimsDead } from '../policies.js';
 import { isWorthCheckpoint } from '../garbage.js';
 import { nodeOfAllLeaders } from '../group-rosters.js';
 import { send, type Turn } from '../turn.js';
@@ -90,7 +90,7 @@ function remindActors(turn: Turn, { raft: { group }, before, ledIn, timing }: Op
   const { keyValues, locks, resolver } = before;
   const now = turn.now.monotonic;
   const isNew = before.ledIn !== ledIn || keyValues === undefined || locks === undefined;
-  if (isNew || isSweepDue(keyValues, now) || reclaimsSpace(turn))
+  if (isNew || isSweepDue(keyValues, now) || reclaimsDead(turn))
     send(turn, { to: 'key-values', type: 'Sweep', group });
   if (isNew || isSweepDue(locks, now)) {
     // The expiry of a lock advances the partition's time.

@@ -62,7 +62,8 @@ function load(turn: Turn, own: Entities, place: EntityPlace): void {
   const { raft, partition } = groupView(turn, group);
   const isCurrent = partition.applied >= raft.termStart;
   changeActivation(own, place, { waits: 'load' });
-  const operation: GetOperation = isCurrent ? { type: 'Get', key, mode: 'stale' } : { type: 'Get', key };
+  const get = { type: 'Get', key, tombstone: true } as const;
+  const operation: GetOperation = isCurrent ? { ...get, mode: 'stale' } : get;
   submit(turn, own, place, 'load', ownRequest(turn, own, place), operation);
 }
 

@@ -12,18 +12,25 @@ import { unreachable } from '../../machine/assert.js';
 import { groupId, type GroupId, type Term } from '../../machine/units.js';
 import { sameAddress, type Execution } from '../../messages/execution.js';
 import type { ToEntities } from '../../messages/to-entities.js';
-import { ENTITY_KEY_PREFIX } from '../../operations/entity-command.js';
+import { ENTITY_KEY_PREFIX, plainEnvelope, type Envelope } from '../../operations/entity-command.js';
 import { takeDue } from '../alarms.js';
-import { answer, overloaded, tryAgain } from '../answer.js';
+import { answer, executed, overloaded, tryAgain } from '../answer.js';
 import { whyNotHosted } from '../hosted.js';
 import { whyFull } from '../mailbox.js';
 import type { Turn } from '../turn.js';
 import { groupView } from '../views.js';
 import { advance, enqueue, ownRequest } from './calls.js';
-import { loaded, recalled, written } from './results.js';
+import { isRepetition, loaded, OTHER_MESSAGE, recalled, written } from './results.js';
 import { runBatch } from './running.js';
-import { activationOf, changeActivation, type Entities, type WakeUp } from './state.js';
-import { searchTimers, takeWakeUps, tellOfTimers } from './timers.js';
+import { activationOf, changeActivation, type Entities, type EntityPlace, type WakeUp } from './state.js';
+import { hasDateCome, searchTimers, takeWakeUps, tellOfTimers } from './timers.js';
+import { utf8Text } from '../../data/utf8.js';
+import { KeyValueCode } from '../../operations/command.js';
+import { refusal } from '../../operations/operation.js';
+import type { Answer } from '../../partition/contents.js';
+import { whyDisabled } from '../previous-release.js';
+import { IDLE_COURIER } from './courier-state.js';
+import { attemptFailed, deliveryAnswered, observe, outgoingDue, upkeepDue } from './courier.js';
 
 export function receive(turn: Turn, own: Entities, message: ToEntities): void {
   switch (message.type) {
@@ -33,6 +40,8 @@ export function receive(turn: Turn, own: Entities, message: ToEntities): void {
       return execute(turn, own, message.execution);
     case 'Answer':
       return answered(turn, own, message);
+    case 'Answered':
+      return deliveryAnswered(turn, own, message);
     case 'FindTimers':
       if (radixGet(own.partitions, message.group)?.term === message.term)
         searchTimers(turn, own, message.group, message.from);
@@ -65,6 +74,9 @@ function leadershipChanged(turn: Turn, own: Entities, group: GroupId, term: Term
     armed: emptyOrderedMap(),
     wakeUps: emptyOrderedMap(),
     alarmAt: undefined,
+    isSearched: false,
+    unloaded: emptyOrderedMap(),
+    courier: IDLE_COURIER,
   });
   searchTimers(turn, own, group, ENTITY_KEY_PREFIX);
 }
@@ -74,19 +86,44 @@ function execute(turn: Turn, own: Entities, execution: Execution): void {
   if (operation.type !== 'AskEntity') return;
   const view = groupView(turn, group);
   // The node that forwarded it hosts the entity, so the next leader may.
-  const problem = whyNotHosted(turn.options, operation);
+  const { message, envelope } = operation;
+  const problem =
+    whyNotHosted(turn.options, operation) ??
+    (envelope && whyDisabled(turn, 'entityMessages', 'messages between entities'));
   if (problem !== undefined) return answer(turn, execution, { ...tryAgain(view, problem), overloaded: true });
   const place = { group, key: operation.key };
+  if (envelope?.kind === 'attempt' || envelope?.kind === 'retry')
+    return answer(
+      turn,
+      execution,
+      executed(aboutOutgoing(turn, own, place, envelope, message), view.partition.applied),
+    );
+  if (envelope !== undefined) observe(turn, envelope.sentAt);
   const { calls } = activationOf(own, place);
   const known = mapGet(calls, requestId);
   if (known !== undefined) {
+    if (!isRepetition(turn, place, known.message, message))
+      return answer(turn, execution, executed(OTHER_MESSAGE, view.partition.applied));
     if (known.replyTo.some((other) => sameAddress(other, replyTo))) return;
     const joined = { ...known, replyTo: [...known.replyTo, replyTo] };
     return changeActivation(own, place, { calls: mapSet(calls, requestId, joined) });
   }
   const full = whyFull(turn, 'entities', calls.size);
   if (full !== undefined) return answer(turn, execution, overloaded(view, full));
-  enqueue(turn, own, place, { requestId, basis, message: operation.message, replyTo: [replyTo] });
+  enqueue(turn, own, place, { requestId, basis, message, replyTo: [replyTo], ...(envelope && { envelope }) });
+}
+
+/** What a host or an operator says of a message in an outbox. It changes only the leader's memory. */
+function aboutOutgoing(
+  turn: Turn,
+  own: Entities,
+  place: EntityPlace,
+  { kind, id }: Envelope,
+  message: Uint8Array,
+): Answer {
+  if (kind === 'attempt') attemptFailed(turn, own, place, id, utf8Text(message) ?? '');
+  const isKnown = kind === 'attempt' || outgoingDue(turn, own, place, id, true);
+  return { outcome: refusal(isKnown ? KeyValueCode.set : KeyValueCode.doesNotExist) };
 }
 
 function answered(
@@ -116,13 +153,26 @@ function timerDue(turn: Turn, own: Entities): void {
 function wake(turn: Turn, own: Entities, group: GroupId, wakeUp: WakeUp): void {
   if (wakeUp.type === 'Search') return searchTimers(turn, own, group, wakeUp.from);
   const place = { group, key: wakeUp.key };
-  if (wakeUp.type === 'Timer') {
-    return enqueue(turn, own, place, {
-      ...ownRequest(turn, own, place),
-      message: wakeUp.number,
-      replyTo: [],
-    });
+  switch (wakeUp.type) {
+    case 'Date':
+    case 'Timer':
+      if (wakeUp.type === 'Date' && !hasDateCome(turn, own, group, wakeUp)) return;
+      return enqueue(turn, own, place, {
+        ...ownRequest(turn, own, place),
+        message: wakeUp.number,
+        replyTo: [],
+      });
+    case 'Outgoing':
+      return void outgoingDue(turn, own, place, wakeUp.id, false);
+    case 'Upkeep':
+      upkeepDue(turn, own, place);
+      // An entity that is busy writes its outbox anyway.
+      if (activationOf(own, place).calls.size > 0) return;
+      return enqueue(turn, own, place, { ...ownRequest(turn, own, place), ...UPKEEP });
+    case 'Unpause':
+      changeActivation(own, place, { waits: undefined });
+      return advance(turn, own, place);
   }
-  changeActivation(own, place, { waits: undefined });
-  advance(turn, own, place);
 }
+
+const UPKEEP = { message: new Uint8Array(0), envelope: plainEnvelope('upkeep', ''), replyTo: [] };

@@ -10,7 +10,8 @@ import type { ForwardResult } from '../../messages/node-message.js';
 import { KeyValueCode, type KeyValueOutcome, type RequestId } from '../../operations/command.js';
 import { describeEntityKey, parseEntityKey } from '../../operations/entity-command.js';
 import { refusal } from '../../operations/operation.js';
-import { NEVER_WRITTEN } from '../../partition/key-entry.js';
+import type { Answer } from '../../partition/contents.js';
+import { isSameMessage } from '../../entities/client-message.js';
 import { decodeEntityRecord } from '../../wire/records/entity-record.js';
 import { executed, tryAgain } from '../answer.js';
 import { send, type Turn } from '../turn.js';
@@ -25,10 +26,12 @@ import {
   type EntityPlace,
 } from './state.js';
 import { armTimers } from './timers.js';
+import { noteUndelivered, outboxCommitted } from './courier.js';
 
 export function loaded(turn: Turn, own: Entities, place: EntityPlace, result: ForwardResult): void {
   const found = outcomeIn(result, KeyValueCode.got);
-  if (found === undefined && outcomeIn(result, KeyValueCode.doesNotExist) === undefined) {
+  const last = found ?? outcomeIn(result, KeyValueCode.doesNotExist);
+  if (last === undefined) {
     for (const call of takeQueue(own, place)) putOff(turn, own, place, call, retryAfter(result));
     return;
   }
@@ -38,9 +41,10 @@ export function loaded(turn: Turn, own: Entities, place: EntityPlace, result: Fo
     return refuseNewer(turn, own, place, found, record.version);
   changeActivation(own, place, {
     waits: undefined,
-    head: { record, revision: found?.revision ?? NEVER_WRITTEN },
+    head: { record, revision: last.revision, exists: found !== undefined },
   });
   armTimers(turn, own, place, record, 'loaded');
+  outboxCommitted(turn, own, place, record.outbox ?? [], last.lastModified);
 }
 
 /**
@@ -76,11 +80,15 @@ export function written(
   const found = outcomeIn(result, KeyValueCode.set);
   const head = found === undefined ? undefined : activation.head;
   changeActivation(own, place, { writing: activation.writing - 1, head });
-  if (found === undefined) return putOff(turn, own, place, call, retryAfter(result));
+  if (found === undefined) {
+    if (call.sent !== undefined) noteUndelivered(own, place.group, call.sent, false);
+    return putOff(turn, own, place, call, retryAfter(result));
+  }
   const record = present(call.result, () => `the request ${requestId} was written without a result`);
   armTimers(turn, own, place, record, 'written');
-  count(own, parseEntityKey(place.key).name, record);
-  finish(turn, own, place, call, answerOf(record, found));
+  outboxCommitted(turn, own, place, record.outbox ?? [], found.lastModified);
+  if (record.envelope?.kind !== 'upkeep') count(own, parseEntityKey(place.key).name, record);
+  finish(turn, own, place, call, answerOf(call.envelope === undefined ? record : NO_ENTITY_RECORD, found));
 }
 
 export function recalled(
@@ -92,12 +100,38 @@ export function recalled(
 ): void {
   const call = callOf(activationOf(own, place), requestId);
   const found = outcomeIn(result, KeyValueCode.got);
-  if (found !== undefined) return finish(turn, own, place, call, answerOf(recordIn(found), found));
+  if (found !== undefined) {
+    const record = recordIn(found);
+    const isSame = isRepetition(turn, place, call.message, record.message);
+    return finish(
+      turn,
+      own,
+      place,
+      call,
+      isSame ? answerOf(record, found) : executed(OTHER_MESSAGE, found.index),
+    );
+  }
   if (result.type === 'TryAgain') return finish(turn, own, place, call, result);
   const reason =
     'the message was handled before, and its reply is no longer kept (persistentRevisionRetentionCount)';
   finish(turn, own, place, call, executed({ outcome: refusal(KeyValueCode.errored), reason }, result.index));
 }
+
+/** Whether two messages under one request id are the same. */
+export function isRepetition(
+  { options }: Turn,
+  { key }: EntityPlace,
+  a: Call['message'],
+  b: Uint8Array,
+): boolean {
+  const entity = entityNamed(options.entities?.types, parseEntityKey(key).name);
+  return typeof a !== 'number' && entity !== undefined && isSameMessage(entity, a, b);
+}
+
+export const OTHER_MESSAGE: Answer = {
+  outcome: refusal(KeyValueCode.invalidInput),
+  reason: 'this idempotency key was used for another message: use a new key for each message',
+};
 
 type Found = KeyValueOutcome & { readonly index: LogIndex };
 

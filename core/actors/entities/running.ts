@@ -4,19 +4,25 @@
  */
 
 import { fifoPeek, fifoPop, type Fifo } from '../../collections/fifo.js';
-import { mapGet, mapSet } from '../../collections/ordered-map.js';
+import { mapDelete, mapGet, mapSet } from '../../collections/ordered-map.js';
 import { entityNamed } from '../../machine/entity.js';
-import { failMessage, handleMessage, type EntityInput } from '../../entities/handle.js';
+import {
+  failMessage,
+  handleMessage,
+  isRepeatedLater,
+  withOutbox,
+  type EntityInput,
+} from '../../entities/handle.js';
 import type { EntityRecord } from '../../entities/record.js';
 import { present } from '../../machine/assert.js';
-import { revision } from '../../machine/units.js';
+import { revision, wallMs, type GroupId } from '../../machine/units.js';
 import { KeyValueCode, SetFlag, type RequestId, type SetOperation } from '../../operations/command.js';
-import { parseEntityKey } from '../../operations/entity-command.js';
+import { describeEntityKey, parseEntityKey } from '../../operations/entity-command.js';
 import { describeOperation, refusal } from '../../operations/operation.js';
 import type { RetryRecord } from '../../partition/retry-table.js';
 import { encodeEntityRecord } from '../../wire/records/entity-record.js';
-import { setAlarm } from '../alarms.js';
-import { executed } from '../answer.js';
+import { newNumber, setAlarm } from '../alarms.js';
+import { executed, overloaded } from '../answer.js';
 import type { Turn } from '../turn.js';
 import { groupView } from '../views.js';
 import { advance, finish, forget, MAX_WRITES, submit } from './calls.js';
@@ -24,6 +30,8 @@ import {
   activationOf,
   callOf,
   changeActivation,
+  changePartition,
+  ledPartition,
   type Call,
   type Entities,
   type EntityPlace,
@@ -31,6 +39,10 @@ import {
 } from './state.js';
 import { leaseClockOf, wakeAt } from './timers.js';
 import { findStoredRetry } from '../../wire/records/retry-blocks.js';
+import { ZERO_TIMESTAMP } from '../../clock/hybrid-clock.js';
+import { idPrefix, prefixOfId } from '../../entities/message-ids.js';
+import { isEnabled } from '../../versions/cluster-version.js';
+import { attemptFailed, noteUndelivered, observe, outboxOf, tidyOutbox } from './courier.js';
 
 const MAX_JOBS = 256;
 /** An entity whose handler was interrupted pauses for so many time limits, so that it cannot take the node's time. */
@@ -43,17 +55,31 @@ interface Job {
   readonly previous: number;
   /** Set for a repetition. */
   readonly earlier: RetryRecord | undefined;
+  /** See `EntityInput`. */
+  readonly ids: string | undefined;
 }
+
+interface JobResult {
+  /** The same as before, if nothing is to be written. */
+  readonly record: EntityRecord;
+  /** The answer, where the caller has to try again. */
+  readonly refused?: { readonly code: KeyValueCode; readonly reason: string };
+}
+
+/** An entity with so many undelivered messages and open calls takes none from clients. */
+export const FULL_OUTBOX = 256;
+/** A destroyed entity remembers so long which messages of other entities it has handled. */
+const REMEMBERED_MS = 30 * 86_400_000;
 
 export function runBatch(turn: Turn, own: Entities): void {
   own.nextRun = undefined;
   const places = takeReady(turn, own);
   const jobs = jobsOf(turn, own, places);
-  const records = compute(turn, own, jobs);
-  records.forEach((record, i) => conclude(turn, own, jobs[i] as Job, record));
-  const interrupted = jobs[records.length];
+  const results = compute(turn, own, jobs);
+  results.forEach((result, i) => conclude(turn, own, jobs[i] as Job, result));
+  const interrupted = jobs[results.length];
   // Only the first job of a batch has had the whole time. Another one is the first of the next batch.
-  if (interrupted !== undefined && records.length === 0) timedOut(turn, own, interrupted);
+  if (interrupted !== undefined && results.length === 0) timedOut(turn, own, interrupted);
   const next = interrupted?.place ?? fifoPeek(own.ready);
   if (next !== undefined) {
     own.nextRun = 'alarm';
@@ -103,43 +129,84 @@ function jobsOf(turn: Turn, own: Entities, places: readonly EntityPlace[]): read
     if (requestId === undefined || room === 0 || jobs.length === MAX_JOBS) continue;
     const earlier = findStoredRetry(groupView(turn, place.group).partition.retries, requestId);
     lines.push({ place, queue: fifoPop(queue), room: room - 1, previous: jobs.length });
-    jobs.push({ place, call: callOf(activationOf(own, place), requestId), previous, earlier });
+    const call = callOf(activationOf(own, place), requestId);
+    jobs.push({ place, call, previous, earlier, ids: newIds(turn, own, place.group) });
   }
   return jobs;
 }
 
-/** The record after each job, as far as the time lasted. The work can be interrupted anywhere: it only adds to the list. */
-function compute(turn: Turn, own: Entities, jobs: readonly Job[]): readonly EntityRecord[] {
-  const { types, timeLimit } = present(turn.options.entities, () => 'this node hosts no entities');
-  const records: EntityRecord[] = [];
+/**
+ * The epoch is not before the newest change of the partition, and every write of this leader is after it. So the ids of a later leader are
+ * higher than all that were committed. The wall clock keeps that true for a cluster that was restored or recovered.
+ */
+function newIds(turn: Turn, own: Entities, group: GroupId): string | undefined {
+  if (!isEnabled(turn, 'entityMessages')) return undefined;
+  let { epoch } = ledPartition(own, group);
+  if (epoch === undefined) {
+    const { lastModified } = groupView(turn, group).partition;
+    const wall = wallMs(Math.max(0, turn.now.wall - 1));
+    epoch = lastModified.wall < wall ? { ...ZERO_TIMESTAMP, wall } : lastModified;
+    observe(turn, epoch);
+    changePartition(own, group, { epoch });
+  }
+  return idPrefix(epoch, newNumber(own));
+}
+
+/** The result of each job, as far as the time lasted. The work can be interrupted anywhere: it only adds to the list. */
+function compute(turn: Turn, own: Entities, jobs: readonly Job[]): readonly JobResult[] {
+  const { timeLimit } = present(turn.options.entities, () => 'this node hosts no entities');
+  const results: JobResult[] = [];
   const runFirst = (count: number): void => {
-    for (const job of jobs.slice(records.length, count)) {
-      const before = records[job.previous] ?? headOf(own, job.place).record;
-      const input = inputOf(turn, job, before);
-      const entity = entityNamed(types, parseEntityKey(job.place.key).name);
-      records.push(
-        input === undefined || entity === undefined ? before : handleMessage(entity, before, input),
-      );
-    }
+    for (const job of jobs.slice(results.length, count))
+      results.push(run(turn, own, job, results[job.previous]?.record ?? headOf(own, job.place).record));
   };
   const work = (): void => runFirst(jobs.length);
   if (timeLimit === undefined) work();
-  else timeLimit(work, { completed: () => records.length, runFirst });
-  return records;
+  else timeLimit(work, { completed: () => results.length, runFirst });
+  return results;
+}
+
+function run(turn: Turn, own: Entities, job: Job, record: EntityRecord): JobResult {
+  const input = inputOf(turn, job, record);
+  const entity = entityNamed(input?.types, parseEntityKey(job.place.key).name);
+  if (input === undefined || entity === undefined) return { record };
+  const { outbox } = record;
+  const before =
+    outbox === undefined ? record : withOutbox(record, tidyOutbox(outboxOf(own, job.place), outbox));
+  const isOfClient = input.envelope === undefined && input.timer === undefined;
+  if (isOfClient && (before.outbox?.length ?? 0) >= FULL_OUTBOX) {
+    const reason = `${describeEntityKey(job.place.key)} has ${FULL_OUTBOX} undelivered messages and open calls: wait, or look for stuck ones`;
+    return { record, refused: { code: KeyValueCode.mustRetry, reason } };
+  }
+  return resultOf(record, handleMessage(entity, before, input));
+}
+
+function resultOf(before: EntityRecord, after: EntityRecord): JobResult {
+  if (!isRepeatedLater(after)) return { record: after };
+  return { record: before, refused: { code: KeyValueCode.notSet, reason: after.error } };
 }
 
 /** Undefined where no handler runs: for a repetition, and for a timer that the record does not have. */
 function inputOf(
   turn: Turn,
-  { place, call: { message }, earlier }: Job,
+  { place, call: { message, envelope }, earlier, ids }: Job,
   before: EntityRecord,
 ): EntityInput | undefined {
   if (earlier !== undefined) return undefined;
   const { id } = parseEntityKey(place.key);
-  const times = { wallMs: turn.now.wall, clockMs: leaseClockOf(turn, place.group) };
-  if (typeof message !== 'number') return { id, message, ...times };
+  const { types = [], onThrown: tell } = turn.options.entities ?? {};
+  const onThrown = (thrown: unknown): void => tell?.(place.key, thrown);
+  const common = {
+    id,
+    wallMs: turn.now.wall,
+    clockMs: leaseClockOf(turn, place.group),
+    ids,
+    types,
+    onThrown,
+  };
+  if (typeof message !== 'number') return { ...common, message, envelope };
   const timer = before.timers.find(({ number }) => number === message);
-  return timer === undefined ? undefined : { id, message: timer.message, timer, ...times };
+  return timer === undefined ? undefined : { ...common, message: timer.message, timer };
 }
 
 function headOf(own: Entities, place: EntityPlace): Head {
@@ -147,28 +214,60 @@ function headOf(own: Entities, place: EntityPlace): Head {
 }
 
 /** Takes a job from its queue, and proposes its record if that is a new one. */
-function conclude(turn: Turn, own: Entities, { place, call, earlier }: Job, record: EntityRecord): void {
+function conclude(turn: Turn, own: Entities, job: Job, { record, refused }: JobResult): void {
+  const { place, call, earlier, ids } = job;
   const { calls, queue, writing } = activationOf(own, place);
   const head = headOf(own, place);
   if (record === head.record) {
     changeActivation(own, place, { queue: fifoPop(queue) });
+    if (call.message === 0)
+      changePartition(own, place.group, {
+        unloaded: mapDelete(ledPartition(own, place.group).unloaded, place.key),
+      });
+    if (refused !== undefined) return refuse(turn, own, job, refused);
     return earlier === undefined ? forget(own, place, call) : recall(turn, own, place, call, earlier);
   }
+  const sent = record.outbox?.filter(({ id }) => prefixOfId(id) === ids);
+  if (sent !== undefined) noteUndelivered(own, place.group, sent, true);
   changeActivation(own, place, {
     queue: fifoPop(queue),
-    head: { record, revision: revision(head.revision + 1) },
-    calls: mapSet(calls, call.requestId, { ...call, result: record }),
+    head: { record, revision: revision(head.revision + 1), exists: true },
+    calls: mapSet(calls, call.requestId, { ...call, result: record, ...(sent && { sent }) }),
     writing: writing + 1,
   });
-  submit(turn, own, place, 'write', call, writeOf(place, head, encodeEntityRecord(record)));
+  const write = writeOf(place, head, encodeEntityRecord(record));
+  const expiresMs = ids === undefined ? undefined : lifetimeOf(turn, record);
+  submit(turn, own, place, 'write', call, expiresMs === undefined ? write : { ...write, expiresMs });
 }
 
+function refuse(
+  turn: Turn,
+  own: Entities,
+  { place, call }: Job,
+  { code, reason }: NonNullable<JobResult['refused']>,
+): void {
+  const view = groupView(turn, place.group);
+  if (code === KeyValueCode.mustRetry) return finish(turn, own, place, call, overloaded(view, reason));
+  if (call.envelope?.from === '') attemptFailed(turn, own, place, call.envelope.id, reason);
+  finish(turn, own, place, call, executed({ outcome: refusal(code), reason }, view.partition.applied));
+}
+
+/** The key of an entity without a state expires, when repeated requests and subscribers have had time to read it. */
+function lifetimeOf({ options }: Turn, { state, timers, outbox, handled }: EntityRecord): number | undefined {
+  if (state !== null || timers.length > 0 || outbox !== undefined) return undefined;
+  return handled === undefined ? Math.min(options.persistentRevisionCleanupMs, REMEMBERED_MS) : REMEMBERED_MS;
+}
+
+/**
+ * The revision of a key without an entry rises when dead entries are removed, so a later write of a chain could match it by chance. It
+ * therefore also asks that the key exists.
+ */
 function writeOf({ key }: EntityPlace, head: Head, value: SetOperation['value']): SetOperation {
   return {
     type: 'Set',
     key,
     value,
-    flags: SetFlag.ifEqualToRevision,
+    flags: SetFlag.ifEqualToRevision + (head.exists ? SetFlag.ifExists : 0),
     compareValue: null,
     compareRevision: head.revision,
   };
@@ -182,6 +281,7 @@ function recall(
   call: Call,
   { operation, outcome, index }: RetryRecord,
 ): void {
+  if (call.envelope !== undefined) return finish(turn, own, place, call, executed({ outcome }, index));
   if (
     outcome.family === undefined &&
     operation === describeOperation(writeOf(place, headOf(own, place), null))
@@ -204,7 +304,7 @@ function timedOut(turn: Turn, own: Entities, job: Job): void {
   if (input === undefined) return;
   const limitMs = turn.options.entityTimeLimitMs;
   const reason = `the handler did not return within ${limitMs} ms (entityTimeLimitMs): look for an endless loop, or raise the limit if its state of ${record.state?.length ?? 0} bytes needs more`;
-  conclude(turn, own, job, failMessage(record, input, reason));
+  conclude(turn, own, job, resultOf(record, failMessage(record, input, reason)));
   const at = turn.now.monotonic;
   pause(own, place, at + PAUSE_IN_LIMITS * limitMs);
   // A bug may loop in many entities of its type. Then the whole type leaves the others as much time as the loop has taken since `at`.

@@ -12,12 +12,15 @@ import {
   type OrderedMap,
 } from '../../collections/ordered-map.js';
 import { emptyRadixArray, radixGet, radixSet, type RadixArray } from '../../collections/radix-array.js';
-import type { EntityRecord } from '../../entities/record.js';
+import type { EntityRecord, Outgoing } from '../../entities/record.js';
 import { present } from '../../machine/assert.js';
 import type { GroupId, LogIndex, Revision, Term } from '../../machine/units.js';
 import type { ReplyAddress } from '../../messages/execution.js';
 import type { RequestId } from '../../operations/command.js';
 import { NO_ALARMS, type Alarms } from '../alarms.js';
+import type { Timestamp } from '../../clock/hybrid-clock.js';
+import type { Envelope } from '../../operations/entity-command.js';
+import type { Courier } from './courier-state.js';
 
 /** Each alarm has the number of a group. */
 export interface Entities extends Alarms {
@@ -42,16 +45,32 @@ export interface LedPartition {
   readonly term: Term;
   /** By key. */
   readonly active: OrderedMap<Activation>;
-  /** For each entity that has timers: up to which number they are among the wake-ups. */
-  readonly armed: OrderedMap<number>;
+  /** For each entity that has timers: their wake-ups, in the order of their numbers. */
+  readonly armed: OrderedMap<readonly ArmedTimer[]>;
   /** In the order of their times. */
   readonly wakeUps: OrderedMap<{ readonly at: number; readonly wakeUp: WakeUp }>;
   readonly alarmAt: number | undefined;
+  /** Whether the search for timers and outboxes has ended, and the entities that it found and that are not loaded yet. */
+  readonly isSearched: boolean;
+  readonly unloaded: OrderedMap<true>;
+  /** What the ids of this leader's messages begin with (`entities/message-ids.ts`). Absent until a handler runs. */
+  readonly epoch?: Timestamp;
+  readonly courier: Courier;
+}
+
+export interface ArmedTimer {
+  readonly number: number;
+  readonly wakeUp: string;
 }
 
 export type WakeUp =
   /** Number 0 is no timer: it only has the entity loaded, which arms its timers. */
   | { readonly type: 'Timer'; readonly key: string; readonly number: number }
+  /** Look at the wall clock for a timer with a date. */
+  | { readonly type: 'Date'; readonly key: string; readonly number: number; readonly dueAt: number }
+  /** See `courier.ts`. */
+  | { readonly type: 'Outgoing'; readonly key: string; readonly id: string }
+  | { readonly type: 'Upkeep'; readonly key: string }
   /** Look for entities with timers, from this key on. */
   | { readonly type: 'Search'; readonly from: string }
   | { readonly type: 'Unpause'; readonly key: string };
@@ -72,16 +91,21 @@ export interface Activation {
 export interface Head {
   readonly record: EntityRecord;
   readonly revision: Revision;
+  /** False while the key is absent or has expired. */
+  readonly exists: boolean;
 }
 
 export interface Call {
   readonly requestId: RequestId;
   readonly basis: LogIndex;
-  /** A client's message, or the number of a timer. */
+  /** A message, or the number of a timer. */
   readonly message: Uint8Array | number;
+  readonly envelope?: Envelope | undefined;
   readonly replyTo: readonly ReplyAddress[];
   /** Set while it is being written. */
   readonly result?: EntityRecord;
+  /** What it adds to the outbox. */
+  readonly sent?: readonly Outgoing[];
 }
 
 export interface EntityCounts {
@@ -109,6 +133,14 @@ export function ledPartition(own: Entities, group: GroupId): LedPartition {
 
 export function changePartition(own: Entities, group: GroupId, change: Partial<LedPartition>): void {
   own.partitions = radixSet(own.partitions, group, { ...ledPartition(own, group), ...change });
+}
+
+export function courierOf(own: Entities, group: GroupId): Courier {
+  return ledPartition(own, group).courier;
+}
+
+export function changeCourier(own: Entities, group: GroupId, change: Partial<Courier>): void {
+  changePartition(own, group, { courier: { ...courierOf(own, group), ...change } });
 }
 
 const IDLE: Activation = {

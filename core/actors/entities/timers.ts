@@ -14,7 +14,14 @@ import { hasTimers } from '../../wire/records/entity-record.js';
 import { newNumber, setAlarm } from '../alarms.js';
 import { send, type Turn } from '../turn.js';
 import { groupView } from '../views.js';
-import { changePartition, ledPartition, type Entities, type EntityPlace, type WakeUp } from './state.js';
+import {
+  changePartition,
+  ledPartition,
+  type ArmedTimer,
+  type Entities,
+  type EntityPlace,
+  type WakeUp,
+} from './state.js';
 import { forEachLoaded } from '../../collections/paged-map.js';
 
 /** Limits on the work of one turn for one partition. */
@@ -24,7 +31,8 @@ const MAX_KEYS = 4_096;
 /** Text sorts as the number does when it has as many digits as the largest one. */
 const DIGITS = 16;
 
-export function wakeAt(own: Entities, group: GroupId, at: number, wakeUp: WakeUp): void {
+/** Gives the name of the wake-up. */
+export function wakeAt(own: Entities, group: GroupId, at: number, wakeUp: WakeUp): string {
   const { wakeUps, alarmAt } = ledPartition(own, group);
   const order = String(at).padStart(DIGITS, '0') + String(newNumber(own)).padStart(DIGITS, '0');
   const isFirst = alarmAt === undefined || at < alarmAt;
@@ -33,6 +41,12 @@ export function wakeAt(own: Entities, group: GroupId, at: number, wakeUp: WakeUp
     wakeUps: mapSet(wakeUps, order, { at, wakeUp }),
     alarmAt: isFirst ? at : alarmAt,
   });
+  return order;
+}
+
+export function cancelWakeUp(own: Entities, group: GroupId, name: string | undefined): void {
+  if (name !== undefined)
+    changePartition(own, group, { wakeUps: mapDelete(ledPartition(own, group).wakeUps, name) });
 }
 
 /** Removes wake-ups that are due, and sets the alarm for the next one. */
@@ -54,30 +68,57 @@ export function takeWakeUps({ now }: Turn, own: Entities, group: GroupId): reado
   return due;
 }
 
-/** Starts those timers of a committed record that do not run yet. */
+/** Starts those timers of a committed record that do not run yet, and stops those that it no longer has. */
 export function armTimers(
   turn: Turn,
   own: Entities,
   { group, key }: EntityPlace,
-  { timers, timersSet }: EntityRecord,
+  { timers }: EntityRecord,
   source: 'written' | 'loaded',
 ): void {
   const { armed } = ledPartition(own, group);
-  const known = mapGet(armed, key) ?? 0;
-  if (known === 0 && timers.length === 0) return;
+  const known = new Map(mapGet(armed, key)?.map((timer) => [timer.number, timer]));
+  if (known.size === 0 && timers.length === 0) return;
   const { now, options } = turn;
   const clockMs = source === 'loaded' ? leaseClockOf(turn, group) : 0;
-  for (const { number, delayMs, setAtMs = 0 } of timers) {
-    if (number <= known) continue;
+  const running = timers.map(({ number, delayMs, dueAt, isDate, setAtMs = 0 }): ArmedTimer => {
+    const earlier = known.get(number);
+    known.delete(number);
+    if (earlier !== undefined) return earlier;
+    if (isDate) return { number, wakeUp: awaitDate(turn, own, group, { type: 'Date', key, number, dueAt }) };
     // A reading that is ahead of the clock is from the cluster whose backup was restored.
     const leftMs = Math.max(0, delayMs - (setAtMs > clockMs ? clockMs : clockMs - setAtMs));
     const at = lastMomentOf(now.monotonic, leftMs, options.maxClockDriftPercent) + 1;
-    wakeAt(own, group, at, { type: 'Timer', key, number });
-  }
+    return { number, wakeUp: wakeAt(own, group, at, { type: 'Timer', key, number }) };
+  });
+  for (const { wakeUp } of known.values()) cancelWakeUp(own, group, wakeUp);
   changePartition(own, group, {
-    armed: timers.length === 0 ? mapDelete(armed, key) : mapSet(armed, key, timersSet),
+    armed: timers.length === 0 ? mapDelete(armed, key) : mapSet(armed, key, running),
   });
   tellOfTimers(turn, own, group);
+}
+
+type DateWakeUp = Extract<WakeUp, { readonly type: 'Date' }>;
+
+/** The wall clock may be corrected, or run faster than the monotonic one. So a leader looks at it so often, and before the end. */
+const LOOK_EVERY_MS = 3_600_000;
+const LOOK_AFTER_PERCENT = 95;
+
+function awaitDate({ now }: Turn, own: Entities, group: GroupId, wakeUp: DateWakeUp): string {
+  const waitMs = Math.min(((wakeUp.dueAt - now.wall) * LOOK_AFTER_PERCENT) / 100, LOOK_EVERY_MS);
+  return wakeAt(own, group, now.monotonic + Math.max(1, Math.ceil(waitMs)), wakeUp);
+}
+
+/** Whether the date has come. If not, the timer waits on. */
+export function hasDateCome(turn: Turn, own: Entities, group: GroupId, date: DateWakeUp): boolean {
+  const { key, number, dueAt } = date;
+  if (turn.now.wall >= dueAt) return true;
+  const { armed } = ledPartition(own, group);
+  const timers = mapGet(armed, key)?.map((timer) =>
+    timer.number === number ? { number, wakeUp: awaitDate(turn, own, group, date) } : timer,
+  );
+  if (timers !== undefined) changePartition(own, group, { armed: mapSet(armed, key, timers) });
+  return false;
 }
 
 /** The lease clock of a partition that this node leads; 0 while it has none. */
@@ -94,15 +135,17 @@ export function tellOfTimers(turn: Turn, own: Entities, group: GroupId): void {
     send(turn, { to: 'consensus', type: 'TimersChanged', group, firstAt });
 }
 
-/** A new leader looks through the keys of entities, some in each turn, and has those with timers loaded. */
+/** A new leader looks through the keys of entities, some in each turn, and has those with timers or an outbox loaded. */
 export function searchTimers(turn: Turn, own: Entities, group: GroupId, from: string): void {
   const now = turn.now.monotonic;
   const { raft, partition } = groupView(turn, group);
   if (partition.applied < raft.termStart) {
-    return wakeAt(own, group, now + turn.options.heartbeatIntervalMs, { type: 'Search', from });
+    return void wakeAt(own, group, now + turn.options.heartbeatIntervalMs, { type: 'Search', from });
   }
   let seen = 0;
   let found = 0;
+  let isSearched = true;
+  let { unloaded } = ledPartition(own, group);
   forEachLoaded(
     partition.keys,
     from,
@@ -110,11 +153,13 @@ export function searchTimers(turn: Turn, own: Entities, group: GroupId, from: st
       if (!isEntityKey(key)) return false;
       if (seen === MAX_KEYS || found === MAX_WAKE_UPS) {
         wakeAt(own, group, now + 1, { type: 'Search', from: key });
+        isSearched = false;
         return false;
       }
       seen += 1;
       if (!hasTimers(sizeOf(value))) return true;
       found += 1;
+      unloaded = mapSet(unloaded, key, true);
       wakeAt(own, group, now, { type: 'Timer', key, number: 0 });
       return true;
     },
@@ -132,7 +177,9 @@ export function searchTimers(turn: Turn, own: Entities, group: GroupId, from: st
         });
       }
       seen += 1;
-      return !timed && seen <= MAX_KEYS;
+      isSearched = !timed && seen <= MAX_KEYS;
+      return isSearched;
     },
   );
+  changePartition(own, group, { isSearched, unloaded });
 }

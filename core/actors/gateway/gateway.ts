@@ -19,7 +19,7 @@ import { describeOperation, isAboutHolds, refusalOf, valueBytesIn } from '../../
 import { problemWithId, problemWithRequest } from '../../operations/validate.js';
 import { withoutSpentAlarms } from '../alarms.js';
 import { isRefusalByDisk } from '../disk-space.js';
-import { whyNotHosted } from '../hosted.js';
+import { admitted, whyNotHosted } from '../hosted.js';
 import { mayJoin } from '../joinable.js';
 import { whyFull } from '../mailbox.js';
 import { isEphemeral, isLastRelease, isTransactionLocking, modeOf } from '../operation-kinds.js';
@@ -79,15 +79,16 @@ const NO_META =
 const MAX_REDIRECTS = 2;
 
 function clientRequested(turn: Turn, own: Gateway, token: number, request: ClientCall): void {
-  const { operation } = request;
+  const { operation: given } = request;
   const idProblem = request.requestId === undefined ? undefined : problemWithId(request.requestId);
   const problem =
-    problemWithRequest(operation, request.isInternal) ??
+    problemWithRequest(given, request.isInternal) ??
     idProblem ??
     whyRequestMustWait(turn, request) ??
-    whyLeaseMustWait(turn, operation) ??
-    whyNotHosted(turn.options, operation);
-  if (problem !== undefined) return reply(turn, token, refusedFor(operation, problem));
+    whyLeaseMustWait(turn, given) ??
+    whyNotHosted(turn.options, given);
+  const operation = problem ?? admitted(turn.options, given);
+  if (typeof operation === 'string') return reply(turn, token, refusedFor(given, operation));
   if (isAboutHolds(operation) && !turn.options.meta) {
     return reply(turn, token, { ...refusalOf(operation, 'errored'), reason: NO_META });
   }
@@ -503,6 +504,7 @@ const ACTOR_OF = {
   Settling: 'scripts',
   Resolver: 'intent-resolver',
   Ranges: 'ranges',
+  Courier: 'entities',
 } as const;
 
 /** The end of a request: its client gets the answer, or the actor that asked. */

@@ -11,9 +11,10 @@ import { META_GROUP } from '../../placement/roster.js';
 import { findDead, hasReclaimable, type DeadSearch } from '../../partition/dead/search.js';
 import { leadingState } from '../leader-state.js';
 import { limitsRevisions, nextBorder } from '../../partition/mvcc/policies.js';
-import { policiesOf, policyFor, reclaimsSpace } from '../policies.js';
+import { policiesOf, policyFor, reclaimsDead } from '../policies.js';
 import { send, type Turn } from '../turn.js';
 import type { KeyValues, Reclaiming } from './state.js';
+import { ENTITY_KEY_PREFIX, isEntityKey } from '../../operations/entity-command.js';
 
 export function reclaimIfDue(turn: Turn, own: KeyValues): void {
   const { options, now } = turn;
@@ -41,7 +42,7 @@ export function reclaimIfDue(turn: Turn, own: KeyValues): void {
 }
 
 function mayReclaim(turn: Turn, { group }: KeyValues): boolean {
-  return reclaimsSpace(turn) && group.raft.group !== META_GROUP && isEnabled(turn, 'deadEntries');
+  return reclaimsDead(turn) && group.raft.group !== META_GROUP && isEnabled(turn, 'deadEntries');
 }
 
 /** Begins a pass now, in place of one that is under way. Without any retention, it only ends that one. */
@@ -143,11 +144,12 @@ function searchFrom(
   const policy = policyFor(turn, from);
   const { keepMs, removeAfterMs } = policy;
   const keptMs = Math.max(keepMs, isUrgent ? 0 : options.persistentRevisionCleanupMs);
-  const to = nextBorder(policiesOf(turn), from);
+  const to = nextBorder([...policiesOf(turn), { ...policy, prefix: ENTITY_KEY_PREFIX }], from);
   return {
     space,
     from,
-    stripBeforeMs: limitsRevisions(policy) ? Math.max(0, now.wall - keptMs) : 0,
+    // A destroyed entity loses its history without any retention.
+    stripBeforeMs: limitsRevisions(policy) || isEntityKey(from) ? Math.max(0, now.wall - keptMs) : 0,
     removeBeforeMs: removeAfterMs > 0 ? Math.max(0, now.wall - Math.max(keptMs, removeAfterMs)) : 0,
     ...(to !== undefined && { to }),
     ...(isUrgent && { isUrgent }),

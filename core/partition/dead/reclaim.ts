@@ -13,7 +13,6 @@ import { mapDelete, mapGet, mapSet } from '../../collections/ordered-map.js';
 import { isInSpan } from '../../keys/key-span.js';
 import { revision } from '../../machine/units.js';
 import type { Reclaim } from '../../operations/command.js';
-import { isEntityKey } from '../../operations/entity-command.js';
 import type { KeyEntry, ValueReference } from '../../operations/entries.js';
 import type { Contents } from '../contents.js';
 import { NEVER_WRITTEN } from '../key-entry.js';
@@ -42,7 +41,7 @@ export function fateOfKey(
 ): 'stripped' | 'removed' | undefined {
   const death = deathOf(entry);
   if (death === undefined) return undefined;
-  const isRemoved = death.wall < removeBeforeMs && !isEntityKey(key);
+  const isRemoved = death.wall < removeBeforeMs;
   if (!isRemoved && !(death.wall < stripBeforeMs && KEY_MORTALITY.hasRemains(entry))) return undefined;
   const floor = floorOf(contents);
   if (floor !== undefined && compareTimestamps(death, floor) > 0) return undefined;

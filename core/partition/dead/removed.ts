@@ -6,7 +6,6 @@
  */
 
 import { compareTimestamps, ZERO_TIMESTAMP, type Timestamp } from '../../clock/hybrid-clock.js';
-import { isEntityKey } from '../../operations/entity-command.js';
 import type { Removed } from '../../operations/entries.js';
 
 interface HasRemoved {
@@ -15,9 +14,8 @@ interface HasRemoved {
 
 export const NOTHING_REMOVED: Removed = { firstRevision: 0, firstToken: 0, until: ZERO_TIMESTAMP };
 
-/** Entities count their revisions themselves, and their keys are never removed. */
-export function firstRevisionOf({ removed }: HasRemoved, key: string): number {
-  return removed === undefined || isEntityKey(key) ? 0 : removed.firstRevision;
+export function firstRevisionOf({ removed }: HasRemoved): number {
+  return removed?.firstRevision ?? 0;
 }
 
 /** Whether a key that is removed by now may have changed after this time. */

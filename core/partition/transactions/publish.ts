@@ -79,12 +79,12 @@ function newVersion(
       const { value, revisions, noRevision, expiresMs } = write;
       const fresh = { value, lastModified: at, revisions };
       const life = lifetime(index, command, expiresMs);
-      if (current === undefined) return firstVersion(contents, write.key, fresh, life, apart);
+      if (current === undefined) return firstVersion(contents, fresh, life, apart);
       return superseding(current, noRevision !== true, fresh, life, apart);
     }
     case 'Delete': {
       const fresh = { value: null, lastModified: at, deleted: true, revisions: write.revisions };
-      if (current === undefined) return firstVersion(contents, write.key, fresh, FOR_EVER, apart);
+      if (current === undefined) return firstVersion(contents, fresh, FOR_EVER, apart);
       return superseding(current, true, fresh, FOR_EVER, apart);
     }
     case 'Extend': {

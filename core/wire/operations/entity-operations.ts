@@ -1,6 +1,8 @@
 /** A message to an entity, on its way to the leader. */
 
 import type { AskEntityOperation } from '../../operations/entity-command.js';
+import { ENVELOPE } from '../records/entity-record.js';
+import { optionalPart } from '../schema/parts.js';
 import { text } from '../schema/kinds.js';
 import { message } from '../schema/message.js';
 import { bytes, readKeptValue } from '../schema/values.js';
@@ -11,4 +13,5 @@ export const ASK_ENTITY = message<AskEntityOperation>('AskEntity', {
   type: 'AskEntity',
   key: text(1, checkedKey), // "__kahuna:entity:", the name, ":" and the id.
   message: bytes(2, readKeptValue),
+  envelope: optionalPart(3, ENVELOPE), // Absent for the message of a client.
 });

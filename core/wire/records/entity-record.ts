@@ -1,23 +1,32 @@
 /**
  * The record of an entity: the value of its key.
  *
- * Its length is odd exactly when it has timers. A partition knows the length of every value, also of those on the disk, so a new leader
- * finds all timers without reading the other entities.
+ * Its length is odd exactly when it has timers or an outbox. A partition knows the length of every value, also of those on the disk, so a new leader
+ * finds them all without reading the other entities.
  */
 
 import type { Decoded } from '../../data/decoded.js';
-import type { EntityRecord, EntityTimer } from '../../entities/record.js';
+import {
+  OUTGOING_KINDS,
+  type EntityEvent,
+  type EntityRecord,
+  type EntityTimer,
+  type Handled,
+  type Outgoing,
+} from '../../entities/record.js';
+import { ENVELOPE_KINDS, type Envelope } from '../../operations/entity-command.js';
 import { decoded, encoded, joined, positive } from '../fields.js';
-import { bool, text, unsigned } from '../schema/kinds.js';
+import { bool, choice, text, unsigned } from '../schema/kinds.js';
 import { message } from '../schema/message.js';
 import { optional } from '../schema/optional.js';
-import { repeated } from '../schema/parts.js';
-import { bytes, value } from '../schema/values.js';
+import { optionalPart, repeated } from '../schema/parts.js';
+import { bytes, timestamp, value } from '../schema/values.js';
 import { readValue } from '../values.js';
 
 export function encodeEntityRecord(record: EntityRecord): Uint8Array {
   const plain = encoded(record, ENTITY_RECORD.write);
-  return hasTimers(plain.length) === record.timers.length > 0 ? plain : joined([plain, PADDING_BYTES]);
+  const hasWork = record.timers.length > 0 || record.outbox !== undefined;
+  return hasTimers(plain.length) === hasWork ? plain : joined([plain, PADDING_BYTES]);
 }
 
 /** The record that the bytes hold, or why they hold none; never throws. Its bytes are views of the input. */
@@ -25,7 +34,7 @@ export function decodeEntityRecord(encoding: Uint8Array): Decoded<EntityRecord> 
   return decoded(encoding, 'the record of an entity', ENTITY_RECORD.read);
 }
 
-/** Whether a record of so many bytes has timers. */
+/** Whether a record of so many bytes has timers or an outbox. */
 export function hasTimers(length: number): boolean {
   return length % 2 === 1;
 }
@@ -36,7 +45,42 @@ const TIMER = message<EntityTimer>('EntityTimer', {
   dueAt: unsigned(3),
   message: bytes(4, readValue),
   setAtMs: optional(unsigned(5, positive)), // The lease clock when the timer was set; absent for 0.
+  name: optional(text(6)),
+  isDate: optional(bool(7)), // It fires at `due_at` by the wall clock.
 });
+
+/** Where a message to an entity comes from, if not from a client or a timer. */
+export const ENVELOPE = message<Envelope>('EntityEnvelope', {
+  kind: choice(1, ENVELOPE_KINDS),
+  id: text(2), // Of the message, or of the call or the effect that it is about.
+  from: text(3), // The key of the sender; empty for none.
+  channel: unsigned(4), // The partition of the sender.
+  previous: text(5), // All its messages to this entity between this id and `id` are handled.
+  sentAt: timestamp(6),
+});
+
+/** A message or an effect that an entity has committed, and that is not finished. */
+const OUTGOING = message<Outgoing>('EntityOutgoing', {
+  kind: choice(1, OUTGOING_KINDS),
+  id: text(2),
+  to: text(3), // The key of an entity, or the name of an effect.
+  message: bytes(4, readValue),
+  next: value(5), // Of a call: the message that gets its result.
+  call: optional(text(6)), // Of a result: the id of its call.
+  timeoutMs: optional(unsigned(7)), // Of an effect: for one attempt.
+  deadline: optional(unsigned(8)), // Of an effect: when it is given up, in milliseconds since 1970.
+  error: optional(text(9)), // Why it is stuck.
+});
+
+/** The messages of a partition with ids above `after`, up to `last`, are handled. */
+const HANDLED = message<Handled>('EntityHandled', {
+  channel: unsigned(1),
+  after: text(2),
+  last: text(3),
+});
+
+/** An event for the subscribers of an entity. */
+const EVENT = message<EntityEvent>('EntityEvent', { bytes: bytes(1, readValue) });
 
 /** The value of an entity's key: its state after one message. The entity's codec makes all bytes in it. */
 export const ENTITY_RECORD = message<EntityRecord>('EntityRecord', {
@@ -49,10 +93,14 @@ export const ENTITY_RECORD = message<EntityRecord>('EntityRecord', {
   timer: unsigned(7), // The timer that sent the message; 0 for a client.
   reply: value(8),
   error: text(9), // Why the message failed; empty when it did not.
+  envelope: optionalPart(10, ENVELOPE),
+  outbox: optional(repeated(11, OUTGOING)),
+  handled: optional(repeated(12, HANDLED)),
+  events: optional(repeated(13, EVENT)), // Those that the message has published.
 });
 
 export const ENTITY_PADDING = message<{ readonly padding: boolean }>('EntityRecord', {
-  /** Set so that the length of the record is odd exactly when it has timers. */
+  /** Set so that the length of the record is odd exactly when it has timers or an outbox. */
   padding: bool(16),
 });
 

@@ -103,7 +103,7 @@ async function serve(flags: ServeFlags, command: Command): Promise<void> {
       adminApiKeys: flags.adminApiKeyFile?.keys,
       peerAddress: listening,
       dataFolder: flags.data ?? `${dataFolderFor(service)}/node-${flags.id}`,
-      entities: service?.entities ?? [],
+      entities: [...(service?.entities ?? []), ...(service?.effects ?? [])],
       partitions: flags.partitions,
       zone: flags.zone,
       threads: { count, balancing: flags.threadBalancing },

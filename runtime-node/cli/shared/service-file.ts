@@ -3,25 +3,28 @@
 import { isEntity, problemWithEntities, type AnyEntity } from '../../../core/machine/entity.js';
 import type { AnySystem } from '../../../sim/system/system.js';
 import { importFile } from '../../modules/load-module.js';
+import { isEffect, type AnyEffect } from '../../../core/machine/effect.js';
 
 export interface Service {
   /** Undefined where the file exports only entities. */
   readonly system: AnySystem | undefined;
   /** Empty for a machine of the user's own. */
   readonly entities: readonly AnyEntity[];
+  readonly effects: readonly AnyEffect[];
 }
 
 /** @throws Error that says what is wrong with the file. */
 export async function loadService(file: string): Promise<Service> {
   const module = await importFile(file);
-  const system = module['system'] as Partial<AnySystem> | null | undefined;
-  if (typeof system?.begin === 'function' && typeof system.storm === 'function') {
-    return { system: system as AnySystem, entities: system.entities ?? [] };
-  }
+  const ofEntities = [...new Set(Object.values(module).filter(isSystem))].filter(({ entities }) => entities);
+  // Under another name, the properties of an entitySystem would silently be left out.
+  const system = module['system'] ?? (ofEntities.length === 1 ? ofEntities[0] : undefined);
+  if (isSystem(system)) return { system, entities: system.entities ?? [], effects: system.effects ?? [] };
+  const effects = [...new Set(Object.values(module).filter(isEffect))];
   const entities = [...new Set(Object.values(module).filter(isEntity))];
-  const problem = problemWithEntities(entities);
+  const problem = problemWithEntities([...entities, ...effects]);
   if (problem !== undefined) throw new Error(`${file}: ${problem}`);
-  if (entities.length > 0) return { system: undefined, entities };
+  if (entities.length > 0) return { system: undefined, entities, effects };
   const names = Object.keys(module);
   const found =
     system === undefined
@@ -31,6 +34,11 @@ export async function loadService(file: string): Promise<Service> {
     `${file} exports no system: ${found}. It must hold \`export const system = defineSystem({ … })\`, or export what defineEntity gives. ` +
       '`wavetank new` makes an example',
   );
+}
+
+function isSystem(value: unknown): value is AnySystem {
+  const system = value as Partial<AnySystem> | null | undefined;
+  return typeof system?.begin === 'function' && typeof system.storm === 'function';
 }
 
 /** The system, if it is a machine of the user's own. */

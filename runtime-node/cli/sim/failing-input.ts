@@ -8,6 +8,7 @@ import { wholeNumber } from '../shared/arguments.js';
 import { refuseArguments } from '../shared/refuse.js';
 import { readScenario } from './scenario-file.js';
 import { loadSystem, variantOption, type AnySystem } from './system-file.js';
+import { scenarioOfSeed } from '../../../sim/system/choose-profile.js';
 
 /** The exit code when the scenario does not fail. */
 export const NOTHING_FAILS: number = 4;
@@ -48,7 +49,9 @@ export async function inputOf(
   try {
     const system = await loadSystem(flags.system, flags.profile, flags.threads, flags.variant);
     const scenario =
-      file === undefined ? system.storm(flags.seed ?? 0) : readScenario(file, system, command, flags.variant);
+      file === undefined
+        ? scenarioOfSeed(system, flags.seed ?? 0)
+        : readScenario(file, system, command, flags.variant);
     return { system, scenario: pinFaults(system, scenario) };
   } catch (error) {
     if (error instanceof CommanderError) throw error;

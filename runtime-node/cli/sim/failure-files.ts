@@ -67,7 +67,7 @@ function tellTrace(text: string, system: AnySystem, file?: string): readonly str
   const trace = parseTrace(text);
   return trace.header.failure === null
     ? []
-    : tellFailure(buildTimeline(trace, subjectOf(system)), file, system);
+    : tellFailure(buildTimeline(trace, subjectOf(system, trace.header.scenario)), file, system);
 }
 
 /** A trace as this version of the program writes it. */

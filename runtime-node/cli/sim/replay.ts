@@ -37,7 +37,7 @@ import {
   type ExportFormat,
   type View,
 } from './replay-views.js';
-import { loadSystem, trySystem } from './system-file.js';
+import { loadRecordedSystem, loadSystem, trySystem } from './system-file.js';
 
 interface ReplayFlags {
   readonly system?: string;
@@ -176,7 +176,7 @@ async function openPaths(
     const files = readRecording([file, ...more]);
     const { systemFile, isChanged } = recordedSystem(files, flags.system);
     const { trace, subject, ...recording } = openRecording(files, {
-      systems: systemFile === undefined ? [] : [await loadSystem(systemFile)],
+      systems: systemFile === undefined ? [] : [await loadRecordedSystem(systemFile)],
       maxEvents: flags.events,
       untilUs: flags.until && Math.round(flags.until * 1_000_000),
       verifiesAll: flags.debug !== true && !wantsView(flags),
@@ -206,7 +206,7 @@ async function openTrace(file: string, named: string | undefined, command: Comma
       systemFile !== undefined && hasChanged(systemFile, header)
         ? `${systemFile}${header.source?.importsSha256 === undefined ? '' : ', or a file that it imports,'} has changed since the trace was recorded`
         : undefined;
-    return { trace, file, subject: subjectOf(system), systemFile, changed };
+    return { trace, file, subject: subjectOf(system, header.scenario), systemFile, changed };
   } catch (error) {
     return refuseArguments(command, reasonOf(error));
   }

@@ -4,6 +4,7 @@ import type { Scenario } from '../../../sim/scenario/scenario.js';
 import { runOnceOrTwice } from '../../../sim/sweep/determinism.js';
 import type { SeedResult } from '../../../sim/sweep/report.js';
 import type { AnySystem } from '../../../sim/system/system.js';
+import { scenarioOfSeed } from '../../../sim/system/choose-profile.js';
 
 /** What a worker is given: seeds to draw scenarios from, or one scenario that has a place among others. */
 export type Task =
@@ -20,6 +21,6 @@ export function runTask(
 ): void {
   const run = (scenario: Scenario, place: number): void =>
     onResult(runOnceOrTwice(system, scenario, recheckPercent), place);
-  if ('seeds' in task) task.seeds.forEach((seed, place) => run(system.storm(seed), place));
+  if ('seeds' in task) task.seeds.forEach((seed, place) => run(scenarioOfSeed(system, seed), place));
   else run(task.scenario, task.place);
 }

@@ -28,6 +28,7 @@ import { tuneEngine } from './sim-engine.js';
 import { profileUsed, systemOf, type SimFlags } from './sim-flags.js';
 import { sweep } from './sweep.js';
 import { DEFAULT_PROFILE, trySystem, variantOption, type AnySystem } from './system-file.js';
+import { scenarioOfSeed } from '../../../sim/system/choose-profile.js';
 
 export function simCommand(): Command {
   return new Command('sim')
@@ -175,7 +176,7 @@ async function runOne(given: SimFlags, command: Command): Promise<number> {
   const system = await systemOf(flags, command);
   const drawn: Scenario =
     flags.scenario === undefined
-      ? system.storm(flags.seed ?? 0)
+      ? scenarioOfSeed(system, flags.seed ?? 0)
       : readScenario(flags.scenario, system, command, flags.variant);
   // What is written lists the faults that were injected at steps.
   const scenario =

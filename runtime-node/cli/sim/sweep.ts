@@ -31,6 +31,7 @@ import { createPool, type Pool } from './sim-pool.js';
 import type { Task } from './sim-task.js';
 import { describeCoverage, describeSweep, sweepJson } from './sweep-text.js';
 import type { AnySystem } from './system-file.js';
+import { scenarioOfSeed } from '../../../sim/system/choose-profile.js';
 
 /**
  * Seeds in one message to a worker. A worker ends what it was given, so a sweep that stops at its first failure hands out single seeds;
@@ -149,7 +150,7 @@ async function sweepSystem(flags: SimFlags, command: Command): Promise<Swept> {
   return {
     verdict: verdictOf(report),
     seeds: valid + invalid + unknown,
-    text: textOf(flags, report, findings, kept),
+    text: [textOf(flags, report, findings, kept), ...(system.remarks?.(report.reached) ?? [])].join('\n'),
     json: sweepJson(report, findings.again),
     shrunkTo: findings.shrunkTo(),
   };
@@ -229,7 +230,7 @@ async function plain(
   };
   await pool.run(giveSeeds, (result) => {
     const { seed } = result.report;
-    hear(result, () => system.storm(seed), seed);
+    hear(result, () => scenarioOfSeed(system, seed), seed);
   });
 }
 

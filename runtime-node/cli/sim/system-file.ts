@@ -87,14 +87,25 @@ export async function trySystem<Result>(
   }
 }
 
-async function importSystem(file: string): Promise<AnySystem> {
+/** The code that a recording needs. Its messages are in the recording, so its entities need none for the simulator. */
+export function loadRecordedSystem(file: string): Promise<AnySystem> {
+  const messages = (): never => {
+    throw new Error('it has none; add an arbitrary of fast-check to its definition');
+  };
+  return importSystem(file, { messages });
+}
+
+async function importSystem(file: string, defaults: object = {}): Promise<AnySystem> {
   if (file === RUNTIME_SYSTEM) {
     const { runtimeSystem } = await import('../../store/simulated/runtime-system.js');
     return (await runtimeSystem()) as unknown as AnySystem;
   }
-  const { system, entities } = await loadService(file);
+  const { system, entities, effects } = await loadService(file);
   if (system !== undefined) return system;
   // Loaded here, because it needs fast-check.
   const { entitySystem } = await import('../../store/systems.js');
-  return entitySystem(entities) as unknown as AnySystem;
+  return entitySystem([
+    ...entities.map((entity) => ({ ...defaults, ...entity })),
+    ...effects,
+  ]) as unknown as AnySystem;
 }

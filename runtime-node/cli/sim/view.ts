@@ -11,7 +11,7 @@ import { refuseArguments } from '../shared/refuse.js';
 import { stopOnSignals } from '../shared/signals.js';
 import { recordedSystem } from './recording-source.js';
 import { systemFileFor } from './scenario-file.js';
-import { loadSystem, variantOption, type AnySystem } from './system-file.js';
+import { loadRecordedSystem, loadSystem, variantOption, type AnySystem } from './system-file.js';
 import { readViewFiles } from './view-files.js';
 
 interface ViewFlags {
@@ -52,13 +52,16 @@ async function view(paths: readonly string[], flags: ViewFlags, command: Command
       '--variant needs --system FILE and no other file: a trace or a scenario names its own variant',
     );
   const files = await orRefuse(() => readViewFiles(paths, (note) => process.stderr.write(`note: ${note}\n`)));
-  const code = files.some(({ bytes }) => isRecording(bytes))
+  const isRecorded = files.some(({ bytes }) => isRecording(bytes));
+  const code = isRecorded
     ? await orRefuse(() => recordedSystem(files, flags.system).systemFile)
     : (flags.system ?? systemFileFor(paths[0], undefined, command).system);
   const system =
     code === undefined
       ? undefined
-      : await orRefuse(() => loadSystem(code, undefined, undefined, flags.variant));
+      : await orRefuse(() =>
+          isRecorded ? loadRecordedSystem(code) : loadSystem(code, undefined, undefined, flags.variant),
+        );
   await servePage(files, system, flags.port, command);
 }
 

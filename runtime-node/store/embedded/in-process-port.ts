@@ -25,6 +25,7 @@ import { asRead } from './as-read.js';
 import { withOwnBytes } from './copies.js';
 import { bucketRows, rangePage, scanRows } from './pages.js';
 import { answerSession, type TransactingNode } from './sessions.js';
+import type { OperationId } from '../../client/port.js';
 
 export interface InProcessNode extends TransactingNode {
   readonly partitions: number;
@@ -45,9 +46,9 @@ export function createInProcessPort(node: InProcessNode): ClientPort {
   let questions = 0;
   let closed: Promise<void> | undefined;
 
-  function prepare<A extends ClientRequest>(ask: A): Prepared<A> {
+  function prepare<A extends ClientRequest>(ask: A, _near?: string, id?: OperationId): Prepared<A> {
     questions += 1;
-    const requestId = `e:${questions}:${run}` as RequestId;
+    const requestId = (id === undefined ? `e:${questions}:${run}` : `c:${id.high}:${id.low}`) as RequestId;
     return {
       async attempt({ timeoutMs, signal }: AttemptLimits): Promise<Attempt<A>> {
         // Each kind of request has its own kind of answer; the compiler cannot follow that through the parameter.

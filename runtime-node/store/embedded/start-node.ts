@@ -29,6 +29,7 @@ import { createInProcessAdminPort } from './admin-port.js';
 import { createInProcessPort } from './in-process-port.js';
 import { createMemoryStorage } from './memory-storage.js';
 import { createInProcessWatchPort } from './watch-port.js';
+import type { AnyEffect } from '../../../core/machine/effect.js';
 
 /** The options of `startEmbedded`. */
 export interface EmbeddedOptions extends CommonOptions {
@@ -42,8 +43,8 @@ export interface EmbeddedOptions extends CommonOptions {
   readonly tuning?: Partial<NodeTuning>;
   /** Settings of watches and history holds that replace the defaults; see `wavetank settings`. */
   readonly watches?: Partial<WatchSettings>;
-  /** The user-defined entities that it hosts. */
-  readonly entities?: readonly AnyEntity[];
+  /** The user-defined entities, workflows and effects that it hosts. */
+  readonly entities?: readonly (AnyEntity | AnyEffect)[];
   /** Default: silence. */
   readonly log?: Log;
   /** Called when the node can go on no longer, such as when its disk fails. Every operation fails from then on. */
@@ -109,6 +110,7 @@ async function start(
       ranges,
       watches,
       log,
+      hosted: options.entities,
       follow(state) {
         if (!led.isSettled() && isLed(nodeOptions, state)) led.come();
       },
@@ -162,12 +164,17 @@ async function start(
   };
 }
 
-function nodeOptionsOf({ partitions = DEFAULT_PARTITIONS, tuning, entities }: EmbeddedOptions): NodeOptions {
+function nodeOptionsOf({
+  partitions = DEFAULT_PARTITIONS,
+  tuning,
+  entities,
+  log,
+}: EmbeddedOptions): NodeOptions {
   return checkedOptions({
     ...DEFAULT_NODE_OPTIONS,
     ...ALONE,
     ...tuning,
-    ...hosting(entities, tuning),
+    ...hosting(entities, tuning, log),
     node: nodeId(NODE),
     voters: [nodeId(NODE)],
     addresses: [''],

@@ -10,7 +10,7 @@ import type { Operation, RequestId } from '../../../core/operations/command.js';
 import { entityKey } from '../../../core/operations/entity-command.js';
 import { KeyValueCode, type KeyValueOutcome } from '../../../core/operations/key-value-command.js';
 import { dataIn } from '../../http/data-body.js';
-import { revisionOf } from '../../protocol/entity-revision.js';
+import { isGone, revisionOf } from '../../protocol/entity-revision.js';
 import { BadRequest } from '../../support/problem.js';
 import type { ApiBackend } from '../service/backend.js';
 import { ask } from '../service/calls/operation.js';
@@ -56,10 +56,10 @@ export const readEntityRoute: RestHandler =
       key,
       ...(wanted === undefined ? {} : { revision: revisionIn(wanted) }),
     });
-    if (outcome.value === null) {
+    if (outcome.value === null || (wanted === undefined && isGone(outcome))) {
       throw new BadRequest(
         wanted === undefined
-          ? 'this entity has never had a message'
+          ? 'this entity has never had a message, or it is destroyed'
           : `this entity has no revision ${wanted}`,
         404,
       );

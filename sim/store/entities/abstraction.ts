@@ -135,12 +135,12 @@ function handle(
 ): Handled {
   let record = before;
   const broken = failureBy(() => {
-    const input = { id: 'id-0', message, timer, wallMs: EPOCH_MS };
+    const input = { id: 'id-0', message, timer, wallMs: EPOCH_MS, ids: '' };
     if (!isolated(timeLimit)(() => void (record = handleChecked(entity, before, input)))) {
       throw new PropertyBroken(TERMINATES, 'the handler does not return');
     }
-    if (record.error === '') checkInvariants(entity, before, record, record.now);
-    else if (!mayFail) throw new PropertyBroken(SUCCEEDS, record.error);
+    if (record.error !== '' && !mayFail) throw new PropertyBroken(SUCCEEDS, record.error);
+    if (record.error === '' && record.state !== null) checkInvariants(entity, before, record, record.now);
   }, 0);
   // Without what led to it, so that equal states are explored once.
   const { version, state, timers, timersSet, now } = record;

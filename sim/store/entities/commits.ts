@@ -19,7 +19,8 @@ export interface Commit {
   readonly requestId: RequestId;
   readonly revision: number;
   readonly record: EntityRecord;
-  readonly value: Uint8Array;
+  /** The encoded record; null without the cluster. */
+  readonly value: Uint8Array | null;
   /** When it was first in a log. */
   readonly proposedAtUs: number;
 }

@@ -11,6 +11,8 @@ import { ImpureCall, withoutOutside } from '../../system/impurity.js';
 import { showData } from '../../system/plain-subject.js';
 import { EPOCH_MS } from '../../world/clock.js';
 import { PropertyBroken } from '../../world/world.js';
+import { isEffect } from '../../../core/machine/effect.js';
+import { describeEntityKey } from '../../../core/operations/entity-command.js';
 
 export const PURE: string = 'handlers are pure';
 export const TERMINATES: string = 'handlers terminate';
@@ -30,14 +32,29 @@ export function spedUp(entity: Entity, speedUp: number): Entity {
     ms > 0 && ms <= MAX_EXPIRES_MS ? Math.max(SHORTEST_DELAY_MS, ms / speedUp) : ms;
   return {
     ...entity,
-    receive: (state, message, { id, now, reply, after }) =>
+    receive: (state, message, context) =>
       entity.receive(state, message, {
-        id,
-        now: fasterTime(now, speedUp),
-        reply,
-        after: (ms, later) => after(shorter(ms), later),
+        ...context,
+        now: fasterTime(context.now, speedUp),
+        after: (ms, later, name) => context.after(shorter(ms), later, name),
+        at(time, later, name) {
+          const leftMs = time - fasterTime(context.now, speedUp);
+          context.at?.(leftMs > 0 ? context.now + shorter(leftMs) : Math.min(time, context.now), later, name);
+        },
+        send: (to, input) => context.send?.(quicker(to), input),
+        call: (to, input, then) => context.call?.(quicker(to), input, then),
       }),
   };
+}
+
+/** The times of effects are not sped up, because the cluster is not. They are cut, so that their faults fit into a run. */
+export const LONGEST_ATTEMPT_MS = 500;
+
+function quicker<Target>(target: Target): Target {
+  if (!isEffect(target) || target.timeoutMs <= LONGEST_ATTEMPT_MS) return target;
+  const { withinMs, timeoutMs } = target;
+  const cut = withinMs && { withinMs: Math.ceil((withinMs * LONGEST_ATTEMPT_MS) / timeoutMs) };
+  return { ...target, timeoutMs: LONGEST_ATTEMPT_MS, ...cut };
 }
 
 /** Handlers run without clocks and random numbers. One that asks for them fails, and `handleChecked` reports it when that is committed. */
@@ -109,10 +126,32 @@ export function drawMessage(entity: Entity, record: EntityRecord, seed: number):
 /** The field `type` of a message, where it is a text. */
 export function typeOfMessage({ codec }: Entity, message: Uint8Array): string | undefined {
   const decoded = codec.decode(message);
-  const type = decoded.ok
-    ? (decoded.value as { readonly type?: unknown } | null | undefined)?.type
-    : undefined;
+  const value = decoded.ok ? decoded.value : undefined;
+  if (typeof value !== 'object' || value === null) return undefined;
+  const { type } = value as { readonly type?: unknown };
   return typeof type === 'string' ? type : undefined;
+}
+
+/** The same, but a word is a kind too, and so is the name of an only field. */
+export function kindOfMessage(entity: Entity, message: Uint8Array): string {
+  const decoded = entity.codec.decode(message);
+  const value = decoded.ok ? decoded.value : undefined;
+  const fields =
+    typeof value === 'object' && value !== null && !Array.isArray(value) ? Object.keys(value) : [];
+  const kind =
+    (value as { readonly type?: unknown } | undefined)?.type ?? (fields.length === 1 ? fields[0] : value);
+  return typeof kind === 'string' && /^[A-Za-z][\w-]{0,39}$/.test(kind) ? kind : 'message';
+}
+
+/** The line of the user's code that threw, if the engine tells. */
+export function placeOfThrown(thrown: unknown): string {
+  const frames = (thrown instanceof Error ? (thrown.stack ?? '') : '')
+    .split('\n')
+    .filter((line) => /^\s+at .*:\d/.test(line));
+  const own = frames.find(
+    (line) => !/\.bundle\.js|node_modules|\(node:|[\\/]core[\\/](entities|machine|data)[\\/]/.test(line),
+  );
+  return own === undefined || /[\\/]sim[\\/]store[\\/]/.test(own) ? '' : `\n  ${own.trim()}`;
 }
 
 export function showEncoded({ codec }: Entity, bytes: Value, room: number = 160): string {
@@ -122,7 +161,8 @@ export function showEncoded({ codec }: Entity, bytes: Value, room: number = 160)
 }
 
 /** A message and its result, in one line. */
-export function showStep(entity: Entity, { timer, message, reply, error }: EntityRecord): string {
+export function showStep(entity: Entity, { timer, message, reply, error, envelope }: EntityRecord): string {
+  if (envelope?.kind === 'upkeep') return 'no message';
   const result = error !== '' ? ' -> fails' : reply === null ? '' : ` -> ${showEncoded(entity, reply)}`;
-  return `${timer === 0 ? '' : 'timer '}${showEncoded(entity, message)}${result}`;
+  return `${timer === 0 ? '' : 'timer '}${showEncoded(entity, message)}${envelope?.from ? ` from ${describeEntityKey(envelope.from)}` : ''}${result}`;
 }

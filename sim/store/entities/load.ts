@@ -5,12 +5,14 @@ import { isClientAnswer, type NodeAnswer, type NodeRequest } from '../../../core
 import type { RequestId } from '../../../core/operations/command.js';
 import { entityKey, type AskEntityOperation } from '../../../core/operations/entity-command.js';
 import { KeyValueCode, type GetOperation } from '../../../core/operations/key-value-command.js';
-import type { Load } from '../../workload/clients.js';
+import type { Client, Load } from '../../workload/clients.js';
 import { draw, drawBelow, drawOne, streamOf } from '../../world/chance.js';
 import { PropertyBroken } from '../../world/world.js';
-import { drawMessage } from './handlers.js';
+import { drawMessage, showEncoded } from './handlers.js';
 import type { EntityRules } from './rules.js';
 import type { EntityScenario } from './scenario.js';
+import { admitMessage } from '../../../core/entities/client-message.js';
+import type { Entity } from '../../../core/machine/entity.js';
 
 export interface EntityCall {
   readonly requestId: RequestId;
@@ -19,14 +21,38 @@ export interface EntityCall {
   readonly known: number;
 }
 
-export function entityLoad(
-  names: readonly string[],
+/** A client's message, as it is sent and as the schema gives it. */
+export function drawAsk(
+  entities: readonly Entity[],
   { seed, settings }: EntityScenario,
   rules: EntityRules,
+  { stream }: Client,
+  number: number,
+): { readonly key: string; readonly message: Uint8Array; readonly admitted: Uint8Array } {
+  const asked = entities.filter(({ messages }) => messages !== undefined);
+  const { name, isWorkflow } = drawOne(stream, asked, number, 20);
+  const near = drawBelow(stream, settings.keys, number, 21);
+  // A workflow runs once for an id, so its ids move on.
+  const key = entityKey(name, `id-${isWorkflow ? Math.floor(number / 2) + near : near}`);
+  const record = rules.historyOf(key).at(-1)?.record ?? NO_ENTITY_RECORD;
+  const sample = draw(streamOf(seed, 'entity messages'), drawBelow(stream, settings.variety, number, 22));
+  const entity = rules.codeOf(key, record);
+  const message = drawMessage(entity, record, sample);
+  const admitted = admitMessage(entity, message);
+  if (typeof admitted !== 'string') return { key, message, admitted };
+  throw new PropertyBroken(ACCEPTED, `\`messages\` gives ${showEncoded(entity, message)}, but ${admitted}`);
+}
+
+const ACCEPTED = 'messages are accepted';
+
+export function entityLoad(
+  entities: readonly Entity[],
+  scenario: EntityScenario,
+  rules: EntityRules,
 ): Load<NodeRequest, NodeAnswer, EntityCall, true> {
-  const samples = streamOf(seed, 'entity messages');
+  const { settings } = scenario;
   const ids = Array.from({ length: settings.keys }, (_, i) => `id-${i}`);
-  const keys = names.flatMap((name) => ids.map((id) => entityKey(name, id)));
+  const keys = entities.flatMap(({ name }) => ids.map((id) => entityKey(name, id)));
   return {
     mayAskAgain: true,
     finalReads: () =>
@@ -38,32 +64,26 @@ export function entityLoad(
           known: rules.historyOf(key).length,
         },
       })),
-    draw({ stream, number: client }, number) {
-      const key = entityKey(
-        drawOne(stream, names, number, 20),
-        `id-${drawBelow(stream, settings.keys, number, 21)}`,
-      );
-      const history = rules.historyOf(key);
-      const record = history.at(-1)?.record ?? NO_ENTITY_RECORD;
-      const sample = draw(samples, drawBelow(stream, settings.variety, number, 22));
-      const operation: EntityCall['operation'] =
-        drawBelow(stream, 100, number, 23) < settings.readPercent
-          ? { type: 'Get', key }
-          : { type: 'AskEntity', key, message: drawMessage(rules.codeOf(key, record), record, sample) };
-      return {
-        key,
-        input: { requestId: `c:${client}:${number}` as RequestId, operation, known: history.length },
-      };
+    draw(client, number) {
+      const { key, message } = drawAsk(entities, scenario, rules, client, number);
+      const isRead = drawBelow(client.stream, 100, number, 23) < settings.readPercent;
+      const operation: EntityCall['operation'] = isRead
+        ? { type: 'Get', key }
+        : { type: 'AskEntity', key, message };
+      const requestId = `c:${client.number}:${number}` as RequestId;
+      return { key, input: { requestId, operation, known: rules.historyOf(key).length } };
     },
     // Every node gets the same final reads, each under a name of its own.
     toRequest: ({ input: { operation } }, name) => ({ requestId: `c:${name}` as RequestId, operation }),
     hear({ key, input: { requestId, operation, known } }, answer, node) {
+      // The reply is gone with the history.
+      if ('code' in answer && answer.code === KeyValueCode.errored && rules.wasRemovable(key, 0)) return true;
       const isRefused =
         'code' in answer &&
         (answer.code === KeyValueCode.invalidInput || answer.code === KeyValueCode.errored);
       if (!isClientAnswer(answer) || answer.family !== undefined || isRefused) {
         throw new PropertyBroken(
-          'messages are accepted',
+          ACCEPTED,
           `node ${node} refused ${requestId}: ${'reason' in answer ? answer.reason : ''}`,
         );
       }

@@ -6,14 +6,14 @@
  */
 
 import { entityNamed, type Entity } from '../../../core/machine/entity.js';
-import { NO_ENTITY_RECORD, type EntityRecord } from '../../../core/entities/record.js';
+import { NO_ENTITY_RECORD, type EntityRecord, type Outgoing } from '../../../core/entities/record.js';
 import { present } from '../../../core/machine/assert.js';
 import { describeEntityKey, parseEntityKey } from '../../../core/operations/entity-command.js';
 import { KeyValueCode, type KeyValueOutcome } from '../../../core/operations/key-value-command.js';
 import { valuesEqual } from '../../../core/partition/value-reference.js';
-import type { RunContext } from '../../system/system.js';
+import type { RunContext, Verdict } from '../../system/system.js';
 import { hashValue } from '../../trace/state-hash.js';
-import { PropertyBroken } from '../../world/world.js';
+import { failureBy, PropertyBroken, type Failure } from '../../world/world.js';
 import type { Commit } from './commits.js';
 import {
   checkInvariants,
@@ -24,20 +24,48 @@ import {
   showStep,
   SUCCEEDS,
   TERMINATES,
-  typeOfMessage,
+  placeOfThrown,
 } from './handlers.js';
+import { decodeOrThrow } from '../../../core/data/codec.js';
+import { admitMessage } from '../../../core/entities/client-message.js';
+import { withOutbox } from '../../../core/entities/handle.js';
+import type { Effect } from '../../../core/machine/effect.js';
+import type { Result } from '../../../core/machine/target.js';
+import { createApplication, type WorldProperties } from './application.js';
+import { createCoverage } from './coverage.js';
+import { createFakes, type Fakes, type FakeSurroundings } from './fakes.js';
+import { createMailRules, EXACTLY_ONCE, idsOf, sentBy, type MailRules } from './mail-rules.js';
 
-export interface EntityRuleSettings {
+export interface EntityRuleSettings extends Pick<FakeSurroundings, 'seed' | 'isCalm' | 'later'> {
   /** The entities of each version of the nodes, the oldest first. */
   readonly versions: readonly (readonly Entity[])[];
+  readonly effects: readonly Effect[];
+  readonly options: {
+    readonly mayFail?: boolean;
+    readonly always?: WorldProperties;
+    readonly eventually?: WorldProperties;
+  };
   readonly speedUp: number;
-  readonly mayFail: boolean;
+  /** Microseconds of the run in a millisecond of the records. */
+  readonly usPerMs: number;
   /** Whether the clocks keep to the drift that the nodes assume. */
   readonly areClocksSound: boolean;
 }
 
 export interface EntityRules {
+  readonly fakes: Fakes;
+  readonly stuck: MailRules['stuck'];
   committed(commit: Commit): void;
+  /** A handler has failed for a message that its sender repeats. */
+  failed(key: string, before: EntityRecord, record: EntityRecord): void;
+  /** Whether the entity had no state in this revision or a later one, so that its key may have expired. */
+  wasRemovable(key: string, revision: number): boolean;
+  /** A message, a call or an attempt that the run still waits for, in words. */
+  unfinished(): string | undefined;
+  stall(): Failure | undefined;
+  /** Checks `eventually`. */
+  judge(): { readonly verdict: Verdict; readonly failure: Failure | undefined };
+  checked(): Readonly<Record<string, boolean>>;
   /** The committed records of an entity, by revision. */
   historyOf(key: string): readonly Commit[];
   /** The code that wrote a record; the oldest for one without a state. */
@@ -52,6 +80,8 @@ export interface EntityRules {
 interface SetTimer {
   readonly atUs: number;
   readonly delayMs: number;
+  /** It follows the wall clock, which may jump. */
+  readonly isDate: boolean;
 }
 
 const LINEARIZABLE = 'linearizability';
@@ -59,12 +89,22 @@ const ONCE = 'a message takes effect once';
 const LONGEST_CHAIN = 1_000;
 const LONGEST_AWAITED_MS = 10_000;
 const STEPS_SHOWN = 12;
-const US_PER_MS = 1_000;
 
-export function createEntityRules(
-  { versions, speedUp, mayFail, areClocksSound }: EntityRuleSettings,
-  context: RunContext,
-): EntityRules {
+export function createEntityRules(settings: EntityRuleSettings, context: RunContext): EntityRules {
+  const { versions, effects, speedUp, usPerMs, areClocksSound } = settings;
+  const { mayFail = false, always, eventually } = settings.options;
+  const mail = createMailRules();
+  const coverage = createCoverage((feature) => context.reach(feature));
+  /** The newest steps of all entities and fakes. */
+  const recent: (Commit | string)[] = [];
+  const fakes = createFakes(effects, {
+    ...settings,
+    reach: (feature) => context.reach(feature),
+    changed: noteStep,
+  });
+  const application = createApplication(versions.at(-1) ?? [], (name) => fakes.stateOf(name));
+  const isQuiet = (): boolean => mail.isQuiet() && fakes.isQuiet();
+  let isJudged = false;
   const histories = new Map<string, Commit[]>();
   const byRequest = new Map<string, Commit>();
   const timers = new Map<string, SetTimer>();
@@ -102,21 +142,43 @@ export function createEntityRules(
     }
   }
 
+  function noteStep(step: Commit | string): void {
+    if (recent.push(step) > STEPS_SHOWN) recent.shift();
+    checkWorld(always);
+  }
+
+  /** Adds the last steps of all entities to what a property throws. */
+  function checkWorld(properties: WorldProperties | undefined): void {
+    try {
+      application.check(properties, isQuiet(), timers.size > 0);
+    } catch (error) {
+      if (!(error instanceof PropertyBroken)) throw error;
+      const steps = recent.map((step) =>
+        typeof step === 'string'
+          ? `  ${step}`
+          : `  ${describeEntityKey(step.key)}: ${showStep(codeOf(step.key, step.record), step.record)}`,
+      );
+      throw new PropertyBroken(error.property, [error.message, ...steps].join('\n'));
+    }
+  }
+
   function checkTimers({ key, record, proposedAtUs }: Commit, before: EntityRecord): void {
     const nameOf = (number: number): string => `timer ${number} of ${describeEntityKey(key)}`;
     const fired = timers.get(nameOf(record.timer));
     const atUs = context.nowUs();
     if (record.timer !== 0) {
-      if (fired === undefined) throw new PropertyBroken(ONCE, `timer ${record.timer} fired again`);
-      const passedMs = (atUs - fired.atUs) / US_PER_MS;
-      if (areClocksSound && passedMs < fired.delayMs) {
+      if (fired === undefined)
+        throw new PropertyBroken(ONCE, `timer ${record.timer} fired again, or after its end`);
+      const passedMs = (atUs - fired.atUs) / usPerMs;
+      if (areClocksSound && !fired.isDate && passedMs < fired.delayMs) {
         throw new PropertyBroken(
           'timers never fire early',
           `a timer of ${fired.delayMs} ms fired after ${passedMs} ms`,
         );
       }
-      timers.delete(nameOf(record.timer));
     }
+    const kept = new Set(record.timers.map(({ number }) => number));
+    for (const { number } of before.timers) if (!kept.has(number)) timers.delete(nameOf(number));
     const chain = fired?.delayMs === 0 ? (chains.get(key) ?? 0) + 1 : 0;
     chains.set(key, chain);
     if (chain === LONGEST_CHAIN) {
@@ -125,78 +187,168 @@ export function createEntityRules(
         `${chain} timers without a delay have set one another. If that is meant, give them a delay of 1 ms`,
       );
     }
-    for (const { number, delayMs } of record.timers) {
+    for (const { number, delayMs, dueAt, isDate } of record.timers) {
       if (number <= before.timersSet) continue;
-      timers.set(nameOf(number), { atUs: proposedAtUs, delayMs });
+      const ms = isDate ? Math.max(0, dueAt - record.now) : delayMs;
+      timers.set(nameOf(number), { atUs: proposedAtUs, delayMs: ms, isDate: isDate === true });
     }
   }
 
-  function checkHandler(key: string, before: EntityRecord, record: EntityRecord): void {
-    const { message, now, error } = record;
+  /** What the leader removes from the outbox, and the ids of handled messages, are for `mail-rules.ts`. */
+  function checkHandler(key: string, stored: EntityRecord, record: EntityRecord): void {
+    const { message, now, error, envelope } = record;
     if (error.includes('(entityTimeLimitMs)'))
       throw new PropertyBroken(TERMINATES, 'the handler does not return');
+    const sent = sentBy(stored, record);
+    const { handled: _, ...before } = withOutbox(
+      stored,
+      record.outbox?.filter((item) => !sent.includes(item)) ?? [],
+    );
+    let thrown: unknown;
     const input = {
       id: parseEntityKey(key).id,
       message,
       wallMs: now,
       clockMs: record.timers.find(({ number }) => number > before.timersSet)?.setAtMs ?? 0,
       timer: before.timers.find(({ number }) => number === record.timer),
+      envelope: envelope?.kind === 'call' ? envelope : undefined,
+      ids: idsOf(stored, record),
+      onThrown: (what: unknown) => void (thrown = what),
     };
     // The record of a failure does not say which version has failed.
-    const codes =
-      error === '' ? [codeOf(key, record)] : codesOf(key).filter(({ version }) => version >= before.version);
-    const results = (): readonly number[] =>
-      codes.map((entity) => hashValue(handleChecked(entity, before, input)));
+    const codes = codesOf(key).filter(({ version }) =>
+      error === '' ? version === record.version : version >= before.version,
+    );
+    const results = (): readonly EntityRecord[] =>
+      codes.map((entity) => handleChecked(entity, before, input));
     const expected = results();
-    if (!expected.includes(hashValue(record))) {
+    if (!expected.some((each) => isSameResult(each, record))) {
       const remedy = 'A handler must not depend on a variable outside of its state';
-      throw results().join() === expected.join()
+      throw results().every((each, i) => isSameResult(each, expected[i] as EntityRecord))
         ? new PropertyBroken(
             LINEARIZABLE,
             `the last record is not what the handler makes of the one before it. ${remedy}`,
           )
         : new PropertyBroken(PURE, `the same message in the same state gives different results. ${remedy}`);
     }
-    if (error === '') checkInvariants(codeOf(key, record), before, record, fasterTime(now, speedUp));
-    else if (!mayFail) throw new PropertyBroken(SUCCEEDS, error);
+    if (error !== '' && !mayFail) throw new PropertyBroken(SUCCEEDS, error + placeOfThrown(thrown));
+    if (error === '' && record.state !== null)
+      checkInvariants(codeOf(key, record), before, record, fasterTime(now, speedUp));
   }
 
-  function noteCoverage(key: string, before: EntityRecord, record: EntityRecord): void {
-    const { name } = parseEntityKey(key);
-    const type = typeOfMessage(codeOf(key, record), record.message) ?? 'message';
-    const effect =
-      record.error !== ''
-        ? 'fails'
-        : valuesEqual(before.state, record.state)
-          ? 'changes nothing'
-          : 'changes the state';
-    context.reach(`${name}: ${record.timer === 0 ? '' : 'timer '}${type} ${effect}`);
-    if (before.version !== 0 && before.version !== record.version)
-      context.reach(`${name}: a state is migrated`);
+  /** A call gets what its target has answered. */
+  function checkResult(
+    key: string,
+    { kind, message }: Outgoing,
+    { envelope, message: given }: EntityRecord,
+    code: Entity,
+  ): void {
+    if (kind !== 'result' && kind !== 'failure') return;
+    const { result } = decodeOrThrow(code.codec, given, key) as { readonly result: Result<unknown> };
+    const { codec } = codeOf(envelope?.from ?? '', NO_ENTITY_RECORD);
+    const reply = kind === 'failure' || message.length === 0 ? undefined : decodeOrThrow(codec, message, key);
+    const isRight = result.ok
+      ? kind === 'result' && hashValue(result.value) === hashValue(reply)
+      : kind === 'failure';
+    if (!isRight && code.codec === codec)
+      throw new PropertyBroken(EXACTLY_ONCE, 'a call got another result than the reply of its target');
   }
+
+  const wasRemovable = (key: string, revision: number): boolean =>
+    historyOf(key).some((commit) => commit.revision >= revision && commit.record.state === null);
+  const unfinished = (): string | undefined =>
+    mail.unfinished(mayFail) ?? (fakes.isQuiet() ? undefined : 'an attempt of an effect is on its way');
 
   return {
+    fakes,
     historyOf,
     codeOf,
+    wasRemovable,
+    unfinished,
+    stuck: (key, id, reason) => mail.stuck(key, id, reason),
     committed(commit) {
       const { key, requestId, record } = commit;
       const history = historyOf(key);
-      const before = history.at(-1)?.record ?? NO_ENTITY_RECORD;
+      const last = history.at(-1)?.record ?? NO_ENTITY_RECORD;
+      // The key of an entity without a state may have expired.
+      const hasExpired = last.state === null && last.outbox === undefined && last.timers.length === 0;
+      const before = hasExpired && !continues(last, record) ? NO_ENTITY_RECORD : last;
+      if (codesOf(key).length === 0) throw new PropertyBroken(SUCCEEDS, record.error);
+      if (record.envelope?.kind !== 'upkeep') coverage.committed(codeOf(key, record), key, before, record);
       history.push(commit);
       histories.set(key, history);
       about(key, () => {
         if (byRequest.has(requestId))
           throw new PropertyBroken(ONCE, `the request ${requestId} was handled twice`);
         byRequest.set(requestId, commit);
+        const item = mail.committed(key, before, record);
+        if (record.envelope?.kind === 'upkeep') {
+          if (
+            valuesEqual(before.state, record.state) &&
+            hashValue(before.timers) === hashValue(record.timers)
+          )
+            return;
+          throw new PropertyBroken(LINEARIZABLE, 'the state has changed without a message');
+        }
         checkTimers(commit, before);
         checkHandler(key, before, record);
+        if (item !== undefined) checkResult(key, item, record, codeOf(key, record));
       });
-      noteCoverage(key, before, record);
+      if (record.envelope?.kind === 'upkeep') return checkWorld(always);
+      application.committed(codeOf(key, record), key, record);
+      noteStep(commit);
     },
+    failed(key, before, record) {
+      if (codesOf(key).length === 0) throw new PropertyBroken(SUCCEEDS, record.error);
+      if (mayFail) return;
+      const { error, envelope } = record;
+      const from = envelope?.from ? describeEntityKey(envelope.from) : 'an effect';
+      about(key, () => {
+        let thrown: unknown;
+        const input = {
+          id: parseEntityKey(key).id,
+          message: record.message,
+          envelope,
+          wallMs: record.now,
+          ids: '',
+        };
+        for (const types of error.includes('(entityTimeLimitMs)') ? [] : versions) {
+          const entity = entityNamed(types, parseEntityKey(key).name) as Entity;
+          handleChecked(entity, before, { ...input, types, onThrown: (what) => void (thrown = what) });
+        }
+        const property = error.includes('(entityTimeLimitMs)') ? TERMINATES : SUCCEEDS;
+        throw new PropertyBroken(
+          property,
+          `the ${envelope?.kind} of ${from} is stuck: ${error}${placeOfThrown(thrown)}`,
+        );
+      });
+    },
+    stall() {
+      const detail = unfinished();
+      return detail === undefined ? undefined : { property: 'liveness', detail, atUs: context.nowUs() };
+    },
+    judge() {
+      const failure = failureBy(() => {
+        isJudged = isQuiet() && application.isFinished();
+        checkWorld(always);
+        if (isJudged) checkWorld(eventually);
+      }, context.nowUs());
+      return { verdict: failure === undefined ? 'valid' : 'invalid', failure };
+    },
+    checked: () => ({
+      'the invariants and replies of the entities': histories.size > 0,
+      ...Object.fromEntries(Object.keys(always ?? {}).map((name) => [name, histories.size > 0])),
+      ...Object.fromEntries(Object.keys(eventually ?? {}).map((name) => [name, isJudged])),
+      ...coverage.timers(),
+    }),
     answered: (key, requestId, message, { code, value, revision }) =>
       about(key, () => {
         const commit = byRequest.get(requestId);
-        if (commit?.key !== key || !valuesEqual(commit.record.message, message)) {
+        const isAsked = (entity: Entity): boolean => {
+          const admitted = admitMessage(entity, message);
+          return typeof admitted !== 'string' && valuesEqual(commit?.record.message ?? null, admitted);
+        };
+        if (commit?.key !== key || !codesOf(key).some(isAsked)) {
           throw new PropertyBroken(
             ONCE,
             `the request ${requestId} was answered, but no record of it is committed`,
@@ -217,6 +369,7 @@ export function createEntityRules(
     read: (key, known, { code, value, revision }) =>
       about(key, () => {
         const seen = code === KeyValueCode.got ? revision : -1;
+        if (seen < 0 && wasRemovable(key, known - 1)) return;
         if (seen >= known - 1 && valuesEqual(value, historyOf(key)[seen]?.value ?? null)) return;
         throw new PropertyBroken(
           LINEARIZABLE,
@@ -224,11 +377,35 @@ export function createEntityRules(
         );
       }),
     awaitedTimer(untilUs) {
-      for (const [name, { atUs, delayMs }] of timers) {
+      for (const [name, { atUs, delayMs, isDate }] of timers) {
+        if (isDate) continue;
         if (delayMs === 0 || (atUs <= untilUs && delayMs <= LONGEST_AWAITED_MS))
           return `${name} has not fired`;
       }
       return undefined;
     },
   };
+}
+
+/** Whether a record builds on that of an entity without a state, and not on an expired key. */
+function continues(last: EntityRecord, { timersSet, timers, state, version }: EntityRecord): boolean {
+  return (
+    timersSet >= last.timersSet &&
+    timers.every(({ number }) => number > last.timersSet) &&
+    (state !== null || version >= last.version)
+  );
+}
+
+function isSameResult(a: EntityRecord, b: EntityRecord): boolean {
+  const rest = ({ version, timers, now, timer, error, outbox = [], events = [] }: EntityRecord): number =>
+    hashValue([
+      version,
+      now,
+      timer,
+      error,
+      events,
+      outbox.map(({ id, to, message, next }) => [id, to, message, next]),
+      timers.map(({ number, delayMs, dueAt, message, name = '' }) => [number, delayMs, dueAt, message, name]),
+    ]);
+  return valuesEqual(a.state, b.state) && valuesEqual(a.reply, b.reply) && rest(a) === rest(b);
 }

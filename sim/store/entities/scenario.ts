@@ -15,11 +15,13 @@ import type { KeyValueSettings } from '../settings.js';
 import { smallerKeyValue } from '../smaller.js';
 import { underStorm } from '../storm-kinds.js';
 import { drawLogarithmic, streamOf } from '../../world/chance.js';
+import { withoutFaults } from '../../system/run.js';
 
 /** `keys` is the number of ids of each entity, and `readPercent` the share of operations that read a state. */
 export interface EntitySettings extends KeyValueSettings {
   readonly variety: number;
   readonly speedUp: number;
+  readonly withoutCluster?: boolean;
 }
 
 export type EntityScenario = Scenario<EntitySettings>;
@@ -48,7 +50,12 @@ export const entityRules: SystemRules = {
         1,
         10_000,
       ),
+      withoutCluster: {
+        type: 'truth',
+        about: 'One machine runs the handlers. A millisecond of the run is a second for them.',
+      },
     },
+    optional: [...(ours.optional ?? []), 'withoutCluster'],
   },
 };
 
@@ -73,16 +80,22 @@ const defaultProfile = takeTurns('profiles of entities', [
   'slow-network',
 ] as const);
 
-/** @param upgrades whether every node is upgraded once during the storm. */
+/** What a storm must know of its system. */
+export interface EntityShape {
+  readonly name: string;
+  /** Whether every node is upgraded once during the storm. */
+  readonly upgrades: boolean;
+  readonly operations?: number | undefined;
+}
+
 export function entityStorm(
-  system: string,
+  { name: system, upgrades, operations = OPERATIONS }: EntityShape,
   seed: number,
-  upgrades: boolean,
   { kinds, change = (storm) => storm, storm: kind }: EntityProfile = ENTITY_PROFILES[defaultProfile(seed)],
 ): EntityScenario {
   const pick = sizesOf(seed);
   const nodes = pick('nodes', [3, 3, 3, 5]);
-  const partitions = pick('partitions', [1, 1, 2]);
+  const partitions = pick('partitions', [1, 2, 2]);
   const clients = pick('clients', [4, 8, 20]);
   const electionTimeoutMs = pick('election', [300, 600]);
   const { least, most } = STORM_PACES;
@@ -123,6 +136,7 @@ export function entityStorm(
         separateValuesFrom: pick('values apart from', [64, 512, 1 << 20]),
         maxValueBytesInMemory: pick('value bytes', [0, 1 << 26]),
         forwardTimeoutMs: pick('forward timeout', [100, 700]),
+        persistentRevisionCleanupMs: pick('cleanup', [500, 300_000, 300_000]),
         maxEntityMessages: pick('entity messages', [4, 4_096, 4_096]),
       },
     },
@@ -132,8 +146,8 @@ export function entityStorm(
     calm: { ...conditions.calm, atMs: stormMs, limitMs: 180_000 },
     workload: {
       clients,
-      operationsPerClient: (2 * OPERATIONS) / clients,
-      thinkMs: Math.ceil((clients * stormMs) / OPERATIONS),
+      operationsPerClient: Math.ceil((2 * operations) / clients),
+      thinkMs: Math.ceil((clients * stormMs) / operations),
       clientTimeoutMs: pick('client timeout', [150, 600]),
       giveUpChance: pick('give up', [0, 20_000]),
       skip: [],
@@ -155,6 +169,47 @@ export function entityStorm(
   }) as EntityScenario;
 }
 
+/** In seconds of the entities: from bursts to messages that are days apart. */
+const THINK_SECONDS = [1, 1, 60, 3_600, 86_400];
+/** 200 years for the entities. */
+const LONGEST_RUN_MS = 6_300_000_000;
+
+/** No faults but those of effects, and many more messages. */
+export function stormWithoutCluster(shape: EntityShape, seed: number): EntityScenario {
+  const pick = sizesOf(seed);
+  const storm = withoutFaults(entityStorm({ ...shape, upgrades: false }, seed, ENTITY_PROFILES.storm));
+  const clients = pick('clients', [1, 2, 4]);
+  const thinkMs = pick('think', THINK_SECONDS);
+  const operations = (shape.operations ?? OPERATIONS) * pick('length', [2, 5, 10]);
+  const operationsPerClient = Math.ceil(operations / clients);
+  const { linger: _, ...plain } = storm;
+  return {
+    ...plain,
+    nodes: 1,
+    settings: {
+      ...storm.settings,
+      withoutCluster: true,
+      speedUp: 1,
+      readPercent: 0,
+      keys: pick('ids', [1, 2, 3, 5]),
+    },
+    network: { ...storm.network, minDelayUs: 1, maxDelayUs: 2, inOrder: true },
+    clocks: { maxDriftPpm: 0, maxWallOffsetMs: 0 },
+    host: { ...storm.host, turnUs: 0 },
+    calm: {
+      atMs: Math.min(2 * thinkMs * operationsPerClient, LONGEST_RUN_MS),
+      heal: 'all',
+      limitMs: LONGEST_RUN_MS,
+    },
+    workload: { clients, operationsPerClient, thinkMs, clientTimeoutMs: 1, giveUpChance: 0, skip: [] },
+    expect: 'service',
+    minimumMs: 0,
+  };
+}
+
+/** Three seeds of four run without the cluster. */
+export const needsCluster = takeTurns('entities with the cluster', [false, true, false, false]);
+
 function withShortJump(fault: Fault): Fault {
   if (fault.type !== 'ClockJump') return fault;
   return { ...fault, wallMs: Math.max(-LONGEST_JUMP_MS, Math.min(fault.wallMs, LONGEST_JUMP_MS)) };
@@ -173,5 +228,7 @@ function withUpgrade({ faults, nodes, calm }: Scenario): readonly Fault[] {
 }
 
 export function smallerEntities(scenario: EntityScenario): readonly EntityScenario[] {
-  return smallerKeyValue(scenario) as readonly EntityScenario[];
+  const { settings } = scenario;
+  if (settings.withoutCluster !== true) return smallerKeyValue(scenario) as readonly EntityScenario[];
+  return settings.keys > 1 ? [{ ...scenario, settings: { ...settings, keys: 1 } }] : [];
 }

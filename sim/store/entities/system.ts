@@ -4,12 +4,13 @@ import { forEachLoaded } from '../../../core/collections/paged-map.js';
 import { radixForEach, radixGet } from '../../../core/collections/radix-array.js';
 import {
   entityNamed,
+  isEntity,
   problemWithEntities,
   type AnyEntity,
   type Entity,
   type TimeLimit,
 } from '../../../core/machine/entity.js';
-import { nodeId, type NodeId } from '../../../core/machine/units.js';
+import { nodeId } from '../../../core/machine/units.js';
 import type { NodeAnswer, NodeRequest } from '../../../core/messages/admin.js';
 import type { Stored } from '../../../core/messages/disk.js';
 import type { NodeMessage } from '../../../core/messages/node-message.js';
@@ -19,30 +20,30 @@ import { describeEntityKey, parseEntityKey } from '../../../core/operations/enti
 import { isReference } from '../../../core/partition/value-reference.js';
 import { decodeEntityRecord } from '../../../core/wire/records/entity-record.js';
 import { guardOutside } from '../../system/impurity.js';
-import type { AnySystem, RunContext, System } from '../../system/system.js';
-import { hashValue } from '../../trace/state-hash.js';
-import { startClients, type Clients } from '../../workload/clients.js';
-import { failureBy } from '../../world/world.js';
-import { createKeyPages } from '../check/key-pages.js';
-import { keepsToDrift } from '../leases.js';
-import { hearOrder, spaceReport, toCommand } from '../members.js';
+import type { AnySystem, System } from '../../system/system.js';
 import { nodeOptionsOf } from '../node-options.js';
-import { checkConvergence, describeReplicas, hashFinal, type NodeWorld } from '../replicas.js';
 import { keyValueSystem } from '../system.js';
 import { keyValueSubject } from '../trace/key-value-subject.js';
 import { entityAbstraction } from './abstraction.js';
-import { watchCommits } from './commits.js';
 import { isolated, showEncoded, spedUp } from './handlers.js';
-import { entityLoad, type EntityCall } from './load.js';
-import { createEntityRules } from './rules.js';
 import {
   ENTITY_PROFILES,
   entityRules,
   entityStorm,
+  needsCluster,
+  stormWithoutCluster,
   smallerEntities,
   type EntityScenario,
   type EntitySettings,
 } from './scenario.js';
+import { problemWithFields } from '../../../core/machine/definition-fields.js';
+import { isEffect, type AnyEffect } from '../../../core/machine/effect.js';
+import { plainSubject } from '../../system/plain-subject.js';
+import type { WorldProperties } from './application.js';
+import { entityRemarks } from './coverage.js';
+import { beginWithoutCluster } from './driver.js';
+import { beginOnCluster } from './on-cluster.js';
+import { describeHandlers, handlerMachine } from './without-cluster.js';
 
 export type EntitySystem = System<EntitySettings, NodeState, NodeMessage, NodeRequest, NodeAnswer, Stored>;
 
@@ -50,6 +51,12 @@ export type EntitySystem = System<EntitySettings, NodeState, NodeMessage, NodeRe
 export interface EntitySystemOptions {
   /** Older versions of some of the entities. Nodes begin with these, and are upgraded one by one during the run. */
   readonly previous?: readonly AnyEntity[];
+  /** What must hold after every commit, by name. */
+  readonly always?: WorldProperties;
+  /** What must hold at the end of a run, when all is quiet. */
+  readonly eventually?: WorldProperties;
+  /** About so many messages of clients in a run on the cluster, and 2 to 10 times as many without it. Default 200. */
+  readonly operations?: number;
   /** A handler may throw or exceed its size limit. By default that is a failure of the run. */
   readonly mayFail?: boolean;
   /** Interrupts a handler that does not return. */
@@ -61,20 +68,33 @@ export interface EntitySystemOptions {
  *
  * @throws TypeError when the entities cannot be simulated, with what to add.
  */
-export function entitySystem(given: readonly AnyEntity[], options: EntitySystemOptions = {}): EntitySystem {
-  const entities = given as readonly Entity[];
+export function entitySystem(
+  parts: readonly (AnyEntity | AnyEffect)[],
+  options: EntitySystemOptions = {},
+): EntitySystem {
   const previous = (options.previous ?? []) as readonly Entity[];
+  const entities = parts.filter(isEntity);
+  const effects = parts.filter(isEffect);
   const problem =
-    problemWithEntities(entities) ?? problemWithEntities(previous) ?? whyNotSimulated(entities, previous);
+    problemWithEntities(parts) ??
+    problemWithEntities(previous) ??
+    whyNotSimulated(entities, previous, options);
   if (problem !== undefined) throw new TypeError(problem);
   const name = entities.map((entity) => entity.name).join(', ');
   const upgrades = previous.length > 0;
   const oldest = entities.map((entity) => entityNamed(previous, entity.name) ?? entity);
+  const shape = { name, upgrades, operations: options.operations };
+  const versions = upgrades ? [oldest, entities] : [entities];
   const versionsOf = ({ settings }: EntityScenario): readonly (readonly Entity[])[] =>
-    (upgrades ? [oldest, entities] : [entities]).map((types) =>
-      types.map((entity) => spedUp(entity, settings.speedUp)),
-    );
+    versions.map((types) => types.map((entity) => spedUp(entity, settings.speedUp)));
+  const handlers = {
+    machineOf: () => () => handlerMachine(versions, options.timeLimit),
+    leads: () => true,
+    surround: guardOutside,
+  };
+  // A run has either the nodes or the one machine of handlers, and nothing else looks into their types.
   const machineOf: EntitySystem['machineOf'] = (scenario) => (node, version) => {
+    if (scenario.settings.withoutCluster === true) return handlers.machineOf()() as never;
     const types = versionsOf(scenario).at(version === 0 ? 0 : -1) ?? [];
     return createNode({
       ...nodeOptionsOf(scenario, node),
@@ -84,13 +104,31 @@ export function entitySystem(given: readonly AnyEntity[], options: EntitySystemO
   return {
     ...keyValueSystem(),
     name,
-    storm: (seed) => entityStorm(name, seed, upgrades),
+    storm: (seed) => entityStorm(shape, seed),
+    sweepStorm: (seed) => (needsCluster(seed) ? entityStorm(shape, seed) : stormWithoutCluster(shape, seed)),
     flavours: [],
-    profiles: Object.entries(ENTITY_PROFILES).map(([profile, generic]) => ({
-      name: profile,
-      about: generic.about,
-      storm: (seed) => entityStorm(name, seed, upgrades, generic),
-    })),
+    profiles: [
+      ...Object.entries(ENTITY_PROFILES).map(([profile, generic]) => ({
+        name: profile,
+        about: generic.about,
+        storm: (seed: number) => entityStorm(shape, seed, generic),
+      })),
+      {
+        name: 'cluster',
+        about: 'The default storms, all on the cluster.',
+        storm: (seed) => entityStorm(shape, seed),
+      },
+      {
+        name: 'no-cluster',
+        about: 'Only the handlers, with many messages, long pauses and the faults of effects.',
+        storm: (seed) => stormWithoutCluster(shape, seed),
+      },
+    ],
+    remarks: (reached) => entityRemarks(entities, reached),
+    subjectFor: ({ settings }) =>
+      settings.withoutCluster === true
+        ? plainSubject(handlers, { describe: describeHandlers(entities) })
+        : undefined,
     rules: entityRules,
     sometimes: [],
     smaller: smallerEntities,
@@ -106,92 +144,52 @@ export function entitySystem(given: readonly AnyEntity[], options: EntitySystemO
         ...describeEntities(entities, state as NodeState),
       ],
     },
-    abstraction: entityAbstraction(name, entities, options) as unknown as AnySystem,
+    abstraction: entityAbstraction(
+      name,
+      entities.filter(({ messages }) => messages !== undefined),
+      options,
+    ) as unknown as AnySystem,
     entities,
-    begin: (scenario, context) => begin(scenario, context, versionsOf(scenario), options),
+    effects,
+    begin: (scenario, context) =>
+      scenario.settings.withoutCluster === true
+        ? (beginWithoutCluster(scenario, context, { versions, effects, options }) as never)
+        : beginOnCluster(scenario, context, { versions: versionsOf(scenario), effects, options }),
   };
 }
 
-function whyNotSimulated(entities: readonly Entity[], previous: readonly Entity[]): string | undefined {
+const OPTIONS = ['previous', 'always', 'eventually', 'operations', 'mayFail', 'timeLimit'];
+const MAX_OPERATIONS = 10_000;
+
+function whyNotSimulated(
+  entities: readonly Entity[],
+  previous: readonly Entity[],
+  options: EntitySystemOptions,
+): string | undefined {
   if (entities.length === 0) return 'entitySystem needs at least one entity';
-  const silent = [...entities, ...previous].find(({ messages }) => messages === undefined);
+  const unknown = problemWithFields(options, OPTIONS);
+  if (unknown !== undefined) return `the options of entitySystem: ${unknown}`;
+  const { operations = 1 } = options;
+  if (!Number.isSafeInteger(operations) || operations < 1 || operations > MAX_OPERATIONS)
+    return `operations must be a whole number from 1 to ${MAX_OPERATIONS}, but is ${operations}`;
+  const isSilent = ({ messages }: Entity): boolean => messages === undefined;
+  // Clients need not send to every type, but the versions of one type must agree.
+  const silent = entities.every(isSilent)
+    ? entities[0]
+    : previous
+        .flatMap((old) => [old, entityNamed(entities, old.name) ?? old])
+        .find((each, i, all) => isSilent(each) && !isSilent(all[i ^ 1] as Entity));
   if (silent !== undefined) {
     return `the simulator does not know what to send to "${silent.name}". Add to its definition an arbitrary of fast-check, such as \`messages: fc.record({ type: fc.constant('Add'), work: fc.string() })\``;
   }
   const notOlder = previous.find(
-    ({ name, version }) => version >= (entityNamed(entities, name)?.version ?? 0),
+    // A workflow may change without a new version. Whether that breaks its runs is what the sweep is for.
+    ({ name, version, isWorkflow }) =>
+      version - (isWorkflow ? 1 : 0) >= (entityNamed(entities, name)?.version ?? 0),
   );
   return notOlder === undefined
     ? undefined
     : `the previous "${notOlder.name}" needs an entity of that name with a higher \`version\``;
-}
-
-function begin(
-  scenario: EntityScenario,
-  context: RunContext,
-  versions: readonly (readonly Entity[])[],
-  { mayFail = false }: EntitySystemOptions,
-): ReturnType<EntitySystem['begin']> {
-  const { speedUp } = scenario.settings;
-  const rules = createEntityRules(
-    { versions, speedUp, mayFail, areClocksSound: keepsToDrift(scenario) },
-    context,
-  );
-  const pages = createKeyPages();
-  const commits = watchCommits(rules.committed, () => context.nowUs());
-  let nodes: NodeWorld['nodes'] = [];
-  let clients: Clients<EntityCall, true> | undefined;
-  /** When the clients had finished. Timers may go on for ever, so the run waits only for what was there by then. */
-  let end: { readonly atUs: number; readonly applied: readonly (readonly [number, number])[] } | undefined;
-  const hasApplied = (id: NodeId, group: number, index: number): boolean => {
-    const state = nodes[id - 1]?.state;
-    return state !== undefined && (radixGet(state.groups, group)?.partition.applied ?? 0) >= index;
-  };
-  return {
-    observer: {
-      started: (_node, _boot, { effects }) => pages.note(effects),
-      stepped(node, before, _turn, step) {
-        pages.note(step.effects);
-        commits.stepped(node, before, step.state);
-      },
-      synced: () => undefined,
-      crashed: () => undefined,
-    },
-    orders: {
-      toRequest: (wish) => ({ admin: toCommand(wish) }),
-      hear: hearOrder,
-      electorates: () => [Array.from({ length: scenario.nodes }, (_, i) => i + 1)],
-    },
-    reportSpace: spaceReport,
-    startClients(world) {
-      ({ nodes } = world);
-      const names = (versions[0] ?? []).map(({ name }) => name);
-      clients = startClients(world, scenario.workload, entityLoad(names, scenario, rules));
-    },
-    unfinished: () => clients?.unfinished ?? 0,
-    settled(healed) {
-      end ??= { atUs: context.nowUs(), applied: [...commits.applied] };
-      return (
-        rules.awaitedTimer(end.atUs) === undefined &&
-        end.applied.every(([group, index]) => healed.every((id) => hasApplied(id, group, index)))
-      );
-    },
-    describe: (healed) =>
-      [rules.awaitedTimer(end?.atUs ?? 0) ?? [], describeReplicas(nodes, healed)].flat().join('; '),
-    judge() {
-      const failure = failureBy(() => checkConvergence(pages.wholeNodes(nodes)), context.nowUs());
-      return { verdict: failure === undefined ? 'valid' : 'invalid', failure };
-    },
-    checked: () => ({
-      'the invariants and replies of the entities':
-        clients?.history.some(({ answeredAt }) => answeredAt !== undefined) === true,
-    }),
-    operations: () => ({
-      asked: clients?.history.length ?? 0,
-      answered: clients?.history.filter(({ answeredAt }) => answeredAt !== undefined).length ?? 0,
-    }),
-    finalHash: () => hashValue(pages.wholeNodes(nodes).map(({ state }) => hashFinal(state))),
-  };
 }
 
 /** For the debugger: the entities as a node has applied them. */

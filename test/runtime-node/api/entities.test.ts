@@ -93,11 +93,15 @@ describe('the HTTP route', () => {
 
     const answers = [
       await send('list/a/1', '\uFEFF{"$bigint":"7"}', key),
-      await send('list/a%2F1', '1', key),
+      await send('list/a%2F1', '{ "$bigint": "7" }', key),
       await send('list/a/2', '2', key),
     ];
 
     expect(answers).toEqual(Array(3).fill([200, { reply: 1, revision: 0 }]));
+    expect(await send('list/a/1', '1', key)).toMatchObject([
+      400,
+      { message: expect.stringContaining('another message') },
+    ]);
     expect(await send('list/a/1')).toMatchObject([200, { state: [{ $bigint: '7' }] }]);
   });
 

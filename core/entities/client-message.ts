@@ -1,0 +1,45 @@
+/** The checks of a client's message, before it is proposed. */
+
+import { decodeOrThrow } from '../data/codec.js';
+import type { Entity } from '../machine/entity.js';
+import { describeIssues, validate } from '../machine/standard-schema.js';
+import { encodeWithin, storedReason, textOf } from './encoding.js';
+
+/** The message as the entity's schema gives it, or why it is refused. Never throws. */
+export function admitMessage(entity: Entity, message: Uint8Array): Uint8Array | string {
+  const { schema, codec, name } = entity;
+  if (schema === undefined) return message;
+  let reason: string;
+  try {
+    const checked = validate(schema, decodeOrThrow(codec, message, 'it'));
+    if (checked.issues === undefined) return encodeWithin(entity, checked.value, 'it');
+    reason = describeIssues(checked.issues);
+  } catch (error) {
+    reason = textOf(error);
+  }
+  return storedReason(`the schema of "${name}" refuses the message: ${reason}`);
+}
+
+/** Whether a repeated request has the same message. The order of fields does not count. */
+export function isSameMessage({ codec }: Entity, a: Uint8Array, b: Uint8Array): boolean {
+  if (a.length === b.length && a.every((byte, i) => byte === b[i])) return true;
+  try {
+    return isSameData(decodeOrThrow(codec, a, ''), decodeOrThrow(codec, b, ''));
+  } catch {
+    return false;
+  }
+}
+
+function isSameData(a: unknown, b: unknown): boolean {
+  if (typeof a !== 'object' || typeof b !== 'object' || a === null || b === null) return Object.is(a, b);
+  if (Object.getPrototypeOf(a) !== Object.getPrototypeOf(b)) return false;
+  if (a instanceof Map || a instanceof Set) return isSameData([...a], [...(b as Iterable<unknown>)]);
+  // What another class holds may not be in its fields.
+  if (Object.getPrototypeOf(a) !== Object.prototype && !Array.isArray(a) && !(a instanceof Uint8Array))
+    return false;
+  const fields = Object.entries(a);
+  return (
+    fields.length === Object.keys(b).length &&
+    fields.every(([name, value]) => Object.hasOwn(b, name) && isSameData(value, Reflect.get(b, name)))
+  );
+}

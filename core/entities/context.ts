@@ -1,0 +1,156 @@
+/** The context of one run of a handler. It collects what the handler asks for. */
+
+import { dataCodec } from '../data/codec.js';
+import { isEffect } from '../machine/effect.js';
+import { isEntity, type Entity, type EntityAtId, type EntityContext } from '../machine/entity.js';
+import { entityKey } from '../operations/entity-command.js';
+import { MAX_EXPIRES_MS, type Value } from '../operations/key-value-command.js';
+import { problemWithEntityKey } from '../operations/validate-entity.js';
+import { encodeWithin } from './encoding.js';
+import { messageId } from './message-ids.js';
+import type { EntityEvent, EntityTimer, Outgoing } from './record.js';
+
+export interface Asked {
+  timers: EntityTimer[];
+  timersSet: number;
+  readonly outbox: Outgoing[];
+  /** How many of the outbox are new. */
+  sent: number;
+  readonly events: EntityEvent[];
+  reply: Value;
+  destroys: boolean;
+  /** The handler has returned. Later calls do nothing. */
+  isOver: boolean;
+}
+
+export interface Surroundings {
+  readonly id: string;
+  readonly now: number;
+  /** The lease clock of the partition. */
+  readonly clockMs: number;
+  /** See `idPrefix`. Undefined until the upgrade of the cluster is finalized. */
+  readonly ids: string | undefined;
+}
+
+/** A handler fails when it would make its outbox longer. Clients are refused much earlier. */
+export const MAX_OUTBOX = 4_096;
+const MAX_OUTBOX_BYTES = 16 << 20;
+const MAX_TIMER_NAME = 256;
+/** The last time that a `Date` can have. */
+const LAST_DATE = 8.64e15;
+
+export function contextOf(
+  entity: Entity,
+  asked: Asked,
+  { id, now, clockMs, ids }: Surroundings,
+): EntityContext<unknown, unknown, unknown> {
+  const whileRunning =
+    <Given extends unknown[]>(act: (...given: Given) => void) =>
+    (...given: Given): void =>
+      asked.isOver ? undefined : act(...given);
+
+  function needUpgrade(what: string): string {
+    if (ids !== undefined) return ids;
+    throw new Error(`${what} needs a finalized upgrade: run \`wavetank upgrade finalize\``);
+  }
+
+  function cancel(name: string): void {
+    needUpgrade('a timer with a name');
+    if (typeof name !== 'string' || name === '' || name.length > MAX_TIMER_NAME || !name.isWellFormed())
+      throw new Error(`the name of a timer is a text of 1 to ${MAX_TIMER_NAME} characters`);
+    asked.timers = asked.timers.filter((timer) => timer.name !== name);
+  }
+
+  function setTimer(
+    time: Pick<EntityTimer, 'delayMs' | 'dueAt' | 'isDate'>,
+    later: unknown,
+    name: string | undefined,
+  ): void {
+    const message = encodeWithin(entity, later, 'the message of a timer');
+    if (name !== undefined) cancel(name);
+    asked.timersSet += 1;
+    asked.timers.push({
+      number: asked.timersSet,
+      ...time,
+      message,
+      ...(clockMs !== 0 && { setAtMs: clockMs }),
+      ...(name !== undefined && { name }),
+    });
+  }
+
+  function post(to: unknown, input: unknown, next: Value): void {
+    const prefix = needUpgrade('a message to an entity or an effect');
+    const item = { ...addressed(entity, to, input, next !== null, now), next };
+    if (asked.outbox.length >= MAX_OUTBOX)
+      throw new Error(
+        `its outbox has ${MAX_OUTBOX} messages and calls: send fewer at once, or drop stuck ones`,
+      );
+    asked.sent += 1;
+    asked.outbox.push({ ...item, id: messageId(prefix, asked.sent) });
+  }
+
+  return {
+    id,
+    now,
+    reply: whileRunning((value) => {
+      if (asked.reply !== null) throw new Error('reply was called twice; write `return reply(…)`');
+      asked.reply = encodeWithin(entity, value, 'the reply');
+    }),
+    after: whileRunning((ms, later, name) => {
+      if (!(ms >= 0 && ms <= MAX_EXPIRES_MS))
+        throw new Error(`after takes 0 to ${MAX_EXPIRES_MS} ms, but got ${ms}`);
+      setTimer({ delayMs: Math.ceil(ms), dueAt: now + Math.ceil(ms) }, later, name);
+    }),
+    at: whileRunning((time, later, name) => {
+      needUpgrade('at');
+      if (typeof time !== 'number' || !(time >= 0 && time <= LAST_DATE))
+        throw new Error(`at takes milliseconds since 1970, such as Date.UTC(2030, 0, 1), but got ${time}`);
+      setTimer({ delayMs: 0, dueAt: Math.ceil(time), isDate: true }, later, name);
+    }),
+    cancel: whileRunning(cancel),
+    send: whileRunning((to: unknown, input: unknown) => post(to, input, null)),
+    call: whileRunning((to: unknown, input: unknown, then: unknown) => {
+      if (typeof then !== 'object' || then === null || Array.isArray(then))
+        throw new Error("call takes the message for its result as third argument, such as { type: 'Paid' }");
+      post(to, input, encodeWithin(entity, then, 'the message for the result'));
+    }),
+    publish: whileRunning((event) => {
+      needUpgrade('publish');
+      asked.events.push({ bytes: encodeWithin(entity, event, 'the event') });
+    }),
+    destroy: whileRunning(() => {
+      needUpgrade('destroy');
+      asked.destroys = true;
+    }),
+  };
+}
+
+function addressed(
+  { maxBytes }: Entity,
+  to: unknown,
+  input: unknown,
+  isCall: boolean,
+  now: number,
+): Omit<Outgoing, 'id' | 'next'> {
+  if (isEffect(to)) {
+    const { name, timeoutMs, withinMs } = to;
+    const message = encodeWithin({ codec: dataCodec(), maxBytes }, input, `the input of "${name}"`);
+    return { kind: 'effect', to: name, message, timeoutMs, ...(withinMs && { deadline: now + withinMs }) };
+  }
+  const { entity, id } = (to ?? {}) as Partial<EntityAtId>;
+  if (!isEntity(entity) || typeof id !== 'string')
+    throw new Error('send and call take an effect, or an entity with an id as a string: `account.of(id)`');
+  const key = entityKey(entity.name, id);
+  const problem = problemWithEntityKey(key);
+  if (problem !== undefined) throw new Error(`no message can go to "${entity.name}": ${problem}`);
+  const message = encodeWithin(entity, input, `the message to "${entity.name}"`);
+  return { kind: isCall ? 'call' : 'send', to: key, message };
+}
+
+/** @throws Error when the handler has added to an outbox that is too large. */
+export function checkOutbox({ outbox, sent }: Asked): void {
+  if (sent === 0) return;
+  const bytes = outbox.reduce((sum, { message, next }) => sum + message.length + (next?.length ?? 0), 0);
+  if (bytes > MAX_OUTBOX_BYTES)
+    throw new Error(`its outbox has ${bytes} bytes, and the limit is ${MAX_OUTBOX_BYTES}: send less at once`);
+}

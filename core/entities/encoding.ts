@@ -1,0 +1,48 @@
+/** The values of a handler as bytes, within the limits of their entity. */
+
+import { dataCodec, type DataCodec } from '../data/codec.js';
+import { withoutDrafts } from '../data/drafts.js';
+
+/** An entity, or what stands for one. */
+export interface Encoding {
+  readonly codec: DataCodec;
+  readonly maxBytes: number;
+}
+
+/** @throws Error that begins with `what`. */
+export function encodeWithin(encoding: Encoding, value: unknown, what: string): Uint8Array {
+  const { codec } = encoding;
+  let bytes: unknown;
+  try {
+    bytes = codec.encode(codec === dataCodec() ? value : withoutDrafts(value));
+  } catch (error) {
+    throw new Error(`${what} cannot be stored: ${textOf(error)}`, { cause: error });
+  }
+  if (!(bytes instanceof Uint8Array)) throw new Error('codec.encode must return a Uint8Array');
+  checkSize(encoding, bytes.length, what);
+  return bytes;
+}
+
+export function checkSize({ maxBytes }: Encoding, bytes: number, what: string): void {
+  if (bytes <= maxBytes) return;
+  throw new Error(
+    `${what} has ${bytes} bytes, and the limit is ${maxBytes}: keep less in one entity, or raise its maxBytes`,
+  );
+}
+
+/** Never empty, whatever was thrown. */
+export function textOf(thrown: unknown): string {
+  try {
+    const text = String(thrown).replace(/^Error: /, '');
+    return text === '' ? 'it threw an empty text' : text;
+  } catch {
+    return 'it threw a value that has no text';
+  }
+}
+
+const LONGEST_ERROR = 1_000;
+
+/** A reason as a record keeps it. */
+export function storedReason(reason: string): string {
+  return reason.slice(0, LONGEST_ERROR).toWellFormed();
+}

@@ -1,0 +1,31 @@
+/**
+ * The ids of the messages that entities send. An id is a text of three numbers: the epoch of the partition's leader, the number of the
+ * handler's run, and the place of the message in that run. Texts sort as the numbers do.
+ */
+
+import type { Timestamp } from '../clock/hybrid-clock.js';
+
+function digits(number: number, count: number): string {
+  return number.toString(36).padStart(count, '0');
+}
+
+/** What the ids of one run of a handler begin with. */
+export function idPrefix({ wall, counter, node }: Timestamp, run: number): string {
+  return digits(wall, 10) + digits(counter, 7) + digits(node, 7) + digits(run, 9);
+}
+
+const PLACE_DIGITS = 3;
+
+/** @param place from 1. */
+export function messageId(prefix: string, place: number): string {
+  return prefix + digits(place, PLACE_DIGITS);
+}
+
+export function prefixOfId(id: string): string {
+  return id.slice(0, -PLACE_DIGITS);
+}
+
+/** No id lies between the two. */
+export function idBefore(id: string): string {
+  return messageId(prefixOfId(id), Number.parseInt(id.slice(-PLACE_DIGITS), 36) - 1);
+}

@@ -1,0 +1,82 @@
+/** What a user writes to call a service outside the cluster. */
+
+import { isDraftable, type Draft } from 'immer';
+import { problemWithFields, problemWithTypeName } from './definition-fields.js';
+import type { Target } from './target.js';
+
+/** The `AbortSignal` of the program, which the core does not know. */
+type Signal = typeof globalThis extends { AbortSignal: { prototype: infer Known } } ? Known : unknown;
+
+/** The argument of `defineEffect`. */
+export interface EffectDefinition<In, Out, Fake> {
+  /** 1 to 64 letters, digits, `-` and `_`. */
+  readonly name: string;
+  /** The longest time of one attempt. */
+  readonly timeoutMs: number;
+  /** Runs on a node, after the call is committed. If it throws, it is tried again with the same `key`. */
+  run(input: In, attempt: { readonly key: string; readonly signal: Signal }): Promise<Out>;
+  /** The outside service, for the simulator. `receive` must be pure. If it throws, the attempt fails. */
+  readonly fake: { readonly initial: Fake; receive(state: Draft<Fake>, input: In, key: string): Out };
+}
+
+/** An effect whose types do not matter: what hosts need of it. */
+export interface AnyEffect {
+  readonly kind: 'effect';
+  readonly name: string;
+  readonly timeoutMs: number;
+  readonly withinMs?: number;
+}
+
+/** A call to the outside, as `defineEffect` returns it. Without `within`, it is tried for ever. */
+export interface Effect<In = unknown, Out = unknown, Fake = unknown>
+  extends EffectDefinition<In, Out, Fake>, Target<In, Out>, AnyEffect {
+  readonly name: string;
+  readonly timeoutMs: number;
+  /** The same effect, but its call gives up after so many milliseconds. Then its outcome is unknown. */
+  within(ms: number): Target<In, Out>;
+}
+
+const MAX_TIMEOUT_MS = 3_600_000;
+const FIELDS = ['name', 'timeoutMs', 'run', 'fake'];
+
+/**
+ * Defines an effect: a call to an outside service that entities and workflows can make.
+ *
+ * @throws TypeError that says what is wrong with the definition.
+ */
+export function defineEffect<In, Out, Fake>(
+  definition: EffectDefinition<In, Out, Fake>,
+): Effect<In, Out, Fake> {
+  const { kind: _, within: __, ...given } = definition as Effect<In, Out, Fake>;
+  const problem = problemWithFields(given, FIELDS) ?? problemWithEffect(given);
+  if (problem !== undefined) throw new TypeError(`defineEffect ${JSON.stringify(given.name)}: ${problem}`);
+  const effect: Effect<In, Out, Fake> = {
+    ...given,
+    kind: 'effect',
+    within(ms) {
+      if (!(ms >= 1 && ms <= Number.MAX_SAFE_INTEGER / 2))
+        throw new Error(`within takes a finite time of 1 ms or more, but got ${ms}`);
+      const limited: Effect<In, Out, Fake> = { ...effect, withinMs: Math.ceil(ms) };
+      return limited;
+    },
+  };
+  return effect;
+}
+
+function problemWithEffect<In, Out, Fake>({
+  name,
+  timeoutMs,
+  run,
+  fake,
+}: EffectDefinition<In, Out, Fake>): string | undefined {
+  if (!Number.isSafeInteger(timeoutMs) || timeoutMs < 1 || timeoutMs > MAX_TIMEOUT_MS)
+    return `timeoutMs must be a whole number from 1 to ${MAX_TIMEOUT_MS}, but is ${timeoutMs}`;
+  if (typeof run !== 'function') return 'run must be an async function (input, { key, signal })';
+  if (typeof fake?.receive !== 'function' || !isDraftable(fake.initial))
+    return 'fake must be { initial, receive(state, input, key) }, with an object as `initial`';
+  return problemWithFields(fake, ['initial', 'receive']) ?? problemWithTypeName(name);
+}
+
+export function isEffect(value: unknown): value is Effect {
+  return typeof value === 'object' && value !== null && 'kind' in value && value.kind === 'effect';
+}

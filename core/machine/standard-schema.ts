@@ -1,0 +1,43 @@
+/** Schemas of Zod, Valibot and other libraries that follow Standard Schema, version 1. */
+
+/** A schema of Zod, Valibot or another library that follows Standard Schema. */
+export interface Schema<Output> {
+  readonly '~standard': {
+    readonly version: 1;
+    readonly validate: (value: unknown) => Checked<Output> | Promise<Checked<Output>>;
+  };
+}
+
+export type Checked<Output> =
+  { readonly value: Output; readonly issues?: undefined } | { readonly issues: readonly SchemaIssue[] };
+
+export interface SchemaIssue {
+  readonly message: string;
+  readonly path?: readonly (PropertyKey | { readonly key: PropertyKey })[] | undefined;
+}
+
+export function problemWithSchema(schema: Schema<unknown> | undefined, field: string): string | undefined {
+  return schema === undefined || typeof schema?.['~standard']?.validate === 'function'
+    ? undefined
+    : `${field} must be a Standard Schema, such as one of Zod or Valibot`;
+}
+
+/** @throws Error for a schema that is asynchronous, and whatever the schema throws. */
+export function validate<Output>(schema: Schema<Output>, value: unknown): Checked<Output> {
+  const checked = schema['~standard'].validate(value);
+  if (!('then' in checked)) return checked;
+  // A rejection that nobody handles would end the process.
+  checked.catch(() => undefined);
+  throw new Error('the schema is asynchronous, or has thrown: remove its `async` checks');
+}
+
+const ISSUES_SHOWN = 5;
+
+export function describeIssues(issues: readonly SchemaIssue[]): string {
+  const texts = issues.slice(0, ISSUES_SHOWN).map(({ message, path = [] }) => {
+    const place = path.map((step) => String(typeof step === 'object' ? step.key : step)).join('.');
+    return place === '' ? message : `${place}: ${message}`;
+  });
+  const more = issues.length - texts.length;
+  return texts.join('; ') + (more > 0 ? `; and ${more} more` : '');
+}

@@ -1,0 +1,19 @@
+/** What an entity can send to or call: another entity, a workflow, or an effect. */
+
+/** An entity with an id, a workflow with an id, or an effect. */
+export interface Target<In, Out> {
+  /** Only for the type checker. */
+  readonly types?: (input: In) => Out;
+}
+
+/** How a call ended. `isOutcomeUnknown`: it may have taken effect, or may still do so. */
+export type Result<Value> =
+  | { readonly ok: true; readonly value: Value }
+  | { readonly ok: false; readonly error: string; readonly isOutcomeUnknown: boolean };
+
+/** One of the entity's own messages, without its `result`. */
+export type Then<Message, Value> = Message extends { readonly result: infer Taken }
+  ? Result<Value> extends Taken
+    ? Omit<Message, 'result'>
+    : never
+  : never;

@@ -1,0 +1,88 @@
+/** The user's properties over all entities and fakes. A message is handled after its sender has committed, so each commit ends a consistent cut. */
+
+import { stateInRecord } from '../../../core/entities/handle.js';
+import type { EntityRecord } from '../../../core/entities/record.js';
+import type { Entity } from '../../../core/machine/entity.js';
+import { parseEntityKey } from '../../../core/operations/entity-command.js';
+import { callAuthored } from '../../world/authored.js';
+import { PropertyBroken } from '../../world/world.js';
+
+/** What the properties of `entitySystem` see. They must not change it. */
+export interface EntityWorld {
+  /** The state of each entity of a type, by its id. */
+  readonly states: <State>(type: { readonly name: string; readonly initial: State }) => Map<string, State>;
+  readonly fake: <Fake>(effect: { readonly name: string; readonly fake: { readonly initial: Fake } }) => Fake;
+  /** No message, call, attempt or workflow is under way. */
+  readonly isQuiet: boolean;
+  /** Some timer has not fired yet. */
+  readonly hasTimers: boolean;
+}
+
+/** By name. A text instead of `false` says what is wrong. */
+export type WorldProperties = Readonly<Record<string, (world: EntityWorld) => boolean | string>>;
+
+export interface Application {
+  committed(entity: Entity, key: string, record: EntityRecord): void;
+  /** Whether every workflow that has started has ended. */
+  isFinished(): boolean;
+  /** @throws PropertyBroken with the name of the property. */
+  check(properties: WorldProperties | undefined, isQuiet: boolean, hasTimers: boolean): void;
+}
+
+/** @param fakeOf undefined for an effect that the system does not have. */
+export function createApplication(
+  entities: readonly Entity[],
+  fakeOf: (name: string) => unknown,
+): Application {
+  const states = new Map(entities.map(({ name }) => [name, new Map<string, unknown>()]));
+  /** States are decoded when somebody looks. */
+  const changed = new Map<string, { readonly entity: Entity; readonly record: EntityRecord }>();
+  const running = new Set<string>();
+
+  function catchUp(): void {
+    for (const [key, { entity, record }] of changed) {
+      const { name, id } = parseEntityKey(key);
+      const newest = entities.find((each) => each.name === name) ?? entity;
+      const state =
+        record.state === null ? undefined : callAuthored('the codec', () => stateInRecord(newest, record));
+      const run = entity.isWorkflow ? (state as { steps?: unknown; isDone?: true } | undefined) : undefined;
+      if (run?.steps === undefined) running.delete(key);
+      else running.add(key);
+      const isUnstarted = run !== undefined && run.steps === undefined && !run.isDone;
+      if (state === undefined || isUnstarted) states.get(name)?.delete(id);
+      else states.get(name)?.set(id, state);
+    }
+    changed.clear();
+  }
+
+  function known<Value>(value: unknown, name: string): Value {
+    if (value === undefined) throw new Error(`"${name}" is not among the parts of entitySystem`);
+    return value as Value;
+  }
+
+  return {
+    committed: (entity, key, record) => void changed.set(key, { entity, record }),
+    isFinished() {
+      catchUp();
+      return running.size === 0;
+    },
+    check(properties, isQuiet, hasTimers) {
+      if (properties === undefined) return;
+      catchUp();
+      const world: EntityWorld = {
+        states: ({ name }) => known(states.get(name), name),
+        fake: ({ name }) => known(fakeOf(name), name),
+        isQuiet: isQuiet && running.size === 0,
+        hasTimers,
+      };
+      for (const [name, holds] of Object.entries(properties)) {
+        const verdict = callAuthored('the property', () => holds(world), name);
+        if (verdict !== true)
+          throw new PropertyBroken(
+            name,
+            typeof verdict === 'string' ? verdict : 'the property does not hold',
+          );
+      }
+    },
+  };
+}

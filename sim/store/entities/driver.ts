@@ -1,0 +1,214 @@
+/** A run without the cluster (`without-cluster.ts`): it does what leaders and hosts do, with drawn delays. */
+
+import { ZERO_TIMESTAMP } from '../../../core/clock/hybrid-clock.js';
+import { utf8Bytes } from '../../../core/data/utf8.js';
+import { isRepeatedLater } from '../../../core/entities/handle.js';
+import type { EntityTimer, Outgoing } from '../../../core/entities/record.js';
+import { nodeId } from '../../../core/machine/units.js';
+import type { RequestId } from '../../../core/operations/command.js';
+import { plainEnvelope, type Envelope } from '../../../core/operations/entity-command.js';
+import type { RunContext, RunHooks } from '../../system/system.js';
+import { hashValue } from '../../trace/state-hash.js';
+import { startClients, type Clients } from '../../workload/clients.js';
+import { drawBelow, streamOf } from '../../world/chance.js';
+import { EPOCH_MS } from '../../world/clock.js';
+import { ask, callAt, type World } from '../../world/world.js';
+import { drawAsk } from './load.js';
+import { sentBy } from './mail-rules.js';
+import { createEntityRules, type EntityRuleSettings } from './rules.js';
+import type { EntityScenario } from './scenario.js';
+import type { HandlerAnswer, HandlerRequest, Handlers, HandlerStep } from './without-cluster.js';
+
+type Hooks = RunHooks<Handlers, never, HandlerRequest, HandlerAnswer, never>;
+type Asked = Pick<HandlerRequest, 'key' | 'message' | 'envelope'>;
+
+/** After the last client, an entity sets so many more timers that fire. */
+const LAST_TIMERS = 100;
+/** What fails so often stays stuck. */
+const MAX_FAILURES = 16;
+const FIRST_RETRY_MS = 100;
+
+export function beginWithoutCluster(
+  scenario: EntityScenario,
+  context: RunContext,
+  settings: Pick<EntityRuleSettings, 'versions' | 'effects' | 'options'>,
+): Hooks {
+  const { seed, calm, workload } = scenario;
+  const { versions } = settings;
+  const stream = streamOf(seed, 'deliveries');
+  let world: World<Handlers, never, HandlerRequest, HandlerAnswer, never>;
+  let clients: Clients<Asked, true> | undefined;
+  const later = (ms: number, call: () => void): void => callAt(world, world.nowUs + ms, call);
+  const rules = createEntityRules(
+    { ...settings, seed, speedUp: 1, usPerMs: 1, areClocksSound: true, isCalm: () => world.calm, later },
+    context,
+  );
+  const paceMs = workload.thinkMs * 1_000;
+  const endUs = (calm.atMs + calm.limitMs) * 1_000;
+  /** By sender and target: the first message is on its way. */
+  const lines = new Map<string, Outgoing[]>();
+  const delivered = new Map<string, string[]>();
+  /** The timers that will fire, by key. */
+  const timers = new Map<string, Set<number>>();
+  const lastTimers = new Map<string, number>();
+  let draws = 0;
+  let busy = 0;
+  let asked = 0;
+
+  /** The second half of the operations has the new code. */
+  function requestOf(message: Asked): HandlerRequest {
+    const version = asked * 2 > workload.clients * workload.operationsPerClient ? versions.length - 1 : 0;
+    return {
+      ...message,
+      now: EPOCH_MS + world.nowUs,
+      version,
+      delivered: [...(delivered.get(message.key) ?? [])],
+    };
+  }
+
+  /** Half of the delays are short, and the others let clients in. */
+  function delayMs(): number {
+    draws += 1;
+    return drawBelow(stream, drawBelow(stream, 2, draws, 1) === 0 ? 20 : Math.min(paceMs, 1 << 30), draws);
+  }
+
+  function submit(ms: number, message: Asked, then: (reason: string) => void): void {
+    busy += 1;
+    later(ms, () =>
+      ask(world, nodeId(1), requestOf(message), (reason) => {
+        busy -= 1;
+        then(reason);
+      }),
+    );
+  }
+
+  function deliver(from: string, line: Outgoing[], failures: number): void {
+    const [item] = line;
+    if (item === undefined || failures === MAX_FAILURES) return;
+    const { kind, id, to, message, call } = item;
+    const envelope = {
+      kind,
+      id: call ?? id,
+      from,
+      channel: 0,
+      previous: '',
+      sentAt: ZERO_TIMESTAMP,
+    } as Envelope;
+    submit(delayMs(), { key: to, message, envelope }, (reason) => {
+      if (reason !== '') rules.stuck(from, id, reason);
+      else if (line.shift()?.kind !== 'call') delivered.set(from, [...(delivered.get(from) ?? []), id]);
+      deliver(from, line, reason === '' ? 0 : failures + 1);
+    });
+  }
+
+  function perform(key: string, item: Outgoing, failures: number, error: string = ''): void {
+    const { id, to: effect, message: input, timeoutMs = 0, deadline = Infinity } = item;
+    const leftMs = deadline - EPOCH_MS - world.nowUs;
+    let isOver = false;
+    const retry = (reason: string): void => {
+      if (failures >= MAX_FAILURES) return rules.stuck(key, id, reason);
+      busy += 1;
+      later(Math.max(0, Math.min(FIRST_RETRY_MS << failures, deadline - EPOCH_MS - world.nowUs)), () => {
+        busy -= 1;
+        perform(key, item, failures + 1, reason);
+      });
+    };
+    const conclude = (kind: Envelope['kind'], message: Uint8Array): void =>
+      submit(
+        delayMs(),
+        { key, message, envelope: plainEnvelope(kind, id) },
+        (reason) => reason !== '' && retry(reason),
+      );
+    if (leftMs <= 0 && failures > 0)
+      return conclude('unknown', utf8Bytes(`the effect "${effect}" gave no result in time: ${error}`));
+    const end = (outcome: Uint8Array | string): void => {
+      if (isOver) return;
+      isOver = true;
+      busy -= 1;
+      if (typeof outcome === 'string') retry(outcome);
+      else conclude('result', outcome);
+    };
+    busy += 1;
+    later(leftMs > 0 ? Math.min(timeoutMs, leftMs) : timeoutMs, () => end('the attempt has timed out'));
+    rules.fakes.attempt({ effect, input, key: id, end });
+  }
+
+  /** A timer that a timer has set is late, so that a short period does not fill the run. */
+  function arm(key: string, { number, delayMs: ms, dueAt }: EntityTimer, isChained: boolean): boolean {
+    const waitMs = Math.max(ms, dueAt - EPOCH_MS - world.nowUs, isChained && ms > 0 ? paceMs : 0) + delayMs();
+    const count = clients?.unfinished === 0 ? (lastTimers.get(key) ?? 0) + 1 : 0;
+    if (ms > 0 || dueAt > EPOCH_MS + world.nowUs || !isChained) lastTimers.set(key, count);
+    if (count > LAST_TIMERS || world.nowUs + waitMs >= endUs) return false;
+    later(
+      waitMs,
+      () => timers.get(key)?.has(number) === true && submit(0, { key, message: number }, () => undefined),
+    );
+    return true;
+  }
+
+  function stepped({ request: { key, delivered: gone }, before, record }: HandlerStep): void {
+    if (isRepeatedLater(record)) return rules.failed(key, before, record);
+    const revision = rules.historyOf(key).length;
+    rules.committed({
+      key,
+      requestId: `${key}:${revision}` as RequestId,
+      revision,
+      record,
+      value: null,
+      proposedAtUs: world.nowUs,
+    });
+    if (gone.length > 0) delivered.set(key, delivered.get(key)?.filter((id) => !gone.includes(id)) ?? []);
+    const armed = record.timers.filter((timer) =>
+      timer.number > before.timersSet
+        ? arm(key, timer, record.timer !== 0)
+        : timers.get(key)?.has(timer.number),
+    );
+    if (armed.length === 0) timers.delete(key);
+    else timers.set(key, new Set(armed.map(({ number }) => number)));
+    for (const item of sentBy(before, record)) {
+      if (item.kind === 'effect') {
+        perform(key, item, 0);
+        continue;
+      }
+      const name = `${key.length}:${key}${item.to}`;
+      const line = lines.get(name) ?? [];
+      lines.set(name, line);
+      if (line.push(item) === 1) deliver(key, line, 0);
+    }
+  }
+
+  return {
+    observer: {
+      started: () => undefined,
+      stepped: (_node, _before, _turn, { notices = [] }) =>
+        (notices as readonly HandlerStep[]).forEach(stepped),
+      synced: () => undefined,
+      crashed: () => undefined,
+    },
+    startClients(started) {
+      world = started;
+      clients = startClients<Handlers, never, HandlerRequest, HandlerAnswer, never, Asked, true>(
+        world,
+        workload,
+        {
+          mayAskAgain: false,
+          draw(client, number) {
+            asked += 1;
+            const { key, admitted: message } = drawAsk(versions[0] ?? [], scenario, rules, client, number);
+            return { key, input: { key, message } };
+          },
+          toRequest: ({ input }) => requestOf(input),
+          hear: () => true,
+        },
+      );
+    },
+    unfinished: () => clients?.unfinished ?? 0,
+    settled: () => busy === 0 && timers.size === 0 && rules.unfinished() === undefined,
+    describe: () => rules.unfinished() ?? 'messages or timers go on',
+    explainStall: () => rules.stall(),
+    judge: () => rules.judge(),
+    checked: () => rules.checked(),
+    operations: () => ({ asked, answered: clients?.history.filter(({ output }) => output).length ?? 0 }),
+    finalHash: () => hashValue(world.nodes[0]?.state?.records),
+  };
+}

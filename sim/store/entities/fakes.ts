@@ -1,0 +1,118 @@
+/**
+ * The outside services of effects in a run. An attempt may be lost before or after its fake has handled it, be handled twice, or arrive
+ * after later calls. Some calls meet an outage, in which many attempts fail in a row.
+ */
+
+import { dataCodec, decodeOrThrow } from '../../../core/data/codec.js';
+import { drafts } from '../../../core/data/drafts.js';
+import { utf8Text } from '../../../core/data/utf8.js';
+import { textOf } from '../../../core/entities/encoding.js';
+import type { Effect } from '../../../core/machine/effect.js';
+import { withoutOutside, ImpureCall } from '../../system/impurity.js';
+import { drawBelow, drawOne, streamOf } from '../../world/chance.js';
+import { PropertyBroken } from '../../world/world.js';
+import { PURE } from './handlers.js';
+
+export interface FakeAttempt {
+  readonly effect: string;
+  readonly input: Uint8Array;
+  readonly key: string;
+  /** Gets the encoded result, or why the attempt failed. It is not called for an attempt that is lost. */
+  readonly end: (outcome: Uint8Array | string) => void;
+}
+
+export interface FakeSurroundings {
+  readonly seed: number;
+  isCalm(): boolean;
+  /** Calls after so many milliseconds of the entities' time. */
+  later(ms: number, call: () => void): void;
+  reach(feature: string): void;
+  /** A fake has handled a request. */
+  changed(step: string): void;
+}
+
+export interface Fakes {
+  attempt(attempt: FakeAttempt): void;
+  stateOf(name: string): unknown;
+  /** Whether no attempt is on its way to a fake. */
+  isQuiet(): boolean;
+}
+
+const FAULTS = [
+  'is refused',
+  'is lost',
+  'loses its answer',
+  'fails after its work',
+  'is late',
+  'is repeated',
+] as const;
+/** So many attempts of a call have a fault. */
+const OUTAGES = [0, 0, 0, 0, 1, 1, 2, 12];
+
+export function createFakes(effects: readonly Effect[], around: FakeSurroundings): Fakes {
+  const stream = streamOf(around.seed, 'effects');
+  const states = new Map(effects.map(({ name, fake }) => [name, fake.initial]));
+  const calls = new Map<string, { readonly number: number; attempts: number }>();
+  let underWay = 0;
+
+  function receive({ name, fake }: Effect, { input, key }: FakeAttempt): Uint8Array | string {
+    const draft = drafts.createDraft(states.get(name) as object);
+    let outcome: Uint8Array | string;
+    try {
+      const given = decodeOrThrow(dataCodec(), input, 'the input');
+      outcome = dataCodec().encode(withoutOutside(() => fake.receive(draft, given, key)));
+    } catch (error) {
+      if (error instanceof ImpureCall)
+        throw new PropertyBroken(PURE, `the fake of "${name}": ${error.message}`);
+      return textOf(error);
+    }
+    states.set(name, drafts.finishDraft(draft));
+    around.changed(
+      `${name} gets ${utf8Text(input)} with the key …${key.slice(-KEY_SHOWN)} -> ${utf8Text(outcome)}`,
+    );
+    return outcome;
+  }
+
+  function arrive(ms: number, call: () => void): void {
+    underWay += 1;
+    around.later(ms, () => {
+      underWay -= 1;
+      call();
+    });
+  }
+
+  return {
+    stateOf: (name) => states.get(name),
+    isQuiet: () => underWay === 0,
+    attempt(attempt) {
+      const { effect: name, key, end } = attempt;
+      const effect = effects.find((each) => each.name === name);
+      if (effect === undefined)
+        throw new PropertyBroken(
+          'effects are hosted',
+          `the effect "${name}" is not in the system: export it, or give it to entitySystem`,
+        );
+      const call = calls.get(key) ?? { number: calls.size, attempts: 0 };
+      calls.set(key, call);
+      call.attempts += 1;
+      const { number, attempts } = call;
+      const isFaulty = !around.isCalm() && attempts <= drawOne(stream, OUTAGES, number);
+      const fault = isFaulty ? drawOne(stream, FAULTS, number, attempts) : undefined;
+      around.reach(`${name}: an attempt ${fault ?? 'is answered'}`);
+      const { timeoutMs } = effect;
+      const soonMs = drawBelow(stream, Math.ceil(timeoutMs / 4), number, -attempts);
+      const lateMs = timeoutMs + 64 * soonMs;
+      if (fault === 'is refused')
+        return around.later(soonMs, () => end('the simulator has refused the attempt'));
+      if (fault === 'is late' || fault === 'is repeated') arrive(lateMs, () => receive(effect, attempt));
+      if (fault === 'is lost' || fault === 'is late') return;
+      arrive(soonMs, () => {
+        const outcome = receive(effect, attempt);
+        if (fault === 'fails after its work') end('the simulator has cut the connection');
+        else if (fault !== 'loses its answer') end(outcome);
+      });
+    },
+  };
+}
+
+const KEY_SHOWN = 8;

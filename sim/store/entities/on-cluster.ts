@@ -1,0 +1,114 @@
+/** A run of entities on the cluster: its clients, the hosts that run effects, and the checks. */
+
+import { changedAttempts, idempotencyKeyOf, reportOf } from '../../../core/actors/entities/attempts.js';
+import { radixGet } from '../../../core/collections/radix-array.js';
+import type { NodeId } from '../../../core/machine/units.js';
+import type { NodeAnswer, NodeRequest } from '../../../core/messages/admin.js';
+import type { Stored } from '../../../core/messages/disk.js';
+import type { NodeMessage } from '../../../core/messages/node-message.js';
+import type { NodeState } from '../../../core/node/state.js';
+import type { RunContext, RunHooks } from '../../system/system.js';
+import { hashValue } from '../../trace/state-hash.js';
+import { startClients, type Clients } from '../../workload/clients.js';
+import { ask, callAt, failureBy } from '../../world/world.js';
+import { createKeyPages } from '../check/key-pages.js';
+import { keepsToDrift } from '../leases.js';
+import { hearOrder, spaceReport, toCommand } from '../members.js';
+import { checkConvergence, describeReplicas, hashFinal, type NodeWorld } from '../replicas.js';
+import { watchCommits } from './commits.js';
+import { LONGEST_ATTEMPT_MS } from './handlers.js';
+import { entityLoad, type EntityCall } from './load.js';
+import { createEntityRules, type EntityRuleSettings } from './rules.js';
+import type { EntityScenario } from './scenario.js';
+
+const US_PER_MS = 1_000;
+
+export function beginOnCluster(
+  scenario: EntityScenario,
+  context: RunContext,
+  settings: Pick<EntityRuleSettings, 'versions' | 'effects' | 'options'>,
+): RunHooks<NodeState, NodeMessage, NodeRequest, NodeAnswer, Stored> {
+  const { seed } = scenario;
+  const { versions } = settings;
+  let cluster: NodeWorld;
+  const rules = createEntityRules(
+    {
+      ...settings,
+      effects: settings.effects.map((effect) => ({
+        ...effect,
+        timeoutMs: Math.min(effect.timeoutMs, LONGEST_ATTEMPT_MS),
+      })),
+      seed,
+      speedUp: scenario.settings.speedUp,
+      usPerMs: US_PER_MS,
+      areClocksSound: keepsToDrift(scenario),
+      isCalm: () => cluster.calm,
+      later: (ms, call) => callAt(cluster, cluster.nowUs + ms * US_PER_MS, call),
+    },
+    context,
+  );
+  /** What the host of a node does. */
+  const runEffects = (node: NodeId, before: NodeState, after: NodeState): void => {
+    for (const { group, attempt } of changedAttempts(before.entities, after.entities).started) {
+      const { effect, input } = attempt;
+      const end = (outcome: Uint8Array | string): void =>
+        void ask(cluster, node, reportOf(attempt, outcome), () => undefined);
+      rules.fakes.attempt({ effect, input, key: idempotencyKeyOf(group, attempt), end });
+    }
+  };
+  const pages = createKeyPages();
+  const commits = watchCommits(rules.committed, () => context.nowUs());
+  let nodes: NodeWorld['nodes'] = [];
+  let clients: Clients<EntityCall, true> | undefined;
+  /** When the clients had finished. Timers may go on for ever, so the run waits only for what was there by then. */
+  let end: { readonly atUs: number; readonly applied: readonly (readonly [number, number])[] } | undefined;
+  const hasApplied = (id: NodeId, group: number, index: number): boolean => {
+    const state = nodes[id - 1]?.state;
+    return state !== undefined && (radixGet(state.groups, group)?.partition.applied ?? 0) >= index;
+  };
+  return {
+    observer: {
+      started: (_node, _boot, { effects }) => pages.note(effects),
+      stepped(node, before, _turn, step) {
+        pages.note(step.effects);
+        commits.stepped(node, before, step.state);
+        runEffects(node, before, step.state);
+      },
+      synced: () => undefined,
+      crashed: () => undefined,
+    },
+    orders: {
+      toRequest: (wish) => ({ admin: toCommand(wish) }),
+      hear: hearOrder,
+      electorates: () => [Array.from({ length: scenario.nodes }, (_, i) => i + 1)],
+    },
+    reportSpace: spaceReport,
+    startClients(world) {
+      ({ nodes } = world);
+      cluster = world;
+      clients = startClients(world, scenario.workload, entityLoad(versions[0] ?? [], scenario, rules));
+    },
+    unfinished: () => clients?.unfinished ?? 0,
+    settled(healed) {
+      end ??= { atUs: context.nowUs(), applied: [...commits.applied] };
+      return (
+        (rules.unfinished() ?? rules.awaitedTimer(end.atUs)) === undefined &&
+        end.applied.every(([group, index]) => healed.every((id) => hasApplied(id, group, index)))
+      );
+    },
+    describe: (healed) =>
+      [rules.unfinished() ?? rules.awaitedTimer(end?.atUs ?? 0) ?? [], describeReplicas(nodes, healed)]
+        .flat()
+        .join('; '),
+    judge() {
+      const failure = failureBy(() => checkConvergence(pages.wholeNodes(nodes)), context.nowUs());
+      return failure === undefined ? rules.judge() : { verdict: 'invalid', failure };
+    },
+    checked: () => rules.checked(),
+    operations: () => ({
+      asked: clients?.history.length ?? 0,
+      answered: clients?.history.filter(({ answeredAt }) => answeredAt !== undefined).length ?? 0,
+    }),
+    finalHash: () => hashValue(pages.wholeNodes(nodes).map(({ state }) => hashFinal(state))),
+  };
+}

@@ -1,0 +1,154 @@
+/**
+ * Entities without the cluster. Its guarantees hide Raft from an application, so what is left to draw is the order of deliveries, the
+ * faults of effects, and the time between messages. One machine runs the handlers, and the run sends it every message and timer.
+ *
+ * A microsecond of the run is a millisecond for the entities, so a run can last for years of theirs.
+ */
+
+import {
+  emptyOrderedMap,
+  mapForEach,
+  mapGet,
+  mapSet,
+  type OrderedMap,
+} from '../../../core/collections/ordered-map.js';
+import {
+  failMessage,
+  handleMessage,
+  isRepeatedLater,
+  withOutbox,
+  type EntityInput,
+} from '../../../core/entities/handle.js';
+import { idPrefix } from '../../../core/entities/message-ids.js';
+import { NO_ENTITY_RECORD, type EntityRecord, type Outgoing } from '../../../core/entities/record.js';
+import { ZERO_TIMESTAMP } from '../../../core/clock/hybrid-clock.js';
+import { entityNamed, type Entity, type TimeLimit } from '../../../core/machine/entity.js';
+import type { HostEffect, Machine } from '../../../core/machine/machine.js';
+import { describeEntityKey, parseEntityKey, type Envelope } from '../../../core/operations/entity-command.js';
+import type { Description } from '../../system/plain-subject.js';
+import { isolated, showEncoded } from './handlers.js';
+import { EPOCH_MS } from '../../world/clock.js';
+
+/** A message, or the number of a timer. */
+export interface HandlerRequest {
+  readonly key: string;
+  readonly message: Uint8Array | number;
+  readonly envelope?: Envelope;
+  readonly now: number;
+  /** The place of the code among the versions. */
+  readonly version: number;
+  /** The ids in the entity's outbox that are delivered. */
+  readonly delivered: readonly string[];
+}
+
+/** Why the sender must try again; empty if it need not. */
+export type HandlerAnswer = string;
+
+export interface Handlers {
+  readonly records: OrderedMap<EntityRecord>;
+  readonly runs: number;
+}
+
+/** A notice of the machine. */
+export interface HandlerStep {
+  readonly request: HandlerRequest;
+  readonly before: EntityRecord;
+  /** It is not kept if `isRepeatedLater`. */
+  readonly record: EntityRecord;
+}
+
+export type HandlerMachine = Machine<Handlers, never, HandlerRequest, HandlerAnswer, never>;
+
+export function handlerMachine(
+  versions: readonly (readonly Entity[])[],
+  timeLimit: TimeLimit | undefined,
+): HandlerMachine {
+  const withinLimit = isolated(timeLimit);
+
+  function handle({ records, runs }: Handlers, request: HandlerRequest): HandlerStep | undefined {
+    const { key, message, envelope, now, version, delivered } = request;
+    const { name, id } = parseEntityKey(key);
+    const types = versions[version] ?? [];
+    const stored = mapGet(records, key) ?? NO_ENTITY_RECORD;
+    const before = delivered.length === 0 ? stored : withOutbox(stored, without(stored.outbox, delivered));
+    const timer = before.timers.find(({ number }) => number === message);
+    const bytes = typeof message === 'number' ? timer?.message : message;
+    if (bytes === undefined) return undefined;
+    const input: EntityInput = {
+      id,
+      message: bytes,
+      timer,
+      envelope,
+      wallMs: now,
+      ids: idPrefix(ZERO_TIMESTAMP, runs),
+      types,
+    };
+    const entity = entityNamed(types, name);
+    let record = before;
+    if (entity === undefined)
+      record = failMessage(
+        before,
+        input,
+        `"${name}" is not in the system: export it, or give it to entitySystem`,
+      );
+    else if (!withinLimit(() => void (record = handleMessage(entity, before, input))))
+      record = failMessage(before, input, 'the handler did not return (entityTimeLimitMs)');
+    // No message comes twice here.
+    const { handled: _, ...kept } = record;
+    return { request, before, record: kept };
+  }
+
+  return {
+    start: () => ({ state: { records: emptyOrderedMap(), runs: 0 }, effects: [] }),
+    step(before, { events }) {
+      let state = before;
+      const notices: HandlerStep[] = [];
+      const effects: HostEffect<never, HandlerAnswer, never>[] = [];
+      for (const event of events) {
+        if (event.type !== 'RequestReceived') continue;
+        const step = handle(state, event.request);
+        const isKept = step !== undefined && !isRepeatedLater(step.record);
+        state = {
+          records: isKept ? mapSet(state.records, event.request.key, step.record) : state.records,
+          runs: state.runs + 1,
+        };
+        if (step !== undefined) notices.push(step);
+        effects.push({ type: 'Reply', token: event.token, answer: isKept ? '' : (step?.record.error ?? '') });
+      }
+      return { state, effects, notices };
+    },
+  };
+}
+
+function without(outbox: readonly Outgoing[] | undefined, ids: readonly string[]): readonly Outgoing[] {
+  return (outbox ?? []).filter(({ id }) => !ids.includes(id));
+}
+
+const STATES_SHOWN = 5;
+
+export function describeHandlers(
+  entities: readonly Entity[],
+): Description<Handlers, never, HandlerRequest, HandlerAnswer> {
+  const show = (key: string, bytes: Uint8Array | null): string => {
+    const entity = entityNamed(entities, parseEntityKey(key).name);
+    return entity === undefined ? 'unknown' : showEncoded(entity, bytes);
+  };
+  return {
+    request({ key, message, envelope, now }) {
+      const when = `after ${(now - EPOCH_MS) / 1_000} s of the entities`;
+      if (typeof message === 'number') return `timer ${message} of ${describeEntityKey(key)}, ${when}`;
+      const from = envelope?.from ? ` from ${describeEntityKey(envelope.from)}` : '';
+      return `${envelope?.kind ?? 'ask'} ${describeEntityKey(key)}${from}: ${show(key, message)}, ${when}`;
+    },
+    answer: (reason) => (reason === '' ? 'done' : `stuck: ${reason}`),
+    state({ records }) {
+      const shown: string[] = [];
+      mapForEach(
+        records,
+        (key, { state }) => shown.push(`${describeEntityKey(key)} ${show(key, state)}`) < STATES_SHOWN,
+      );
+      const more = records.size - shown.length;
+      return shown.join('; ') + (more > 0 ? `; and ${more} more` : '');
+    },
+  };
+}
