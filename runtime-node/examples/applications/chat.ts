@@ -1,0 +1,38 @@
+/** A chat: a room keeps its last 200 lines, pushes new ones to its subscribers, and is destroyed after 30 days of silence. */
+
+import fc from 'fast-check';
+import { defineEntity, entitySystem } from 'wavetank';
+import { z } from 'zod';
+
+const Post = z.object({ user: z.string().min(1).max(40), text: z.string().min(1).max(500) });
+type Line = z.infer<typeof Post>;
+
+const KEPT_LINES = 200;
+const IDLE_MS = 30 * 86_400_000;
+
+export const room = defineEntity<{ lines: Line[] }, Line | 'expire', undefined, Line>({
+  name: 'room',
+  initial: { lines: [] },
+  schema: Post,
+  // A line may take more than 3 KB as JSON.
+  maxBytes: 1 << 20,
+  receive(state, message, { now, at, publish, destroy }) {
+    if (message === 'expire') return destroy();
+    state.lines.push(message);
+    if (state.lines.length > KEPT_LINES) state.lines.shift();
+    publish(message);
+    at(now + IDLE_MS, 'expire', 'idle');
+  },
+  messages: fc.record({ user: fc.constantFrom('ada', 'bob'), text: fc.string({ minLength: 1 }) }),
+  invariants: {
+    'the newest line is the last': ({ lines }, { message }) =>
+      message === 'expire' || lines.at(-1)?.text === message.text,
+    'no more lines are kept than planned': ({ lines }) => lines.length <= KEPT_LINES,
+  },
+});
+
+export const system = entitySystem([room], {
+  eventually: {
+    'silent rooms are destroyed': ({ states, hasTimers }) => hasTimers || states(room).size === 0,
+  },
+});

@@ -1,0 +1,142 @@
+/** The shipped applications pass their default sweep, and it finds what is planted in them. */
+
+import { spawnSync } from 'node:child_process';
+import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
+import { join, resolve } from 'node:path';
+import { expect, it } from 'vitest';
+import { temporaryFolder } from '../../runtime-node/support/temporary-folder.js';
+
+const SEEDS = 20;
+
+async function sweep(application: string, edits: readonly (readonly [string, string])[], ...flags: string[]) {
+  let source = readFileSync(`runtime-node/examples/applications/${application}.ts`, 'utf8');
+  for (const [sound, planted] of edits) {
+    expect(source.split(sound)).toHaveLength(2);
+    source = source.replace(sound, planted);
+  }
+  const cwd = await temporaryFolder();
+  mkdirSync(join(cwd, 'node_modules'), { recursive: true });
+  symlinkSync(resolve('.'), join(cwd, 'node_modules/wavetank'));
+  for (const name of ['zod', 'fast-check'])
+    symlinkSync(resolve('node_modules', name), join(cwd, 'node_modules', name));
+  writeFileSync(join(cwd, 'package.json'), '{"type":"module"}');
+  writeFileSync(join(cwd, 'service.ts'), source);
+  const run = (...words: string[]) =>
+    spawnSync(process.execPath, [resolve('dist/runtime-node/cli/main.js'), ...words], {
+      cwd,
+      encoding: 'utf8',
+    });
+  const shrink = flags.includes('--shrink-seconds') ? [] : ['--shrink-seconds', '0'];
+  return {
+    run,
+    ...run('sim', '--system', 'service.ts', '--seeds', `${SEEDS}`, '--jobs', '1', ...shrink, ...flags),
+  };
+}
+
+it.each(['bank', 'orders', 'chat'])('%s has under 100 lines, and is valid', async (application) => {
+  expect(
+    readFileSync(`runtime-node/examples/applications/${application}.ts`, 'utf8').split('\n').length,
+  ).toBeLessThan(100);
+  expect((await sweep(application, [], '--seeds', '6')).stdout).toMatch(/^valid: 6 seeds(?![^]*warning)/m);
+});
+
+it.each<[string, string, string, string, string]>([
+  [
+    'bank',
+    'a refused credit is not given back',
+    'money is conserved',
+    '!(message.result.ok && message.result.value)',
+    '!message.result.ok',
+  ],
+  [
+    'bank',
+    'money leaves when its credit is confirmed, too',
+    'no account is overdrawn|money is conserved',
+    "state.balance += message.cents;\n        break;\n      case 'Close'",
+    "state.balance += message.cents;\n        else if (state.closed) state.balance -= message.cents;\n        break;\n      case 'Close'",
+  ],
+  [
+    'orders',
+    'each attempt has a new payment key',
+    'charged once if paid',
+    "const paid = yield* call(payments.within(6_000), { type: 'charge', order: id, cents });",
+    "const charge = { type: 'charge', order: id, cents } as const; let paid; do paid = yield* call(payments.within(800), charge); while (!paid.ok);",
+  ],
+  [
+    'orders',
+    'a charge that has timed out is not voided',
+    'charged once if paid',
+    'if (!paid.ok) yield*',
+    'if (!paid) yield*',
+  ],
+  [
+    'chat',
+    'after 200 lines the newest one is removed',
+    'the newest line is the last',
+    'state.lines.shift()',
+    'state.lines.pop()',
+  ],
+  [
+    'chat',
+    'the 30-day timer only empties the room',
+    'silent rooms are destroyed',
+    'return destroy();',
+    'return void (state.lines = []);',
+  ],
+])('%s: finds that %s', async (application, _bug, property, sound, planted) => {
+  const { status, stdout } = await sweep(application, [[sound, planted]]);
+
+  expect(stdout).toMatch(new RegExp(`^broken +(${property})`, 'm'));
+  expect(status).toBe(1);
+});
+
+it('a failure without the cluster is shrunk and replays, with the line of the handler', async () => {
+  const { stdout, run } = await sweep(
+    'bank',
+    [['state.closed = true;', '(state as any).bank.closed = true;']],
+    '--profile',
+    'no-cluster',
+    '--shrink-seconds',
+    '5',
+  );
+  const trace = /wavetank-failure-\d+\.jsonl/.exec(stdout)?.[0] ?? '';
+
+  expect(stdout).toMatch(/service\.ts:\d+/);
+  expect(run('replay', trace).stdout).toContain('bit for bit');
+});
+
+it('finds a change that breaks running workflows, unless the old code is kept', async () => {
+  const older = (fields: string) =>
+    [
+      ['export const order = defineWorkflow({', `const older = defineWorkflow({`],
+      [
+        'export const system = entitySystem([order, stock, payments], {',
+        `const order = defineWorkflow({ name: 'order', messages: older.messages, ${fields} *run({ sleep }) { yield* sleep(1); return 'sold out'; } });
+         export const system = entitySystem([order, stock, payments], { previous: [older],`,
+      ],
+      ['  *run({ id, call }', '  run: first = function* ({ id, call }'],
+      ['const amount =', 'let first; const amount ='],
+    ] as const;
+
+  expect((await sweep('orders', older(''))).stdout).toContain(
+    'the code has changed under a running workflow',
+  );
+  expect(
+    (await sweep('orders', older('version: 2, previous: { 1: first },'), '--seeds', '4')).stdout,
+  ).toMatch(/^valid/m);
+});
+
+it('warns of a state that only grows, and is not valid while a timer never fires', async () => {
+  const grows = await sweep(
+    'chat',
+    [['KEPT_LINES = 200', 'KEPT_LINES = 1e9']],
+    '--seeds',
+    '10',
+    '--profile',
+    'no-cluster',
+  );
+  const late = await sweep('chat', [['30 * 86_400_000', '1e15']], '--seeds', '1');
+
+  expect(grows.stdout).toContain('warning: the state of "room" only grows');
+  expect(late.stdout).toMatch(/^unknown: [^]*not checked.*the timer expire of room/m);
+});
