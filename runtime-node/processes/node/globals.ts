@@ -1,6 +1,6 @@
 /** The global object of a process. A bundle takes its replaced members as parameters, so the real global object stays as it is. */
 
-import { Writable } from 'node:stream';
+import { Readable, Writable } from 'node:stream';
 import { format, inspect } from 'node:util';
 import { SINK, type FactSink } from '../../facts/facts.js';
 import { fileError } from '../kernel/basics.js';
@@ -171,6 +171,7 @@ function consoleOf(process: Process): Members {
 }
 
 const PID = 100;
+const emptyInput = (): Readable => Object.assign(Readable.from([]), { fd: 0, isTTY: false });
 
 /** Signals that end a process which does not listen for them. */
 export function deliverSignal(process: Process, signal: string): void {
@@ -232,6 +233,7 @@ function processObject(process: Process, env: Invocation['env'], argv: readonly 
     },
   );
   return Object.defineProperties(members as unknown as Members, {
+    stdin: { get: () => process.local(emptyInput) },
     stdout: { get: () => process.local(stdout) },
     stderr: { get: () => process.local(stderr) },
   });

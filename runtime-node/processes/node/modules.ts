@@ -5,6 +5,7 @@ import { EventEmitter } from 'node:events';
 import { createRequire, isBuiltin } from 'node:module';
 import { isIP } from 'node:net';
 import path from 'node:path';
+import { Transform } from 'node:stream';
 import util, { promisify } from 'node:util';
 import zlib from 'node:zlib';
 import { networkError } from '../kernel/basics.js';
@@ -120,6 +121,19 @@ const COMPRESSIONS = [
   'brotliDecompress',
 ] as const;
 
+/** Node's streams work on other threads. This one gives all its output at the end of its input. */
+function compressingStream(name: (typeof COMPRESSIONS)[number], options?: object): Transform {
+  const chunks: Buffer[] = [];
+  const stream = new Transform({
+    transform: (chunk: Buffer, _encoding, done) => (chunks.push(chunk), done()),
+    flush: (done) => withCallback(zlib[`${name}Sync`])(Buffer.concat(chunks), options, done),
+  });
+  return Object.assign(stream, {
+    flush: () => current().refuse('flush of a zlib stream', 'Switch compression off for streamed data.'),
+    close: () => stream.destroy(),
+  });
+}
+
 function server(Class: new (...args: never[]) => unknown): Module {
   return { Server: Class, createServer: (...args: never[]) => new Class(...args) };
 }
@@ -206,6 +220,12 @@ const SIMULATED: Readonly<Record<string, (process: Process, require: (name: stri
     zlib: () => ({
       ...refusing('zlib', /Sync$|^crc32$|^codes$/),
       ...Object.fromEntries(COMPRESSIONS.map((name) => [name, withCallback(zlib[`${name}Sync`])])),
+      ...Object.fromEntries(
+        COMPRESSIONS.map((name) => [
+          `create${name.replace(/^./, (first) => first.toUpperCase())}`,
+          (options?: object) => compressingStream(name, options),
+        ]),
+      ),
     }),
     async_hooks: () => ({
       ...refusing('async_hooks', /^(AsyncResource|executionAsync.*|triggerAsyncId)$/),

@@ -94,6 +94,16 @@ describe('a simulated process', () => {
     ]);
   });
 
+  it('has an empty standard input, and streams of zlib', async () => {
+    const a =
+      await folder.program(`import zlib from 'node:zlib'; import { text } from 'node:stream/consumers';
+      note({ value: await text(process.stdin) });
+      note({ value: await text(zlib.createGzip().end('packed').pipe(zlib.createGunzip())) });
+      note({ value: await text(zlib.createGunzip().end('not packed')).catch(({ code }) => code) });`);
+
+    expect(await valuesOf({ a })).toEqual(['', 'packed', 'Z_DATA_ERROR']);
+  });
+
   it('parses its own arguments', async () => {
     const a = await folder.program(
       `import { parseArgs } from 'node:util'; note({ value: { ...parseArgs({ strict: false }).values } });`,
