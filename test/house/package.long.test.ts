@@ -78,7 +78,17 @@ it('the worker with a lock loses an update without the fencing check, by one fau
 
     const [failure] = JSON.parse(sim('--seeds', '10', '--jobs', '1', '--json').output).failures;
     const file = `wavetank-failure-${failure.seed}.json`;
-    const shrunk = node(lock, join(installed, MAIN), 'shrink', file, '--system', 'system.ts', '--json');
+    const shrunk = node(
+      lock,
+      join(installed, MAIN),
+      'shrink',
+      file,
+      '--system',
+      'system.ts',
+      '--max-runs',
+      '20',
+      '--json',
+    );
     writeFileSync(join(lock, 'counter.ts'), fenced);
 
     expect(failure.property).toBe('no update is lost');

@@ -25,6 +25,7 @@ import { SPECIAL_READS } from './bugs/reads-special.js';
 import { RECOVERY } from './bugs/recovery.js';
 import { REGRESSIONS } from './bugs/regressions.js';
 import { REPLICATIONS } from './bugs/replication.js';
+import { RUNTIME } from './bugs/runtime.js';
 import { SEQUENCE_BUGS } from './bugs/sequences.js';
 import { SERVICES } from './bugs/services.js';
 import { SHORT_COMMITS } from './bugs/short-commits.js';
@@ -81,4 +82,5 @@ export const BUGS: readonly Bug[] = [
   ...THREADS,
   ...UPGRADES,
   ...REGRESSIONS,
+  ...RUNTIME,
 ];

@@ -127,7 +127,7 @@ async function sweepChosen(): Promise<void> {
     records = { ...records, ...Object.fromEntries(news.map(([{ id }, record]) => [id, record])) };
     if (values.write) writeRecords(BUGS, records);
   };
-  const costs = await timeSweep(seeds);
+  const costs = chosen.every(hasOwnSystem) ? [] : await timeSweep(seeds);
   await sweep({
     mutants: chosen,
     seeds,

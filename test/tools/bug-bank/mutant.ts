@@ -29,6 +29,7 @@ const ENTITY_SYSTEM = 'test/tools/bug-bank/entity-system';
 const UPGRADES = 'test/tools/upgrades';
 const RELEASES = JSON.stringify(pathToFileURL(join(ROOT, 'dist/test/upgrades/release.js')).href);
 export const TIMEOUT_MS = 120_000;
+const RUNTIME = 'runtime-node';
 const ROOMS = ['core', 'sim'] as const;
 
 /** One replacement in one file. `find` must stand there exactly once, or the mutant is out of date. */
@@ -42,13 +43,13 @@ export interface Mutant {
   /** What is changed, as the end of a sentence. */
   readonly name: string;
   readonly edits: readonly Edit[];
-  /** The profile in which it is hunted, or `entities` or `upgrades` for their systems; the default sweep of the store when absent. */
+  /** The profile in which it is hunted, or `entities`, `upgrades` or `runtime` for their systems; the default sweep of the store when absent. */
   readonly profile?: string;
 }
 
 /** Whether it is hunted in the default sweep of another system than the store. */
 export function hasOwnSystem({ profile }: Mutant): boolean {
-  return profile === 'entities' || profile === 'upgrades';
+  return profile === 'entities' || profile === 'upgrades' || profile === 'runtime';
 }
 
 export interface Found {
@@ -73,7 +74,7 @@ export async function hunt(
   mutant: Mutant,
   { seeds, guided = false, patienceMs = TIMEOUT_MS }: Hunt,
 ): Promise<Found | undefined> {
-  const folder = writeMutant(mutant.edits);
+  const folder = mutant.profile === 'runtime' ? writeWithRuntime(mutant.edits) : writeMutant(mutant.edits);
   try {
     const words = [guided ? 'guided' : 'plain', mutant.profile ?? ALL_PROFILES, ...seeds.map(String)];
     return (await runSeeds(folder, words, seeds, patienceMs)).found;
@@ -193,6 +194,23 @@ export function writeMutant(edits: readonly Edit[], runner = RUNNER): string {
   return folder;
 }
 
+/** The same with the runtime, which only its own mistakes need. */
+function writeWithRuntime(edits: readonly Edit[]): string {
+  const folder = writeMutant(edits.filter(({ file }) => !file.startsWith(`${RUNTIME}/`)));
+  for (const file of sourcesIn(RUNTIME)) {
+    const target = join(folder, file.replace(/\.ts$/, '.js'));
+    mkdirSync(dirname(target), { recursive: true });
+    writeFileSync(target, transpile(applyEdits(file, readFileSync(join(ROOT, file), 'utf8'), edits)));
+  }
+  return folder;
+}
+
+function sourcesIn(room: string): readonly string[] {
+  return readdirSync(join(ROOT, room), { recursive: true, encoding: 'utf8' })
+    .filter((name) => name.endsWith('.ts') && !name.endsWith('.d.ts'))
+    .map((name) => `${room}/${name.replaceAll('\\', '/')}`);
+}
+
 /** Writes the core and the simulator into a new folder, each file as `scriptOf` has it. */
 export function writeFolder(scriptOf: (file: string, sound: Sound) => string): string {
   const folder = mkdtempSync(join(tmpdir(), 'wavetank-mutant-'));
@@ -217,15 +235,10 @@ let cached: ReadonlyMap<string, Sound> | undefined;
 /** The core and the simulator, by file. */
 export function scripts(): ReadonlyMap<string, Sound> {
   cached ??= new Map(
-    ROOMS.flatMap((room) =>
-      readdirSync(join(ROOT, room), { recursive: true, encoding: 'utf8' })
-        .filter((name) => name.endsWith('.ts') && !name.endsWith('.d.ts'))
-        .map((name) => {
-          const file = `${room}/${name.replaceAll('\\', '/')}`;
-          const source = readFileSync(join(ROOT, file), 'utf8');
-          return [file, { source, script: transpile(source) }] as const;
-        }),
-    ),
+    ROOMS.flatMap(sourcesIn).map((file) => {
+      const source = readFileSync(join(ROOT, file), 'utf8');
+      return [file, { source, script: transpile(source) }] as const;
+    }),
   );
   return cached;
 }
@@ -249,6 +262,8 @@ const say = (line) => process.stdout.write(JSON.stringify(line) + '\\n');
 const [way, profile, ...seeds] = process.argv.slice(2);
 const tried = profile === 'entities'
   ? (await import('./${ENTITY_SYSTEM}.js')).system
+  : profile === 'runtime'
+  ? await (await import('./${RUNTIME}/store/simulated/runtime-system.js')).runtimeSystem()
   : profile === 'upgrades'
   ? (await import('./${UPGRADES}/system.js')).upgradeSystem(await (await import(${RELEASES})).loadRelease(2))
   : { ...keyValueSystem(), storm: (seed) => scenarioOf(profile, seed) };
@@ -261,7 +276,10 @@ for (const seed of seeds.map(Number)) {
   number += 1;
   try {
     const scenario = guide === undefined ? tried.storm(seed) : guide.next(number);
-    const report = runSystem(tried, scenario);
+    // Programs run faster outside a promise job.
+    const report = await new Promise((resolve, reject) => setImmediate(() => {
+      try { resolve(runSystem(tried, scenario)); } catch (error) { reject(error); }
+    }));
     guide?.learn(scenario, report);
     events = report.events;
     if (report.verdict === 'invalid') failure = report.failure;

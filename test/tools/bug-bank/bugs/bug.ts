@@ -33,6 +33,7 @@ export type Category =
   | 'placement'
   | 'threads'
   | 'upgrades'
+  | 'runtime'
   | 'legal'
   | 'false alarm';
 
@@ -42,7 +43,7 @@ export function edit(file: string, find: string, replace: string): Edit {
 }
 
 /** The same mistake, hunted in storms of one flavour, where the default ones seldom come by it. */
-export function under(profile: ProfileName | 'entities' | 'upgrades', mistake: Bug): Bug {
+export function under(profile: ProfileName | 'entities' | 'upgrades' | 'runtime', mistake: Bug): Bug {
   return { ...mistake, profile };
 }
 

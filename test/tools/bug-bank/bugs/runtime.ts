@@ -1,0 +1,57 @@
+/** Mistakes of the client, the host and the log files. They are hunted in the sweep that runs those as programs. */
+
+import { bugsOf, edit, under, type Bug } from './bug.js';
+
+const bug = bugsOf('runtime');
+const HOST = 'runtime-node/host/host.ts';
+
+export const RUNTIME: readonly Bug[] = [
+  bug(
+    'client-repeats-with-new-id',
+    'the client repeats a write under a new operation id',
+    edit(
+      'runtime-node/client/http-port.ts',
+      '        body,\n        mayJoin,',
+      'body: body === text ? body : withOperationId(text), mayJoin,',
+    ),
+  ),
+  bug(
+    'client-denies-lost-write',
+    'the client says that a write without an answer had no effect',
+    edit(
+      'runtime-node/client/retry-policy.ts',
+      'isOutcomeUnknown: isWrite && mayHaveHappened,',
+      'isOutcomeUnknown: false,',
+    ),
+  ),
+  bug(
+    'client-lease-from-answer',
+    'the client counts a lease from the answer, not from the request',
+    edit(
+      'runtime-node/client/locks.ts',
+      'settled.startedAt + suspendedBefore',
+      'performance.now() + suspendedBefore',
+    ),
+    edit('runtime-node/client/lock.ts', 'endsAt = startedAt + askedMs;', 'endsAt = leaseClock() + askedMs;'),
+  ),
+  bug(
+    'client-watch-forgets-cursors',
+    'a watch goes on at another node without its cursors',
+    edit('runtime-node/client/watch.ts', 'resumeFrom, cursors: cursors() }', 'resumeFrom, cursors: [] }'),
+  ),
+  bug(
+    'host-sends-before-sync',
+    'the host sends a message before the write that it waits for is durable',
+    edit(HOST, 'if ((effect.after ?? 0) > durableWrite) held.push(effect);', 'if (false) held.push(effect);'),
+  ),
+  bug(
+    'host-completes-at-once',
+    'the host tells the machine that a write is durable when it has only begun',
+    edit(HOST, 'storage.write(effect);', 'storage.write(effect);\nwriteCompleted(effect.write);'),
+  ),
+  bug(
+    'log-not-synced',
+    'a record of the log is acknowledged without a sync',
+    edit('runtime-node/storage/synced-write.ts', 'constants.O_RDWR | constants.O_DSYNC', 'constants.O_RDWR'),
+  ),
+].map((mistake) => under('runtime', mistake));
