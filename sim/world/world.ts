@@ -61,6 +61,7 @@ import {
   type Network,
   type MessageInfo,
 } from './network.js';
+import { PageFault } from '../../core/collections/tree-node.js';
 
 export type WorldSettings = Pick<
   Scenario,
@@ -377,7 +378,7 @@ export function failureBy(check: () => void, atUs: number): Failure | undefined 
 /** A broken property or assertion is the run's failure; anything else is a fault of the simulator itself. */
 function failureOf(error: unknown, atUs: number): Failure {
   if (error instanceof PropertyBroken) return { property: error.property, detail: error.message, atUs };
-  if (error instanceof ImpossibleState) {
+  if (error instanceof ImpossibleState || error instanceof PageFault) {
     return { property: 'assertion of the machine', detail: error.message, atUs };
   }
   throw error;

@@ -50,7 +50,7 @@ import { answerApplied } from './proposals.js';
 import { addKeyBytes, isLeading, setKeyBytes, type Consensus, type OpenGroup, type Waiter } from './state.js';
 import { noteApplied } from './ticks.js';
 import { isRead, nameIn } from '../../operations/operation-table.js';
-import { isJoined, operationsIn } from '../../operations/joined-writes.js';
+import { operationsIn } from '../../operations/joined-writes.js';
 import type { ExecutedWrite } from '../../partition/joined-writes.js';
 import { writesApplied } from '../../partition/write-count.js';
 
@@ -274,16 +274,15 @@ function applyEntry(turn: Turn, opened: OpenGroup, index: LogIndex, payload: Uin
           retryCodec: RETRY_CODEC,
           isPreviousRelease: isOfPreviousRelease(turn, command.value),
         };
-  // Joined writes report the first page that they miss. To look up all their keys beforehand would cost more.
-  const missing = isJoined(command.value.operation) ? EMPTY_LIST : missingForCommand(before, command.value);
+  // Also for a joined write that is not executed: the actors look at its key afterwards.
+  const missing = missingForCommand(before, command.value);
   if (missing.length > 0) return { command: undefined, given: NOTHING_GIVEN, missing };
   let applied: ReturnType<typeof applyCommand>;
   try {
     applied = applyCommand(before, index, command.value, retryWindow, apart);
   } catch (error) {
     if (!(error instanceof PageFault)) throw error;
-    const pages = [error.page, ...missingForCommand(before, command.value)];
-    return { command: undefined, given: NOTHING_GIVEN, missing: pages };
+    return { command: undefined, given: NOTHING_GIVEN, missing: [error.page] };
   }
   const after = applied.state;
   opened.partition = after;

@@ -42,6 +42,11 @@ export const GUARDS: readonly Guard[] = [
   },
   { scenario: 'expired-before-hold', mistakes: ['check-expects-expired-value'], breaks: 'the past is held' },
   {
+    scenario: 'joined-write-on-disk',
+    mistakes: ['joined-pages-not-loaded'],
+    breaks: 'assertion of the machine',
+  },
+  {
     scenario: 'lock-answer-lost',
     mistakes: ['release-overtakes-request'],
     breaks: 'locks end with their transactions',

@@ -27,6 +27,15 @@ export const JOINED_WRITES: readonly Bug[] = [
     edit(APPLYING, 'findRetry(retries, requestId, apart.retryCodec) ??', ''),
   ),
   bug(
+    'joined-pages-not-loaded',
+    'the key of a joined write that is not executed stays on the disk, although actors look at it',
+    edit(
+      'core/partition/paging/footprint.ts',
+      'return operationsIn(operation).flatMap((one) => missingForOperation(contents, one));',
+      'return NONE;',
+    ),
+  ),
+  bug(
     'joined-answers-mixed-up',
     'all joined writes get the answer of the first one',
     edit(REQUESTS, 'whole.joined?.[place]', 'whole.joined?.[Math.min(0, place)]'),
