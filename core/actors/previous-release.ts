@@ -17,6 +17,7 @@ import type { StartTransaction } from '../transactions/calls.js';
 import type { SessionCall } from '../transactions/session-state.js';
 import type { FullNodeOptions } from '../settings/options.js';
 import type { Turn } from './turn.js';
+import { isEntityKey } from '../operations/entity-command.js';
 
 const NO_LIMIT = Number.MAX_SAFE_INTEGER;
 
@@ -44,6 +45,8 @@ export function isOfPreviousRelease({ published }: Turn, { isUpgraded }: Command
 /** Why a request must wait until the upgrade is finalized; undefined when it need not. */
 export function whyRequestMustWait(turn: Turn, { operation, isInternal }: ClientCall): string | undefined {
   if (operation.type === 'AskEntity') return whyDisabled(turn, 'entities', 'entities');
+  if (operation.type === 'Scan' && isEntityKey(operation.prefix))
+    return whyDisabled(turn, 'entityMessages', 'lists of entities');
   if (operation.type === 'Delete' && operation.erases === true)
     return whyDisabled(turn, 'retentionPolicies', 'erasures');
   if ('key' in operation && operation.key === RETENTION_POLICIES_KEY)

@@ -58,6 +58,9 @@ export function problemWithRequest(operation: Operation, isInternal: boolean = f
     if (isJoined(operation)) return isInternal ? problemWithJoined(operation) : 'only nodes may join writes';
     if (operation.unrecorded === true) return 'only a joined transaction may be without a record';
   }
+  // A list of entities is like any scan, but for its reserved prefix.
+  if (isInternal && operation.type === 'Scan' && isEntityKey(operation.prefix))
+    return problemWithScan({ ...operation, prefix: operation.prefix.slice(1) });
   if (isInternal && isAboutHistoryHold(operation)) {
     if (operation.type === 'Set') return problemWithSet(operation);
     if (isKeyRead(operation)) return problemWithRead(operation);

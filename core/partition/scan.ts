@@ -23,6 +23,7 @@ import type { AtHand, VersionsOf } from './mvcc/archived-revisions.js';
 import { isLive, versionAt, wasLive, type Found, type KnownKey } from './mvcc/key-history.js';
 import { ownsKey } from './ranges/ownership.js';
 import { shownValue, sizeOf } from './value-reference.js';
+import { isEntityKey } from '../operations/entity-command.js';
 
 /** The highest number of keys on a page, whatever limit was requested. */
 export const MAX_PAGE_ITEMS = 4_096;
@@ -93,7 +94,11 @@ export function readPage(contents: Contents, operation: ScanOperation, atHand: A
     return atHand.versionsOf(page);
   };
   const walked = walkPage(contents, operation, (key, entry) => {
-    const version = visibleVersion({ key, entry, contents, versionsOf }, operation.at);
+    const version = visibleVersion(
+      { key, entry, contents, versionsOf },
+      operation.at,
+      isEntityKey(operation.prefix),
+    );
     if (version === undefined) return 'passed over';
     if (version === 'elsewhere') {
       lacking += 1;
@@ -127,9 +132,10 @@ export function readPage(contents: Contents, operation: ScanOperation, atHand: A
 export function visibleVersion(
   known: KnownKey,
   at: Timestamp | undefined,
+  listsEntities: boolean = false,
 ): Exclude<Found, 'none'> | undefined {
   const { key, entry } = known;
-  if (key.startsWith(RESERVED_KEY_PREFIX)) return undefined;
+  if (key.startsWith(RESERVED_KEY_PREFIX) && !listsEntities) return undefined;
   if (at === undefined) return isLive(entry) ? entry : undefined;
   const found = versionAt(known, at);
   if (found === 'none') return undefined;

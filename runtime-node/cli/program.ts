@@ -42,6 +42,7 @@ const GROUPS: Readonly<Record<string, Loaders>> = {
     members: async () => (await import('./cluster/members.js')).membersCommand(),
     'transfer-leader': async () => (await import('./cluster/members.js')).transferLeaderCommand(),
     ranges: async () => (await import('./cluster/ranges.js')).rangesCommand(),
+    entity: async () => (await import('./cluster/entity.js')).entityCommand(),
     placement: async () => (await import('./cluster/placement.js')).placementCommand(),
     upgrade: async () => (await import('./cluster/upgrade.js')).upgradeCommand(),
   },

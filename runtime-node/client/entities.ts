@@ -11,20 +11,23 @@ import type { CallOptions } from './call-options.js';
 import { WavetankError } from './error.js';
 import type { ClientPort } from './port.js';
 import { describeAsk, unexpectedAnswer } from './request.js';
-import { persist, signalOf, type RetryPolicy } from './retry-policy.js';
+import { persist, signalOf, sleepUnlessAborted, type RetryPolicy } from './retry-policy.js';
 import { atOf, type Moment } from './values.js';
+import { followEvents, followIds, type EventPage, type PublishedEvent } from '../protocol/entity-pages.js';
 
 /** The client's method for entities. */
 export interface Entities {
   /** One entity. It exists from its first message on; every node must host its type. */
-  entity<State, Message, Reply>(
-    type: Entity<State, Message, Reply>,
+  entity<State, Message, Reply, Event = unknown>(
+    type: Entity<State, Message, Reply, Event>,
     id: string,
-  ): EntityClient<State, Message, Reply>;
+  ): EntityClient<State, Message, Reply, Event>;
+  /** The ids of the entities of a type that have a state, in no order. One that is created or destroyed meanwhile may be missing. */
+  list(type: AnyEntity, options?: CallOptions & { readonly prefix?: string }): AsyncIterable<string>;
 }
 
 /** Sends messages to one entity, and reads its state. */
-export interface EntityClient<State, Message, Reply> {
+export interface EntityClient<State, Message, Reply, Event = unknown> {
   /**
    * Sends a message, and repeats it until it is answered. It takes effect once.
    *
@@ -33,6 +36,16 @@ export interface EntityClient<State, Message, Reply> {
   ask(message: Message, options?: EntityAskOptions): Promise<Reply>;
   /** The newest revision, or an older one; undefined when there is none. It is linearizable, and writes nothing. @throws WavetankError */
   read(options?: EntityReadOptions): Promise<EntityRevision<State, Message, Reply> | undefined>;
+  /**
+   * The events of the revisions above `after`, each once and in order; -1 for all. Without `after` it begins at the newest revision. It
+   * goes on through outages, and ends when the entity is destroyed.
+   *
+   * @throws WavetankError; with the code `historyUnavailable`, read the state and subscribe from its revision.
+   */
+  subscribe(options?: {
+    readonly after?: number;
+    readonly signal?: AbortSignal;
+  }): AsyncIterable<PublishedEvent<Event>>;
 }
 
 export interface EntityAskOptions extends CallOptions {
@@ -45,16 +58,31 @@ export interface EntityReadOptions extends CallOptions {
   readonly at?: Moment;
 }
 
+/** A subscription tries the nodes for so long, and then begins again. */
+const ROUND_MS = 30_000;
+const PAUSE_MS = 200;
+
 export function createEntities(port: ClientPort, defaultMs: number): Entities {
   const retryPolicyOf = ({ timeoutMs = defaultMs, signal }: CallOptions): RetryPolicy => ({
     timeoutMs,
     ...signalOf(signal),
   });
+  const query = async <Page>(
+    path: `/${string}`,
+    fields: Record<string, string>,
+    options: CallOptions,
+  ): Promise<Page> => {
+    const call = { operation: `read the entities "${fields['name']}"`, path, fields, kind: 'read' } as const;
+    if (port.admin === undefined) throw new TypeError('a session has no entities');
+    return (await port.admin.call(call, { ...retryPolicyOf(options), moveTimeoutMs: 0 })) as Page;
+  };
   return {
-    entity<State, Message, Reply>(
-      type: Entity<State, Message, Reply>,
+    list: ({ name }, { prefix = '', ...options } = {}) =>
+      followIds((cursor) => query('/v1/entity-ids', { name, prefix, cursor }, options)),
+    entity<State, Message, Reply, Event>(
+      type: Entity<State, Message, Reply, Event>,
       id: string,
-    ): EntityClient<State, Message, Reply> {
+    ): EntityClient<State, Message, Reply, Event> {
       if (type?.kind !== 'entity' || typeof id !== 'string')
         throw new TypeError('entity takes what defineEntity gave, and an id as a string');
       const key = entityKey(type.name, id);
@@ -80,6 +108,33 @@ export function createEntities(port: ClientPort, defaultMs: number): Entities {
             });
           if (code !== KeyValueCode.set) throw unexpectedAnswer(ask, settled);
           return (value === null ? undefined : decodeOrThrow(type.codec, value, 'the reply')) as Reply;
+        },
+        subscribe({ after: first, signal } = {}) {
+          const ask = async (after: number | undefined): Promise<EventPage<Event> | undefined> => {
+            const fields = { name: type.name, id, after: `${after ?? ''}`, encoded: 'true' };
+            const limits = { timeoutMs: ROUND_MS, ...signalOf(signal) };
+            const page = await query<EventPage<string>>('/v1/entity-events', fields, limits).catch(
+              async (error: unknown) => {
+                if (!(error instanceof WavetankError) || error.code !== 'unavailable') throw error;
+                await sleepUnlessAborted(PAUSE_MS, signal);
+              },
+            );
+            const events = page?.events.map(({ revision, event }) => ({
+              revision,
+              event: decodeOrThrow(
+                type.codec,
+                new Uint8Array(Buffer.from(event, 'base64')),
+                'an event',
+              ) as Event,
+            }));
+            return page ? { ...page, events: events ?? [] } : undefined;
+          };
+          const operation = describeEntityKey(key);
+          return followEvents(
+            ask,
+            first,
+            (reason) => new WavetankError({ operation, code: 'historyUnavailable', reason }),
+          );
         },
         async read(options = {}) {
           const { revision, at } = options;

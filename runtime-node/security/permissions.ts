@@ -6,6 +6,7 @@ export const SERVICES = {
   locks: ['read', 'write'],
   sequences: ['read', 'write', 'manage'],
   entities: ['read', 'write'],
+  outboxes: ['read', 'write'],
   scripts: ['run'],
   holds: ['read', 'write'],
   machine: ['ask'],

@@ -31,6 +31,7 @@ import { guardBackend } from './service/guarded-backend.js';
 import { takingTurns } from './service/large-writes.js';
 import { addRoutes } from '../security/routes.js';
 import { ENDPOINTS } from './endpoints/table.js';
+import { allowOrigins } from '../http/allowed-origins.js';
 
 export interface ApiOptions {
   /** With it, connections are encrypted. */
@@ -45,9 +46,13 @@ export interface ApiOptions {
   readonly memoryBytes?: number | undefined;
   /** Those that the node hosts. */
   readonly entities?: readonly AnyEntity[];
+  /** The origins whose pages may use the entities. */
+  readonly allowedOrigins?: readonly string[] | undefined;
   /** With `false`, gRPC is not loaded, and connections with HTTP/2 are closed. */
   readonly hasGrpc?: boolean | undefined;
 }
+
+const ENTITY_PATHS = /^\/v1\/(entities\/|entity-(events|ids)\?)/;
 
 const NO_GRPC: GrpcService = { take: (connection) => connection.destroy(), close: () => undefined };
 
@@ -64,6 +69,7 @@ export async function createApi(
     entities = [],
     adminApiKeys,
     memoryBytes,
+    allowedOrigins = [],
     hasGrpc = true,
   }: ApiOptions = {},
 ): Promise<Api> {
@@ -100,6 +106,7 @@ export async function createApi(
     serverFactory: sharedPort.createServer,
   });
   backend.tracing?.traceRest(app);
+  allowOrigins(app, allowedOrigins, ENTITY_PATHS);
   const callerOf = security === undefined ? (): undefined => undefined : guardRoutes(app, security);
   const backendOf = (request: FastifyRequest, operation?: string): ApiBackend => {
     const caller =

@@ -186,6 +186,7 @@ async function openServices(opened: Opened): Promise<Services> {
   const api = await createApi(backend, log, {
     security,
     entities: entitiesIn(options.entities),
+    allowedOrigins: options.allowedOrigins,
     adminApiKeys: options.adminApiKeys,
     memoryBytes: options.memoryBytes,
     hasGrpc: options.platform?.hasGrpc,

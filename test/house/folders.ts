@@ -11,7 +11,7 @@ const SIM_STORE = 'store page';
 
 const RUNTIME_FRAMEWORK =
   'support modules tls host storage transport recorder http security machines facts processes';
-const RUNTIME_STORE = `protocol client store/node-host.ts store/observe store/ranges store/watches store/backups store/recovery
+const RUNTIME_STORE = `protocol browser client store/node-host.ts store/observe store/ranges store/watches store/backups store/recovery
   store/upgrades store/retention store/service store/rest store/grpc/messages store/endpoints store/grpc
   store/threads gallery page store store/embedded store/simulated
   cli/shared cli/data cli/cluster cli/sim cli`;

@@ -11,6 +11,7 @@ import { ADMIN_KEY_FLAG } from '../shared/admin-key-flag.js';
 import { nodeList, wholeNumber } from '../shared/arguments.js';
 import type { Flag, FlagTable, FlagValues } from '../shared/flag-table.js';
 import { parseSettings, settingTexts } from './settings.js';
+import { originOf } from '../../http/allowed-origins.js';
 
 export const DEFAULT_PARTITIONS = 8;
 export const DAY_SECONDS = 86_400;
@@ -225,6 +226,11 @@ export const NODE_FLAGS = {
     about: 'host the entities, or run the machine, that this .ts, .js or .mjs file exports',
     up: NO_VARIABLE,
   },
+  '--allow-origin <origins>': {
+    about: 'let the pages of these origins use the entities, separated by commas',
+    parser: () => parseOrigins,
+    up: true,
+  },
   '--admin-api-key-file <file>': {
     ...ADMIN_KEY_FLAG,
     about: 'changes of the cluster need one of the keys in this file (one on each line)',
@@ -287,5 +293,13 @@ function clientUrl(text: string): string {
   if (url !== undefined && isBase && /^https?:$/.test(url.protocol)) return baseOf(url);
   throw new InvalidArgumentError(
     '--advertise-client wants a base URL, for example --advertise-client https://10.0.0.7:2070.',
+  );
+}
+
+function parseOrigins(text: string, previous: readonly string[] = []): readonly string[] {
+  const origins = text.split(',').map((each) => originOf(each.trim()));
+  if (origins.every((origin) => origin !== undefined)) return [...previous, ...origins];
+  throw new InvalidArgumentError(
+    '--allow-origin wants origins without a path or a *, for example https://app.example.',
   );
 }

@@ -100,6 +100,7 @@ async function serve(flags: ServeFlags, command: Command): Promise<void> {
       ...(flags.advertiseClient === undefined ? {} : { clientUrl: flags.advertiseClient }),
       security,
       nodeAuth: nodeAuthOf(flags, tls),
+      allowedOrigins: flags.allowOrigin,
       adminApiKeys: flags.adminApiKeyFile?.keys,
       peerAddress: listening,
       dataFolder: flags.data ?? `${dataFolderFor(service)}/node-${flags.id}`,

@@ -31,6 +31,7 @@ import { threadCountOf } from './thread-flags.js';
 import { describeEnd, startChild, type ChildNode } from './up-child.js';
 import { lastPort, planCluster, shellLine, type PlannedNode } from './up-plan.js';
 import { describeWait } from './up-wait.js';
+import { followCode } from './up-reload.js';
 
 interface UpFlags extends ForwardedFlags {
   readonly nodes: number;
@@ -70,6 +71,7 @@ export function upCommand(): Command {
       'after',
       `
 Stops all its nodes on Ctrl-C, and at once on the second one. What they hold is there again at the next start.
+When the code of --system changes, it restarts the nodes.
 
 Exit codes: 0 stopped, 1 cannot start (ports or data folders), 2 bad arguments.
 
@@ -155,24 +157,60 @@ function startCluster(plan: readonly PlannedNode[], service: Service | undefined
   const running = new Set<ChildNode>();
   const main = fileURLToPath(new URL('../main.js', import.meta.url));
 
-  const children = plan.map((planned) =>
-    startChild(planned, main, verbose, (line, isTrouble) => {
+  /** The nodes that are stopped to load new code. */
+  const leaving = new Set<ChildNode>();
+  let noneLeft: () => void;
+  const allEnded = new Promise<void>((resolve) => (noneLeft = resolve));
+  let children = plan.map(start);
+
+  function start(planned: PlannedNode): ChildNode {
+    const child = startChild(planned, main, verbose, (line, isTrouble) => {
       // Nodes that start or stop together cannot always reach each other; that is no news.
       if ((!ready || stopping) && !isTrouble && !verbose) return;
       progress.clear();
       say(line);
-    }),
-  );
-  for (const child of children) {
+    });
     running.add(child);
     void child.ended.then((end) => {
       running.delete(child);
+      if (leaving.delete(child)) return;
+      if (running.size === 0) noneLeft();
       if (stopping) return;
       progress.clear();
       const { id, args } = child.planned;
       say(pc.red(`node ${id} (pid ${child.process.pid ?? 'none'}) ${describeEnd(end)}.`));
       if (ready) say(`Start it again, in another terminal:\n  ${shellLine(args)}`);
     });
+    return child;
+  }
+
+  const waitUntilUp = (): Promise<boolean> =>
+    machineIn(service) === undefined && flags.accessFile === undefined
+      ? waitUntilReady()
+      : waitUntilListening();
+
+  /** A node that has ended may run in another terminal by now, so it is left alone. */
+  async function reload(): Promise<void> {
+    if (stopping) return;
+    const old = [...running];
+    say(`${flags.system} has changed. Restarting ${old.length} of ${plan.length} nodes …`);
+    ready = false;
+    for (const child of old) {
+      leaving.add(child);
+      if (child.process.connected) child.process.disconnect();
+    }
+    await Promise.all(old.map(({ ended }) => ended));
+    if (stopping) return;
+    children = old.map(({ planned }) => start(planned));
+    const isUp = await (old.length === plan.length ? waitUntilUp() : true);
+    progress.clear();
+    ready = true;
+    if (isUp)
+      say(
+        pc.green(
+          `The new code runs, with the pids ${children.map(({ process: { pid } }) => pid).join(', ')}.`,
+        ),
+      );
   }
 
   async function stop(): Promise<void> {
@@ -242,8 +280,7 @@ function startCluster(plan: readonly PlannedNode[], service: Service | undefined
     async run() {
       // Only now: whoever reads this may send a signal at once, and its handler is in place.
       say(`Starting ${plan.length} node${plan.length === 1 ? '' : 's'} …`);
-      const hasStatus = machineIn(service) === undefined && flags.accessFile === undefined;
-      const isUp = await (hasStatus ? waitUntilReady() : waitUntilListening());
+      const isUp = await waitUntilUp();
       progress.clear();
       if (stopping) return;
       if (!isUp) {
@@ -253,7 +290,10 @@ function startCluster(plan: readonly PlannedNode[], service: Service | undefined
       }
       ready = true;
       describeCluster(children, service, clientVariables(flags), say);
-      await Promise.all(children.map(({ ended }) => ended));
+      // A recording names one version of its code.
+      if (flags.system !== undefined && flags.record === undefined)
+        followCode(flags.system, reload, (reason) => say(pc.red(`The nodes keep the old code: ${reason}`)));
+      await allEnded;
       if (stopping) return;
       say('No node that this command started is left.');
       process.exit(ExitCode.no);

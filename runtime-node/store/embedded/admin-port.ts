@@ -1,4 +1,4 @@
-/** Calls about key ranges and placement, straight into the node of this process. */
+/** Calls about key ranges, placement, and the events and ids of entities, straight into the node of this process. */
 
 import { readBody } from '../rest/fields.js';
 import type { PlacementBackend } from '../service/placement.js';
@@ -7,9 +7,15 @@ import type { AdminPort } from '../../client/admin-port.js';
 import { WavetankError } from '../../client/error.js';
 import type { Fields } from '../../client/rest-fields.js';
 import { PARTITIONING_ENDPOINTS } from '../endpoints/partitioning.js';
+import { HostStopped } from '../../host/host.js';
+import { ENTITY_QUERIES, type EntityNode } from '../service/entity-queries.js';
 
 /** A call that has begun runs to its end, which the node's own timeouts bound. */
-export function createInProcessAdminPort(backend: PlacementBackend, closing: AbortSignal): AdminPort {
+export function createInProcessAdminPort(
+  backend: PlacementBackend,
+  entities: EntityNode,
+  closing: AbortSignal,
+): AdminPort {
   return {
     async call({ operation, path, fields, kind }, { signal }) {
       if (closing.aborted)
@@ -17,12 +23,20 @@ export function createInProcessAdminPort(backend: PlacementBackend, closing: Abo
       if (signal?.aborted === true)
         throw new WavetankError({ operation, code: 'cancelled', reason: 'cancelled by the caller' });
       const route = PARTITIONING_ENDPOINTS[`${kind === 'read' ? 'GET' : 'POST'} ${path}`];
-      if (route === undefined) throw new Error(`there is no route ${path}`);
+      const query = ENTITY_QUERIES[path];
       try {
+        if (query !== undefined) return JSON.parse(await query(entities, fields)) as Fields;
+        if (route === undefined) throw new Error(`there is no route ${path}`);
         return (await route.run(backend, readBody(JSON.stringify(fields)))) as Fields;
       } catch (error) {
+        if (error instanceof HostStopped || closing.aborted)
+          throw new WavetankError({ operation, code: 'closed', reason: 'the node has stopped' });
         if (!(error instanceof BadRequest)) throw error;
-        throw new WavetankError({ operation, code: 'invalidInput', reason: error.message });
+        throw new WavetankError({
+          operation,
+          code: error.status === 503 ? 'unavailable' : 'invalidInput',
+          reason: error.message,
+        });
       }
     },
   };

@@ -19,7 +19,7 @@ import { memoryLimit } from '../../support/memory-limit.js';
 import { startParts, type OpenParts } from '../../support/open-parts.js';
 import { StartRefused } from '../../support/start-refused.js';
 import { assembleNode, checkedOptions, openNodeData, type AssembledNode } from '../assembly.js';
-import { hosting } from '../entities.js';
+import { entitiesIn, hosting } from '../entities.js';
 import { metricsPage } from '../metrics.js';
 import type { NodeHost } from '../node-host.js';
 import { createRequestMetrics } from '../observe/request-metrics.js';
@@ -144,6 +144,13 @@ async function start(
       ranges,
       health: () => ({ initialized: true }),
       status: () => ({ peerAddress: '', groups: describeNode(nodeOptions, host.state()).groups }),
+    },
+    {
+      entities: entitiesIn(options.entities),
+      partitions: nodeOptions.partitions,
+      request: (call) => host.request(call) as Promise<ClientAnswer>,
+      changes: watches.entities,
+      requireRead: () => undefined,
     },
     closing.signal,
   );

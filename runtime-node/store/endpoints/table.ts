@@ -8,7 +8,7 @@ import { DATA_ROUTE } from '../../http/body.js';
 import { ACCESS_ROUTES } from '../../security/access-routes.js';
 import { needs, needsWithAdminKey, type RouteTable } from '../../security/routes.js';
 import { leaveMessage, membershipMessage, routingMessage } from '../grpc/messages/cluster.js';
-import { askEntityRoute, readEntityRoute } from '../rest/entities.js';
+import { askEntityRoute, entityQueryRoute, readEntityRoute } from '../rest/entities.js';
 import { joinedCallsRoute } from '../rest/joined-calls.js';
 import * as members from '../rest/members.js';
 import * as monitoring from '../rest/monitoring.js';
@@ -21,6 +21,7 @@ import { BACKUP_ENDPOINTS } from './backups.js';
 import { DATA_ENDPOINTS } from './data.js';
 import { admin, type Endpoint, type GrpcMethod } from './endpoint.js';
 import { PARTITIONING_ENDPOINTS } from './partitioning.js';
+import * as outboxes from '../rest/outboxes.js';
 
 export const ENDPOINTS: RouteTable<Endpoint> = {
   ...DATA_ENDPOINTS,
@@ -33,6 +34,11 @@ export const ENDPOINTS: RouteTable<Endpoint> = {
   'GET /v1/kv/watch': { ...needs('data'), rest: eventSourceRoute, options: { exposeHeadRoute: false } },
   'POST /v1/entities/:name/*': { ...needs('data'), rest: askEntityRoute, options: DATA_ROUTE },
   'GET /v1/entities/:name/*': { ...needs('data'), rest: readEntityRoute },
+  'GET /v1/entity-events': { ...needs('data'), rest: entityQueryRoute('/v1/entity-events') },
+  'GET /v1/entity-ids': { ...needs('data'), rest: entityQueryRoute('/v1/entity-ids') },
+  'GET /v1/outboxes/stuck': { ...needs('outboxes:read'), rest: outboxes.stuckRoute },
+  'POST /v1/outboxes/retry': { ...needsWithAdminKey('outboxes:write'), rest: outboxes.changeRoute('retry') },
+  'POST /v1/outboxes/drop': { ...needsWithAdminKey('outboxes:write'), rest: outboxes.changeRoute('drop') },
 
   'GET /livez': { ...needs('open'), rest: monitoring.liveRoute },
   'GET /readyz': { ...needs('open'), rest: monitoring.readyRoute },

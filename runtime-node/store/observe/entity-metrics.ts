@@ -4,6 +4,7 @@ import { mapForEach } from '../../../core/collections/ordered-map.js';
 import { radixForEach } from '../../../core/collections/radix-array.js';
 import type { NodeState } from '../../../core/node/state.js';
 import { gauge, type MetricFamily, type Sample } from '../../support/exposition.js';
+import { stuckMessages } from './stuck-messages.js';
 
 const COUNTERS = [
   ['messages', 'Messages that entities have handled on this node.'],
@@ -11,13 +12,17 @@ const COUNTERS = [
   ['errors', 'Messages whose entity handler threw, did not return, or gave a result that cannot be stored.'],
 ] as const;
 
-export function entityFamilies({ entities }: NodeState): readonly MetricFamily[] {
+export function entityFamilies(state: NodeState): readonly MetricFamily[] {
+  const { entities } = state;
   if (entities === undefined) return [];
+  const { open, count: stuck } = stuckMessages(state);
+  let attempts = 0;
   let active = 0;
   let withTimers = 0;
   radixForEach(entities.partitions, (led) => {
     active += led.active.size;
     withTimers += led.armed.size;
+    attempts += led.courier.attempts.size;
   });
   return [
     ...COUNTERS.map(([count, help]): MetricFamily => {
@@ -30,5 +35,12 @@ export function entityFamilies({ entities }: NodeState): readonly MetricFamily[]
     }),
     gauge('wavetank_entities_active', 'Entities of this node that have a message to handle.', active),
     gauge('wavetank_entities_with_timers', 'Entities of this node that wait for a timer.', withTimers),
+    gauge(
+      'wavetank_entity_outbox_messages',
+      'Undelivered messages and open calls of the entities of this node.',
+      open,
+    ),
+    gauge('wavetank_entity_stuck_messages', 'Those of them that have failed, and are tried again.', stuck),
+    gauge('wavetank_effect_attempts', 'Attempts of effects that run on this node.', attempts),
   ];
 }

@@ -4,7 +4,7 @@ import { createHash } from 'node:crypto';
 import type { FastifyRequest } from 'fastify';
 import { decodeOrThrow } from '../../../core/data/codec.js';
 import { writeValue } from '../../../core/data/tagged-json.js';
-import { entityNamed, type AnyEntity, type Entity } from '../../../core/machine/entity.js';
+import type { AnyEntity, Entity } from '../../../core/machine/entity.js';
 import { revision } from '../../../core/machine/units.js';
 import type { Operation, RequestId } from '../../../core/operations/command.js';
 import { entityKey } from '../../../core/operations/entity-command.js';
@@ -16,6 +16,9 @@ import type { ApiBackend } from '../service/backend.js';
 import { ask } from '../service/calls/operation.js';
 import { parsedUnless } from '../service/requests/request.js';
 import type { RestHandler } from './context.js';
+import { decodeEntityRecord } from '../../../core/wire/records/entity-record.js';
+import { outboxItemOf, pathOfEntity } from '../../protocol/outbox-answers.js';
+import { ENTITY_QUERIES, hostedEntity, type EntityNode } from '../service/entity-queries.js';
 
 const STATUS_OF: Readonly<Partial<Record<KeyValueCode, number>>> = {
   [KeyValueCode.notSet]: 422,
@@ -66,22 +69,51 @@ export const readEntityRoute: RestHandler =
     }
     return send(
       reply,
-      orStatus(500, () => jsonOf(revisionOf(asStored(entity), outcome))),
+      orStatus(500, () => jsonOf({ ...revisionOf(asStored(entity), outcome), ...plansOf(entity, outcome) })),
     );
   };
+
+/** A subscription or a list. */
+export function entityQueryRoute(path: string): RestHandler {
+  return ({ backend, callerOf, entities, send }) =>
+    async (request, reply) => {
+      const node: EntityNode = {
+        entities,
+        partitions: backend.partitions,
+        request: (call) => backend.request(call),
+        changes: backend.watches?.entities,
+        requireRead: (name) => callerOf(request)?.require('entities:read', name),
+      };
+      const query = ENTITY_QUERIES[path] as (typeof ENTITY_QUERIES)[string];
+      return send(
+        reply.header('cache-control', 'no-store'),
+        await query(node, request.query as Record<string, unknown>),
+      );
+    };
+}
+
+/** The sender of a revision's message, its timers and its outbox. */
+function plansOf({ codec }: Entity, { value }: KeyValueOutcome): object {
+  const record = decodeEntityRecord(value ?? new Uint8Array(0));
+  if (!record.ok) return {};
+  const { envelope, timers, outbox } = record.value;
+  const shown = timers.map(({ dueAt, name, message }) => {
+    const decoded = codec.decode(message);
+    return { dueAt, ...(name && { name }), ...(decoded.ok && { message: decoded.value }) };
+  });
+  return {
+    from: envelope?.from ? pathOfEntity(envelope.from) : undefined,
+    timers: shown.length === 0 ? undefined : shown,
+    outbox: outbox?.map((item) => outboxItemOf(item, item.error)),
+  };
+}
 
 function addressIn(
   { params }: FastifyRequest,
   entities: readonly AnyEntity[],
 ): { readonly entity: Entity; readonly key: string } {
   const { name, '*': id } = params as { readonly name: string; readonly '*': string };
-  const entity = entityNamed(entities, name);
-  if (entity !== undefined) return { entity, key: entityKey(name, id) };
-  const names = entities.map((known) => known.name).join(', ') || 'none';
-  throw new BadRequest(
-    `this node hosts no entity "${name}" (it hosts: ${names}); start it with --system and the file that exports it`,
-    404,
-  );
+  return { entity: hostedEntity(entities, name), key: entityKey(name, id) };
 }
 
 /** A key counts for one entity, whichever others share its partition. */

@@ -1,7 +1,7 @@
 /** Checks the operations of a caller by their names. Each function throws `AccessRefused`, or returns what is to be executed. */
 
 import type { Operation } from '../../../core/operations/command.js';
-import { isEntityKey, parseEntityKey } from '../../../core/operations/entity-command.js';
+import { isEntityKey } from '../../../core/operations/entity-command.js';
 import { SetFlag } from '../../../core/operations/key-value-command.js';
 import type { LockNeed } from '../../../core/operations/transaction-command.js';
 import { bucketNamed } from '../../../core/keys/partition-of-key.js';
@@ -12,6 +12,7 @@ import type { Caller } from '../../security/gate.js';
 import { allows, type Action } from '../../security/permissions.js';
 import { needsOfScript } from './script-needs.js';
 import { isKeyRead, nameIn, OPERATIONS } from '../../../core/operations/operation-table.js';
+import { pathOfEntity } from '../../protocol/outbox-answers.js';
 
 export function checkOperation<Checked extends Operation>(caller: Caller, checked: Checked): Checked {
   const operation: Operation = checked;
@@ -21,8 +22,8 @@ export function checkOperation<Checked extends Operation>(caller: Caller, checke
     return { ...checked, prefix: checkBucket(caller, permission, operation.prefix) };
   const name = nameIn(operation);
   if (family === 'hold') caller.require(permission);
-  else if (operation.type === 'AskEntity') caller.require(permission, nameOfEntity(name));
-  else if (isKeyRead(operation) && isEntityKey(name)) caller.require('entities:read', nameOfEntity(name));
+  else if (operation.type === 'AskEntity') caller.require(permission, pathOfEntity(name));
+  else if (isKeyRead(operation) && isEntityKey(name)) caller.require('entities:read', pathOfEntity(name));
   else caller.require(permission, name);
   // The outcome shows whether the value was guessed.
   if (operation.type === 'Set' && (operation.flags & SetFlag.ifEqualToValue) !== 0)
@@ -101,10 +102,4 @@ function checkBucket(caller: Caller, action: Action, prefix: string): string {
   const bucket = `${bucketNamed(prefix)}/`;
   if (!allows(grants, action, bucket)) caller.require(action, prefix);
   return bucket;
-}
-
-/** As in the path of its route: `NAME/ID`. */
-function nameOfEntity(key: string): string {
-  const { name, id } = parseEntityKey(key);
-  return `${name}/${id}`;
 }

@@ -36,9 +36,11 @@ import { createHoldKeeper } from './hold-keeper.js';
 import type { RelayChannel } from './relay-channel.js';
 import { driveRelay, type RelayDriver } from './relay-driver.js';
 import type { WatchSettings } from '../../http/watch-limits.js';
+import { createEntityChanges, type EntityChanges } from './entity-changes.js';
 
 export interface WatchService {
   readonly settings: WatchSettings;
+  readonly entities: EntityChanges;
   /** The same machine, followed by the feed. */
   around(machine: NodeMachine): NodeMachine;
   open(request: WatchRequest, reader: WatchReader): OpenWatch | WatchRefused;
@@ -80,6 +82,7 @@ export function createWatchService(
   const readers = new WeakMap<Watcher, WatchReader>();
   /** Partitions whose tick is under way. */
   const ticking = new Set<number>();
+  const entities = createEntityChanges(options.partitions);
   let feed: Feed | undefined;
   let relay: RelayDriver | undefined;
   let isClosed = false;
@@ -166,6 +169,7 @@ export function createWatchService(
 
   return {
     settings,
+    entities,
     around: (machine) => ({
       ...machine,
       start(boot) {
@@ -184,6 +188,7 @@ export function createWatchService(
       step(state, turn) {
         const step = machine.step(state, turn);
         followStep(feed as Feed, step);
+        entities.follow(step.state, step.notices);
         schedule(feed as Feed);
         return step;
       },
@@ -193,6 +198,7 @@ export function createWatchService(
     metrics: () => watchMetrics(feed, lagged),
     close() {
       isClosed = true;
+      entities.close();
       relay?.close();
       clearInterval(ticker);
       clearTimeout(gathering);

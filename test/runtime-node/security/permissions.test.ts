@@ -235,6 +235,15 @@ const LISTED: readonly Case[] = [
   ),
   restCase('entities:write', 'POST', '/v1/entities/:name/*', () => ({})),
   restCase('entities:read', 'GET', '/v1/entities/:name/*'),
+  ...Object.entries({ events: 'id', ids: 'prefix' }).map(([what, field]): Case => [
+    `GET /v1/entity-${what}`,
+    'entities:read',
+    (who, bucket) => byRest(who, 'GET', `/v1/entity-${what}?name=counter&${field}=${bucket}/a`),
+    true,
+  ]),
+  restCase('outboxes:read', 'GET', '/v1/outboxes/stuck'),
+  restCase('outboxes:write', 'POST', '/v1/outboxes/retry', () => ({})),
+  restCase('outboxes:write', 'POST', '/v1/outboxes/drop', () => ({})),
   restCase('entities:write', 'POST', '/v1/entities/ask', (bucket) => ({
     key: entityKey(bucket),
     value: '1',

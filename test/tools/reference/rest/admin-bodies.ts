@@ -28,6 +28,35 @@ export interface EntityState {
   reply?: unknown;
   /** Why the message failed, if it did. */
   error?: string;
+  /** `NAME/ID` of the entity that sent the message. */
+  from?: string;
+  timers?: { dueAt: number; name?: string; message?: unknown }[];
+  outbox?: { id: string; kind: string; to: string; error?: string }[];
+}
+
+export interface EventQuery {
+  name: string;
+  id: string;
+  /** A revision, or -1 for all events. Without it, the answer has only the newest revision. */
+  after?: number;
+  /** Events are in the entity's codec, as base64. */
+  encoded?: boolean;
+}
+
+export interface IdQuery {
+  name: string;
+  /** The beginning of the ids. */
+  prefix?: string;
+  /** That of the page before. */
+  cursor?: string;
+}
+
+export interface OutboxRequest {
+  /** The name and the id of the sender. */
+  name: string;
+  id: string;
+  /** The id of the message in its outbox. */
+  message: string;
 }
 
 export interface Faults {

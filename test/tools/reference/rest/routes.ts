@@ -24,6 +24,8 @@ import type { RoutingMap } from '../../../../runtime-node/store/service/routing.
 import type * as ranges from '../../../../runtime-node/protocol/range-answers.js';
 import type * as admin from './admin-bodies.js';
 import type * as data from './data-bodies.js';
+import type { EventPage, IdPage } from '../../../../runtime-node/protocol/entity-pages.js';
+import type { StuckAnswer } from '../../../../runtime-node/protocol/outbox-answers.js';
 
 export interface Routes {
   /** Write a key, optionally under a condition. @group Keys @example {"key":"users/17","value":"QWRh","expiresMs":600000} */
@@ -117,6 +119,16 @@ export interface Routes {
   'POST /v1/entities/:name/*': { body: unknown; answer: admin.EntityReply };
   /** Read the state of an entity. */
   'GET /v1/entities/:name/*': { query: admin.RevisionQuery; answer: admin.EntityState };
+  /** Read the events of an entity after a revision. If there are none, it waits up to three seconds. */
+  'GET /v1/entity-events': { query: admin.EventQuery; answer: EventPage };
+  /** Read a page of the ids of a type. */
+  'GET /v1/entity-ids': { query: admin.IdQuery; answer: IdPage };
+  /** List the stuck messages in the partitions that this node leads. */
+  'GET /v1/outboxes/stuck': { answer: StuckAnswer };
+  /** Try a stuck message again now. @example {"name":"counter","id":"a","message":"0"} */
+  'POST /v1/outboxes/retry': { body: admin.OutboxRequest; answer: ChangeAnswer };
+  /** Remove a message from an outbox. @example {"name":"counter","id":"a","message":"0"} */
+  'POST /v1/outboxes/drop': { body: admin.OutboxRequest; answer: ChangeAnswer };
   /** Send an encoded message to an entity, as the TypeScript client does. @example {"key":"__kahuna:entity:counter:a","value":"MQ=="} */
   'POST /v1/entities/ask': { body: data.EntityMessageRequest; answer: data.GetAnswer };
 

@@ -1,0 +1,216 @@
+/** `wavetank entity`: the state, history, timers and outbox of entities, and their stuck messages. */
+
+import { Command, InvalidArgumentError } from 'commander';
+
+import { requestAdmin } from '../../client/admin-request.js';
+import { askCluster } from '../../client/cluster-client.js';
+import { followIds, type IdPage } from '../../protocol/entity-pages.js';
+import type { OutboxItem, StuckAnswer } from '../../protocol/outbox-answers.js';
+import { table } from '../../support/table.js';
+import { wholeNumber } from '../shared/arguments.js';
+import { ExitCode } from '../shared/exit-codes.js';
+import { askOf, EXIT_CODES, tell, withAskOptions, type AskFlags } from './members.js';
+
+interface Address {
+  readonly name: string;
+  readonly id: string;
+}
+
+/** Values are tagged JSON, and are printed as they come. */
+interface Revision {
+  readonly revision: number;
+  readonly version: number;
+  readonly now: number;
+  readonly state: unknown;
+  readonly message?: unknown;
+  readonly reply?: unknown;
+  readonly error?: string;
+  readonly from?: string;
+  readonly timers?: readonly { readonly dueAt: number; readonly name?: string; readonly message?: unknown }[];
+  readonly outbox?: readonly OutboxItem[];
+}
+
+/** Ends a command with its message. */
+class NoAnswer extends Error {
+  readonly exitCode: number;
+  constructor(message: string, exitCode: number) {
+    super(message);
+    this.exitCode = exitCode;
+  }
+}
+
+const ASK_ANOTHER = { isUncertain: false };
+const ENTITY = 'the entity, as NAME/ID';
+
+export function entityCommand(): Command {
+  const command = new Command('entity')
+    .description('look into entities, and retry or drop their stuck messages')
+    .addHelpText(
+      'after',
+      `
+A dropped call gets a result with an unknown outcome. A dropped message that is on its way may still be handled.
+${EXIT_CODES}
+
+Examples:
+  wavetank entity list account
+  wavetank entity show account/ada
+  wavetank entity stuck`,
+    );
+  const add = (name: string, about: string): Command =>
+    withAskOptions(command.command(name).description(about))
+      .showHelpAfterError('(add --help to see what is expected)')
+      .exitOverride();
+  add('list', 'list the ids of a type, in no order')
+    .argument('<name>', 'the type')
+    .argument('[prefix]', 'the beginning of the ids', '')
+    .action((name: string, prefix: string, flags: AskFlags) => reporting(list(flags, name, prefix)));
+  add('show', 'show the state, the timers and the outbox')
+    .argument('<entity>', ENTITY, addressOf)
+    .action((address: Address, flags: AskFlags) => reporting(show(flags, address)));
+  add('history', 'show the newest messages')
+    .argument('<entity>', ENTITY, addressOf)
+    .option('--last <count>', 'how many revisions', wholeNumber('--last', 1), 20)
+    .action((address: Address, flags: AskFlags & { readonly last: number }) =>
+      reporting(history(flags, address, flags.last)),
+    );
+  add('stuck', 'list the stuck messages that the given nodes know').action((flags: AskFlags) =>
+    reporting(stuck(flags)),
+  );
+  for (const [verb, about] of [
+    ['retry', 'try a stuck message again now'],
+    ['drop', 'remove a message from an outbox'],
+  ] as const) {
+    add(verb, about)
+      .argument('<entity>', 'the sender, as NAME/ID', addressOf)
+      .argument('<message>', 'the id of the message')
+      .action(async (address: Address, message: string, flags: AskFlags) =>
+        tell(
+          await askCluster(askOf(flags), {
+            method: 'POST',
+            path: `/v1/outboxes/${verb}`,
+            body: { ...address, message },
+          }),
+          flags.json === true,
+        ),
+      );
+  }
+  return command;
+}
+
+function addressOf(text: string): Address {
+  const [, name, id] = /^([\w-]+)\/(.+)$/s.exec(text) ?? [];
+  if (name === undefined || id === undefined)
+    throw new InvalidArgumentError('Write NAME/ID, such as account/ada.');
+  return { name, id };
+}
+
+async function reporting(work: Promise<void>): Promise<void> {
+  await work.catch((error: unknown) => {
+    if (!(error instanceof NoAnswer)) throw error;
+    process.stderr.write(`${error.message}\n`);
+    process.exitCode = error.exitCode;
+  });
+}
+
+async function get<Answer>(flags: AskFlags, path: string): Promise<Answer> {
+  const { tls = {}, ...target } = askOf(flags);
+  const result = await requestAdmin<{
+    readonly status: number;
+    readonly fields: Readonly<Record<string, unknown>>;
+  }>(
+    { ...target, connections: tls },
+    {
+      method: 'GET',
+      path,
+      judge: ({ status, fields }) =>
+        fields === undefined || status >= 500 ? ASK_ANOTHER : { answer: { status, fields } },
+    },
+  );
+  if (result.type === 'Refused') throw new NoAnswer(`refused: ${result.reason}`, ExitCode.no);
+  if (result.type !== 'Answered')
+    throw new NoAnswer(`the cluster does not answer: ${result.reason}`, ExitCode.unreachable);
+  const { status, fields } = result.answer;
+  if (status !== 200) throw new NoAnswer(String(fields['message']), ExitCode.no);
+  return fields as Answer;
+}
+
+/** Ids and errors are the texts of users, and must not steer the terminal. */
+function print(text: string): void {
+  process.stdout.write(`${text.replace(/(?!\n)\p{Cc}/gu, '\uFFFD')}\n`);
+}
+
+async function list(flags: AskFlags, name: string, prefix: string): Promise<void> {
+  const pageAt = (cursor: string): Promise<IdPage> =>
+    get(flags, `/v1/entity-ids?${new URLSearchParams({ name, prefix, cursor }).toString()}`);
+  for await (const id of followIds(pageAt))
+    print(flags.json === true || id.includes('\n') ? JSON.stringify(id) : id);
+}
+
+function pathOf({ name, id }: Address): string {
+  return `/v1/entities/${name}/${encodeURIComponent(id)}`;
+}
+
+const tableOf = ([head = [], ...rows]: readonly (readonly string[])[]): string => table(head, rows).trimEnd();
+const timeOf = (ms: number): string => new Date(ms).toISOString();
+const jsonOf = (value: unknown): string => JSON.stringify(value) ?? '';
+
+async function show(flags: AskFlags, address: Address): Promise<void> {
+  const found = await get<Revision>(flags, pathOf(address));
+  if (flags.json === true) return print(jsonOf(found));
+  const { revision, version, now, state, timers = [], outbox = [] } = found;
+  print(`revision ${revision}, version ${version}, at ${timeOf(now)}\nstate ${jsonOf(state)}`);
+  if (timers.length > 0)
+    print(
+      `\n${tableOf([['timer', 'due', 'message'], ...timers.map(({ name = '', dueAt, message }) => [name, timeOf(dueAt), jsonOf(message)])])}`,
+    );
+  if (outbox.length > 0)
+    print(
+      `\n${tableOf([['outbox', 'kind', 'to', 'stuck because'], ...outbox.map(({ id, kind, to, error = '' }) => [id, kind, to, error])])}`,
+    );
+}
+
+async function history(flags: AskFlags, address: Address, count: number): Promise<void> {
+  const newest = await get<Revision>(flags, pathOf(address));
+  const found = [newest];
+  for (let revision = newest.revision - 1; revision >= 0 && found.length < count; revision -= 1) {
+    const older = await get<Revision>(flags, `${pathOf(address)}?revision=${revision}`).catch(
+      (error: unknown) => {
+        if (!(error instanceof NoAnswer) || error.exitCode !== ExitCode.no) throw error;
+      },
+    );
+    if (older === undefined) break;
+    found.unshift(older);
+  }
+  if (flags.json === true) return print(jsonOf(found));
+  const rows = found.map(({ revision, now, from = '', message, reply, error }) => [
+    `${revision}`,
+    timeOf(now),
+    from,
+    jsonOf(message),
+    error === undefined ? jsonOf(reply) : `fails: ${error}`,
+  ]);
+  print(tableOf([['revision', 'time', 'from', 'message', 'reply'], ...rows]));
+}
+
+async function stuck(flags: AskFlags): Promise<void> {
+  const asked = await Promise.allSettled(
+    flags.endpoints.map((endpoint) =>
+      get<StuckAnswer>({ ...flags, endpoints: [endpoint] }, '/v1/outboxes/stuck'),
+    ),
+  );
+  const answers = asked.flatMap((each) => (each.status === 'fulfilled' ? each.value : []));
+  const [first] = answers;
+  if (first === undefined) throw (asked[0] as PromiseRejectedResult).reason;
+  const led = new Set(answers.flatMap(({ partitions }) => partitions));
+  const unchecked = Array.from({ length: first.hashedPartitions }, (_, i) => i + 1).filter(
+    (group) => !led.has(group),
+  );
+  const items = answers.flatMap((answer) => answer.stuck);
+  const count = answers.reduce((sum, answer) => sum + answer.count, 0);
+  if (flags.json === true) return print(jsonOf({ stuck: items, count, unchecked }));
+  const rows = items.map(({ from, id, kind, to, error = '' }) => [from, id, kind, to, error]);
+  if (count > 0) print(tableOf([['from', 'message', 'kind', 'to', 'stuck because'], ...rows]));
+  print(`${count} stuck`);
+  if (unchecked.length > 0)
+    print(`not checked, because no node of --endpoints leads them: partitions ${unchecked.join(', ')}`);
+}

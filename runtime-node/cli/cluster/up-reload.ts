@@ -1,0 +1,63 @@
+/** Notices when the code of `wavetank up --system` changes. */
+
+import { execFile } from 'node:child_process';
+import { createHash } from 'node:crypto';
+
+import { localFilesOf } from '../../modules/local-imports.js';
+
+const LOOK_EVERY_MS = 500;
+const CHECK_TIMEOUT_MS = 60_000;
+
+/** Loads the file in a process of its own: this one has the old code in its cache. */
+const CHECK = `const { loadService } = await import(process.argv[1]);
+await loadService(process.argv[2]).catch((error) => { console.error(error.message); process.exit(1); });
+process.exit(0);`;
+
+/**
+ * Calls `reload` after each change that loads, one call at a time. Editors replace files, so it reads them and does not watch them.
+ *
+ * @param refuse gets why the changed code does not load.
+ */
+export function followCode(
+  file: string,
+  reload: () => Promise<void>,
+  refuse: (reason: string) => void,
+): void {
+  let known = digestOf(file);
+  const look = async (): Promise<void> => {
+    const digest = digestOf(file);
+    if (digest !== undefined && digest !== known) {
+      known = digest;
+      const problem = await problemWithCode(file);
+      if (problem === undefined) await reload();
+      else refuse(problem);
+    }
+    lookLater();
+  };
+  const lookLater = (): void => void setTimeout(() => void look(), LOOK_EVERY_MS).unref();
+  lookLater();
+}
+
+/** Undefined while a file is being replaced. */
+function digestOf(file: string): string | undefined {
+  try {
+    return localFilesOf(file)
+      .reduce((hash, { bytes }) => hash.update(bytes), createHash('sha256'))
+      .digest('hex');
+  } catch {
+    return undefined;
+  }
+}
+
+function problemWithCode(file: string): Promise<string | undefined> {
+  const loader = new URL('../shared/service-file.js', import.meta.url).href;
+  return new Promise((resolve) =>
+    execFile(
+      process.execPath,
+      ['--input-type=module', '--eval', CHECK, loader, file],
+      { timeout: CHECK_TIMEOUT_MS },
+      (error, _, stderr) =>
+        resolve(error === null ? undefined : stderr.trim() || 'it does not finish loading'),
+    ),
+  );
+}

@@ -1,0 +1,31 @@
+/** The stuck messages of the entities that a node leads. */
+
+import { mapForEach, mapGet } from '../../../core/collections/ordered-map.js';
+import { radixForEach } from '../../../core/collections/radix-array.js';
+import type { NodeState } from '../../../core/node/state.js';
+import { outboxItemOf, pathOfEntity, type StuckAnswer } from '../../protocol/outbox-answers.js';
+
+const MAX_SHOWN = 1_000;
+
+export function stuckMessages({
+  entities,
+}: NodeState): Omit<StuckAnswer, 'hashedPartitions'> & { readonly open: number } {
+  const partitions: number[] = [];
+  const stuck: StuckAnswer['stuck'][number][] = [];
+  let count = 0;
+  let open = 0;
+  if (entities !== undefined) {
+    radixForEach(entities.partitions, ({ courier }, group) => {
+      partitions.push(group);
+      mapForEach(courier.outboxes, (key, { items, progress }) => {
+        for (const item of items) {
+          const { phase, error } = mapGet(progress, item.id) ?? {};
+          if (phase !== 'delivered' || item.kind === 'call') open += 1;
+          if (error !== undefined && (count += 1) <= MAX_SHOWN)
+            stuck.push({ from: pathOfEntity(key), ...outboxItemOf(item, error) });
+        }
+      });
+    });
+  }
+  return { partitions, stuck, count, open };
+}

@@ -1,0 +1,108 @@
+/** The chat's page in a real browser, against `wavetank up`, with the commands of an operator. */
+
+import { execFile, spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import { join, resolve } from 'node:path';
+import { expect, it, onTestFinished } from 'vitest';
+import { freePorts } from '../free-ports.js';
+import { temporaryFolder } from '../runtime-node/support/temporary-folder.js';
+import { launch } from './driving.js';
+
+const MAIN = resolve('dist/runtime-node/cli/main.js');
+const PAGE = '/runtime-node/examples/applications/chat.html';
+const PATIENT = { timeout: 60_000 };
+const CHAT = readFileSync('runtime-node/examples/applications/chat.ts', 'utf8').replace(
+  /export const system[^]*/,
+  '',
+);
+const SENDER = `export const sender = defineEntity({ name: 'sender', initial: {},
+  receive: (_state, _message, { send }) => send(room.of('x'), null) });`;
+
+async function serveFiles(): Promise<string> {
+  const server = createServer(({ url = '' }, response) => {
+    const isPage = url.startsWith(PAGE);
+    const file = isPage ? `.${PAGE}` : url === '/dist/runtime-node/browser/index.js' ? `.${url}` : undefined;
+    response.writeHead(file ? 200 : 404, { 'content-type': isPage ? 'text/html' : 'text/javascript' });
+    response.end(file && readFileSync(file));
+  }).listen(0, '127.0.0.1');
+  await once(server, 'listening');
+  onTestFinished(() => void server.close());
+  return `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+}
+
+it('pages of an allowed origin chat through a reload of the code, and an operator drops a stuck message', async () => {
+  const cwd = await temporaryFolder();
+  mkdirSync(join(cwd, 'node_modules'));
+  symlinkSync(resolve('.'), join(cwd, 'node_modules/wavetank'));
+  for (const name of ['zod', 'fast-check'])
+    symlinkSync(resolve('node_modules', name), join(cwd, 'node_modules', name));
+  writeFileSync(join(cwd, 'package.json'), '{"type":"module"}');
+  writeFileSync(join(cwd, 'chat.ts'), CHAT);
+  const [allowed, other] = [await serveFiles(), await serveFiles()];
+  const [port] = await freePorts(6);
+  const node = `http://127.0.0.1:${port}`;
+  const flags = [
+    '--nodes',
+    '1',
+    '--client-port',
+    `${port}`,
+    '--system',
+    'chat.ts',
+    '--allow-origin',
+    allowed,
+  ];
+  const up = spawn(process.execPath, [MAIN, 'up', ...flags], { cwd });
+  onTestFinished(async () => void (up.kill() && (await once(up, 'exit'))));
+  let said = '';
+  for (const stream of [up.stdout, up.stderr]) stream.on('data', (text) => (said += String(text)));
+  const entity = (...words: string[]) =>
+    new Promise<string>((done) =>
+      execFile(process.execPath, [MAIN, 'entity', ...words, '--endpoints', node], (_, out, error) =>
+        done(out + error),
+      ),
+    );
+  await expect.poll(() => said, PATIENT).toContain('The cluster is up');
+  const browser = await launch();
+  onTestFinished(() => browser.close());
+  const [ada, bob, stranger] = [await browser.newPage(), await browser.newPage(), await browser.newPage()];
+  for (const page of [ada, bob, stranger])
+    await page.goto(`${page === stranger ? other : allowed}${PAGE}?nodes=${node}`);
+  const post = async (text: string) => {
+    await ada.getByLabel('Your name').fill('ada');
+    await ada.getByLabel('Message').fill(text);
+    await ada.getByRole('button').click();
+    await expect.poll(() => bob.locator('li').last().textContent(), PATIENT).toBe(`ada: ${text}`);
+  };
+
+  await post('<b>hello</b>');
+  writeFileSync(join(cwd, 'chat.ts'), `${CHAT} (`);
+  await expect.poll(() => said, PATIENT).toContain('The nodes keep the old code');
+  writeFileSync(
+    join(cwd, 'chat.ts'),
+    CHAT.replace('state.lines.push(message);', "if (message === null) throw new Error('no line'); $&") +
+      SENDER,
+  );
+  await expect.poll(() => said, PATIENT).toContain('The new code runs');
+  await post('again');
+
+  expect(await bob.locator('li').allTextContents()).toEqual(['ada: <b>hello</b>', 'ada: again']);
+  await expect.poll(() => stranger.getByRole('alert').textContent(), PATIENT).toContain('--allow-origin');
+  expect(await entity('list', 'room')).toBe('lobby\n');
+  expect(await entity('show', 'room/lobby')).toMatch(/"again"[^]*idle .*"expire"/);
+  expect(await entity('history', 'room/lobby')).toMatch(/hello[^]*again/);
+
+  await fetch(`${node}/v1/entities/sender/a`, {
+    method: 'POST',
+    headers: { 'content-type': 'application/json' },
+    body: '1',
+  });
+  await expect.poll(() => entity('stuck'), PATIENT).toMatch(/sender\/a .*room\/x+ +no line\n1 stuck/);
+  const [, id = ''] = /sender\/a +(\w+)/.exec(await entity('stuck')) ?? [];
+  expect(await entity('retry', 'sender/a', id)).toContain('tried again');
+  expect(await entity('drop', 'sender/a', id)).toContain('dropped');
+  expect(await entity('stuck')).toBe('0 stuck\n');
+  expect(await entity('drop', 'sender/a', id)).toContain('no such message');
+});
