@@ -3,7 +3,7 @@
  *
  *     npm run bench                    everything
  *     npm run bench -- simulation      one part: simulation, sweep, processes, storms, guidance, step, snapshot, restart, counts, cluster, services, transactions,
- *                                      entities, etcd, steady, many-keys, many-locks, queue, watches, command, page, recorder, overload, groups, isolation, histories, explore, scripts,
+ *                                      entities, applications, etcd, steady, many-keys, many-locks, queue, watches, command, page, recorder, overload, groups, isolation, histories, explore, scripts,
  *                                      partition-map, pauses, large-values, churn, hot-spot, hot-spot-nemesis, logs, channel, channel-move or threads (which is
  *                                      threads-frames, threads-stream, threads-rest, threads-latency, threads-cores and threads-cluster)
  *     npm run bench -- --json          one JSON object
@@ -50,6 +50,7 @@ import { benchCores, benchThreadsInCluster } from './threads-cores.js';
 import { benchThreadLatency } from './threads-latency.js';
 import { benchThreads } from './threads.js';
 import { benchWatches } from './watches.js';
+import { benchApplications } from './applications.js';
 
 const { values: options, positionals } = parseArgs({
   options: { json: { type: 'boolean', default: false }, ...COUNTS_OPTIONS },
@@ -68,6 +69,7 @@ const PARTS: Readonly<Record<string, () => Section | Promise<Section>>> = {
   counts: () => benchCounts(options),
   cluster: benchCluster,
   entities: benchEntities,
+  applications: benchApplications,
   recorder: benchRecorder,
   services: benchServices,
   transactions: benchTransactions,

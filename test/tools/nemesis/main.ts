@@ -9,6 +9,7 @@ import { Command } from 'commander';
 import { wholeNumber } from '../../../runtime-node/cli/shared/arguments.js';
 import { createMeter } from '../../../runtime-node/cli/shared/progress.js';
 import { runNemesis, type NemesisResult } from './run.js';
+import { strikeApplications } from './applications.js';
 
 interface Flags {
   readonly kills: number;
@@ -19,6 +20,7 @@ interface Flags {
   readonly backups?: boolean;
   readonly ranges?: boolean;
   readonly threads?: number;
+  readonly applications?: boolean;
   readonly json?: boolean;
 }
 
@@ -44,6 +46,7 @@ const command = new Command('nemesis')
     'of each node; partitions move between them at random',
     wholeNumber('--threads', 2),
   )
+  .option('--applications', 'the load is that of the example bank, orders and chat, for --minutes')
   .option('--json', 'print the result as one JSON object')
   .addHelpText('after', '\nExit codes: 0 every promise was kept, 1 one was not, 2 bad arguments.')
   .exitOverride((error) => process.exit(error.exitCode === 0 ? 0 : 2))
@@ -59,8 +62,15 @@ async function main({
   backups,
   ranges = false,
   threads,
+  applications = false,
   json = false,
 }: Flags): Promise<void> {
+  if (applications) {
+    const outcome = await strikeApplications(seed, Math.max(1, minutes) * 60_000);
+    process.stdout.write(`${JSON.stringify(outcome, undefined, json ? 0 : 2)}\n`);
+    process.exitCode = outcome.problems.length === 0 ? 0 : 1;
+    return;
+  }
   const meter = createMeter(json);
   const keepIn = keep ?? join(tmpdir(), `wavetank-nemesis-seed-${seed}-${process.pid}`);
   const result = await runNemesis({

@@ -1,0 +1,183 @@
+/** The three example applications on real nodes under the blows of the nemesis. A backup that was taken meanwhile is restored in the end. */
+
+import { mkdtempSync, renameSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+
+import { chainOf } from '../../../core/backup/catalog.js';
+import { createClient, type WavetankClient } from '../../../runtime-node/client/index.js';
+import type { BackupInfo } from '../../../runtime-node/store/backups/info.js';
+import { restore } from '../../../runtime-node/store/backups/restore.js';
+import { openStore } from '../../../runtime-node/store/backups/store.js';
+import { drawBelow, streamOf } from '../../../sim/world/chance.js';
+import { createRealCluster } from '../../integration/real-cluster.js';
+import { account, order, room, stock } from './application-system.js';
+import { startPaymentMock } from './payment-mock.js';
+import { strikesOf } from './plan.js';
+import { inject, pause, untilComplete } from './strike.js';
+
+export interface ApplicationsResult {
+  readonly blows: number;
+  readonly transfers: number;
+  readonly orders: number;
+  readonly paid: number;
+  readonly lines: number;
+  readonly backups: number;
+  readonly problems: readonly string[];
+}
+
+const NODES = [1, 2, 3];
+const ACCOUNTS = Array.from({ length: 20 }, (_, i) => `account-${i}`);
+const DEPOSIT = 1_000;
+const PATIENCE_MS = 300_000;
+const THINK_MS = 40;
+const SYSTEM = ['--system', fileURLToPath(new URL('./application-system.js', import.meta.url))];
+
+export async function strikeApplications(seed: number, forMs: number): Promise<ApplicationsResult> {
+  const folder = mkdtempSync(join(tmpdir(), 'wavetank-applications-'));
+  const store = join(folder, 'store');
+  const mock = await startPaymentMock(7);
+  process.env['PAYMENTS'] = mock.url;
+  const cluster = await createRealCluster(3, 3, [...SYSTEM, '--backup-store', store], { links: true });
+  const { endpoints } = cluster;
+  const client = createClient({ endpoints, timeoutMs: PATIENCE_MS });
+  try {
+    for (const node of NODES) cluster.start(node);
+    for (const id of ACCOUNTS) await client.entity(account, id).ask({ type: 'Deposit', cents: DEPOSIT });
+    await client.entity(account, 'account-0').ask({ type: 'Close' });
+    await client.entity(stock, 'tea').ask({ change: 1e9 });
+    const stream = streamOf(seed, 'applications');
+    const counts = { blows: 0, transfers: 0, orders: 0, paid: 0, lines: 0, backups: 0 };
+    const problems: string[] = [];
+    const backups: BackupInfo[] = [];
+    const lobby = client.entity(room, 'lobby');
+    let isOver = false;
+    const repeat = async (act: () => Promise<unknown>, restMs = THINK_MS): Promise<void> => {
+      while (!isOver)
+        await act().then(
+          () => pause(restMs),
+          (error: unknown) => problems.push(String(error)),
+        );
+    };
+    const transfer = (): Promise<unknown> => {
+      const number = (counts.transfers += 1);
+      const [from = '', to = ''] = [1, 2].map(
+        (salt) => ACCOUNTS[drawBelow(stream, ACCOUNTS.length, number, salt)],
+      );
+      return client.entity(account, from).ask({ type: 'Transfer', to, cents: 1 + (number % 50) });
+    };
+    const work = [
+      ...[1, 2, 3, 4].map(() => repeat(transfer)),
+      repeat(() =>
+        client
+          .entity(order, `order-${(counts.orders += 1)}`)
+          .ask({ start: { item: 'tea', count: 1, cents: 5 } }),
+      ),
+      repeat(() => lobby.ask({ user: 'ada', text: `${(counts.lines += 1)}` })),
+      repeat(
+        async () => {
+          const init = { method: 'POST', headers: { 'content-type': 'application/json' }, body: '{}' };
+          const taken = await fetch(`${endpoints[counts.blows % 3]}/v1/backups/full`, init)
+            .then((answer) => answer.json() as Promise<Partial<BackupInfo>>)
+            .catch(() => undefined);
+          if (taken?.backupId !== undefined) backups.push(taken as BackupInfo);
+        },
+        Math.ceil(forMs / 20),
+      ),
+    ];
+    const subscribers = NODES.map(async (node) => {
+      await using own = createClient({ endpoints: [...endpoints.slice(node), ...endpoints.slice(0, node)] });
+      let next = 1;
+      for await (const { event } of own.entity(room, 'lobby').subscribe({ after: -1 })) {
+        if (event.text === 'last' && next === counts.lines + 1) return;
+        if (event.text !== `${next}`)
+          return void problems.push(`a subscriber got line ${event.text} for line ${next}`);
+        next += 1;
+      }
+    }).map((run) =>
+      run.catch((error: unknown) => problems.push(`a subscriber has failed: ${String(error)}`)),
+    );
+
+    const deadline = performance.now() + forMs;
+    for (const { restMs, blow } of strikesOf(seed, NODES)) {
+      if (performance.now() > deadline) break;
+      await pause(restMs);
+      await inject(cluster, NODES, blow, (below, purpose) =>
+        drawBelow(stream, below, counts.blows, 10 + purpose),
+      );
+      counts.blows += 1;
+    }
+    isOver = true;
+    await untilComplete(cluster, NODES);
+    await Promise.all(work);
+    await lobby.ask({ user: 'ada', text: 'last' });
+    await Promise.all(subscribers);
+    problems.push(...(await problemsWithMoney(client, endpoints, 'the cluster')));
+    for (let number = 1; number <= counts.orders; number += 1) {
+      const id = `order-${number}`;
+      const output = (await client.entity(order, id).read())?.state.output;
+      counts.paid += output === 'paid' ? 1 : 0;
+      if (output === undefined || mock.chargesOf(id) !== (output === 'paid' ? 1 : 0))
+        problems.push(`${id} is ${output}, with ${mock.chargesOf(id)} charges`);
+    }
+    const free = (await client.entity(stock, 'tea').read())?.state.free;
+    if (free !== 1e9 - counts.paid)
+      problems.push(`${counts.paid} orders are paid, but the stock has ${free}`);
+    const backup = backups.at(-1);
+    problems.push(
+      ...(backup ? await problemsAfterRestore(store, folder, backup) : ['no backup has succeeded']),
+    );
+    return { ...counts, backups: backups.length, problems };
+  } finally {
+    await client.close();
+    await cluster.destroy();
+    mock.close();
+    rmSync(folder, { recursive: true, force: true });
+  }
+}
+
+/** Waits until all outboxes are empty, and then counts the money. */
+async function problemsWithMoney(
+  client: WavetankClient,
+  endpoints: readonly string[],
+  where: string,
+): Promise<readonly string[]> {
+  const ids: string[] = [];
+  for await (const id of client.list(account)) ids.push(id);
+  for (let quiet = 0, deadline = performance.now() + PATIENCE_MS; quiet < 6; await pause(500)) {
+    if (performance.now() > deadline) return [`the outboxes of ${where} do not get empty`];
+    const pages = await Promise.all(endpoints.map(async (url) => (await fetch(`${url}/metrics`)).text()));
+    quiet = pages.some((page) => /^wavetank_entity_outbox_messages [1-9]/m.test(page)) ? 0 : quiet + 1;
+  }
+  let money = 0;
+  for (const id of ids) money += (await client.entity(account, id).read())?.state.balance ?? 0;
+  return money === ACCOUNTS.length * DEPOSIT
+    ? []
+    : [`the ${ids.length} accounts of ${where} have ${money} cents`];
+}
+
+async function problemsAfterRestore(
+  store: string,
+  folder: string,
+  backup: BackupInfo,
+): Promise<readonly string[]> {
+  const { signal } = new AbortController();
+  const opened = await openStore({ store });
+  const chain = chainOf(await opened.catalog(signal), backup.backupId);
+  const target = mkdtempSync(join(folder, 'restored-'));
+  const timeMs = backup.clusterSnapshotPhysical ?? 0;
+  const restored = await restore(opened, { catalog: new Map(), chain, timeMs, target, voters: [1] }, signal);
+  const cluster = await createRealCluster(1, 1, [...SYSTEM, '--cluster', restored.cluster]);
+  try {
+    renameSync(restored.folders[0] as string, cluster.folderOf(1));
+    cluster.start(1);
+    await using client = createClient({ endpoints: cluster.endpoints, timeoutMs: PATIENCE_MS });
+    // A restored cluster must also give new ids that its entities have not seen.
+    for (const [i, to] of ACCOUNTS.entries())
+      await client.entity(account, ACCOUNTS.at(i - 1) as string).ask({ type: 'Transfer', to, cents: 1 });
+    return await problemsWithMoney(client, cluster.endpoints, 'the restored cluster');
+  } finally {
+    await cluster.destroy();
+  }
+}
