@@ -63,8 +63,8 @@ export function hostedEntity(entities: readonly AnyEntity[], name: string): Enti
 
 /** A parameter that is absent is empty. @throws BadRequest */
 export function textsIn<Name extends string>(query: Query, names: readonly Name[]): Record<Name, string> {
-  for (const [name, value] of Object.entries(query)) {
-    if (!names.includes(name as Name) || typeof value !== 'string')
+  for (const name of Object.keys(query)) {
+    if (!names.includes(name as Name) || typeof query[name] !== 'string')
       throw new BadRequest(
         `${JSON.stringify(name.slice(0, 100))} is unknown, or no single text: this route takes ${names.join(', ')}`,
       );

@@ -166,6 +166,19 @@ it('a destroyed entity loses its history without retention, and its revisions go
   expect(log('a')).toEqual([]);
 });
 
+it('a destroyed entity still delivers what it has sent, to a later leader too', () => {
+  const { cluster, ask, log } = start({ persistentRevisionCleanupMs: 1_000 }, 3);
+  isBroken = true;
+  ask('a', { do: 'send', n: 1 });
+  ask('a', { do: 'destroy' });
+  cluster.pass(8_000);
+  cluster.restart(cluster.leader().id);
+  isBroken = false;
+  cluster.pass(8_000);
+
+  expect(log('b')).toEqual([0]);
+});
+
 it('with `removeDeadEntriesAfterMs` nothing stays of it, and no revision repeats', () => {
   const { cluster, ask, entry } = start({
     persistentRevisionCleanupMs: 1_000,

@@ -32,8 +32,10 @@ afterAll(async () => {
 /** Values from earlier answers. They replace the made-up ones of the examples. */
 const known: Record<string, unknown> = { targetDir: join(restoreRoot, 'copy') };
 
-/** These examples need more nodes or more keys, so the test's node refuses them. */
+/** These examples need more nodes, more keys or a stuck message, so the test's node refuses them. */
 const REFUSED = [
+  'POST /v1/outboxes/retry',
+  'POST /v1/outboxes/drop',
   'POST /v1/ranges/split',
   'POST /v1/cluster/placement/move',
   'POST /v1/cluster/transfer',

@@ -119,15 +119,15 @@ export interface Routes {
   'POST /v1/entities/:name/*': { body: unknown; answer: admin.EntityReply };
   /** Read the state of an entity. */
   'GET /v1/entities/:name/*': { query: admin.RevisionQuery; answer: admin.EntityState };
-  /** Read the events of an entity after a revision. If there are none, it waits up to three seconds. */
+  /** Read the events of an entity after a revision. If there are none, it waits up to three seconds. @example {"name":"counter","id":"a"} */
   'GET /v1/entity-events': { query: admin.EventQuery; answer: EventPage };
-  /** Read a page of the ids of a type. */
+  /** Read a page of the ids of a type. @example {"name":"counter"} */
   'GET /v1/entity-ids': { query: admin.IdQuery; answer: IdPage };
   /** List the stuck messages in the partitions that this node leads. */
   'GET /v1/outboxes/stuck': { answer: StuckAnswer };
-  /** Try a stuck message again now. @example {"name":"counter","id":"a","message":"0"} */
+  /** Try a stuck message again now. @status 400 503 @example {"name":"counter","id":"a","message":"0"} */
   'POST /v1/outboxes/retry': { body: admin.OutboxRequest; answer: ChangeAnswer };
-  /** Remove a message from an outbox. @example {"name":"counter","id":"a","message":"0"} */
+  /** Remove a message from an outbox. @status 400 503 @example {"name":"counter","id":"a","message":"0"} */
   'POST /v1/outboxes/drop': { body: admin.OutboxRequest; answer: ChangeAnswer };
   /** Send an encoded message to an entity, as the TypeScript client does. @example {"key":"__kahuna:entity:counter:a","value":"MQ=="} */
   'POST /v1/entities/ask': { body: data.EntityMessageRequest; answer: data.GetAnswer };
