@@ -129,6 +129,8 @@ const STORM_PACES = { least: 12, most: 24 };
 const PHASES = 3;
 const OUTAGE_PACES = 3;
 const MAX_SINGLED = 6;
+const MAX_MOVED = 2;
+const LATER_STEPS = 8;
 /** Longer than TCP needs to give up a connection, and `fetch` an answer. */
 const MIN_CALM_MS = 360_000;
 const MAX_DRIFT_PPM = 10_000;
@@ -147,14 +149,14 @@ export function processStorm(plan: ProcessStormPlan, seed: number): Scenario<Env
   return stormOf(plan, mix[(seed + mix.length - 1) % mix.length] ?? 'calm', seed);
 }
 
-/** For the shrinker: each of a few faults alone, and as long as an outage can be. Two short faults often add up to one long one. */
+/** For the shrinker: each of the last faults alone, and as long as an outage can be. Two short faults often add up to one long one. */
 export function* singleFaults(
   scenario: Scenario<Environment>,
   paceMs: number,
 ): Iterable<Scenario<Environment>> {
   const { faults, calm } = scenario;
-  if (faults.length < 2 || faults.length > MAX_SINGLED) return;
-  for (const fault of faults.toReversed()) {
+  if (faults.length < 2) return;
+  for (const [place, fault] of faults.toReversed().slice(0, MAX_SINGLED).entries()) {
     const lengthMs = OUTAGE_PACES * paceMs;
     const longer: Fault =
       'delayMs' in fault
@@ -166,6 +168,14 @@ export function* singleFaults(
     const atMs = Math.max(calm.atMs, fault.atMs + 2 * lengthMs);
     for (const one of [fault, longer])
       yield { ...scenario, faults: [one], calm: { ...calm, atMs }, minimumMs: atMs };
+    // Without the earlier faults, the program is at another point by then. So the last faults also try the next steps of their kind.
+    const { atStep } = longer;
+    if (atStep === undefined || place >= MAX_MOVED) continue;
+    const endMs = fault.atMs + 2 * lengthMs;
+    for (let later = 1; later <= LATER_STEPS; later += 1) {
+      const moved = { ...longer, atStep: { ...atStep, nth: atStep.nth + later } };
+      yield { ...scenario, faults: [moved], calm: { ...calm, atMs: endMs }, minimumMs: endMs };
+    }
   }
 }
 

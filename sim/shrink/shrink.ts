@@ -127,6 +127,9 @@ export function shrink<S>(
   if (paceMs !== undefined && operationsOf !== undefined && scenario.draws !== undefined) {
     take(planOperations(operationsOf));
     before = sizeOf(hand.best, first);
+    // Programs have no simulated clients, and their runs cost much. Their own candidates help most.
+    if (options.smaller !== undefined && scenario.workload.clients === 0)
+      take(smallerSettings(options.smaller));
     for (const pass of [fewerKindsOfFault<S>(), firstPart<S>(paceMs), cutEnd<S>(paceMs), lastPart<S>(paceMs)])
       take(pass);
     if (options.drawn !== undefined && take(shortStorms(options.drawn, paceMs)))
