@@ -22,7 +22,11 @@ it('the nodes of `up` get the value of every flag that it forwards', () => {
   onTestFinished(() => rmSync(folder, { recursive: true }));
   const keys = join(folder, 'keys');
   writeFileSync(keys, 'k'.repeat(40));
-  const texts: Record<string, string> = { set: 'leaseMs=5,quiesceAfterMs=0', adminApiKeyFile: keys };
+  const texts: Record<string, string> = {
+    set: 'leaseMs=5,quiesceAfterMs=0',
+    adminApiKeyFile: keys,
+    allowOrigin: 'https://a.example,https://b.example',
+  };
   const options = Object.keys(FORWARDED_FLAGS).map((flags) => new Option(flags));
   const args = options.flatMap((option, i) => {
     const text = texts[option.attributeName()] ?? FORWARDED_FLAGS[option.flags]?.choices?.[0] ?? `${100 + i}`;
