@@ -53,13 +53,6 @@ export function currentIfAny(): Process | undefined {
   return running;
 }
 
-/** For a turn that was interrupted, and so ran no `finally`. Gives the name of its host. */
-export function abandonTurn(): string | undefined {
-  const name = running?.kernel.name;
-  running = undefined;
-  return name;
-}
-
 /** After so many rounds in one turn, a process that keeps setting immediates gets one round in each millisecond. */
 const MAX_ROUNDS = 100;
 

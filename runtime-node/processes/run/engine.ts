@@ -5,12 +5,9 @@
  * work, hosts run in a worker thread while this thread waits (`thread-engine.ts`). That needs only public API and gives the same run, but is slower.
  */
 
-import inspector from 'node:inspector';
-import { createContext, Script } from 'node:vm';
 import type { Boot } from '../../../core/machine/machine.js';
 import type { HostStep } from '../../../sim/processes/protocol.js';
 import type { Bundle } from '../bundle.js';
-import { abandonTurn } from '../node/process.js';
 import { installGuards, realWork } from './guards.js';
 import { Host, type HostSettings, type HostTurn } from './host.js';
 import { openInThread } from './thread-engine.js';
@@ -52,38 +49,13 @@ const openHere: Engine = (bundle, settings, boot) => {
   };
 };
 
-/** Longer than a run needs for its budget of events. */
-const RUN_LIMIT_MS = 600_000;
-const CALL = new Script('work()');
-let context: { work?: unknown } | undefined;
-
-/** The step counter cannot stop native code, such as a regular expression. A limit for each turn would cost more than the turn, so the run has one. */
-function withinLimit<Result>(work: () => Result, timeout: number): Result {
-  if (inspector.url() !== undefined) return work();
-  context ??= createContext();
-  context.work = work;
-  try {
-    return CALL.runInContext(context, { timeout, displayErrors: false }) as Result;
-  } catch (error) {
-    if ((error as { readonly code?: unknown } | undefined)?.code !== 'ERR_SCRIPT_EXECUTION_TIMEOUT')
-      throw error;
-    throw new Error(
-      `the run was stopped after ${timeout / 1_000} real seconds, in a turn of ${abandonTurn() ?? 'the simulator'}. ` +
-        'Look for a regular expression or a native call that does not return.',
-      { cause: error },
-    );
-  } finally {
-    context.work = undefined;
-  }
-}
-
 /** Chooses the engine for a run, and keeps the guards in place meanwhile. */
-export function withEngine<Result>(run: (engine: Engine) => Result, limitMs = RUN_LIMIT_MS): Result {
+export function withEngine<Result>(run: (engine: Engine) => Result): Result {
   if (!canRunJobs()) return run(openInThread);
   const removeGuards = installGuards();
   try {
     const before = realWork();
-    const result = withinLimit(() => run(openHere), limitMs);
+    const result = run(openHere);
     const after = realWork();
     if (after.length <= before.length) return result;
     throw new Error(

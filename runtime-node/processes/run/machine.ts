@@ -32,7 +32,7 @@ let surrounds = 0;
 let hasNewMachines = false;
 
 /** For `System.surround`. The contract does not tell a machine that its run is over, so a new run disposes of the hosts of earlier ones. */
-export function surround<Result>(run: () => Result, limitMs?: number): Result {
+export function surround<Result>(run: () => Result): Result {
   if (engine !== undefined) return run();
   surrounds += 1;
   hasNewMachines = false;
@@ -40,7 +40,7 @@ export function surround<Result>(run: () => Result, limitMs?: number): Result {
     return withEngine((chosen) => {
       engine = chosen;
       return run();
-    }, limitMs);
+    });
   } finally {
     engine = undefined;
     if (hasNewMachines) for (const live of lives) if (live.usedIn < surrounds) dispose(live);

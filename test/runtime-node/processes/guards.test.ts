@@ -118,17 +118,6 @@ describe('an endless loop', () => {
     expect(failure?.detail).toContain('an endless loop');
   });
 
-  it('in a regular expression is stopped in real time, and the next run works', async () => {
-    const stuck = await folder.program(`await sleep(1); /(a+)+$/.test('a'.repeat(60) + 'b');`);
-
-    await expect(runWith({ stuck }, [], 1, 2_000)).rejects.toThrow(
-      'stopped after 2 real seconds, in a turn of stuck',
-    );
-    expect(await valuesOf({ a: await folder.program(`note({ value: await sleep(1, 'on') });`) })).toEqual([
-      'on',
-    ]);
-  });
-
   it('is not seen in strings, or in work that is spread over time', async () => {
     const a = await folder.program(
       `for (let turn = 0; turn < 5; turn += 1) { for (let i = 0; i < 9000; i += 1); await sleep(1); }

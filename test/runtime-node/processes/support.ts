@@ -11,7 +11,6 @@ import {
   type Program,
   type ProgramOptions,
 } from '../../../runtime-node/processes/index.js';
-import { surround } from '../../../runtime-node/processes/run/machine.js';
 import { inOwnTask } from '../../../runtime-node/support/own-task.js';
 import type { Fault } from '../../../sim/scenario/fault.js';
 import { chooseProfile } from '../../../sim/system/choose-profile.js';
@@ -52,7 +51,6 @@ export async function runWith(
   processes: Record<string, Program>,
   faults: readonly Fault[] = [],
   seed = 1,
-  limitMs?: number,
 ): Promise<Outcome> {
   const facts: Fact[] = [];
   const system = defineProcesses({
@@ -62,7 +60,7 @@ export async function runWith(
   });
   const calm = chooseProfile(system, 'calm').storm(seed);
   const scenario = { ...calm, faults, calm: { ...calm.calm, atMs: 20_000 } };
-  const report = await inOwnTask(() => surround(() => runSystem(system, scenario), limitMs));
+  const report = await inOwnTask(() => runSystem(system, scenario));
   return { ...report, facts, values: facts.map((fact) => fact['value']) };
 }
 
