@@ -18,9 +18,9 @@ const TSC = join(ROOT, 'node_modules/@typescript/native/bin/tsc');
 const OPTIONS = {
   module: 'nodenext',
   target: 'es2023',
-  lib: ['es2023'],
+  lib: ['es2024'],
   strict: true,
-  types: [],
+  types: ['node'],
   noEmit: true,
 };
 
@@ -32,7 +32,7 @@ function lacksNarrowing(error: string): boolean {
 /** Compiles each changed file beside a copy of the sources, and gives the errors about unknown names. */
 async function unknownNames(mistakes: readonly { id: string; edits: readonly Edit[] }[]): Promise<string[]> {
   const folder = await temporaryFolder();
-  for (const name of ['core', 'sim', 'package.json'])
+  for (const name of ['core', 'sim', 'runtime-node', 'package.json'])
     cpSync(join(ROOT, name), join(folder, name), { recursive: true });
   symlinkSync(join(ROOT, 'node_modules'), join(folder, 'node_modules'), 'dir');
   const files = mistakes.flatMap(({ id, edits }) =>
