@@ -188,6 +188,10 @@ function begin(turn: Turn, own: Gateway, accepted: ClientRequest): void {
     tell(turn, own, accepted, refusedFor(operation, reason));
     return;
   }
+  if (turn.now.monotonic >= accepted.deadline) {
+    const reason = `the request has waited on this node until its time was over; ${whatIsKnown(accepted)}`;
+    return finish(turn, own, accepted, { ...refusalOf(operation, 'mustRetry'), reason });
+  }
   own.tokensOf = mapSet(own.tokensOf, accepted.requestId, listWith(others, token));
   const map = mapOf(turn);
   if (mapVersion(map) === 0) return attempt(turn, own, accepted, leaderOf(turn, group), 0);

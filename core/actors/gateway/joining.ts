@@ -87,14 +87,22 @@ interface Batch {
 }
 
 /** Divides writes into those of one command each. The writes of a partition's keys keep their order, and so do those of its locks. */
-export function batchesOf({ options }: Turn, waiting: readonly Member[]): readonly (readonly Member[])[] {
+export function batchesOf(
+  { now, options }: Turn,
+  waiting: readonly Member[],
+): readonly (readonly Member[])[] {
   if (waiting.length === 1) return [waiting];
   const batches: Member[][] = [];
   const open = new Map<number, Batch>();
   // A command with more writes than the retry window would make the commands after it too old.
   const most = Math.min(options.maxJoinedWrites, Math.ceil(options.retryWindow / 4));
   for (const member of waiting) {
-    const { group, operation } = member;
+    const { group, operation, deadline } = member;
+    if (now.monotonic >= deadline) {
+      // It is given up, and must not end the others.
+      batches.push([member]);
+      continue;
+    }
     const lane = 2 * group + ('resource' in operation ? 1 : 0);
     const keys = keysOf(operation);
     let batch = open.get(lane);

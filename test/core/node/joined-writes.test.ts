@@ -289,6 +289,21 @@ describe('new writes', () => {
     expect(entries).toEqual([12, 12, 12, 12, 12, 13]);
   });
 
+  it('are given up if their time has passed during a pause of the node, and later ones are not', () => {
+    const { cluster, leader } = started();
+    together(cluster, leader, ...sets(8));
+    const late = together(cluster, leader, set('late', 'v'));
+
+    cluster.node(leader).now += 6_000;
+    const fresh = together(cluster, leader, set('fresh', 'v'));
+    const reason = late()[0]?.reason;
+    cluster.pass(2_000);
+
+    expect(reason).toMatch(/until its time was over; .* has not taken effect/);
+    expect(fresh()[0]?.code).toBe(KeyValueCode.set);
+    expect(answersTo(cluster, leader, get('late'))[0]?.code).toBe(KeyValueCode.doesNotExist);
+  });
+
   it('wait no longer than joinWaitMs without answers, and ephemeral ones not at all', () => {
     const { cluster, leader } = started({ joinWaitMs: 30 });
     together(cluster, leader, ...sets(8));

@@ -42,6 +42,11 @@ export const GUARDS: readonly Guard[] = [
   },
   { scenario: 'expired-before-hold', mistakes: ['check-expects-expired-value'], breaks: 'the past is held' },
   {
+    scenario: 'joined-after-deadline',
+    mistakes: ['joined-sent-after-deadline'],
+    breaks: 'nobody oversleeps',
+  },
+  {
     scenario: 'joined-write-on-disk',
     mistakes: ['joined-pages-not-loaded'],
     breaks: 'assertion of the machine',

@@ -112,6 +112,11 @@ export const JOINED_WRITES: readonly Bug[] = [
     edit('core/node/close.ts', '    joiningAlarm(gateway) ?? never,\n', ''),
   ),
   bug(
+    'joined-sent-after-deadline',
+    'a write whose time has passed while it waited to be joined is still sent',
+    edit('core/actors/gateway/gateway.ts', 'turn.now.monotonic >= accepted.deadline', 'false'),
+  ),
+  bug(
     'joined-wait-unbounded',
     'answers extend the wait of joined writes without a bound',
     edit(
