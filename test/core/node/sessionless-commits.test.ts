@@ -5,7 +5,7 @@ import { ScriptCode, utf8Bytes, type KeyValueOutcome, type RunAnswer } from '../
 import { operationsIn } from '../../../core/operations/joined-writes.js';
 import { Driver, keyIn } from './driver.js';
 import { commandsAfter } from './operations.js';
-import { get, groupOf, set, textOf, type InFlight } from './support.js';
+import { get, groupOf, revisionOf, set, textOf, type InFlight } from './support.js';
 
 const [A, B, C] = [keyIn(1), keyIn(2), keyIn(3)];
 let lastToken = 1_000_000;
@@ -197,4 +197,16 @@ it('the record stays open while a partition has not settled, and the intent reso
   expect(answer()?.code).toBe(ScriptCode.set);
   expect([open, recordsOf(driver, 2).open.size, recordsOf(driver, 1).prepared.size]).toEqual([1, 0, 0]);
   expect(textsOf(driver, A, B, C)).toEqual(['1', '1', '1']);
+});
+
+it('a script whose anchor has committed, and has not answered in time, takes effect once', () => {
+  const driver = new Driver(3, { requestTimeoutMs: 500 });
+  const { cluster } = driver;
+  const answer = start(driver, followerOf(driver, 2), `set "${A}" "1" set "${B}" "1"`);
+
+  cluster.pass(600, ({ message }) => message.type !== 'ForwardAnswer' || message.group !== 2);
+  cluster.pass(5_000);
+
+  expect(answer()?.code).toBe(ScriptCode.set);
+  expect([A, B].map((key) => revisionOf(driver.plain(1, get(key))))).toEqual([0, 0]);
 });
