@@ -21,8 +21,8 @@ describe('two months of churn on one node', () => {
     expect(virtualMs).toBeGreaterThan(60 * 86_400_000);
   });
 
-  it('grow in memory and on the disk while dead entries are not removed', () => {
-    const { failure } = runWith({ removeDeadEntriesAfterMs: 0 });
+  it('grow in memory and on the disk while neither dead entries nor old versions are removed', () => {
+    const { failure } = runWith({ removeDeadEntriesAfterMs: 0, persistentRevisionRetentionAgeMs: 0 });
 
     expect(failure?.property).toBe('sizes level off');
     expect(failure?.detail).toMatch(/disk\./);
