@@ -1,4 +1,5 @@
 import { readFileSync } from 'node:fs';
+import { crc32 } from 'node:zlib';
 import { describe, expect, it } from 'vitest';
 import { BUGS, FALSE_ALARMS, LEGAL } from './bugs.js';
 import { applyEdits, hunt, transpile } from './mutant.js';
@@ -7,11 +8,11 @@ import { DEFAULT_SWEEP, foundBy } from './sweep-record.js';
 import { long } from '../../tiers.js';
 
 /**
- * Every twelfth mistake, if the first ten seeds of the default sweep find it. So a new record of one mistake does not change the others.
+ * A twelfth of the mistakes that the first ten seeds of the default sweep find. The id decides, so a new mistake does not change the others.
  * `npm run bank -- --recorded` tries all of them.
  */
 const SAMPLE = BUGS.filter(
-  ({ id }, place) => place % 12 === 0 && (foundBy(DEFAULT_SWEEP, id) ?? Infinity) <= 10,
+  ({ id }) => crc32(id) % 12 === 0 && (foundBy(DEFAULT_SWEEP, id) ?? Infinity) <= 10,
 );
 
 const MOST_SEEDS = 60;
