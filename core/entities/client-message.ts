@@ -3,6 +3,7 @@
 import { decodeOrThrow } from '../data/codec.js';
 import type { Entity } from '../machine/entity.js';
 import { describeIssues, validate } from '../machine/standard-schema.js';
+import { valuesEqual } from '../partition/value-reference.js';
 import { encodeWithin, storedReason, textOf } from './encoding.js';
 
 /** The message as the entity's schema gives it, or why it is refused. Never throws. */
@@ -22,7 +23,7 @@ export function admitMessage(entity: Entity, message: Uint8Array): Uint8Array | 
 
 /** Whether a repeated request has the same message. The order of fields does not count. */
 export function isSameMessage({ codec }: Entity, a: Uint8Array, b: Uint8Array): boolean {
-  if (a.length === b.length && a.every((byte, i) => byte === b[i])) return true;
+  if (valuesEqual(a, b)) return true;
   try {
     return isSameData(decodeOrThrow(codec, a, ''), decodeOrThrow(codec, b, ''));
   } catch {

@@ -52,6 +52,7 @@ export function noteUndelivered(
   items: readonly Outgoing[],
   is: boolean,
 ): void {
+  if (items.length === 0) return;
   let { undelivered } = courierOf(own, group);
   for (const { kind, to, id } of items) {
     if (kind !== 'send' && kind !== 'call') continue;
@@ -103,15 +104,14 @@ export function outboxOf(own: Entities, { group, key }: EntityPlace): Outbox | u
 /** The outbox for the entity's next record: without what is delivered, and with the reasons why messages are stuck. */
 export function tidyOutbox(outbox: Outbox | undefined, items: readonly Outgoing[]): readonly Outgoing[] {
   if (outbox === undefined) return items;
-  let isSame = true;
-  const tidy = items.flatMap((item) => {
-    const { phase, error = item.error } = mapGet(outbox.progress, item.id) ?? READY;
+  const left: Outgoing[] = [];
+  for (const item of items) {
+    const { phase, error } = mapGet(outbox.progress, item.id) ?? READY;
     const isDone = phase === 'delivered' && item.kind !== 'call';
-    if (!isDone && error === item.error) return item;
-    isSame = false;
-    return isDone || error === undefined ? [] : { ...item, error };
-  });
-  return isSame ? items : tidy;
+    if (isDone) continue;
+    left.push(error === undefined || error === item.error ? item : { ...item, error });
+  }
+  return items.every((item, i) => item === left[i]) ? items : left;
 }
 
 /** Starts what may start: for the entity, and for those that waited for room. */
@@ -350,6 +350,8 @@ function withProgress(
 function changeOutbox(own: Entities, { group, key }: EntityPlace, change: Partial<Outbox>): void {
   const { outboxes } = courierOf(own, group);
   const outbox = mapGet(outboxes, key);
-  if (outbox !== undefined)
-    changeCourier(own, group, { outboxes: mapSet(outboxes, key, { ...outbox, ...change }) });
+  if (outbox === undefined) return;
+  const { items, committedAt, progress, upkeep } = outbox;
+  const copy: Outbox = { items, committedAt, progress, upkeep };
+  changeCourier(own, group, { outboxes: mapSet(outboxes, key, Object.assign(copy, change)) });
 }

@@ -76,6 +76,7 @@ function leadershipChanged(turn: Turn, own: Entities, group: GroupId, term: Term
     alarmAt: undefined,
     isSearched: false,
     unloaded: emptyOrderedMap(),
+    epoch: undefined,
     courier: IDLE_COURIER,
   });
   searchTimers(turn, own, group, ENTITY_KEY_PREFIX);

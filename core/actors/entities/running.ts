@@ -170,9 +170,8 @@ function run(turn: Turn, own: Entities, job: Job, record: EntityRecord): JobResu
   const input = inputOf(turn, job, record);
   const entity = entityNamed(input?.types, parseEntityKey(job.place.key).name);
   if (input === undefined || entity === undefined) return { record };
-  const { outbox } = record;
-  const before =
-    outbox === undefined ? record : withOutbox(record, tidyOutbox(outboxOf(own, job.place), outbox));
+  const outbox = record.outbox && tidyOutbox(outboxOf(own, job.place), record.outbox);
+  const before = outbox === undefined || outbox === record.outbox ? record : withOutbox(record, outbox);
   const isOfClient = input.envelope === undefined && input.timer === undefined;
   if (isOfClient && (before.outbox?.length ?? 0) >= FULL_OUTBOX) {
     const reason = `${describeEntityKey(job.place.key)} has ${FULL_OUTBOX} undelivered messages and open calls: wait, or look for stuck ones`;
@@ -196,17 +195,11 @@ function inputOf(
   const { id } = parseEntityKey(place.key);
   const { types = [], onThrown: tell } = turn.options.entities ?? {};
   const onThrown = (thrown: unknown): void => tell?.(place.key, thrown);
-  const common = {
-    id,
-    wallMs: turn.now.wall,
-    clockMs: leaseClockOf(turn, place.group),
-    ids,
-    types,
-    onThrown,
-  };
-  if (typeof message !== 'number') return { ...common, message, envelope };
   const timer = before.timers.find(({ number }) => number === message);
-  return timer === undefined ? undefined : { ...common, message: timer.message, timer };
+  const bytes = typeof message === 'number' ? timer?.message : message;
+  if (bytes === undefined) return undefined;
+  const clockMs = leaseClockOf(turn, place.group);
+  return { id, wallMs: turn.now.wall, clockMs, ids, types, onThrown, message: bytes, envelope, timer };
 }
 
 function headOf(own: Entities, place: EntityPlace): Head {

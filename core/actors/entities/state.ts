@@ -53,8 +53,8 @@ export interface LedPartition {
   /** Whether the search for timers and outboxes has ended, and the entities that it found and that are not loaded yet. */
   readonly isSearched: boolean;
   readonly unloaded: OrderedMap<true>;
-  /** What the ids of this leader's messages begin with (`entities/message-ids.ts`). Absent until a handler runs. */
-  readonly epoch?: Timestamp;
+  /** What the ids of this leader's messages begin with (`entities/message-ids.ts`). Undefined until a handler runs. */
+  readonly epoch: Timestamp | undefined;
   readonly courier: Courier;
 }
 
@@ -131,8 +131,14 @@ export function ledPartition(own: Entities, group: GroupId): LedPartition {
   );
 }
 
+// Each message makes dozens of these copies. A literal is four times as fast as a spread.
 export function changePartition(own: Entities, group: GroupId, change: Partial<LedPartition>): void {
-  own.partitions = radixSet(own.partitions, group, { ...ledPartition(own, group), ...change });
+  const { term, active, armed, wakeUps, alarmAt, isSearched, unloaded, epoch, courier } = ledPartition(
+    own,
+    group,
+  );
+  const copy: LedPartition = { term, active, armed, wakeUps, alarmAt, isSearched, unloaded, epoch, courier };
+  own.partitions = radixSet(own.partitions, group, Object.assign(copy, change));
 }
 
 export function courierOf(own: Entities, group: GroupId): Courier {
@@ -140,7 +146,9 @@ export function courierOf(own: Entities, group: GroupId): Courier {
 }
 
 export function changeCourier(own: Entities, group: GroupId, change: Partial<Courier>): void {
-  changePartition(own, group, { courier: { ...courierOf(own, group), ...change } });
+  const { outboxes, undelivered, deliveries, attempts, forDelivery, forAttempt } = courierOf(own, group);
+  const copy: Courier = { outboxes, undelivered, deliveries, attempts, forDelivery, forAttempt };
+  changePartition(own, group, { courier: Object.assign(copy, change) });
 }
 
 const IDLE: Activation = {
@@ -160,7 +168,8 @@ export function activationOf(own: Entities, { group, key }: EntityPlace): Activa
 export function changeActivation(own: Entities, place: EntityPlace, change: Partial<Activation>): void {
   const { group, key } = place;
   const { active } = ledPartition(own, group);
-  const changed = { ...activationOf(own, place), ...change };
+  const { head, calls, queue, writing, waits } = activationOf(own, place);
+  const changed: Activation = Object.assign({ head, calls, queue, writing, waits }, change);
   const isIdle = changed.calls.size === 0 && changed.waits === undefined;
   changePartition(own, group, { active: isIdle ? mapDelete(active, key) : mapSet(active, key, changed) });
 }
