@@ -26,8 +26,8 @@ import {
   showEncoded,
   SUCCEEDS,
   TERMINATES,
-  typeOfMessage,
 } from './handlers.js';
+import { kindOfMessage } from './kinds.js';
 
 interface Settings {
   /** The place of the entity in the list. */
@@ -113,7 +113,9 @@ function chooseSamples(entity: Entity, seeds: readonly number[], options: Option
   };
   for (const seed of seeds) {
     const message = drawMessage(entity, record, seed);
-    const type = typeOfMessage(entity, message);
+    const kind = kindOfMessage(entity, message);
+    // Other kinds may be data, such as any word.
+    const type = kind.isType ? kind.name : undefined;
     const chosen = changing.get(type) ?? new Set();
     if (chosen.size === (type === undefined ? SAMPLES_WITHOUT_TYPE : SAMPLES_OF_A_TYPE)) continue;
     if (!first.has(type)) first.set(type, toBase64(message));

@@ -3,7 +3,7 @@
 import type { EntityRecord } from '../../../core/entities/record.js';
 import type { Entity } from '../../../core/machine/entity.js';
 import { valuesEqual } from '../../../core/partition/value-reference.js';
-import { kindOfMessage } from './handlers.js';
+import { kindOfMessage } from './kinds.js';
 
 export interface EntityCoverage {
   committed(entity: Entity, key: string, before: EntityRecord, record: EntityRecord): void;
@@ -37,7 +37,7 @@ export function createCoverage(reach: (feature: string) => void): EntityCoverage
     timers: () => timers,
     committed(entity, key, before, record) {
       const { name } = entity;
-      const kindOf = (message: Uint8Array): string => kindOfMessage(entity, message);
+      const kindOf = (message: Uint8Array): string => kindOfMessage(entity, message).name;
       const type = kindOf(record.message);
       const isSame = valuesEqual(before.state, record.state) && record.timersSet === before.timersSet;
       const acts =

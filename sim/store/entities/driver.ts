@@ -148,7 +148,7 @@ export function beginWithoutCluster(
 
   function stepped({ request: { key, delivered: gone }, before, record }: HandlerStep): void {
     if (isRepeatedLater(record)) return rules.failed(key, before, record);
-    const revision = rules.historyOf(key).length;
+    const revision = rules.histories.of(key).length;
     rules.committed({
       key,
       requestId: `${key}:${revision}` as RequestId,

@@ -123,26 +123,6 @@ export function drawMessage(entity: Entity, record: EntityRecord, seed: number):
   });
 }
 
-/** The field `type` of a message, where it is a text. */
-export function typeOfMessage({ codec }: Entity, message: Uint8Array): string | undefined {
-  const decoded = codec.decode(message);
-  const value = decoded.ok ? decoded.value : undefined;
-  if (typeof value !== 'object' || value === null) return undefined;
-  const { type } = value as { readonly type?: unknown };
-  return typeof type === 'string' ? type : undefined;
-}
-
-/** The same, but a word is a kind too, and so is the name of an only field. */
-export function kindOfMessage(entity: Entity, message: Uint8Array): string {
-  const decoded = entity.codec.decode(message);
-  const value = decoded.ok ? decoded.value : undefined;
-  const fields =
-    typeof value === 'object' && value !== null && !Array.isArray(value) ? Object.keys(value) : [];
-  const kind =
-    (value as { readonly type?: unknown } | undefined)?.type ?? (fields.length === 1 ? fields[0] : value);
-  return typeof kind === 'string' && /^[A-Za-z][\w-]{0,39}$/.test(kind) ? kind : 'message';
-}
-
 /** The line of the user's code that threw, if the engine tells. */
 export function placeOfThrown(thrown: unknown): string {
   const frames = (thrown instanceof Error ? (thrown.stack ?? '') : '')

@@ -34,9 +34,9 @@ export function drawAsk(
   const near = drawBelow(stream, settings.keys, number, 21);
   // A workflow runs once for an id, so its ids move on.
   const key = entityKey(name, `id-${isWorkflow ? Math.floor(number / 2) + near : near}`);
-  const record = rules.historyOf(key).at(-1)?.record ?? NO_ENTITY_RECORD;
+  const record = rules.histories.of(key).at(-1)?.record ?? NO_ENTITY_RECORD;
   const sample = draw(streamOf(seed, 'entity messages'), drawBelow(stream, settings.variety, number, 22));
-  const entity = rules.codeOf(key, record);
+  const entity = rules.histories.codeOf(key, record);
   const message = drawMessage(entity, record, sample);
   const admitted = admitMessage(entity, message);
   if (typeof admitted !== 'string') return { key, message, admitted };
@@ -61,7 +61,7 @@ export function entityLoad(
         input: {
           requestId: `final:${key}` as RequestId,
           operation: { type: 'Get', key },
-          known: rules.historyOf(key).length,
+          known: rules.histories.of(key).length,
         },
       })),
     draw(client, number) {
@@ -71,13 +71,14 @@ export function entityLoad(
         ? { type: 'Get', key }
         : { type: 'AskEntity', key, message };
       const requestId = `c:${client.number}:${number}` as RequestId;
-      return { key, input: { requestId, operation, known: rules.historyOf(key).length } };
+      return { key, input: { requestId, operation, known: rules.histories.of(key).length } };
     },
     // Every node gets the same final reads, each under a name of its own.
     toRequest: ({ input: { operation } }, name) => ({ requestId: `c:${name}` as RequestId, operation }),
     hear({ key, input: { requestId, operation, known } }, answer, node) {
       // The reply is gone with the history.
-      if ('code' in answer && answer.code === KeyValueCode.errored && rules.wasRemovable(key, 0)) return true;
+      if ('code' in answer && answer.code === KeyValueCode.errored && rules.histories.wasRemovable(key, 0))
+        return true;
       const isRefused =
         'code' in answer &&
         (answer.code === KeyValueCode.invalidInput || answer.code === KeyValueCode.errored);
@@ -88,8 +89,8 @@ export function entityLoad(
         );
       }
       if (answer.code === KeyValueCode.mustRetry) return undefined;
-      if (operation.type === 'Get') rules.read(key, known, answer);
-      else rules.answered(key, requestId, operation.message, answer);
+      if (operation.type === 'Get') rules.answers.read(key, known, answer);
+      else rules.answers.answered(key, requestId, operation.message, answer);
       return true;
     },
   };

@@ -1,0 +1,69 @@
+/**
+ * What must hold of the answers to clients. The order of the commits is the witness for linearizability, so no search is needed: each answer
+ * must be that of the one record of its request, and that record is committed between the request and its answer.
+ */
+
+import { admitMessage } from '../../../core/entities/client-message.js';
+import type { Entity } from '../../../core/machine/entity.js';
+import { KeyValueCode, type KeyValueOutcome } from '../../../core/operations/key-value-command.js';
+import { valuesEqual } from '../../../core/partition/value-reference.js';
+import { PropertyBroken } from '../../world/world.js';
+import type { Commit } from './commits.js';
+import type { Histories } from './histories.js';
+
+export const LINEARIZABLE = 'linearizability';
+export const ONCE = 'a message takes effect once';
+
+export interface AnswerRules {
+  committed(commit: Commit): void;
+  answered(key: string, requestId: string, message: Uint8Array, outcome: KeyValueOutcome): void;
+  /** @param known how many records were committed when the read began. */
+  read(key: string, known: number, outcome: KeyValueOutcome): void;
+}
+
+export function createAnswerRules({ of: historyOf, codesOf, wasRemovable, about }: Histories): AnswerRules {
+  const byRequest = new Map<string, Commit>();
+  return {
+    committed(commit) {
+      const { requestId } = commit;
+      if (byRequest.has(requestId))
+        throw new PropertyBroken(ONCE, `the request ${requestId} was handled twice`);
+      byRequest.set(requestId, commit);
+    },
+    answered: (key, requestId, message, { code, value, revision }) =>
+      about(key, () => {
+        const commit = byRequest.get(requestId);
+        const isAsked = (entity: Entity): boolean => {
+          const admitted = admitMessage(entity, message);
+          return typeof admitted !== 'string' && valuesEqual(commit?.record.message ?? null, admitted);
+        };
+        if (commit?.key !== key || !codesOf(key).some(isAsked)) {
+          throw new PropertyBroken(
+            ONCE,
+            `the request ${requestId} was answered, but no record of it is committed`,
+          );
+        }
+        const { error, reply } = commit.record;
+        if (
+          revision === commit.revision &&
+          valuesEqual(value, reply) &&
+          (code === KeyValueCode.set) === (error === '')
+        )
+          return;
+        throw new PropertyBroken(
+          LINEARIZABLE,
+          `the answer to ${requestId} is not that of its revision ${commit.revision}`,
+        );
+      }),
+    read: (key, known, { code, value, revision }) =>
+      about(key, () => {
+        const seen = code === KeyValueCode.got ? revision : -1;
+        if (seen < 0 && wasRemovable(key, known - 1)) return;
+        if (seen >= known - 1 && valuesEqual(value, historyOf(key)[seen]?.value ?? null)) return;
+        throw new PropertyBroken(
+          LINEARIZABLE,
+          `a read began after revision ${known - 1}, and got an old or wrong record as revision ${seen}`,
+        );
+      }),
+  };
+}

@@ -1,0 +1,90 @@
+/** The committed records of every entity in a run, and the code that wrote them. */
+
+import { NO_ENTITY_RECORD, type EntityRecord } from '../../../core/entities/record.js';
+import { present } from '../../../core/machine/assert.js';
+import { entityNamed, type Entity } from '../../../core/machine/entity.js';
+import { describeEntityKey, parseEntityKey } from '../../../core/operations/entity-command.js';
+import { PropertyBroken } from '../../world/world.js';
+import type { Commit } from './commits.js';
+import { showEncoded, showStep } from './handlers.js';
+
+export interface Histories {
+  /** By key, and then by revision. */
+  readonly all: ReadonlyMap<string, readonly Commit[]>;
+  of(key: string): readonly Commit[];
+  /** Gives the record on which the commit builds. */
+  add(commit: Commit): EntityRecord;
+  /** All versions of the entity, the oldest first. */
+  codesOf(key: string): readonly Entity[];
+  /** The code that wrote a record; the oldest for one without a state. */
+  codeOf(key: string, record: EntityRecord): Entity;
+  /** Whether the entity had no state in this revision or a later one, so that its key may have expired. */
+  wasRemovable(key: string, revision: number): boolean;
+  /** Adds the entity's last messages to what a check throws. */
+  about(key: string, check: () => void): void;
+}
+
+export const STEPS_SHOWN = 12;
+
+/** @param versions the entities of each version of the nodes, the oldest first. */
+export function createHistories(versions: readonly (readonly Entity[])[], speedUp: number): Histories {
+  const all = new Map<string, Commit[]>();
+  const historyOf = (key: string): Commit[] => all.get(key) ?? [];
+  const codesOf = (key: string): readonly Entity[] =>
+    versions.flatMap((types) => entityNamed(types, parseEntityKey(key).name) ?? []);
+  const codeOf = (key: string, record: EntityRecord): Entity =>
+    present(
+      codesOf(key).find(({ version }) => version >= record.version),
+      () => `no code can have written ${key}`,
+    );
+
+  function about(key: string, check: () => void): void {
+    try {
+      check();
+    } catch (error) {
+      if (!(error instanceof PropertyBroken)) throw error;
+      const history = historyOf(key);
+      const start = history[0]?.record.now ?? 0;
+      const steps = history
+        .slice(-STEPS_SHOWN)
+        .map(
+          ({ revision, record }) =>
+            `${String(revision).padStart(6)} ${String((record.now - start) * speedUp).padStart(9)} ms  ${showStep(codeOf(key, record), record)}`,
+        );
+      const last = history.at(-1)?.record ?? NO_ENTITY_RECORD;
+      const state = `  state  ${showEncoded(codeOf(key, last), last.state, 600)}`;
+      throw new PropertyBroken(
+        error.property,
+        [`${describeEntityKey(key)}: ${error.message}`, ...steps, state].join('\n'),
+      );
+    }
+  }
+
+  return {
+    all,
+    of: historyOf,
+    codesOf,
+    codeOf,
+    about,
+    add(commit) {
+      const history = historyOf(commit.key);
+      const last = history.at(-1)?.record ?? NO_ENTITY_RECORD;
+      history.push(commit);
+      all.set(commit.key, history);
+      // The key of an entity without a state may have expired.
+      const mayHaveExpired = last.state === null && last.outbox === undefined && last.timers.length === 0;
+      return mayHaveExpired && !continues(last, commit.record) ? NO_ENTITY_RECORD : last;
+    },
+    wasRemovable: (key, revision) =>
+      historyOf(key).some((commit) => commit.revision >= revision && commit.record.state === null),
+  };
+}
+
+/** Whether a record builds on that of an entity without a state, and not on an expired key. */
+function continues(last: EntityRecord, { timersSet, timers, state, version }: EntityRecord): boolean {
+  return (
+    timersSet >= last.timersSet &&
+    timers.every(({ number }) => number > last.timersSet) &&
+    (state !== null || version >= last.version)
+  );
+}

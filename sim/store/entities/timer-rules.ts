@@ -1,0 +1,87 @@
+/** What must hold of the timers of entities: each fires once, not early, and at last. */
+
+import type { EntityRecord } from '../../../core/entities/record.js';
+import { describeEntityKey } from '../../../core/operations/entity-command.js';
+import { PropertyBroken } from '../../world/world.js';
+import { ONCE } from './answer-rules.js';
+import type { Commit } from './commits.js';
+import { TERMINATES } from './handlers.js';
+
+export interface TimerSettings {
+  /** Microseconds of the run in a millisecond of the records. */
+  readonly usPerMs: number;
+  /** Whether the clocks keep to the drift that the nodes assume. */
+  readonly areClocksSound: boolean;
+}
+
+export interface TimerRules {
+  committed(commit: Commit, before: EntityRecord): void;
+  /** Whether some timer has not fired yet. */
+  hasTimers(): boolean;
+  /** A short timer that was set by then, or one without a delay, that has not fired; in words. */
+  awaited(untilUs: number): string | undefined;
+}
+
+interface SetTimer {
+  readonly atUs: number;
+  readonly delayMs: number;
+  /** It follows the wall clock, which may jump. */
+  readonly isDate: boolean;
+}
+
+const LONGEST_CHAIN = 1_000;
+const LONGEST_AWAITED_MS = 10_000;
+
+export function createTimerRules(
+  { usPerMs, areClocksSound }: TimerSettings,
+  nowUs: () => number,
+): TimerRules {
+  const timers = new Map<string, SetTimer>();
+  /** By key: how many timers without a delay have fired in a row. */
+  const chains = new Map<string, number>();
+
+  function committed({ key, record, proposedAtUs }: Commit, before: EntityRecord): void {
+    const nameOf = (number: number): string => `timer ${number} of ${describeEntityKey(key)}`;
+    const fired = timers.get(nameOf(record.timer));
+    const atUs = nowUs();
+    if (record.timer !== 0) {
+      if (fired === undefined)
+        throw new PropertyBroken(ONCE, `timer ${record.timer} fired again, or after its end`);
+      const passedMs = (atUs - fired.atUs) / usPerMs;
+      if (areClocksSound && !fired.isDate && passedMs < fired.delayMs) {
+        throw new PropertyBroken(
+          'timers never fire early',
+          `a timer of ${fired.delayMs} ms fired after ${passedMs} ms`,
+        );
+      }
+    }
+    const kept = new Set(record.timers.map(({ number }) => number));
+    for (const { number } of before.timers) if (!kept.has(number)) timers.delete(nameOf(number));
+    const chain = fired?.delayMs === 0 ? (chains.get(key) ?? 0) + 1 : 0;
+    chains.set(key, chain);
+    if (chain === LONGEST_CHAIN) {
+      throw new PropertyBroken(
+        TERMINATES,
+        `${chain} timers without a delay have set one another. If that is meant, give them a delay of 1 ms`,
+      );
+    }
+    for (const { number, delayMs, dueAt, isDate } of record.timers) {
+      if (number <= before.timersSet) continue;
+      const ms = isDate ? Math.max(0, dueAt - record.now) : delayMs;
+      timers.set(nameOf(number), { atUs: proposedAtUs, delayMs: ms, isDate: isDate === true });
+    }
+  }
+
+  return {
+    committed,
+    hasTimers: () => timers.size > 0,
+    awaited(untilUs) {
+      for (const [name, { atUs, delayMs, isDate }] of timers) {
+        if (isDate) continue;
+        if (delayMs === 0 || (atUs <= untilUs && delayMs <= LONGEST_AWAITED_MS))
+          return `${name} has not fired`;
+      }
+      return undefined;
+    },
+  };
+}
