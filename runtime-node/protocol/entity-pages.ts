@@ -1,22 +1,8 @@
 /** The answers of subscriptions and lists of entities, and how a client goes from one to the next. It needs nothing of Node. */
 
-/** An answer of `GET /v1/entity-events`. */
-export interface EventPage<Event = unknown> {
-  /** All events of the revisions after the one that was asked for, up to `revision`. */
-  readonly events: readonly PublishedEvent<Event>[];
-  /** The `after` of the next request. */
-  readonly revision: number;
-  /** The entity was destroyed in `revision`. */
-  readonly isEnded?: true;
-  /** Why the next events are no longer known. */
-  readonly lost?: string;
-}
+import type { EventPage, PublishedEvent } from '../../core/entities/event-page.js';
 
-/** An event of an entity, and the revision that published it. */
-export interface PublishedEvent<Event> {
-  readonly revision: number;
-  readonly event: Event;
-}
+export type { EventPage, PublishedEvent };
 
 /** An answer of `GET /v1/entity-ids`. It may be empty although more follow. */
 export interface IdPage {

@@ -20,6 +20,7 @@ import { LONGEST_ATTEMPT_MS } from './handlers.js';
 import { entityLoad, type EntityCall } from './load.js';
 import { createEntityRules, type EntityRuleSettings } from './rules.js';
 import type { EntityScenario } from './scenario.js';
+import { createSubscribers, type Subscribers } from './subscribers.js';
 
 const US_PER_MS = 1_000;
 
@@ -57,7 +58,14 @@ export function beginOnCluster(
     }
   };
   const pages = createKeyPages();
-  const commits = watchCommits(rules.committed, () => context.nowUs());
+  let subscribers: Subscribers | undefined;
+  const commits = watchCommits(
+    (commit) => {
+      rules.committed(commit);
+      subscribers?.committed(commit);
+    },
+    () => context.nowUs(),
+  );
   let nodes: NodeWorld['nodes'] = [];
   let clients: Clients<EntityCall, true> | undefined;
   /** When the clients had finished. Timers may go on for ever, so the run waits only for what was there by then. */
@@ -87,8 +95,14 @@ export function beginOnCluster(
       ({ nodes } = world);
       cluster = world;
       clients = startClients(world, scenario.workload, entityLoad(versions[0] ?? [], scenario, rules));
+      subscribers = createSubscribers({
+        world,
+        histories: rules.histories,
+        haveClientsFinished: () => clients?.unfinished === 0,
+        reach: (feature) => context.reach(feature),
+      });
     },
-    unfinished: () => clients?.unfinished ?? 0,
+    unfinished: () => (clients?.unfinished ?? 0) + (subscribers?.unfinished() ?? 0),
     settled(healed) {
       end ??= { atUs: context.nowUs(), applied: [...commits.applied] };
       return (
