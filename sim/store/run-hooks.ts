@@ -8,6 +8,7 @@ import { startClients, type Clients } from '../workload/clients.js';
 import { EPOCH_MS } from '../world/clock.js';
 import { nodesInUse } from '../world/world.js';
 import { createBackupOperator } from './backups/operator.js';
+import { modelOfStore } from './backups/rules.js';
 import { createKeyPages } from './check/key-pages.js';
 import type { NodeObserver } from './check/node-observer.js';
 import { createNodeRules } from './check/node-rules.js';
@@ -48,7 +49,9 @@ export function beginRun(scenario: KeyValueScenario, context: RunContext): NodeH
   const ranges = createRangeHooks(scenario, references, context);
   const threads = settings.threads && createThreadHooks(scenario, settings.threads, context);
   const backups =
-    settings.backups === true ? createBackupOperator(scenario, references, context, threads) : undefined;
+    settings.backups === true
+      ? createBackupOperator(scenario, modelOfStore(references), context, threads)
+      : undefined;
   let world: NodeWorld | undefined;
   let clients: Clients<WorkInput, WorkOutput> | undefined;
   let ownWork: TransactionLoad | undefined;

@@ -33,13 +33,12 @@ import type { RunContext } from '../../system/system.js';
 import { drawBelow, streamOf } from '../../world/chance.js';
 import { ask, callAt, nodeOf, nodesInUse, PropertyBroken } from '../../world/world.js';
 import type { NodeObserver } from '../check/node-observer.js';
-import type { Reference } from '../check/reference.js';
 import type { NodeWorld } from '../replicas.js';
 import type { KeyValueScenario } from '../settings.js';
 import { mainStateOf } from '../threads/machine.js';
 import type { ThreadHooks } from '../threads/run-hooks.js';
 import { answerNeed, catalogOf, memoryHost, type MemoryHost } from './memory-host.js';
-import { asProperty, checkBackups, type TakenBackup } from './rules.js';
+import { asProperty, type BackupModel, type TakenBackup } from './rules.js';
 import { OPERATOR_SPACE } from './scenarios.js';
 
 export interface BackupOperator {
@@ -48,7 +47,7 @@ export interface BackupOperator {
   start(world: NodeWorld): void;
   /** 1 until a backup has succeeded after the faults. */
   unfinished(): number;
-  /** Restores the backups, and compares them with the committed logs. @throws PropertyBroken */
+  /** Restores the backups, and has the model check them. @throws PropertyBroken */
   check(): void;
 }
 
@@ -77,7 +76,7 @@ const CLUSTER = 'simulated';
 
 export function createBackupOperator(
   scenario: KeyValueScenario,
-  references: readonly (Reference | undefined)[],
+  model: BackupModel,
   context: RunContext,
   threads?: Pick<ThreadHooks, 'recall' | 'keepHome'>,
 ): BackupOperator {
@@ -124,7 +123,7 @@ export function createBackupOperator(
         host.pins[image] = new Map(nodeOf(world, node.id).disk.durable);
       },
     );
-    const committed = Array.from(references, (reference) => (reference?.effects.length ?? 1) - 1);
+    const committed = model.committed();
     // Slow disks and links stay slow after the faults.
     const giveUpUs = world.nowUs + (world.calm ? 4 : 1) * CUT_TIMEOUT_MS * MS;
     attempt = {
@@ -257,8 +256,7 @@ export function createBackupOperator(
       rest();
     },
     unfinished: () => Number(!isDone),
-    check: () =>
-      checkBackups({ files, taken, references, below, reach: (feature) => context.reach(feature) }),
+    check: () => model.check({ files, taken, below, reach: (feature) => context.reach(feature) }),
   };
 }
 

@@ -42,9 +42,16 @@ export interface TakenBackup {
 export interface BackupRun {
   readonly files: MemoryHost['files'];
   readonly taken: readonly TakenBackup[];
-  readonly references: readonly (Reference | undefined)[];
   below(bound: number): number;
   reach(feature: string): void;
+}
+
+/** What backups are compared with. */
+export interface BackupModel {
+  /** By group: the highest index that is committed now. */
+  committed(): readonly number[];
+  /** @throws PropertyBroken */
+  check(run: BackupRun): void;
 }
 
 /** One restore. */
@@ -58,10 +65,20 @@ interface Case {
 
 const FENCING_GAP = 1_000;
 
-/** @throws PropertyBroken */
-export function checkBackups(run: BackupRun): void {
+/** @param references by group. */
+export function modelOfStore(references: readonly (Reference | undefined)[]): BackupModel {
+  return {
+    committed: () => Array.from(references, (reference) => (reference?.effects.length ?? 1) - 1),
+    check: (run) =>
+      checkBackups(
+        run,
+        references.slice(1).flatMap((reference) => reference ?? []),
+      ),
+  };
+}
+
+function checkBackups(run: BackupRun, references: readonly Reference[]): void {
   const catalog = catalogOf(run.files);
-  const references = run.references.slice(1).flatMap((reference) => reference ?? []);
   const histories = historiesOf(references);
   for (const backup of run.taken) {
     const { id, timeMs: end } = backup.manifest;

@@ -23,6 +23,8 @@ export interface Commit {
   readonly value: Uint8Array | null;
   /** When it was first in a log. */
   readonly proposedAtUs: number;
+  /** Where it is in the logs, and the millisecond of its timestamp; absent without the cluster. */
+  readonly entry?: { readonly group: number; readonly index: number; readonly timeMs: number };
 }
 
 export interface CommitWatch {
@@ -55,7 +57,7 @@ export function watchCommits(onCommit: (commit: Commit) => void, nowUs: () => nu
         digests.set(place, partition.digest);
         for (let index = (applied.get(group) ?? 0) + 1; index <= partition.applied; index += 1) {
           applied.set(group, index);
-          const commit = commitAt(earlier, now, index);
+          const commit = commitAt(earlier, now, group, index);
           if (commit !== undefined)
             onCommit({ ...commit, proposedAtUs: proposedAtUs.get(`${group}/${index}`) ?? nowUs() });
         }
@@ -67,6 +69,7 @@ export function watchCommits(onCommit: (commit: Commit) => void, nowUs: () => nu
 function commitAt(
   earlier: GroupState,
   now: GroupState,
+  group: number,
   index: number,
 ): Omit<Commit, 'proposedAtUs'> | undefined {
   // A checkpoint may have cut the log in the same step.
@@ -82,7 +85,9 @@ function commitAt(
 
   if (operation.type !== 'Set' || operation.value === null || !isEntityKey(operation.key)) return undefined;
   const { key, value } = operation;
-  return { key, requestId, revision: outcome.revision, value, record: valueOf(decodeEntityRecord(value)) };
+  const record = valueOf(decodeEntityRecord(value));
+  const entry = { group, index, timeMs: outcome.lastModified.wall };
+  return { key, requestId, revision: outcome.revision, value, record, entry };
 }
 
 function valueOf<Value>(decoded: Decoded<Value>): Value {

@@ -1,4 +1,4 @@
-/** A run of entities on the cluster: its clients, the hosts that run effects, and the checks. */
+/** A run of entities on the cluster: its clients and subscribers, the hosts that run effects, an operator who takes backups, and the checks. */
 
 import { changedAttempts, idempotencyKeyOf, reportOf } from '../../../core/actors/entities/attempts.js';
 import { radixGet } from '../../../core/collections/radix-array.js';
@@ -11,13 +11,17 @@ import type { RunContext, RunHooks } from '../../system/system.js';
 import { hashValue } from '../../trace/state-hash.js';
 import { startClients, type Clients } from '../../workload/clients.js';
 import { ask, callAt, failureBy } from '../../world/world.js';
+import { createBackupOperator } from '../backups/operator.js';
+import type { BackupModel } from '../backups/rules.js';
 import { createKeyPages } from '../check/key-pages.js';
+import type { NodeObserver } from '../check/node-observer.js';
 import { keepsToDrift } from '../leases.js';
 import { hearOrder, spaceReport, toCommand } from '../members.js';
 import { checkConvergence, describeReplicas, hashFinal, type NodeWorld } from '../replicas.js';
 import { watchCommits } from './commits.js';
 import { LONGEST_ATTEMPT_MS } from './handlers.js';
 import { entityLoad, type EntityCall } from './load.js';
+import { checkRestores } from './restores.js';
 import { createEntityRules, type EntityRuleSettings } from './rules.js';
 import type { EntityScenario } from './scenario.js';
 import { createSubscribers, type Subscribers } from './subscribers.js';
@@ -63,9 +67,21 @@ export function beginOnCluster(
     (commit) => {
       rules.committed(commit);
       subscribers?.committed(commit);
+      if (takesBackups || backups === undefined || commit.record.outbox === undefined) return;
+      takesBackups = true;
+      backups.start(cluster);
     },
     () => context.nowUs(),
   );
+  const model: BackupModel = {
+    committed: () =>
+      Array.from({ length: scenario.settings.partitions + 1 }, (_, group) => commits.applied.get(group) ?? 0),
+    check: (run) => checkRestores(run, rules.histories, settings),
+  };
+  const backups =
+    scenario.settings.backups === true ? createBackupOperator(scenario, model, context) : undefined;
+  /** From the first message or call of an entity on. Until then its key is like those of the store's own runs. */
+  let takesBackups = false;
   let nodes: NodeWorld['nodes'] = [];
   let clients: Clients<EntityCall, true> | undefined;
   /** When the clients had finished. Timers may go on for ever, so the run waits only for what was there by then. */
@@ -74,17 +90,18 @@ export function beginOnCluster(
     const state = nodes[id - 1]?.state;
     return state !== undefined && (radixGet(state.groups, group)?.partition.applied ?? 0) >= index;
   };
-  return {
-    observer: {
-      started: (_node, _boot, { effects }) => pages.note(effects),
-      stepped(node, before, _turn, step) {
-        pages.note(step.effects);
-        commits.stepped(node, before, step.state);
-        runEffects(node, before, step.state);
-      },
-      synced: () => undefined,
-      crashed: () => undefined,
+  const observer: NodeObserver = {
+    started: (_node, _boot, { effects }) => pages.note(effects),
+    stepped(node, before, _turn, step) {
+      pages.note(step.effects);
+      commits.stepped(node, before, step.state);
+      runEffects(node, before, step.state);
     },
+    synced: () => undefined,
+    crashed: () => undefined,
+  };
+  return {
+    observer: backups?.around(observer) ?? observer,
     orders: {
       toRequest: (wish) => ({ admin: toCommand(wish) }),
       hear: hearOrder,
@@ -102,7 +119,10 @@ export function beginOnCluster(
         reach: (feature) => context.reach(feature),
       });
     },
-    unfinished: () => (clients?.unfinished ?? 0) + (subscribers?.unfinished() ?? 0),
+    unfinished: () =>
+      (clients?.unfinished ?? 0) +
+      (subscribers?.unfinished() ?? 0) +
+      (takesBackups ? (backups?.unfinished() ?? 0) : 0),
     settled(healed) {
       end ??= { atUs: context.nowUs(), applied: [...commits.applied] };
       return (
@@ -115,7 +135,10 @@ export function beginOnCluster(
         .flat()
         .join('; '),
     judge() {
-      const failure = failureBy(() => checkConvergence(pages.wholeNodes(nodes)), context.nowUs());
+      const failure = failureBy(() => {
+        checkConvergence(pages.wholeNodes(nodes));
+        backups?.check();
+      }, context.nowUs());
       return failure === undefined ? rules.judge() : { verdict: 'invalid', failure };
     },
     checked: () => rules.checked(),

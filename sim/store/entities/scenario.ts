@@ -123,6 +123,7 @@ export function entityStorm(
       specialReadPercent: 0,
       variety: pick('variety', [8, 30, 1_000, 1_000]),
       speedUp: pick('speed-up', [1, 10, 100, 100, 1_000, 10_000]),
+      ...(pick('backups', [false, true]) && { backups: true }),
       node: {
         ...DEFAULT_TUNING,
         meta: false,
@@ -183,11 +184,12 @@ export function stormWithoutCluster(shape: EntityShape, seed: number): EntitySce
   const operations = (shape.operations ?? OPERATIONS) * pick('length', [2, 5, 10]);
   const operationsPerClient = Math.ceil(operations / clients);
   const { linger: _, ...plain } = storm;
+  const { backups: __, ...settings } = storm.settings;
   return {
     ...plain,
     nodes: 1,
     settings: {
-      ...storm.settings,
+      ...settings,
       withoutCluster: true,
       speedUp: 1,
       readPercent: 0,

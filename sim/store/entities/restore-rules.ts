@@ -1,0 +1,147 @@
+/**
+ * What must hold of the entities in a restored backup. Each has one of its committed records, and together they are a consistent cut: a
+ * message that is handled was sent, and one that was sent is handled or still in its outbox. The user's properties hold in that cut.
+ */
+
+import { isHandled } from '../../../core/entities/handled.js';
+import { NO_ENTITY_RECORD, type EntityRecord, type Outgoing } from '../../../core/entities/record.js';
+import type { Entity } from '../../../core/machine/entity.js';
+import { describeEntityKey } from '../../../core/operations/entity-command.js';
+import type { Value } from '../../../core/operations/key-value-command.js';
+import { valuesEqual } from '../../../core/partition/value-reference.js';
+import { PropertyBroken } from '../../world/world.js';
+import { createApplication, type WorldProperties } from './application.js';
+import type { Commit } from './commits.js';
+import type { Histories } from './histories.js';
+import { sentBy } from './mail-rules.js';
+
+export const CONSISTENT = 'a restore loses and repeats no message between entities';
+
+/** By key. The value is null if the key has expired. */
+export type RestoredEntities = ReadonlyMap<string, { readonly revision: number; readonly value: Value }>;
+
+export interface RestoreSettings {
+  /** The entities of each version of the nodes, the oldest first. */
+  readonly versions: readonly (readonly Entity[])[];
+  readonly options: { readonly always?: WorldProperties };
+}
+
+export interface RestoreRules {
+  /** @param committed by group: the index up to which the restore must have all records. @throws PropertyBroken */
+  check(restored: RestoredEntities, committed: readonly number[]): void;
+}
+
+interface Message {
+  readonly item: Outgoing;
+  readonly sent: Commit;
+  readonly handled: Commit | undefined;
+}
+
+/** The newest restored commit of each entity. */
+type Cut = ReadonlyMap<string, Commit>;
+
+export function createRestoreRules(
+  histories: Histories,
+  { versions, options: { always = {} } }: RestoreSettings,
+  reach: (feature: string) => void,
+): RestoreRules {
+  const messages = messagesIn(histories);
+
+  /** Outside services are not restored, so a property that looks at a fake does not count. */
+  function checkProperties(cut: Cut, isQuiet: boolean): void {
+    let usesFake = false;
+    const application = createApplication(versions.at(-1) ?? [], () => void (usesFake = true));
+    for (const [key, { record }] of cut) application.committed(histories.codeOf(key, record), key, record);
+    const hasTimers = [...cut.values()].some(({ record }) => record.timers.length > 0);
+    for (const [name, holds] of Object.entries(always)) {
+      usesFake = false;
+      try {
+        application.check({ [name]: holds }, isQuiet, hasTimers);
+      } catch (error) {
+        if (!usesFake) throw error;
+      }
+    }
+  }
+
+  return {
+    check(restored, committed) {
+      const cut = cutOf(histories, restored, committed);
+      const underWay = messages.filter((message) => isUnderWay(message, cut));
+      const hasEffects = [...cut.values()].some(({ record }) =>
+        record.outbox?.some(({ kind }) => kind === 'effect'),
+      );
+      reach(underWay.length > 0 ? 'restore with messages under way' : 'restore without messages under way');
+      checkProperties(cut, underWay.length === 0 && !hasEffects);
+    },
+  };
+}
+
+function messagesIn({ all }: Histories): readonly Message[] {
+  const commits = [...all.values()].flat();
+  const handlers = new Map(
+    commits.map((commit) => {
+      const { kind, id, from } = commit.record.envelope ?? {};
+      return [`${kind} ${id} ${from} ${commit.key}`, commit];
+    }),
+  );
+  return commits.flatMap((sent) =>
+    sentBy(all.get(sent.key)?.[sent.revision - 1]?.record ?? NO_ENTITY_RECORD, sent.record)
+      .filter(({ kind }) => kind !== 'effect')
+      .map((item) => ({
+        item,
+        sent,
+        handled: handlers.get(`${item.kind} ${item.call ?? item.id} ${sent.key} ${item.to}`),
+      })),
+  );
+}
+
+function cutOf(histories: Histories, restored: RestoredEntities, committed: readonly number[]): Cut {
+  const cut = new Map<string, Commit>();
+  for (const key of new Set([...histories.all.keys(), ...restored.keys()])) {
+    const { revision = -1, value = null } = restored.get(key) ?? {};
+    const { [revision]: commit, [revision + 1]: next } = histories.of(key);
+    const has = `${describeEntityKey(key)} has revision ${revision}`;
+    if (next?.entry !== undefined && next.entry.index <= (committed[next.entry.group] ?? 0))
+      throw new PropertyBroken(
+        'backups have all earlier commits',
+        `${has}, but a later one was committed before the backup`,
+      );
+    if (revision < 0) continue;
+    if (
+      commit === undefined ||
+      !(value === null ? mayExpire(commit.record) : valuesEqual(value, commit.value))
+    )
+      throw new PropertyBroken('restores equal the store', `${has}, but not the record that was committed`);
+    cut.set(key, commit);
+  }
+  return cut;
+}
+
+function mayExpire({ state, timers, outbox }: EntityRecord): boolean {
+  return state === null && timers.length === 0 && outbox === undefined;
+}
+
+/** Whether the restored cluster has yet to handle it. @throws PropertyBroken if that would not happen exactly once. */
+function isUnderWay({ item, sent, handled }: Message, cut: Cut): boolean {
+  const [sender, target] = [cut.get(sent.key), cut.get(item.to)];
+  const isSent = sent.revision <= (sender?.revision ?? -1);
+  const isDone = handled !== undefined && handled.revision <= (target?.revision ?? -1);
+  const isInOutbox = sender?.record.outbox?.some(({ id }) => id === item.id) === true;
+  const fail = (what: string): never => {
+    const which = `the ${item.kind} from ${describeEntityKey(sent.key)}, revision ${sent.revision}, to ${describeEntityKey(item.to)}`;
+    throw new PropertyBroken(CONSISTENT, `${which} ${what}`);
+  };
+  if (isDone && !isSent) fail('is handled, but not sent');
+  if (isSent && !isDone && !isInOutbox) fail('is lost: it is neither handled nor in the outbox');
+  const envelope = handled?.record.envelope;
+  // The copy of a result finds no open call.
+  if (
+    isDone &&
+    isInOutbox &&
+    item.call === undefined &&
+    envelope &&
+    !isHandled(target?.record.handled, envelope)
+  )
+    fail('would be handled again');
+  return isSent && !isDone;
+}

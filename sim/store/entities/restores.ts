@@ -1,0 +1,64 @@
+/** Restores each backup of a run of entities, at its own time and at one since its parent, and gives the entities to `restore-rules.ts`. */
+
+import { chainOf } from '../../../core/backup/catalog.js';
+import { BackupError } from '../../../core/backup/outcome.js';
+import type { RestorePlan } from '../../../core/backup/restore.js';
+import { nodeId } from '../../../core/machine/units.js';
+import { isEntityKey } from '../../../core/operations/entity-command.js';
+import { PropertyBroken } from '../../world/world.js';
+import { catalogOf } from '../backups/memory-host.js';
+import { restoreAndStart } from '../backups/restored.js';
+import { asProperty, type BackupRun } from '../backups/rules.js';
+import type { Histories } from './histories.js';
+import { createRestoreRules, type RestoredEntities, type RestoreSettings } from './restore-rules.js';
+
+/** @throws PropertyBroken */
+export function checkRestores(run: BackupRun, histories: Histories, settings: RestoreSettings): void {
+  const catalog = catalogOf(run.files);
+  const rules = createRestoreRules(histories, settings, (feature) => run.reach(feature));
+  const times = [...histories.all.values()].flat().map(({ entry }) => entry?.timeMs ?? 0);
+  for (const { manifest, committed } of run.taken) {
+    const { id, timeMs: end } = manifest;
+    const chain = asProperty(() => chainOf(catalog, id));
+    const start = chain.at(-2)?.timeMs ?? end;
+    const between = times.filter((ms) => ms > start && ms < end);
+    for (const timeMs of between.length === 0 ? [end] : [end, between[run.below(between.length)] as number]) {
+      const plan = { chain, timeMs, voters: [nodeId(1)], fencingGap: 0 };
+      const restored = asProperty(() => restoreEntities(run, plan, timeMs < end));
+      if (restored === undefined) continue;
+      if (timeMs < end) run.reach('restore to a time');
+      try {
+        rules.check(restored, timeMs < end ? [] : committed);
+      } catch (error) {
+        if (!(error instanceof PropertyBroken)) throw error;
+        const which = `the backup ${id} of node ${manifest.node}, restored at ${timeMs} ms`;
+        throw new PropertyBroken(error.property, `${which}: ${error.message}`);
+      }
+    }
+  }
+}
+
+/** Undefined if the backup lacks the history of that time. The store's own rules check when it may. */
+function restoreEntities(
+  { files }: BackupRun,
+  plan: RestorePlan,
+  isBetween: boolean,
+): RestoredEntities | undefined {
+  try {
+    const keys = [...restoreAndStart(files, plan).partitions.values()].flatMap((partition) => [
+      ...partition.keys,
+    ]);
+    return new Map(
+      keys
+        .filter(([key]) => isEntityKey(key))
+        .map(([key, { entry, versions }]) => [
+          key,
+          { revision: entry.revision, value: versions[0]?.value ?? null },
+        ]),
+    );
+  } catch (error) {
+    if (isBetween && error instanceof BackupError && error.outcome === 'ExactCheckpointUnavailable')
+      return undefined;
+    throw error;
+  }
+}
