@@ -1,4 +1,4 @@
-/** What a run of entities has reached, and what a sweep says about the rest. */
+/** What a run of entities has reached. `remarks.ts` reads these features. */
 
 import type { EntityRecord } from '../../../core/entities/record.js';
 import type { Entity } from '../../../core/machine/entity.js';
@@ -11,9 +11,12 @@ export interface EntityCoverage {
   timers(): Readonly<Record<string, boolean>>;
 }
 
-const IDLE = ' changes nothing';
-const WORKS = ' changes the state';
-const GROWS = ': the state only grows';
+export const IDLE = ' changes nothing';
+export const WORKS = ' changes the state';
+export const FAILS = ' fails';
+export const GROWS = ': the state only grows';
+export const LEVELS = ': the size of the state levels off';
+export const AWAITS_SIGNAL = ': waits for a signal';
 /** The size of a state is noted after every so many messages. */
 const SIZE_EVERY = 100;
 const SIZES = 4;
@@ -42,37 +45,17 @@ export function createCoverage(reach: (feature: string) => void): EntityCoverage
       const isSame = valuesEqual(before.state, record.state) && record.timersSet === before.timersSet;
       const acts =
         record.events !== undefined || (record.outbox?.at(-1)?.id ?? '') > (before.outbox?.at(-1)?.id ?? '');
-      const effect = record.error !== '' ? ' fails' : isSame && !acts ? IDLE : WORKS;
+      const effect = record.error !== '' ? FAILS : isSame && !acts ? IDLE : WORKS;
       reach(`${name}: ${record.timer === 0 ? '' : 'timer '}${type}${effect}`);
       if (before.version !== 0 && before.version !== record.version) reach(`${name}: a state is migrated`);
       if (record.timer !== 0) timers[`the timer ${type} of ${name}`] = true;
-      for (const { number, message } of record.timers)
-        if (number > before.timersSet) timers[`the timer ${kindOf(message)} of ${name}`] ??= false;
+      for (const { number, message } of record.timers) {
+        if (number <= before.timersSet) continue;
+        const kind = kindOf(message);
+        timers[`the timer ${kind} of ${name}`] ??= false;
+        if (entity.isWorkflow && kind === 'Timeout') reach(name + AWAITS_SIGNAL);
+      }
       noteSize(entity, key, record.state?.length ?? 0);
     },
   };
-}
-
-const LEVELS = ': the size of the state levels off';
-
-/** @param reached in how many seeds each feature was reached. */
-export function entityRemarks(
-  entities: readonly Entity[],
-  reached: Readonly<Record<string, number>>,
-): readonly string[] {
-  const features = Object.keys(reached).filter((feature) => !feature.includes(' · '));
-  const silent = entities.filter(({ name }) => !features.some((feature) => feature.startsWith(`${name}: `)));
-  const idle = features
-    .filter((feature) => feature.endsWith(IDLE))
-    .map((feature) => feature.slice(0, -IDLE.length))
-    .filter((kind) => reached[kind + WORKS] === undefined);
-  const growing = entities.filter(({ name }) => name + GROWS in reached && !(name + LEVELS in reached));
-  return [
-    ...(silent.length === 0 ? [] : [`never got a message: ${silent.map(({ name }) => name).join('; ')}`]),
-    ...(idle.length === 0 ? [] : [`never changed anything: ${idle.join('; ')}`]),
-    ...growing.map(
-      ({ name, maxBytes }) =>
-        `warning: the state of "${name}" only grows, and its messages fail at ${maxBytes} bytes: remove old parts, or split it over entities`,
-    ),
-  ];
 }

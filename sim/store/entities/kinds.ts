@@ -8,7 +8,7 @@ export interface Kind {
   readonly isType: boolean;
 }
 
-const NO_KIND: Kind = { name: 'message', isType: false };
+export const NO_KIND: Kind = { name: 'message', isType: false };
 const TYPE = /^[A-Za-z][\w .:/-]{0,59}$/;
 const WORD = /^[A-Za-z][\w-]{0,39}$/;
 
@@ -18,7 +18,7 @@ export function kindOfMessage({ codec }: Entity, message: Uint8Array): Kind {
 }
 
 /** The field `type`, or the name of an only field, or the message itself if it is a word. */
-function kindOf(message: unknown): Kind {
+export function kindOf(message: unknown): Kind {
   const isRecord = typeof message === 'object' && message !== null && !Array.isArray(message);
   const { type } = (isRecord ? message : {}) as { readonly type?: unknown };
   if (typeof type === 'string' && TYPE.test(type)) return { name: type, isType: true };

@@ -40,9 +40,10 @@ import { problemWithFields } from '../../../core/machine/definition-fields.js';
 import { isEffect, type AnyEffect } from '../../../core/machine/effect.js';
 import { plainSubject } from '../../system/plain-subject.js';
 import type { WorldProperties } from './application.js';
-import { entityRemarks } from './coverage.js';
 import { beginWithoutCluster } from './driver.js';
+import { problemWithKinds } from './expected-kinds.js';
 import { beginOnCluster } from './on-cluster.js';
+import { entityRemarks } from './remarks.js';
 import { describeHandlers, handlerMachine } from './without-cluster.js';
 
 export type EntitySystem = System<EntitySettings, NodeState, NodeMessage, NodeRequest, NodeAnswer, Stored>;
@@ -55,6 +56,8 @@ export interface EntitySystemOptions {
   readonly always?: WorldProperties;
   /** What must hold at the end of a run, when all is quiet. */
   readonly eventually?: WorldProperties;
+  /** By the name of an entity: all kinds of its messages and timers. A sweep names those that it never reached. */
+  readonly kinds?: Readonly<Record<string, readonly string[]>>;
   /** About so many messages of clients in a run on the cluster, and 2 to 10 times as many without it. Default 200. */
   readonly operations?: number;
   /** A handler may throw or exceed its size limit. By default that is a failure of the run. */
@@ -124,7 +127,7 @@ export function entitySystem(
         storm: (seed) => stormWithoutCluster(shape, seed),
       },
     ],
-    remarks: (reached) => entityRemarks(entities, reached),
+    remarks: (reached) => entityRemarks({ entities, effects, kinds: options.kinds ?? {} }, reached),
     subjectFor: ({ settings }) =>
       settings.withoutCluster === true
         ? plainSubject(handlers, { describe: describeHandlers(entities) })
@@ -158,7 +161,7 @@ export function entitySystem(
   };
 }
 
-const OPTIONS = ['previous', 'always', 'eventually', 'operations', 'mayFail', 'timeLimit'];
+const OPTIONS = ['previous', 'always', 'eventually', 'kinds', 'operations', 'mayFail', 'timeLimit'];
 const MAX_OPERATIONS = 10_000;
 
 function whyNotSimulated(
@@ -169,7 +172,9 @@ function whyNotSimulated(
   if (entities.length === 0) return 'entitySystem needs at least one entity';
   const unknown = problemWithFields(options, OPTIONS);
   if (unknown !== undefined) return `the options of entitySystem: ${unknown}`;
-  const { operations = 1 } = options;
+  const { operations = 1, kinds = {} } = options;
+  const wrongKinds = problemWithKinds(entities, kinds);
+  if (wrongKinds !== undefined) return wrongKinds;
   if (!Number.isSafeInteger(operations) || operations < 1 || operations > MAX_OPERATIONS)
     return `operations must be a whole number from 1 to ${MAX_OPERATIONS}, but is ${operations}`;
   const isSilent = ({ messages }: Entity): boolean => messages === undefined;

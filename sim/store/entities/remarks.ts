@@ -1,0 +1,63 @@
+/** What a sweep of entities says after its verdict: what it never reached, what it cannot know, and which states only grow. */
+
+import type { Effect } from '../../../core/machine/effect.js';
+import type { Entity } from '../../../core/machine/entity.js';
+import { AWAITS_SIGNAL, FAILS, GROWS, IDLE, LEVELS, WORKS } from './coverage.js';
+import { expectedKinds, type DeclaredKinds } from './expected-kinds.js';
+
+export interface Remarked {
+  readonly entities: readonly Entity[];
+  readonly effects: readonly Effect[];
+  readonly kinds: DeclaredKinds;
+}
+
+/** @param reached in how many seeds each feature was reached. */
+export function entityRemarks(
+  { entities, effects, kinds }: Remarked,
+  reached: Readonly<Record<string, number>>,
+): readonly string[] {
+  const features = Object.keys(reached).filter((feature) => !feature.includes(' · '));
+  const declared = new Map(Object.entries(kinds));
+  const hasFeatures = ({ name }: Entity): boolean =>
+    features.some((feature) => feature.startsWith(`${name}: `));
+  const isHandled = (name: string, kind: string): boolean =>
+    ['', 'timer '].some((source) =>
+      [IDLE, WORKS, FAILS].some((end) => `${name}: ${source}${kind}${end}` in reached),
+    );
+  const unreached = entities.filter(hasFeatures).flatMap((entity) => {
+    const { name } = entity;
+    const listed = [...(declared.get(name) ?? []), ...(name + AWAITS_SIGNAL in reached ? ['signal'] : [])];
+    return expectedKinds(entity, listed).flatMap((kind) => (isHandled(name, kind) ? [] : `${name}: ${kind}`));
+  });
+  const uncalled = effects.filter(
+    ({ name }) => !features.some((feature) => feature.startsWith(`${name}: an attempt `)),
+  );
+  const idle = features
+    .filter((feature) => feature.endsWith(IDLE))
+    .map((feature) => feature.slice(0, -IDLE.length))
+    .filter((kind) => reached[kind + WORKS] === undefined);
+  const unlisted = entities.filter(({ name, isWorkflow }) => !isWorkflow && !declared.has(name));
+  const growing = entities.filter(({ name }) => name + GROWS in reached && !(name + LEVELS in reached));
+  return [
+    ...line('never got a message', namesOf(entities.filter((entity) => !hasFeatures(entity)))),
+    ...line('never reached', unreached),
+    ...line('never called', namesOf(uncalled)),
+    ...line('never changed anything', idle),
+    ...line(
+      'may have kinds of message or timer that no handler sent (list all in `kinds` of entitySystem)',
+      namesOf(unlisted),
+    ),
+    ...growing.map(
+      ({ name, maxBytes }) =>
+        `warning: the state of "${name}" only grows, and its messages fail at ${maxBytes} bytes: remove old parts, or split it over entities`,
+    ),
+  ];
+}
+
+function namesOf(parts: readonly { readonly name: string }[]): readonly string[] {
+  return parts.map(({ name }) => name);
+}
+
+function line(title: string, items: readonly string[]): readonly string[] {
+  return items.length === 0 ? [] : [`${title}: ${items.join('; ')}`];
+}
