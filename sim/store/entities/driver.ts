@@ -40,7 +40,16 @@ export function beginWithoutCluster(
   let clients: Clients<Asked, true> | undefined;
   const later = (ms: number, call: () => void): void => callAt(world, world.nowUs + ms, call);
   const rules = createEntityRules(
-    { ...settings, seed, speedUp: 1, usPerMs: 1, areClocksSound: true, isCalm: () => world.calm, later },
+    {
+      ...settings,
+      seed,
+      speedUp: 1,
+      usPerMs: 1,
+      areClocksSound: true,
+      wallErrorMs: () => 0,
+      isCalm: () => world.calm,
+      later,
+    },
     context,
   );
   const paceMs = workload.thinkMs * 1_000;

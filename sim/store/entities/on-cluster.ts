@@ -15,10 +15,11 @@ import { createBackupOperator } from '../backups/operator.js';
 import type { BackupModel } from '../backups/rules.js';
 import { createKeyPages } from '../check/key-pages.js';
 import type { NodeObserver } from '../check/node-observer.js';
-import { keepsToDrift } from '../leases.js';
+import { keepsToDrift, wallSpreadOf } from '../leases.js';
 import { hearOrder, spaceReport, toCommand } from '../members.js';
 import { checkConvergence, describeReplicas, hashFinal, type NodeWorld } from '../replicas.js';
 import { watchCommits } from './commits.js';
+import { createEffectRules } from './effect-rules.js';
 import { LONGEST_ATTEMPT_MS } from './handlers.js';
 import { entityLoad, type EntityCall } from './load.js';
 import { checkRestores } from './restores.js';
@@ -47,18 +48,22 @@ export function beginOnCluster(
       speedUp: scenario.settings.speedUp,
       usPerMs: US_PER_MS,
       areClocksSound: keepsToDrift(scenario),
+      wallErrorMs: () => wallErrorOf(scenario, context.nowUs()),
       isCalm: () => cluster.calm,
       later: (ms, call) => callAt(cluster, cluster.nowUs + ms * US_PER_MS, call),
     },
     context,
   );
+  const checkAttempt = createEffectRules(rules.histories);
   /** What the host of a node does. */
   const runEffects = (node: NodeId, before: NodeState, after: NodeState): void => {
     for (const { group, attempt } of changedAttempts(before.entities, after.entities).started) {
       const { effect, input } = attempt;
       const end = (outcome: Uint8Array | string): void =>
         void ask(cluster, node, reportOf(attempt, outcome), () => undefined);
-      rules.fakes.attempt({ effect, input, key: idempotencyKeyOf(group, attempt), end });
+      const key = idempotencyKeyOf(group, attempt);
+      checkAttempt(attempt, key);
+      rules.fakes.attempt({ effect, input, key, end });
     }
   };
   const pages = createKeyPages();
@@ -148,4 +153,11 @@ export function beginOnCluster(
     }),
     finalHash: () => hashValue(pages.wholeNodes(nodes).map(({ state }) => hashFinal(state))),
   };
+}
+
+/** The offsets and jumps of wall clocks, and their drift until then. */
+function wallErrorOf(scenario: EntityScenario, nowUs: number): number {
+  const drifts = scenario.faults.map((fault) => (fault.type === 'ClockDrift' ? fault.driftPpm : 0));
+  const mostPpm = Math.max(scenario.clocks.maxDriftPpm, ...drifts);
+  return wallSpreadOf(scenario) + Math.ceil((mostPpm * nowUs) / 1e9) + 1;
 }

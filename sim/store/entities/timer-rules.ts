@@ -2,6 +2,7 @@
 
 import type { EntityRecord } from '../../../core/entities/record.js';
 import { describeEntityKey } from '../../../core/operations/entity-command.js';
+import { EPOCH_MS } from '../../world/clock.js';
 import { PropertyBroken } from '../../world/world.js';
 import { ONCE } from './answer-rules.js';
 import type { Commit } from './commits.js';
@@ -12,6 +13,8 @@ export interface TimerSettings {
   readonly usPerMs: number;
   /** Whether the clocks keep to the drift that the nodes assume. */
   readonly areClocksSound: boolean;
+  /** How far a wall clock may now be ahead of the true time. */
+  readonly wallErrorMs: () => number;
 }
 
 export interface TimerRules {
@@ -25,15 +28,16 @@ export interface TimerRules {
 interface SetTimer {
   readonly atUs: number;
   readonly delayMs: number;
-  /** It follows the wall clock, which may jump. */
-  readonly isDate: boolean;
+  /** Of a timer that follows the wall clock. */
+  readonly date: number | undefined;
 }
 
+const NOT_EARLY = 'timers never fire early';
 const LONGEST_CHAIN = 1_000;
 const LONGEST_AWAITED_MS = 10_000;
 
 export function createTimerRules(
-  { usPerMs, areClocksSound }: TimerSettings,
+  { usPerMs, areClocksSound, wallErrorMs }: TimerSettings,
   nowUs: () => number,
 ): TimerRules {
   const timers = new Map<string, SetTimer>();
@@ -48,12 +52,14 @@ export function createTimerRules(
       if (fired === undefined)
         throw new PropertyBroken(ONCE, `timer ${record.timer} fired again, or after its end`);
       const passedMs = (atUs - fired.atUs) / usPerMs;
-      if (areClocksSound && !fired.isDate && passedMs < fired.delayMs) {
+      if (areClocksSound && fired.date === undefined && passedMs < fired.delayMs)
+        throw new PropertyBroken(NOT_EARLY, `a timer of ${fired.delayMs} ms fired after ${passedMs} ms`);
+      const earlyMs = (fired.date ?? 0) - EPOCH_MS - atUs / usPerMs;
+      if (earlyMs > wallErrorMs())
         throw new PropertyBroken(
-          'timers never fire early',
-          `a timer of ${fired.delayMs} ms fired after ${passedMs} ms`,
+          NOT_EARLY,
+          `a timer fired ${earlyMs} ms before its date, and the clocks err by ${wallErrorMs()} ms at most`,
         );
-      }
     }
     const kept = new Set(record.timers.map(({ number }) => number));
     for (const { number } of before.timers) if (!kept.has(number)) timers.delete(nameOf(number));
@@ -68,7 +74,7 @@ export function createTimerRules(
     for (const { number, delayMs, dueAt, isDate } of record.timers) {
       if (number <= before.timersSet) continue;
       const ms = isDate ? Math.max(0, dueAt - record.now) : delayMs;
-      timers.set(nameOf(number), { atUs: proposedAtUs, delayMs: ms, isDate: isDate === true });
+      timers.set(nameOf(number), { atUs: proposedAtUs, delayMs: ms, date: isDate ? dueAt : undefined });
     }
   }
 
@@ -76,8 +82,8 @@ export function createTimerRules(
     committed,
     hasTimers: () => timers.size > 0,
     awaited(untilUs) {
-      for (const [name, { atUs, delayMs, isDate }] of timers) {
-        if (isDate) continue;
+      for (const [name, { atUs, delayMs, date }] of timers) {
+        if (date !== undefined) continue;
         if (delayMs === 0 || (atUs <= untilUs && delayMs <= LONGEST_AWAITED_MS))
           return `${name} has not fired`;
       }

@@ -93,6 +93,13 @@ it('a run with other steps fails and loses nothing; with `previous` it keeps its
   expect(run.output()).toEqual([10, 20]);
 });
 
+it('a run fails when its code has lost a step that it has taken', () => {
+  const run = start(defineWorkflow({ name: 'w', run: both }));
+  run.code = defineWorkflow({ name: 'w', run: ({ all, call }) => all([call(a, 1)]) }) as never;
+
+  expect(run.answer('a', 10)).toContain('step 0.1.0 was "call b", and is now missing');
+});
+
 it('a run is destroyed `keepMs` after its end', () => {
   const run = start(defineWorkflow({ name: 'w', keepMs: 9, run: ({ all }) => all([]) }));
   expect(run.record.timers).toMatchObject([{ delayMs: 9 }]);

@@ -60,6 +60,18 @@ it('a repeated request gets its first reply, also from another owner', () => {
   expect(['1', '2', '3'].map((id) => textOf(answerTo(cluster, call('add', id), 2)))).toEqual(['1', '2', '3']);
 });
 
+it('another message under the id of a waiting request is refused', () => {
+  const cluster = startReadyCluster(3, { entities });
+  const leader = cluster.leader();
+
+  cluster.ask(leader.id, 1, call('add', 'same'));
+  cluster.ask(leader.id, 2, call('take', 'same'));
+  cluster.settle();
+
+  expect(textOf(leader.answers.get(1))).toBe('1');
+  expect(leader.answers.get(2)).toMatchObject({ reason: expect.stringContaining('another message') });
+});
+
 it('a late copy of a message that has failed fails too', () => {
   const cluster = startReadyCluster(1, { entities });
   answerTo(cluster, call('take', '1'));

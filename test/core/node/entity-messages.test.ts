@@ -214,3 +214,20 @@ it('a request id with another message is refused', () => {
     reason: expect.stringContaining('another message'),
   });
 });
+
+it('an entity with a full outbox still takes the messages of entities', () => {
+  const { ask, log } = start();
+  ask('a', { do: 'effects', n: FULL_OUTBOX });
+
+  ask('a', { do: 'note', n: 7 }, { isInternal: true }, plainEnvelope('send', 'x'));
+
+  expect(log('a')).toEqual([7]);
+});
+
+it('`destroy` fails while a call is open', () => {
+  const { ask, log } = start();
+  ask('a', { do: 'effects', n: 1 });
+
+  expect(ask('a', { do: 'destroy' })).toMatchObject({ reason: expect.stringContaining('open calls') });
+  expect(log('a')).toEqual([]);
+});

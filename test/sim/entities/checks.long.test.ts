@@ -51,11 +51,21 @@ it('a periodic timer is no failure', () => {
   expect(failureOf((_state, message, { after }) => after(1_000, message))).toBeUndefined();
 });
 
-it.each([1, 2, 3, 4])('timers, errors and an upgrade keep every promise under seed %i', (seed) => {
-  expect(runSystem(upgraded, upgraded.storm(seed))).toMatchObject({
-    verdict: 'valid',
-    reached: { 'counter: timer Add changes the state': expect.any(Number) },
-  });
+it('timers, errors, subscribers, backups and an upgrade keep every promise', () => {
+  const reports = [1, 2, 3, 4].map((seed) => runSystem(upgraded, upgraded.storm(seed)));
+
+  for (const { verdict, failure, reached } of reports) {
+    expect(failure ?? verdict).toBe('valid');
+    expect(reached).toHaveProperty(['counter: timer Add changes the state']);
+  }
+  expect(reports.flatMap(({ reached }) => Object.keys(reached))).toEqual(
+    expect.arrayContaining([
+      'a subscriber gets events',
+      'a subscriber reconnects',
+      'a subscription ends',
+      'restore with messages under way',
+    ]),
+  );
 });
 
 it('the scenarios of all profiles can be saved and read', () => {

@@ -1,7 +1,14 @@
-/** The entities with which mistakes of their host are hunted: timers, errors, messages, effects, and an upgrade in every run. `mutant.ts` copies this file. */
+/** The entities with which mistakes of their host are hunted: timers, errors, messages, effects, events, a workflow, and an upgrade in every run. `mutant.ts` copies this file. */
 
 import fc from 'fast-check';
-import { defineEffect, defineEntity, type EntityContext, type Result } from '../../../core/index.js';
+import {
+  defineEffect,
+  defineEntity,
+  defineWorkflow,
+  type EntityContext,
+  type Flow,
+  type Result,
+} from '../../../core/index.js';
 import { entitySystem } from '../../../sim/arbitraries/index.js';
 
 type Message = { type: 'Add' | 'Later'; amount: number } | { type: 'Read' | 'Fail' | 'FailLater' };
@@ -49,22 +56,53 @@ const echo = defineEffect({
   fake: { initial: {}, receive: (_state, hops) => hops },
 });
 
+/** Its fake knows the keys under which each step was asked for. */
+const book = defineEffect({
+  name: 'book',
+  timeoutMs: 300,
+  run: (step: string) => Promise.resolve(step),
+  fake: {
+    initial: new Map<string, Set<string>>(),
+    receive(keys, step, key) {
+      keys.set(step, new Set(keys.get(step)).add(key));
+      return step;
+    },
+  },
+});
+
+/** The versions have the same steps, and other outputs. */
+function tripOf(version: number) {
+  return function* ({ id, all, call, sleep }: Flow, _input: null) {
+    const results = yield* all(['out', 'back'].map((way) => call(book, `${id} ${way}`)));
+    yield* sleep(5_000);
+    return [version, ...results.map((result) => result.ok && result.value)].join();
+  };
+}
+
+const firstTrip = defineWorkflow({ name: 'trip', run: tripOf(1) });
+const trip = defineWorkflow({ name: 'trip', version: 2, run: tripOf(2), previous: { 1: tripOf(1) } });
+
 type Relayed =
   | { type: 'Send' | 'Call'; to: string; hops: number }
-  | { type: 'Effect' | 'Alarm' | 'Ring' | 'Cancel' | 'Destroy' | 'Refuse' }
+  | { type: 'Effect' | 'Trip' | 'Alarm' | 'Cancel' | 'Destroy' | 'Refuse' }
+  | { type: 'Ring'; alarm: number }
   | { type: 'Answered'; result: Result<number> };
 
 const NEXT: Readonly<Record<string, string>> = { 'id-0': 'id-1', 'id-1': 'id-2' };
 
-export const relay = defineEntity<{ open: number; count: number }, Relayed, number>({
+export const relay = defineEntity<{ open: number; count: number; alarm: number }, Relayed, number, number>({
   name: 'relay',
-  initial: { open: 0, count: 0 },
-  receive(state, message, { id, now, reply, send, call, at, cancel, destroy }) {
+  initial: { open: 0, count: 0, alarm: 0 },
+  receive(state, message, { id, now, reply, send, call, at, cancel, publish, destroy }) {
     if (message.type === 'Refuse') throw new Error('as asked');
     state.count += 1;
     reply(state.count);
     if (message.type === 'Answered') state.open -= 1;
-    if (message.type === 'Alarm') at(now + 2_000, { type: 'Ring' }, 'alarm');
+    for (let event = 0; event < state.count % 3; event += 1) publish(3 * state.count + event);
+    if (message.type === 'Trip') send(trip.of(`${id}/${state.count}`), { start: null });
+    if (message.type === 'Alarm') at(now + 2_000, { type: 'Ring', alarm: state.count }, 'alarm');
+    if (message.type === 'Alarm' || message.type === 'Cancel')
+      state.alarm = message.type === 'Alarm' ? state.count : 0;
     if (message.type === 'Cancel') cancel('alarm');
     if (message.type === 'Destroy' && state.open === 0) destroy();
     if (message.type === 'Effect') call(echo.within(1_000), state.count, { type: 'Answered' });
@@ -85,15 +123,31 @@ export const relay = defineEntity<{ open: number; count: number }, Relayed, numb
         hops: fc.nat(2),
       }),
     },
-    { weight: 1, arbitrary: fc.record({ type: fc.constantFrom('Effect', 'Alarm', 'Cancel', 'Destroy') }) },
+    {
+      weight: 1,
+      arbitrary: fc.record({ type: fc.constantFrom('Effect', 'Trip', 'Alarm', 'Cancel', 'Destroy') }),
+    },
   ),
-  invariants: { 'no call gets two results': ({ open }) => open >= 0 },
+  invariants: {
+    'no call gets two results': ({ open }) => open >= 0,
+    'a cancelled or replaced timer does not fire': ({ alarm }, { message }) =>
+      message.type !== 'Ring' || message.alarm === alarm,
+    '`destroy` leaves no state': ({ open }, { message }) => message.type !== 'Destroy' || open > 0,
+  },
 });
 
-export const system = entitySystem([second, relay, echo], {
+export const system = entitySystem([second, relay, trip, echo, book], {
+  always: {
+    'a workflow takes each step once': ({ fake }) =>
+      [...fake(book).values()].every((keys) => keys.size === 1),
+    'a run ends with its own version and results': ({ states }) =>
+      [...states(trip)].every(
+        ([id, run]) => !run.isDone || run.output === `${Reflect.get(run, 'version')},${id} out,${id} back`,
+      ),
+  },
   eventually: {
     'every call has a result': ({ states }) => [...states(relay).values()].every(({ open }) => open === 0),
   },
-  previous: [first],
+  previous: [first, firstTrip],
   mayFail: true,
 });
