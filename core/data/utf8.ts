@@ -42,7 +42,9 @@ const BYTES_PER_CALL = 8_192;
 export function utf8Text(bytes: Uint8Array): string | undefined {
   let latin = '';
   for (let i = 0; i < bytes.length; i += BYTES_PER_CALL) {
-    latin += Reflect.apply(String.fromCharCode, undefined, bytes.subarray(i, i + BYTES_PER_CALL)) as string;
+    // A view of a small array costs more than its text.
+    const part = bytes.length > BYTES_PER_CALL ? bytes.subarray(i, i + BYTES_PER_CALL) : bytes;
+    latin += Reflect.apply(String.fromCharCode, undefined, part) as string;
   }
   try {
     // The language has a strict decoder only for percent-encoded text.

@@ -107,7 +107,8 @@ function watchRun<Settings, S, M, Q, A, D>(
       },
     };
   };
-  const { failure } = runSystem({ ...system, begin }, scenario);
+  // The hooks count what they see, so the run must not begin again.
+  const { failure } = runSystem({ ...system, begin, timeLimit: undefined }, scenario);
   const faulty = world?.calm === true ? world.nodes.filter(({ calm, idle }) => !calm && !idle) : [];
   return {
     failure,

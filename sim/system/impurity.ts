@@ -49,6 +49,16 @@ export function withoutOutside<T>(step: () => T): T {
   }
 }
 
+/** An interruption skips the `finally` of `withoutOutside`. Around the interrupted work, this takes its place. */
+export function restoringOutside<T>(work: () => T): T {
+  const before = isWorking;
+  try {
+    return work();
+  } finally {
+    isWorking = before;
+  }
+}
+
 function refuse(name: string): void {
   if (!isWorking) return;
   const remedy =

@@ -128,15 +128,40 @@ function runOnce<Settings, State, Message, Request, Answer, Stored>(
   scenario: Scenario<Settings>,
   options: RunOptions<State, Message, Request, Answer, Stored>,
 ): Report {
+  const { timeLimit } = system;
+  // Callbacks must not see a run twice.
+  if (timeLimit !== undefined && Object.keys(options).length === 0) {
+    const sliced = beginRun(system, scenario, options);
+    if (advanceInSlices(sliced, timeLimit)) return sliced.report();
+  }
   const run = beginRun(system, scenario, options);
   run.advance(Infinity);
   return run.report();
 }
 
+const EVENTS_PER_SLICE = 50;
+
+/** False if a slice was interrupted. The run is then in no known state. */
+function advanceInSlices(run: OpenRun, timeLimit: (work: () => void) => boolean): boolean {
+  let [isBegun, isPaused, isOver] = [false, false, false];
+  const slice = (): void => {
+    // A limit may call again after an interruption.
+    if (isBegun) return;
+    isBegun = true;
+    isOver = run.advance(Infinity, EVENTS_PER_SLICE);
+    isPaused = !isOver;
+  };
+  do {
+    [isBegun, isPaused] = [false, false];
+    timeLimit(slice);
+  } while (isPaused);
+  return isOver;
+}
+
 /** A run that its caller drives. Where it pauses makes no difference to what happens. */
 export interface OpenRun {
-  /** Does everything up to and including this time. Gives whether the run is over. */
-  advance(untilUs: number): boolean;
+  /** Does everything up to and including this time, but pauses after so many events. Gives whether the run is over. */
+  advance(untilUs: number, events?: number): boolean;
   /** Judges a run that is over. */
   report(): Report;
 }
@@ -214,9 +239,13 @@ export function beginRun<Settings, State, Message, Request, Answer, Stored>(
   if (linger !== undefined) callAt(world, lingerUs, () => undefined);
   const lingers = (): boolean => world.events < (linger?.events ?? 0) && world.nowUs < lingerUs;
   const isOver = (): boolean => world.nowUs > endUs || outOfBudget() || (!lingers() && isComplete());
-  const advance = (untilUs: number): boolean => {
+  const advance = (untilUs: number, events = Infinity): boolean => {
+    const lastEvent = world.events + events;
     let isPaused = false;
-    runWorld(world, () => isOver() || (isPaused = (nextTime(world.queue) ?? 0) > untilUs));
+    runWorld(
+      world,
+      () => isOver() || (isPaused = (nextTime(world.queue) ?? 0) > untilUs || world.events >= lastEvent),
+    );
     return !isPaused;
   };
   const report = (): Report => {

@@ -75,6 +75,11 @@ export interface System<Settings, State, Message, Request, Answer, Stored> {
   readonly subjectFor?: (scenario: Scenario<Settings>) => SystemSubject | undefined;
   /** Lines for the summary of a sweep, from the number of seeds that reached each feature. */
   readonly remarks?: (reached: Readonly<Record<string, number>>) => readonly string[];
+  /**
+   * The limit under which the machines run user code, if it costs nothing inside itself. A run puts many steps under one. If that is
+   * interrupted, the run begins again, and each step has its own.
+   */
+  readonly timeLimit?: ((work: () => void) => boolean) | undefined;
   /** A simpler system that `explore` takes instead, where this one has too many states. */
   readonly abstraction?: AnySystem;
   /** `wavetank serve` runs the store's node with these entities, or the machine of `deployment`. */

@@ -13,7 +13,7 @@ import { startClients, type Clients } from '../../workload/clients.js';
 import { drawBelow, streamOf } from '../../world/chance.js';
 import { EPOCH_MS } from '../../world/clock.js';
 import { ask, callAt, type World } from '../../world/world.js';
-import { drawAsk } from './load.js';
+import { createAsks } from './load.js';
 import { sentBy } from './mail-rules.js';
 import { createEntityRules, type EntityRuleSettings } from './rules.js';
 import type { EntityScenario } from './scenario.js';
@@ -52,11 +52,12 @@ export function beginWithoutCluster(
     },
     context,
   );
+  const drawAsk = createAsks(versions[0] ?? [], scenario, rules);
   const paceMs = workload.thinkMs * 1_000;
   const endUs = (calm.atMs + calm.limitMs) * 1_000;
   /** By sender and target: the first message is on its way. */
   const lines = new Map<string, Outgoing[]>();
-  const delivered = new Map<string, string[]>();
+  const delivered = new Map<string, readonly string[]>();
   /** The timers that will fire, by key. */
   const timers = new Map<string, Set<number>>();
   const lastTimers = new Map<string, number>();
@@ -65,13 +66,15 @@ export function beginWithoutCluster(
   let asked = 0;
 
   /** The second half of the operations has the new code. */
-  function requestOf(message: Asked): HandlerRequest {
+  function requestOf({ key, message, envelope }: Asked): HandlerRequest {
     const version = asked * 2 > workload.clients * workload.operationsPerClient ? versions.length - 1 : 0;
     return {
-      ...message,
+      key,
+      message,
+      ...(envelope && { envelope }),
       now: EPOCH_MS + world.nowUs,
       version,
-      delivered: [...(delivered.get(message.key) ?? [])],
+      delivered: delivered.get(key) ?? [],
     };
   }
 
@@ -203,7 +206,7 @@ export function beginWithoutCluster(
           mayAskAgain: false,
           draw(client, number) {
             asked += 1;
-            const { key, admitted: message } = drawAsk(versions[0] ?? [], scenario, rules, client, number);
+            const { key, admitted: message } = drawAsk(client, number);
             return { key, input: { key, message } };
           },
           toRequest: ({ input }) => requestOf(input),

@@ -1,8 +1,12 @@
 /** What must hold of each record: it is what the handler makes of the one before it, and the entity's invariants hold in it. */
 
 import { decodeOrThrow } from '../../../core/data/codec.js';
-import { withOutbox } from '../../../core/entities/handle.js';
-import { NO_ENTITY_RECORD, type EntityRecord, type Outgoing } from '../../../core/entities/record.js';
+import {
+  NO_ENTITY_RECORD,
+  type EntityRecord,
+  type EntityTimer,
+  type Outgoing,
+} from '../../../core/entities/record.js';
 import { entityNamed, type Entity } from '../../../core/machine/entity.js';
 import type { Result } from '../../../core/machine/target.js';
 import { describeEntityKey, parseEntityKey } from '../../../core/operations/entity-command.js';
@@ -46,10 +50,9 @@ export function createHandlerRules(
     if (error.includes('(entityTimeLimitMs)'))
       throw new PropertyBroken(TERMINATES, 'the handler does not return');
     const sent = sentBy(stored, record);
-    const { handled: _, ...before } = withOutbox(
-      stored,
-      record.outbox?.filter((item) => !sent.includes(item)) ?? [],
-    );
+    const outbox = record.outbox?.filter((item) => !sent.includes(item)) ?? [];
+    const { version, state, timers, timersSet } = stored;
+    const before = { ...NO_ENTITY_RECORD, version, state, timers, timersSet, now: stored.now, outbox };
     let thrown: unknown;
     const input = {
       id: parseEntityKey(key).id,
@@ -62,8 +65,8 @@ export function createHandlerRules(
       onThrown: (what: unknown) => void (thrown = what),
     };
     // The record of a failure does not say which version has failed.
-    const codes = codesOf(key).filter(({ version }) =>
-      error === '' ? version === record.version : version >= before.version,
+    const codes = codesOf(key).filter((code) =>
+      error === '' ? code.version === record.version : code.version >= version,
     );
     const results = (): readonly EntityRecord[] =>
       codes.map((entity) => handleChecked(entity, before, input));
@@ -92,11 +95,13 @@ export function createHandlerRules(
     if (kind !== 'result' && kind !== 'failure') return;
     const { result } = decodeOrThrow(code.codec, given, key) as { readonly result: Result<unknown> };
     const { codec } = codeOf(envelope?.from ?? '', NO_ENTITY_RECORD);
+    if (code.codec !== codec) return;
     const reply = kind === 'failure' || message.length === 0 ? undefined : decodeOrThrow(codec, message, key);
+    const encoded = (value: unknown): Uint8Array | null => (value === undefined ? null : codec.encode(value));
     const isRight = result.ok
-      ? kind === 'result' && hashValue(result.value) === hashValue(reply)
+      ? kind === 'result' && valuesEqual(encoded(result.value), encoded(reply))
       : kind === 'failure';
-    if (!isRight && code.codec === codec)
+    if (!isRight)
       throw new PropertyBroken(EXACTLY_ONCE, 'a call got another result than the reply of its target');
   }
 
@@ -140,15 +145,32 @@ function checkUnchanged(before: EntityRecord, { state, timers }: EntityRecord): 
 }
 
 function isSameResult(a: EntityRecord, b: EntityRecord): boolean {
-  const rest = ({ version, timers, now, timer, error, outbox = [], events = [] }: EntityRecord): number =>
-    hashValue([
-      version,
-      now,
-      timer,
-      error,
-      events,
-      outbox.map(({ id, to, message, next }) => [id, to, message, next]),
-      timers.map(({ number, delayMs, dueAt, message, name = '' }) => [number, delayMs, dueAt, message, name]),
-    ]);
-  return valuesEqual(a.state, b.state) && valuesEqual(a.reply, b.reply) && rest(a) === rest(b);
+  return (
+    a.version === b.version &&
+    a.now === b.now &&
+    a.timer === b.timer &&
+    a.error === b.error &&
+    valuesEqual(a.state, b.state) &&
+    valuesEqual(a.reply, b.reply) &&
+    areSame(a.events, b.events, (x, y) => valuesEqual(x.bytes, y.bytes)) &&
+    areSame(a.outbox, b.outbox, isSameItem) &&
+    areSame(a.timers, b.timers, isSameTimer)
+  );
+}
+
+function isSameItem(a: Outgoing, b: Outgoing): boolean {
+  return a.id === b.id && a.to === b.to && valuesEqual(a.message, b.message) && valuesEqual(a.next, b.next);
+}
+
+function isSameTimer(a: EntityTimer, b: EntityTimer): boolean {
+  const isSameTime = a.delayMs === b.delayMs && a.dueAt === b.dueAt;
+  return isSameTime && a.number === b.number && a.name === b.name && valuesEqual(a.message, b.message);
+}
+
+function areSame<Item>(
+  a: readonly Item[] = [],
+  b: readonly Item[] = [],
+  isSame: (a: Item, b: Item) => boolean,
+): boolean {
+  return a.length === b.length && a.every((item, i) => item === b[i] || isSame(item, b[i] as Item));
 }

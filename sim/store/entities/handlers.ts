@@ -7,7 +7,7 @@ import { handleMessage, stateInRecord, type EntityInput } from '../../../core/en
 import type { EntityRecord } from '../../../core/entities/record.js';
 import { MAX_EXPIRES_MS, type Value } from '../../../core/operations/key-value-command.js';
 import { callAuthored } from '../../world/authored.js';
-import { ImpureCall, withoutOutside } from '../../system/impurity.js';
+import { ImpureCall, restoringOutside, withoutOutside } from '../../system/impurity.js';
 import { showData } from '../../system/plain-subject.js';
 import { EPOCH_MS } from '../../world/clock.js';
 import { PropertyBroken } from '../../world/world.js';
@@ -55,6 +55,23 @@ function quicker<Target>(target: Target): Target {
   const { withinMs, timeoutMs } = target;
   const cut = withinMs && { withinMs: Math.ceil((withinMs * LONGEST_ATTEMPT_MS) / timeoutMs) };
   return { ...target, timeoutMs: LONGEST_ATTEMPT_MS, ...cut };
+}
+
+/** Inside itself this limit only calls the work. To set a limit costs more than most handlers do. */
+export function outermostOnly(timeLimit: TimeLimit): TimeLimit {
+  let isInside = false;
+  return (work) => {
+    if (isInside) {
+      work();
+      return true;
+    }
+    isInside = true;
+    try {
+      return restoringOutside(() => timeLimit(work));
+    } finally {
+      isInside = false;
+    }
+  };
 }
 
 /** Handlers run without clocks and random numbers. One that asks for them fails, and `handleChecked` reports it when that is committed. */

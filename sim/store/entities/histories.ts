@@ -30,8 +30,10 @@ export const STEPS_SHOWN = 12;
 export function createHistories(versions: readonly (readonly Entity[])[], speedUp: number): Histories {
   const all = new Map<string, Commit[]>();
   const historyOf = (key: string): Commit[] => all.get(key) ?? [];
-  const codesOf = (key: string): readonly Entity[] =>
-    versions.flatMap((types) => entityNamed(types, parseEntityKey(key).name) ?? []);
+  const codes = new Map(
+    versions.flat().map(({ name }) => [name, versions.flatMap((types) => entityNamed(types, name) ?? [])]),
+  );
+  const codesOf = (key: string): readonly Entity[] => codes.get(parseEntityKey(key).name) ?? [];
   const codeOf = (key: string, record: EntityRecord): Entity =>
     present(
       codesOf(key).find(({ version }) => version >= record.version),

@@ -1,6 +1,6 @@
 /** What simulated clients send to entities. */
 
-import { NO_ENTITY_RECORD } from '../../../core/entities/record.js';
+import { NO_ENTITY_RECORD, type EntityRecord } from '../../../core/entities/record.js';
 import { isClientAnswer, type NodeAnswer, type NodeRequest } from '../../../core/messages/admin.js';
 import type { RequestId } from '../../../core/operations/command.js';
 import { entityKey, type AskEntityOperation } from '../../../core/operations/entity-command.js';
@@ -22,24 +22,40 @@ export interface EntityCall {
 }
 
 /** A client's message, as it is sent and as the schema gives it. */
-export function drawAsk(
+interface Sample {
+  readonly message: Uint8Array;
+  readonly admitted: Uint8Array;
+}
+
+/** Gives the draw of a client's next message, with the key of its entity. */
+export function createAsks(
   entities: readonly Entity[],
   { seed, settings }: EntityScenario,
-  rules: EntityRules,
-  { stream }: Client,
-  number: number,
-): { readonly key: string; readonly message: Uint8Array; readonly admitted: Uint8Array } {
+  { histories }: EntityRules,
+): (client: Client, number: number) => Sample & { readonly key: string } {
   const asked = entities.filter(({ messages }) => messages !== undefined);
-  const { name, isWorkflow } = drawOne(stream, asked, number, 20);
-  const near = drawBelow(stream, settings.keys, number, 21);
-  // A workflow runs once for an id, so its ids move on.
-  const key = entityKey(name, `id-${isWorkflow ? Math.floor(number / 2) + near : near}`);
-  const record = rules.histories.of(key).at(-1)?.record ?? NO_ENTITY_RECORD;
-  const sample = draw(streamOf(seed, 'entity messages'), drawBelow(stream, settings.variety, number, 22));
-  const entity = rules.histories.codeOf(key, record);
-  const message = drawMessage(entity, record, sample);
+  const seeds = streamOf(seed, 'entity messages');
+  /** Those that do not depend on a state. */
+  const samples = new Map<string, Sample>();
+  return ({ stream }, number) => {
+    const { name, isWorkflow } = drawOne(stream, asked, number, 20);
+    const near = drawBelow(stream, settings.keys, number, 21);
+    // A workflow runs once for an id, so its ids move on.
+    const key = entityKey(name, `id-${isWorkflow ? Math.floor(number / 2) + near : near}`);
+    const record = histories.of(key).at(-1)?.record ?? NO_ENTITY_RECORD;
+    const entity = histories.codeOf(key, record);
+    const place = drawBelow(stream, settings.variety, number, 22);
+    const which = `${name} ${entity.version} ${place}`;
+    const sample = samples.get(which) ?? sampleOf(entity, record, draw(seeds, place));
+    if (typeof entity.messages !== 'function') samples.set(which, sample);
+    return { key, message: sample.message, admitted: sample.admitted };
+  };
+}
+
+function sampleOf(entity: Entity, record: EntityRecord, seed: number): Sample {
+  const message = drawMessage(entity, record, seed);
   const admitted = admitMessage(entity, message);
-  if (typeof admitted !== 'string') return { key, message, admitted };
+  if (typeof admitted !== 'string') return { message, admitted };
   throw new PropertyBroken(ACCEPTED, `\`messages\` gives ${showEncoded(entity, message)}, but ${admitted}`);
 }
 
@@ -51,6 +67,7 @@ export function entityLoad(
   rules: EntityRules,
 ): Load<NodeRequest, NodeAnswer, EntityCall, true> {
   const { settings } = scenario;
+  const drawAsk = createAsks(entities, scenario, rules);
   const ids = Array.from({ length: settings.keys }, (_, i) => `id-${i}`);
   const keys = entities.flatMap(({ name }) => ids.map((id) => entityKey(name, id)));
   return {
@@ -65,7 +82,7 @@ export function entityLoad(
         },
       })),
     draw(client, number) {
-      const { key, message } = drawAsk(entities, scenario, rules, client, number);
+      const { key, message } = drawAsk(client, number);
       const isRead = drawBelow(client.stream, 100, number, 23) < settings.readPercent;
       const operation: EntityCall['operation'] = isRead
         ? { type: 'Get', key }

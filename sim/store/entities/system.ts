@@ -25,7 +25,7 @@ import { nodeOptionsOf } from '../node-options.js';
 import { keyValueSystem } from '../system.js';
 import { keyValueSubject } from '../trace/key-value-subject.js';
 import { entityAbstraction } from './abstraction.js';
-import { isolated, showEncoded, spedUp } from './handlers.js';
+import { isolated, outermostOnly, showEncoded, spedUp } from './handlers.js';
 import {
   ENTITY_PROFILES,
   entityRules,
@@ -90,8 +90,9 @@ export function entitySystem(
   const versions = upgrades ? [oldest, entities] : [entities];
   const versionsOf = ({ settings }: EntityScenario): readonly (readonly Entity[])[] =>
     versions.map((types) => types.map((entity) => spedUp(entity, settings.speedUp)));
+  const timeLimit = options.timeLimit && outermostOnly(options.timeLimit);
   const handlers = {
-    machineOf: () => () => handlerMachine(versions, options.timeLimit),
+    machineOf: () => () => handlerMachine(versions, timeLimit),
     leads: () => true,
     surround: guardOutside,
   };
@@ -101,7 +102,7 @@ export function entitySystem(
     const types = versionsOf(scenario).at(version === 0 ? 0 : -1) ?? [];
     return createNode({
       ...nodeOptionsOf(scenario, node),
-      entities: { types, timeLimit: isolated(options.timeLimit) },
+      entities: { types, timeLimit: isolated(timeLimit) },
     });
   };
   return {
@@ -132,6 +133,7 @@ export function entitySystem(
       settings.withoutCluster === true
         ? plainSubject(handlers, { describe: describeHandlers(entities) })
         : undefined,
+    ...(timeLimit && { timeLimit }),
     rules: entityRules,
     sometimes: [],
     smaller: smallerEntities,

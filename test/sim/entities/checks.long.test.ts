@@ -6,6 +6,7 @@ import { defineEntity, type EntityDefinition } from '../../../core/index.js';
 import { timeLimitOf } from '../../../runtime-node/host/time-limit.js';
 import { entitySystem } from '../../../sim/arbitraries/index.js';
 import { parseScenario, runSystem, systemsOf } from '../../../sim/index.js';
+import { chooseProfile } from '../../../sim/system/choose-profile.js';
 import { first, system as upgraded } from '../../tools/bug-bank/entity-system.js';
 
 type Receive = EntityDefinition<{ n: number }, number, unknown>['receive'];
@@ -45,6 +46,36 @@ it('an endless loop fails the run, and the clock works afterwards', () => {
 
   expect(failure?.property).toBe('handlers terminate');
   expect(Date.now()).toBeGreaterThan(0);
+});
+
+it('a call may be answered with a fraction or a Map', () => {
+  const callee = defineEntity<object, unknown, unknown>({
+    name: 'callee',
+    initial: {},
+    receive(_state, message, { call, reply }) {
+      if (message === 'begin') call(callee.of('other'), 'ask', {} as never);
+      reply(new Map([['share', 0.5]]));
+    },
+    messages: fc.constant('begin'),
+  });
+  const system = chooseProfile(entitySystem([callee], { operations: 1 }), 'no-cluster');
+
+  expect(runSystem(system, system.storm(1)).verdict).toBe('valid');
+});
+
+it('a run under a time limit is the same when one of its slices is interrupted', () => {
+  let slices = 0;
+  const hashOf = (options: object): string => {
+    const system = chooseProfile(
+      entitySystem([first], { mayFail: true, operations: 30, ...options }),
+      'no-cluster',
+    );
+    return runSystem(system, system.storm(1)).hash;
+  };
+  const timeLimit = (work: () => void): boolean => (slices += 1) !== 2 && (work(), true);
+
+  expect(hashOf({ timeLimit })).toBe(hashOf({}));
+  expect(slices).toBeGreaterThan(60);
 });
 
 it('a periodic timer is no failure', () => {
