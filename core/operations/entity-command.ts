@@ -70,6 +70,12 @@ export function parseEntityKey(key: string): { readonly name: string; readonly i
     : { name: key.slice(ENTITY_KEY_PREFIX.length, colon), id: key.slice(colon + 1) };
 }
 
+/** `NAME/ID`, as routes, permissions and commands have it. */
+export function pathOfEntity(key: string): string {
+  const { name, id } = parseEntityKey(key);
+  return `${name}/${id}`;
+}
+
 /** For people: `job-queue "mail"`. */
 export function describeEntityKey(key: string): string {
   const { name, id } = parseEntityKey(key);

@@ -24,6 +24,7 @@ import {
   type SkippedLock,
   type SkippedSequence,
 } from './counters.js';
+import { findMessagesInDoubt, type EntityDoubts } from './entity-messages.js';
 import { withFloorOf, withoutMembers } from './meta-group.js';
 import { settleRanges, type DamagedRange } from './ranges.js';
 import { replay, type Reading, type Replayed, type ReplayTuning } from './replay.js';
@@ -48,7 +49,7 @@ export interface RecoveryPlan {
   readonly report: RecoveryReport;
 }
 
-export interface RecoveryReport {
+export interface RecoveryReport extends EntityDoubts {
   /** No acknowledged write is lost. */
   readonly isComplete: boolean;
   readonly folders: readonly {
@@ -96,12 +97,19 @@ export function* planRecovery(folders: readonly Folder[], options: RecoveryOptio
   const partitions = found.filter((partition) => !isUnusedTarget(map, partition, found));
   const transactions = options.isAtomic ? yield* cutBack(partitions) : judgeTransactions(partitions);
   const reports = partitions.map((partition) => reportOf(partition, map));
+  const incomplete = partitions.filter((each) => !isComplete(each));
+  const withEntities = ({ group }: Replayed): boolean => group !== META_GROUP && group <= map.pool;
+  const doubts = yield* findMessagesInDoubt(
+    map,
+    partitions.filter(withEntities),
+    incomplete.filter(withEntities),
+  );
   const byGroup = new Map(partitions.map((partition) => [partition.group, partition]));
   for (const fate of transactions) {
     for (const { group } of fate.parts) yield* endTransaction(byGroup.get(group) as Replayed, fate);
   }
   const skipped: Skipped[] = [];
-  for (const partition of partitions.filter((each) => !isComplete(each))) {
+  for (const partition of incomplete) {
     yield* loadCounters(partition);
     const counters = skipCounters(partition.state, options.skip);
     partition.state = takeStalePages(counters.state).contents;
@@ -120,6 +128,7 @@ export function* planRecovery(folders: readonly Folder[], options: RecoveryOptio
     partitions: reports,
     ranges: damaged,
     transactions,
+    ...doubts,
     locks: skipped.flatMap(({ locks }) => locks),
     sequences: skipped.flatMap(({ sequences }) => sequences),
   };

@@ -59,6 +59,8 @@ export interface Replayed {
   /** The last entry of the log that was applied. */
   readonly through: LogIndex;
   state: PartitionState;
+  /** The time of the newest change that is applied and known to be committed. */
+  certainUntil: Timestamp;
   /** Separated values and archived revisions that were made after the snapshot, by their numbers. */
   readonly written: Map<number, Uint8Array>;
   /** Every transaction that the snapshot or the log mentions, also those that the state has forgotten since. */
@@ -86,6 +88,7 @@ export function* replay(log: BestLog, through: LogIndex, tuning: ReplayTuning): 
     tuning,
     through,
     state,
+    certainUntil: state.lastModified,
     written: new Map(),
     sightings: new Map(),
     ceded: [],
@@ -105,6 +108,7 @@ export function* replay(log: BestLog, through: LogIndex, tuning: ReplayTuning): 
       throw damaged(survivor.folder.name, `entry ${index} of partition ${raft.group}: ${command.reason}`);
     const before = partition.state;
     yield* applyNext(partition, command.value);
+    if (index <= log.committed) partition.certainUntil = partition.state.lastModified;
     for (const operation of operationsIn(command.value.operation))
       noteTransaction(partition, before, operation);
     const { ranges, transfer } = partition.state.ownership ?? {};

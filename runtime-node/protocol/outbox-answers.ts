@@ -1,7 +1,7 @@
 /** What operators see of the timers and outboxes of entities. */
 
 import type { Outgoing } from '../../core/entities/record.js';
-import { parseEntityKey } from '../../core/operations/entity-command.js';
+import { pathOfEntity } from '../../core/operations/entity-command.js';
 
 /** An undelivered message, or an open call. */
 export interface OutboxItem {
@@ -20,11 +20,6 @@ export interface StuckAnswer {
   /** At most 1,000, of `count`. `from` is `NAME/ID`. */
   readonly stuck: readonly (OutboxItem & { readonly from: string })[];
   readonly count: number;
-}
-
-export function pathOfEntity(key: string): string {
-  const { name, id } = parseEntityKey(key);
-  return `${name}/${id}`;
 }
 
 export function outboxItemOf({ id, kind, to }: Outgoing, error: string | undefined): OutboxItem {

@@ -3,7 +3,8 @@
 import { mapForEach, mapGet } from '../../../core/collections/ordered-map.js';
 import { radixForEach } from '../../../core/collections/radix-array.js';
 import type { NodeState } from '../../../core/node/state.js';
-import { outboxItemOf, pathOfEntity, type StuckAnswer } from '../../protocol/outbox-answers.js';
+import { pathOfEntity } from '../../../core/operations/entity-command.js';
+import { outboxItemOf, type StuckAnswer } from '../../protocol/outbox-answers.js';
 
 const MAX_SHOWN = 1_000;
 

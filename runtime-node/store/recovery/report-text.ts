@@ -2,6 +2,7 @@
 
 import { listed } from '../../../core/placement/roster.js';
 import type { SkippedLock } from '../../../core/recovery/counters.js';
+import type { MessageInDoubt } from '../../../core/recovery/entity-messages.js';
 import type { PartitionReport, RecoveryReport } from '../../../core/recovery/plan.js';
 import type { DamagedRange } from '../../../core/recovery/ranges.js';
 import type { Part, TransactionFate } from '../../../core/recovery/transactions.js';
@@ -26,6 +27,12 @@ export function reportText(report: RecoveryReport): string {
     ),
     list('Key ranges whose last owner is lost', report.ranges, rangeText),
     ...transactionSections(report.transactions),
+    ...messageSections(report.messages),
+    list(
+      'Entities whose messages cannot be checked, because their history is removed',
+      report.uncheckedEntities,
+      quote,
+    ),
     counterSection('Fencing tokens that lost nodes may have handed out are skipped', report.locks, () => ''),
     counterSection(
       'Sequence values that lost nodes may have handed out are skipped',
@@ -104,6 +111,27 @@ function partText({ group, state, keys }: Part, fate: string): string {
   return `partition ${group} ${state === 'published' || fate === 'committed' || fate === 'torn' ? 'keeps' : 'drops'}${named || ' its part'}`;
 }
 
+const MESSAGE_FATES: Readonly<Record<MessageInDoubt['fate'], string>> = {
+  unsent: 'Messages IN DOUBT that were handled, but whose sending is lost: the sender may send them again',
+  unhandled: 'Messages IN DOUBT that count as delivered, but whose handling is lost',
+  unanswered:
+    'Calls IN DOUBT that were handled, but whose result is lost: they stay open until `wavetank entity drop`',
+};
+const MAX_SHOWN_MESSAGE = 100;
+
+function messageSections(messages: readonly MessageInDoubt[]): readonly string[] {
+  return Object.entries(MESSAGE_FATES).map(([kind, title]) =>
+    list(
+      title,
+      messages.filter(({ fate }) => fate === kind),
+      ({ id, from, to, message }) => {
+        const shown = printable(message?.slice(0, MAX_SHOWN_MESSAGE) ?? '');
+        return `${id} from ${quote(from)} to ${quote(to)} ${shown}`.trimEnd();
+      },
+    ),
+  );
+}
+
 function counterSection<Counter extends SkippedLock>(
   title: string,
   counters: readonly Counter[],
@@ -155,10 +183,14 @@ function verdict(report: RecoveryReport): string {
     .join('');
 }
 
-/** Names come from clients: control characters must not reach the terminal. */
 function quote(name: string): string {
-  return JSON.stringify(name).replaceAll(
-    /[\u007f-\u009f]/g,
+  return printable(JSON.stringify(name));
+}
+
+/** Names and messages come from clients: control characters must not reach the terminal. */
+function printable(text: string): string {
+  return text.replaceAll(
+    /\p{Cc}/gu,
     (character) => `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`,
   );
 }

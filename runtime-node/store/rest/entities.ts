@@ -7,7 +7,7 @@ import { writeValue } from '../../../core/data/tagged-json.js';
 import type { AnyEntity, Entity } from '../../../core/machine/entity.js';
 import { revision } from '../../../core/machine/units.js';
 import type { Operation, RequestId } from '../../../core/operations/command.js';
-import { entityKey } from '../../../core/operations/entity-command.js';
+import { entityKey, pathOfEntity } from '../../../core/operations/entity-command.js';
 import { KeyValueCode, type KeyValueOutcome } from '../../../core/operations/key-value-command.js';
 import { dataIn } from '../../http/data-body.js';
 import { isGone, revisionOf } from '../../protocol/entity-revision.js';
@@ -17,7 +17,7 @@ import { ask } from '../service/calls/operation.js';
 import { parsedUnless } from '../service/requests/request.js';
 import type { RestHandler } from './context.js';
 import { decodeEntityRecord } from '../../../core/wire/records/entity-record.js';
-import { outboxItemOf, pathOfEntity } from '../../protocol/outbox-answers.js';
+import { outboxItemOf } from '../../protocol/outbox-answers.js';
 import { ENTITY_QUERIES, hostedEntity, type EntityNode } from '../service/entity-queries.js';
 
 const STATUS_OF: Readonly<Partial<Record<KeyValueCode, number>>> = {

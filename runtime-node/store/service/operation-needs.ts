@@ -1,7 +1,7 @@
 /** Checks the operations of a caller by their names. Each function throws `AccessRefused`, or returns what is to be executed. */
 
 import type { Operation } from '../../../core/operations/command.js';
-import { isEntityKey } from '../../../core/operations/entity-command.js';
+import { isEntityKey, pathOfEntity } from '../../../core/operations/entity-command.js';
 import { SetFlag } from '../../../core/operations/key-value-command.js';
 import type { LockNeed } from '../../../core/operations/transaction-command.js';
 import { bucketNamed } from '../../../core/keys/partition-of-key.js';
@@ -12,7 +12,6 @@ import type { Caller } from '../../security/gate.js';
 import { allows, type Action } from '../../security/permissions.js';
 import { needsOfScript } from './script-needs.js';
 import { isKeyRead, nameIn, OPERATIONS } from '../../../core/operations/operation-table.js';
-import { pathOfEntity } from '../../protocol/outbox-answers.js';
 
 export function checkOperation<Checked extends Operation>(caller: Caller, checked: Checked): Checked {
   const operation: Operation = checked;

@@ -11,6 +11,8 @@ const textOf = (rest: object) =>
       partitions: [],
       ranges: [],
       transactions: [],
+      messages: [],
+      uncheckedEntities: [],
       locks: [],
       sequences: [],
     },
@@ -37,6 +39,14 @@ it('suggests --atomic only where a log can be cut', () => {
     true,
     false,
   ]);
+});
+
+it('names the messages in doubt, without control characters', () => {
+  const messages = [{ fate: 'unanswered', id: 'm1', from: 'a/1', to: 'a/\n', message: '{"n":1}\u001b' }];
+
+  expect(textOf({ messages, uncheckedEntities: ['a/2'] })).toMatch(
+    /entity drop` \(1\):\n {2}m1 from "a\/1" to "a\/\\n" \{"n":1\}\\u001b\n\n.*history is removed \(1\):\n {2}"a\/2"/,
+  );
 });
 
 it('shortens long lists', () => {

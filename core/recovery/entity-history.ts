@@ -1,0 +1,87 @@
+/** Reading the entities of a partition that is being rebuilt, and their earlier revisions. */
+
+import { compareTimestamps, type Timestamp } from '../clock/hybrid-clock.js';
+import { mapForEach, mapGet } from '../collections/ordered-map.js';
+import { NO_ENTITY_RECORD, type EntityRecord } from '../entities/record.js';
+import { revision } from '../machine/units.js';
+import { ENTITY_KEY_PREFIX, isEntityKey } from '../operations/entity-command.js';
+import type { KeyEntry, KeyVersion } from '../operations/entries.js';
+import type { HistoryPage } from '../partition/mvcc/archived-revisions.js';
+import { revisionBefore, versionOf } from '../partition/mvcc/key-history.js';
+import { isReference } from '../partition/value-reference.js';
+import { decodeVersions } from '../wire/records/archived-revisions.js';
+import { decodeEntityRecord } from '../wire/records/entity-record.js';
+import { readReference, withPages, type Reading, type Replayed } from './replay.js';
+import { damaged } from './survivors.js';
+
+/** The pages of so many entities are in memory at once. */
+const BATCH = 1_000;
+
+/** @param visit gets a copy of the partition, into which it may load pages. */
+export function* forEachEntity(
+  partition: Replayed,
+  visit: (copy: Replayed, key: string, entry: KeyEntry) => Reading<void>,
+): Reading<void> {
+  for (let from: string | undefined = ENTITY_KEY_PREFIX; from !== undefined;) {
+    const copy = { ...partition };
+    const batch = new Map<string, KeyEntry>();
+    let reached: string = from;
+    const collect = (key: string, entry: KeyEntry): boolean => {
+      reached = key;
+      if (!isEntityKey(key) || batch.size === BATCH) return false;
+      batch.set(key, entry);
+      return true;
+    };
+    yield* withPages(copy, () => mapForEach(copy.state.keys, collect, reached));
+    for (const [key, entry] of batch) yield* visit(copy, key, entry);
+    from = isEntityKey(reached) && batch.size === BATCH && !batch.has(reached) ? reached : undefined;
+  }
+}
+
+/**
+ * Visits the revisions of an entity from the newest one back to the one that it had at `since`.
+ *
+ * @returns false if retention has removed some of them.
+ */
+export function* forEachRevision(
+  partition: Replayed,
+  { key, entry, since }: { readonly key: string; readonly entry: KeyEntry; readonly since: Timestamp },
+  visit: (record: EntityRecord, version: KeyVersion) => void,
+): Reading<boolean> {
+  let loaded: { readonly index: number; readonly versions: readonly KeyVersion[] } | undefined;
+  let missing: HistoryPage | undefined;
+  const versionsOf = (page: HistoryPage): readonly KeyVersion[] | undefined => {
+    missing = page;
+    return page.versions.index === loaded?.index ? loaded.versions : undefined;
+  };
+  for (let wanted: number = entry.revision; wanted >= 0;) {
+    const found = yield* withPages(partition, () =>
+      versionOf({ key, entry, contents: partition.state, versionsOf }, revision(wanted)),
+    );
+    if (found === 'none' || found === 'forgotten') return false;
+    if (found === 'elsewhere') {
+      const { versions: reference } = missing as HistoryPage;
+      const versions = decodeVersions(yield* readReference(partition, reference));
+      if (!versions.ok) throw damaged(partition.log.survivor.folder.name, versions.reason);
+      loaded = { index: reference.index, versions: versions.value };
+      continue;
+    }
+    visit(yield* recordOf(partition, found), found);
+    if (compareTimestamps(found.lastModified, since) <= 0) break;
+    wanted = revisionBefore(found);
+  }
+  return true;
+}
+
+export function* newestRecord(partition: Replayed, key: string): Reading<EntityRecord> {
+  const copy = { ...partition };
+  const entry = yield* withPages(copy, () => mapGet(copy.state.keys, key));
+  return entry === undefined ? NO_ENTITY_RECORD : yield* recordOf(copy, entry);
+}
+
+function* recordOf(partition: Replayed, { value }: KeyVersion): Reading<EntityRecord> {
+  if (value === null) return NO_ENTITY_RECORD;
+  const record = decodeEntityRecord(isReference(value) ? yield* readReference(partition, value) : value);
+  if (!record.ok) throw damaged(partition.log.survivor.folder.name, record.reason);
+  return record.value;
+}
