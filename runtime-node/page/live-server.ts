@@ -1,11 +1,15 @@
-/** Serves the page and `live.json`, read-only. The port is its own, so that it can stay on loopback while the API is public. */
+/**
+ * Serves the page and `live.json`. The port is its own, so that it can stay on loopback while the API is public. The page's requests about
+ * entities go to the API's own routes, which check their permissions.
+ */
 
-import type { IncomingMessage } from 'node:http';
+import type { IncomingMessage, RequestListener } from 'node:http';
 
 import type { LiveReport } from '../../sim/page/live-report.js';
 import { openLimits } from '../http/client-port.js';
 import type { ClientLimits } from '../http/limits.js';
 import { createSharedPort } from '../http/shared-port.js';
+import { isLoopback } from '../security/exposure.js';
 import { CHALLENGES } from '../security/http-guard.js';
 import type { Security } from '../security/security.js';
 import { formatAddress, type Address } from '../support/address.js';
@@ -27,43 +31,62 @@ export interface LiveServer {
   close(): Promise<void>;
 }
 
+interface LiveNode {
+  /** Gives undefined while the node starts. */
+  readonly report: () => LiveReport | undefined;
+  readonly api: RequestListener;
+}
+
 type Answer = readonly [status: number, type: string, body: string | Buffer];
 
 /** The page must not use up the file descriptors of the API. */
 const MAX_CONNECTIONS = 16;
+/** What `wavetank entity` asks. The page sends no messages to entities. */
+const ENTITY_REQUESTS =
+  /^(GET \/v1\/(entities\/|entity-ids\?|outboxes\/stuck$)|POST \/v1\/outboxes\/(retry|drop)$)/;
+const TOO_OPEN =
+  'this page can be reached from more places than the API, so it shows no entities: put --page on loopback, or use --access-file';
 const JSON_TYPE = 'application/json';
 const HEADERS = {
-  allow: 'GET, HEAD',
   'cache-control': 'no-store',
   'content-security-policy': "frame-ancestors 'none'",
   'cross-origin-resource-policy': 'same-origin',
   'x-content-type-options': 'nosniff',
 };
 
-/**
- * @param report gives undefined while the node starts.
- * @throws StartRefused
- */
+/** @throws StartRefused */
 export async function serveLivePage(
   { address, file }: PageOptions,
-  { clientUrl, limits: asked }: { readonly clientUrl?: string; readonly limits?: Partial<ClientLimits> },
-  report: () => LiveReport | undefined,
+  {
+    clientAddress,
+    clientUrl,
+    limits: asked,
+  }: {
+    readonly clientAddress: Address;
+    readonly clientUrl?: string;
+    readonly limits?: Partial<ClientLimits>;
+  },
+  { report, api }: LiveNode,
   { tls, gate }: Pick<Security, 'tls' | 'gate'>,
 ): Promise<LiveServer> {
   const html = Buffer.from(readPage('live', file));
   const names = [address.host, ...(clientUrl === undefined ? [] : [new URL(clientUrl).hostname])];
+  const showsEntities = mayShowEntities({ page: address, api: clientAddress }, gate !== undefined);
 
-  function answer({ headers, method, socket, url = '' }: IncomingMessage): Answer {
+  function answer({ headers, method, socket, url = '' }: IncomingMessage): Answer | 'by the API' {
     const foreign = whyForeign(headers, names);
     if (foreign !== undefined) return problem(403, foreign);
     const asking = { operation: 'the live page', authorization: headers.authorization, socket };
     const refusal = refusalBy(() => gate?.admit(asking, 'monitoring:read'));
     if (refusal !== undefined) return problem(refusal.status, refusal.message);
-    if (method !== 'GET' && method !== 'HEAD') return problem(405, 'the page is read-only: use GET');
+    if (ENTITY_REQUESTS.test(`${method} ${url}`))
+      return showsEntities ? 'by the API' : problem(403, TOO_OPEN);
+    if (method !== 'GET' && method !== 'HEAD')
+      return problem(405, 'use GET; the API is on the port for clients');
     const [path] = url.split('?');
     if (path === '/') return [200, 'text/html', html];
     if (path !== '/live.json')
-      return problem(404, 'this port has only / and /live.json; the API is on the port for clients');
+      return problem(404, 'this port has only the page; the API is on the port for clients');
     const live = report();
     return live === undefined
       ? problem(503, 'this node is still starting')
@@ -73,10 +96,13 @@ export async function serveLivePage(
   const limits = openLimits({ ...asked, maxConnections: MAX_CONNECTIONS }, SILENT_LOG);
   const sharedPort = createSharedPort(tls, (http2) => http2.destroy(), limits);
   const server = sharedPort.createServer((request, response) => {
-    const [status, type, body] = answer(request);
+    const answered = answer(request);
     response.setTimeout(limits.settings.transferTimeoutMs);
+    for (const [name, value] of Object.entries(HEADERS)) response.setHeader(name, value);
+    if (answered === 'by the API') return api(request, response);
+    const [status, type, body] = answered;
     if (status === 401) response.setHeader('www-authenticate', CHALLENGES);
-    response.writeHead(status, { ...HEADERS, 'content-type': `${type}; charset=utf-8` }).end(body);
+    response.writeHead(status, { allow: 'GET, HEAD', 'content-type': `${type}; charset=utf-8` }).end(body);
   });
   const close = async (): Promise<void> => {
     server.close();
@@ -91,6 +117,11 @@ export async function serveLivePage(
     await close();
     throw error;
   }
+}
+
+/** Without users, the page must not open the entities to more machines than the API does. */
+export function mayShowEntities({ page, api }: Record<'page' | 'api', Address>, hasUsers: boolean): boolean {
+  return hasUsers || isLoopback(page) || page.host === api.host;
 }
 
 function problem(status: number, message: string): Answer {

@@ -6,7 +6,7 @@
  * schema compiler has the API's rules for case, for numbers in strings and for null.
  */
 
-import type { IncomingMessage, ServerResponse } from 'node:http';
+import type { IncomingMessage, RequestListener, ServerResponse } from 'node:http';
 
 import { fastify, type FastifyInstance, type FastifyRequest } from 'fastify';
 
@@ -52,6 +52,11 @@ export interface ApiOptions {
   readonly hasGrpc?: boolean | undefined;
 }
 
+export interface NodeApi extends Api {
+  /** Answers a request that came in on another port, with all checks of the API. */
+  readonly serve: RequestListener;
+}
+
 const ENTITY_PATHS = /^\/v1\/(entities\/|entity-(events|ids)\?)/;
 
 const NO_GRPC: GrpcService = { take: (connection) => connection.destroy(), close: () => undefined };
@@ -72,7 +77,7 @@ export async function createApi(
     allowedOrigins = [],
     hasGrpc = true,
   }: ApiOptions = {},
-): Promise<Api> {
+): Promise<NodeApi> {
   const guard = adminApiKeys && createAdminGuard(adminApiKeys, log, security?.audit);
   const limits = openLimits(asked, log, memoryBytes);
   const { turns, settings } = limits;
@@ -85,7 +90,8 @@ export async function createApi(
     limits: settings,
     admission: { turns, maxRequestsUnderWay, maxResponseBytes },
   };
-  const rest = restOnHttp2((request, response) => app.server.emit('request', request, response));
+  const serve: RequestListener = (request, response) => void app.server.emit('request', request, response);
+  const rest = restOnHttp2(serve);
   const grpc = hasGrpc
     ? (await import('./grpc/server.js')).createGrpc(backend, log, limits, rest, guard, security)
     : NO_GRPC;
@@ -154,6 +160,7 @@ export async function createApi(
   addRoutes(app, ENDPOINTS, context, guard);
   await app.ready();
   return {
+    serve,
     listen: (address) => listenForClients(app, address),
     async close() {
       isStopping = true;

@@ -198,7 +198,9 @@ async function openServices(opened: Opened): Promise<Services> {
       threads?.direct.stop();
     }),
   );
-  const page = options.page && (await serveLivePage(options.page, options, () => late.report?.(), security));
+  const page =
+    options.page &&
+    (await serveLivePage(options.page, options, { report: () => late.report?.(), api: api.serve }, security));
   parts.add('page', page && (() => page.close()));
   late.client = await api.listen(options.clientAddress);
   if (options.adminApiKeys === undefined && security.gate === undefined) warnOfOpenAdmin(late.client, log);
@@ -251,8 +253,9 @@ function run(
     log,
   };
   const placement = followPlacement(nodeService);
+  const entityTypes = entitiesIn(options.entities).map(({ name }) => name);
   late.report = () =>
-    monitor && { ...monitor.report(nodeOptions, host, diskSpace()), placement: placement() };
+    monitor && { ...monitor.report(nodeOptions, host, diskSpace()), placement: placement(), entityTypes };
   parts.add('observers', watchLeadership(host.state, log));
   parts.add('observers', watchMembership(nodeOptions, host.state, log));
   parts.add('observers', watchStall(nodeOptions, storage.folder, host, log));

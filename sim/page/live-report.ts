@@ -12,6 +12,8 @@ export interface LiveReport {
   readonly partitions: readonly LivePartition[];
   /** Ranges, replicas and moves of the whole cluster. Empty until the leader of the meta partition has answered. */
   readonly placement?: readonly LiveTable[];
+  /** The names of the types of entities that this node hosts. */
+  readonly entityTypes?: readonly string[];
   /** Of recent requests of this node's own clients, the most frequent first. */
   readonly hotKeys: readonly HotKey[];
   readonly latencies: readonly Latency[];

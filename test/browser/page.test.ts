@@ -8,6 +8,8 @@ import { fileURLToPath } from 'node:url';
 import { gzipSync } from 'node:zlib';
 import type { Browser, Page } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
+import { defineEntity } from '../../core/index.js';
+import { createClient } from '../../runtime-node/client/index.js';
 import { createRealCluster } from '../integration/real-cluster.js';
 import { temporaryFolder } from '../runtime-node/support/temporary-folder.js';
 import { staleRead, traceOf } from '../sim/session/viewing.js';
@@ -358,6 +360,70 @@ long.it(
     await press('End');
     await expectStatesOfCommandLine(nodes, 'recording');
     expect(await group('Summary').innerText()).toMatch(/group 1: .* 1 keys/);
+  },
+);
+
+long.it(
+  'the entities of a real node are listed and shown, and a stuck message is tried again and dropped',
+  async () => {
+    const core = new URL('../../core/index.js', PAGE_URL).href;
+    const adminKey = 'k'.repeat(32);
+    writeFileSync(join(folder, 'admin.keys'), adminKey);
+    writeFileSync(
+      join(folder, 'box.mjs'),
+      `import { defineEntity } from '${core}';
+     export const box = defineEntity({ name: 'box', initial: { notes: [] },
+       receive(state, message, { after, call, send }) {
+         if (message.fail) throw new Error(message.fail);
+         state.notes.push(message.note);
+         if (!message.to) return;
+         after(3600000, message, message.note);
+         send(box.of(message.to), { fail: message.note });
+         call(box.of(message.to), { note: 'asked' }, { note: 'answered' });
+       } });`,
+    );
+    const cluster = await createRealCluster(1, 1, [
+      ...['--page', '127.0.0.1:0', '--partitions', '2', '--system', join(folder, 'box.mjs')],
+      ...['--admin-api-key-file', join(folder, 'admin.keys')],
+    ]);
+    onTestFinished(() => cluster.destroy());
+    cluster.start(1);
+    await using client = createClient({ endpoints: cluster.endpoints, timeoutMs: PATIENCE.timeout });
+    const box = defineEntity<object, object>({ name: 'box', initial: {}, receive: () => undefined });
+    const id = `${MARKUP}/?#%`;
+    await client.entity(box, id).ask({ note: MARKUP, to: 'other' });
+    await Promise.all(Array.from({ length: 201 }, (_, i) => client.entity(box, `many-${i}`).ask({})));
+    await visit(page, /page is at (http[^\s"]+)/.exec(cluster.logs())?.[1] ?? expect.fail(cluster.logs()));
+    const entities = panel(page, 'Entities');
+    const after = async (button: string, part = entities) => {
+      await entities.getByRole('button', { name: button, exact: true }).first().click();
+      await entities.locator('[aria-busy=false]').waitFor();
+      return (await part.allInnerTexts()).join();
+    };
+
+    expect(await after('List')).toContain('200 of more ids');
+    expect(await group('Ids').getByRole('button').count()).toBe(200);
+    await entities.getByLabel('Id or prefix').fill('<');
+    expect(await after('Show')).toContain('never had a message');
+    expect(await after('List', group('Ids'))).toBe(id);
+    expect(JSON.parse(await after(id, group('State')))).toEqual({ notes: [MARKUP] });
+    for (const table of ['Timers', 'History']) expect(await group(table).innerText()).toContain(MARKUP);
+    expect(await group('Undelivered messages and open calls').innerText()).toMatch(
+      /send\tbox\/other[^]*call\tbox\/other/,
+    );
+    await expect
+      .poll(() => after('Find stuck messages', group('Stuck messages')), PATIENCE)
+      .toContain(`box/other\t${MARKUP}`);
+    expect(await after('Retry')).toContain('the admin key is missing or wrong');
+    await entities.getByLabel('Admin key').fill(adminKey);
+    expect(await after('Retry')).toContain('it is tried again');
+    expect(await entities.locator('img').count()).toBe(0);
+    await expectAccessible();
+    page.once('dialog', (dialog) => void dialog.dismiss());
+    expect(await after('Drop')).not.toContain('it is dropped');
+    page.once('dialog', (dialog) => void dialog.accept());
+    expect(await after('Drop')).toMatch(/it is dropped\.\s+Stuck messages\s+None/);
+    await expect.poll(() => after('Refresh', group('State')), PATIENCE).toContain('answered');
   },
 );
 

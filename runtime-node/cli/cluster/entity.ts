@@ -5,30 +5,27 @@ import { Command, InvalidArgumentError } from 'commander';
 import { requestAdmin } from '../../client/admin-request.js';
 import { askCluster } from '../../client/cluster-client.js';
 import { followIds, type IdPage } from '../../protocol/entity-pages.js';
-import type { OutboxItem, StuckAnswer } from '../../protocol/outbox-answers.js';
+import {
+  addressIn,
+  historyTable,
+  idsPath,
+  jsonOf,
+  outboxTable,
+  pathOf,
+  readHistory,
+  revisionText,
+  stuckTable,
+  timerTable,
+  uncheckedPartitions,
+  type Cells,
+  type EntityAddress as Address,
+  type ShownRevision as Revision,
+} from '../../protocol/entity-views.js';
+import type { StuckAnswer } from '../../protocol/outbox-answers.js';
 import { table } from '../../support/table.js';
 import { wholeNumber } from '../shared/arguments.js';
 import { ExitCode } from '../shared/exit-codes.js';
 import { askOf, EXIT_CODES, tell, withAskOptions, type AskFlags } from './members.js';
-
-interface Address {
-  readonly name: string;
-  readonly id: string;
-}
-
-/** Values are tagged JSON, and are printed as they come. */
-interface Revision {
-  readonly revision: number;
-  readonly version: number;
-  readonly now: number;
-  readonly state: unknown;
-  readonly message?: unknown;
-  readonly reply?: unknown;
-  readonly error?: string;
-  readonly from?: string;
-  readonly timers?: readonly { readonly dueAt: number; readonly name?: string; readonly message?: unknown }[];
-  readonly outbox?: readonly OutboxItem[];
-}
 
 /** Ends a command with its message. */
 class NoAnswer extends Error {
@@ -98,10 +95,9 @@ Examples:
 }
 
 function addressOf(text: string): Address {
-  const [, name, id] = /^([\w-]+)\/(.+)$/s.exec(text) ?? [];
-  if (name === undefined || id === undefined)
-    throw new InvalidArgumentError('Write NAME/ID, such as account/ada.');
-  return { name, id };
+  const address = addressIn(text);
+  if (address === undefined) throw new InvalidArgumentError('Write NAME/ID, such as account/ada.');
+  return address;
 }
 
 async function reporting(work: Promise<void>): Promise<void> {
@@ -140,56 +136,29 @@ function print(text: string): void {
 }
 
 async function list(flags: AskFlags, name: string, prefix: string): Promise<void> {
-  const pageAt = (cursor: string): Promise<IdPage> =>
-    get(flags, `/v1/entity-ids?${new URLSearchParams({ name, prefix, cursor }).toString()}`);
+  const pageAt = (cursor: string): Promise<IdPage> => get(flags, idsPath({ name, prefix, cursor }));
   for await (const id of followIds(pageAt))
     print(flags.json === true || id.includes('\n') ? JSON.stringify(id) : id);
 }
 
-function pathOf({ name, id }: Address): string {
-  return `/v1/entities/${name}/${encodeURIComponent(id)}`;
-}
-
-const tableOf = ([head = [], ...rows]: readonly (readonly string[])[]): string => table(head, rows).trimEnd();
-const timeOf = (ms: number): string => new Date(ms).toISOString();
-const jsonOf = (value: unknown): string => JSON.stringify(value) ?? '';
+const tableOf = ({ head, rows }: Cells): string => table(head, rows).trimEnd();
 
 async function show(flags: AskFlags, address: Address): Promise<void> {
   const found = await get<Revision>(flags, pathOf(address));
   if (flags.json === true) return print(jsonOf(found));
-  const { revision, version, now, state, timers = [], outbox = [] } = found;
-  print(`revision ${revision}, version ${version}, at ${timeOf(now)}\nstate ${jsonOf(state)}`);
-  if (timers.length > 0)
-    print(
-      `\n${tableOf([['timer', 'due', 'message'], ...timers.map(({ name = '', dueAt, message }) => [name, timeOf(dueAt), jsonOf(message)])])}`,
-    );
-  if (outbox.length > 0)
-    print(
-      `\n${tableOf([['outbox', 'kind', 'to', 'stuck because'], ...outbox.map(({ id, kind, to, error = '' }) => [id, kind, to, error])])}`,
-    );
+  print(`${revisionText(found)}\nstate ${jsonOf(found.state)}`);
+  for (const cells of [timerTable(found), outboxTable(found)])
+    if (cells.rows.length > 0) print(`\n${tableOf(cells)}`);
 }
 
 async function history(flags: AskFlags, address: Address, count: number): Promise<void> {
-  const newest = await get<Revision>(flags, pathOf(address));
-  const found = [newest];
-  for (let revision = newest.revision - 1; revision >= 0 && found.length < count; revision -= 1) {
-    const older = await get<Revision>(flags, `${pathOf(address)}?revision=${revision}`).catch(
-      (error: unknown) => {
-        if (!(error instanceof NoAnswer) || error.exitCode !== ExitCode.no) throw error;
-      },
-    );
-    if (older === undefined) break;
-    found.unshift(older);
-  }
-  if (flags.json === true) return print(jsonOf(found));
-  const rows = found.map(({ revision, now, from = '', message, reply, error }) => [
-    `${revision}`,
-    timeOf(now),
-    from,
-    jsonOf(message),
-    error === undefined ? jsonOf(reply) : `fails: ${error}`,
-  ]);
-  print(tableOf([['revision', 'time', 'from', 'message', 'reply'], ...rows]));
+  const found = await readHistory(await get<Revision>(flags, pathOf(address)), count, (revision) =>
+    get<Revision>(flags, pathOf(address, revision)).catch((error: unknown) => {
+      if (!(error instanceof NoAnswer) || error.exitCode !== ExitCode.no) throw error;
+      return undefined;
+    }),
+  );
+  print(flags.json === true ? jsonOf(found) : tableOf(historyTable(found)));
 }
 
 async function stuck(flags: AskFlags): Promise<void> {
@@ -199,17 +168,12 @@ async function stuck(flags: AskFlags): Promise<void> {
     ),
   );
   const answers = asked.flatMap((each) => (each.status === 'fulfilled' ? each.value : []));
-  const [first] = answers;
-  if (first === undefined) throw (asked[0] as PromiseRejectedResult).reason;
-  const led = new Set(answers.flatMap(({ partitions }) => partitions));
-  const unchecked = Array.from({ length: first.hashedPartitions }, (_, i) => i + 1).filter(
-    (group) => !led.has(group),
-  );
+  if (answers.length === 0) throw (asked[0] as PromiseRejectedResult).reason;
+  const unchecked = uncheckedPartitions(answers);
   const items = answers.flatMap((answer) => answer.stuck);
   const count = answers.reduce((sum, answer) => sum + answer.count, 0);
   if (flags.json === true) return print(jsonOf({ stuck: items, count, unchecked }));
-  const rows = items.map(({ from, id, kind, to, error = '' }) => [from, id, kind, to, error]);
-  if (count > 0) print(tableOf([['from', 'message', 'kind', 'to', 'stuck because'], ...rows]));
+  if (count > 0) print(tableOf(stuckTable(items)));
   print(`${count} stuck`);
   if (unchecked.length > 0)
     print(`not checked, because no node of --endpoints leads them: partitions ${unchecked.join(', ')}`);

@@ -7,6 +7,7 @@ import { BugPanel } from './bug.js';
 import { Cluster } from './cluster.js';
 import { FaultControls, RequestControls } from './controls.js';
 import { SpaceTime } from './diagram.js';
+import { EntityPanel } from './entities.js';
 import { FailurePanel } from './failure.js';
 import { Header } from './header.js';
 import { CallsPanel, FlightsPanel, StatePanel, StepPanel } from './inspector.js';
@@ -69,6 +70,7 @@ function Panels({ frame, view }: { readonly frame: Frame; readonly view: View })
             <Cluster picture={cluster} selected={view.node} controls={controls} />
           </Panel>
           {run?.comparison && <ComparisonPanel comparison={run.comparison} node={view.node} />}
+          {live?.entityTypes?.[0] !== undefined && <EntityPanel live={live} />}
           {live && <PartitionsPanel live={live} />}
           {live && <PlacementPanels live={live} />}
           {run && <SpaceTime run={run} n={frame.n} nodes={cluster.nodes.map(({ node }) => node)} />}

@@ -1,6 +1,7 @@
 /** What a real node reports. */
 
 import type { VNode } from 'preact';
+import { describeEntityKey, isEntityKey } from '../../../core/operations/entity-command.js';
 import type { LiveReport } from '../../../sim/page/live-report.js';
 import { Panel, Table } from './parts.js';
 
@@ -62,7 +63,10 @@ export function LoadPanels({
         <Table
           title="Hot keys"
           head={['key', 'per second']}
-          rows={hotKeys.map(({ key, perSecond }) => [key, perSecond.toFixed(1)])}
+          rows={hotKeys.map(({ key, perSecond }) => [
+            isEntityKey(key) ? describeEntityKey(key) : key,
+            perSecond.toFixed(1),
+          ])}
         />
       </Panel>
       <Panel title="Disk">

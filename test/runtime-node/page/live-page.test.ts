@@ -5,14 +5,18 @@ import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { expect, it, onTestFinished } from 'vitest';
 
+import { defineEntity } from '../../../core/index.js';
 import { defaultPageAddress } from '../../../runtime-node/cli/cluster/page-flag.js';
 import { createClient, type Server, type ServerOptions } from '../../../runtime-node/index.js';
+import { mayShowEntities } from '../../../runtime-node/page/live-server.js';
 import { readPage } from '../../../runtime-node/page/page-file.js';
 import { createTraffic } from '../../../runtime-node/page/traffic.js';
 import type { LiveReport } from '../../../sim/page/live-report.js';
 import { SOUND_CERT, SOUND_KEY } from '../api/certificates.js';
 import { ANY_PORT, loneServer } from '../support/lone-server.js';
 import { temporaryFolder } from '../support/temporary-folder.js';
+
+const idle = defineEntity({ name: 'idle', initial: {}, receive: () => undefined });
 
 async function start(options: Partial<ServerOptions> = {}): Promise<Server> {
   const folder = await temporaryFolder();
@@ -63,6 +67,29 @@ it('other host names, other origins, writes and other paths are refused', async 
   expect(await statusOf({ headers: { origin: 'http://other.test' } })).toBe(403);
   expect(await statusOf({ method: 'POST' })).toBe(405);
   expect(await statusOf({ path: '/v1/status' })).toBe(404);
+});
+
+it('the page reads entities through the API, sends them nothing, and refuses other sites', async () => {
+  const { pageUrl = '' } = await start({ entities: [idle] });
+  const at = (path: string, options?: RequestOptions) => ask(new URL(path, pageUrl).href, options);
+
+  expect(JSON.parse((await at('/live.json')).body)).toMatchObject({ entityTypes: ['idle'] });
+  expect((await at('/v1/entities/idle/a', { method: 'POST' })).status).toBe(405);
+  expect((await at('/v1/entities/idle/a')).body).toContain('never had a message');
+  expect(
+    (await at('/v1/outboxes/drop', { method: 'POST', headers: { origin: 'http://other.test' } })).status,
+  ).toBe(403);
+});
+
+it.each([
+  ['0.0.0.0', '127.0.0.1', false, false],
+  ['0.0.0.0', '127.0.0.1', true, true],
+  ['0.0.0.0', '0.0.0.0', false, true],
+  ['127.0.0.1', '0.0.0.0', false, true],
+])('a page on %s, with the API on %s and users: %s, shows entities: %s', (page, api, hasUsers, shows) => {
+  expect(mayShowEntities({ page: { host: page, port: 1 }, api: { host: api, port: 2 } }, hasUsers)).toBe(
+    shows,
+  );
 });
 
 it('the page needs TLS where the API does', async () => {

@@ -310,6 +310,28 @@ const LISTED: readonly Case[] = [
   ...calls('backups:restore', 'Backups', 'Restore'),
 ];
 
+it.each([
+  ['GET', '/v1/entities/counter/app/a', 'entities:read'],
+  ['GET', '/v1/entity-ids?name=counter', 'entities:read'],
+  ['GET', '/v1/outboxes/stuck', 'outboxes:read'],
+  ['POST', '/v1/outboxes/retry', 'outboxes:write'],
+  ['POST', '/v1/outboxes/drop', 'outboxes:write'],
+] as const)('on the port of the page, %s %s needs %s and monitoring:read', async (method, path, action) => {
+  const url = new URL(path, node.server.pageUrl).href;
+  const users = [allBut(action), allBut('monitoring:read'), allBut('keys:read'), undefined];
+
+  const answers = await Promise.all(
+    users.map((who) => fetchAs(who, method, url, method === 'POST' ? {} : undefined)),
+  );
+
+  expect(answers.map(({ body }) => outcomeOf(body))).toEqual([
+    'denied',
+    'denied',
+    'allowed',
+    'unauthenticated',
+  ]);
+});
+
 const PROBES = ['GET /livez', 'GET /readyz', '/grpc.health.v1.Health/Check'];
 const FOR_EVERY_USER = [
   ...['/v1/cluster/routing', '/v1/ranges', '/v1/access/self'].map((path) => `GET ${path}`),
