@@ -5,7 +5,13 @@ export { createMachine, type ActorsState, type MachineOptions } from './machine/
 export type { Actor, ActorContext, ProtocolContext } from './machine/actor.js';
 export { assert } from './machine/assert.js';
 export { buggify } from './machine/bend.js';
-export { defineEntity, type Entity, type EntityContext, type EntityDefinition } from './machine/entity.js';
+export {
+  defineEntity,
+  type Entity,
+  type EntityContext,
+  type EntityDefinition,
+  type HandlerContext,
+} from './machine/entity.js';
 export { defineEffect } from './machine/effect.js';
 export { defineWorkflow } from './machine/workflow.js';
 export type { Result } from './machine/target.js';

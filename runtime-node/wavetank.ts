@@ -3,7 +3,12 @@
 export { dataCodec, type DataCodec } from '../core/data/codec.js';
 export { createMachine } from '../core/machine/actor-machine.js';
 export type { Actor, ActorContext, ProtocolContext } from '../core/machine/actor.js';
-export { defineEntity, type Entity, type EntityContext } from '../core/machine/entity.js';
+export {
+  defineEntity,
+  type Entity,
+  type EntityContext,
+  type HandlerContext,
+} from '../core/machine/entity.js';
 export { defineEffect } from '../core/machine/effect.js';
 export { defineWorkflow } from '../core/machine/workflow.js';
 export type { Result } from '../core/machine/target.js';

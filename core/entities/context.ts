@@ -2,7 +2,7 @@
 
 import { dataCodec } from '../data/codec.js';
 import { isEffect } from '../machine/effect.js';
-import { isEntity, type Entity, type EntityAtId, type EntityContext } from '../machine/entity.js';
+import { isEntity, type Entity, type EntityAtId, type HandlerContext } from '../machine/entity.js';
 import { entityKey } from '../operations/entity-command.js';
 import { MAX_EXPIRES_MS, type Value } from '../operations/key-value-command.js';
 import { problemWithEntityKey } from '../operations/validate-entity.js';
@@ -43,7 +43,7 @@ export function contextOf(
   entity: Entity,
   asked: Asked,
   { id, now, clockMs, ids }: Surroundings,
-): EntityContext<unknown, unknown, unknown> {
+): HandlerContext<unknown, unknown, unknown> {
   const whileRunning =
     <Given extends unknown[]>(act: (...given: Given) => void) =>
     (...given: Given): void =>

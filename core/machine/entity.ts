@@ -8,14 +8,14 @@ import { isEffect, type AnyEffect } from './effect.js';
 import { problemWithSchema, type Schema } from './standard-schema.js';
 import type { Target, Then } from './target.js';
 
-/** The argument of `defineEntity`. */
-export interface EntityDefinition<State, Message, Reply, Event = never> {
+/** The argument of `defineEntity`, which takes a `HandlerContext` as `Context`. */
+export interface EntityDefinition<State, Message, Reply, Context = EntityContext<Message, Reply>> {
   /** 1 to 64 letters, digits, `-` and `_`. The state is stored under it. */
   readonly name: string;
   /** The state before the first message: an object, an array, a `Map` or a `Set`. */
   readonly initial: State;
   /** Handles one message by changing the draft. It must be pure, and it cannot wait. If it throws, nothing changes. */
-  receive(state: Draft<State>, message: Message, context: EntityContext<Message, Reply, Event>): void;
+  receive(state: Draft<State>, message: Message, context: Context): void;
   /** What clients may send. The handler gets what the schema gives. Messages of timers and entities are not checked. */
   readonly schema?: Schema<NoInfer<Message>>;
   /** Raise it when the shape of the state changes. Default 1. */
@@ -34,14 +34,20 @@ export interface EntityDefinition<State, Message, Reply, Event = never> {
   >;
 }
 
-/** The last argument of an entity's `receive`: its id, the time, and what it can do. All of that is committed with the new state. */
-export interface EntityContext<Message, Reply, Event = never> {
+/** The part of a `HandlerContext` that a simple entity needs. It gains no members, so a test can write one by hand. */
+export interface EntityContext<Message, Reply> {
   readonly id: string;
   /** Milliseconds since 1970. For one entity it never goes back, and for a timer it is at least the time that the timer was set for. */
   readonly now: number;
   /** Sets the answer. The caller gets it when the new state is durable. */
   readonly reply: (value: Reply) => void;
-  /** Sets a timer: the entity gets the message once, after at least so many milliseconds. It replaces a timer of that name. */
+  /** Sets a timer: the entity gets the message once, after at least so many milliseconds. */
+  readonly after: (ms: number, message: Message) => void;
+}
+
+/** The last argument of an entity's `receive`: its id, the time, and what it can do. All of that is committed with the new state. */
+export interface HandlerContext<Message, Reply, Event = never> extends EntityContext<Message, Reply> {
+  /** Sets a timer. It replaces a timer of that name. */
   readonly after: (ms: number, message: Message, name?: string) => void;
   /** The same for a time in milliseconds since 1970, by the cluster's wall clock. */
   readonly at: (time: number, message: Message, name?: string) => void;
@@ -63,10 +69,10 @@ export interface EntityContext<Message, Reply, Event = never> {
 
 /** What a test must give when it calls `receive` itself. */
 type TestContext<Message, Reply, Event> = Pick<
-  EntityContext<Message, Reply>,
-  'id' | 'now' | 'reply' | 'after'
+  HandlerContext<Message, Reply>,
+  keyof EntityContext<Message, Reply>
 > &
-  Partial<EntityContext<Message, Reply, Event>>;
+  Partial<HandlerContext<Message, Reply, Event>>;
 
 /** What led to a state. */
 export interface EntityStep<State, Message, Reply> {
@@ -94,10 +100,9 @@ export interface EntityAtId {
 
 /** A type of entity, as `defineEntity` returns it. Give it to a node, a client and the simulator. */
 export type Entity<State = unknown, Message = unknown, Reply = unknown, Event = unknown> = {
-  receive(state: Draft<State>, message: Message, context: TestContext<Message, Reply, Event>): void;
   /** The entity with this id, for `send` and `call`. */
   of(id: string): Target<Message, Reply>;
-} & EntityDefinition<State, Message, Reply, Event> &
+} & EntityDefinition<State, Message, Reply, TestContext<Message, Reply, Event>> &
   AnyEntity;
 
 /**
@@ -129,7 +134,7 @@ const DEFAULT_MAX_BYTES = 256 << 10;
  * @throws TypeError that says what is wrong with the definition.
  */
 export function defineEntity<State, Message, Reply = undefined, Event = never>(
-  definition: EntityDefinition<State, Message, Reply, Event>,
+  definition: EntityDefinition<State, Message, Reply, HandlerContext<Message, Reply, Event>>,
 ): Entity<State, Message, Reply, Event> {
   // A definition may be a copy of another entity.
   const { kind: _, of: __, ...given } = definition as Entity<State, Message, Reply, Event>;

@@ -5,7 +5,7 @@
 
 import { dataCodec, decodeOrThrow } from '../data/codec.js';
 import { isEffect } from './effect.js';
-import type { EntityAtId, EntityContext } from './entity.js';
+import type { EntityAtId, HandlerContext } from './entity.js';
 import type { Result, Target } from './target.js';
 
 /** A step of a workflow, or several. `yield*` waits for its value. */
@@ -55,7 +55,7 @@ type Message =
   | { readonly type: 'Timeout' | 'Wake'; readonly step: string }
   | { readonly type: 'Expire' };
 
-type Context = EntityContext<Message, unknown, unknown>;
+type Context = HandlerContext<Message, unknown, unknown>;
 
 type Wanted =
   | { readonly step: 'call'; readonly to: Target<unknown, unknown>; readonly input: unknown }

@@ -13,8 +13,7 @@ import type { RangeAnswer, RangeRequest } from './range-admin.js';
 import type { PlacementCommand, PlacementReport } from './placement-admin.js';
 
 /** What a client hands to a node. */
-export type NodeRequest =
-  ClientCall | AdminRequest | HostRequest | TransactionRequest | RangeRequest | DirectCall;
+export type NodeRequest = ClientCall | AdminRequest | TransactionRequest | RangeRequest | DirectCall;
 /** An answer of the store's node to a client or an operator. */
 export type NodeAnswer = ClientAnswer | AdminAnswer | TransactionAnswer | RangeAnswer;
 
@@ -47,9 +46,14 @@ export interface AdminRequest {
   readonly admin: AdminCommand | ReportSpace;
 }
 
-/** Only the node's own host asks these. They are no part of `AdminRequest`, over which users may switch. */
+/** Only the node's own host asks these. They are no part of `NodeRequest`, over which users may switch. */
 export interface HostRequest {
   readonly admin: ReportCpu | Compact;
+}
+
+/** The only way to send one. Whoever reads the requests of a node widens them to `NodeRequest | HostRequest`. */
+export function hostRequest(admin: HostRequest['admin']): NodeRequest {
+  return { admin } as unknown as NodeRequest;
 }
 
 /** The host begins a step of `node/compaction.ts`; answered with `Done` at once. */

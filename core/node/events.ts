@@ -8,7 +8,7 @@ import type { Alarms } from '../actors/alarms.js';
 import { reply } from '../actors/outbox.js';
 import { send } from '../actors/turn.js';
 import { rosterOf } from '../actors/views.js';
-import type { NodeRequest } from '../messages/admin.js';
+import type { HostRequest, NodeRequest } from '../messages/admin.js';
 import { floorPositionIn } from '../messages/floor-request.js';
 import type { ForwardAnswer, NodeMessage } from '../messages/node-message.js';
 import { clockHeard } from './clock-reports.js';
@@ -50,7 +50,7 @@ export function happen(turn: NodeTurn, event: NodeEvent): void {
   }
 }
 
-function requested(turn: NodeTurn, token: number, request: NodeRequest): void {
+function requested(turn: NodeTurn, token: number, request: NodeRequest | HostRequest): void {
   if ('transaction' in request) {
     const { transaction: call } = request;
     return call.type === 'RunScript'

@@ -1,6 +1,6 @@
 /** The client: locks, key/values, sequences, holds, transactions and scripts, over whatever port its requests go. */
 
-import { createEntities, type Entities } from './entities.js';
+import { createEntities, type ApplicationEntities, type Entities } from './entities.js';
 import { createHistoryHolds, type HistoryHolds } from './history-holds.js';
 import { createHolds, type Holds } from './holds.js';
 import { createHttpPort } from './http-port.js';
@@ -55,6 +55,9 @@ export interface WavetankClient extends Transactions, Scripts, Entities, Partiti
   close(): Promise<void>;
 }
 
+/** What `createClient` gives: a `WavetankClient` that also lists entities and subscribes to them. */
+export interface ApplicationClient extends Omit<WavetankClient, keyof Entities>, ApplicationEntities {}
+
 /**
  * Creates a client of a cluster. It connects at the first operation.
  *
@@ -77,7 +80,7 @@ export function createClient({
   routed,
   adminApiKey,
   ...common
-}: ClientOptions): WavetankClient {
+}: ClientOptions): ApplicationClient {
   const options = {
     tls: { ...tls, ...(token === undefined ? {} : { token }) },
     ...(routed === undefined ? {} : { routed }),
@@ -87,7 +90,7 @@ export function createClient({
 
 const TIMEOUT_MS = 10_000;
 
-export function clientOver(port: ClientPort, options: CommonOptions): WavetankClient {
+export function clientOver(port: ClientPort, options: CommonOptions): ApplicationClient {
   const { timeoutMs = TIMEOUT_MS, onBackgroundError = () => undefined } = options;
   const close = (): Promise<void> => port.close();
   return {

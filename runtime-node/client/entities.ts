@@ -15,19 +15,28 @@ import { persist, signalOf, sleepUnlessAborted, type RetryPolicy } from './retry
 import { atOf, type Moment } from './values.js';
 import { followEvents, followIds, type EventPage, type PublishedEvent } from '../protocol/entity-pages.js';
 
-/** The client's method for entities. */
+/** The client's method for entities. It gains no members, so a test can write one by hand. */
 export interface Entities {
+  /** One entity. It exists from its first message on; every node must host its type. */
+  entity<State, Message, Reply>(
+    type: Entity<State, Message, Reply>,
+    id: string,
+  ): EntityClient<State, Message, Reply>;
+}
+
+/** The same with subscriptions and lists. */
+export interface ApplicationEntities extends Entities {
   /** One entity. It exists from its first message on; every node must host its type. */
   entity<State, Message, Reply, Event = unknown>(
     type: Entity<State, Message, Reply, Event>,
     id: string,
-  ): EntityClient<State, Message, Reply, Event>;
+  ): EntityHandle<State, Message, Reply, Event>;
   /** The ids of the entities of a type that have a state, in no order. One that is created or destroyed meanwhile may be missing. */
   list(type: AnyEntity, options?: CallOptions & { readonly prefix?: string }): AsyncIterable<string>;
 }
 
-/** Sends messages to one entity, and reads its state. */
-export interface EntityClient<State, Message, Reply, Event = unknown> {
+/** Sends messages to one entity, and reads its state. It gains no members, so a test can write one by hand. */
+export interface EntityClient<State, Message, Reply> {
   /**
    * Sends a message, and repeats it until it is answered. It takes effect once.
    *
@@ -36,6 +45,14 @@ export interface EntityClient<State, Message, Reply, Event = unknown> {
   ask(message: Message, options?: EntityAskOptions): Promise<Reply>;
   /** The newest revision, or an older one; undefined when there is none. It is linearizable, and writes nothing. @throws WavetankError */
   read(options?: EntityReadOptions): Promise<EntityRevision<State, Message, Reply> | undefined>;
+}
+
+/** What `client.entity` gives: an `EntityClient` that also subscribes. */
+export interface EntityHandle<State, Message, Reply, Event = unknown> extends EntityClient<
+  State,
+  Message,
+  Reply
+> {
   /**
    * The events of the revisions above `after`, each once and in order; -1 for all. Without `after` it begins at the newest revision. It
    * goes on through outages, and ends when the entity is destroyed.
@@ -62,7 +79,7 @@ export interface EntityReadOptions extends CallOptions {
 const ROUND_MS = 30_000;
 const PAUSE_MS = 200;
 
-export function createEntities(port: ClientPort, defaultMs: number): Entities {
+export function createEntities(port: ClientPort, defaultMs: number): ApplicationEntities {
   const retryPolicyOf = ({ timeoutMs = defaultMs, signal }: CallOptions): RetryPolicy => ({
     timeoutMs,
     ...signalOf(signal),
@@ -82,7 +99,7 @@ export function createEntities(port: ClientPort, defaultMs: number): Entities {
     entity<State, Message, Reply, Event>(
       type: Entity<State, Message, Reply, Event>,
       id: string,
-    ): EntityClient<State, Message, Reply, Event> {
+    ): EntityHandle<State, Message, Reply, Event> {
       if (type?.kind !== 'entity' || typeof id !== 'string')
         throw new TypeError('entity takes what defineEntity gave, and an id as a string');
       const key = entityKey(type.name, id);

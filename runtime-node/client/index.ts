@@ -9,7 +9,7 @@ export type { WatchScope } from '../../core/watches/frames.js';
 export type { HistoryHold } from '../../core/watches/hold-records.js';
 export type { AdminOptions } from './admin-port.js';
 export type { CallOptions } from './call-options.js';
-export { createClient, type ClientOptions, type WavetankClient } from './client.js';
+export { createClient, type ApplicationClient, type ClientOptions, type WavetankClient } from './client.js';
 export {
   changeMembers,
   listMembers,
@@ -18,7 +18,7 @@ export {
   type ClusterResult,
   type MembersChange,
 } from './cluster-client.js';
-export type { Entities, EntityClient } from './entities.js';
+export type { Entities, EntityClient, EntityHandle } from './entities.js';
 export { isWavetankError, WavetankError, type WavetankErrorCode } from './error.js';
 export type { HistoryHolds } from './history-holds.js';
 export type { Hold, HoldOptions, Holds } from './holds.js';

@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 
 import { radixGet } from '../../core/collections/radix-array.js';
 import { nodeId } from '../../core/machine/units.js';
-import type { AdminCommand } from '../../core/messages/admin.js';
+import { hostRequest, type AdminCommand } from '../../core/messages/admin.js';
 import { ask, crashNode, nodeOf, startNode } from '../../sim/world/world.js';
 import { rowNamed } from '../tools/bench/counted-rows.js';
 import {
@@ -39,7 +39,7 @@ function underLoad(world: NodeWorld, seconds: number, demand: number, idlePercen
       const share = PARTITIONS.filter((partition) => leaderOf(world, partition) === id).length / 8;
       const busyPercent = Math.min(100, Math.round(demand * (share + (1 - share) / 10)));
       const cpu = { busyPercent, availablePercent: 200, idlePercent };
-      ask(world, id, { admin: { type: 'ReportCpu', cpu } }, () => undefined);
+      ask(world, id, hostRequest({ type: 'ReportCpu', cpu }), () => undefined);
     }
     pass(world, 1_000);
     if (leaders(world).join() !== before) changes.push(second);

@@ -3,7 +3,7 @@
  * one machine and want locks, keys and sequences that outlive them.
  */
 
-import { clientOver, type WavetankClient } from '../../client/client.js';
+import { clientOver, type ApplicationClient, type WavetankClient } from '../../client/client.js';
 import { startNode, type EmbeddedOptions, type RunningNode } from './start-node.js';
 
 export type { EmbeddedOptions } from './start-node.js';
@@ -23,7 +23,9 @@ export interface EmbeddedNode extends WavetankClient, Omit<RunningNode, 'port'> 
  *
  * @throws StartRefused when the folder cannot be used, with what to do.
  */
-export async function startEmbedded(options: EmbeddedOptions = {}): Promise<EmbeddedNode> {
+export async function startEmbedded(
+  options: EmbeddedOptions = {},
+): Promise<ApplicationClient & EmbeddedNode> {
   const { port, ...node } = await startNode(options);
   return { ...clientOver(port, options), ...node };
 }

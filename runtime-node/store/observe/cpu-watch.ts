@@ -3,6 +3,7 @@
 import { readFileSync } from 'node:fs';
 import { cpus } from 'node:os';
 
+import { hostRequest } from '../../../core/messages/admin.js';
 import type { CpuLoad } from '../../../core/placement/gathering.js';
 import type { NodeHost } from '../node-host.js';
 
@@ -24,7 +25,7 @@ export function watchCpu(host: Pick<NodeHost, 'request' | 'state'>, intervalMs: 
     const now = host.state().placement?.leaders === undefined ? undefined : readCpuTimes();
     if (before !== undefined && now !== undefined) {
       // It is rejected only when the node stops.
-      host.request({ admin: { type: 'ReportCpu', cpu: loadBetween(before, now) } }).catch(() => undefined);
+      host.request(hostRequest({ type: 'ReportCpu', cpu: loadBetween(before, now) })).catch(() => undefined);
     }
     before = now;
   }, intervalMs).unref();

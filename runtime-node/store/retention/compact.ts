@@ -8,7 +8,7 @@ import { isMuted } from '../../../core/actors/identity/state.js';
 import { fifoPeek } from '../../../core/collections/fifo.js';
 import { radixForEach, radixGet } from '../../../core/collections/radix-array.js';
 import { groupId, type GroupId } from '../../../core/machine/units.js';
-import type { Compact } from '../../../core/messages/admin.js';
+import { hostRequest, type Compact } from '../../../core/messages/admin.js';
 import { META_GROUP } from '../../../core/placement/roster.js';
 import { stillApplyingRetention, stillCheckpointing } from '../../../core/node/compaction.js';
 import type { NodeState } from '../../../core/node/state.js';
@@ -52,7 +52,7 @@ export async function compactNode(
   }
 
   const begin = (step: Compact['step']): Promise<unknown> =>
-    host.request({ admin: { type: 'Compact', step } });
+    host.request(hostRequest({ type: 'Compact', step }));
 
   async function steps(): Promise<void> {
     // A policy that was just set at another node counts too.

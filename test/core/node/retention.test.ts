@@ -2,6 +2,7 @@
 
 import { describe, expect, it } from 'vitest';
 
+import { hostRequest } from '../../../core/messages/admin.js';
 import {
   KeyValueCode,
   mapGet,
@@ -69,7 +70,7 @@ function hasFirstRevision(node: TestNode, key: string): boolean {
 }
 
 function compact(node: TestNode, step: 'retention' | 'checkpoints'): void {
-  node.turn({ type: 'RequestReceived', token: newToken(), request: { admin: { type: 'Compact', step } } });
+  node.turn({ type: 'RequestReceived', token: newToken(), request: hostRequest({ type: 'Compact', step }) });
 }
 
 describe('retention policies', () => {

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
 import { chainOf } from '../../../core/backup/catalog.js';
-import { createClient, type WavetankClient } from '../../../runtime-node/client/index.js';
+import { createClient, type ApplicationClient } from '../../../runtime-node/client/index.js';
 import type { BackupInfo } from '../../../runtime-node/store/backups/info.js';
 import { restore } from '../../../runtime-node/store/backups/restore.js';
 import { openStore } from '../../../runtime-node/store/backups/store.js';
@@ -139,7 +139,7 @@ export async function strikeApplications(seed: number, forMs: number): Promise<A
 
 /** Waits until all outboxes are empty, and then counts the money. */
 async function problemsWithMoney(
-  client: WavetankClient,
+  client: ApplicationClient,
   endpoints: readonly string[],
   where: string,
 ): Promise<readonly string[]> {
