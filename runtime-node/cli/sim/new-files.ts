@@ -11,7 +11,10 @@ export const EXAMPLES = {
   'rate-limiter': 'rateLimiter',
   'quorum-register': 'system',
   'primary-backup-log': 'system',
+  bank: 'system',
 } as const;
+/** The example that is an application of several entities. It needs Zod, and has no planted bug. */
+const APPLICATION = 'bank';
 /** An example of several ordinary programs, in a folder. */
 export const PROGRAMS_EXAMPLE = 'lock-worker';
 export type Example = keyof typeof EXAMPLES | typeof PROGRAMS_EXAMPLE;
@@ -39,11 +42,12 @@ export function projectFiles(
       'PLANTED_BUG: boolean = false',
     );
   const isService = example !== PROGRAMS_EXAMPLE;
+  const isApplication = example === APPLICATION;
   const own = isService
     ? {
-        'service.ts': source(`${example}.ts`),
+        'service.ts': source(`${isApplication ? 'applications/' : ''}${example}.ts`),
         'service.test.ts': testOf(EXAMPLES[example]),
-        'README.md': `# ${name}\n${README}`,
+        'README.md': `# ${name}\n${README}${isApplication ? '' : PLANT}${GUIDE}`,
       }
     : {
         ...Object.fromEntries(PROGRAM_FILES.map((file) => [file, source(`${example}/${file}`)])),
@@ -62,7 +66,11 @@ export function projectFiles(
         test: 'tsc && vitest run .test.ts',
         sim: `wavetank sim --system ${isService ? 'service.ts --seeds 1000' : 'system.ts --seeds 100'}`,
       },
-      dependencies: { ...(isService && { 'fast-check': dependencies['fast-check'] }), wavetank },
+      dependencies: {
+        ...(isService && { 'fast-check': dependencies['fast-check'] }),
+        wavetank,
+        ...(isApplication && { zod: devDependencies['zod'] }),
+      },
       devDependencies: Object.fromEntries(
         ['@types/node', 'typescript', 'vitest'].map((tool) => [tool, devDependencies[tool]]),
       ),
@@ -134,9 +142,10 @@ npm run sim   # 1,000 simulated runs; a failure is shrunk and explained
 npm start     # three real processes, data in .wavetank/
 \`\`\`
 
-Set \`PLANTED_BUG\` in \`service.ts\` to \`true\` to see the simulator find a bug.
-[Getting started](node_modules/wavetank/runtime-node/docs/getting-started.md) goes on from there.
 `;
+const PLANT = 'Set `PLANTED_BUG` in `service.ts` to `true` to see the simulator find a bug.\n';
+const GUIDE =
+  '[Getting started](node_modules/wavetank/runtime-node/docs/getting-started.md) has the next steps.\n';
 
 const PROGRAM_FILES = ['worker.ts', 'counter.ts', 'system.ts'];
 
