@@ -6,7 +6,10 @@
 
 const CODE = '[^"\'`/\\n]*';
 const WHILE = new RegExp(`^(${CODE}?\\bwhile \\()`, 'gm');
-const FOR = new RegExp(`^(${CODE}?\\bfor \\((?:[^"'\`/\\n;]|"[^"\\\\\\n]*")*; )(;?)`, 'gm');
+const FOR = new RegExp(
+  `^(${CODE}?\\bfor \\((?:[^"'\`/\\n;]|"[^"\\\\\\n]*"|(?<=[\\w)\\]] )/(?= ))*; )(;?)`,
+  'gm',
+);
 const ASYNC = new RegExp(`^(?! *switch )(?!.*\\bclass\\b)(${CODE}\\basync ${CODE}\\)(?: =>)? \\{)$`, 'gm');
 const THEN = new RegExp(`^(${CODE}?[^?."'\`/\\n])\\.then\\(`, 'gm');
 

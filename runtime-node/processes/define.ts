@@ -64,12 +64,13 @@ export function defineProcesses<Noted = Readonly<Record<string, unknown>>, Input
     judge,
     surround,
     stopInProgram,
-    machine(node, { settings, variant }) {
+    machine(node, { seed, settings, variant }) {
       const chosen = programs[node - 1];
       if (chosen === undefined)
         throw new Error(`the scenario has a host ${node}, but "${name}" has only ${names.join(', ')}`);
       const { bundle, options } = chosen;
       return hostMachine(bundle, {
+        seed,
         node,
         names,
         env: {

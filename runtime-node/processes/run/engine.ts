@@ -5,12 +5,14 @@
  * work, hosts run in a worker thread while this thread waits (`thread-engine.ts`). That needs only public API and gives the same run, but is slower.
  */
 
+import inspector from 'node:inspector';
 import type { Boot } from '../../../core/machine/machine.js';
 import type { HostStep } from '../../../sim/processes/protocol.js';
 import type { Bundle } from '../bundle.js';
 import { installGuards, realWork } from './guards.js';
 import { Host, type HostSettings, type HostTurn } from './host.js';
 import { openInThread } from './thread-engine.js';
+import { watchTurns } from './watchdog.js';
 
 export interface LiveHost {
   turn(turn: HostTurn): HostStep;
@@ -37,14 +39,17 @@ function canRunJobs(): boolean {
 
 const openHere: Engine = (bundle, settings, boot) => {
   const host = new Host(bundle, settings, boot);
+  const watched = watchTurns(`${host.name} (${bundle.file}) in seed ${settings.seed}`);
+  function take(turn: HostTurn): HostStep {
+    const running = host.turn(turn);
+    for (let next = running.next(); ; next = running.next()) {
+      if (next.done === true) return next.value;
+      runJobs();
+    }
+  }
   return {
-    turn(turn) {
-      const running = host.turn(turn);
-      for (let next = running.next(); ; next = running.next()) {
-        if (next.done === true) return next.value;
-        runJobs();
-      }
-    },
+    // A turn may stand in the debugger for any time.
+    turn: inspector.url() === undefined ? (turn) => watched(() => take(turn)) : take,
     dispose: () => host.dispose(),
   };
 };

@@ -24,6 +24,7 @@ import { scriptOf, type Script } from './script.js';
 
 /** Plain data. */
 export interface HostSettings extends Limits {
+  readonly seed: number;
   readonly node: number;
   readonly names: readonly string[];
   readonly env: Environment;

@@ -5,6 +5,7 @@ import type { Boot } from '../../../core/machine/machine.js';
 import type { HostStep } from '../../../sim/processes/protocol.js';
 import type { Bundle } from '../bundle.js';
 import type { HostSettings, HostTurn } from './host.js';
+import { TURN_LIMIT_MS } from './watchdog.js';
 
 export type Order =
   | { readonly type: 'Load'; readonly program: number; readonly bundle: Bundle }
@@ -33,7 +34,6 @@ interface Thread extends ThreadData {
   readonly programs: WeakMap<Bundle, number>;
 }
 
-const TURN_LIMIT_MS = 120_000;
 let thread: Thread | undefined;
 let numbers = 0;
 const unloading = new FinalizationRegistry<number>((program) =>
