@@ -79,7 +79,11 @@ export async function bundleProgram(file: string, options: BundleOptions = {}): 
       WebSocket: 'globalThis.WebSocket',
       ...define,
     },
-    plugins: [modules(file, isShared, shared), ...(omitsLazyModules ? [OMIT_LAZY_MODULES] : [])],
+    plugins: [
+      modules(file, isShared, shared),
+      ...(omitsLazyModules ? [OMIT_LAZY_MODULES] : []),
+      OPTIONAL_PACKAGES,
+    ],
   });
   const textOf = (extension: string): string =>
     outputFiles.find(({ path }) => path.endsWith(extension))?.text ?? '';
@@ -93,6 +97,20 @@ const OMIT_LAZY_MODULES: Plugin = {
       kind === 'dynamic-import' ? { external: true } : undefined,
     ),
 };
+
+/** As in Node, a package that is not installed is an error only when `require` or `import()` is called for it. */
+const OPTIONAL_PACKAGES: Plugin = {
+  name: 'optional packages',
+  setup: (bundler) =>
+    bundler.onResolve({ filter: /^[@\w]/ }, async ({ path, kind, importer, resolveDir, pluginData }) => {
+      if (pluginData === 'again' || (kind !== 'require-call' && kind !== 'dynamic-import')) return undefined;
+      const { errors } = await bundler.resolve(path, { kind, importer, resolveDir, pluginData: 'again' });
+      return errors.length > 0 ? { external: true } : undefined;
+    }),
+};
+
+/** Without this declaration, `require` is the bundler's own, and what it loads gets into the bundle. */
+const OWN_REQUIRE = /\b(?:const|let|var) require = (?:\w+\.)?createRequire\(import\.meta\.url\)(?=;|\r?\n)/;
 
 const LOADERS: Readonly<Record<string, Loader>> = { '.ts': 'ts', '.mts': 'ts', '.cts': 'ts', '.tsx': 'tsx' };
 
@@ -126,6 +144,7 @@ function modules(entry: string, isShared: (path: string) => boolean, shared: Set
         // On the first line, so that all lines keep their numbers.
         const code = text
           .replace(/^#!/, '//')
+          .replace(OWN_REQUIRE, '')
           .replace(/require\.main ===? module|module ===? require\.main/g, String(isMain));
         return {
           contents: `const __importMeta = ${JSON.stringify(meta)}; ${code}`,

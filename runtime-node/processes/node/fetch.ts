@@ -5,6 +5,7 @@
 
 import { brotliDecompressSync, gunzipSync, inflateSync } from 'node:zlib';
 import { Exchange } from './exchange.js';
+import { current } from './process.js';
 import { headerOf, type Head } from './response-parser.js';
 
 interface Asked {
@@ -17,6 +18,8 @@ interface Asked {
   readonly redirects: number;
 }
 
+/** It drops a byte order mark. */
+const UTF8 = new TextDecoder();
 const MAX_REDIRECTS = 20;
 const REDIRECTS = [301, 302, 303, 307, 308];
 const OWN_HEADERS = ['accept', 'connection', 'content-length', 'host', 'transfer-encoding'];
@@ -40,18 +43,28 @@ export async function fetch(input: string | URL | Request, init: RequestInit = {
   if (!/^[A-Z_-]+$/.test(method)) throw new TypeError(`'${method}' is not a valid HTTP method.`);
   if (body !== null && (method === 'GET' || method === 'HEAD'))
     throw new TypeError('Request with GET/HEAD method cannot have body.');
+  const bytes = request?.body ? new Uint8Array(await request.arrayBuffer()) : undefined;
   return send({
     url: new URL(request?.url ?? (input as string | URL)),
     method,
     headers,
-    body: request?.body
-      ? new Uint8Array(await request.arrayBuffer())
-      : ((body ?? undefined) as Asked['body']),
+    body: bytes === undefined ? ((body ?? undefined) as Asked['body']) : withSeededBoundary(bytes, headers),
     // The signal of a new Request follows its source only until the garbage collector runs.
     signal: init.signal ?? (input instanceof Request ? input.signal : undefined),
     redirect: request?.redirect ?? init.redirect ?? 'follow',
     redirects: 0,
   });
+}
+
+/** Node takes the boundary of `FormData` from real random numbers. This replaces it in the body and in `headers`. */
+function withSeededBoundary(body: Uint8Array, headers: Record<string, string>): Uint8Array {
+  const real = /^multipart\/form-data; boundary=(-+formdata-undici-\d+)$/.exec(
+    headers['content-type'] ?? '',
+  )?.[1];
+  if (real === undefined) return body;
+  const seeded = `----formdata-${Math.floor(current().random() * 2 ** 32)}`;
+  headers['content-type'] = `multipart/form-data; boundary=${seeded}`;
+  return Buffer.from(Buffer.from(body).toString('latin1').replaceAll(real, seeded), 'latin1');
 }
 
 function failed(cause: unknown): TypeError {
@@ -212,11 +225,11 @@ class FetchedResponse extends BaseResponse {
   }
 
   async text(): Promise<string> {
-    return (await this.#take()).toString();
+    return UTF8.decode(await this.#take());
   }
 
   async json(): Promise<unknown> {
-    return JSON.parse((await this.#take()).toString());
+    return JSON.parse(UTF8.decode(await this.#take()));
   }
 
   async bytes(): Promise<Uint8Array> {

@@ -67,9 +67,11 @@ function flagsOf(flags: string | number): number {
 }
 
 function bytesOf(data: Data, encoding?: BufferEncoding | null): Uint8Array {
-  return typeof data === 'string'
-    ? Buffer.from(data, encoding ?? 'utf8')
-    : new Uint8Array(data.buffer, data.byteOffset, data.byteLength);
+  if (typeof data === 'string') return Buffer.from(data, encoding ?? 'utf8');
+  if (ArrayBuffer.isView(data)) return new Uint8Array(data.buffer, data.byteOffset, data.byteLength);
+  const message =
+    'The "data" argument must be of type string or an instance of Buffer, TypedArray, or DataView';
+  throw Object.assign(new TypeError(message), { code: 'ERR_INVALID_ARG_TYPE' });
 }
 
 function descriptorOf(fd: number, syscall: string): Descriptor {
@@ -332,6 +334,12 @@ function link(from: Path, to: Path): void {
   create(pathOf(to), entry, 'link');
 }
 
+/** A lock that is a folder needs its time, and would look stale for ever. */
+function setModified(entry: Entry, time: Date | number | string): void {
+  if (entry === FOLDER) return current().refuse('utimes of a folder', 'Use a file.');
+  entry.modifiedMs = time instanceof Date ? time.getTime() : 1_000 * Number(time);
+}
+
 const ftruncate = (fd: number, size = 0): void =>
   disk().resize(fileOf(descriptorOf(fd, 'ftruncate'), 'write'), size);
 const access = (name: Path): void => void findToRead(pathOf(name), 'access');
@@ -351,7 +359,7 @@ function vectored(
 export const exists = (name: Path): boolean =>
   disk().entries.has(pathOf(name)) || packageFile(pathOf(name)) !== undefined;
 
-/** Owners, modes and times are accepted and not kept. */
+/** Owners, modes and access times are accepted and not kept. */
 export const FILE_CALLS: Readonly<Record<string, (...args: never[]) => unknown>> = {
   ...{
     open,
@@ -372,7 +380,9 @@ export const FILE_CALLS: Readonly<Record<string, (...args: never[]) => unknown>>
     access,
   },
   ...{ chmod: access, chown: access, fchmod: checkOpen, fchown: checkOpen, fdatasync: fsync, lstat: stat },
-  ...{ opendir, utimes: access, futimes: checkOpen },
+  opendir,
+  utimes: (name: Path, _: unknown, time: Date) => setModified(disk().find(pathOf(name), 'utime'), time),
+  futimes: (fd: number, _: unknown, time: Date) => setModified(descriptorOf(fd, 'futime').entry, time),
   readv: vectored(read),
   writev: vectored(write),
   writeFile: (file: Path, data: Data, options?: Options) => writeFile(file, data, options),

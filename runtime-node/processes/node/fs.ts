@@ -1,6 +1,9 @@
 /** The modules `fs` and `fs/promises`. Every form of a call does its work at once; the forms differ in how they wait for a sync. */
 
 import fs from 'node:fs';
+import { createInterface, type Interface } from 'node:readline';
+import { Readable } from 'node:stream';
+import { buffer } from 'node:stream/consumers';
 import { promisify } from 'node:util';
 import { fileError } from '../kernel/basics.js';
 import { exists, FILE_CALLS, openFiles } from './file-calls.js';
@@ -88,17 +91,31 @@ function formsOf<Form>(make: (name: string, call: Call) => Form, suffix = ''): R
 const withCallbacks = formsOf(calledBack);
 const withPromises = formsOf(promised);
 
+// These also take their data from a stream or another iterable.
+for (const name of ['writeFile', 'appendFile']) {
+  const whole = withPromises[name] as ReturnType<typeof promised>;
+  withPromises[name] = (file, data, options) =>
+    isIterable(data)
+      ? buffer(Readable.from(data)).then((bytes) => whole(file, bytes, options))
+      : whole(file, data, options);
+}
+
+function isIterable(data: unknown): data is Iterable<unknown> | AsyncIterable<unknown> {
+  if (typeof data !== 'object' || data === null || ArrayBuffer.isView(data)) return false;
+  return Symbol.iterator in data || Symbol.asyncIterator in data;
+}
+
 /** Node's own streams take the functions that they call as an option. */
 function streamOptions(options: unknown): object {
   const given = (typeof options === 'string' ? { encoding: options } : (options ?? {})) as {
     readonly fd?: unknown;
   };
-  return {
-    highWaterMark: 64 << 10,
-    ...given,
-    ...(given.fd instanceof FileHandle && { fd: given.fd.fd }),
-    fs: withCallbacks,
-  };
+  const all = { highWaterMark: 64 << 10, ...given, fs: withCallbacks };
+  const handle = given.fd;
+  if (!(handle instanceof FileHandle)) return all;
+  // The handle must know that the stream has closed it.
+  const close = (_fd: number, done: Callback): void => void handle.close().then(() => done(null), done);
+  return { ...all, fd: handle.fd, fs: { ...withCallbacks, close } };
 }
 
 /** Not a class, because `graceful-fs` calls it on an object of its own. */
@@ -124,11 +141,19 @@ class FileHandle {
   }
 
   createReadStream(options?: object): fs.ReadStream {
-    return createReadStream('', { ...options, fd: this.fd });
+    return createReadStream('', { ...options, fd: this });
   }
 
   createWriteStream(options?: object): fs.WriteStream {
-    return createWriteStream('', { ...options, fd: this.fd });
+    return createWriteStream('', { ...options, fd: this });
+  }
+
+  readLines(options?: object): Interface {
+    return createInterface({ input: this.createReadStream(options), crlfDelay: Infinity });
+  }
+
+  readableWebStream(): never {
+    return current().refuse('readableWebStream of a file handle', 'Use createReadStream.');
   }
 
   [Symbol.asyncDispose](): Promise<void> {
@@ -147,6 +172,7 @@ const HANDLE_METHODS = {
     truncate: 'ftruncate',
     chmod: 'fchmod',
     chown: 'fchown',
+    utimes: 'futimes',
   },
 };
 for (const [method, name] of Object.entries(HANDLE_METHODS)) {

@@ -164,7 +164,12 @@ function consoleOf(process: Process): Members {
         print,
       ]),
     ),
-    ...Object.fromEntries(['groupEnd', 'time', 'timeEnd', 'timeLog', 'count'].map((name) => [name, ignore])),
+    ...Object.fromEntries(
+      ['groupEnd', 'time', 'timeEnd', 'timeLog', 'count', 'countReset', 'clear'].map((name) => [
+        name,
+        ignore,
+      ]),
+    ),
     assert: (holds: unknown, ...args: unknown[]) => void (holds || print('Assertion failed', ...args)),
     Console: console.Console,
   };

@@ -71,7 +71,10 @@ function lookUp(name: string, options?: { readonly all?: boolean }): unknown {
   return options?.all === true ? [found] : found;
 }
 
-const resolveName = withCallback((name: string) => [(lookUp(name) as { address: string }).address]);
+const resolveName = withCallback((name: string, type: unknown = 'A') => {
+  if (type !== 'A') current().refuse(`dns.resolve with ${util.inspect(type)}`, 'Use dns.lookup.');
+  return [(lookUp(name) as { address: string }).address];
+});
 const dnsPromises = {
   lookup: promisify(withCallback(lookUp)),
   resolve: promisify(resolveName),
@@ -86,6 +89,8 @@ function lookup(...args: unknown[]): void {
       : done(null, ...(Object.values(found) as unknown[])),
   );
 }
+
+Object.assign(lookup, { [promisify.custom]: dnsPromises.lookup });
 
 /** Node keeps every storage in a list until it is disabled. */
 class ProcessLocalStorage extends AsyncLocalStorage<unknown> {
@@ -104,6 +109,12 @@ export const performanceOf = (): Module => ({
     ['mark', 'measure', 'clearMarks', 'clearMeasures', 'markResourceTiming'].map((name) => [
       name,
       () => undefined,
+    ]),
+  ),
+  ...Object.fromEntries(
+    ['getEntries', 'getEntriesByName', 'getEntriesByType', 'timerify'].map((name) => [
+      name,
+      () => current().refuse(`performance.${name}`, 'Use performance.now.'),
     ]),
   ),
 });
@@ -280,7 +291,7 @@ export function createModuleLoader(process: Process, own: Readonly<Module>): (na
     if (id.endsWith('.node'))
       process.refuse(`the native addon ${path.basename(id)}`, 'Use a package that is written in JavaScript.');
     if (!isBuiltin(id) && !isBuiltin(`node:${name}`)) {
-      const message = `Cannot find module '${id}'. A simulated program has only the modules that it imports by a literal name.`;
+      const message = `Cannot find module '${id}'. A simulated program has only installed modules that it imports by a literal name.`;
       throw Object.assign(new Error(message), {
         code: id === name ? 'MODULE_NOT_FOUND' : 'ERR_UNKNOWN_BUILTIN_MODULE',
       });

@@ -88,6 +88,10 @@ function listening(Base: EmitterClass): new (...args: unknown[]) => Listening {
       current().nextTick(() => this.emit('close'));
     }
 
+    [Symbol.asyncDispose](): Promise<void> {
+      return new Promise((resolve) => this.close(() => resolve()));
+    }
+
     address(): object | null {
       return this.#address;
     }

@@ -35,6 +35,10 @@ function refuseReal(name: string): never {
   );
 }
 
+function refuseWait(): never {
+  return current().refuse('Atomics.wait', 'It waits in real time. Use a timer.');
+}
+
 function closed(name: string, owner: object, keys: RegExp): Guard[] {
   return Object.getOwnPropertyNames(owner)
     .filter((key) => keys.test(key) && typeof (owner as Guard['owner'])[key] === 'function')
@@ -82,6 +86,7 @@ const GUARDS: readonly Guard[] = [
   ...closed('worker_threads', workerThreads, /^Worker$/),
   ...closed('process', process, /^(exit|kill|abort|chdir|dlopen)$/),
   ...closed('globalThis', globalThis, /^(WebSocket|EventSource)$/),
+  ...redirected(Atomics, { wait: refuseWait, waitAsync: refuseWait }),
   ...redirected(globalThis, { ...timers, fetch }),
   ...redirected(process, { nextTick, hrtime }),
   ...redirected(process.hrtime, { bigint: hrtime.bigint }),

@@ -19,6 +19,7 @@ const routes = {
   echo: async (request, response) => response.end([request.method, request.headers['content-type'], request.headers['content-length'], await text(request)].join()),
   chunks: (_, response) => (response.write('ä'), setTimeout(() => (response.addTrailers({ a: 'b' }), response.end('b')), 5)),
   big: (_, response) => response.end('x'.repeat(700_000)),
+  marked: (_, response) => response.end('\ufeff{}'),
   empty: (_, response) => response.writeHead(204).end(),
   hints: (_, response) => (response.writeProcessing(), response.setHeader('x', ['1', '2']).end('late')),
   moved: (_, response) => response.writeHead(303, { location: '/echo' }).end(),
@@ -61,6 +62,20 @@ it('fetch gives the results and errors of the real one', async () => {
   const values = await valuesOf({ a: await folder.program(`${EXCHANGES} note({ value: results });`) });
 
   expect(values).toEqual([JSON.parse(stdout)]);
+});
+
+it('fetch sends a form with the same bytes in every run of a seed', async () => {
+  const a = await folder.program(`import http from 'node:http'; import { text } from 'node:stream/consumers';
+    http.createServer(async (request, response) => response.setHeader('content-type', request.headers['content-type']).end(await text(request))).listen(80);
+    const body = new FormData();
+    body.set('name', 'value');
+    const answer = await fetch('http://a', { method: 'POST', body });
+    note({ value: await answer.clone().text() });
+    note({ value: (await answer.formData()).get('name') });`);
+
+  const [first] = await valuesOf({ a });
+
+  expect(await valuesOf({ a })).toEqual([first, 'value']);
 });
 
 describe('the parser of responses', () => {

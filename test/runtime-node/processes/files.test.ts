@@ -58,6 +58,27 @@ describe('the simulated fs', () => {
     expect(await valuesOf({ a }, [{ ...POWER_CUT, atMs: 19_000, untilMs: 19_001 }])).toEqual(real);
   });
 
+  it('reads lines, takes iterables, refuses other data and keeps times as the real one does', async () => {
+    const calls = `import fs from 'node:fs/promises'; import { Readable } from 'node:stream';
+      const results = [];
+      await fs.writeFile('file', Readable.from(['one\\n', Buffer.from('two\\n')]));
+      await fs.appendFile('file', ['three']);
+      results.push(await fs.writeFile('other', { a: 1 }).catch(({ code }) => code));
+      const handle = await fs.open('file', 'r+');
+      await handle.utimes(1, 5);
+      for await (const line of handle.readLines()) results.push(line);
+      results.push((await fs.stat('file')).mtimeMs);
+      const closed = await fs.open('file');
+      await new Promise((resolve) => closed.createReadStream().resume().on('close', resolve));
+      await closed.close();`;
+    const file = join(folder.path, 'lines.mjs');
+    writeFileSync(file, `${calls} console.log(JSON.stringify(results));`);
+    const cwd = mkdtempSync(join(folder.path, 'real-'));
+    const real: unknown = JSON.parse(execFileSync(process.execPath, [file], { encoding: 'utf8', cwd }));
+
+    expect(await valuesOf({ a: await folder.program(`${calls} note({ value: results });`) })).toEqual([real]);
+  });
+
   it('has streams, handles and the first files of the program', async () => {
     const a = await folder.program(
       `import fs from 'node:fs'; import { pipeline } from 'node:stream/promises';

@@ -1,9 +1,11 @@
+import { spawnSync } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync } from 'node:fs';
+import { existsSync, writeFileSync } from 'node:fs';
 import { connect, createServer, type AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { runWith, useFolder, valuesOf } from './support.js';
+import { standard } from '../../tiers.js';
+import { ROOT, runWith, useFolder, valuesOf } from './support.js';
 
 const folder = useFolder();
 const server = createServer((socket) => {
@@ -85,6 +87,17 @@ describe('a call that is not simulated', () => {
     );
   });
 
+  it.each([
+    ['Atomics.wait', 'Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 1)'],
+    [`dns.resolve with 'SRV'`, `(await import('node:dns')).resolve('a', 'SRV', () => {})`],
+    ['performance.getEntries', 'performance.getEntries()'],
+    ['utimes of a folder', `(await import('node:fs')).utimesSync('/tmp', 1, 1)`],
+  ])('can be %s', async (name, text) => {
+    const { failure } = await runWith({ a: await folder.program(text) });
+
+    expect(failure?.detail).toContain(`a: ${name} is not simulated`);
+  });
+
   it('leaves the real functions as they were', async () => {
     const snapshot = (): unknown[] => [
       setTimeout,
@@ -106,6 +119,7 @@ describe('an endless loop', () => {
   it.each([
     'while (Date.now() > 0) {}',
     'for (;;) { try { for (let i = 0; i >= 0; ) i = 1; } catch {} }',
+    'for (let i = process.pid / 2; i > 0; ) i += 1;',
     'do { await null; } while (true);',
     'async function again() { await null; again(); } again();',
     'function again() { Promise.resolve().then(again); } again();',
@@ -116,6 +130,25 @@ describe('an endless loop', () => {
 
     expect(failure?.property).toBe('no program hangs');
     expect(failure?.detail).toContain('an endless loop');
+  });
+
+  standard.it('in a regular expression is reported, and ends the real process', () => {
+    const stuck = folder.write(`await sleep(1); /(a+)+$/.test('a'.repeat(60) + 'b');`);
+    const main = join(folder.path, 'stuck.mjs');
+    const built = (file: string): string => JSON.stringify(join(ROOT, 'dist/runtime-node/processes', file));
+    writeFileSync(
+      main,
+      `import { check, defineProcesses, program } from ${built('index.js')};
+      import { watchTurns } from ${built('run/watchdog.js')};
+      watchTurns('', 1_000);
+      const processes = { stuck: await program(${JSON.stringify(stuck)}) };
+      await check(defineProcesses({ name: 'stuck', processes }), { from: 7 });`,
+    );
+
+    const { signal, stderr } = spawnSync(process.execPath, [main], { encoding: 'utf8', timeout: 60_000 });
+
+    expect(stderr).toContain(`one turn of stuck (${stuck}) in seed 7 took more than 1 real seconds`);
+    expect(signal).toBe('SIGKILL');
   });
 
   it('is not seen in strings, or in work that is spread over time', async () => {

@@ -94,6 +94,16 @@ describe('a simulated process', () => {
     ]);
   });
 
+  it('loads packages through createRequire, and misses one only when it is asked for', async () => {
+    const a = await folder.program(`import { createRequire } from 'node:module';
+      const require = createRequire(import.meta.url);
+      const optional = () => require('no-such-package');
+      note({ value: require('ws/package.json').name });
+      try { optional(); } catch ({ code }) { note({ value: code }); }`);
+
+    expect(await valuesOf({ a })).toEqual(['ws', 'MODULE_NOT_FOUND']);
+  });
+
   it('has an empty standard input, and streams of zlib', async () => {
     const a =
       await folder.program(`import zlib from 'node:zlib'; import { text } from 'node:stream/consumers';

@@ -50,12 +50,14 @@ describe('TCP', () => {
       await tell(net.connect(8, 'server'));
       net.createServer().listen(9);
       await tell(net.createServer().listen(9));
-      note({ value: await lookup('server') });`);
+      note({ value: await lookup('server') });
+      note({ value: await (await import('node:util')).promisify((await import('node:dns')).lookup)('server') });`);
 
     expect(await valuesOf({ server, client })).toEqual([
       'ECONNREFUSED',
       'ECONNREFUSED',
       'EADDRINUSE',
+      { address: '10.0.0.1', family: 4 },
       { address: '10.0.0.1', family: 4 },
     ]);
   });
