@@ -110,15 +110,18 @@ async function transact(): Promise<void> {
 
 async function holdLock(): Promise<void> {
   const [owner, expiresMs] = [unique(), Number(leaseMs)];
+  const autoExtend = below(2) === 0;
+  const askedAt = performance.now();
   let lock = undefined as Lock | undefined;
   await call('lock', 'job', { owner, request: { type: 'acquire', leaseMs: expiresMs } }, async () => {
-    lock = await client.locks.acquire('job', { owner, expiresMs, autoExtend: below(2) === 0 });
+    lock = await client.locks.acquire('job', { owner, expiresMs, autoExtend });
     return lock.isAcquired ? { type: 'locked', token: lock.fencingToken } : { type: 'refused' };
   });
   const held = lock;
   if (held?.isAcquired !== true) return;
   for (let steps = below(20); steps > 0 && held.leftMs() > 0; steps -= 1) {
-    tell({ type: 'holds', token: held.fencingToken });
+    const endsAfterMs = performance.now() + held.leftMs() - askedAt;
+    tell({ type: 'holds', token: held.fencingToken, ...(!autoExtend && { endsAfterMs }) });
     await sleep(expiresMs / 10);
   }
   await call('lock', 'job', { owner, request: { type: 'release' } }, async () => ({

@@ -35,8 +35,8 @@ export const NO_EFFECT = 'no effect';
 export type ClientFact =
   /** A call has succeeded. It has no `type`, because faults already strike when its answer arrives. */
   | { readonly type?: undefined; readonly done: keyof Calls }
-  /** By the client's clock, its lease has not ended. */
-  | { readonly type: 'holds'; readonly token: number }
+  /** By the client's clock, its lease has not ended. One that is never extended ends `endsAfterMs` after it was asked for. */
+  | { readonly type: 'holds'; readonly token: number; readonly endsAfterMs?: number }
   | { readonly type: 'watches' }
   /** A write was acknowledged, or a watch has delivered it. */
   | {
@@ -66,6 +66,9 @@ export function watchClients(clients: readonly string[]): Watcher<ClientFact> {
           if (atMs > CALM_MS) open.delete(`${fact.done} of ${process}`);
           return undefined;
         case 'holds': {
+          // A node may begin the lease as soon as the request is sent. Two holders would show a longer one only in rare runs.
+          if (Math.round(fact.endsAfterMs ?? 0) > LEASE_MS)
+            return `a lease counts from its request: ${process} counts on ${fact.endsAfterMs} ms of a lease of ${LEASE_MS} ms`;
           const last = holder;
           holder = fact;
           if (fact.token > last.token || (fact.token === last.token && process === last.process))

@@ -11,6 +11,11 @@ const sees = (revision: number, value = 'v'): ClientFact => ({ type: 'sees', key
 
 it.each<[string, ClientFact, ClientFact]>([
   ['one holder at a time', { type: 'holds', token: 2 }, { type: 'holds', token: 1 }],
+  [
+    'a lease counts from its request',
+    { type: 'holds', token: 1, endsAfterMs: 1_000 },
+    { type: 'holds', token: 2, endsAfterMs: 1_001 },
+  ],
   ['a watch gives each change once', sees(1), sees(3)],
   ['a watch gives each change once', sees(1), sees(1)],
   ['a revision has one value', { type: 'wrote', key: 'k', revision: 1, value: 'other' }, sees(1)],
