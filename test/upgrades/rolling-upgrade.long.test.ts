@@ -7,6 +7,7 @@ import { expect, onTestFailed, onTestFinished, test } from 'vitest';
 import { createClient } from '../../runtime-node/client/index.js';
 import type { MembersAnswer } from '../../runtime-node/protocol/member-answers.js';
 import { createRealCluster, type RealCluster } from '../integration/real-cluster.js';
+import { upgradedEntities } from './entities.js';
 import { COUNTERS, pause, startLoad } from './load.js';
 import { CURRENT, run } from './program.js';
 import { RELEASE_COMMITS, releaseProgram } from './release.js';
@@ -30,7 +31,9 @@ test.each([
   async ({ beganAt, from }) => {
     const release = releaseProgram(from);
     const name = `release 0.1.0 (commit ${RELEASE_COMMITS[from]})`;
-    const cluster = await createRealCluster(3, 5, SETTINGS);
+    // The first release has no entities.
+    const entities = beganAt === 2 ? await upgradedEntities() : undefined;
+    const cluster = await createRealCluster(3, 5, [...SETTINGS, ...(entities?.flags ?? [])]);
     onTestFinished(() => cluster.destroy());
     onTestFailed(() => void process.stderr.write(cluster.logs()));
     const endpoints = cluster.endpoints.slice(0, 3);
@@ -59,8 +62,10 @@ test.each([
       await untilLevel(cluster, NODES);
       await load.drain(undefined);
       await load.rounds(2);
+      await entities?.expectWorking(endpoints[node - 1] as string);
     };
     await load.rounds(10);
+    await entities?.store(endpoints);
 
     await restart(1, CURRENT);
     const [mixed, early, status] = await Promise.all([
@@ -97,12 +102,14 @@ test.each([
     expect(added.code, added.text).toBe(0);
     for (const node of NODES) await restart(node, CURRENT);
     await untilLevel(cluster, [...NODES, 4]);
+    await entities?.expectPending(endpoints);
     expect(await wavetank('upgrade', 'finalize')).toEqual({
       code: 0,
       text: expect.stringContaining('done: the cluster has version 3'),
     });
     await load.rounds(10);
     expect(await metricsOf(cluster, 4)).toContain('wavetank_upgrade_pending 0');
+    await entities?.expectFinalized(endpoints);
 
     start(5, release);
     await cluster.kill(4);
