@@ -100,6 +100,7 @@ it('pages of an allowed origin chat through a reload of the code, and an operato
     body: '1',
   });
   await expect.poll(() => entity('stuck'), PATIENT).toMatch(/sender\/a .*room\/x+ +no line\n1 stuck/);
+  await expect.poll(() => said, PATIENT).toMatch(/has failed: no line, at .*chat\.ts:\d+/);
   const [, id = ''] = /sender\/a +(\w+)/.exec(await entity('stuck')) ?? [];
   expect(await entity('retry', 'sender/a', id)).toContain('tried again');
   expect(await entity('drop', 'sender/a', id)).toContain('dropped');

@@ -79,12 +79,22 @@ function parseLine(line: string): {
   readonly event?: unknown;
 } {
   try {
-    const { level, msg, event } = JSON.parse(line) as { level?: unknown; msg?: unknown; event?: unknown };
-    if (typeof level === 'string' && typeof msg === 'string') return { level, message: msg, event };
+    const { level, msg, event, stack } = JSON.parse(line) as Readonly<Record<string, unknown>>;
+    if (typeof level === 'string' && typeof msg === 'string')
+      return { level, message: msg + placeIn(stack), event };
   } catch {
     // Not of the log: an error of the command line, or of Node itself. People want to see it.
   }
   return { level: 'error', message: line };
+}
+
+const OWN_CODE = /[/\\]dist[/\\](core|runtime-node)[/\\]|\bnode:/;
+
+/** The first line of a stack that is in the user's code, such as a handler. */
+function placeIn(stack: unknown): string {
+  const lines = typeof stack === 'string' ? (stack.match(/^ +at .*:\d+\)?$/gm) ?? []) : [];
+  const place = lines.find((line) => !OWN_CODE.test(line));
+  return place === undefined ? '' : `, ${place.trim()}`;
 }
 
 export function describeEnd({ code, signal }: ChildEnd): string {
