@@ -22,6 +22,7 @@ import { watchCommits } from './commits.js';
 import { createEffectRules } from './effect-rules.js';
 import { LONGEST_ATTEMPT_MS } from './handlers.js';
 import { entityLoad, type EntityCall } from './load.js';
+import { checkTimestamps } from './restore-rules.js';
 import { checkRestores } from './restores.js';
 import { createEntityRules, type EntityRuleSettings } from './rules.js';
 import type { EntityScenario } from './scenario.js';
@@ -78,10 +79,12 @@ export function beginOnCluster(
     },
     () => context.nowUs(),
   );
+  /** A node forgets a timestamp that is `maxClockErrorMs` ahead of its clock. Then those of a message may be out of order. */
+  let isTimeForgotten = false;
   const model: BackupModel = {
     committed: () =>
       Array.from({ length: scenario.settings.partitions + 1 }, (_, group) => commits.applied.get(group) ?? 0),
-    check: (run) => checkRestores(run, rules.histories, settings),
+    check: (run) => checkRestores(run, rules.histories, settings, !isTimeForgotten),
   };
   const backups =
     scenario.settings.backups === true ? createBackupOperator(scenario, model, context) : undefined;
@@ -99,6 +102,7 @@ export function beginOnCluster(
     started: (_node, _boot, { effects }) => pages.note(effects),
     stepped(node, before, _turn, step) {
       pages.note(step.effects);
+      isTimeForgotten ||= step.state.clock.wall < before.clock.wall;
       commits.stepped(node, before, step.state);
       runEffects(node, before, step.state);
     },
@@ -143,6 +147,7 @@ export function beginOnCluster(
       const failure = failureBy(() => {
         checkConvergence(pages.wholeNodes(nodes));
         backups?.check();
+        if (!isTimeForgotten) checkTimestamps(rules.histories);
       }, context.nowUs());
       return failure === undefined ? rules.judge() : { verdict: 'invalid', failure };
     },

@@ -76,6 +76,32 @@ export function createRestoreRules(
   };
 }
 
+/**
+ * A restore may be to any millisecond, and a run tries only a few. All are consistent if the timestamps of each message are in order.
+ *
+ * @throws PropertyBroken
+ */
+export function checkTimestamps(histories: Histories): void {
+  const timeOf = (commit: Commit | undefined): number => commit?.entry?.timeMs ?? Infinity;
+  for (const { item, sent, handled } of messagesIn(histories)) {
+    const removed = histories
+      .of(sent.key)
+      .find(
+        ({ revision, record }) =>
+          revision > sent.revision && !record.outbox?.some(({ id }) => id === item.id),
+      );
+    const [sentMs, handledMs, removedMs] = [timeOf(sent), timeOf(handled), timeOf(removed)];
+    if (sentMs <= handledMs && handledMs <= removedMs) continue;
+    const what =
+      handledMs < sentMs ? `${handledMs} ms has it handled, but not sent` : `${removedMs} ms loses it`;
+    throw new PropertyBroken(CONSISTENT, `${describeMessage(item, sent)}: a restore at ${what}`);
+  }
+}
+
+function describeMessage({ kind, to }: Outgoing, { key, revision }: Commit): string {
+  return `the ${kind} from ${describeEntityKey(key)}, revision ${revision}, to ${describeEntityKey(to)}`;
+}
+
 function messagesIn({ all }: Histories): readonly Message[] {
   const commits = [...all.values()].flat();
   const handlers = new Map(
@@ -128,8 +154,7 @@ function isUnderWay({ item, sent, handled }: Message, cut: Cut): boolean {
   const isDone = handled !== undefined && handled.revision <= (target?.revision ?? -1);
   const isInOutbox = sender?.record.outbox?.some(({ id }) => id === item.id) === true;
   const fail = (what: string): never => {
-    const which = `the ${item.kind} from ${describeEntityKey(sent.key)}, revision ${sent.revision}, to ${describeEntityKey(item.to)}`;
-    throw new PropertyBroken(CONSISTENT, `${which} ${what}`);
+    throw new PropertyBroken(CONSISTENT, `${describeMessage(item, sent)} ${what}`);
   };
   if (isDone && !isSent) fail('is handled, but not sent');
   if (isSent && !isDone && !isInOutbox) fail('is lost: it is neither handled nor in the outbox');

@@ -12,8 +12,13 @@ import { asProperty, type BackupRun } from '../backups/rules.js';
 import type { Histories } from './histories.js';
 import { createRestoreRules, type RestoredEntities, type RestoreSettings } from './restore-rules.js';
 
-/** @throws PropertyBroken */
-export function checkRestores(run: BackupRun, histories: Histories, settings: RestoreSettings): void {
+/** @param atAnyTime whether a time between two backups must be consistent too. @throws PropertyBroken */
+export function checkRestores(
+  run: BackupRun,
+  histories: Histories,
+  settings: RestoreSettings,
+  atAnyTime: boolean,
+): void {
   const catalog = catalogOf(run.files);
   const rules = createRestoreRules(histories, settings, (feature) => run.reach(feature));
   const times = [...histories.all.values()].flat().map(({ entry }) => entry?.timeMs ?? 0);
@@ -21,7 +26,7 @@ export function checkRestores(run: BackupRun, histories: Histories, settings: Re
     const { id, timeMs: end } = manifest;
     const chain = asProperty(() => chainOf(catalog, id));
     const start = chain.at(-2)?.timeMs ?? end;
-    const between = times.filter((ms) => ms > start && ms < end);
+    const between = atAnyTime ? times.filter((ms) => ms > start && ms < end) : [];
     for (const timeMs of between.length === 0 ? [end] : [end, between[run.below(between.length)] as number]) {
       const plan = { chain, timeMs, voters: [nodeId(1)], fencingGap: 0 };
       const restored = asProperty(() => restoreEntities(run, plan, timeMs < end));
