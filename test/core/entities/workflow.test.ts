@@ -93,11 +93,13 @@ it('a run with other steps fails and loses nothing; with `previous` it keeps its
   expect(run.output()).toEqual([10, 20]);
 });
 
-it('a run fails when its code has lost a step that it has taken', () => {
+it('a run fails when its code has lost or changed a step that it has taken', () => {
   const run = start(defineWorkflow({ name: 'w', run: both }));
   run.code = defineWorkflow({ name: 'w', run: ({ all, call }) => all([call(a, 1)]) }) as never;
 
   expect(run.answer('a', 10)).toContain('step 0.1.0 was "call b", and is now missing');
+  run.code = defineWorkflow({ name: 'w', run: ({ all, call }) => all([call(b, 1), call(b, 2)]) }) as never;
+  expect(run.answer('a', 10)).toContain('step 0.0.0 was "call a", and is now "call b"');
 });
 
 it('a run is destroyed `keepMs` after its end', () => {

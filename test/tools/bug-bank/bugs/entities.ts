@@ -180,4 +180,260 @@ export const ENTITIES: readonly Bug[] = [
       ' || outbox === null) return undefined;',
     ),
   ),
+  bug(
+    'entity-outbox-without-limit',
+    'clients may add to a full outbox',
+    edit('core/actors/entities/running.ts', 'if (isOfClient && ', 'if (false && isOfClient && '),
+  ),
+  bug(
+    'entity-full-outbox-refuses-entities',
+    'a full outbox refuses the messages of entities too, so a cycle can block',
+    edit(
+      'core/actors/entities/running.ts',
+      'input.envelope === undefined && input.timer === undefined',
+      'input.timer === undefined',
+    ),
+  ),
+  bug(
+    'entity-effect-before-commit',
+    'an effect is attempted when its call is proposed',
+    edit(
+      'core/actors/entities/running.ts',
+      'import { attemptFailed,',
+      'import { outboxCommitted, attemptFailed,',
+    ),
+    edit(
+      'core/actors/entities/running.ts',
+      '  const write = writeOf(place, head,',
+      "  if (sent?.some(({ kind }) => kind === 'effect')) outboxCommitted(turn, own, place, record.outbox ?? [], ZERO_TIMESTAMP);\n  const write = writeOf(place, head,",
+    ),
+  ),
+  bug(
+    'entity-effect-key-changes',
+    'each attempt of an effect has a new idempotency key',
+    edit(
+      'core/actors/entities/attempts.ts',
+      'export interface PlacedAttempt {',
+      'let started = 0;\nexport interface PlacedAttempt {',
+    ),
+    edit('core/actors/entities/attempts.ts', '`${group}-${id}`', '`${group}-${id}-${(started += 1)}`'),
+  ),
+  bug(
+    'entity-effect-key-shared',
+    'the effects that one message calls have the same idempotency key',
+    edit('core/actors/entities/attempts.ts', '`${group}-${id}`', '`${group}-${id.slice(0, -3)}`'),
+  ),
+  bug(
+    'entity-workflow-step-repeated',
+    'the replay of a workflow calls its open steps again',
+    edit(
+      'core/machine/workflow-run.ts',
+      'if (steps[place] === undefined) {',
+      "if (steps[place] === undefined || (wanted.step === 'call' && steps[place].endedAt === undefined)) {",
+    ),
+  ),
+  bug(
+    'entity-workflow-takes-newest-code',
+    'a running workflow goes on with the newest version',
+    edit('core/machine/workflow-run.ts', 'runs[run.version ?? 0]', 'Object.values(runs).at(-1)'),
+  ),
+  bug(
+    'entity-workflow-change-unnoticed',
+    'a workflow takes the result of another step than its code asks for',
+    edit('core/machine/workflow-run.ts', 'if (step.what !== what)', 'if (step.what === undefined)'),
+  ),
+  bug(
+    'entity-workflow-missing-step-unnoticed',
+    'a workflow ends although its code has lost a recorded step',
+    edit('core/machine/workflow-run.ts', 'new Set(Object.keys(steps))', 'new Set()'),
+  ),
+  bug(
+    'entity-workflow-started-again',
+    'a second start begins a running workflow again',
+    edit(
+      'core/machine/workflow-run.ts',
+      "'start' in message && run.steps === undefined",
+      "'start' in message",
+    ),
+  ),
+  bug(
+    'entity-timer-not-cancelled',
+    '`cancel` leaves the timer',
+    edit(
+      'core/entities/context.ts',
+      'cancel: whileRunning(cancel),',
+      'cancel: whileRunning(() => undefined),',
+    ),
+  ),
+  bug(
+    'entity-timer-not-replaced',
+    'a timer leaves the earlier one of its name',
+    edit('core/entities/context.ts', '    if (name !== undefined) cancel(name);\n', ''),
+  ),
+  bug(
+    'entity-date-not-checked',
+    'a timer fires when the leader looks at the clock before its date',
+    edit(
+      'core/actors/entities/timers.ts',
+      'if (turn.now.wall >= dueAt) return true;',
+      'if (dueAt >= 0) return true;',
+    ),
+  ),
+  bug(
+    'entity-events-skip-revision',
+    'a subscriber misses the revision after its own',
+    edit(
+      'core/feed/entity-events.ts',
+      'beforeFirst(key, newest.revision) : wanted;',
+      'beforeFirst(key, newest.revision) : Math.min(wanted + 1, newest.revision);',
+    ),
+  ),
+  bug(
+    'entity-events-repeated',
+    'a page of events ends one revision before its last events',
+    edit(
+      'core/feed/entity-events.ts',
+      '  }\n  return { events, revision };',
+      '  }\n  return { events, revision: Math.max(0, revision - 1) };',
+    ),
+  ),
+  bug(
+    'entity-events-reversed',
+    'the events of one message come in the wrong order',
+    edit('core/feed/entity-events.ts', 'of record.events ?? [])', 'of (record.events ?? []).toReversed())'),
+  ),
+  bug(
+    'entity-events-read-stale',
+    'a subscriber reads the newest revision from a replica that is behind',
+    edit('core/feed/entity-events.ts', 'tombstone: true }', "tombstone: true, mode: 'stale' }"),
+  ),
+  bug(
+    'entity-events-gap-hidden',
+    'a subscriber is not told that its next revision is removed',
+    edit(
+      'core/feed/entity-events.ts',
+      '      if (record === undefined)\n',
+      '      if (record === undefined && (revision += 1) >= 0) continue;\n      if (record === undefined)\n',
+    ),
+  ),
+  bug(
+    'entity-events-outlive-destroy',
+    'a subscription goes on with the next entity of that id',
+    edit(
+      'core/feed/entity-events.ts',
+      '      if (isDestroyed(record)) return { events, revision, isEnded: true };\n',
+      '',
+    ),
+  ),
+  bug(
+    'entity-events-of-earlier-life',
+    'a subscription from the start has the events from before `destroy`',
+    edit('core/feed/entity-events.ts', '    if (isDestroyed(record)) return revision;\n', ''),
+  ),
+  bug(
+    'entity-events-of-failed-message',
+    'a message that fails publishes the events of the one before it again',
+    edit(
+      'core/entities/handle.ts',
+      'const { events: _, envelope: __, ...kept } = before;',
+      'const { envelope: __, ...kept } = before;',
+    ),
+  ),
+  bug(
+    'entity-destroy-keeps-state',
+    '`destroy` leaves the state',
+    edit('core/entities/handle.ts', 'const state = destroys ? null : ', 'const state = '),
+  ),
+  bug(
+    'entity-destroy-keeps-timers',
+    '`destroy` leaves the timers',
+    edit('core/entities/handle.ts', 'destroys ? [] : asked.timers', 'asked.timers'),
+  ),
+  bug(
+    'entity-destroy-with-open-calls',
+    '`destroy` is allowed while calls are open',
+    edit('core/entities/handle.ts', 'if (destroys && outbox.some(', 'if (false && outbox.some('),
+  ),
+  bug(
+    'entity-destroy-keeps-key',
+    'the key of a destroyed entity never expires',
+    edit(
+      'core/actors/entities/running.ts',
+      'if (state !== null || timers.length > 0',
+      'if (state !== undefined || timers.length > 0',
+    ),
+  ),
+  bug(
+    'entity-failure-creates-state',
+    'a first message that fails creates the entity',
+    edit(
+      'core/entities/handle.ts',
+      '    return failMessage(before, input, ABOUT',
+      '    return failMessage({ ...before, state: before.state ?? entity.codec.encode(entity.initial) }, input, ABOUT',
+    ),
+  ),
+  bug(
+    'entity-other-message-recalled',
+    'a repeated idempotency key with another message gets the first reply',
+    edit(
+      'core/actors/entities/results.ts',
+      'isSame ? answerOf(record, found) : executed(OTHER_MESSAGE, found.index)',
+      'answerOf(record, found)',
+    ),
+  ),
+  bug(
+    'entity-other-message-joined',
+    'another message with the idempotency key of a waiting one gets its reply',
+    edit(
+      'core/actors/entities/entities.ts',
+      'if (!isRepetition(turn, place, known.message, message))',
+      'if (false)',
+    ),
+  ),
+  bug(
+    'entity-schema-ignored',
+    'a message that the schema refuses is handled',
+    edit(
+      'core/actors/hosted.ts',
+      "typeof message === 'string' ? message :",
+      "typeof message === 'string' ? operation :",
+    ),
+  ),
+  bug(
+    'entity-envelope-from-client',
+    'a client may pass the schema as if it were an entity',
+    edit(
+      'core/operations/validate.ts',
+      'operation.envelope !== undefined && !isInternal',
+      'operation.envelope === null',
+    ),
+  ),
+  bug(
+    'entity-workflow-result-from-client',
+    'a client may send the result of a step to a workflow',
+    edit(
+      'core/machine/workflow.ts',
+      "others.length > 0 || (field !== 'start' && field !== 'signal')",
+      'field === undefined',
+    ),
+  ),
+  bug(
+    'entity-handled-before-sent',
+    'a message may get an earlier timestamp than its sending, so a backup has only its effect',
+    edit(
+      'core/actors/entities/entities.ts',
+      '  if (envelope !== undefined) observe(turn, envelope.sentAt);\n',
+      '',
+    ),
+  ),
+  bug(
+    'entity-removed-before-handled',
+    'a message may leave the outbox at an earlier timestamp than it was handled, so a backup loses it',
+    edit('core/actors/entities/courier.ts', '    observe(turn, answer.lastModified);\n', ''),
+  ),
+  bug(
+    'entity-backup-without-cut',
+    'a backup takes the newest record of each entity, whatever its time',
+    edit('core/backup/capture.ts', 'isLater(version.lastModified, images.at)', 'false'),
+  ),
 ].map((mistake) => under('entities', mistake));
