@@ -22,7 +22,7 @@ export interface Bundle {
 
 const WS = createRequire(import.meta.url).resolve('ws');
 
-/** The global `WebSocket` is the client of the `ws` package, which is evaluated at its first use. */
+/** The global `WebSocket` is an `EventTarget` around the client of the `ws` package, which is evaluated at its first use. */
 function entryFor(file: string): string {
   return `import ${JSON.stringify(WEB_SOCKET)}; import ${JSON.stringify(file)};`;
 }
@@ -32,14 +32,38 @@ let Client;
 Object.defineProperty(globalThis, 'WebSocket', {
   configurable: true,
   set: (other) => void (Client = other),
-  get: () => Client ??= class WebSocket extends require(${JSON.stringify(WS)}) {
+  get: () => Client ??= define(require(${JSON.stringify(WS)})),
+});
+function define(Ws) {
+  class WebSocket extends EventTarget {
+    #socket;
     constructor(url, protocols) {
-      super(url, protocols, { perMessageDeflate: false });
-      this.binaryType = 'blob';
-      this.on('error', () => {});
+      super();
+      this.#socket = new Ws(url, protocols, { perMessageDeflate: false });
+      this.#socket.binaryType = 'blob';
+      for (const type of ['open', 'message', 'error', 'close']) {
+        this['on' + type] = null;
+        this.addEventListener(type, (event) => this['on' + type]?.(event));
+        this.#socket.addEventListener(type, ({ data, code, reason, wasClean, message, error }) => {
+          const fields = { close: { code, reason, wasClean }, error: { message, error } }[type];
+          this.dispatchEvent(type === 'message' ? new MessageEvent(type, { data }) : Object.assign(new Event(type), fields));
+        });
+      }
     }
-  },
-});`;
+    send(data) { this.#socket.send(data); }
+    close(code, reason) { this.#socket.close(code, reason); }
+    get binaryType() { return this.#socket.binaryType; }
+    set binaryType(type) { this.#socket.binaryType = type; }
+    get bufferedAmount() { return this.#socket.bufferedAmount; }
+    get extensions() { return this.#socket.extensions; }
+    get protocol() { return this.#socket.protocol; }
+    get readyState() { return this.#socket.readyState; }
+    get url() { return this.#socket.url; }
+  }
+  const states = { CONNECTING: 0, OPEN: 1, CLOSING: 2, CLOSED: 3 };
+  Object.assign(WebSocket.prototype, states);
+  return Object.assign(WebSocket, states);
+}`;
 
 export interface BundleOptions {
   /** Whether a file is an ES module without state or default export, so that all processes can use the same instance. */

@@ -152,6 +152,16 @@ describe('HTTP', () => {
     expect(await valuesOf({ a })).toEqual(['true', 'closed', 'exit']);
   });
 
+  it('gives the events of the global WebSocket as an EventTarget does', async () => {
+    const a = await folder.program(`import { WebSocketServer } from 'ws'; import { once } from 'node:events';
+      new WebSocketServer({ port: 80 }).on('connection', (peer) => (peer.send('hello'), peer.close(4000, 'bye')));
+      const socket = new WebSocket('ws://a');
+      const [[{ data }], [{ code, reason }]] = await Promise.all([once(socket, 'message'), once(socket, 'close')]);
+      note({ value: [data, code, reason, socket.readyState === WebSocket.CLOSED] });`);
+
+    expect(await valuesOf({ a })).toEqual([['hello', 4000, 'bye', true]]);
+  });
+
   it('connects the global WebSocket to a server of the ws package', async () => {
     const server = await folder.program(`import { WebSocketServer } from 'ws';
       new WebSocketServer({ port: 80 }).on('connection', (socket) => socket.on('message', (data) => socket.send('re: ' + data)));`);
