@@ -1,9 +1,9 @@
 /** The checks of a client's message, before it is proposed. */
 
+import { equalBytes } from '../collections/equal-bytes.js';
 import { decodeOrThrow } from '../data/codec.js';
 import type { Entity } from '../machine/entity.js';
 import { describeIssues, validate } from '../machine/standard-schema.js';
-import { valuesEqual } from '../partition/value-reference.js';
 import { encodeWithin, storedReason, textOf } from './encoding.js';
 
 /** The message as the entity's schema gives it, or why it is refused. Never throws. */
@@ -23,7 +23,7 @@ export function admitMessage(entity: Entity, message: Uint8Array): Uint8Array | 
 
 /** Whether a repeated request has the same message. The order of fields does not count. */
 export function isSameMessage({ codec }: Entity, a: Uint8Array, b: Uint8Array): boolean {
-  if (valuesEqual(a, b)) return true;
+  if (equalBytes(a, b)) return true;
   try {
     return isSameData(decodeOrThrow(codec, a, ''), decodeOrThrow(codec, b, ''));
   } catch {

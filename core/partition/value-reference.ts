@@ -6,6 +6,7 @@
  * on every replica, whether the bytes are in memory or not.
  */
 
+import { equalBytes } from '../collections/equal-bytes.js';
 import { sha256 } from '../collections/sha256.js';
 import { ImpossibleState } from '../machine/assert.js';
 import type { LogIndex } from '../machine/units.js';
@@ -58,8 +59,5 @@ export function keptEquals(kept: KeptValue, value: Value): boolean {
 }
 
 export function valuesEqual(a: Value, b: Value): boolean {
-  if (a === null || b === null) return a === b;
-  if (a.length !== b.length) return false;
-  for (let i = 0; i < a.length; i += 1) if (a[i] !== b[i]) return false;
-  return true;
+  return a === null || b === null ? a === b : equalBytes(a, b);
 }
