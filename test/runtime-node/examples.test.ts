@@ -1,10 +1,11 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
-import { EXAMPLES } from '../../runtime-node/cli/sim/new-files.js';
+import { APPLICATION, EXAMPLES } from '../../runtime-node/cli/sim/new-files.js';
 import { openWorkplace } from '../guides/workplace.js';
 import { long } from '../tiers.js';
 
-describe.each(Object.keys(EXAMPLES))('the example %s', (name) => {
+// The applications have their own tests, in `test/sim/entities/applications.long.test.ts`.
+describe.each(Object.keys(EXAMPLES).filter((name) => name !== APPLICATION))('the example %s', (name) => {
   const source = readFileSync(new URL(`../../runtime-node/examples/${name}.ts`, import.meta.url), 'utf8');
 
   it('has fewer than 100 lines', () => {

@@ -14,7 +14,7 @@ export const EXAMPLES = {
   bank: 'system',
 } as const;
 /** The example that is an application of several entities. It needs Zod, and has no planted bug. */
-const APPLICATION = 'bank';
+export const APPLICATION = 'bank';
 /** An example of several ordinary programs, in a folder. */
 export const PROGRAMS_EXAMPLE = 'lock-worker';
 export type Example = keyof typeof EXAMPLES | typeof PROGRAMS_EXAMPLE;
