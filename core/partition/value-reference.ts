@@ -59,5 +59,6 @@ export function keptEquals(kept: KeptValue, value: Value): boolean {
 }
 
 export function valuesEqual(a: Value, b: Value): boolean {
-  return a === null || b === null ? a === b : equalBytes(a, b);
+  if (a === null || b === null) return a === b;
+  return equalBytes(a, b);
 }
