@@ -19,7 +19,8 @@ const MOST_SEEDS = 60;
 const upTo = (count: number): readonly number[] => Array.from({ length: count }, (_, i) => i + 1);
 
 long.describe('the simulator', () => {
-  it('finds planted mistakes with their recorded seeds', async () => {
+  // It takes some minutes, which is too near the usual limit for a test that hangs.
+  it('finds planted mistakes with their recorded seeds', { timeout: 900_000 }, async () => {
     const seedOf = ({ id }: { readonly id: string }): number => foundBy(DEFAULT_SWEEP, id) ?? 0;
     const seeds = [...new Set(SAMPLE.map(seedOf))].sort((a, b) => a - b);
 
