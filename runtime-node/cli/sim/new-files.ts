@@ -64,7 +64,7 @@ export function projectFiles(
       scripts: {
         start: isService ? 'wavetank up --system service.ts' : 'wavetank up',
         test: 'tsc && vitest run .test.ts',
-        sim: `wavetank sim --system ${isService ? 'service.ts --seeds 1000' : 'system.ts --seeds 100'}`,
+        sim: `wavetank sim --system ${isService ? 'service.ts --seeds 1000' : 'system.ts --seeds 100 --shrink-seconds 60'}`,
       },
       dependencies: {
         ...(isService && { 'fast-check': dependencies['fast-check'] }),
@@ -153,7 +153,9 @@ const PROGRAMS_TEST = `import { test } from 'vitest';
 import { check } from 'wavetank/processes';
 import { system } from './system.js';
 
-test('no update is lost under faults', { timeout: 600_000 }, () => check(system, { seeds: 10 }));
+test('no update is lost under faults', { timeout: 600_000 }, () =>
+  check(system, { seeds: 10, shrinkRuns: 30 }),
+);
 `;
 
 const PROGRAMS_README = `
