@@ -83,12 +83,13 @@ export function processSystem(plan: ProcessPlan): ProcessSystem {
         [`${name} (${status})`, ...notices.map(describeNotice)].join('; '),
     },
   });
-  const { names, stopInProgram } = plan;
+  const { names, background, stopInProgram } = plan;
   return {
     ...system,
     subject: {
       ...subject,
       names,
+      background,
       stopInProgram,
       hashOf,
       contentOf: (message) => contentOf(message as Segment),

@@ -76,25 +76,28 @@ function tellStep(
     const content = subject.contentOf?.(message);
     return content !== undefined && !seen.has(`${how} ${content}`) && seen.add(`${how} ${content}`).size > 0;
   };
+  const isBackground = (node: number): boolean => subject.background?.includes(node) === true;
+  const isTold = (other: number): boolean => !isBackground(line.node) || !isBackground(other);
   const inputs = events.flatMap((event, i) => {
     if (event.type === 'WriteFailed') return 'the sync fails';
-    if (event.type !== 'MessageReceived' || !isNew('gets', event.message)) return [];
+    if (event.type !== 'MessageReceived' || !isTold(event.from) || !isNew('gets', event.message)) return [];
     const how = traffic.arrivalOf(line.n, i);
     return `gets ${subject.describeMessage(event.message)} from ${nameOf(event.from)}${how === undefined ? '' : ` (${how})`}`;
   });
   const sends = traffic.sentBy(line.n).flatMap((sent) => {
-    if (!isNew('sends', sent.message)) return [];
+    if (!isTold(sent.to) || !isNew('sends', sent.message)) return [];
     const fate = traffic.fateOf(sent);
     return `sends ${subject.describeMessage(sent.message)} to ${nameOf(sent.to)}${fate === undefined ? '' : ` (${fate})`}`;
   });
   const hasType = (type: string): boolean => [...events, ...effects].some((one) => one.type === type);
+  const tellsSyncs = !isBackground(line.node);
   return [
     ...('start' in line && stateBefore(timeline, line.node, line.n) !== undefined ? ['has power again'] : []),
-    ...(hasType('WriteCompleted') ? ['the disk has synced'] : []),
+    ...(tellsSyncs && hasType('WriteCompleted') ? ['the disk has synced'] : []),
     ...inputs,
     ...(subject.notesOf?.(after) ?? []),
     ...sends,
-    ...(hasType('Persist') ? ['begins to sync'] : []),
+    ...(tellsSyncs && hasType('Persist') ? ['begins to sync'] : []),
     ...(hasType('Halt') ? ['the host stops'] : []),
   ];
 }

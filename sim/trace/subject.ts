@@ -28,6 +28,8 @@ export interface TraceSubject {
 
   /** Of programs: the names of their hosts, from node 1 on. */
   readonly names?: readonly string[];
+  /** Of programs: the hosts that only serve those under test. A story leaves out their syncs, and what they send to each other. */
+  readonly background?: readonly number[];
   /** Of programs: what the step that led to this state logged and noted. Their story consists of this and of their messages. */
   notesOf?(state: unknown): readonly string[];
   /** Of programs: equal for a message that is sent again; undefined for one that a story leaves out, such as an acknowledgement. */

@@ -1,7 +1,8 @@
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { cluster } from '../../../runtime-node/processes/index.js';
+import { check, cluster, defineProcesses } from '../../../runtime-node/processes/index.js';
 import type { Fault } from '../../../sim/scenario/fault.js';
+import { long } from '../../tiers.js';
 import { ROOT, runWith, useFolder } from './support.js';
 
 const folder = useFolder();
@@ -27,6 +28,25 @@ it('keeps what a client has written through a power cut, a kill and a stop of th
   expect(values).toEqual([['kept', 2_000]]);
   expect(reached['node restarted from its files']).toBe(3);
 });
+
+long.it(
+  'tells what programs exchange with the nodes, and not what the nodes send to each other',
+  async () => {
+    const user = await folder.program(
+      `${CLIENT} await client.keys.set('key', 'value'); note({ type: 'set' });`,
+    );
+    const system = defineProcesses({
+      name: 'story',
+      processes: { ...(await cluster(3)), user },
+      watch: () => ({ note: () => 'nothing is set' }),
+    });
+
+    const story = await check(system, { seeds: 1, profile: 'calm', shrinkRuns: 1 }).catch(String);
+
+    expect(story).toMatch(/sends HTTP 200 OK[^]* to user/);
+    expect(story).not.toMatch(/\\x00|begins to sync/);
+  },
+);
 
 it.each([0, 1.5, 10])('refuses a cluster of %s nodes', async (size) => {
   await expect(cluster(size)).rejects.toThrow('must be a whole number from 1 to 9');
