@@ -20,18 +20,26 @@ const CALL = "globalThis[Symbol.for('wavetank.work')]()";
 
 /** Code that blocks without computing is given up after so many tries. */
 const MAX_TRIES = 3;
+/** As a part of the limit. */
+const SHORT_TRY = 0.25;
 
 let fastest: Evaluate | undefined;
 
-/** The timeout is real time. When the process had little of it, because the machine is busy or was suspended, the work gets another try. */
+/**
+ * The timeout is real time. When the process had little of it, because the machine is busy or was suspended, the work gets another try.
+ * Otherwise the time may still have gone to the garbage collector or to other threads. So the work gets a short try, which a loop fails too.
+ */
 export function timeLimitOf(limitMs: number, given?: Evaluate): TimeLimit {
   return (work) => {
     const evaluate = given ?? (fastest ??= byInspector() ?? byVm());
-    const before = process.cpuUsage();
-    for (let tries = 0; tries < MAX_TRIES; tries += 1) {
-      if (completes(work, evaluate, limitMs)) return true;
-      const { user, system } = process.cpuUsage(before);
-      if ((user + system) / 1_000 >= limitMs / 2) break;
+    for (const ms of [limitMs, Math.ceil(limitMs * SHORT_TRY)]) {
+      for (let tries = 1; ; tries += 1) {
+        const before = process.cpuUsage();
+        if (completes(work, evaluate, ms)) return true;
+        const { user, system } = process.cpuUsage(before);
+        if ((user + system) / 1_000 >= ms / 2) break;
+        if (tries === MAX_TRIES) return false;
+      }
     }
     return false;
   };

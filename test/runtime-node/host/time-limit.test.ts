@@ -21,3 +21,23 @@ it('work that had no processor time gets two more tries', () => {
 
   expect([isComplete, tries]).toEqual([false, 3]);
 });
+
+describe('when the process was busy for the whole limit', () => {
+  function useProcessor(ms: number) {
+    for (const before = process.cpuUsage(); process.cpuUsage(before).user < ms * 1_000;);
+  }
+
+  it('work gets a short try, because something else may have taken the time', () => {
+    const limits: number[] = [];
+    const evaluate = (ms: number) => (limits.push(ms) === 1 ? useProcessor(ms) : byVm()(10_000));
+
+    expect([timeLimitOf(20, evaluate)(() => undefined), limits]).toEqual([true, [20, 5]]);
+  });
+
+  it('work that uses up the short try too is given up', () => {
+    const limits: number[] = [];
+    const evaluate = (ms: number) => void (limits.push(ms), useProcessor(ms));
+
+    expect([timeLimitOf(20, evaluate)(() => undefined), limits]).toEqual([false, [20, 5]]);
+  });
+});
