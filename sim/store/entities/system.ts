@@ -38,13 +38,13 @@ import {
 } from './scenario.js';
 import { problemWithFields } from '../../../core/machine/definition-fields.js';
 import { isEffect, type AnyEffect } from '../../../core/machine/effect.js';
-import { plainSubject } from '../../system/plain-subject.js';
 import type { WorldProperties } from './application.js';
 import { beginWithoutCluster } from './driver.js';
 import { problemWithKinds } from './expected-kinds.js';
 import { beginOnCluster } from './on-cluster.js';
 import { entityRemarks } from './remarks.js';
-import { describeHandlers, handlerMachine } from './without-cluster.js';
+import { handlerSubject } from './handler-subject.js';
+import { handlerMachine } from './without-cluster.js';
 
 export type EntitySystem = System<EntitySettings, NodeState, NodeMessage, NodeRequest, NodeAnswer, Stored>;
 
@@ -130,9 +130,7 @@ export function entitySystem(
     ],
     remarks: (reached) => entityRemarks({ entities, effects, kinds: options.kinds ?? {} }, reached),
     subjectFor: ({ settings }) =>
-      settings.withoutCluster === true
-        ? plainSubject(handlers, { describe: describeHandlers(entities) })
-        : undefined,
+      settings.withoutCluster === true ? handlerSubject(handlers, entities) : undefined,
     ...(timeLimit && { timeLimit }),
     rules: entityRules,
     sometimes: [],

@@ -5,13 +5,7 @@
  * A microsecond of the run is a millisecond for the entities, so a run can last for years of theirs.
  */
 
-import {
-  emptyOrderedMap,
-  mapForEach,
-  mapGet,
-  mapSet,
-  type OrderedMap,
-} from '../../../core/collections/ordered-map.js';
+import { emptyOrderedMap, mapGet, mapSet, type OrderedMap } from '../../../core/collections/ordered-map.js';
 import {
   failMessage,
   handleMessage,
@@ -24,10 +18,8 @@ import { NO_ENTITY_RECORD, type EntityRecord, type Outgoing } from '../../../cor
 import { ZERO_TIMESTAMP } from '../../../core/clock/hybrid-clock.js';
 import { entityNamed, type Entity, type TimeLimit } from '../../../core/machine/entity.js';
 import type { HostEffect, Machine } from '../../../core/machine/machine.js';
-import { describeEntityKey, parseEntityKey, type Envelope } from '../../../core/operations/entity-command.js';
-import type { Description } from '../../system/plain-subject.js';
-import { isolated, showEncoded } from './handlers.js';
-import { EPOCH_MS } from '../../world/clock.js';
+import { parseEntityKey, type Envelope } from '../../../core/operations/entity-command.js';
+import { isolated } from './handlers.js';
 
 /** A message, or the number of a timer. */
 export interface HandlerRequest {
@@ -122,33 +114,4 @@ export function handlerMachine(
 
 function without(outbox: readonly Outgoing[] | undefined, ids: readonly string[]): readonly Outgoing[] {
   return (outbox ?? []).filter(({ id }) => !ids.includes(id));
-}
-
-const STATES_SHOWN = 5;
-
-export function describeHandlers(
-  entities: readonly Entity[],
-): Description<Handlers, never, HandlerRequest, HandlerAnswer> {
-  const show = (key: string, bytes: Uint8Array | null): string => {
-    const entity = entityNamed(entities, parseEntityKey(key).name);
-    return entity === undefined ? 'unknown' : showEncoded(entity, bytes);
-  };
-  return {
-    request({ key, message, envelope, now }) {
-      const when = `after ${(now - EPOCH_MS) / 1_000} s of the entities`;
-      if (typeof message === 'number') return `timer ${message} of ${describeEntityKey(key)}, ${when}`;
-      const from = envelope?.from ? ` from ${describeEntityKey(envelope.from)}` : '';
-      return `${envelope?.kind ?? 'ask'} ${describeEntityKey(key)}${from}: ${show(key, message)}, ${when}`;
-    },
-    answer: (reason) => (reason === '' ? 'done' : `stuck: ${reason}`),
-    state({ records }) {
-      const shown: string[] = [];
-      mapForEach(
-        records,
-        (key, { state }) => shown.push(`${describeEntityKey(key)} ${show(key, state)}`) < STATES_SHOWN,
-      );
-      const more = records.size - shown.length;
-      return shown.join('; ') + (more > 0 ? `; and ${more} more` : '');
-    },
-  };
 }

@@ -105,6 +105,14 @@ it('a failure without the cluster is shrunk and replays, with the line of the ha
   expect(run('replay', trace).stdout).toContain('bit for bit');
 });
 
+it('a story without the cluster tells how the states change, and nothing of their records', async () => {
+  const edit = ['!(message.result.ok && message.result.value)', '!message.result.ok'] as const;
+  const { stdout } = await sweep('bank', [edit], '--profile', 'no-cluster', '--shrink-seconds', '1');
+
+  expect(stdout).toMatch(/\["account\/id-\d"\]\.balance: \d+ → \d+/);
+  expect(stdout).not.toContain('__kahuna');
+});
+
 it('finds a change that breaks running workflows, unless the old code is kept', async () => {
   const older = (fields: string) =>
     [
