@@ -42,6 +42,7 @@ export async function strikeApplications(seed: number, forMs: number): Promise<A
   const cluster = await createRealCluster(3, 3, [...SYSTEM, '--backup-store', store], { links: true });
   const { endpoints } = cluster;
   const client = createClient({ endpoints, timeoutMs: PATIENCE_MS });
+  let isOver = false;
   try {
     for (const node of NODES) cluster.start(node);
     for (const id of ACCOUNTS) await client.entity(account, id).ask({ type: 'Deposit', cents: DEPOSIT });
@@ -52,7 +53,6 @@ export async function strikeApplications(seed: number, forMs: number): Promise<A
     const problems: string[] = [];
     const backups: BackupInfo[] = [];
     const lobby = client.entity(room, 'lobby');
-    let isOver = false;
     const repeat = async (act: () => Promise<unknown>, restMs = THINK_MS): Promise<void> => {
       while (!isOver)
         await act().then(
@@ -130,6 +130,8 @@ export async function strikeApplications(seed: number, forMs: number): Promise<A
     );
     return { ...counts, backups: backups.length, problems };
   } finally {
+    // After an error too: a closed client refuses at once, so the load would never let this go on.
+    isOver = true;
     await client.close();
     await cluster.destroy();
     mock.close();

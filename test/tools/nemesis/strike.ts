@@ -90,13 +90,16 @@ interface MembersAnswer {
   readonly unsettled: readonly number[];
 }
 
-/** Waits until every node is there, every group has its voters, and each has what the others have. */
+/**
+ * Waits until every node is there, every group has its voters, and each has what the others have. All nodes must say so: until a node
+ * with an empty folder is taken in again, the others report the member that it was.
+ */
 export async function untilComplete(cluster: RealCluster, nodes: readonly number[]): Promise<void> {
   const deadline = performance.now() + COMPLETE_WITHIN_MS;
-  let seen: MembersAnswer | undefined;
-  for (let turn = 0; performance.now() < deadline; turn += 1) {
-    seen = await membersOf(cluster.endpoints[turn % nodes.length] as string);
-    if (seen !== undefined && isComplete(seen, nodes.length)) return;
+  let seen: readonly (MembersAnswer | undefined)[] = [];
+  while (performance.now() < deadline) {
+    seen = await Promise.all(cluster.endpoints.slice(0, nodes.length).map(membersOf));
+    if (seen.every((answer) => answer !== undefined && isComplete(answer, nodes.length))) return;
     await pause(200);
   }
   throw new Error(
