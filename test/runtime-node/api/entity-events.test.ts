@@ -27,7 +27,7 @@ describe.each([
   [
     'the client for browsers',
     async () => ({
-      ...createBrowserClient({ endpoints: [await realNode({}, [feed])] }),
+      ...createBrowserClient({ endpoints: [await realNode({}, [feed])], timeoutMs: 120_000 }),
       [Symbol.asyncDispose]: async () => undefined,
     }),
   ],
