@@ -4,13 +4,14 @@ import { pathToFileURL } from 'node:url';
 import { expect, it } from 'vitest';
 import { ALL_PROFILES, profileOfSeed, type run, type scenarioOf } from '../../../sim/index.js';
 import { BUGS } from './bugs.js';
+import { hasOwnSystem } from './mutant.js';
 import type { partedIn, planted } from './planted.js';
 import { writeTogether } from './together.js';
 
 /** A short one, in which no client asks for anything. */
 const SEED = Array.from({ length: 150 }, (_, i) => profileOfSeed(i + 1)).indexOf('idle') + 1;
-/** So many mistakes are planted, one from each part of the bank. */
-const SAMPLE = BUGS.filter((_, place) => place % 40 === 3);
+/** So many mistakes are planted, one from each part of the bank. As in the sweep, those with a system of their own are not. */
+const SAMPLE = BUGS.filter((_, place) => place % 40 === 3).filter((bug) => !hasOwnSystem(bug));
 
 it('is the same run with a mistake of which no probe notes anything', async () => {
   const { folder, apart } = writeTogether(SAMPLE);
