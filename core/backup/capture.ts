@@ -10,7 +10,6 @@ import { hasRemovedAfter } from '../partition/dead/removed.js';
 import { NEVER_WRITTEN } from '../partition/key-entry.js';
 import type { LockEntry } from '../partition/lock-entry.js';
 import { revisionBefore, wasLive } from '../partition/mvcc/key-history.js';
-import { historyOf } from '../partition/mvcc/packed-versions.js';
 import { isReference } from '../partition/value-reference.js';
 import { CLUSTER_VERSIONS, versionInUse } from '../versions/cluster-version.js';
 import type { KeyChange } from '../watches/change.js';
@@ -152,7 +151,7 @@ function* forEachVersion(
     isKept = true;
     yield* visit({ ...version, expires: atCut.expires }, after);
   }
-  const recent = [entry, ...historyOf(entry)].reverse();
+  const recent = [entry, ...entry.history].reverse();
   if (revisionBefore(recent[0] as KeyVersion) !== NEVER_WRITTEN)
     yield* forEachArchived(after, key, ({ until }) => isLater(until, since), visitKept);
   for (const version of recent) yield* visitKept(version);

@@ -25,20 +25,8 @@ export interface KeyEntry extends KeyVersion {
   readonly armedAt: LogIndex;
   /** Superseded versions, newest first, within the limits below, without those that a `noRevision` set replaced. */
   readonly history: readonly KeyVersion[];
-  /** Older ones, newest first, which a node keeps as bytes (`partition/mvcc/packed-versions.ts`); absent for none. */
-  readonly packed?: readonly PackedVersions[];
   /** The newest revision that was dropped, because of a limit or by the retention rules; absent for none. */
   readonly forgotten?: Revision;
-}
-
-/** Neighbouring superseded versions of a key, encoded. */
-export interface PackedVersions {
-  readonly bytes: Uint8Array;
-  readonly newest: Revision;
-  readonly oldest: Revision;
-  /** The revision that the oldest one superseded, and when it did. */
-  readonly before: number;
-  readonly since: Timestamp;
 }
 
 /** A value of a key, or its absence. */

@@ -53,8 +53,6 @@ export interface Separated {
   readonly encodeVersions?: EncodeVersions;
   /** How many superseded versions stay in an entry when the others are archived; `MAX_HISTORY` when absent. */
   readonly hotRevisions?: number;
-  /** Whether entries keep superseded versions as bytes (`partition/mvcc/packed-versions.ts`). */
-  readonly packsVersions?: boolean;
   /** Encodes older records of the retry table (`retry-blocks.ts`). If absent, they stay objects. */
   readonly retryCodec?: RetryCodec;
   /** Revisions are archived and trimmed by the rules of release 0.1.0, whatever `hotRevisions` says. */

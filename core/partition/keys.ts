@@ -11,7 +11,7 @@ import { assert } from '../machine/assert.js';
 import { logIndex, revision, type LogIndex } from '../machine/units.js';
 import type { Command, Expiry } from '../operations/command.js';
 import { isEntityKey } from '../operations/entity-command.js';
-import type { KeyEntry, KeyVersion, PackedVersions } from '../operations/entries.js';
+import type { KeyEntry, KeyVersion } from '../operations/entries.js';
 import {
   KeyValueCode,
   SetFlag,
@@ -39,7 +39,6 @@ import { beforeExtension } from './earlier-expiries.js';
 import { NEVER_WRITTEN } from './key-entry.js';
 import {
   newPage,
-  pageOfPacked,
   withPage,
   type ArchivedHistory,
   type AtHand,
@@ -49,14 +48,13 @@ import {
   historyAfter,
   historyWithout,
   isLive,
-  packedAfter,
   pagedAfter,
   pagedAsPreviousRelease,
   revisionBefore,
   versionAt,
   versionOf,
   wasLive,
-  type KeptPacked,
+  type Kept,
 } from './mvcc/key-history.js';
 import { mayChange } from './ranges/ownership.js';
 import { readPage } from './scan.js';
@@ -170,7 +168,7 @@ interface Fresh {
 export interface NewVersion {
   readonly entry: KeyEntry;
   /** The versions to archive in a page, newest first; undefined for none. */
-  readonly paged: KeptPacked['paged'];
+  readonly paged: readonly KeyVersion[] | undefined;
 }
 
 /**
@@ -184,13 +182,13 @@ export function superseding(
   { expires, expiresMs, armedAt }: Lifetime,
   apart: Separated,
 ): NewVersion {
-  const { history, packed, forgotten, paged } = keptVersions(current, keepsHistory, apart);
+  const { history, forgotten, paged } = keptVersions(current, keepsHistory, apart);
   const next = revision((current?.revision ?? NEVER_WRITTEN) + revisions);
   const lapsedAt = ZERO_TIMESTAMP;
   if (revisions > 1) {
     const version = { value, revision: next, deleted, lastModified, expires, lapsedAt, revisions };
     const entry = { ...version, expiresMs, armedAt, history };
-    return newVersion(forgotten === undefined ? entry : { ...entry, forgotten }, packed, paged);
+    return { entry: forgotten === undefined ? entry : { ...entry, forgotten }, paged };
   }
   if (forgotten === undefined) {
     const entry = {
@@ -204,7 +202,7 @@ export function superseding(
       armedAt,
       history,
     };
-    return newVersion(entry, packed, paged);
+    return { entry, paged };
   }
   const entry = {
     value,
@@ -218,16 +216,6 @@ export function superseding(
     history,
     forgotten,
   };
-  return newVersion(entry, packed, paged);
-}
-
-/** @param entry a new object that nobody else uses yet. It is changed in place. */
-function newVersion(
-  entry: { -readonly [Field in keyof KeyEntry]: KeyEntry[Field] },
-  packed: KeyEntry['packed'],
-  paged: NewVersion['paged'],
-): NewVersion {
-  if (packed !== undefined) entry.packed = packed;
   return { entry, paged };
 }
 
@@ -240,15 +228,14 @@ export function firstVersion(contents: Contents, fresh: Fresh, life: Lifetime, a
   return { entry: { ...entry, forgotten: revision(first - 1) }, paged: undefined };
 }
 
-function keptVersions(current: KeyEntry | undefined, keepsHistory: boolean, apart: Separated): KeptPacked {
+function keptVersions(current: KeyEntry | undefined, keepsHistory: boolean, apart: Separated): Kept {
   if (current === undefined) return NOTHING_KEPT;
   if (!keepsHistory) return historyWithout(current);
   if (hasPages(apart) && apart.isPreviousRelease === true) return pagedAsPreviousRelease(current);
-  if (hasPages(apart) && apart.packsVersions === true) return packedAfter(current, apart.hotRevisions);
   return hasPages(apart) ? pagedAfter(current, apart.hotRevisions) : historyAfter(current);
 }
 
-const NOTHING_KEPT: KeptPacked = { history: [], forgotten: undefined };
+const NOTHING_KEPT: Kept = { history: [], forgotten: undefined };
 
 /** Whether versions that do not fit into an entry are archived in pages; otherwise they are dropped. */
 function hasPages({ encodeVersions }: Separated): boolean {
@@ -259,17 +246,16 @@ function hasPages({ encodeVersions }: Separated): boolean {
 export function pageOf(
   past: ArchivedHistory | undefined,
   key: string,
-  { history, packed, lastModified }: KeyEntry,
-  versions: readonly KeyVersion[] | PackedVersions,
+  { history, lastModified }: KeyEntry,
+  versions: readonly KeyVersion[],
   { encodeVersions }: Separated,
 ): WrittenPage {
-  const until = packed?.at(-1)?.since ?? history[history.length - 1]?.lastModified ?? lastModified;
-  if ('bytes' in versions) return pageOfPacked(past, key, versions, until);
   const oldest = versions[versions.length - 1];
   assert(
     oldest !== undefined && encodeVersions !== undefined,
     () => `versions of the key "${key}" do not fit into its entry, but this partition has no archive`,
   );
+  const until = history[history.length - 1]?.lastModified ?? lastModified;
   return newPage(past, { key, versions, before: revisionBefore(oldest), until }, encodeVersions);
 }
 

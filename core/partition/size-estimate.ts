@@ -6,7 +6,6 @@ import type { KeyEntry } from '../operations/entries.js';
 import type { Contents } from './contents.js';
 import { KEY_MORTALITY } from './dead/mortality.js';
 import { isLive } from './mvcc/key-history.js';
-import { packedBytes } from './mvcc/packed-versions.js';
 import { sizeOf } from './value-reference.js';
 
 const SAMPLED_LEAVES = 8;
@@ -41,7 +40,7 @@ function bytesOfKeyNear(node: TreeNode<KeyEntry>, rank: number): number {
   let bytes = 0;
   node.values.forEach((entry, i) => {
     if (!isLive(entry)) return;
-    bytes += (node.keys[i]?.length ?? 0) + packedBytes(entry);
+    bytes += node.keys[i]?.length ?? 0;
     for (const { value } of [entry, ...entry.history]) bytes += VERSION_BYTES + sizeOf(value);
   });
   return bytes / liveIn(node);

@@ -3,11 +3,10 @@
 import { mixNumber, mixWord } from '../../core/data/digest.js';
 import { emptyOrderedMap, mapForEach } from '../../core/collections/ordered-map.js';
 import type { Contents } from '../../core/partition/contents.js';
-import { unpacked } from '../../core/partition/mvcc/packed-versions.js';
 import type { HoldEntry } from '../../core/partition/mvcc/retention.js';
 import { hashValue } from '../trace/state-hash.js';
 
-/** All that a partition holds but its retry table, without the shape of its trees and packs. */
+/** All that a partition holds but its retry table, without the shape of its trees. */
 export function hashContents({
   keys,
   locks,
@@ -16,14 +15,12 @@ export function hashContents({
   retention,
 }: Omit<Contents, 'lastModified'>): number {
   let hash = 0;
-  const add = (name: string, entry: unknown): void => {
-    hash = mixWord(mixWord(hash, hashValue(name)), hashValue(entry));
-  };
   const { prepared, intents, open, closed } = transactions;
   const holds = retention?.type === 'Holds' ? retention.live : emptyOrderedMap<HoldEntry>();
-  mapForEach(keys, (name, entry) => add(name, unpacked(entry)));
-  for (const map of [locks, sequences, prepared, intents, open, closed, holds] as const) {
-    mapForEach<unknown>(map, add);
+  for (const map of [keys, locks, sequences, prepared, intents, open, closed, holds] as const) {
+    mapForEach<unknown>(map, (name, entry) => {
+      hash = mixWord(mixWord(hash, hashValue(name)), hashValue(entry));
+    });
   }
   if (retention?.type === 'Holds') return mixNumber(hash, retention.changedAt);
   return retention === undefined ? hash : mixWord(hash, hashValue(retention));

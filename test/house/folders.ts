@@ -1,9 +1,8 @@
 /** The order of the source folders. A folder imports only itself and earlier ones. It includes the subfolders that are not listed. */
 
 const CORE_FRAMEWORK = 'data machine collections clock raft wal versions';
-const CORE_STORE = `wire/fields.ts keys operations entities script partition/key-entry.ts partition/value-reference.ts
-  partition/earlier-expiries.ts wire/values.ts wire/schema wire/records/value-reference.ts wire/records/key-version.ts
-  partition leases planner placement transactions watches messages wire settings actors node feed backup recovery`;
+const CORE_STORE = `wire/fields.ts keys operations entities script partition leases wire/values.ts wire/schema planner placement
+  transactions watches messages wire settings actors node feed backup recovery`;
 
 const SIM_FRAMEWORK =
   'check scenario world workload faults trace system story recording sweep shrink why explore arbitraries processes';

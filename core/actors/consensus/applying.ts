@@ -270,7 +270,6 @@ function applyEntry(turn: Turn, opened: OpenGroup, index: LogIndex, payload: Uin
           separateFrom: turn.options.separateValuesFrom,
           encodeVersions,
           hotRevisions: turn.options.hotRevisions,
-          packsVersions: true,
           retryCodec: RETRY_CODEC,
           isPreviousRelease: isOfPreviousRelease(turn, command.value),
         };

@@ -6,7 +6,6 @@ import type { KeyEntry, KeyVersion } from '../../operations/entries.js';
 import { NEVER_WRITTEN } from '../key-entry.js';
 import type { LockEntry } from '../lock-entry.js';
 import { isLive, revisionBefore } from '../mvcc/key-history.js';
-import { historyLength } from '../mvcc/packed-versions.js';
 
 /** When the version was deleted or expired; undefined while it lives. */
 export function deathOf(version: KeyVersion): Timestamp | undefined {
@@ -18,7 +17,7 @@ export const KEY_MORTALITY: Mortality<KeyEntry> = {
   diedAtMs: (entry) => deathOf(entry)?.wall,
   hasRemains: (entry) =>
     entry.value !== null ||
-    historyLength(entry) > 0 ||
+    entry.history.length > 0 ||
     revisionBefore(entry) > (entry.forgotten ?? NEVER_WRITTEN),
 };
 

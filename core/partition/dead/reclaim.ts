@@ -18,8 +18,7 @@ import type { Contents } from '../contents.js';
 import { NEVER_WRITTEN } from '../key-entry.js';
 import type { LockEntry } from '../lock-entry.js';
 import { bytesOfPage, forEachPageOf, withoutPage, type HistoryPage } from '../mvcc/archived-revisions.js';
-import { forEachReference, revisionBefore, revisionBeforeAll } from '../mvcc/key-history.js';
-import { packedBytes } from '../mvcc/packed-versions.js';
+import { forEachReference, revisionBefore } from '../mvcc/key-history.js';
 import { floorOf } from '../mvcc/retention.js';
 import { ownsKey } from '../ranges/ownership.js';
 import { intentOn } from '../transactions/write-intents.js';
@@ -95,7 +94,6 @@ export function reclaim(contents: Contents, command: Reclaim): Reclaimed {
     }
     forEachReference(entry, (reference) => values.push(reference));
     for (const { value } of [entry, ...entry.history]) freedBytes += RECORD_BYTES + sizeOf(value);
-    freedBytes += packedBytes(entry);
     if (fate === 'stripped') {
       keys = mapSet(keys, key, stripped(entry));
       continue;
@@ -120,10 +118,10 @@ export function reclaim(contents: Contents, command: Reclaim): Reclaimed {
 
 /** False if the entry has all versions of its key. */
 export function mayHavePages(entry: KeyEntry): boolean {
-  return revisionBeforeAll(entry) !== NEVER_WRITTEN;
+  return revisionBefore(entry.history.at(-1) ?? entry) !== NEVER_WRITTEN;
 }
 
-function stripped({ packed: _, ...entry }: KeyEntry): KeyEntry {
+function stripped(entry: KeyEntry): KeyEntry {
   const bare = { ...withForgotten(entry, revisionBefore(entry)), history: [] };
   return entry.value === null ? bare : { ...bare, value: null, isStripped: true };
 }

@@ -23,7 +23,7 @@ import {
 import { sha256 } from '../../collections/sha256.js';
 import { ImpossibleState } from '../../machine/assert.js';
 import { logIndex, type LogIndex, type Revision } from '../../machine/units.js';
-import type { KeyVersion, PackedVersions, ValueReference } from '../../operations/entries.js';
+import type { KeyVersion, ValueReference } from '../../operations/entries.js';
 import type { RetryCodec } from '../retry-blocks.js';
 import { isReference, NOTHING_APART, type ValueOf } from '../value-reference.js';
 
@@ -126,6 +126,7 @@ export function newPage(
   const newest = versions[0] as KeyVersion;
   const oldest = versions[versions.length - 1] as KeyVersion;
   const bytes = encode(versions);
+  const index = logIndex(FIRST_PAGE + (past?.written ?? 0));
   const page = {
     key,
     oldest: oldest.revision,
@@ -133,29 +134,10 @@ export function newPage(
     before,
     since: oldest.lastModified,
     until,
-    versions: nextPage(past, bytes),
+    versions: { index, bytes: bytes.length, digest: sha256(bytes) },
     values: versions.map(({ value }) => value).filter(isReference),
   };
   return { page, bytes };
-}
-
-/** Makes a new page of versions that are encoded already. */
-export function pageOfPacked(
-  past: ArchivedHistory | undefined,
-  key: string,
-  { bytes, oldest, newest, before, since }: PackedVersions,
-  until: Timestamp,
-): WrittenPage {
-  return {
-    page: { key, oldest, newest, before, since, until, versions: nextPage(past, bytes), values: NO_VALUES },
-    bytes,
-  };
-}
-
-const NO_VALUES: readonly ValueReference[] = [];
-
-function nextPage(past: ArchivedHistory | undefined, bytes: Uint8Array): ValueReference {
-  return { index: logIndex(FIRST_PAGE + (past?.written ?? 0)), bytes: bytes.length, digest: sha256(bytes) };
 }
 
 interface PageVersions {

@@ -2,7 +2,7 @@
 
 import { compareTimestamps, type Timestamp } from '../../clock/hybrid-clock.js';
 import type { Revision } from '../../machine/units.js';
-import type { KeyEntry, KeyVersion, PackedVersions, ValueReference } from '../../operations/entries.js';
+import type { KeyEntry, KeyVersion, ValueReference } from '../../operations/entries.js';
 import type { Contents } from '../contents.js';
 import { hasRemovedAfter } from '../dead/removed.js';
 import { MAX_HISTORY, MAX_HISTORY_BYTES, NEVER_WRITTEN } from '../key-entry.js';
@@ -15,15 +15,6 @@ import {
   type VersionsOf,
   type WrittenPage,
 } from './archived-revisions.js';
-import {
-  historyLength,
-  historyOf,
-  isPackable,
-  joinPacks,
-  unpacked,
-  VERSIONS_PER_PACK,
-  withPacks,
-} from './packed-versions.js';
 
 /** Whether the version is visible: neither a tombstone nor expired. */
 export function isLive({ deleted, lapsedAt }: KeyVersion): boolean {
@@ -43,20 +34,13 @@ export interface Kept {
   readonly paged?: readonly KeyVersion[];
 }
 
-/** The same where versions may be packed. */
-export interface KeptPacked extends Omit<Kept, 'paged'> {
-  readonly packed?: readonly PackedVersions[];
-  readonly paged?: readonly KeyVersion[] | PackedVersions;
-}
-
 /**
  * The history after a new version supersedes `current`.
  *
  * Every put of an existing key calls this, and its result lives long: records of one shape and an array of exact
  * length cost half of what spreading and slicing do.
  */
-export function historyAfter(entry: KeyEntry): Kept {
-  const current = unpacked(entry);
+export function historyAfter(current: KeyEntry): Kept {
   const { value, revision, history } = current;
   let bytes = sizeOf(value);
   if (bytes > MAX_HISTORY_BYTES) return { history: [], forgotten: revision };
@@ -74,11 +58,10 @@ export function historyAfter(entry: KeyEntry): Kept {
  * a page has many.
  */
 export function pagedAfter(
-  entry: KeyEntry,
+  current: KeyEntry,
   hotRevisions: number = MAX_HISTORY,
   uncountedBytes: number = UNCOUNTED_BYTES,
 ): Kept {
-  const current = unpacked(entry);
   const { value, history, forgotten } = current;
   let bytes = sizeOf(value);
   const count = history.length + 1;
@@ -94,22 +77,6 @@ export function pagedAfter(
   const all = firstOf(current, count);
   const stays = Math.min(fits, hotRevisions);
   return { history: all.slice(0, stays), forgotten, paged: all.slice(stays) };
-}
-
-/** The same versions as of `pagedAfter`, but packed. It decodes none of them, unless a value is large or separated. */
-export function packedAfter(current: KeyEntry, hotRevisions: number = MAX_HISTORY): KeptPacked {
-  const { packed, forgotten } = current;
-  if (packed === undefined || sizeOf(current.value) > UNCOUNTED_BYTES)
-    return withPacks(pagedAfter(current, hotRevisions));
-  const history = firstOf(current, current.history.length + 1);
-  const tooMany = historyLength(current) + 1 - hotRevisions;
-  if (tooMany < MAX_HISTORY) return withPacks({ history, forgotten, packed });
-  const stays = packed.length - tooMany / VERSIONS_PER_PACK;
-  if (!Number.isInteger(stays) || stays < 0 || !history.every(isPackable))
-    return withPacks(pagedAfter(current, hotRevisions));
-  const paged = joinPacks(packed.slice(stays));
-  if (stays === 0) return withPacks({ history, forgotten, paged });
-  return withPacks({ history, forgotten, packed: packed.slice(0, stays), paged });
 }
 
 /** Release 0.1.0 keeps `MAX_HISTORY` versions, and always adds up their sizes. */
@@ -151,8 +118,8 @@ function firstOf(
  * The history after a `noRevision` set supersedes `current`: the current version is not added, and its revision
  * cannot be found later.
  */
-export function historyWithout({ history, packed, forgotten }: KeyEntry): KeptPacked {
-  return packed === undefined ? { history, forgotten } : { history, packed, forgotten };
+export function historyWithout({ history, forgotten }: KeyEntry): Kept {
+  return { history, forgotten };
 }
 
 /**
@@ -178,9 +145,7 @@ export function versionAt(known: KnownKey, at: Timestamp): Found {
 
 function keptVersionAt(known: KnownKey, at: Timestamp): Found {
   const { key, entry, contents } = known;
-  const recent = newestUpTo([entry, ...entry.history], at);
-  const isPacked = entry.packed !== undefined && 'before' in recent;
-  const own = isPacked ? newestUpTo([entry, ...historyOf(entry)], at) : recent;
+  const own = newestUpTo([entry, ...entry.history], at);
   if ('version' in own) return own.version;
   const page = pageAt(contents, key, at);
   if (page === undefined) {
@@ -219,11 +184,6 @@ export function revisionBefore({ revision, revisions = 1 }: KeyVersion): number 
   return revision - revisions;
 }
 
-/** The revision that the oldest version in the entry superseded. */
-export function revisionBeforeAll(entry: KeyEntry): number {
-  return entry.packed?.at(-1)?.before ?? revisionBefore(entry.history.at(-1) ?? entry);
-}
-
 /** The version with this revision. One that a `noRevision` set replaced counts as never written. */
 export function versionOf(known: KnownKey, revision: Revision): Found {
   const found = keptVersionOf(known, revision);
@@ -232,8 +192,7 @@ export function versionOf(known: KnownKey, revision: Revision): Found {
 
 function keptVersionOf({ key, entry, contents, versionsOf }: KnownKey, revision: Revision): Found {
   const isWanted = (version: KeyVersion): boolean => version.revision === revision;
-  if (isWanted(entry)) return entry;
-  const own = revision > revisionBeforeAll(entry) ? historyOf(entry).find(isWanted) : undefined;
+  const own = isWanted(entry) ? entry : entry.history.find(isWanted);
   if (own !== undefined) return own;
   const page = pageWith(contents, key, revision);
   if (page === undefined) return revision <= (entry.forgotten ?? -1) ? 'forgotten' : 'none';
@@ -241,7 +200,7 @@ function keptVersionOf({ key, entry, contents, versionsOf }: KnownKey, revision:
   return versions === undefined ? 'elsewhere' : (versions.find(isWanted) ?? 'none');
 }
 
-/** Calls `visit` for every separated value of the key, current or superseded. Packed versions have none. */
+/** Calls `visit` for every separated value of the key, current or superseded. */
 export function forEachReference(entry: KeyEntry, visit: (reference: ValueReference) => void): void {
   if (isReference(entry.value)) visit(entry.value);
   for (const { value } of entry.history) if (isReference(value)) visit(value);

@@ -23,7 +23,6 @@ import { IMMORTAL, KEY_MORTALITY, LOCK_MORTALITY } from '../dead/mortality.js';
 import type { LockEntry } from '../lock-entry.js';
 import { FIRST_LEAF_PAGE, forEachOfPage, type HistoryPage } from '../mvcc/archived-revisions.js';
 import { forEachReference } from '../mvcc/key-history.js';
-import { packedBytes } from '../mvcc/packed-versions.js';
 import type { SequenceEntry } from '../sequence-entry.js';
 
 export interface PagedMap<V> {
@@ -39,7 +38,6 @@ export interface PagedMap<V> {
 /** What the objects of a version take in V8 beside the bytes of its value, and those of a key beside its versions. */
 const VERSION_BYTES = 360;
 const KEY_BYTES = 80;
-const PACK_BYTES = 400;
 const HISTORY_PAGE_BYTES = 480;
 const REFERENCE_BYTES = 140;
 const LOCK_BYTES = 400;
@@ -57,10 +55,7 @@ export const KEYS: PagedMap<KeyEntry> = {
   of: ({ keys }) => keys,
   with: (contents, keys) =>
     keys === contents.keys ? contents : withFields(contents, { keys } as Partial<typeof contents>),
-  weigh: (key, entry) =>
-    entry.history.reduce(addVersion, addVersion(KEY_BYTES + key.length, entry)) +
-    packedBytes(entry) +
-    (entry.packed?.length ?? 0) * PACK_BYTES,
+  weigh: (key, entry) => entry.history.reduce(addVersion, addVersion(KEY_BYTES + key.length, entry)),
   mortality: KEY_MORTALITY,
   forEachReference,
 };

@@ -17,7 +17,6 @@ import {
 import type { Answer, Contents } from '../contents.js';
 import { leftOf } from '../lease-clock.js';
 import { pageName, type AtHand, type HistoryPage } from '../mvcc/archived-revisions.js';
-import { unpacked } from '../mvcc/packed-versions.js';
 import type { RetryTable } from '../retry-table.js';
 import { isReference, sizeOf } from '../value-reference.js';
 import { exportAdopted, exportRetries } from './export-retries.js';
@@ -90,9 +89,8 @@ function isFull(picking: Picking, name: string, number: number): boolean {
 function pick(picking: Picking, key: string, entry: KeyEntry, page?: HistoryPage): void {
   const { picked } = picking;
   if (picked.at(-1)?.key !== key) {
-    const whole = unpacked(entry);
-    picked.push({ key, entry: whole, pages: [] });
-    picking.bytes += whole.history.reduce(
+    picked.push({ key, entry, pages: [] });
+    picking.bytes += entry.history.reduce(
       (sum, { value }) => sum + sizeOf(value),
       key.length + sizeOf(entry.value),
     );

@@ -1,20 +1,10 @@
-/** One version of a key, and several of them packed (`partition/mvcc/packed-versions.ts`). */
+/** One version of a key. */
 
-import type { EarlierExpiry, KeptValue, KeyVersion, PackedVersions } from '../../operations/entries.js';
-import { assert } from '../../machine/assert.js';
+import type { EarlierExpiry, KeptValue, KeyVersion } from '../../operations/entries.js';
 import { MAX_EARLIER_EXPIRIES } from '../../partition/earlier-expiries.js';
 import { isReference } from '../../partition/value-reference.js';
-import {
-  decoded,
-  encoded,
-  keepable,
-  malformed,
-  readNested,
-  writeNested,
-  type Reader,
-  type Writer,
-} from '../fields.js';
-import { lengthTag, type Codec, type Field, type Optional } from '../schema/field.js';
+import { keepable, malformed, type Reader } from '../fields.js';
+import type { Codec, Field } from '../schema/field.js';
 import { hotMessage } from '../schema/hot-message.js';
 import { bool, called, needed, unsigned } from '../schema/kinds.js';
 import { message } from '../schema/message.js';
@@ -89,54 +79,4 @@ export function checkVersion(
     malformed(reader, `${what}.revisions is ${revisions}, but its revision is ${revision}`);
   }
   if (deleted && value !== null) malformed(reader, `a ${what} is deleted, but has a value`);
-}
-
-// Packed versions are encoded as in PageVersions.
-const PACKED_TAG = lengthTag(1);
-
-export function writePacked(versions: readonly KeyVersion[]): Uint8Array {
-  return encoded(versions, writeVersions);
-}
-
-function writeVersions(writer: Writer, versions: readonly KeyVersion[]): void {
-  for (const version of versions) writeNested(writer, PACKED_TAG, version, VERSION_WITH_VIEW.write);
-}
-
-/** The values are views of the bytes, which must be from `writePacked`. */
-export function readPacked(bytes: Uint8Array): readonly KeyVersion[] {
-  const versions = decoded(bytes, 'packed versions', readVersions);
-  assert(versions.ok, () => (versions.ok ? '' : versions.reason));
-  return versions.value;
-}
-
-function readVersions(reader: Reader): readonly KeyVersion[] {
-  const versions: KeyVersion[] = [];
-  while (reader.pos < reader.len) {
-    reader.tag();
-    versions.push(readNested(reader, VERSION_WITH_VIEW.read));
-  }
-  return versions;
-}
-
-/** Writes packed versions as further values of the repeated field with this number, which is below 16. They are read with that field. */
-export function packedBehind(number: number): Optional<readonly PackedVersions[]> {
-  const tag = lengthTag(number);
-  return { isOptional: true, readings: [], writings: [{ tag, order: tag + 1, write: copyPacked }] };
-}
-
-/** Only the tag of each version changes. It has one byte. */
-function copyPacked(writer: Writer, tag: number, packs: readonly PackedVersions[]): void {
-  let at = writer.pos;
-  for (const { bytes } of packs) writer.raw(bytes);
-  const { buf, pos } = writer;
-  while (at < pos) {
-    buf[at] = tag;
-    let length = 0;
-    for (let shift = 0, byte = 0x80; byte >= 0x80; shift += 7) {
-      at += 1;
-      byte = buf[at] as number;
-      length |= (byte & 0x7f) << shift;
-    }
-    at += 1 + length;
-  }
 }

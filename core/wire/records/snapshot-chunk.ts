@@ -28,7 +28,6 @@ import {
 } from '../../partition/mvcc/archived-revisions.js';
 import { liveHolds } from '../../partition/mvcc/holds.js';
 import { forEachReference } from '../../partition/mvcc/key-history.js';
-import { withPacks } from '../../partition/mvcc/packed-versions.js';
 import type { HoldEntry, Retention } from '../../partition/mvcc/retention.js';
 import { KEYS, LOCKS, SEQUENCES } from '../../partition/paging/paged-maps.js';
 import type { PartitionState } from '../../partition/partition.js';
@@ -307,7 +306,7 @@ export const NO_CHUNKS: PartialState = {
  * What was read so far with the next chunk added to it, or why that cannot be; never throws.
  *
  * @param apart called for each value, and each page of the past, that a record of the chunk keeps apart, in their order.
- * @param packs whether retry records are put into blocks and superseded versions are packed, as a node keeps them.
+ * @param packs whether retry records are put into blocks, as a node keeps them.
  */
 export function decodeChunk(
   partial: PartialState,
@@ -348,7 +347,7 @@ function readChunk(
         const { key, entry } = readNested(reader, KEY_ENTRY.read);
         if (key <= lastKey) malformed(reader, 'the keys of a state are not in ascending order');
         names.push(key);
-        entries.push(packs ? withPacks(entry) : entry);
+        entries.push(entry);
         if (apart !== undefined) forEachReference(entry, apart);
         lastKey = key;
         break;

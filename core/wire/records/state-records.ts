@@ -25,7 +25,6 @@ import {
   earlierExpiries,
   isStripped,
   keepValue,
-  packedBehind,
   VERSION_WITH_VIEW,
 } from './key-version.js';
 import { SEQUENCE_OUTCOME } from './sequence-records.js';
@@ -64,7 +63,6 @@ export const KEY_ENTRY_WITH_VIEWS = hotMessage<NamedEntry>(
       revisions: optional(unsigned(13)),
       isStripped, // It has expired, and retention has removed its value.
       earlierExpiries, // What extensions have replaced, oldest first: the first expiry and the newest three.
-      packed: packedBehind(10),
     }),
   },
   checkEntry,

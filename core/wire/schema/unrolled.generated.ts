@@ -503,8 +503,8 @@ export const UNROLLED: Readonly<Record<string, Unroll>> = {
       return made;
     },
   }),
-  'KeyEntry key():10 entry{value:18+/18,98 revision:24 deleted:32 lastModified!:42 expires:50 lapsedAt:58 expiresMs:64 armedAt:72 history():82 forgotten?:88 revisions?:104 isStripped?:160 earlierExpiries?():170 packed?:/82@83}':
-  ({ key, value, revision, deleted, lastModified, expires, lapsedAt, expiresMs, armedAt, history, forgotten, revisions, isStripped, earlierExpiries, packed }: Columns<'key' | 'value' | 'revision' | 'deleted' | 'lastModified' | 'expires' | 'lapsedAt' | 'expiresMs' | 'armedAt' | 'history' | 'forgotten' | 'revisions' | 'isStripped' | 'earlierExpiries' | 'packed'>, rule) => ({
+  'KeyEntry key():10 entry{value:18+/18,98 revision:24 deleted:32 lastModified!:42 expires:50 lapsedAt:58 expiresMs:64 armedAt:72 history():82 forgotten?:88 revisions?:104 isStripped?:160 earlierExpiries?():170}':
+  ({ key, value, revision, deleted, lastModified, expires, lapsedAt, expiresMs, armedAt, history, forgotten, revisions, isStripped, earlierExpiries }: Columns<'key' | 'value' | 'revision' | 'deleted' | 'lastModified' | 'expires' | 'lapsedAt' | 'expiresMs' | 'armedAt' | 'history' | 'forgotten' | 'revisions' | 'isStripped' | 'earlierExpiries'>, rule) => ({
     write(writer, it) {
       key.write(writer, 10, it.key);
       value.write(writer, 18, (it.entry as Properties).value);
@@ -516,7 +516,6 @@ export const UNROLLED: Readonly<Record<string, Unroll>> = {
       expiresMs.write(writer, 64, (it.entry as Properties).expiresMs);
       armedAt.write(writer, 72, (it.entry as Properties).armedAt);
       history.write(writer, 82, (it.entry as Properties).history);
-      if ((it.entry as Properties).packed !== undefined) packed.write(writer, 82, (it.entry as Properties).packed);
       if ((it.entry as Properties).forgotten !== undefined) forgotten.write(writer, 88, (it.entry as Properties).forgotten);
       value.writeAgain(writer, 98, (it.entry as Properties).value);
       if ((it.entry as Properties).revisions !== undefined) revisions.write(writer, 104, (it.entry as Properties).revisions);
@@ -524,7 +523,6 @@ export const UNROLLED: Readonly<Record<string, Unroll>> = {
       if ((it.entry as Properties).earlierExpiries !== undefined) earlierExpiries.write(writer, 170, (it.entry as Properties).earlierExpiries);
     },
     read(reader) {
-      const $packed = packed.initial;
       let $key = key.initial, $value = value.initial, $revision = revision.initial, $deleted = deleted.initial, $lastModified = lastModified.initial, $expires = expires.initial, $lapsedAt = lapsedAt.initial, $expiresMs = expiresMs.initial, $armedAt = armedAt.initial, $history = history.initial, $forgotten = forgotten.initial, $revisions = revisions.initial, $isStripped = isStripped.initial, $earlierExpiries = earlierExpiries.initial, other;
       while (reader.pos < reader.len) {
         const tag = reader.tag();
@@ -550,7 +548,6 @@ export const UNROLLED: Readonly<Record<string, Unroll>> = {
       if ($revisions !== revisions.initial) $entry.revisions = $revisions;
       if ($isStripped !== isStripped.initial) $entry.isStripped = $isStripped;
       if ($earlierExpiries !== earlierExpiries.initial) $entry.earlierExpiries = earlierExpiries.value(reader, $earlierExpiries, earlierExpiries.what);
-      if ($packed !== packed.initial) $entry.packed = $packed;
       const made: Record<string, unknown> = { key: key.value(reader, $key, key.what), entry: $entry };
       rule?.(reader, made);
       return made;

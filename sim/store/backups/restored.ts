@@ -16,7 +16,6 @@ import { mapIn, partitionsOf, type PartitionMap } from '../../../core/placement/
 import { META_GROUP } from '../../../core/placement/roster.js';
 import { DEFAULT_NODE_OPTIONS } from '../../../core/settings/options.js';
 import { decodeVersions } from '../../../core/wire/records/archived-revisions.js';
-import { historyOf } from '../../../core/partition/mvcc/packed-versions.js';
 import { applyWrite, bootRecords } from '../../world/disk.js';
 import { PropertyBroken } from '../../world/world.js';
 import { createKeyPages } from '../check/key-pages.js';
@@ -73,7 +72,7 @@ export function restoreAndStart(files: MemoryHost['files'], plan: RestorePlan): 
         const decoded = decodeVersions(bytesOf(page.versions));
         if (decoded.ok) archived.unshift(...decoded.value);
       });
-      const versions = [entry, ...historyOf(entry), ...archived].map((version) => ({
+      const versions = [entry, ...entry.history, ...archived].map((version) => ({
         ...version,
         value: isReference(version.value) ? bytesOf(version.value) : version.value,
       }));

@@ -16,7 +16,6 @@ import {
 import { stillApplyingRetention, stillCheckpointing } from '../../../core/node/compaction.js';
 import { RETENTION_POLICIES_KEY } from '../../../core/operations/hold-command.js';
 import { encodePolicies, nextBorder, type RetentionPolicy } from '../../../core/partition/mvcc/policies.js';
-import { historyOf } from '../../../core/partition/mvcc/packed-versions.js';
 import { ask as begin, coldKeys, newToken, pass } from './kept-apart.js';
 import { call } from './operations.js';
 import { groupOf, set, startNode, startReadyNode, type TestNode } from './support.js';
@@ -62,7 +61,7 @@ function writeAndDelete(node: TestNode, ...keys: readonly string[]): void {
 
 function fateOf(node: TestNode, key: string): string {
   const entry = mapGet(groupOf(node.state, 1).partition.keys, key);
-  return entry === undefined ? 'removed' : historyOf(entry).length === 0 ? 'stripped' : 'kept';
+  return entry === undefined ? 'removed' : entry.history.length === 0 ? 'stripped' : 'kept';
 }
 
 function hasFirstRevision(node: TestNode, key: string): boolean {

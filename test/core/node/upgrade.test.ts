@@ -6,7 +6,6 @@ import { CLUSTER_VERSION_RECORD, hasFeature, type Feature } from '../../../core/
 import type { NodeMessage } from '../../../core/messages/node-message.js';
 import { KeyValueCode } from '../../../core/operations/command.js';
 import { SessionCode } from '../../../core/transactions/calls.js';
-import { historyOf } from '../../../core/partition/mvcc/packed-versions.js';
 import { setFor } from './operations.js';
 import { effectsOf, groupOf, set, startCluster, type InFlight, type TestCluster } from './support.js';
 
@@ -54,8 +53,7 @@ function hasRecord(cluster: TestCluster, id: number): boolean {
 }
 
 function hotRevisionsOn(cluster: TestCluster, id: number): number | undefined {
-  const entry = mapGet(groupOf(cluster.node(id).state, 1).partition.keys, 'k');
-  return entry && historyOf(entry).length;
+  return mapGet(groupOf(cluster.node(id).state, 1).partition.keys, 'k')?.history.length;
 }
 
 /** Node 1 has finalized in its memory. Its write is under way, and no other node has heard of it. */

@@ -20,7 +20,6 @@ import {
 import type { StagedWrite } from '../../../../core/operations/transaction-command.js';
 import { MAX_HISTORY, MAX_UNPAGED_HISTORY } from '../../../../core/partition/key-entry.js';
 import type { HistoryPage } from '../../../../core/partition/mvcc/archived-revisions.js';
-import { historyOf } from '../../../../core/partition/mvcc/packed-versions.js';
 import { isReference } from '../../../../core/partition/value-reference.js';
 import { PropertyBroken } from '../../../world/world.js';
 import { NO_FLOORS, type Floors } from './floors.js';
@@ -225,7 +224,7 @@ export function wrongEntry(
       `but it has ${fact.expiresMs} from ${fact.armedAt} on`
     );
   }
-  const history = historyOf(found);
+  const { history } = found;
   const kept = pages === undefined ? fact.kept : fact.kept.slice(0, history.length);
   const same = kept.length === history.length && kept.every((each, i) => sameVersion(each, history[i]));
   if (!same) return `with the history [${tellRevisions(history)}], but it must be [${tellRevisions(kept)}]`;

@@ -48,7 +48,6 @@ import { putValue, type Fingerprint } from '../../../explore/fingerprint.js';
 import { sometimesHolds, type Breach, type Property, type StateModel } from '../../../explore/model.js';
 import { misunderstood, type Mistake } from './mistakes.js';
 import { isRead } from '../../../../core/operations/operation-table.js';
-import { historyOf } from '../../../../core/partition/mvcc/packed-versions.js';
 
 /** How much may go wrong. */
 export interface TransactionBound {
@@ -448,7 +447,7 @@ function propertiesOf(
   const versions = (world: TransactionWorld, place: number): readonly string[] => {
     const entry = mapGet((world.partitions[place] as PartitionState).keys, keys[place] as string);
     if (entry === undefined) return [];
-    return [entry, ...historyOf(entry)].map(({ value }) =>
+    return [entry, ...entry.history].map(({ value }) =>
       value instanceof Uint8Array ? String.fromCharCode(...value) : '',
     );
   };

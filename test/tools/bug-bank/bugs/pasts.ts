@@ -5,7 +5,6 @@ import { bugsOf, edit, under, type Bug } from './bug.js';
 const HISTORY = 'core/partition/mvcc/key-history.ts';
 const KEYS = 'core/partition/keys.ts';
 const PAST = 'core/partition/mvcc/archived-revisions.ts';
-const PACKED = 'core/partition/mvcc/packed-versions.ts';
 const TRIM = 'core/partition/mvcc/trim.ts';
 const WRITER = 'core/actors/background-writer/value-writer.ts';
 const READING = 'core/actors/background-writer/value-reading.ts';
@@ -38,8 +37,8 @@ export const PASTS: readonly Bug[] = [
     'a page counts as superseded when its newest version was written',
     edit(
       KEYS,
-      'const until = packed?.at(-1)?.since ?? history[history.length - 1]?.lastModified ?? lastModified;',
-      "const until = ('bytes' in versions ? versions.since : versions[0]?.lastModified) ?? packed?.at(-1)?.since ?? history[history.length - 1]?.lastModified ?? lastModified;",
+      'const until = history[history.length - 1]?.lastModified ?? lastModified;',
+      'const until = versions[0]?.lastModified ?? history[history.length - 1]?.lastModified ?? lastModified;',
     ),
   ),
   bug(
@@ -56,43 +55,6 @@ export const PASTS: readonly Bug[] = [
     'page-without-oldest',
     'a page leaves its oldest version out',
     edit(PAST, 'const bytes = encode(versions);', 'const bytes = encode(versions.slice(0, -1));'),
-  ),
-  bug(
-    'packs-joined-backwards',
-    'a page has its packs of versions in the wrong order',
-    edit(
-      PACKED,
-      'joined(packs.map(({ bytes }) => bytes))',
-      'joined(packs.map(({ bytes }) => bytes).reverse())',
-    ),
-  ),
-  bug(
-    'pack-not-stored',
-    'a checkpoint has only the newest pack of a key',
-    edit('core/wire/records/key-version.ts', 'of packs) writer.raw', 'of packs.slice(0, 1)) writer.raw'),
-  ),
-  bug(
-    'packs-not-searched',
-    'a read at a time does not look into packed versions',
-    edit(
-      HISTORY,
-      "entry.packed !== undefined && 'before' in recent",
-      "entry.packed?.length === 0 && 'before' in recent",
-    ),
-  ),
-  bug(
-    'separated-value-packed',
-    'a version with a separated value is packed, so the node forgets the value',
-    edit(PACKED, '!isReference(value) && sizeOf(value)', 'isReference(value) || sizeOf(value)'),
-  ),
-  bug(
-    'packs-not-stripped',
-    'a stripped key keeps its packed versions',
-    edit(
-      'core/partition/dead/reclaim.ts',
-      'stripped({ packed: _, ...entry }: KeyEntry)',
-      'stripped(entry: KeyEntry)',
-    ),
   ),
   bug(
     'page-never-kept',
