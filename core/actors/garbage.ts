@@ -43,9 +43,10 @@ export function isWorthCheckpoint({ options, published }: Turn, { raft, partitio
   );
 }
 
-/** Whether the group has freed something, and has records to which its snapshot does not refer. */
+/** Whether the group has freed something, and has records to which its snapshot does not refer, or blocks to clean. */
 export function hasDeadRecords({ values }: Pick<WriterView, 'values'>, { raft }: GroupView): boolean {
   const known = values && radixGet(values.groups, raft.group);
+  if (known?.cleaning !== undefined) return true;
   if (known?.freedBytes === undefined) return false;
   return (fifoPeek(known.superseded)?.at ?? Infinity) <= (raft.snapshot?.index ?? 0);
 }

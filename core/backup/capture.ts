@@ -16,7 +16,16 @@ import type { KeyChange } from '../watches/change.js';
 import { STORED_LOCKS, STORED_SEQUENCES } from '../wire/records/leaf-pages.js';
 import { endOfMillisecond, type Images } from './cut.js';
 import { forEachHashedKey } from './hashed-keys.js';
-import { bytesOf, entryOf, forEachArchived, nextEntry, openCursor, openImage, type Image } from './image.js';
+import {
+  bytesOf,
+  entryOf,
+  forEachArchived,
+  nextEntry,
+  openCursor,
+  openImage,
+  type BlockCache,
+  type Image,
+} from './image.js';
 import { spacesByHome, splitSpacesOf } from './layout.js';
 import { withChecksum, type Manifest, type ManifestBody } from './manifest.js';
 import { endPart, PART_BYTES, startParts, writeRecord, type PartWriter } from './parts.js';
@@ -56,9 +65,10 @@ export function* captureBackup(images: Images, plan: BackupPlan): Task<Manifest>
   const { layout, removed } = images;
   const spaces = spacesByHome(layout);
   const counts = { keys: 0 };
-  const open = (group: GroupId): Image => openImage('after', images.after, group);
+  const cache: BlockCache = { records: new Map(), bytes: 0 };
+  const open = (group: GroupId): Image => openImage('after', images.after, group, cache);
   const captureOf = (after: Image): Capture => {
-    const before = openImage('before', images.before, after.group);
+    const before = openImage('before', images.before, after.group, cache);
     return { images, before, after, since, writer, counts, onGap: parent && plan.onGap };
   };
   for (let number = 1; number <= layout.partitions; number += 1) {
@@ -153,7 +163,7 @@ function* forEachVersion(
   }
   const recent = [entry, ...entry.history].reverse();
   if (revisionBefore(recent[0] as KeyVersion) !== NEVER_WRITTEN)
-    yield* forEachArchived(after, key, ({ until }) => isLater(until, since), visitKept);
+    yield* forEachArchived(after, { key, entry, since }, visitKept);
   for (const version of recent) yield* visitKept(version);
   if (atCut !== undefined && !isKept) yield* visit(atCut, before);
 }

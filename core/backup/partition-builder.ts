@@ -14,9 +14,9 @@ import { logIndex, type GroupId, type LogIndex, type NodeId, type Revision } fro
 import type { Stored } from '../messages/disk.js';
 import type { KeyEntry, KeyVersion, Removed } from '../operations/entries.js';
 import { MAX_EXPIRES_MS } from '../operations/key-value-command.js';
-import { pageOf } from '../partition/keys.js';
 import type { LockEntry } from '../partition/lock-entry.js';
 import { pageName, type HistoryPage } from '../partition/mvcc/archived-revisions.js';
+import { pageOf } from '../partition/mvcc/archiving.js';
 import { isLive, pagedAfter } from '../partition/mvcc/key-history.js';
 import { EMPTY_PARTITION, type PartitionState } from '../partition/partition.js';
 import type { Ownership } from '../partition/ranges/ownership.js';

@@ -5,6 +5,7 @@
  * the node holds back what depends on a write until the host reports that write durable. The rule of durability is kept here and nowhere else.
  */
 
+import { cleanBlocks } from '../actors/background-writer/block-cleaning.js';
 import { fifoPush } from '../collections/fifo.js';
 import { added, EMPTY_LIST } from '../collections/list.js';
 import { radixSet } from '../collections/radix-array.js';
@@ -314,9 +315,10 @@ function stateOf(turn: NodeTurn, groups: NodeState['groups'], lastWrite: NodeSta
   return entities === undefined ? state : Object.assign(state, { entities });
 }
 
-/** Drops dead records when the group's alarm has come, and sets it again while garbage is left. */
+/** Cleans blocks, drops dead records when the group's alarm has come, and sets it again while garbage is left. */
 function tidyGroup(turn: NodeTurn, opened: OpenGroup, hasWritten: boolean): void {
   const { writer, options, now } = turn;
+  cleanBlocks(turn, writer, opened);
   if (!hasWritten && opened.alarmAt === undefined && hasDeadRecords(writer, opened))
     dropSuperseded(turn, writer, opened, opened.raftTurn.outgoing);
   if (hasDeadRecords(writer, opened) || isWorthCheckpoint(turn, opened))

@@ -20,12 +20,19 @@ import {
   type MonotonicMs,
 } from '../machine/units.js';
 import { emptyJournal, recoverGroups, type RecoveredGroup } from '../actors/background-writer/journal.js';
-import { EMPTY_VALUE_STORE, emptyGroupValues, type GroupValues } from '../actors/background-writer/values.js';
+import {
+  EMPTY_VALUE_STORE,
+  emptyGroupValues,
+  type GroupValues,
+  type Superseded,
+} from '../actors/background-writer/values.js';
 import { isReluctant } from '../actors/membership/groups-to-reconcile.js';
 import { rosterIn, rosterInLog } from '../actors/membership/roster-in-log.js';
 import { emptyMembership, type Membership } from '../actors/membership/state.js';
+import { FIRST_BLOCK } from '../partition/mvcc/archived-revisions.js';
 import { policiesIn } from '../partition/mvcc/policies.js';
 import { recoverUpgrade } from '../actors/membership/upgrade.js';
+import type { Slots } from '../partition/mvcc/version-blocks.js';
 import type { NodeOptions } from '../settings/options.js';
 import type { Stored } from '../messages/disk.js';
 import { META_GROUP } from '../placement/roster.js';
@@ -189,9 +196,18 @@ export function restoredProgress({ groups, hosting = NO_HOSTING }: NodeState): n
 function recoveredValues({ generation, superseded, image }: RecoveredGroup): GroupValues | undefined {
   if (generation === undefined) return undefined;
   const at = image.snapshot?.index ?? logIndex(0);
+  const live = image.snapshot?.state.blocks?.live;
+  const dead: Superseded[] = [];
+  let due = emptyRadixArray<Slots>();
+  for (const index of superseded) {
+    const slots = live && radixGet(live, index - FIRST_BLOCK);
+    if (slots === undefined) dead.push({ at, index });
+    else due = radixSet(due, index - FIRST_BLOCK, slots);
+  }
   return {
     ...emptyGroupValues(generation),
-    superseded: fifoFrom(superseded.map((index) => ({ at, index }))),
+    superseded: fifoFrom(dead),
+    ...(due.root && { cleaning: { due, from: at, write: writeNumber(0) } }),
   };
 }
 

@@ -95,6 +95,8 @@ export interface Command {
   readonly isUpgraded?: true;
   /** A key that this command extends remembers its expiry (`partition/earlier-expiries.ts`). */
   readonly keepsExpiry?: true;
+  /** From this command on, the partition archives versions in blocks of this size (`partition/mvcc/version-blocks.ts`). */
+  readonly versionsPerBlock?: number;
 }
 
 /** A leader's reading of the lease clock (`partition/lease-clock.ts`), when it proposed the command. */

@@ -27,6 +27,26 @@ export interface KeyEntry extends KeyVersion {
   readonly history: readonly KeyVersion[];
   /** The newest revision that was dropped, because of a limit or by the retention rules; absent for none. */
   readonly forgotten?: Revision;
+  /** The archived versions that come next after `history`, until they fill a page; absent for none. */
+  readonly openPage?: OpenPage;
+}
+
+/** The fields are those of a `HistoryPage` (`partition/mvcc/archived-revisions.ts`). */
+export interface OpenPage {
+  readonly oldest: Revision;
+  readonly newest: Revision;
+  readonly before: number;
+  readonly since: Timestamp;
+  readonly versions: VersionsInBlocks;
+  readonly values: readonly ValueReference[];
+}
+
+/** Stands for versions that have no record of their own. Its index is 0, its digest is empty, and its length is an estimate. */
+export interface VersionsInBlocks extends ValueReference {
+  /** Their numbers (`partition/mvcc/version-blocks.ts`), newest first. */
+  readonly numbers: readonly number[];
+  /** For each, its wall time less that of the page's oldest version. */
+  readonly timesMs: readonly number[];
 }
 
 /** A value of a key, or its absence. */

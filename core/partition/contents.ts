@@ -9,6 +9,7 @@ import type { LeaseClock } from './lease-clock.js';
 import type { LockEntry } from './lock-entry.js';
 import type { ArchivedHistory, EncodeVersions, HistoryChange } from './mvcc/archived-revisions.js';
 import type { Retention } from './mvcc/retention.js';
+import type { Blocks } from './mvcc/version-blocks.js';
 import type { Ownership } from './ranges/ownership.js';
 import type { RetryCodec } from './retry-blocks.js';
 import type { SequenceEntry } from './sequence-entry.js';
@@ -28,6 +29,8 @@ export interface Contents {
    * some.
    */
   readonly past?: ArchivedHistory;
+  /** Absent until a command says that archived revisions go into blocks. */
+  readonly blocks?: Blocks;
   /** Absent until a leaf of this replica becomes a page (`paging/paged-maps.ts`). */
   readonly paged?: Paged;
   /** Absent until the partition takes part in the move of a range. */
@@ -101,10 +104,11 @@ export function endOfLease(stampedAt: Timestamp, expiresMs: number): Timestamp {
  */
 export function withRetention<T extends object>(
   made: T & OptionalContents,
-  { retention, past, paged, ownership, removed, clock }: Contents,
+  { retention, past, blocks, paged, ownership, removed, clock }: Contents,
 ): T {
   if (retention !== undefined) made.retention = retention;
   if (past !== undefined) made.past = past;
+  if (blocks !== undefined) made.blocks = blocks;
   if (paged !== undefined) made.paged = paged;
   if (ownership !== undefined) made.ownership = ownership;
   if (removed !== undefined) made.removed = removed;
@@ -126,6 +130,7 @@ export function withChanges(
 interface OptionalContents {
   retention?: Retention;
   past?: ArchivedHistory;
+  blocks?: Blocks;
   paged?: Paged;
   ownership?: Ownership;
   removed?: Removed;

@@ -18,5 +18,8 @@ export const MAX_HISTORY_BYTES = 8 << 20;
 /** The size of a page of archived revisions, in bytes: a full history, and one more value of any length. */
 export const MAX_VERSIONS_BYTES = MAX_VALUE_BYTES + 2 * MAX_HISTORY_BYTES;
 
+/** About what a version takes on the disk beside its value. */
+export const VERSION_BYTES = 24;
+
 /** The revision reported for a key that was never written. */
 export const NEVER_WRITTEN = revision(-1);

@@ -7,7 +7,6 @@
 
 import { ZERO_TIMESTAMP, type Timestamp } from '../clock/hybrid-clock.js';
 import { mapGet, mapSet } from '../collections/ordered-map.js';
-import { assert } from '../machine/assert.js';
 import { logIndex, revision, type LogIndex } from '../machine/units.js';
 import type { Command, Expiry } from '../operations/command.js';
 import { isEntityKey } from '../operations/entity-command.js';
@@ -37,20 +36,15 @@ import {
 import { firstRevisionOf, hasRemovedAfter } from './dead/removed.js';
 import { beforeExtension } from './earlier-expiries.js';
 import { NEVER_WRITTEN } from './key-entry.js';
-import {
-  newPage,
-  withPage,
-  type ArchivedHistory,
-  type AtHand,
-  type WrittenPage,
-} from './mvcc/archived-revisions.js';
+import type { AtHand } from './mvcc/archived-revisions.js';
+import { archiveVersions, closeArchive, openArchive, type NewVersion } from './mvcc/archiving.js';
 import {
   historyAfter,
   historyWithout,
+  hotAfter,
   isLive,
   pagedAfter,
   pagedAsPreviousRelease,
-  revisionBefore,
   versionAt,
   versionOf,
   wasLive,
@@ -108,7 +102,7 @@ function setKey(
   const version =
     current === undefined
       ? firstVersion(contents, fresh, life, apart)
-      : superseding(current, keepsHistory, fresh, life, apart);
+      : superseding(contents, current, keepsHistory, fresh, life, apart);
   return withVersion(contents, operation.key, KeyValueCode.set, version, apart);
 }
 
@@ -123,7 +117,7 @@ function deleteKey(
     return { contents, outcome: refusal(KeyValueCode.doesNotExist) };
   }
   const fresh = { value: null, lastModified: nextStamp(contents, stampedAt), deleted: true };
-  const version = superseding(current, true, fresh, FOR_EVER, apart);
+  const version = superseding(contents, current, true, fresh, FOR_EVER, apart);
   return withVersion(contents, key, KeyValueCode.deleted, version, apart);
 }
 
@@ -165,30 +159,26 @@ interface Fresh {
   readonly revisions?: number;
 }
 
-export interface NewVersion {
-  readonly entry: KeyEntry;
-  /** The versions to archive in a page, newest first; undefined for none. */
-  readonly paged: readonly KeyVersion[] | undefined;
-}
-
 /**
  * The entry after a new version. Its two shapes are written out, because this is what a partition does most, and what
  * it stores longest: a spread in either costs as much as the rest of a put.
  */
 export function superseding(
+  contents: Contents,
   current: KeyEntry | undefined,
   keepsHistory: boolean,
   { value, lastModified, deleted = false, revisions = 1 }: Fresh,
   { expires, expiresMs, armedAt }: Lifetime,
   apart: Separated,
 ): NewVersion {
-  const { history, forgotten, paged } = keptVersions(current, keepsHistory, apart);
+  const { history, forgotten, paged } = keptVersions(contents, current, keepsHistory, apart);
+  const openPage = current?.openPage;
   const next = revision((current?.revision ?? NEVER_WRITTEN) + revisions);
   const lapsedAt = ZERO_TIMESTAMP;
   if (revisions > 1) {
     const version = { value, revision: next, deleted, lastModified, expires, lapsedAt, revisions };
     const entry = { ...version, expiresMs, armedAt, history };
-    return { entry: forgotten === undefined ? entry : { ...entry, forgotten }, paged };
+    return { entry: forgotten === undefined ? entry : { ...entry, forgotten }, paged, openPage };
   }
   if (forgotten === undefined) {
     const entry = {
@@ -202,7 +192,7 @@ export function superseding(
       armedAt,
       history,
     };
-    return { entry, paged };
+    return { entry, paged, openPage };
   }
   const entry = {
     value,
@@ -216,21 +206,27 @@ export function superseding(
     history,
     forgotten,
   };
-  return { entry, paged };
+  return { entry, paged, openPage };
 }
 
 /** The entry of a key that has none. It begins above the revisions that it may have had before. */
 export function firstVersion(contents: Contents, fresh: Fresh, life: Lifetime, apart: Separated): NewVersion {
   const first = firstRevisionOf(contents);
-  if (first === 0) return superseding(undefined, false, fresh, life, apart);
+  if (first === 0) return superseding(contents, undefined, false, fresh, life, apart);
   const above = { ...fresh, revisions: first + (fresh.revisions ?? 1) };
-  const { entry } = superseding(undefined, false, above, life, apart);
-  return { entry: { ...entry, forgotten: revision(first - 1) }, paged: undefined };
+  const { entry } = superseding(contents, undefined, false, above, life, apart);
+  return { entry: { ...entry, forgotten: revision(first - 1) }, paged: undefined, openPage: undefined };
 }
 
-function keptVersions(current: KeyEntry | undefined, keepsHistory: boolean, apart: Separated): Kept {
+function keptVersions(
+  { blocks }: Contents,
+  current: KeyEntry | undefined,
+  keepsHistory: boolean,
+  apart: Separated,
+): Kept {
   if (current === undefined) return NOTHING_KEPT;
   if (!keepsHistory) return historyWithout(current);
+  if (blocks !== undefined) return hotAfter(current, apart.hotRevisions);
   if (hasPages(apart) && apart.isPreviousRelease === true) return pagedAsPreviousRelease(current);
   return hasPages(apart) ? pagedAfter(current, apart.hotRevisions) : historyAfter(current);
 }
@@ -242,44 +238,24 @@ function hasPages({ encodeVersions }: Separated): boolean {
   return encodeVersions !== undefined;
 }
 
-/** A page of versions that do not fit into the key's entry. */
-export function pageOf(
-  past: ArchivedHistory | undefined,
-  key: string,
-  { history, lastModified }: KeyEntry,
-  versions: readonly KeyVersion[],
-  { encodeVersions }: Separated,
-): WrittenPage {
-  const oldest = versions[versions.length - 1];
-  assert(
-    oldest !== undefined && encodeVersions !== undefined,
-    () => `versions of the key "${key}" do not fit into its entry, but this partition has no archive`,
-  );
-  const until = history[history.length - 1]?.lastModified ?? lastModified;
-  return newPage(past, { key, versions, before: revisionBefore(oldest), until }, encodeVersions);
-}
-
 function withVersion(
   contents: Contents,
   key: string,
   code: KeyValueCode,
-  { entry, paged }: NewVersion,
+  version: NewVersion,
   apart: Separated,
 ): Change {
   const { locks, sequences, transactions } = contents;
+  const archive = openArchive(contents);
+  const entry = archiveVersions(archive, key, version, apart);
   const keys = mapSet(contents.keys, key, entry);
   const next = withRetention(
     { keys, locks, sequences, transactions, lastModified: entry.lastModified },
     contents,
   );
   const outcome = outcomeOf(code, entry);
-  if (paged === undefined) return { contents: next, outcome };
-  const written = pageOf(contents.past, key, entry, paged, apart);
-  return {
-    contents: { ...next, past: withPage(contents.past, written) },
-    outcome,
-    pages: { written: [written], removed: [] },
-  };
+  const pages = closeArchive(archive, next);
+  return pages === undefined ? { contents: next, outcome } : { contents: next, outcome, pages };
 }
 
 /** A deleted or expired key counts as absent for the existence flags, and as null for the comparison by value. */

@@ -12,6 +12,7 @@ import { mixNumber } from '../data/digest.js';
 import { emptyOrderedMap, mapGet } from '../collections/ordered-map.js';
 import { unreachable } from '../machine/assert.js';
 import { logIndex, type LogIndex } from '../machine/units.js';
+import { releasePages, withBlocks } from './mvcc/archiving.js';
 import { comeTo, intentsIn } from './transactions/blocking.js';
 import type { Command, Operation, Outcome, ReadOperation } from '../operations/command.js';
 import { KeyValueCode } from '../operations/key-value-command.js';
@@ -142,7 +143,7 @@ export function applyCommand(
   }
 
   const { contents: trimmed, removed } = trimArchive(
-    applyExpiries(state, index, command),
+    applyExpiries(withBlocks(state, command), index, command),
     command.trim,
     apart.isPreviousRelease,
   );
@@ -151,8 +152,7 @@ export function applyCommand(
   const joined = isJoined(operation) ? applyJoined(trimmed, retries, moment, operation, execute) : undefined;
   const change = joined ?? execute(reclaimed?.contents ?? trimmed, moment);
   const { outcome, reason, lacks, fence } = change;
-  const pages = pagesOf(change, removed, reclaimed);
-  const { contents: after } = change;
+  const { contents: after, pages } = releasePages(change.contents, pagesOf(change, removed, reclaimed));
   const contents =
     after.ownership === undefined
       ? after

@@ -5,13 +5,12 @@ import { isBranch, isPage, type TreeNode } from '../collections/tree-node.js';
 import type { KeyEntry } from '../operations/entries.js';
 import type { Contents } from './contents.js';
 import { KEY_MORTALITY } from './dead/mortality.js';
+import { VERSION_BYTES } from './key-entry.js';
+import { bytesOfPage } from './mvcc/archived-revisions.js';
 import { isLive } from './mvcc/key-history.js';
 import { sizeOf } from './value-reference.js';
 
 const SAMPLED_LEAVES = 8;
-
-/** What a version takes on the disk beside its value. */
-const VERSION_BYTES = 24;
 
 export function estimateBytes({ keys: { root } }: Pick<Contents, 'keys'>): number {
   const live = liveIn(root);
@@ -41,6 +40,7 @@ function bytesOfKeyNear(node: TreeNode<KeyEntry>, rank: number): number {
   node.values.forEach((entry, i) => {
     if (!isLive(entry)) return;
     bytes += node.keys[i]?.length ?? 0;
+    if (entry.openPage !== undefined) bytes += bytesOfPage(entry.openPage);
     for (const { value } of [entry, ...entry.history]) bytes += VERSION_BYTES + sizeOf(value);
   });
   return bytes / liveIn(node);

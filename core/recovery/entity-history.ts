@@ -5,12 +5,13 @@ import { mapForEach, mapGet } from '../collections/ordered-map.js';
 import { NO_ENTITY_RECORD, type EntityRecord } from '../entities/record.js';
 import { revision } from '../machine/units.js';
 import { ENTITY_KEY_PREFIX, isEntityKey } from '../operations/entity-command.js';
-import type { KeyEntry, KeyVersion } from '../operations/entries.js';
+import type { KeyEntry, KeyVersion, ValueReference } from '../operations/entries.js';
 import type { HistoryPage } from '../partition/mvcc/archived-revisions.js';
+import { recordsOfPage } from '../partition/mvcc/block-pages.js';
 import { revisionBefore, versionOf } from '../partition/mvcc/key-history.js';
 import { isReference } from '../partition/value-reference.js';
-import { decodeVersions } from '../wire/records/archived-revisions.js';
 import { decodeEntityRecord } from '../wire/records/entity-record.js';
+import { versionsIn } from '../wire/records/history-records.js';
 import { readReference, withPages, type Reading, type Replayed } from './replay.js';
 import { damaged } from './survivors.js';
 
@@ -48,11 +49,15 @@ export function* forEachRevision(
   { key, entry, since }: { readonly key: string; readonly entry: KeyEntry; readonly since: Timestamp },
   visit: (record: EntityRecord, version: KeyVersion) => void,
 ): Reading<boolean> {
-  let loaded: { readonly index: number; readonly versions: readonly KeyVersion[] } | undefined;
-  let missing: HistoryPage | undefined;
+  const { blocks } = partition.state;
+  const loaded = new Map<number, Uint8Array>();
+  let needed: readonly ValueReference[] = [];
   const versionsOf = (page: HistoryPage): readonly KeyVersion[] | undefined => {
-    missing = page;
-    return page.versions.index === loaded?.index ? loaded.versions : undefined;
+    needed = recordsOfPage(blocks, page);
+    if (!needed.every(({ index }) => loaded.has(index))) return undefined;
+    const versions = versionsIn(blocks, page, loaded);
+    if (!versions.ok) throw damaged(partition.log.survivor.folder.name, versions.reason);
+    return versions.value;
   };
   for (let wanted: number = entry.revision; wanted >= 0;) {
     const found = yield* withPages(partition, () =>
@@ -60,10 +65,8 @@ export function* forEachRevision(
     );
     if (found === 'none' || found === 'forgotten') return false;
     if (found === 'elsewhere') {
-      const { versions: reference } = missing as HistoryPage;
-      const versions = decodeVersions(yield* readReference(partition, reference));
-      if (!versions.ok) throw damaged(partition.log.survivor.folder.name, versions.reason);
-      loaded = { index: reference.index, versions: versions.value };
+      loaded.clear();
+      for (const reference of needed) loaded.set(reference.index, yield* readReference(partition, reference));
       continue;
     }
     visit(yield* recordOf(partition, found), found);

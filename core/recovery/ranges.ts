@@ -6,7 +6,7 @@
 import { FOUNDING_MOVE, foundingOwnership } from '../backup/founding-ranges.js';
 import { rangesByPartition, type Layout, type PlacedRange } from '../backup/layout.js';
 import type { Timestamp } from '../clock/hybrid-clock.js';
-import { emptyOrderedMap, mapSet } from '../collections/ordered-map.js';
+import { emptyOrderedMap, mapForEach, mapSet } from '../collections/ordered-map.js';
 import type { KeySpan } from '../keys/key-span.js';
 import { partitionOfKeySpace } from '../keys/partition-of-key.js';
 import { groupId, logIndex, type GroupId } from '../machine/units.js';
@@ -15,6 +15,8 @@ import type { KeyEntry } from '../operations/entries.js';
 import { FIRST_CURSOR, type Cursor } from '../operations/range-command.js';
 import { mergeRemoved, withRemoved } from '../partition/dead/removed.js';
 import { forEachPageOf, pageName, type HistoryPage } from '../partition/mvcc/archived-revisions.js';
+import { numbersOf } from '../partition/mvcc/block-pages.js';
+import { keepVersions } from '../partition/mvcc/version-blocks.js';
 import { EMPTY_PARTITION, type PartitionState } from '../partition/partition.js';
 import type { Ownership } from '../partition/ranges/ownership.js';
 import { walkSpan } from '../partition/ranges/span-keys.js';
@@ -121,7 +123,10 @@ function* copyOfSpan({ partition, state = partition.state }: Claim, span: KeySpa
     return true;
   };
   yield* withPages(source, () => walkSpan(source.state.keys, span, reached, copy));
-  const { applied, past, retention } = state;
+  const { applied, past, blocks, retention } = state;
+  const numbers: number[] = [];
+  mapForEach(keys, (_, { openPage }) => void (openPage && numbers.push(...numbersOf(openPage))));
+  mapForEach(pages, (_, page) => void numbers.push(...numbersOf(page)));
   return {
     ...EMPTY_PARTITION,
     keys,
@@ -129,6 +134,7 @@ function* copyOfSpan({ partition, state = partition.state }: Claim, span: KeySpa
     applied,
     lastModified,
     ...(past && { past: { pages, written: past.written } }),
+    ...(blocks && { blocks: keepVersions(blocks, numbers) }),
     ...(retention && { retention }),
   };
 }

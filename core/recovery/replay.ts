@@ -27,12 +27,12 @@ import {
   type PreparedTransaction,
   type TransactionRecord,
 } from '../partition/transactions/write-intents.js';
-import { isValueOf } from '../partition/value-reference.js';
 import { META_GROUP } from '../placement/roster.js';
 import { entryAt } from '../raft/log.js';
 import type { FullTuning } from '../settings/tuning.js';
 import { decodeCommand } from '../wire/operations/command.js';
 import { encodeVersions } from '../wire/records/archived-revisions.js';
+import { isRecordOf, newRecords } from '../wire/records/history-records.js';
 import { withPageLoaded } from '../wire/records/leaf-pages.js';
 import { RETRY_CODEC } from '../wire/records/retry-blocks.js';
 import type { BestLog } from './best-log.js';
@@ -153,7 +153,8 @@ function tryToApply(partition: Replayed, command: Command): Outcome {
   const applied = applyCommand(state, index, command, tuning.retryWindow, keptApart(partition));
   partition.state = takeStalePages(applied.state).contents;
   for (const { pages } of applied.executed ?? [applied])
-    for (const { page, bytes } of pages?.written ?? []) written.set(page.versions.index, bytes);
+    for (const record of pages === undefined ? [] : newRecords(pages))
+      written.set(record.index, record.bytes);
   const { operation } = command;
   if (
     operation.type === 'Set' &&
@@ -181,7 +182,7 @@ export function* readReference({ log, written }: Replayed, reference: ValueRefer
   const { group } = log.raft;
   const key = valueKey(group, groups.get(group)?.generation ?? 0, reference.index);
   const record = yield { folder, key };
-  if (record?.type === 'Value' && isValueOf(reference, record.bytes)) return record.bytes;
+  if (record?.type === 'Value' && isRecordOf(reference, record.bytes)) return record.bytes;
   throw damaged(
     folder.name,
     `the record "${key}" ${record === undefined ? 'is missing' : 'has other contents'}`,

@@ -137,7 +137,14 @@ export const NODE_TUNING = {
     least: 1,
     most: 16,
     about:
-      'Superseded revisions that stay with their key at least. Older ones are archived on the disk, 16 at a time. The same on every node.',
+      'Superseded revisions that stay with their key at least. Older ones are archived on the disk. The same on every node.',
+  },
+  versionsPerBlock: {
+    default: 32,
+    least: 0,
+    most: 32,
+    about:
+      'Archived revisions of any keys that a partition writes as one block. With 0, a partition that has no blocks yet archives 16 revisions of one key at a time: writes cost more, and backups and moves of a long history less.',
   },
   maxKeyBytesInMemory: {
     default: 512 << 20,

@@ -26,8 +26,8 @@ export const CLUSTER_VERSIONS = {
   },
   3: {
     release: 'release 0.2.0',
-    protocol: 9,
-    dataFormat: 9,
+    protocol: 10,
+    dataFormat: 10,
     backupFormat: 3,
     features: [
       // Retention for a prefix, set at run time, and `erase`.
@@ -46,6 +46,8 @@ export const CLUSTER_VERSIONS = {
       'joinedWrites',
       // Entities send, call, publish and destroy, and their timers have names and dates.
       'entityMessages',
+      // Superseded versions are archived in blocks that the keys of a partition share.
+      'versionBlocks',
     ],
   },
 } as const;

@@ -339,7 +339,11 @@ export function readNested<T>(reader: Reader, read: (reader: Reader) => T): T {
 export function writeList(writer: Writer, tag: number, numbers: readonly number[]): void {
   if (numbers.length === 0) return;
   writer.uint32(tag).fork();
-  for (const number of numbers) writer.uint64(number);
+  for (const number of numbers) {
+    // The same bytes, in a fraction of the time.
+    if (number >>> 0 === number) writer.uint32(number);
+    else writer.uint64(number);
+  }
   writer.ldelim();
 }
 

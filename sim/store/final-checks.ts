@@ -15,6 +15,7 @@ import type { Clients } from '../workload/clients.js';
 import { writtenRecords } from '../world/disk.js';
 import { failureBy } from '../world/world.js';
 import type { BackupOperator } from './backups/operator.js';
+import { checkBlocks } from './check/block-rules.js';
 import type { Reference } from './check/reference.js';
 import { checkStamps, type Stamps } from './check/stamps.js';
 import { checkNothingLeft } from './check/value-rules.js';
@@ -27,6 +28,7 @@ import type { RangeHooks } from './ranges/run-hooks.js';
 import { checkConvergence, type NodeWorld } from './replicas.js';
 import { checkServices } from './service-histories.js';
 import type { KeyValueScenario } from './settings.js';
+import type { ThreadedState } from './threads/machine.js';
 import { finalKeys } from './transactions/final.js';
 import { checkTransactions } from './transactions/judge.js';
 import type { TransactionLoad } from './transactions/load.js';
@@ -89,7 +91,10 @@ export function judgeRun(
 /** Of separated values, no disk holds more than its node may need. */
 function checkRecords(nodes: NodeWorld['nodes']): void {
   for (const { id, state, disk } of nodes) {
-    if (state !== undefined && !state.halted && !isMuted(state))
-      checkNothingLeft(id, state, writtenRecords(disk));
+    if (state === undefined || state.halted || isMuted(state)) continue;
+    const written = writtenRecords(disk);
+    checkNothingLeft(id, state, written);
+    for (const thread of (state as Partial<ThreadedState>).machines ?? [state])
+      checkBlocks(id, state, thread, written);
   }
 }

@@ -20,6 +20,7 @@ export function nodeOptionsOf({ nodes, settings }: KeyValueScenario, node: NodeI
     shortCommits: 0,
     detectLostLocks: 0,
     maxJoinedWrites: 1,
+    versionsPerBlock: 0,
     readFallbackMs: 0,
     node,
     voters,

@@ -92,7 +92,7 @@ test.each([1, 2] as const)(
     await post(cluster, '/v1/cluster/upgrade/finalize');
     await restart(cluster, client, CURRENT);
     await expectAll(client);
-    expect(readFileSync(join(cluster.folderOf(1), 'wal/identity'), 'latin1')).toContain('"format":9');
+    expect(readFileSync(join(cluster.folderOf(1), 'wal/identity'), 'latin1')).toContain('"format":10');
     await expect.poll(() => readdirSync(cluster.folderOf(1)), { timeout: 60_000 }).toContain('records');
     const kinds = () => readdirSync(join(cluster.folderOf(1), 'records')).map((name) => extname(name));
     await expect.poll(kinds, { timeout: 60_000 }).toContain('.history');

@@ -128,7 +128,7 @@ test.each([
       ],
       release,
     );
-    expect(refused.text).toContain('has format version 9');
+    expect(refused.text).toContain('has format version 10');
     while (!cluster.logs().includes(`it runs ${name}`)) await pause();
     await restart(1, CURRENT);
     expect(existsSync(join(cluster.folderOf(1), 'wal'))).toBe(true);

@@ -15,6 +15,8 @@ import type { RaftWrite } from '../../raft/durability.js';
 import type { Outgoing } from '../../raft/turn.js';
 import { store } from '../outbox.js';
 import { send, type GroupView, type Turn } from '../turn.js';
+import { groupView } from '../views.js';
+import { noteSnapshot, planFullCleaning } from './block-cleaning.js';
 import { checkpointIfDue } from './checkpoint.js';
 import { CHECKPOINT_NOW } from '../../partition/dead/erase.js';
 import { recordWrite } from './journal.js';
@@ -53,6 +55,7 @@ export function receive(turn: Turn, own: BackgroundWriter, message: ToBackground
       return checkpointIfDue(turn, own, message.group, message.hasChanged, message.freedBytes);
     case 'CheckpointNow':
       noteFreed(own, message.group, CHECKPOINT_NOW);
+      planFullCleaning(own, groupView(turn, message.group));
       return send(turn, { to: 'consensus', type: 'CheckTransfer', group: message.group });
     case 'ChunkReceived':
       return chunkReceived(turn, own, message.from, message.chunk, message.after);
@@ -71,8 +74,8 @@ export function receive(turn: Turn, own: BackgroundWriter, message: ToBackground
 }
 
 function snapshotInstalled(turn: Turn, own: BackgroundWriter, group: GroupId, state: PartitionState): void {
-  // An earlier run may have written pages before its first checkpoint. They go with their generation.
-  if (state.paged !== undefined) changeValues(own, group, () => undefined);
+  // An earlier run may have written pages or blocks before its first checkpoint. They go with their generation.
+  if ((state.paged ?? state.blocks) !== undefined) changeValues(own, group, () => undefined);
   if (knownValues(own, group) === undefined) return;
   const snapshot = present(
     snapshotRecords(openRecords(own, group), state),
@@ -113,7 +116,8 @@ export function writeGroup(
 ): void {
   const { group } = view.raft;
   dropSuperseded(turn, own, view, outgoing);
-  const superseded: readonly LogIndex[] = write.snapshot === undefined ? [] : stillSuperseded(own, view);
+  const superseded: readonly LogIndex[] =
+    write.snapshot === undefined ? [] : [...stillSuperseded(own, view), ...noteSnapshot(turn, own, view)];
   const records = openRecords(own, group);
   const snapshot = write.snapshot === undefined ? undefined : snapshotRecords(records, write.snapshot.state);
   const written = snapshot === undefined || superseded.length === 0 ? snapshot : { ...snapshot, superseded };

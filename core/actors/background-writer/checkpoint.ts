@@ -26,6 +26,7 @@ import { isWorthCheckpoint, RECORD_BYTES, shareOfRecords } from '../garbage.js';
 import { store } from '../outbox.js';
 import { send, type Turn } from '../turn.js';
 import { groupView } from '../views.js';
+import { planCleaning } from './block-cleaning.js';
 import { dropChunks, putChunk } from './journal.js';
 import { outlineOf } from './outline.js';
 import {
@@ -177,6 +178,7 @@ function writeChunk(turn: Turn, own: BackgroundWriter, writing: SnapshotWriting)
   store(turn, putChunk(group, number, chunks, bytes));
   openRecords(own, group).writes = true;
   if (next.in === 'end') {
+    planCleaning(own, groupView(turn, group), state);
     const generation = knownValues(own, group)?.generation;
     const written = { number, chunks: chunks + 1, digest };
     const isBusy = writesSince(groupView(turn, group).raft.snapshot?.state, state) >= STAGGERED_FROM;

@@ -11,8 +11,15 @@ import type { Snapshot } from '../../raft/messages.js';
 import { snapshotAt } from '../../raft/snapshot.js';
 import type { GroupView } from '../turn.js';
 
-/** The position of a state, and the counts from which the next checkpoint becomes due. */
-export function outlineOf({ applied, lastModified, digest, paged, retries }: PartitionState): PartitionState {
+/** The position of a state, its live blocks, and the counts from which the next checkpoint becomes due. */
+export function outlineOf({
+  applied,
+  lastModified,
+  digest,
+  paged,
+  blocks,
+  retries,
+}: PartitionState): PartitionState {
   return {
     ...EMPTY_PARTITION,
     applied,
@@ -20,6 +27,7 @@ export function outlineOf({ applied, lastModified, digest, paged, retries }: Par
     digest,
     retries: { ...EMPTY_PARTITION.retries, ...(retries.count && { count: retries.count }) },
     ...(paged && { paged }),
+    ...(blocks && { blocks }),
     isOutline: true,
   };
 }

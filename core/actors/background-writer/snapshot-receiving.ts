@@ -16,7 +16,7 @@ import type { GroupId, NodeId, WriteNumber } from '../../machine/units.js';
 import type { CarriedValue, SnapshotAnswer, SnapshotChunk } from '../../messages/node-message.js';
 import type { ValueReference } from '../../operations/entries.js';
 import { isLeafPage } from '../../partition/paging/paged-maps.js';
-import { isValueOf } from '../../partition/value-reference.js';
+import { cleanedRecord, isRecordOf } from '../../wire/records/history-records.js';
 import { referencesIn } from '../../wire/records/leaf-pages.js';
 import { decodeChunk, NO_CHUNKS, wholeState } from '../../wire/records/snapshot-chunk.js';
 import { sendAtOnce, sendWhenWritten, store } from '../outbox.js';
@@ -154,8 +154,11 @@ function takeChunk(
   if (values.length > 0) {
     // From the first value on the group is one that has separated values.
     changeValues(own, group, () => undefined);
-    for (const value of values) {
-      store(turn, putValue(group, generationOf(number), value.index, value.bytes));
+    for (const [at, value] of values.entries()) {
+      // The sender may not have cleaned a block yet, and this node would never know that it is due.
+      const reference = references[at];
+      const bytes = reference === undefined ? value.bytes : cleanedRecord(reference, value.bytes);
+      store(turn, putValue(group, generationOf(number), value.index, bytes));
     }
   }
   const chunks = receiving.chunks + 1;
@@ -185,7 +188,7 @@ function areValuesOf(references: readonly ValueReference[], values: readonly Car
   const all = [...references];
   for (const [at, reference] of all.entries()) {
     const value = values[at];
-    if (value?.index !== reference.index || !isValueOf(reference, value.bytes)) return false;
+    if (value?.index !== reference.index || !isRecordOf(reference, value.bytes)) return false;
     const inner = isLeafPage(reference) ? referencesIn({ page: reference, bytes: value.bytes }) : [];
     if (inner === undefined) return false;
     all.push(...inner);

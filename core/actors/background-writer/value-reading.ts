@@ -7,7 +7,7 @@
  * The number of reads that wait is bounded: beyond it a client is told to try again.
  */
 
-import { added } from '../../collections/list.js';
+import { added, EMPTY_LIST } from '../../collections/list.js';
 import {
   emptyRadixArray,
   radixDelete,
@@ -24,10 +24,11 @@ import type { ReplyAddress } from '../../messages/execution.js';
 import type { ReadOperation } from '../../operations/command.js';
 import type { KeyVersion, ValueReference } from '../../operations/entries.js';
 import type { Answer as PartitionAnswer } from '../../partition/contents.js';
+import { FIRST_BLOCK, type HistoryPage } from '../../partition/mvcc/archived-revisions.js';
+import { isBlock, recordsOfPage } from '../../partition/mvcc/block-pages.js';
 import { isLeafPage } from '../../partition/paging/paged-maps.js';
 import { answerRead, type PartitionState } from '../../partition/partition.js';
-import { isValueOf } from '../../partition/value-reference.js';
-import { decodeVersions } from '../../wire/records/archived-revisions.js';
+import { isRecordOf, versionsIn } from '../../wire/records/history-records.js';
 import { RETRY_CODEC } from '../../wire/records/retry-blocks.js';
 import { answer, executed, overloaded, tryAgain } from '../answer.js';
 import { whyFull } from '../mailbox.js';
@@ -38,6 +39,7 @@ import { valueKey } from './value-records.js';
 import { holdDurable } from './value-writer.js';
 import {
   changeValues,
+  isCleaning,
   knownValues,
   openStore,
   presentValues,
@@ -101,26 +103,38 @@ function tryToAnswer(
   image: PartitionState,
   before: Values,
 ): Attempt {
-  const references: ValueReference[] = [];
+  // Each once: the versions of many keys may be in one block.
+  let references: Map<number, ValueReference> | undefined;
   const held = knownValues(own, group)?.held;
   const bytesOf = (reference: ValueReference): Uint8Array | undefined => {
     const known = radixGet(before, reference.index);
     if (known !== undefined) return known;
-    references.push(reference);
+    (references ??= new Map()).set(reference.index, reference);
     return held === undefined ? undefined : radixGet(held, reference.index)?.bytes;
   };
   const given = answerRead(image, operation, {
     valueOf: (reference) => bytesOf(reference) ?? NO_BYTES,
-    versionsOf: ({ versions }) => versionsIn(bytesOf(versions)),
+    versionsOf: (page) => versionsAtHand(image, page, bytesOf),
     retryCodec: RETRY_CODEC,
   });
-  const { loaded, missing } = gather(own, group, references, before);
+  const { loaded, missing } = gather(own, group, references?.values() ?? EMPTY_LIST, before);
   return { given, loaded, missing };
 }
 
-function versionsIn(bytes: Uint8Array | undefined): readonly KeyVersion[] | undefined {
-  if (bytes === undefined) return undefined;
-  const versions = decodeVersions(bytes);
+/** Asks for all records of the page, also if one of them is not in memory. */
+function versionsAtHand(
+  { blocks }: PartitionState,
+  page: HistoryPage,
+  bytesOf: (reference: ValueReference) => Uint8Array | undefined,
+): readonly KeyVersion[] | undefined {
+  const references = recordsOfPage(blocks, page);
+  const records = new Map<number, Uint8Array>();
+  for (const reference of references) {
+    const bytes = bytesOf(reference);
+    if (bytes !== undefined) records.set(reference.index, bytes);
+  }
+  if (records.size < references.length) return undefined;
+  const versions = versionsIn(blocks, page, records);
   assert(versions.ok, () => (versions.ok ? '' : versions.reason));
   return versions.value;
 }
@@ -129,7 +143,7 @@ function versionsIn(bytes: Uint8Array | undefined): readonly KeyVersion[] | unde
 export function gather(
   own: BackgroundWriter,
   group: GroupId,
-  references: readonly ValueReference[],
+  references: Iterable<ValueReference>,
   before: Values = NOTHING_LOADED,
 ): Gathered {
   let loaded = before;
@@ -200,7 +214,7 @@ export function dropWait(own: BackgroundWriter, number: number): void {
   store.waits = radixDelete(store.waits, number);
 }
 
-function loadAll(
+export function loadAll(
   turn: Turn,
   own: BackgroundWriter,
   wait: number,
@@ -250,11 +264,13 @@ export function valueRead(
   const waits = load.waits.filter((wait) => waitOf(own, wait) !== undefined);
   // Nobody needs it any more, so it may be gone.
   if (waits.length === 0) return [];
-  if (value?.type !== 'Value' || !isValueOf(reference, value.bytes)) {
+  if (value?.type !== 'Value' || !isRecordOf(reference, value.bytes)) {
     const what = value === undefined ? 'is gone' : 'is damaged';
     const record = isLeafPage(reference)
       ? `the keys from "${reference.first}" on of group ${group}`
-      : `the value that entry ${reference.index} of group ${group} wrote`;
+      : isBlock(reference)
+        ? `block ${reference.index - FIRST_BLOCK} of the history of group ${group}`
+        : `the value that entry ${reference.index} of group ${group} wrote`;
     turn.outbox.halt =
       `the record of ${record} ${what} on this node's disk: ` + 'what else it holds cannot be trusted';
     return [];
@@ -264,6 +280,11 @@ export function valueRead(
   for (const number of waits) {
     const wait = withValue(own, number, reference, value.bytes);
     if (wait.missing > 0) continue;
+    if (isCleaning(wait)) {
+      // This opens the group, and the cleaning continues when it is closed.
+      send(turn, { to: 'consensus', type: 'CheckTransfer', group });
+      continue;
+    }
     if (wait.type === 'Sending') {
       ready.push(wait);
       continue;
@@ -318,9 +339,9 @@ function withValue(
 export function refuseReads(turn: Turn, own: BackgroundWriter, group: GroupId): void {
   if (own.values === undefined) return;
   radixForEach(own.values.waits, (wait, number) => {
-    if (wait.type === 'Sending' || wait.group !== group) return;
+    if ((wait.type === 'Sending' && !isCleaning(wait)) || wait.group !== group) return;
     dropWait(own, number);
-    if (wait.type === 'Page') return;
+    if (wait.type !== 'Read') return;
     const reason = 'a snapshot took the place of what was to be read';
     answer(turn, { group, replyTo: wait.replyTo }, tryAgain(groupView(turn, group), reason));
   });

@@ -37,6 +37,7 @@ import { forEachDropped } from '../../partition/mvcc/key-history.js';
 import type { PartitionState } from '../../partition/partition.js';
 import { isReference, sizeOf } from '../../partition/value-reference.js';
 import type { Outgoing } from '../../raft/turn.js';
+import { newRecords } from '../../wire/records/history-records.js';
 import { store } from '../outbox.js';
 import type { GroupView, Turn } from '../turn.js';
 import { writtenBy } from '../written-keys.js';
@@ -45,6 +46,7 @@ import { putValue, valueKey } from './value-records.js';
 import {
   changeValues,
   emptyGroupValues,
+  isCleaning,
   knownValues,
   noteFreed,
   openStore,
@@ -69,7 +71,8 @@ export function applied(
   // Only a checkpoint gives the space back.
   if (freedBytes > 0) noteFreed(own, group, freedBytes);
   const isSeparated = operation.type === 'Set' && sizeOf(operation.value) >= turn.options.separateValuesFrom;
-  if (!isSeparated && written.length === 0 && knownValues(own, group) === undefined) return;
+  const records = newRecords(pages);
+  if (!isSeparated && records.length === 0 && knownValues(own, group) === undefined) return;
   if (isSeparated) {
     const is = mapGet(after.keys, operation.key);
     if (is !== undefined && isReference(is.value) && is.value.index === index) {
@@ -81,8 +84,8 @@ export function applied(
       });
     }
   }
-  for (const { page, bytes } of written) keep(own, group, page.versions.index, bytes);
-  if (!turn.isMuted && written.some(({ page }) => (page.versions.index + 1) % PAGES_PER_WRITE === 0))
+  for (const record of records) keep(own, group, record.index, record.bytes);
+  if (!turn.isMuted && records.some((record) => (record.index + 1) % RECORDS_PER_WRITE === 0))
     writeArchived(turn, own, group);
   for (const page of removed) {
     forEachOfPage(page, (reference) => supersede(turn, own, group, index, reference));
@@ -96,9 +99,9 @@ export function applied(
   }
 }
 
-const PAGES_PER_WRITE = 64;
+const RECORDS_PER_WRITE = 64;
 
-/** Pages of archived revisions are hardly ever dropped soon, so nothing is gained by keeping them until a checkpoint. */
+/** Archived revisions are hardly ever dropped soon, so nothing is gained by keeping them until a checkpoint. */
 function writeArchived(turn: Turn, own: BackgroundWriter, group: GroupId): void {
   radixVisitFrom(presentValues(own, group).unwritten, FIRST_PAGE, (_, index) => {
     writeValue(turn, own, group, logIndex(index));
@@ -136,6 +139,20 @@ export function writePages(
     keep(own, group, page.index, bytes);
     writeValue(turn, own, group, page.index);
   }
+}
+
+/** Replaces a record that is durable. */
+export function rewriteValue(
+  turn: Turn,
+  own: BackgroundWriter,
+  group: GroupId,
+  index: LogIndex,
+  bytes: Uint8Array,
+): void {
+  const held = radixGet(presentValues(own, group).held, index);
+  if (held !== undefined) letGo(own, group, index, held);
+  keep(own, group, index, bytes);
+  writeValue(turn, own, group, index);
 }
 
 function keep(own: BackgroundWriter, group: GroupId, index: LogIndex, bytes: Uint8Array): void {
@@ -332,13 +349,14 @@ export function stillSuperseded(own: BackgroundWriter, { raft }: GroupView): rea
 }
 
 /** The places of the states that something of the group still looks at. */
-function imagesOf({ writing, sending, values }: BackgroundWriter, group: GroupId): number[] {
+export function imagesOf({ writing, sending, values }: BackgroundWriter, group: GroupId): number[] {
   const images: number[] = [];
   for (const { group: of, state } of writing) if (of === group) images.push(state.applied);
   for (const { group: of, snapshot } of sending) if (of === group) images.push(snapshot.index);
   if (values === undefined) return images;
   radixForEach(values.waits, (wait) => {
     if (wait.type === 'Read' && wait.group === group) images.push(wait.image.applied);
+    if (isCleaning(wait) && wait.group === group && wait.missing > 0) images.push(wait.liveAt);
   });
   return images;
 }

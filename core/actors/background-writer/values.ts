@@ -21,6 +21,7 @@ import type { ReplyAddress } from '../../messages/execution.js';
 import type { ReadOperation } from '../../operations/command.js';
 import type { ValueReference } from '../../operations/entries.js';
 import { CHECKPOINT_NOW } from '../../partition/dead/erase.js';
+import type { Slots } from '../../partition/mvcc/version-blocks.js';
 import type { PartitionState } from '../../partition/partition.js';
 
 export interface ValueStore {
@@ -60,6 +61,19 @@ export interface GroupValues {
   readonly appliedBytes: number;
   /** The same of what retention has freed (`../garbage.ts`); absent if it never did. */
   readonly freedBytes?: number;
+  /** Absent while no block is to be cleaned. */
+  readonly cleaning?: Cleaning;
+}
+
+/** See `block-cleaning.ts`. */
+export interface Cleaning {
+  /** The blocks to clean. Only their numbers matter. */
+  readonly due: RadixArray<Slots>;
+  /** They wait for a snapshot at this index or a later one, and for the write of the newest snapshot. */
+  readonly from: LogIndex;
+  readonly write: WriteNumber;
+  /** The wait for those that were read last. */
+  readonly wait?: number;
 }
 
 export type HeldValue =
@@ -119,6 +133,16 @@ export interface SendingWait extends Wait {
 export interface PageLoad extends Wait {
   readonly type: 'Page';
   readonly page: Page;
+}
+
+/** Blocks that are read for their cleaning. It has no peer, and no type of its own, because `ValueWait` is a released type. */
+export interface CleaningWait extends SendingWait {
+  /** The snapshot in which they were live. */
+  readonly liveAt: LogIndex;
+}
+
+export function isCleaning(wait: ValueWait): wait is CleaningWait {
+  return 'liveAt' in wait;
 }
 
 export const EMPTY_VALUE_STORE: ValueStore = {

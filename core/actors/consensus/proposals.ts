@@ -10,10 +10,12 @@ import { radixDelete, radixForEach, radixGet, radixSet } from '../../collections
 import { leadOf } from '../../leases/timing.js';
 import { present } from '../../machine/assert.js';
 import type { GroupId, LogIndex } from '../../machine/units.js';
+import { META_GROUP } from '../../placement/roster.js';
 import {
   beganAtFirstVersion,
   FIRST_CLUSTER_VERSION,
   hasFeature,
+  isEnabled,
   versionInUse,
 } from '../../versions/cluster-version.js';
 import { sameAddress, type Execution, type ReplyAddress } from '../../messages/execution.js';
@@ -119,7 +121,7 @@ export function proposeOperation(
   const command: Command = addition === undefined ? plain : { ...plain, ...addition };
   const proposal = propose(
     opened.raftTurn,
-    payloadOf(turn, tick === undefined ? command : { ...command, tick }),
+    payloadOf(turn, opened, tick === undefined ? command : { ...command, tick }),
   );
   if (proposal.type === 'Refused') {
     const { why } = proposal;
@@ -146,7 +148,7 @@ export function proposeOwn(
   const requestId = `${OWN_REQUEST_ID_PREFIX}${purpose}-${log.lastIndex}-${term}` as RequestId;
   const basis = opened.partition.applied;
   const command: Command = { requestId, basis, stampedAt, operation, ...addition };
-  const proposal = propose(opened.raftTurn, payloadOf(turn, command));
+  const proposal = propose(opened.raftTurn, payloadOf(turn, opened, command));
   return proposal.type === 'Refused' ? undefined : proposal.index;
 }
 
@@ -161,12 +163,21 @@ export function proposeTick(turn: Turn, opened: OpenGroup): void {
   else changeLead(opened, { ...lead, tickAt: undefined, isRefused: true });
 }
 
-function payloadOf({ published }: Turn, command: Command): Uint8Array {
-  const { state } = published.membership;
+function payloadOf(turn: Turn, opened: OpenGroup, given: Command): Uint8Array {
+  const { state } = turn.published.membership;
+  const command = withBlockSize(turn, opened, given);
   const isUpgraded = beganAtFirstVersion(state) && versionInUse(state) > FIRST_CLUSTER_VERSION;
   const keepsExpiry = mayExtend(command.operation) && hasFeature(state, 'expiryHistory');
   const marked = keepsExpiry ? { ...command, keepsExpiry } : command;
   return encodeCommand(isUpgraded ? { ...marked, isUpgraded } : marked);
+}
+
+/** Commands carry the setting until the partition has it. */
+function withBlockSize(turn: Turn, { raft, partition }: OpenGroup, command: Command): Command {
+  const { versionsPerBlock } = turn.options;
+  if (versionsPerBlock === 0 || versionsPerBlock === partition.blocks?.size) return command;
+  const mayUseBlocks = raft.group !== META_GROUP && isEnabled(turn, 'versionBlocks');
+  return mayUseBlocks ? { ...command, versionsPerBlock } : command;
 }
 
 function mayExtend(operation: Operation): boolean {

@@ -100,7 +100,7 @@ function unpackValues(
 ): ReadonlyMap<number, number> {
   const { writer } = turn;
   const { group } = transfer.group.raft;
-  const { generation, held, unwritten, superseded, appliedBytes } = packed;
+  const { generation, held, unwritten, superseded, appliedBytes, freedBytes, cleaning } = packed;
   const all = openStore(writer);
   radixForEach(held, ({ type, bytes }, index) => {
     all.heldBytes += bytes.length;
@@ -110,6 +110,7 @@ function unpackValues(
   const readableFrom = renumbered(transfer, packed.readableFrom, turn.write);
   changeValues(writer, group, (values) => {
     Object.assign(values, { generation, readableFrom, held, unwritten, superseded, appliedBytes });
+    if (freedBytes !== undefined) values.freedBytes = freedBytes;
   });
   const numbers = new Map<number, number>();
   for (const { number, wait } of packed.waits) {
@@ -122,5 +123,12 @@ function unpackValues(
       if (wait !== undefined) load(turn, writer, wait, group, reference);
     }
   }
+  if (cleaning === undefined) return numbers;
+  const { due, from } = cleaning;
+  const write = renumbered(transfer, cleaning.write, turn.write);
+  const wait = numbers.get(cleaning.wait ?? -1);
+  changeValues(writer, group, (values) => {
+    values.cleaning = wait === undefined ? { due, from, write } : { due, from, write, wait };
+  });
   return numbers;
 }

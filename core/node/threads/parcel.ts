@@ -24,7 +24,14 @@ export interface GroupTransfer extends Pick<NodeState, 'writing' | 'sending' | '
 /** Values whose records are durable stay behind: they were only a cache. */
 export interface PackedValues extends Pick<
   GroupValues,
-  'generation' | 'readableFrom' | 'held' | 'unwritten' | 'superseded' | 'appliedBytes'
+  | 'generation'
+  | 'readableFrom'
+  | 'held'
+  | 'unwritten'
+  | 'superseded'
+  | 'appliedBytes'
+  | 'freedBytes'
+  | 'cleaning'
 > {
   readonly waits: readonly { readonly number: number; readonly wait: ValueWait }[];
   readonly loads: readonly ValueLoad[];
@@ -61,6 +68,7 @@ function packedValues({ values }: Source, id: GroupId): PackedValues | undefined
   radixForEach(values.waits, (wait, number) => void (wait.group === id && waits.push({ number, wait })));
   const loads: ValueLoad[] = [];
   radixForEach(values.loads, (one) => void (one.group === id && loads.push(one)));
-  const { generation, readableFrom, unwritten, superseded, appliedBytes } = own;
-  return { generation, readableFrom, superseded, appliedBytes, held, unwritten, waits, loads };
+  const { generation, readableFrom, unwritten, superseded, appliedBytes, freedBytes, cleaning } = own;
+  const garbage = { ...(freedBytes !== undefined && { freedBytes }), ...(cleaning && { cleaning }) };
+  return { generation, readableFrom, superseded, appliedBytes, held, unwritten, waits, loads, ...garbage };
 }

@@ -5,7 +5,7 @@ import type { Mortality } from '../../collections/census.js';
 import type { KeyEntry, KeyVersion } from '../../operations/entries.js';
 import { NEVER_WRITTEN } from '../key-entry.js';
 import type { LockEntry } from '../lock-entry.js';
-import { isLive, revisionBefore } from '../mvcc/key-history.js';
+import { historyLength, isLive, revisionBefore } from '../mvcc/key-history.js';
 
 /** When the version was deleted or expired; undefined while it lives. */
 export function deathOf(version: KeyVersion): Timestamp | undefined {
@@ -17,7 +17,7 @@ export const KEY_MORTALITY: Mortality<KeyEntry> = {
   diedAtMs: (entry) => deathOf(entry)?.wall,
   hasRemains: (entry) =>
     entry.value !== null ||
-    entry.history.length > 0 ||
+    historyLength(entry) > 0 ||
     revisionBefore(entry) > (entry.forgotten ?? NEVER_WRITTEN),
 };
 

@@ -18,7 +18,8 @@ import type { Contents } from '../contents.js';
 import { NEVER_WRITTEN } from '../key-entry.js';
 import type { LockEntry } from '../lock-entry.js';
 import { bytesOfPage, forEachPageOf, withoutPage, type HistoryPage } from '../mvcc/archived-revisions.js';
-import { forEachReference, revisionBefore } from '../mvcc/key-history.js';
+import { openPageOf, withoutOpenPage } from '../mvcc/block-pages.js';
+import { forEachReference, revisionBefore, revisionBeforeAll } from '../mvcc/key-history.js';
 import { floorOf } from '../mvcc/retention.js';
 import { ownsKey } from '../ranges/ownership.js';
 import { intentOn } from '../transactions/write-intents.js';
@@ -76,6 +77,7 @@ export function reclaim(contents: Contents, command: Reclaim): Reclaimed {
   let { keys, locks, past } = contents;
   let { firstRevision, firstToken, until } = NOTHING_REMOVED;
   const pages: HistoryPage[] = [];
+  const openPages: HistoryPage[] = [];
   const values: ValueReference[] = [];
   let freedBytes = 0;
   for (const key of command.keys) {
@@ -92,10 +94,16 @@ export function reclaim(contents: Contents, command: Reclaim): Reclaimed {
       keys = mapSet(keys, key, withForgotten(entry, pages.at(-1)?.newest ?? NEVER_WRITTEN));
       break;
     }
-    forEachReference(entry, (reference) => values.push(reference));
+    const open = openPageOf(key, entry);
+    if (open !== undefined) {
+      openPages.push(open);
+      freedBytes += bytesOfPage(open);
+    }
+    const rest = withoutOpenPage(entry);
+    forEachReference(rest, (reference) => values.push(reference));
     for (const { value } of [entry, ...entry.history]) freedBytes += RECORD_BYTES + sizeOf(value);
     if (fate === 'stripped') {
-      keys = mapSet(keys, key, stripped(entry));
+      keys = mapSet(keys, key, stripped(rest));
       continue;
     }
     keys = mapDelete(keys, key);
@@ -113,12 +121,12 @@ export function reclaim(contents: Contents, command: Reclaim): Reclaimed {
   }
   const floors = firstRevision + firstToken === 0 ? undefined : { firstRevision, firstToken, until };
   const next = withRemoved({ ...contents, keys, locks, ...(past && { past }) }, floors);
-  return { contents: next, pages, values, freedBytes };
+  return { contents: next, pages: [...pages, ...openPages], values, freedBytes };
 }
 
-/** False if the entry has all versions of its key. */
+/** False if the entry and its open page have all versions of its key. */
 export function mayHavePages(entry: KeyEntry): boolean {
-  return revisionBefore(entry.history.at(-1) ?? entry) !== NEVER_WRITTEN;
+  return revisionBeforeAll(entry) !== NEVER_WRITTEN;
 }
 
 function stripped(entry: KeyEntry): KeyEntry {

@@ -1,10 +1,10 @@
 /**
  * Archived revisions: superseded versions that no longer fit into the entries of their keys.
  *
- * They are stored in pages of a dozen or so versions of one key. A page is stored separately from the state, like a
- * large value (`partition/value-reference.ts`): the state has the range of its revisions, its length and its digest, and the
- * node stores its bytes, finally on disk. So the history of a key can be as long as its users want. No command reads
- * a page, so a command has the same effect wherever the bytes are.
+ * A page lists up to 16 versions of one key. The state has the range of their revisions, and where they are: in blocks that all keys
+ * share (`version-blocks.ts`), or in a record of the page's own. The node stores both like large values
+ * (`partition/value-reference.ts`). So the history of a key can be as long as its users want. No command reads a page, so a command has
+ * the same effect wherever the bytes are.
  *
  * Pages have numbers like separated values, which use the index of their log entry. Page numbers start at
  * `FIRST_PAGE`, far above any log index, so that the two never collide.
@@ -23,20 +23,22 @@ import {
 import { sha256 } from '../../collections/sha256.js';
 import { ImpossibleState } from '../../machine/assert.js';
 import { logIndex, type LogIndex, type Revision } from '../../machine/units.js';
-import type { KeyVersion, ValueReference } from '../../operations/entries.js';
+import type { KeyVersion, ValueReference, VersionsInBlocks } from '../../operations/entries.js';
 import type { RetryCodec } from '../retry-blocks.js';
 import { isReference, NOTHING_APART, type ValueOf } from '../value-reference.js';
+import { blockOf, type Blocks, type SealedBlock } from './version-blocks.js';
 
 export interface ArchivedHistory {
   /** By `pageName`: the pages of a key are adjacent, in the order of its revisions. */
   readonly pages: OrderedMap<HistoryPage>;
-  /** The number of pages that were ever written. */
+  /** The number of pages that were ever written, and of values that were separated when they were archived. */
   readonly written: number;
 }
 
 /** The part of a partition's contents that is needed here. */
 interface WithHistory {
   readonly past?: ArchivedHistory;
+  readonly blocks?: Blocks;
 }
 
 export interface HistoryPage {
@@ -49,14 +51,18 @@ export interface HistoryPage {
   /** When its oldest version became visible, and when its newest one was superseded by one that is kept. */
   readonly since: Timestamp;
   readonly until: Timestamp;
-  /** The encoded versions, newest first. */
+  /** The record of the encoded versions, newest first, or `VersionsInBlocks`. */
   readonly versions: ValueReference;
   /** The separated values of these versions. */
   readonly values: readonly ValueReference[];
 }
 
+export function isInBlocks(versions: ValueReference): versions is VersionsInBlocks {
+  return versions.index === 0;
+}
+
 /** What a page and its separated values take on the disk. */
-export function bytesOfPage({ versions, values }: HistoryPage): number {
+export function bytesOfPage({ versions, values }: Pick<HistoryPage, 'versions' | 'values'>): number {
   return values.reduce((sum, { bytes }) => sum + bytes, versions.bytes);
 }
 
@@ -64,19 +70,31 @@ export function bytesOfPage({ versions, values }: HistoryPage): number {
 export interface HistoryChange {
   readonly written: readonly WrittenPage[];
   readonly removed: readonly HistoryPage[];
-  /** The separated values of keys that are purged or reclaimed; absent for none. */
+  /** The separated values of keys that are purged or reclaimed, and blocks without live versions; absent for none. */
   readonly values?: readonly ValueReference[];
   /** About how much less the next checkpoint leaves on the disk, because of retention. */
   readonly freedBytes?: number;
+  /** Blocks that are full, and values that were too large for a block; absent for none. */
+  readonly sealed?: readonly SealedBlock[];
+  readonly separated?: readonly ValueRecord[];
+}
+
+export interface ValueRecord {
+  readonly index: LogIndex;
+  readonly bytes: Uint8Array;
 }
 
 export interface WrittenPage {
   readonly page: HistoryPage;
+  /** Empty if its versions are in blocks. */
   readonly bytes: Uint8Array;
 }
 
 /** The number of the first page: 2 to the power of 48. */
 export const FIRST_PAGE = 0x1_0000_0000_0000;
+
+/** The number of the record of the first block. */
+export const FIRST_BLOCK = 1.5 * FIRST_PAGE;
 
 /** The number of the first page of keys (`partition/paging/paged-maps.ts`). */
 export const FIRST_LEAF_PAGE = 2 * FIRST_PAGE;
@@ -103,7 +121,7 @@ export const NOTHING_AT_HAND: AtHand = {
   },
 };
 
-const NO_HISTORY: ArchivedHistory = { pages: emptyOrderedMap(), written: 0 };
+export const NO_HISTORY: ArchivedHistory = { pages: emptyOrderedMap(), written: 0 };
 
 /** The key of a page in the map; `revision` is its oldest one. */
 export function pageName(key: string, revision: number): string {
@@ -126,7 +144,6 @@ export function newPage(
   const newest = versions[0] as KeyVersion;
   const oldest = versions[versions.length - 1] as KeyVersion;
   const bytes = encode(versions);
-  const index = logIndex(FIRST_PAGE + (past?.written ?? 0));
   const page = {
     key,
     oldest: oldest.revision,
@@ -134,10 +151,15 @@ export function newPage(
     before,
     since: oldest.lastModified,
     until,
-    versions: { index, bytes: bytes.length, digest: sha256(bytes) },
+    versions: nextReference(past, bytes),
     values: versions.map(({ value }) => value).filter(isReference),
   };
   return { page, bytes };
+}
+
+/** The reference to the next record of the archive. */
+export function nextReference(past: ArchivedHistory | undefined, bytes: Uint8Array): ValueReference {
+  return { index: logIndex(FIRST_PAGE + (past?.written ?? 0)), bytes: bytes.length, digest: sha256(bytes) };
 }
 
 interface PageVersions {
@@ -163,20 +185,22 @@ export function mayReferTo(
   {
     applied,
     past = NO_HISTORY,
+    blocks,
     paged,
   }: WithHistory & { readonly applied: LogIndex; readonly paged?: { readonly written: number } },
   name: LogIndex,
 ): boolean {
   if (name >= FIRST_LEAF_PAGE) return (paged?.written ?? 0) > name - FIRST_LEAF_PAGE;
+  if (name >= FIRST_BLOCK) return blockOf(blocks?.next ?? 0) > name - FIRST_BLOCK;
   return name < FIRST_PAGE ? applied >= name : past.written > name - FIRST_PAGE;
 }
 
-/** Calls `visit` for the references of a page: first the page's own bytes, then its separated values. */
+/** Calls `visit` for the references of a page: first its own record if it has one, then its separated values. */
 export function forEachOfPage(
   { versions, values }: HistoryPage,
   visit: (reference: ValueReference) => void,
 ): void {
-  visit(versions);
+  if (!isInBlocks(versions)) visit(versions);
   for (const value of values) visit(value);
 }
 

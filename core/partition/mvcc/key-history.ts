@@ -12,9 +12,11 @@ import {
   pageAfter,
   pageAt,
   pageWith,
+  type HistoryPage,
   type VersionsOf,
   type WrittenPage,
 } from './archived-revisions.js';
+import { openPageOf, partAt, partWith } from './block-pages.js';
 
 /** Whether the version is visible: neither a tombstone nor expired. */
 export function isLive({ deleted, lapsedAt }: KeyVersion): boolean {
@@ -77,6 +79,18 @@ export function pagedAfter(
   const all = firstOf(current, count);
   const stays = Math.min(fits, hotRevisions);
   return { history: all.slice(0, stays), forgotten, paged: all.slice(stays) };
+}
+
+/** The same for a partition with blocks: all but the `hotRevisions` newest versions are archived. */
+export function hotAfter(current: KeyEntry, hotRevisions: number = MAX_HISTORY): Kept {
+  const { value, history, forgotten } = current;
+  const most = Math.min(history.length + 1, hotRevisions);
+  let bytes = sizeOf(value);
+  if (bytes > MAX_HISTORY_BYTES / 2)
+    return { history: [], forgotten, paged: firstOf(current, history.length + 1) };
+  let hot = 1;
+  while (hot < most && (bytes += sizeOf(history[hot - 1]?.value ?? null)) <= MAX_HISTORY_BYTES / 2) hot += 1;
+  return { history: firstOf(current, hot), forgotten, paged: hot === 1 ? history : history.slice(hot - 1) };
 }
 
 /** Release 0.1.0 keeps `MAX_HISTORY` versions, and always adds up their sizes. */
@@ -147,14 +161,24 @@ function keptVersionAt(known: KnownKey, at: Timestamp): Found {
   const { key, entry, contents } = known;
   const own = newestUpTo([entry, ...entry.history], at);
   if ('version' in own) return own.version;
+  const open = openPageOf(key, entry);
+  if (open !== undefined && compareTimestamps(open.since, at) <= 0)
+    return inPageAt(known, open, at, own.before);
+  const beforeAll = revisionBeforeAll(entry);
   const page = pageAt(contents, key, at);
   if (page === undefined) {
-    const first = pageAfter(contents, key, undefined)?.before ?? own.before;
+    const first = pageAfter(contents, key, undefined)?.before ?? beforeAll;
     return first === NEVER_WRITTEN ? 'none' : 'forgotten';
   }
-  const versions = known.versionsOf(page);
+  return inPageAt(known, page, at, pageAfter(contents, key, page)?.before ?? beforeAll);
+}
+
+/** @param beforeNext the revision that the version after the page superseded. */
+function inPageAt({ versionsOf }: KnownKey, page: HistoryPage, at: Timestamp, beforeNext: number): Found {
+  const { part, before } = partAt(page, at, beforeNext);
+  const versions = versionsOf(part);
   if (versions === undefined) return 'elsewhere';
-  const inPage = newestUpTo(versions, at, pageAfter(contents, key, page)?.before ?? own.before);
+  const inPage = newestUpTo(versions, at, before);
   return 'version' in inPage ? inPage.version : 'forgotten';
 }
 
@@ -184,6 +208,16 @@ export function revisionBefore({ revision, revisions = 1 }: KeyVersion): number 
   return revision - revisions;
 }
 
+/** The revision that the oldest version of the entry and its open page superseded. */
+export function revisionBeforeAll(entry: KeyEntry): number {
+  return entry.openPage?.before ?? revisionBefore(entry.history.at(-1) ?? entry);
+}
+
+/** The number of superseded versions in the entry and its open page. */
+export function historyLength({ history, openPage }: KeyEntry): number {
+  return history.length + (openPage?.versions.numbers.length ?? 0);
+}
+
 /** The version with this revision. One that a `noRevision` set replaced counts as never written. */
 export function versionOf(known: KnownKey, revision: Revision): Found {
   const found = keptVersionOf(known, revision);
@@ -194,9 +228,11 @@ function keptVersionOf({ key, entry, contents, versionsOf }: KnownKey, revision:
   const isWanted = (version: KeyVersion): boolean => version.revision === revision;
   const own = isWanted(entry) ? entry : entry.history.find(isWanted);
   if (own !== undefined) return own;
-  const page = pageWith(contents, key, revision);
+  const open = openPageOf(key, entry);
+  const isInOpen = open !== undefined && revision >= open.oldest && revision <= open.newest;
+  const page = isInOpen ? open : pageWith(contents, key, revision);
   if (page === undefined) return revision <= (entry.forgotten ?? -1) ? 'forgotten' : 'none';
-  const versions = versionsOf(page);
+  const versions = versionsOf(partWith(page, revision));
   return versions === undefined ? 'elsewhere' : (versions.find(isWanted) ?? 'none');
 }
 
@@ -204,6 +240,7 @@ function keptVersionOf({ key, entry, contents, versionsOf }: KnownKey, revision:
 export function forEachReference(entry: KeyEntry, visit: (reference: ValueReference) => void): void {
   if (isReference(entry.value)) visit(entry.value);
   for (const { value } of entry.history) if (isReference(value)) visit(value);
+  if (entry.openPage !== undefined) for (const value of entry.openPage.values) visit(value);
 }
 
 /**

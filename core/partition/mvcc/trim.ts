@@ -13,6 +13,7 @@ import type { Trim } from '../../operations/command.js';
 import type { Contents } from '../contents.js';
 import { MAX_HISTORY, NEVER_WRITTEN } from '../key-entry.js';
 import { pageAfter, withoutPage, type HistoryPage } from './archived-revisions.js';
+import { historyLength } from './key-history.js';
 import { floorOf } from './retention.js';
 
 /**
@@ -31,9 +32,10 @@ export function isTrimmed(
   const floor = floorOf(contents);
   // A version on the page is visible at a held time.
   if (floor !== undefined && compareTimestamps(page.until, floor) > 0) return false;
-  const { revision: newest = NEVER_WRITTEN, history = [] } = mapGet(contents.keys, page.key) ?? {};
+  const entry = mapGet(contents.keys, page.key);
+  const newest = entry?.revision ?? NEVER_WRITTEN;
   // The newest `MAX_HISTORY` versions always stay, and the entry may have fewer.
-  const isShort = history.length < MAX_HISTORY && !isPreviousRelease;
+  const isShort = (entry === undefined || historyLength(entry) < MAX_HISTORY) && !isPreviousRelease;
   if (isShort && pageAfter(contents, page.key, page) === undefined) return false;
   const isBeyond = keep > 0 && newest - page.newest >= keep;
   return isBeyond || (before.node !== NO_NODE && compareTimestamps(page.until, before) < 0);

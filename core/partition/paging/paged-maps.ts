@@ -22,6 +22,7 @@ import type { Contents } from '../contents.js';
 import { IMMORTAL, KEY_MORTALITY, LOCK_MORTALITY } from '../dead/mortality.js';
 import type { LockEntry } from '../lock-entry.js';
 import { FIRST_LEAF_PAGE, forEachOfPage, type HistoryPage } from '../mvcc/archived-revisions.js';
+import { numbersOf } from '../mvcc/block-pages.js';
 import { forEachReference } from '../mvcc/key-history.js';
 import type { SequenceEntry } from '../sequence-entry.js';
 
@@ -39,6 +40,8 @@ export interface PagedMap<V> {
 const VERSION_BYTES = 360;
 const KEY_BYTES = 80;
 const HISTORY_PAGE_BYTES = 480;
+/** The number and the time of a version in a block. */
+const NUMBER_BYTES = 16;
 const REFERENCE_BYTES = 140;
 const LOCK_BYTES = 400;
 const EARLIER_EXPIRY_BYTES = 120;
@@ -55,7 +58,9 @@ export const KEYS: PagedMap<KeyEntry> = {
   of: ({ keys }) => keys,
   with: (contents, keys) =>
     keys === contents.keys ? contents : withFields(contents, { keys } as Partial<typeof contents>),
-  weigh: (key, entry) => entry.history.reduce(addVersion, addVersion(KEY_BYTES + key.length, entry)),
+  weigh: (key, entry) =>
+    entry.history.reduce(addVersion, addVersion(KEY_BYTES + key.length, entry)) +
+    (entry.openPage === undefined ? 0 : weighPage(entry.openPage)),
   mortality: KEY_MORTALITY,
   forEachReference,
 };
@@ -69,6 +74,10 @@ function addVersion(bytes: number, { value, earlierExpiries }: KeyVersion): numb
   );
 }
 
+function weighPage(page: Pick<HistoryPage, 'versions' | 'values'>): number {
+  return HISTORY_PAGE_BYTES + numbersOf(page).length * NUMBER_BYTES + page.values.length * REFERENCE_BYTES;
+}
+
 export const PAST: PagedMap<HistoryPage> = {
   number: 1,
   of: ({ past }) => past?.pages ?? emptyOrderedMap(),
@@ -78,7 +87,7 @@ export const PAST: PagedMap<HistoryPage> = {
       ? contents
       : { ...contents, past: { pages, written: past.written } };
   },
-  weigh: (name, { values }) => HISTORY_PAGE_BYTES + 2 * name.length + values.length * REFERENCE_BYTES,
+  weigh: (name, page) => 2 * name.length + weighPage(page),
   mortality: IMMORTAL,
   forEachReference: forEachOfPage,
 };

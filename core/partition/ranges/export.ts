@@ -16,7 +16,10 @@ import {
 } from '../../operations/range-command.js';
 import type { Answer, Contents } from '../contents.js';
 import { leftOf } from '../lease-clock.js';
-import { pageName, type AtHand, type HistoryPage } from '../mvcc/archived-revisions.js';
+import { bytesOfPage, pageName, type AtHand, type HistoryPage } from '../mvcc/archived-revisions.js';
+import { numbersOf, openPageOf, withoutOpenPage } from '../mvcc/block-pages.js';
+import { historyLength } from '../mvcc/key-history.js';
+import { blockOf } from '../mvcc/version-blocks.js';
 import type { RetryTable } from '../retry-table.js';
 import { isReference, sizeOf } from '../value-reference.js';
 import { exportAdopted, exportRetries } from './export-retries.js';
@@ -26,6 +29,9 @@ import { intentsInSpan, walkSpan } from './span-keys.js';
 
 /** A batch is one log entry, which must fit into one message. */
 export const MAX_BATCH_BYTES = 60 << 20;
+
+/** A batch also ends when it needs so many blocks. They are all in memory while it is made. */
+const BATCH_BLOCKS = 1_024;
 
 /** So many entries are passed over for each one that a batch may have. */
 const PASSED_PER_ITEM = 16;
@@ -51,7 +57,13 @@ export function exportRange(source: Source, operation: ExportRange, atHand: AtHa
         : exportRetries(table, span, operation, atHand.retryCodec);
     return { outcome: { ...outcome, batch: { keys: [], retries }, ...(next && { next }) } };
   }
-  const picking: Picking = { picked: [], room: operation.limit * PASSED_PER_ITEM, bytes: 0, next: undefined };
+  const picking: Picking = {
+    picked: [],
+    room: operation.limit * PASSED_PER_ITEM,
+    bytes: 0,
+    blocks: new Set(),
+    next: undefined,
+  };
   if (part === 'keys') pickAll(source, ownership, operation.cursor, picking);
   else pickChanged(source, ownership, operation, picking);
   const { picked, bytes, next } = picking;
@@ -61,7 +73,10 @@ export function exportRange(source: Source, operation: ExportRange, atHand: AtHa
   }
   const keys = picked.map((one) => movedKey(source, one, atHand));
   const whole = { ...outcome, batch: { keys, retries: [] }, ...(next && { next }) };
-  const lacks = picked.some(({ pages }, i) => keys[i]?.pages.length !== pages.length);
+  const lacks = picked.some(
+    ({ entry, pages }, i) =>
+      keys[i]?.pages.length !== pages.length || keys[i].stored.entry.history.length !== historyLength(entry),
+  );
   return lacks ? { outcome: whole, lacks } : { outcome: whole };
 }
 
@@ -75,12 +90,13 @@ interface Picking {
   readonly picked: Picked[];
   room: number;
   bytes: number;
+  readonly blocks: Set<number>;
   next: Cursor | undefined;
 }
 
 /** Whether the batch is full. It then continues at the cursor. */
 function isFull(picking: Picking, name: string, number: number): boolean {
-  if (picking.room > 0 && picking.bytes < BATCH_BYTES) return false;
+  if (picking.room > 0 && picking.bytes < BATCH_BYTES && picking.blocks.size < BATCH_BLOCKS) return false;
   picking.next = { name, number };
   return true;
 }
@@ -90,6 +106,7 @@ function pick(picking: Picking, key: string, entry: KeyEntry, page?: HistoryPage
   const { picked } = picking;
   if (picked.at(-1)?.key !== key) {
     picked.push({ key, entry, pages: [] });
+    if (entry.openPage !== undefined) countPage(picking, entry.openPage);
     picking.bytes += entry.history.reduce(
       (sum, { value }) => sum + sizeOf(value),
       key.length + sizeOf(entry.value),
@@ -98,7 +115,12 @@ function pick(picking: Picking, key: string, entry: KeyEntry, page?: HistoryPage
   picking.room -= PASSED_PER_ITEM;
   if (page === undefined) return;
   picked.at(-1)?.pages.push(page);
-  picking.bytes += page.values.reduce((sum, { bytes }) => sum + bytes, page.versions.bytes);
+  countPage(picking, page);
+}
+
+function countPage(picking: Picking, page: Pick<HistoryPage, 'versions' | 'values'>): void {
+  picking.bytes += bytesOfPage(page);
+  for (const number of numbersOf(page)) picking.blocks.add(blockOf(number));
 }
 
 /** The cursor's number is 0 for the entry of a key, or one more than the oldest revision of its next page. */
@@ -139,7 +161,7 @@ function pickChanged(
   );
 }
 
-/** Leaves out the pages that are not in memory. The time to live is what is left of it. */
+/** Leaves out the pages that are not in memory. The versions of the open page join the history. The time to live is what is left of it. */
 function movedKey(
   { clock }: Contents,
   { key, entry, pages }: Picked,
@@ -151,9 +173,11 @@ function movedKey(
     const versions = versionsOf(page)?.map(withBytes);
     return versions === undefined ? [] : [{ versions, before: page.before, until: page.until }];
   });
+  const open = openPageOf(key, entry);
+  const history = [...entry.history, ...((open && versionsOf(open)) ?? [])].map(withBytes);
   const expiresMs = entry.expiresMs === 0 ? 0 : (leftOf(clock, entry) ?? entry.expiresMs);
   return {
-    stored: { key, entry: { ...withBytes(entry), expiresMs, history: entry.history.map(withBytes) } },
+    stored: { key, entry: { ...withBytes(withoutOpenPage(entry)), expiresMs, history } },
     pages: moved,
   };
 }

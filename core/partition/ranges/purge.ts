@@ -5,6 +5,7 @@ import type { KeyEntry, ValueReference } from '../../operations/entries.js';
 import type { PurgeRange } from '../../operations/range-command.js';
 import type { Change, Contents } from '../contents.js';
 import { forEachPageOf, withoutPage, type HistoryPage } from '../mvcc/archived-revisions.js';
+import { openPageOf, withoutOpenPage } from '../mvcc/block-pages.js';
 import { forEachReference } from '../mvcc/key-history.js';
 import { progressOf } from './outcome.js';
 import { ownsKey, type Ownership } from './ownership.js';
@@ -45,13 +46,14 @@ export function purge(contents: Contents, { transfer }: Ownership, operation: Pu
   const values: ValueReference[] = [];
   for (const [key, entry] of entries) {
     keys = mapDelete(keys, key);
-    forEachReference(entry, (reference) => values.push(reference));
+    forEachReference(withoutOpenPage(entry), (reference) => values.push(reference));
   }
   for (const page of pages) past &&= withoutPage(past, page);
+  const removed = [...pages, ...entries.flatMap(([key, entry]) => openPageOf(key, entry) ?? [])];
   const outcome = progressOf(contents, transfer.move);
   return {
     contents: { ...contents, keys, ...(past && { past }) },
     outcome: next === undefined ? outcome : { ...outcome, next: { name: next, number: 0 } },
-    ...(pages.length + values.length > 0 && { pages: { written: [], removed: pages, values } }),
+    ...(removed.length + values.length > 0 && { pages: { written: [], removed, values } }),
   };
 }

@@ -9,8 +9,9 @@ import type { KeyEntry } from '../../operations/entries.js';
 import type { StagedWrite } from '../../operations/transaction-command.js';
 import { withChanges, type Contents, type Separated } from '../contents.js';
 import { beforeExtension } from '../earlier-expiries.js';
-import { firstVersion, FOR_EVER, lifetime, pageOf, superseding, type NewVersion } from '../keys.js';
-import { withPage, type HistoryChange, type WrittenPage } from '../mvcc/archived-revisions.js';
+import { firstVersion, FOR_EVER, lifetime, superseding } from '../keys.js';
+import type { HistoryChange } from '../mvcc/archived-revisions.js';
+import { archiveVersions, closeArchive, openArchive, type NewVersion } from '../mvcc/archiving.js';
 import { isLive } from '../mvcc/key-history.js';
 
 export interface Publication {
@@ -39,24 +40,20 @@ export function publish(
   publication: Publication,
 ): Published {
   const { apart } = publication;
-  let { keys, past } = contents;
-  const written: WrittenPage[] = [];
+  let { keys } = contents;
+  const archive = openArchive(contents);
   const revisions: Revision[] = [];
   for (const write of writes) {
     const { key } = write;
     const current = mapGet(keys, key);
     checkUnchanged(key, current, publication.unchangedSince);
-    const { entry, paged } = newVersion(contents, current, write, publication);
+    const entry = archiveVersions(archive, key, newVersion(contents, current, write, publication), apart);
     keys = mapSet(keys, key, entry);
     revisions.push(entry.revision);
-    if (paged === undefined) continue;
-    const page = pageOf(past, key, entry, paged, apart);
-    past = withPage(past, page);
-    written.push(page);
   }
   const after = withChanges(contents, keys, contents.transactions, contents.lastModified);
-  if (past === undefined || written.length === 0) return { contents: after, revisions };
-  return { contents: { ...after, past }, revisions, pages: { written, removed: [] } };
+  const pages = closeArchive(archive, after);
+  return pages === undefined ? { contents: after, revisions } : { contents: after, revisions, pages };
 }
 
 function checkUnchanged(key: string, current: KeyEntry | undefined, since: Timestamp): void {
@@ -80,12 +77,12 @@ function newVersion(
       const fresh = { value, lastModified: at, revisions };
       const life = lifetime(index, command, expiresMs);
       if (current === undefined) return firstVersion(contents, fresh, life, apart);
-      return superseding(current, noRevision !== true, fresh, life, apart);
+      return superseding(contents, current, noRevision !== true, fresh, life, apart);
     }
     case 'Delete': {
       const fresh = { value: null, lastModified: at, deleted: true, revisions: write.revisions };
       if (current === undefined) return firstVersion(contents, fresh, FOR_EVER, apart);
-      return superseding(current, true, fresh, FOR_EVER, apart);
+      return superseding(contents, current, true, fresh, FOR_EVER, apart);
     }
     case 'Extend': {
       const entry = present(
@@ -94,7 +91,11 @@ function newVersion(
       );
       assert(isLive(entry), () => `a transaction extends the key "${write.key}", which does not exist`);
       const before = command.keepsExpiry ? beforeExtension(entry, at.wall) : entry;
-      return { entry: { ...before, ...lifetime(index, command, write.expiresMs) }, paged: undefined };
+      return {
+        entry: { ...before, ...lifetime(index, command, write.expiresMs) },
+        paged: undefined,
+        openPage: entry.openPage,
+      };
     }
   }
 }

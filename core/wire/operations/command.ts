@@ -13,10 +13,11 @@ import type {
   Value,
 } from '../../operations/command.js';
 import { isRead } from '../../operations/operation-table.js';
+import { BLOCK_SLOTS } from '../../partition/mvcc/version-blocks.js';
 import { decoded, encoded, keepable, malformed, positive, type Reader } from '../fields.js';
 import type { Codec } from '../schema/field.js';
 import { hotMessage } from '../schema/hot-message.js';
-import { bool, needed, signed, text, unsigned, writtenAs } from '../schema/kinds.js';
+import { atMost, bool, needed, signed, text, unsigned, writtenAs } from '../schema/kinds.js';
 import { message } from '../schema/message.js';
 import { oneOf } from '../schema/one-of.js';
 import { optional, PRESENT_TEXT } from '../schema/optional.js';
@@ -141,6 +142,8 @@ export const COMMAND = hotMessage<CommandFields>(
     /** A key that this command extends remembers its expiry. From cluster version 3 on. */
     keepsExpiry: writtenAs(58, optional(bool(92))),
     skipsDead: writtenAs(96, optional(bool(91))), // Only with a scan: dead keys do not count towards the keys that it examines.
+    /** From this command on, the partition archives versions in blocks of this size. From cluster version 3 on. */
+    versionsPerBlock: optional(unsigned(97, atMost(BLOCK_SLOTS))),
   },
   (reader, { operation, take, trim, reclaim }) => {
     if (take !== undefined && operation.type !== 'ReserveSequence') refuse(reader, 'take', operation);

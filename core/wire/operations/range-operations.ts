@@ -69,6 +69,7 @@ const MOVED_KEY = message<MovedKey>(
   { stored: part(1, KEY_ENTRY), pages: repeated(2, MOVED_PAGE) },
   (reader, { stored: { entry }, pages }) => {
     if (pages.some(({ versions }) => versions.length === 0)) malformed(reader, 'a MovedPage has no versions');
+    if (entry.openPage !== undefined) malformed(reader, 'a MovedKey has an open page');
     const all = [entry, ...entry.history, ...pages.flatMap(({ versions }) => versions)];
     if (all.some(({ value }) => isReference(value)))
       malformed(reader, 'a MovedKey lacks the bytes of a value');

@@ -2,13 +2,16 @@
 
 import { compareTimestamps } from '../../clock/hybrid-clock.js';
 import type { Decoded } from '../../data/decoded.js';
-import type { KeyVersion } from '../../operations/entries.js';
-import { NEVER_WRITTEN } from '../../partition/key-entry.js';
-import type { HistoryPage } from '../../partition/mvcc/archived-revisions.js';
-import { decoded, encoded, malformed } from '../fields.js';
-import { needed, text, unsigned } from '../schema/kinds.js';
+import type { KeyVersion, OpenPage, ValueReference, VersionsInBlocks } from '../../operations/entries.js';
+import { MAX_HISTORY, NEVER_WRITTEN } from '../../partition/key-entry.js';
+import { isInBlocks, type HistoryPage } from '../../partition/mvcc/archived-revisions.js';
+import { inBlocks } from '../../partition/mvcc/block-pages.js';
+import { decoded, encoded, malformed, type Reader } from '../fields.js';
+import type { Codec, Field } from '../schema/field.js';
+import { hotMessage } from '../schema/hot-message.js';
+import { called, list, needed, text, unsigned } from '../schema/kinds.js';
 import { message } from '../schema/message.js';
-import { explicitUnsigned, orElse } from '../schema/optional.js';
+import { explicitUnsigned, orElse, writtenIf } from '../schema/optional.js';
 import { part, repeated } from '../schema/parts.js';
 import { timestamp } from '../schema/values.js';
 import { checkedKey } from '../values.js';
@@ -44,8 +47,44 @@ export function decodeVersions(bytes: Uint8Array): Decoded<readonly KeyVersion[]
   return decoded(bytes, 'a page of the past', (reader) => PAGE_VERSIONS.read(reader).versions);
 }
 
+/** Versions of a key in blocks, newest first. */
+const BLOCK_PLACES = hotMessage<Omit<VersionsInBlocks, 'index' | 'digest'>>(
+  'VersionsInBlocks',
+  {
+    bytes: unsigned(1), // About how many bytes they have.
+    numbers: list(2), // 1 to 16. Each is 32 times the number of a block, plus a slot.
+    timesMs: list(3), // For each, its wall time less that of the oldest.
+  },
+  (reader, { numbers: { length }, timesMs }) => {
+    if (length === 0 || length > MAX_HISTORY || length !== timesMs.length)
+      malformed(reader, `VersionsInBlocks has ${length} numbers and ${timesMs.length} times`);
+  },
+);
+
+const IN_BLOCKS: Codec<VersionsInBlocks> = {
+  ...BLOCK_PLACES,
+  read(reader) {
+    const { bytes, numbers, timesMs } = BLOCK_PLACES.read(reader);
+    return inBlocks(bytes, numbers, timesMs);
+  },
+};
+
+/** The reference to a record in one field, or the places in blocks in another. */
+function recordOrBlocks(number: number, blocksNumber: number): Field<ValueReference> {
+  const own = part(number, PAGE_REFERENCE);
+  const shared = called('*_in_blocks', part(blocksNumber, IN_BLOCKS));
+  return {
+    ...own,
+    readings: [...own.readings, ...shared.readings],
+    writings: [
+      ...writtenIf((versions: ValueReference) => !isInBlocks(versions), own),
+      ...writtenIf(isInBlocks, shared),
+    ],
+  };
+}
+
 /** Superseded versions of a key for which its KeyEntry has no room. */
-export const HISTORY_PAGE = message<HistoryPage>(
+export const HISTORY_PAGE = hotMessage<HistoryPage>(
   'PastPage',
   {
     key: text(1, checkedKey), // The state has a KeyEntry of it.
@@ -55,12 +94,35 @@ export const HISTORY_PAGE = message<HistoryPage>(
     before: orElse(explicitUnsigned<number>(4), NEVER_WRITTEN),
     since: needed(timestamp(5)), // When its oldest version was written.
     until: timestamp(6), // When its newest version was superseded by one that is kept. Later than `since`.
-    versions: part(7, PAGE_REFERENCE), // Its PageVersions. The index is below 2^48 plus StateHead.pages_written.
+    /** Its PageVersions, whose index is below 2^48 plus StateHead.pages_written; or `versions_in_blocks`. */
+    versions: recordOrBlocks(7, 9),
     values: repeated(8, VALUE_REFERENCE), // The values of those versions that are separated, too.
   },
-  (reader, { oldest, newest, before, since, until }) => {
-    if (newest < oldest) malformed(reader, `PastPage.newest is ${newest}, below the oldest, ${oldest}`);
-    if (before >= oldest) malformed(reader, `PastPage.before is ${before}, but the oldest is ${oldest}`);
-    if (compareTimestamps(until, since) <= 0) malformed(reader, 'a PastPage ends before it begins');
+  (reader, page) => {
+    checkRevisions(reader, page, 'PastPage');
+    if (compareTimestamps(page.until, page.since) <= 0) malformed(reader, 'a PastPage ends before it begins');
   },
 );
+
+/** The newest archived versions of a key, until they fill a page. The fields are those of a PastPage. */
+export const OPEN_PAGE = hotMessage<OpenPage>(
+  'OpenPage',
+  {
+    oldest: unsigned(1),
+    newest: unsigned(2),
+    before: orElse(explicitUnsigned<number>(3), NEVER_WRITTEN),
+    since: needed(timestamp(4)),
+    versions: part(5, IN_BLOCKS),
+    values: repeated(6, VALUE_REFERENCE),
+  },
+  (reader, page) => checkRevisions(reader, page, 'OpenPage'),
+);
+
+function checkRevisions(
+  reader: Reader,
+  { oldest, newest, before }: OpenPage | HistoryPage,
+  what: string,
+): void {
+  if (newest < oldest) malformed(reader, `${what}.newest is ${newest}, below the oldest, ${oldest}`);
+  if (before >= oldest) malformed(reader, `${what}.before is ${before}, but the oldest is ${oldest}`);
+}

@@ -1,8 +1,8 @@
 /**
  * The state of a partition in chunks, as it lies on the disk and as a follower that is far behind gets it.
  *
- * A chunk holds the records that come next after a place (keys, then pages of their past, locks, sequences, transactions, holds, ranges and
- * the retry table) until
+ * A chunk holds the records that come next after a place (keys, then pages of their past, locks, sequences, transactions, holds, ranges,
+ * blocks and the retry table) until
  * it has as many bytes as it may; the last one says what there is beside the records. Where a chunk ends depends on the state and the
  * size alone: equal states give equal chunks. A leaf that is on the disk has one record, of its page.
  * Cutting one off costs what is in it, not what was before.
@@ -14,7 +14,7 @@
 
 import { emptyOrderedMap, mapGet, mapSet, type OrderedMap } from '../../collections/ordered-map.js';
 import { appendEntries, appendLeaf, forEachLoaded, missingPageOf } from '../../collections/paged-map.js';
-import { radixVisitFrom } from '../../collections/radix-array.js';
+import { emptyRadixArray, radixSet, radixVisitFrom, type RadixArray } from '../../collections/radix-array.js';
 import type { Page } from '../../collections/tree-node.js';
 import type { Decoded } from '../../data/decoded.js';
 import type { KeyEntry, ValueReference } from '../../operations/entries.js';
@@ -22,13 +22,16 @@ import { NEVER_WRITTEN } from '../../partition/key-entry.js';
 import type { LockEntry } from '../../partition/lock-entry.js';
 import {
   forEachOfPage,
+  isInBlocks,
   isPageName,
   pageName,
   type HistoryPage,
 } from '../../partition/mvcc/archived-revisions.js';
+import { blockReference } from '../../partition/mvcc/block-pages.js';
 import { liveHolds } from '../../partition/mvcc/holds.js';
 import { forEachReference } from '../../partition/mvcc/key-history.js';
 import type { HoldEntry, Retention } from '../../partition/mvcc/retention.js';
+import { blockOf, type Slots } from '../../partition/mvcc/version-blocks.js';
 import { KEYS, LOCKS, SEQUENCES } from '../../partition/paging/paged-maps.js';
 import type { PartitionState } from '../../partition/partition.js';
 import { countUpTo } from '../../partition/retry-blocks.js';
@@ -72,9 +75,19 @@ import {
   TRANSACTION_RECORD,
   type ReadTransactions,
 } from './transaction-records.js';
+import { BLOCK_RUN } from './version-blocks.js';
 
 type NamedKind =
-  'keys' | 'past' | 'locks' | 'sequences' | 'prepared' | 'open' | 'closed' | 'holds' | keyof OwnershipRecords;
+  | 'keys'
+  | 'past'
+  | 'locks'
+  | 'sequences'
+  | 'prepared'
+  | 'open'
+  | 'closed'
+  | 'holds'
+  | 'blocks'
+  | keyof OwnershipRecords;
 
 /** Between two records of a state: after this one of its kind, and after all records of the kinds before it. */
 export type ChunkPlace =
@@ -155,6 +168,7 @@ const NAMED_RECORDS: readonly NamedRecords[] = [
   records('ranges', (state) => ofRanges(state).ranges, unnamed(OWNED_RANGE)),
   records('changed', (state) => ofRanges(state).changed, unnamed(CHANGED_KEY)),
   records('adopted', (state) => ofRanges(state).adopted, unnamed(MOVED_RETRY)),
+  { kind: 'blocks', write: writeBlocks },
 ];
 
 function writeKey(writer: Writer, key: string, entry: KeyEntry): void {
@@ -215,6 +229,40 @@ function records<T>(
   };
 }
 
+/** What a block takes in a run at most. */
+const RUN_BYTES = 5;
+
+/** The name of a block is its number. */
+function writeBlocks(
+  writer: Writer,
+  { blocks }: PartitionState,
+  after: string,
+  end: number,
+  weigh: Weigh,
+): string | undefined {
+  if (blocks === undefined) return undefined;
+  let last = after === '' ? -1 : Number(after);
+  let room = end;
+  let full = false;
+  const run: number[] = [];
+  const endRun = (): void => {
+    const first = last + 1 - run.length;
+    if (run.length > 0)
+      writeNested(writer, CHUNK_TAGS.blocks, { first, live: run.splice(0) }, BLOCK_RUN.write);
+  };
+  radixVisitFrom(blocks.live, last + 1, (slots, block) => {
+    full = writer.pos + run.length * RUN_BYTES >= room;
+    if (full) return false;
+    if (block > last + 1) endRun();
+    run.push(slots >>> 0);
+    room -= weigh(blockReference(block, slots));
+    last = block;
+    return true;
+  });
+  endRun();
+  return full ? String(last) : undefined;
+}
+
 function writeRetries(writer: Writer, state: PartitionState, after: number, end: number): ChunkPlace {
   let last = after;
   let full = writer.pos >= end;
@@ -254,6 +302,7 @@ function headOf(state: PartitionState): StateHead {
     ...(retention?.type === 'Floor' ? { floor: retention } : {}),
     ...(state.ownership && { ownership: state.ownership }),
     ...(state.removed && { removed: state.removed }),
+    ...(state.blocks && { blocks: state.blocks }),
     ...(state.clock && { clock: state.clock }),
     ...(retries.count && { count: retries.count }),
   };
@@ -271,6 +320,7 @@ export interface PartialState {
   /** Absent until one is read. */
   readonly holds?: ReadHolds;
   readonly past?: ReadArchive;
+  readonly sealed?: ReadBlocks;
   readonly owned?: OwnershipRecords;
   readonly retries: RetryTable;
   readonly firstRetry: number;
@@ -281,6 +331,11 @@ export interface PartialState {
 interface ReadHolds {
   readonly live: OrderedMap<HoldEntry>;
   readonly last: string;
+}
+
+interface ReadBlocks {
+  readonly live: RadixArray<Slots>;
+  readonly last: number;
 }
 
 interface ReadArchive {
@@ -325,7 +380,7 @@ function readChunk(
 ): PartialState {
   if (partial.head !== undefined) malformed(reader, 'it comes after the last one');
   let { keys, lastKey, locks, lastLock, sequences, lastSequence, about, holds, past } = partial;
-  let { retries, firstRetry, lastRetry, owned } = partial;
+  let { retries, firstRetry, lastRetry, owned, sealed } = partial;
   let head: StateHead | undefined;
   const names: string[] = [];
   const entries: KeyEntry[] = [];
@@ -417,6 +472,9 @@ function readChunk(
       case CHUNK_TAGS.adopted:
         owned = addOwnershipRecord(reader, tag, owned);
         break;
+      case CHUNK_TAGS.blocks:
+        sealed = addBlocks(reader, sealed, apart);
+        break;
       case CHUNK_TAGS.retries: {
         const record = readNested(reader, RETRY_RECORD.read);
         const { index, requestId } = record;
@@ -442,6 +500,8 @@ function readChunk(
     checkHead(reader, head, firstRetry, lastRetry);
     checkIndexes(reader, about, head.applied, head.forgotten);
     if (past !== undefined) checkPages(reader, keys, past.pages, head.pagesWritten);
+    if (sealed !== undefined && sealed.last >= blockOf(head.blocks?.next ?? 0))
+      malformed(reader, `a state has the block ${sealed.last}, which by its StateHead is not sealed`);
     if (owned !== undefined && head.ownership === undefined)
       malformed(reader, 'a state has ranges, but StateHead.ownership is missing');
     if (holds !== undefined && head.holdsChangedAt === undefined) {
@@ -455,7 +515,23 @@ function readChunk(
     ...(holds === undefined ? {} : { holds }),
     ...(past === undefined ? {} : { past }),
     ...(owned === undefined ? {} : { owned }),
+    ...(sealed === undefined ? {} : { sealed }),
   };
+}
+
+function addBlocks(
+  reader: Reader,
+  known: ReadBlocks | undefined,
+  apart: ((reference: ValueReference) => void) | undefined,
+): ReadBlocks {
+  const run = readNested(reader, BLOCK_RUN.read);
+  if (run.first <= (known?.last ?? -1)) malformed(reader, 'the blocks of a state are not in ascending order');
+  let live = known?.live ?? emptyRadixArray<Slots>();
+  run.live.forEach((slots, i) => {
+    live = radixSet(live, run.first + i, slots | 0);
+    apart?.(blockReference(run.first + i, slots | 0));
+  });
+  return { live, last: run.first + run.live.length - 1 };
 }
 
 function addOwnershipRecord(
@@ -483,7 +559,7 @@ function checkPages(
   written: number,
 ): void {
   const check = (_: string, { key, newest, versions }: HistoryPage): void => {
-    if (!isPageName(versions.index, written)) {
+    if (!isInBlocks(versions) && !isPageName(versions.index, written)) {
       malformed(reader, `a page of the key "${key}" is named ${versions.index}, but ${written} were written`);
     }
     if (missingPageOf(keys, key) !== undefined) return;
@@ -520,6 +596,7 @@ export function wholeState({
   head,
   holds,
   past,
+  sealed,
   owned = NO_OWNERSHIP_RECORDS,
 }: PartialState): PartitionState | undefined {
   if (head === undefined) return undefined;
@@ -542,6 +619,7 @@ export function wholeState({
     ...(retention === undefined ? {} : { retention }),
     ...(head.ownership && { ownership: { ...head.ownership, ...owned } }),
     ...(head.removed && { removed: head.removed }),
+    ...(head.blocks && { blocks: { ...head.blocks, live: sealed?.live ?? emptyRadixArray<Slots>() } }),
     ...(head.clock && { clock: head.clock }),
     ...(written === 0 ? {} : { past: { pages: past?.pages ?? emptyOrderedMap(), written } }),
     ...(head.leafPagesWritten === 0

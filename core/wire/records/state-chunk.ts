@@ -22,6 +22,7 @@ import { SEQUENCE_ENTRY } from './sequence-records.js';
 import { KEY_ENTRY, RETRY_RECORD } from './state-records.js';
 import { PREPARED_TRANSACTION, TRANSACTION_RECORD } from './transaction-records.js';
 import type { WriteCount, WriteMark } from '../../partition/write-count.js';
+import { BLOCK_RUN, BLOCKS_HEAD, type BlocksHead } from './version-blocks.js';
 
 export interface StateHead {
   readonly applied: LogIndex;
@@ -35,6 +36,7 @@ export interface StateHead {
   readonly removed?: Removed;
   readonly clock?: LeaseClock;
   readonly count?: WriteCount;
+  readonly blocks?: BlocksHead;
   /** How many pages of history were ever written. */
   readonly pagesWritten: number;
   /** See `Paged`. */
@@ -69,6 +71,7 @@ export const STATE_HEAD = message<StateHead>(
     removed: optionalPart(60, REMOVED), // Absent until a dead entry is removed.
     clock: optionalPart(90, LEASE_CLOCK), // Absent until the first tick.
     count: optionalPart(100, WRITE_COUNT), // Absent until writes are joined.
+    blocks: optionalPart(101, BLOCKS_HEAD), // Absent until a command sets the size of blocks.
   },
   (reader, { applied, holdsChangedAt, floor }) => {
     if (holdsChangedAt === undefined) return;
@@ -93,11 +96,12 @@ const RECORDS = {
   ranges: repeated(53, OWNED_RANGE), // This field and the next two need `StateHead.ownership`.
   changed: repeated(54, CHANGED_KEY),
   adopted: repeated(55, MOVED_RETRY),
+  blocks: repeated(56, BLOCK_RUN), // In ascending order, all before the open block of `StateHead.blocks`.
 };
 
 /**
  * A part of the replicated state of one partition. Records come in this order, not in that of their numbers: keys, history,
- * locks, sequences, transactions (prepared, open, closed), holds, ranges, retry records, head.
+ * locks, sequences, transactions (prepared, open, closed), holds, ranges, blocks, retry records, head.
  */
 export const STATE_CHUNK = message<object>('StateChunk', RECORDS);
 

@@ -16,9 +16,10 @@ import { bool, declared, needed, text, unsigned } from '../schema/kinds.js';
 import { within } from '../schema/message.js';
 import { oneOf } from '../schema/one-of.js';
 import { explicitUnsigned, optional, writtenIf } from '../schema/optional.js';
-import { repeated } from '../schema/parts.js';
+import { optionalPart, repeated } from '../schema/parts.js';
 import { timestamp } from '../schema/values.js';
 import { checkArmed, checkedKey, checkedRequestId } from '../values.js';
+import { OPEN_PAGE } from './archived-revisions.js';
 import {
   bytesOrReference,
   checkVersion,
@@ -63,6 +64,7 @@ export const KEY_ENTRY_WITH_VIEWS = hotMessage<NamedEntry>(
       revisions: optional(unsigned(13)),
       isStripped, // It has expired, and retention has removed its value.
       earlierExpiries, // What extensions have replaced, oldest first: the first expiry and the newest three.
+      openPage: optionalPart(14, OPEN_PAGE), // Its revisions are below those of `history`.
     }),
   },
   checkEntry,
@@ -88,6 +90,8 @@ function checkEntry(reader: Reader, { entry }: NamedEntry): void {
     if (revision >= newer) malformed(reader, `in KeyEntry.history, ${revision} comes after ${newer}`);
     newer = revision;
   }
+  if (entry.openPage !== undefined && entry.openPage.newest >= newer)
+    malformed(reader, `KeyEntry.open_page has revision ${entry.openPage.newest}, but comes after ${newer}`);
 }
 
 const REMEMBERED = oneOf<Exclude<Outcome, PageOutcome | RangeOutcome>>(

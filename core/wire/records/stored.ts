@@ -62,7 +62,8 @@ const SNAPSHOT = message<StoredSnapshot>('StoredSnapshot', {
   digest: digest(5), // Over the bytes of all chunks.
   firstSegment: unsigned(6), // The number of the first valid log segment.
   generation: optional(unsigned(8)), // Names the storage keys of the separated values.
-  superseded: optional(list(9, eachPositive)), // Entries whose values are stored, but no longer referred to. Each is 1 or more.
+  /** Records that are no longer referred to, and those of live blocks that are to be cleaned. Each is 1 or more. */
+  superseded: optional(list(9, eachPositive)),
 });
 
 function eachPositive(reader: Reader, numbers: readonly number[], what: string): readonly number[] {
@@ -76,7 +77,7 @@ const CHUNK = message<StoredChunk>('StoredChunk', {
   bytes: bytes(1, (reader) => reader.bytes().slice()), // An encoded StateChunk.
 });
 
-/** A separated value, or a page of archived revisions (PageVersions). At most 80 MiB. */
+/** A separated value, a page of archived revisions (PageVersions), or a VersionBlock. At most 80 MiB. */
 const VALUE = message<StoredValue>('StoredValue', {
   type: 'Value',
   bytes: bytes(1, (reader, what) => keepable(readSeparated(reader, what))),

@@ -503,8 +503,8 @@ export const UNROLLED: Readonly<Record<string, Unroll>> = {
       return made;
     },
   }),
-  'KeyEntry key():10 entry{value:18+/18,98 revision:24 deleted:32 lastModified!:42 expires:50 lapsedAt:58 expiresMs:64 armedAt:72 history():82 forgotten?:88 revisions?:104 isStripped?:160 earlierExpiries?():170}':
-  ({ key, value, revision, deleted, lastModified, expires, lapsedAt, expiresMs, armedAt, history, forgotten, revisions, isStripped, earlierExpiries }: Columns<'key' | 'value' | 'revision' | 'deleted' | 'lastModified' | 'expires' | 'lapsedAt' | 'expiresMs' | 'armedAt' | 'history' | 'forgotten' | 'revisions' | 'isStripped' | 'earlierExpiries'>, rule) => ({
+  'KeyEntry key():10 entry{value:18+/18,98 revision:24 deleted:32 lastModified!:42 expires:50 lapsedAt:58 expiresMs:64 armedAt:72 history():82 forgotten?:88 revisions?:104 isStripped?:160 earlierExpiries?():170 openPage?:114}':
+  ({ key, value, revision, deleted, lastModified, expires, lapsedAt, expiresMs, armedAt, history, forgotten, revisions, isStripped, earlierExpiries, openPage }: Columns<'key' | 'value' | 'revision' | 'deleted' | 'lastModified' | 'expires' | 'lapsedAt' | 'expiresMs' | 'armedAt' | 'history' | 'forgotten' | 'revisions' | 'isStripped' | 'earlierExpiries' | 'openPage'>, rule) => ({
     write(writer, it) {
       key.write(writer, 10, it.key);
       value.write(writer, 18, (it.entry as Properties).value);
@@ -519,11 +519,12 @@ export const UNROLLED: Readonly<Record<string, Unroll>> = {
       if ((it.entry as Properties).forgotten !== undefined) forgotten.write(writer, 88, (it.entry as Properties).forgotten);
       value.writeAgain(writer, 98, (it.entry as Properties).value);
       if ((it.entry as Properties).revisions !== undefined) revisions.write(writer, 104, (it.entry as Properties).revisions);
+      if ((it.entry as Properties).openPage !== undefined) openPage.write(writer, 114, (it.entry as Properties).openPage);
       if ((it.entry as Properties).isStripped !== undefined) isStripped.write(writer, 160, (it.entry as Properties).isStripped);
       if ((it.entry as Properties).earlierExpiries !== undefined) earlierExpiries.write(writer, 170, (it.entry as Properties).earlierExpiries);
     },
     read(reader) {
-      let $key = key.initial, $value = value.initial, $revision = revision.initial, $deleted = deleted.initial, $lastModified = lastModified.initial, $expires = expires.initial, $lapsedAt = lapsedAt.initial, $expiresMs = expiresMs.initial, $armedAt = armedAt.initial, $history = history.initial, $forgotten = forgotten.initial, $revisions = revisions.initial, $isStripped = isStripped.initial, $earlierExpiries = earlierExpiries.initial, other;
+      let $key = key.initial, $value = value.initial, $revision = revision.initial, $deleted = deleted.initial, $lastModified = lastModified.initial, $expires = expires.initial, $lapsedAt = lapsedAt.initial, $expiresMs = expiresMs.initial, $armedAt = armedAt.initial, $history = history.initial, $forgotten = forgotten.initial, $revisions = revisions.initial, $isStripped = isStripped.initial, $earlierExpiries = earlierExpiries.initial, $openPage = openPage.initial, other;
       while (reader.pos < reader.len) {
         const tag = reader.tag();
         if (tag === 10) $key = key.read(reader, key.what, $key);
@@ -540,6 +541,7 @@ export const UNROLLED: Readonly<Record<string, Unroll>> = {
         else if (tag === 104) $revisions = revisions.read(reader, revisions.what, $revisions);
         else if (tag === 160) $isStripped = isStripped.read(reader, isStripped.what, $isStripped);
         else if (tag === 170) $earlierExpiries = earlierExpiries.read(reader, earlierExpiries.what, $earlierExpiries);
+        else if (tag === 114) $openPage = openPage.read(reader, openPage.what, $openPage);
         else if ((other = value.readingOf(tag))) $value = other.read(reader, other.what, $value);
         else skipField(reader, tag);
       }
@@ -548,6 +550,7 @@ export const UNROLLED: Readonly<Record<string, Unroll>> = {
       if ($revisions !== revisions.initial) $entry.revisions = $revisions;
       if ($isStripped !== isStripped.initial) $entry.isStripped = $isStripped;
       if ($earlierExpiries !== earlierExpiries.initial) $entry.earlierExpiries = earlierExpiries.value(reader, $earlierExpiries, earlierExpiries.what);
+      if ($openPage !== openPage.initial) $entry.openPage = $openPage;
       const made: Record<string, unknown> = { key: key.value(reader, $key, key.what), entry: $entry };
       rule?.(reader, made);
       return made;
@@ -588,6 +591,56 @@ export const UNROLLED: Readonly<Record<string, Unroll>> = {
       if ($revisions !== revisions.initial) made.revisions = $revisions;
       if ($isStripped !== isStripped.initial) made.isStripped = $isStripped;
       if ($earlierExpiries !== earlierExpiries.initial) made.earlierExpiries = earlierExpiries.value(reader, $earlierExpiries, earlierExpiries.what);
+      rule?.(reader, made);
+      return made;
+    },
+  }),
+  'OpenPage oldest:8 newest:16 before:24 since!:34 versions!:42 values():50':
+  ({ oldest, newest, before, since, versions, values }: Columns<'oldest' | 'newest' | 'before' | 'since' | 'versions' | 'values'>, rule) => ({
+    write(writer, it) {
+      oldest.write(writer, 8, it.oldest);
+      newest.write(writer, 16, it.newest);
+      before.write(writer, 24, it.before);
+      since.write(writer, 34, it.since);
+      versions.write(writer, 42, it.versions);
+      values.write(writer, 50, it.values);
+    },
+    read(reader) {
+      let $oldest = oldest.initial, $newest = newest.initial, $before = before.initial, $since = since.initial, $versions = versions.initial, $values = values.initial;
+      while (reader.pos < reader.len) {
+        const tag = reader.tag();
+        if (tag === 8) $oldest = oldest.read(reader, oldest.what, $oldest);
+        else if (tag === 16) $newest = newest.read(reader, newest.what, $newest);
+        else if (tag === 24) $before = before.read(reader, before.what, $before);
+        else if (tag === 34) $since = since.read(reader, since.what, $since);
+        else if (tag === 42) $versions = versions.read(reader, versions.what, $versions);
+        else if (tag === 50) $values = values.read(reader, values.what, $values);
+        else skipField(reader, tag);
+      }
+      if ($versions === versions.initial) malformed(reader, versions.missing);
+      if ($since === since.initial) malformed(reader, since.missing);
+      const made: Record<string, unknown> = { oldest: $oldest, newest: $newest, before: $before, since: $since, versions: $versions, values: values.value(reader, $values, values.what) };
+      rule?.(reader, made);
+      return made;
+    },
+  }),
+  'VersionsInBlocks bytes:8 numbers:18 timesMs:26':
+  ({ bytes, numbers, timesMs }: Columns<'bytes' | 'numbers' | 'timesMs'>, rule) => ({
+    write(writer, it) {
+      bytes.write(writer, 8, it.bytes);
+      numbers.write(writer, 18, it.numbers);
+      timesMs.write(writer, 26, it.timesMs);
+    },
+    read(reader) {
+      let $bytes = bytes.initial, $numbers = numbers.initial, $timesMs = timesMs.initial;
+      while (reader.pos < reader.len) {
+        const tag = reader.tag();
+        if (tag === 8) $bytes = bytes.read(reader, bytes.what, $bytes);
+        else if (tag === 18) $numbers = numbers.read(reader, numbers.what, $numbers);
+        else if (tag === 26) $timesMs = timesMs.read(reader, timesMs.what, $timesMs);
+        else skipField(reader, tag);
+      }
+      const made: Record<string, unknown> = { bytes: $bytes, numbers: $numbers, timesMs: $timesMs };
       rule?.(reader, made);
       return made;
     },
@@ -910,8 +963,8 @@ export const UNROLLED: Readonly<Record<string, Unroll>> = {
       return made;
     },
   }),
-  'Command requestId():10 basis:16 stampedAt!:26 operation!:34+/34 lapsed?():162 take?:170+/170 trim?:442 reclaim?:722 tick?:762 isUpgraded?:456 keepsExpiry?:736/736@464 skipsDead?:728/728@768':
-  ({ requestId, basis, stampedAt, operation, lapsed, take, trim, reclaim, tick, isUpgraded, keepsExpiry, skipsDead }: Columns<'requestId' | 'basis' | 'stampedAt' | 'operation' | 'lapsed' | 'take' | 'trim' | 'reclaim' | 'tick' | 'isUpgraded' | 'keepsExpiry' | 'skipsDead'>, rule) => ({
+  'Command requestId():10 basis:16 stampedAt!:26 operation!:34+/34 lapsed?():162 take?:170+/170 trim?:442 reclaim?:722 tick?:762 isUpgraded?:456 keepsExpiry?:736/736@464 skipsDead?:728/728@768 versionsPerBlock?():776':
+  ({ requestId, basis, stampedAt, operation, lapsed, take, trim, reclaim, tick, isUpgraded, keepsExpiry, skipsDead, versionsPerBlock }: Columns<'requestId' | 'basis' | 'stampedAt' | 'operation' | 'lapsed' | 'take' | 'trim' | 'reclaim' | 'tick' | 'isUpgraded' | 'keepsExpiry' | 'skipsDead' | 'versionsPerBlock'>, rule) => ({
     write(writer, it) {
       requestId.write(writer, 10, it.requestId);
       basis.write(writer, 16, it.basis);
@@ -925,9 +978,10 @@ export const UNROLLED: Readonly<Record<string, Unroll>> = {
       if (it.reclaim !== undefined) reclaim.write(writer, 722, it.reclaim);
       if (it.tick !== undefined) tick.write(writer, 762, it.tick);
       if (it.skipsDead !== undefined) skipsDead.write(writer, 728, it.skipsDead);
+      if (it.versionsPerBlock !== undefined) versionsPerBlock.write(writer, 776, it.versionsPerBlock);
     },
     read(reader) {
-      let $requestId = requestId.initial, $basis = basis.initial, $stampedAt = stampedAt.initial, $operation = operation.initial, $lapsed = lapsed.initial, $take = take.initial, $trim = trim.initial, $reclaim = reclaim.initial, $tick = tick.initial, $isUpgraded = isUpgraded.initial, $keepsExpiry = keepsExpiry.initial, $skipsDead = skipsDead.initial, other;
+      let $requestId = requestId.initial, $basis = basis.initial, $stampedAt = stampedAt.initial, $operation = operation.initial, $lapsed = lapsed.initial, $take = take.initial, $trim = trim.initial, $reclaim = reclaim.initial, $tick = tick.initial, $isUpgraded = isUpgraded.initial, $keepsExpiry = keepsExpiry.initial, $skipsDead = skipsDead.initial, $versionsPerBlock = versionsPerBlock.initial, other;
       while (reader.pos < reader.len) {
         const tag = reader.tag();
         if (tag === 10) $requestId = requestId.read(reader, requestId.what, $requestId);
@@ -942,6 +996,7 @@ export const UNROLLED: Readonly<Record<string, Unroll>> = {
         else if (tag === 456) $isUpgraded = isUpgraded.read(reader, isUpgraded.what, $isUpgraded);
         else if (tag === 736) $keepsExpiry = keepsExpiry.read(reader, keepsExpiry.what, $keepsExpiry);
         else if (tag === 728) $skipsDead = skipsDead.read(reader, skipsDead.what, $skipsDead);
+        else if (tag === 776) $versionsPerBlock = versionsPerBlock.read(reader, versionsPerBlock.what, $versionsPerBlock);
         else if ((other = operation.readingOf(tag))) $operation = other.read(reader, other.what, $operation);
         else if ((other = take.readingOf(tag))) $take = other.read(reader, other.what, $take);
         else skipField(reader, tag);
@@ -957,6 +1012,7 @@ export const UNROLLED: Readonly<Record<string, Unroll>> = {
       if ($isUpgraded !== isUpgraded.initial) made.isUpgraded = $isUpgraded;
       if ($keepsExpiry !== keepsExpiry.initial) made.keepsExpiry = $keepsExpiry;
       if ($skipsDead !== skipsDead.initial) made.skipsDead = $skipsDead;
+      if ($versionsPerBlock !== versionsPerBlock.initial) made.versionsPerBlock = versionsPerBlock.value(reader, $versionsPerBlock, versionsPerBlock.what);
       rule?.(reader, made);
       return made;
     },
@@ -1072,6 +1128,41 @@ export const UNROLLED: Readonly<Record<string, Unroll>> = {
       }
       const $record: Record<string, unknown> = { state: state.value(reader, $state, state.what), at: $at, participants: participants.value(reader, $participants, participants.what), revisions: $revisions, index: index.value(reader, $index, index.what) };
       const made: Record<string, unknown> = { name: name.value(reader, $name, name.what), record: $record };
+      rule?.(reader, made);
+      return made;
+    },
+  }),
+  'PastPage key():10 oldest:16 newest:24 before:32 since!:42 until:50 versions!:58+/58,74 values():66':
+  ({ key, oldest, newest, before, since, until, versions, values }: Columns<'key' | 'oldest' | 'newest' | 'before' | 'since' | 'until' | 'versions' | 'values'>, rule) => ({
+    write(writer, it) {
+      key.write(writer, 10, it.key);
+      oldest.write(writer, 16, it.oldest);
+      newest.write(writer, 24, it.newest);
+      before.write(writer, 32, it.before);
+      since.write(writer, 42, it.since);
+      until.write(writer, 50, it.until);
+      versions.write(writer, 58, it.versions);
+      values.write(writer, 66, it.values);
+      versions.writeAgain(writer, 74, it.versions);
+    },
+    read(reader) {
+      let $key = key.initial, $oldest = oldest.initial, $newest = newest.initial, $before = before.initial, $since = since.initial, $until = until.initial, $versions = versions.initial, $values = values.initial, other;
+      while (reader.pos < reader.len) {
+        const tag = reader.tag();
+        if (tag === 10) $key = key.read(reader, key.what, $key);
+        else if (tag === 16) $oldest = oldest.read(reader, oldest.what, $oldest);
+        else if (tag === 24) $newest = newest.read(reader, newest.what, $newest);
+        else if (tag === 32) $before = before.read(reader, before.what, $before);
+        else if (tag === 42) $since = since.read(reader, since.what, $since);
+        else if (tag === 50) $until = until.read(reader, until.what, $until);
+        else if (tag === 58) $versions = versions.read(reader, versions.what, $versions);
+        else if (tag === 66) $values = values.read(reader, values.what, $values);
+        else if ((other = versions.readingOf(tag))) $versions = other.read(reader, other.what, $versions);
+        else skipField(reader, tag);
+      }
+      if ($versions === versions.initial) malformed(reader, versions.missing);
+      if ($since === since.initial) malformed(reader, since.missing);
+      const made: Record<string, unknown> = { key: key.value(reader, $key, key.what), oldest: $oldest, newest: $newest, before: $before, since: $since, until: $until, versions: $versions, values: values.value(reader, $values, values.what) };
       rule?.(reader, made);
       return made;
     },

@@ -17,7 +17,7 @@ import type { Stored } from '../../../core/messages/disk.js';
 import type { ValueReference } from '../../../core/operations/entries.js';
 import { isLeafPage } from '../../../core/partition/paging/paged-maps.js';
 import type { PartitionState } from '../../../core/partition/partition.js';
-import { isValueOf } from '../../../core/partition/value-reference.js';
+import { cleanedRecord, isRecordOf } from '../../../core/wire/records/history-records.js';
 import { referencesIn } from '../../../core/wire/records/leaf-pages.js';
 import { decodeStored, encodeStored, encodeStoredPieces } from '../../../core/wire/records/stored.js';
 import { syncFolder } from '../../storage/files.js';
@@ -204,7 +204,7 @@ async function copyState(
   let waitingBytes = 0;
   async function copy(reference: ValueReference): Promise<void> {
     const bytes = await read(reference);
-    const isIntact = bytes !== undefined && isValueOf(reference, bytes);
+    const isIntact = bytes !== undefined && isRecordOf(reference, bytes);
     const inside = !isIntact
       ? undefined
       : isLeafPage(reference)
@@ -217,7 +217,7 @@ async function copyState(
         `the record ${reference.index} of partition ${group} is ${what}`,
       );
     }
-    waiting.push(putValue(group, 0, reference.index, bytes));
+    waiting.push(putValue(group, 0, reference.index, cleanedRecord(reference, bytes)));
     waitingBytes += bytes.length;
     if (waitingBytes >= WRITE_BYTES) {
       waitingBytes = 0;

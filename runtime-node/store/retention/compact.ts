@@ -109,8 +109,15 @@ function progressOf({ groups, writing, values }: NodeState, busy: readonly Group
     const { partition, keyValues } = radixGet(groups, group) ?? {};
     const reclaiming = keyValues?.reclaiming;
     const from = reclaiming?.type === 'Idle' ? '' : reclaiming?.search?.from;
-    const dead = values && radixGet(values.groups, group)?.superseded;
-    return [group, partition?.applied, from, keyValues?.trimming?.from, dead && fifoPeek(dead)];
+    const { superseded: dead, cleaning } = (values && radixGet(values.groups, group)) ?? {};
+    return [
+      group,
+      partition?.applied,
+      from,
+      keyValues?.trimming?.from,
+      dead && fifoPeek(dead),
+      cleaning?.wait,
+    ];
   });
   return JSON.stringify([places, writing.map(({ chunks }) => chunks)]);
 }

@@ -16,7 +16,7 @@ import type { Stored } from '../../../core/messages/disk.js';
 import type { NodeEffect } from '../../../core/node/host.js';
 import type { NodeState } from '../../../core/node/state.js';
 import type { GroupTransfer } from '../../../core/node/threads/parcel.js';
-import { forEachOfPage, mayReferTo } from '../../../core/partition/mvcc/archived-revisions.js';
+import { FIRST_BLOCK, forEachOfPage, mayReferTo } from '../../../core/partition/mvcc/archived-revisions.js';
 import { forEachReference } from '../../../core/partition/mvcc/key-history.js';
 import type { PartitionState } from '../../../core/partition/partition.js';
 import { PropertyBroken } from '../../world/world.js';
@@ -102,7 +102,7 @@ export function valueReadsOf({ values }: GroupTransfer): readonly ReadWait[] {
 
 /** Of a state whose pages of keys are all loaded. */
 function forEachReferred(
-  { keys, past, locks, sequences }: PartitionState,
+  { keys, past, blocks, locks, sequences }: PartitionState,
   visit: (index: LogIndex) => void,
 ): void {
   for (const { root } of [keys, locks, sequences, ...(past === undefined ? [] : [past.pages])]) {
@@ -112,6 +112,7 @@ function forEachReferred(
     });
   }
   mapForEach(keys, (_, entry) => forEachReference(entry, ({ index }) => visit(index)));
+  if (blocks !== undefined) radixForEach(blocks.live, (_, block) => visit(logIndex(FIRST_BLOCK + block)));
   if (past !== undefined)
     mapForEach(past.pages, (_, page) => forEachOfPage(page, ({ index }) => visit(index)));
 }

@@ -243,7 +243,7 @@ export function profileScenario(name: ProfileName, seed: number, paces?: number)
   const { kinds, change, isPlanned, storm: kind }: Profile = PROFILES[name];
   const storm = stormScenario(seed);
   const focused = kinds === undefined ? storm : ofKinds(storm, kinds);
-  const whole = withJoinedWrites(change === undefined ? focused : change(focused));
+  const whole = withBlocks(withJoinedWrites(change === undefined ? focused : change(focused)));
   if (whole.settings.months === true) return whole;
   const cut = paces === undefined ? whole : cutTo(paces, whole, isPlanned);
   return withTrueDrift(kind === undefined ? cut : underStorm(kind, cut));
@@ -256,6 +256,16 @@ function withJoinedWrites(scenario: KeyValueScenario): KeyValueScenario {
   const maxJoinedWrites = pick('joined writes', [1, 4, 4, DEFAULT_TUNING.maxJoinedWrites]);
   if (maxJoinedWrites === 1) return scenario;
   const node = { ...settings.node, maxJoinedWrites, joinWaitMs: pick('wait to join', [2, 10, 50]) };
+  return { ...scenario, settings: { ...settings, node } };
+}
+
+/** Most clusters archive versions in blocks. A run has few writes, so it needs small blocks and few hot revisions to fill many. */
+function withBlocks(scenario: KeyValueScenario): KeyValueScenario {
+  const { seed, settings } = scenario;
+  const pick = sizesOf(seed);
+  const versionsPerBlock = pick('versions per block', [0, 4, 8, DEFAULT_TUNING.versionsPerBlock]);
+  if (versionsPerBlock === 0) return scenario;
+  const node = { ...settings.node, versionsPerBlock, hotRevisions: pick('hot revisions', [1, 1, 3]) };
   return { ...scenario, settings: { ...settings, node } };
 }
 

@@ -19,7 +19,8 @@ import {
 } from '../../../../core/operations/key-value-command.js';
 import type { StagedWrite } from '../../../../core/operations/transaction-command.js';
 import { MAX_HISTORY, MAX_UNPAGED_HISTORY } from '../../../../core/partition/key-entry.js';
-import type { HistoryPage } from '../../../../core/partition/mvcc/archived-revisions.js';
+import { isInBlocks, type HistoryPage } from '../../../../core/partition/mvcc/archived-revisions.js';
+import { openPageOf } from '../../../../core/partition/mvcc/block-pages.js';
 import { isReference } from '../../../../core/partition/value-reference.js';
 import { PropertyBroken } from '../../../world/world.js';
 import { NO_FLOORS, type Floors } from './floors.js';
@@ -228,7 +229,10 @@ export function wrongEntry(
   const kept = pages === undefined ? fact.kept : fact.kept.slice(0, history.length);
   const same = kept.length === history.length && kept.every((each, i) => sameVersion(each, history[i]));
   if (!same) return `with the history [${tellRevisions(history)}], but it must be [${tellRevisions(kept)}]`;
-  return pages === undefined ? undefined : wrongPages(fact, history.length, pages);
+  const open = openPageOf('', found);
+  return pages === undefined
+    ? undefined
+    : wrongPages(fact, history.length, open === undefined ? pages : [open, ...pages]);
 }
 
 function tellRevisions(versions: readonly { readonly revision: number }[]): string {
@@ -252,6 +256,9 @@ function wrongPages(fact: KeyFact, inHistory: number, pages: readonly HistoryPag
     const isRight =
       newest?.revision === page.newest &&
       oldest?.revision === page.oldest &&
+      (!isInBlocks(page.versions) ||
+        page.versions.timesMs.join() ===
+          versions.map(({ lastModified }) => lastModified.wall - page.since.wall).join()) &&
       compareTimestamps(oldest.lastModified, page.since) === 0 &&
       compareTimestamps(newer.lastModified, page.until) === 0;
     if (!isRight) {

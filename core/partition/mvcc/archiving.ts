@@ -1,0 +1,172 @@
+/**
+ * Archives the versions that leave the entry of a key.
+ *
+ * In a partition with blocks they leave one by one. Each goes into the open block, and its number into the _open page_ of the entry. A
+ * full page moves to the map of pages. Without blocks many leave at once, and make a page that has a record of its own.
+ */
+
+import { added, EMPTY_LIST, listWith } from '../../collections/list.js';
+import { assert } from '../../machine/assert.js';
+import type { Command } from '../../operations/command.js';
+import type { KeyEntry, KeyVersion, OpenPage } from '../../operations/entries.js';
+import type { Contents, Separated } from '../contents.js';
+import { MAX_HISTORY, MAX_HISTORY_BYTES, VERSION_BYTES } from '../key-entry.js';
+import { isReference, sizeOf } from '../value-reference.js';
+import {
+  bytesOfPage,
+  newPage,
+  nextReference,
+  NO_HISTORY,
+  withPage,
+  type ArchivedHistory,
+  type HistoryChange,
+  type ValueRecord,
+  type WrittenPage,
+} from './archived-revisions.js';
+import { blockReference, closedPage, inBlocks, numbersOf, oldestTimeIn } from './block-pages.js';
+import { revisionBefore } from './key-history.js';
+import {
+  appendVersion,
+  MAX_BLOCK_VALUE_BYTES,
+  releaseVersions,
+  withBlockSize,
+  type Blocks,
+  type SealedBlock,
+} from './version-blocks.js';
+
+/** The archive of a partition while one operation adds to it. */
+export interface Archive {
+  past: ArchivedHistory | undefined;
+  blocks: Blocks | undefined;
+  written: readonly WrittenPage[];
+  sealed: readonly SealedBlock[];
+  separated: readonly ValueRecord[];
+}
+
+/** A new object that nobody else uses yet. It is changed in place, because a copy would cost as much as the rest of a put. */
+type Draft<T> = { -readonly [Field in keyof T]: T[Field] };
+
+/** The contents with the size of blocks that a command sets. */
+export function withBlocks(contents: Contents, { versionsPerBlock }: Command): Contents {
+  if (versionsPerBlock === undefined) return contents;
+  return { ...contents, blocks: withBlockSize(contents.blocks, versionsPerBlock) };
+}
+
+/** Releases what the removed pages have in blocks. Blocks that become empty are added to the change. */
+export function releasePages(
+  contents: Contents,
+  pages: HistoryChange | undefined,
+): { readonly contents: Contents; readonly pages: HistoryChange | undefined } {
+  if (pages === undefined || pages.removed.length === 0 || contents.blocks === undefined)
+    return { contents, pages };
+  const { blocks, emptied } = releaseVersions(contents.blocks, pages.removed.flatMap(numbersOf));
+  const values = [...(pages.values ?? []), ...emptied.map((block) => blockReference(block, 0))];
+  return { contents: { ...contents, blocks }, pages: { ...pages, values } };
+}
+
+export function openArchive({ past, blocks }: Contents): Archive {
+  return { past, blocks, written: EMPTY_LIST, sealed: EMPTY_LIST, separated: EMPTY_LIST };
+}
+
+/** Puts the archive into the contents. @returns what the node must know of it; undefined for nothing. */
+export function closeArchive(
+  { past, blocks, written, sealed, separated }: Archive,
+  contents: Draft<Contents>,
+): HistoryChange | undefined {
+  if (past !== undefined) contents.past = past;
+  if (blocks !== undefined) contents.blocks = blocks;
+  if (sealed.length + separated.length > 0) return { written, removed: EMPTY_LIST, sealed, separated };
+  return written.length === 0 ? undefined : { written, removed: EMPTY_LIST };
+}
+
+/** A new entry of a key, which lacks its open page until `archiveVersions` has added that. */
+export interface NewVersion {
+  readonly entry: Draft<KeyEntry>;
+  /** The versions that have left the entry, newest first; undefined for none. */
+  readonly paged: readonly KeyVersion[] | undefined;
+  /** That of the entry before. */
+  readonly openPage: OpenPage | undefined;
+}
+
+export function archiveVersions(
+  archive: Archive,
+  key: string,
+  { entry, paged: versions = EMPTY_LIST, openPage }: NewVersion,
+  apart: Separated,
+): KeyEntry {
+  if (archive.blocks === undefined) {
+    if (versions.length > 0) addPage(archive, pageOf(archive.past, key, entry, versions, apart));
+    return entry;
+  }
+  // A move sends the entry with its open page, so both together have the limit of a history.
+  let room = MAX_HISTORY_BYTES;
+  for (const { value } of entry.history) room -= sizeOf(value);
+  let page = openPage;
+  for (let i = versions.length - 1; i >= 0; i -= 1) {
+    const version = withSmallValue(archive, versions[i] as KeyVersion, apart);
+    page = withNewest(page, version, archive.blocks.next);
+    const { blocks, sealed } = appendVersion(archive.blocks, version);
+    archive.blocks = blocks;
+    if (sealed !== undefined) archive.sealed = added(archive.sealed, sealed);
+    if (page.versions.numbers.length < MAX_HISTORY && bytesOfPage(page) <= room) continue;
+    const until = versions[i - 1]?.lastModified ?? oldestTimeIn(entry);
+    addPage(archive, { page: closedPage(key, page, until), bytes: NO_BYTES });
+    page = undefined;
+  }
+  if (page !== undefined) entry.openPage = page;
+  return entry;
+}
+
+const NO_BYTES = new Uint8Array(0);
+
+function addPage(archive: Archive, page: WrittenPage): void {
+  archive.past = withPage(archive.past, page);
+  archive.written = added(archive.written, page);
+}
+
+/** Values of transactions and of moves are not separated when they are written. */
+function withSmallValue(archive: Archive, version: KeyVersion, { separateFrom }: Separated): KeyVersion {
+  const { value } = version;
+  if (value === null || isReference(value)) return version;
+  if (value.length < separateFrom && value.length <= MAX_BLOCK_VALUE_BYTES) return version;
+  const { pages, written } = archive.past ?? NO_HISTORY;
+  const reference = nextReference(archive.past, value);
+  archive.past = { pages, written: written + 1 };
+  archive.separated = added(archive.separated, { index: reference.index, bytes: value });
+  return { ...version, value: reference };
+}
+
+function withNewest(page: OpenPage | undefined, version: KeyVersion, number: number): OpenPage {
+  const { value, revision, lastModified } = version;
+  const since = page?.since ?? lastModified;
+  const values = page?.values ?? EMPTY_LIST;
+  return {
+    oldest: page?.oldest ?? revision,
+    newest: revision,
+    before: page?.before ?? revisionBefore(version),
+    since,
+    versions: inBlocks(
+      (page?.versions.bytes ?? 0) + VERSION_BYTES + (isReference(value) ? 0 : sizeOf(value)),
+      listWith(page?.versions.numbers ?? EMPTY_LIST, number, 0),
+      listWith(page?.versions.timesMs ?? EMPTY_LIST, lastModified.wall - since.wall, 0),
+    ),
+    values: isReference(value) ? listWith(values, value, 0) : values,
+  };
+}
+
+/** A page with a record of its own. */
+export function pageOf(
+  past: ArchivedHistory | undefined,
+  key: string,
+  entry: KeyEntry,
+  versions: readonly KeyVersion[],
+  { encodeVersions }: Separated,
+): WrittenPage {
+  const oldest = versions[versions.length - 1];
+  assert(
+    oldest !== undefined && encodeVersions !== undefined,
+    () => `versions of the key "${key}" do not fit into its entry, but this partition has no archive`,
+  );
+  const until = oldestTimeIn(entry);
+  return newPage(past, { key, versions, before: revisionBefore(oldest), until }, encodeVersions);
+}

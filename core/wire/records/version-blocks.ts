@@ -1,0 +1,112 @@
+/** Blocks of superseded versions (`partition/mvcc/version-blocks.ts`): their records, and what a snapshot has of them. */
+
+import type { Decoded } from '../../data/decoded.js';
+import { mixBytes, mixNumber } from '../../data/digest.js';
+import type { KeyVersion } from '../../operations/entries.js';
+import {
+  BLOCK_SLOTS,
+  countSlots,
+  positionOf,
+  type Block,
+  type Blocks,
+  type SealedBlock,
+  type Slots,
+} from '../../partition/mvcc/version-blocks.js';
+import { decoded, encoded, malformed, positive, readDigest, readNested, type Reader } from '../fields.js';
+import { atMost, digest, list, unsigned } from '../schema/kinds.js';
+import { message } from '../schema/message.js';
+import { part, repeated } from '../schema/parts.js';
+import { KEY_VERSION } from './key-version.js';
+
+/**
+ * Superseded versions of any keys. In the record of a sealed block, four bytes follow: a digest of the block's number and of the bytes
+ * before them.
+ */
+const BLOCK = message<Block>(
+  'VersionBlock',
+  {
+    slots: digest(1), // A bit for each slot that has a version; the lowest is slot 0.
+    versions: repeated(2, KEY_VERSION), // In the order of their slots.
+  },
+  (reader, { slots, versions }) => {
+    if (countSlots(slots) !== versions.length)
+      malformed(reader, `a VersionBlock has ${countSlots(slots)} slots, but ${versions.length} versions`);
+  },
+);
+
+export type BlocksHead = Omit<Blocks, 'live'>;
+
+/** Where the next superseded versions go. */
+export const BLOCKS_HEAD = message<BlocksHead>(
+  'BlocksHead',
+  {
+    size: unsigned(1, atMost(BLOCK_SLOTS)), // A block is sealed when so many slots are used: 1 to 32.
+    next: unsigned(2), // The number of the next version: 32 times that of the open block, plus its slot.
+    open: part(3, BLOCK),
+  },
+  (reader, { size, next, open }) => {
+    positive(reader, size, 'BlocksHead.size');
+    if (open.slots >>> (next % BLOCK_SLOTS) !== 0)
+      malformed(reader, `the open block has a version that is not before BlocksHead.next, ${next}`);
+  },
+);
+
+export interface BlockRun {
+  readonly first: number;
+  readonly live: readonly number[];
+}
+
+/** Sealed blocks whose numbers follow each other. The index of a block's record is 3 * 2^47 plus its number. */
+export const BLOCK_RUN = message<BlockRun>(
+  'BlockRun',
+  {
+    first: unsigned(1),
+    live: list(2), // For each block, the slots to which pages refer: 32 bits, not all 0.
+  },
+  (reader, { live }) => {
+    if (live.some((slots) => slots === 0 || slots >>> 0 !== slots))
+      malformed(reader, 'BlockRun.live has a number that is not within 1 … 2^32 - 1');
+  },
+);
+
+const DIGEST_BYTES = 4;
+
+export function encodeBlock(block: SealedBlock): Uint8Array {
+  return encoded(block, (writer) => {
+    BLOCK.write(writer, block);
+    writer.sfixed32(digestOf(block.number, writer.buf.subarray(0, writer.pos)));
+  });
+}
+
+function digestOf(number: number, bytes: Uint8Array): number {
+  return mixBytes(mixNumber(0, number), bytes);
+}
+
+/** The slots of a record; undefined if it is damaged, or of another block. */
+export function slotsInRecord(number: number, record: Uint8Array): Slots | undefined {
+  const body = record.subarray(0, -DIGEST_BYTES);
+  const stored = decoded(record.subarray(-DIGEST_BYTES), 'a digest', (reader) => reader.sfixed32());
+  if (!stored.ok || stored.value !== digestOf(number, body)) return undefined;
+  const slots = decoded(body, 'a block', readSlots);
+  return slots.ok ? slots.value : undefined;
+}
+
+/** The block in a record, or why it holds none; never throws. */
+export function decodeBlock(record: Uint8Array): Decoded<Block> {
+  return decoded(record.subarray(0, -DIGEST_BYTES), 'a block', BLOCK.read);
+}
+
+/** The same for one version. It skips the others. */
+export function decodeVersion(record: Uint8Array, number: number): Decoded<KeyVersion> {
+  return decoded(record, 'a block', (reader) => {
+    const position = positionOf(readSlots(reader), number);
+    if (position < 0) malformed(reader, `it lacks the version ${number}`);
+    for (let i = 0; i < position; i += 1) reader.skip().skip(reader.size());
+    return readNested(reader.skip(), KEY_VERSION.read);
+  });
+}
+
+/** They are the first field. */
+function readSlots(reader: Reader): Slots {
+  return readDigest(reader.skip(), 'VersionBlock.slots');
+}
