@@ -1,6 +1,7 @@
 /** The past of keys on a node: on its disk, read from there, sent with snapshots, and at its end. */
 
 import { describe, expect, it } from 'vitest';
+import { indexInKey } from '../../../core/actors/background-writer/value-records.js';
 import { ZERO_TIMESTAMP } from '../../../core/clock/hybrid-clock.js';
 import { mapForEach } from '../../../core/collections/ordered-map.js';
 import { radixGet } from '../../../core/collections/radix-array.js';
@@ -14,7 +15,12 @@ import {
   type Trim,
 } from '../../../core/operations/command.js';
 import { MAX_HISTORY } from '../../../core/partition/key-entry.js';
-import { FIRST_PAGE, pageName, type HistoryPage } from '../../../core/partition/mvcc/archived-revisions.js';
+import {
+  FIRST_BLOCK,
+  FIRST_PAGE,
+  pageName,
+  type HistoryPage,
+} from '../../../core/partition/mvcc/archived-revisions.js';
 import type { NodeOptions } from '../../../core/settings/options.js';
 import { encodeCommand } from '../../../core/wire/operations/command.js';
 import { ask, coldKeys, pass } from './kept-apart.js';
@@ -34,6 +40,8 @@ import { FIRST, staged, tx } from './transacting.js';
 
 /** Everything goes to the disk, and memory lets go of it; values of 8 bytes and more are apart from their versions. */
 const COLD = {
+  // One key alone fills a block and a page at the same time.
+  versionsPerBlock: MAX_HISTORY,
   hotRevisions: MAX_HISTORY,
   separateValuesFrom: 8,
   maxValueBytesInMemory: 0,
@@ -71,18 +79,21 @@ const coldPages = (node: TestNode): readonly string[] =>
 const ready = (options: Partial<NodeOptions> = COLD): TestNode => startReadyNode(options);
 
 describe('a revision for which a key has no room any more', () => {
-  it('is read from the disk, in one go where its value is with it', () => {
-    const node = ready();
-    write(node, 100);
+  it.each([0, MAX_HISTORY])(
+    'is read from the disk, in one go where its value is with it (blocks of %d)',
+    (versionsPerBlock) => {
+      const node = ready({ ...COLD, versionsPerBlock });
+      write(node, 100);
 
-    expect(pagesOf(node).length).toBeGreaterThan(3);
-    expect(coldPages(node)).toHaveLength(pagesOf(node).length);
-    for (const wanted of [0, 7, 40, 60]) {
-      const { answer, rounds } = read(node, revision(wanted));
-      expect([textOf(answer), rounds]).toEqual([`v${wanted}`, 1]);
-    }
-    expect(read(node, revision(99))).toMatchObject({ rounds: 0, answer: { code: KeyValueCode.got } });
-  });
+      expect(pagesOf(node).length).toBeGreaterThan(3);
+      expect(coldPages(node)).toHaveLength(pagesOf(node).length);
+      for (const wanted of [0, 7, 40, 60]) {
+        const { answer, rounds } = read(node, revision(wanted));
+        expect([textOf(answer), rounds]).toEqual([`v${wanted}`, 1]);
+      }
+      expect(read(node, revision(99))).toMatchObject({ rounds: 0, answer: { code: KeyValueCode.got } });
+    },
+  );
 
   it('is read in two where its value is apart', () => {
     const node = ready();
@@ -197,7 +208,7 @@ describe('a snapshot for a follower', () => {
 
     expect(follower.group().digest).toBe(leader.group().digest);
     expect(pagesOf(follower)).toEqual(pagesOf(leader));
-    expect(coldPages(follower)).toHaveLength(pagesOf(leader).length);
+    expect(coldPages(follower).map(indexInKey)).toEqual([0, 1, 2, 3, 4].map((block) => FIRST_BLOCK + block));
     expect(textOf(read(follower, revision(3, 'k', { mode: 'stale' })).answer)).toBe('a value of its own, 3');
     expect(textOf(read(follower, revision(3, 'short', { mode: 'stale' })).answer)).toBe('v3');
     cluster.restart(id);

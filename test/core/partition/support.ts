@@ -37,7 +37,8 @@ import type {
 } from '../../../core/operations/transaction-command.js';
 import { NOTHING_SEPARATED, type Separated } from '../../../core/partition/contents.js';
 import { NOTHING_AT_HAND } from '../../../core/partition/mvcc/archived-revisions.js';
-import { decodeVersions, encodeVersions } from '../../../core/wire/records/archived-revisions.js';
+import { recordsOfPage } from '../../../core/partition/mvcc/block-pages.js';
+import { encodeVersions } from '../../../core/wire/records/archived-revisions.js';
 import {
   answerRead,
   applyCommand,
@@ -46,6 +47,7 @@ import {
   type Applied,
   type PartitionState,
 } from '../../../core/partition/partition.js';
+import { newRecords, versionsIn } from '../../../core/wire/records/history-records.js';
 import { deepFreeze, pureStep } from '../support/pure.js';
 
 export const bytes = (...values: number[]): Uint8Array => Uint8Array.from(values);
@@ -112,6 +114,7 @@ export function stamp(wall: number, counter = 0, node = 1): Timestamp {
 }
 
 export interface Circumstances {
+  readonly versionsPerBlock?: number;
   readonly requestId?: string;
   readonly basis?: number;
   readonly stampedAt?: Timestamp;
@@ -171,6 +174,7 @@ function partitionKeeping(apart: Separated, kept: Map<number, Uint8Array>): Part
         ...(circumstances.lapsed === undefined ? {} : { lapsed: circumstances.lapsed }),
         ...(circumstances.take === undefined ? {} : { take: circumstances.take }),
         ...(circumstances.trim === undefined ? {} : { trim: circumstances.trim }),
+        ...(circumstances.versionsPerBlock && { versionsPerBlock: circumstances.versionsPerBlock }),
         ...(circumstances.reclaim === undefined ? {} : { reclaim: circumstances.reclaim }),
       };
       const window = circumstances.window ?? 1000;
@@ -180,16 +184,19 @@ function partitionKeeping(apart: Separated, kept: Map<number, Uint8Array>): Part
         command,
       );
       partition.state = applied.state;
-      for (const { page, bytes: versions } of applied.pages?.written ?? [])
-        kept.set(page.versions.index, versions);
+      for (const record of applied.pages ? newRecords(applied.pages) : [])
+        kept.set(record.index, record.bytes);
+      for (const value of applied.pages?.values ?? []) kept.delete(value.index);
       for (const { versions } of applied.pages?.removed ?? []) kept.delete(versions.index);
       return applied as AppliedTo<O>;
     },
     read<O extends ReadOperation>(operation: O) {
       const { outcome, lacks } = answerRead(partition.state, operation, {
-        ...NOTHING_AT_HAND,
-        versionsOf: ({ versions }) => {
-          const decoded = decodeVersions(kept.get(versions.index) ?? bytes());
+        valueOf: (reference) => kept.get(reference.index) ?? NOTHING_AT_HAND.valueOf(reference),
+        versionsOf: (page) => {
+          const { blocks } = partition.state;
+          if (!recordsOfPage(blocks, page).every(({ index }) => kept.has(index))) return undefined;
+          const decoded = versionsIn(blocks, page, kept);
           return decoded.ok && decoded.value.length > 0 ? decoded.value : undefined;
         },
       });

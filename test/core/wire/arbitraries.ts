@@ -62,7 +62,9 @@ import {
   withPage,
   type ArchivedHistory,
 } from '../../../core/partition/mvcc/archived-revisions.js';
+import { inBlocks, withoutOpenPage } from '../../../core/partition/mvcc/block-pages.js';
 import type { HoldEntry } from '../../../core/partition/mvcc/retention.js';
+import { appendVersion, keepVersions, withBlockSize } from '../../../core/partition/mvcc/version-blocks.js';
 import type { PartitionState } from '../../../core/partition/partition.js';
 import type { Ownership } from '../../../core/partition/ranges/ownership.js';
 import { EMPTY_RETRY_TABLE, rememberRequest } from '../../../core/partition/retry-table.js';
@@ -396,6 +398,23 @@ const keyVersion: fc.Arbitrary<KeyVersion> = fc
 
 const armedAt = numbers(1) as fc.Arbitrary<LogIndex>;
 
+const versionsInBlocks = fc
+  .tuple(numbers(0), fc.array(numbers(0), { minLength: 1, maxLength: 16 }))
+  .map(([size, some]) => inBlocks(size, some, some.toReversed()));
+
+/** Of some versions, a part is released again. */
+const blocks = fc
+  .tuple(fc.constantFrom(1, 2, 32), fc.array(fc.tuple(keyVersion, fc.boolean()), { maxLength: 8 }))
+  .map(([size, versions]) => {
+    let all = withBlockSize(undefined, size);
+    const kept: number[] = [];
+    for (const [version, isKept] of versions) {
+      if (isKept) kept.push(all.next);
+      all = appendVersion(all, version).blocks;
+    }
+    return keepVersions(all, kept);
+  });
+
 const keyEntry: fc.Arbitrary<KeyEntry> = withOptional(
   {
     version: keyVersion,
@@ -403,8 +422,16 @@ const keyEntry: fc.Arbitrary<KeyEntry> = withOptional(
     armedAt,
     history: fc.uniqueArray(keyVersion, { selector: (each) => each.revision, maxLength: 5 }),
   },
-  { forgotten: revision },
-).map(({ version, expiresMs: ms, armedAt: at, history, forgotten }) => {
+  {
+    forgotten: revision,
+    open: fc.record({
+      since: madeTimestamp,
+      versions: versionsInBlocks,
+      values: fc.array(reference, { maxLength: 2 }),
+    }),
+  },
+).map(({ version, expiresMs: ms, armedAt: at, history, forgotten, open }) => {
+  const newest = (Math.min(version.revision, ...history.map((each) => each.revision)) - 1) as Revision;
   const over = version.deleted || version.lapsedAt.node !== 0;
   return {
     ...version,
@@ -414,6 +441,7 @@ const keyEntry: fc.Arbitrary<KeyEntry> = withOptional(
       .filter((each) => each.revision < version.revision)
       .sort((a, b) => b.revision - a.revision),
     ...(forgotten === undefined ? {} : { forgotten }),
+    ...(open && newest >= 0 && { openPage: { ...open, oldest: newest, newest, before: newest - 1 } }),
   };
 });
 
@@ -429,7 +457,10 @@ const withBytes = <V extends KeyVersion>(version: V): V =>
 const movedKey: fc.Arbitrary<MovedKey> = fc.record({
   stored: fc.record({
     key,
-    entry: keyEntry.map((one) => ({ ...withBytes(one), history: one.history.map(withBytes) })),
+    entry: keyEntry.map((one) => ({
+      ...withBytes(withoutOpenPage(one)),
+      history: one.history.map(withBytes),
+    })),
   }),
   pages: fc.array(
     fc.record({
@@ -621,6 +652,7 @@ export const command: fc.Arbitrary<Command> = fc
         lapsed: fc.array(expiry, { minLength: 1, maxLength: 4 }),
         isUpgraded: fc.constant(true as const),
         keepsExpiry: fc.constant(true as const),
+        versionsPerBlock: fc.integer({ min: 1, max: 32 }),
         tick: fc.record({ nowMs: numbers(0), committed: index, forgets: fc.boolean() }),
       },
     ),
@@ -717,7 +749,7 @@ const loosePage = fc.record({
     .tuple(madeTimestamp, madeTimestamp)
     .map((times) => times.sort(compareTimestamps))
     .filter(([since, until]) => compareTimestamps(since, until) < 0),
-  versions: reference,
+  versions: fc.oneof(reference, versionsInBlocks),
   values: fc.array(reference, { maxLength: 3 }),
 });
 
@@ -736,7 +768,7 @@ function pastOf(
     const newest = (each.newest % entry.revision) as Revision;
     const oldest = (each.oldest % (newest + 1)) as Revision;
     const before = each.before === undefined || oldest === 0 ? NEVER_WRITTEN : each.before % oldest;
-    const index = (FIRST_PAGE + (past?.written ?? 0)) as LogIndex;
+    const index = (where.index && FIRST_PAGE + (past?.written ?? 0)) as LogIndex;
     const [since, until] = times;
     const page = { key, oldest, newest, before, since, until, versions: { ...where, index }, values };
     past = withPage(past, { page, bytes: new Uint8Array(0) });
@@ -826,6 +858,7 @@ export const partitionState: fc.Arbitrary<PartitionState> = fc
     removed: fc.option(removed, { nil: undefined }),
     pages: fc.array(loosePage, { maxLength: 5 }),
     trimmed: fc.nat(5),
+    blocks: fc.option(blocks, { nil: undefined }),
     clock: fc.option(leaseClock, { nil: undefined }),
     lastModified: timestamp,
     digest: fc.oneof(fc.constant(0), fc.integer()),
@@ -858,6 +891,7 @@ export const partitionState: fc.Arbitrary<PartitionState> = fc
       ...(past === undefined ? {} : { past }),
       ...(rest.ownership && { ownership: rest.ownership }),
       ...(rest.removed && { removed: rest.removed }),
+      ...(rest.blocks && { blocks: rest.blocks }),
       ...(rest.clock && { clock: rest.clock }),
     };
     if (kept === undefined) return state;

@@ -96,6 +96,20 @@ it('a policy, a compaction and an erasure reach the folders of all nodes', async
   expect((await client.keys.get('audit/1', { revision: 0 }))?.value).toEqual(new Uint8Array(audit));
 });
 
+it('an erased revision leaves the block that it shares with those of another key', async () => {
+  const { folder, url, client } = await oneNode();
+  const [secret, other] = [randomBytes(64), randomBytes(64)];
+  for (const value of [secret, 'second', 'third']) await client.keys.set('users/1', value);
+  for (let i = 0; i < 40; i += 1) await client.keys.set('users/2', i === 0 ? other : 'later');
+  expect((await run(['compact', '--endpoints', url])).code).toBe(0);
+  expect(holds(folder, secret)).toBe(true);
+
+  expect((await run(['erase', 'users/1', '--endpoints', url])).code).toBe(0);
+
+  expect(holds(folder, secret)).toBe(false);
+  expect((await client.keys.get('users/2', { revision: 0 }))?.value).toEqual(new Uint8Array(other));
+});
+
 it('a folder shrinks by itself when its data is gone', async () => {
   const { folder, client } = await oneNode({
     persistentRevisionRetentionCount: 1,

@@ -38,7 +38,7 @@ test.each([
   [at(3, true), { version: 3, newest: 8 }, 'it runs release 0.1.0 (commit 8f834b8c)'],
   [at(2), at(3), 'node 2 began with an empty folder at cluster version 3, and node 1 has cluster version 2'],
   [at(3), at(2), 'node 1 began with an empty folder at cluster version 3, and node 2 has cluster version 2'],
-  [at(3), { version: 99 }, 'it speaks protocol version 99, this node 9'],
+  [at(3), { version: 99 }, 'it speaks protocol version 99, this node 10'],
 ])('%j refuses %j', (mine, theirs, why) => {
   expect(disagreement(helloOf(1, mine), helloOf(2, theirs), undefined)).toContain(why);
 });

@@ -25,7 +25,13 @@ describe('a profile', () => {
 
   it('storm is the storm of a seed', () => {
     const { settings, ...storm } = stormScenario(7);
-    const node = { ...settings.node, maxJoinedWrites: expect.any(Number), joinWaitMs: expect.any(Number) };
+    const node = {
+      ...settings.node,
+      maxJoinedWrites: expect.any(Number),
+      joinWaitMs: expect.any(Number),
+      versionsPerBlock: expect.any(Number),
+      hotRevisions: expect.any(Number),
+    };
 
     expect(scenarioOf('storm', 7)).toEqual({ ...storm, settings: { ...settings, node } });
   });

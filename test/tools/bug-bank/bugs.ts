@@ -1,5 +1,6 @@
 /** The bank: every planted bug, and the legal changes beside them. */
 
+import { VERSION_BLOCKS } from './bugs/blocks.js';
 import type { Bug } from './bugs/bug.js';
 import { BACKUPS } from './bugs/backups.js';
 import { CLOCKS } from './bugs/clocks.js';
@@ -67,6 +68,7 @@ export const BUGS: readonly Bug[] = [
   ...LEASE_CLOCK,
   ...SEQUENCE_BUGS,
   ...PASTS,
+  ...VERSION_BLOCKS,
   ...ENTITIES,
   ...VALUES,
   ...PAGING,

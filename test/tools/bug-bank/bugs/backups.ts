@@ -43,7 +43,11 @@ const OF_HASHED_KEYS: readonly Bug[] = [
   bug(
     'backup-skips-archive',
     'an incremental backup skips a page of revisions that began before its parent',
-    edit(CAPTURE, '({ until }) => isLater(until, since)', '({ since: first }) => isLater(first, since)'),
+    edit(
+      'core/backup/image.ts',
+      'compareTimestamps(page.until, since)',
+      'compareTimestamps(page.since, since)',
+    ),
   ),
   bug(
     'restore-guesses-version',

@@ -3,7 +3,7 @@
 import { bugsOf, edit, under, type Bug } from './bug.js';
 
 const HISTORY = 'core/partition/mvcc/key-history.ts';
-const KEYS = 'core/partition/keys.ts';
+const ARCHIVING = 'core/partition/mvcc/archiving.ts';
 const PAST = 'core/partition/mvcc/archived-revisions.ts';
 const TRIM = 'core/partition/mvcc/trim.ts';
 const WRITER = 'core/actors/background-writer/value-writer.ts';
@@ -22,8 +22,8 @@ export const PASTS: readonly Bug[] = [
       'a page that a transaction wrote is kept nowhere',
       edit(
         'core/partition/transactions/publish.ts',
-        'revisions, pages: { written, removed: [] } };',
-        'revisions, pages: { written: written.slice(0, 0), removed: [] } };',
+        'revisions, pages };',
+        'revisions, pages: { written: [], removed: [] } };',
       ),
     ),
   ),
@@ -36,10 +36,11 @@ export const PASTS: readonly Bug[] = [
     'boundary-forgotten',
     'a page counts as superseded when its newest version was written',
     edit(
-      KEYS,
-      'const until = history[history.length - 1]?.lastModified ?? lastModified;',
-      'const until = versions[0]?.lastModified ?? history[history.length - 1]?.lastModified ?? lastModified;',
+      ARCHIVING,
+      'const until = oldestTimeIn(entry);',
+      'const until = versions[0]?.lastModified ?? oldestTimeIn(entry);',
     ),
+    edit(ARCHIVING, 'versions[i - 1]?.lastModified', 'versions[i]?.lastModified'),
   ),
   bug(
     'kept-by-oldest',
@@ -61,7 +62,7 @@ export const PASTS: readonly Bug[] = [
     'a page is named in the state, but its bytes are kept nowhere',
     edit(
       'core/actors/background-writer/value-writer.ts',
-      '  for (const { page, bytes } of written) keep(own, group, page.versions.index, bytes);\n',
+      '  for (const record of records) keep(own, group, record.index, record.bytes);\n',
       '',
     ),
   ),

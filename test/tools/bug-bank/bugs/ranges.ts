@@ -60,7 +60,7 @@ const OF_KEYS: readonly Bug[] = [
   bug(
     'history-not-moved',
     'a key moves without its recent versions',
-    edit(EXPORT, 'history: entry.history.map(withBytes)', 'history: []'),
+    edit(EXPORT, 'expiresMs, history }', 'expiresMs, history: history.slice(0, 0) }'),
   ),
   bug(
     'archive-not-moved',

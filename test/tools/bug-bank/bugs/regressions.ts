@@ -74,7 +74,7 @@ export const REGRESSIONS: readonly Bug[] = [
     'an installed snapshot leaves the pages that an earlier run wrote before its first checkpoint',
     edit(
       'core/actors/background-writer/background-writer.ts',
-      '  if (state.paged !== undefined) changeValues(own, group, () => undefined);\n',
+      '  if ((state.paged ?? state.blocks) !== undefined) changeValues(own, group, () => undefined);\n',
       '',
     ),
   ),

@@ -74,8 +74,8 @@ export const STATE_MACHINE: readonly Bug[] = [
     'a delete does not raise the revision',
     edit(
       'core/partition/keys.ts',
-      'superseding(current, true, fresh, FOR_EVER, apart);',
-      '((made) => ({ ...made, entry: { ...made.entry, revision: current.revision } }))(superseding(current, true, fresh, FOR_EVER, apart));',
+      'superseding(contents, current, true, fresh, FOR_EVER, apart);',
+      '((made) => ({ ...made, entry: { ...made.entry, revision: current.revision } }))(superseding(contents, current, true, fresh, FOR_EVER, apart));',
     ),
   ),
   bug(
@@ -110,7 +110,7 @@ export const STATE_MACHINE: readonly Bug[] = [
       'return { contents, outcome: outcomeOf(KeyValueCode.notSet, current) };',
       `if (current === undefined) return { contents, outcome: outcomeOf(KeyValueCode.notSet, current) };
     const same = { value: current.value, deleted: current.deleted, lastModified: nextStamp(contents, command.stampedAt) };
-    const raised = superseding(current, true, same, current, apart);
+    const raised = superseding(contents, current, true, same, current, apart);
     return withVersion(contents, operation.key, KeyValueCode.notSet, raised, apart);`,
     ),
   ),

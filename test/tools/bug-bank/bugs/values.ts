@@ -36,7 +36,7 @@ export const VALUES: readonly Bug[] = [
     'what the disk gives for a value is not held against its digest',
     edit(
       READING,
-      "if (value?.type !== 'Value' || !isValueOf(reference, value.bytes)) {",
+      "if (value?.type !== 'Value' || !isRecordOf(reference, value.bytes)) {",
       "if (value?.type !== 'Value') {",
     ),
   ),
@@ -199,8 +199,8 @@ export const VALUES: readonly Bug[] = [
     'the values that come with a snapshot are not written',
     edit(
       'core/actors/background-writer/snapshot-receiving.ts',
-      '      store(turn, putValue(group, generationOf(number), value.index, value.bytes));\n',
-      '      if (value.index < 0) store(turn, putValue(group, generationOf(number), value.index, value.bytes));\n',
+      '      store(turn, putValue(group, generationOf(number), value.index, bytes));\n',
+      '      if (value.index < 0) store(turn, putValue(group, generationOf(number), value.index, bytes));\n',
     ),
   ),
   bug(
