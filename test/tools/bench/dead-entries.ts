@@ -1,22 +1,17 @@
 /** What dead entries cost one node with little memory: millions of released locks, and a queue behind a million deleted keys. */
 
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { Client, credentials } from '@grpc/grpc-js';
 
 import { finish, KeyValueCode } from '../../../core/index.js';
 import { createClient } from '../../../runtime-node/client/index.js';
 import { openGrpcWire, openKeyStream, type Message } from './grpc-wire.js';
-import { kill, MEMORY_MB, peakMegabytes, PORT, start } from './lone-node.js';
+import { forEachNumber, MEMORY_MB, peakMegabytes, PORT, withLoneNode } from './lone-node.js';
 import { median, type Section } from './table.js';
-import { isReady, untilReady } from './three-processes.js';
 
 const LOCKS = Number(process.env.BENCH_LOCKS ?? 5_000_000);
 const DELETES = Number(process.env.BENCH_DELETES ?? 1_000_000);
 /** Names in no order make every lock a write to a cold page. */
 const IS_RANDOM = process.env.BENCH_ORDER === 'random';
-const OUTSTANDING = 256;
 const PARTS = 5;
 const READS = 1_000;
 
@@ -87,36 +82,16 @@ async function onLoneNode(
   columns: readonly string[],
   work: (note: (row: Row) => void, peak: () => number | string) => Promise<void>,
 ): Promise<Section> {
-  const data = mkdtempSync(join(tmpdir(), 'wavetank-bench-'));
-  const node = start(data);
   const rows: Row[] = [];
   const note = (row: Row): void => {
     rows.push(row);
     process.stderr.write(`${row.join('  ')}\n`);
   };
-  try {
-    await untilReady([PORT], isReady);
-    await work(note, () => peakMegabytes(node));
-  } finally {
-    await kill(node);
-    rmSync(data, { recursive: true, force: true });
-  }
+  await withLoneNode([], (node) => work(note, () => peakMegabytes(node)));
   return {
     title,
     columns,
     rows,
     notes: ['The peak is the highest resident memory since the process started.'],
   };
-}
-
-async function forEachNumber(
-  from: number,
-  count: number,
-  work: (number: number) => Promise<void>,
-): Promise<void> {
-  let next = from;
-  const lane = async (): Promise<void> => {
-    while (next < from + count) await work(next++);
-  };
-  await Promise.all(Array.from({ length: OUTSTANDING }, lane));
 }

@@ -3,7 +3,7 @@
  *
  *     npm run bench                    everything
  *     npm run bench -- simulation      one part: simulation, sweep, processes, storms, guidance, step, snapshot, restart, counts, cluster, services, transactions,
- *                                      entities, applications, etcd, steady, many-keys, many-locks, queue, watches, command, page, recorder, overload, groups, isolation, histories, explore, scripts,
+ *                                      entities, applications, etcd, steady, many-keys, many-locks, queue, revisions, watches, command, page, recorder, overload, groups, isolation, histories, explore, scripts,
  *                                      partition-map, pauses, large-values, churn, hot-spot, hot-spot-nemesis, logs, channel, channel-move or threads (which is
  *                                      threads-frames, threads-stream, threads-rest, threads-latency, threads-cores and threads-cluster)
  *     npm run bench -- --json          one JSON object
@@ -25,6 +25,7 @@ import { benchManyLocks, benchQueue } from './dead-entries.js';
 import { benchLargeValues } from './large-values.js';
 import { benchLogs } from './logs.js';
 import { benchManyKeys } from './many-keys.js';
+import { benchRevisions } from './revisions.js';
 import { benchSteady } from './steady.js';
 import { benchGroups } from './groups.js';
 import { benchHistories } from './histories.js';
@@ -78,6 +79,7 @@ const PARTS: Readonly<Record<string, () => Section | Promise<Section>>> = {
   'many-keys': benchManyKeys,
   'many-locks': benchManyLocks,
   queue: benchQueue,
+  revisions: benchRevisions,
   churn: benchChurn,
   watches: benchWatches,
   command: benchCommand,
