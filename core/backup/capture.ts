@@ -14,18 +14,10 @@ import { isReference } from '../partition/value-reference.js';
 import { CLUSTER_VERSIONS, versionInUse } from '../versions/cluster-version.js';
 import type { KeyChange } from '../watches/change.js';
 import { STORED_LOCKS, STORED_SEQUENCES } from '../wire/records/leaf-pages.js';
+import { forEachArchived, openArchiveReader, type ArchiveReader } from './archive-reader.js';
 import { endOfMillisecond, type Images } from './cut.js';
 import { forEachHashedKey } from './hashed-keys.js';
-import {
-  bytesOf,
-  entryOf,
-  forEachArchived,
-  nextEntry,
-  openCursor,
-  openImage,
-  type BlockCache,
-  type Image,
-} from './image.js';
+import { bytesOf, entryOf, nextEntry, openCursor, openImage, type Image } from './image.js';
 import { spacesByHome, splitSpacesOf } from './layout.js';
 import { withChecksum, type Manifest, type ManifestBody } from './manifest.js';
 import { endPart, PART_BYTES, startParts, writeRecord, type PartWriter } from './parts.js';
@@ -50,6 +42,7 @@ interface Capture {
   readonly after: Image;
   /** The parent's timestamp; zero for a full backup. */
   readonly since: Timestamp;
+  readonly archive: ArchiveReader;
   readonly writer: PartWriter;
   readonly counts: { keys: number };
   readonly onGap: BackupPlan['onGap'];
@@ -65,11 +58,11 @@ export function* captureBackup(images: Images, plan: BackupPlan): Task<Manifest>
   const { layout, removed } = images;
   const spaces = spacesByHome(layout);
   const counts = { keys: 0 };
-  const cache: BlockCache = { records: new Map(), bytes: 0 };
-  const open = (group: GroupId): Image => openImage('after', images.after, group, cache);
+  const archive = openArchiveReader(since);
+  const open = (group: GroupId): Image => openImage('after', images.after, group);
   const captureOf = (after: Image): Capture => {
-    const before = openImage('before', images.before, after.group, cache);
-    return { images, before, after, since, writer, counts, onGap: parent && plan.onGap };
+    const before = openImage('before', images.before, after.group);
+    return { images, before, after, since, archive, writer, counts, onGap: parent && plan.onGap };
   };
   for (let number = 1; number <= layout.partitions; number += 1) {
     const home = groupId(number);
@@ -141,7 +134,7 @@ export function withoutLaterExpiry(version: KeyVersion, at: Timestamp): KeyVersi
 
 /** Calls `visit` for the versions of a key up to the cut's timestamp, oldest first, with the image that has the value. */
 function* forEachVersion(
-  { images, before, after, since }: Capture,
+  { images, before, after, archive }: Capture,
   key: string,
   entry: KeyEntry,
   visit: (version: KeyVersion, image: Image) => Task<void>,
@@ -163,7 +156,7 @@ function* forEachVersion(
   }
   const recent = [entry, ...entry.history].reverse();
   if (revisionBefore(recent[0] as KeyVersion) !== NEVER_WRITTEN)
-    yield* forEachArchived(after, { key, entry, since }, visitKept);
+    yield* forEachArchived(archive, { image: after, key, entry }, visitKept);
   for (const version of recent) yield* visitKept(version);
   if (atCut !== undefined && !isKept) yield* visit(atCut, before);
 }

@@ -2,7 +2,6 @@
 
 import { valueKey } from '../actors/background-writer/value-records.js';
 import type { GroupValues } from '../actors/background-writer/values.js';
-import { compareTimestamps, type Timestamp } from '../clock/hybrid-clock.js';
 import { radixGet } from '../collections/radix-array.js';
 import {
   countBelow,
@@ -16,13 +15,10 @@ import {
 import type { Decoded } from '../data/decoded.js';
 import type { GroupId } from '../machine/units.js';
 import type { NodeState } from '../node/state.js';
-import type { KeyEntry, KeyVersion, ValueReference } from '../operations/entries.js';
-import { mayHavePages } from '../partition/dead/reclaim.js';
-import { FIRST_BLOCK, pageName, type HistoryPage } from '../partition/mvcc/archived-revisions.js';
-import { isBlock, openPageOf, partSince, recordsOfPage } from '../partition/mvcc/block-pages.js';
+import type { KeyEntry, ValueReference } from '../operations/entries.js';
 import type { PartitionState } from '../partition/partition.js';
-import { isRecordOf, versionsIn } from '../wire/records/history-records.js';
-import { decodeLeaf, STORED_HISTORY, STORED_KEYS, type StoredMap } from '../wire/records/leaf-pages.js';
+import { isRecordOf } from '../wire/records/history-records.js';
+import { decodeLeaf, STORED_KEYS, type StoredMap } from '../wire/records/leaf-pages.js';
 import { partitionOf } from './cut.js';
 import { BackupError } from './outcome.js';
 import type { ImageName, Task } from './task.js';
@@ -34,30 +30,13 @@ export interface Image {
   readonly values: GroupValues | undefined;
   /** Leaves that were loaded lately, by the numbers of their pages: adjacent keys need the same ones. */
   readonly leaves: Map<number, Leaf<unknown>>;
-  readonly cache: BlockCache;
-}
-
-/** The records of blocks that a backup has loaded lately, oldest first. Its images share them, because many may be open at once. */
-export interface BlockCache {
-  readonly records: Map<string, Uint8Array>;
-  bytes: number;
 }
 
 const CACHED_LEAVES = 32;
-const CACHED_BLOCK_BYTES = 32 << 20;
-/** What a buffer takes beside its bytes. */
-const BUFFER_BYTES = 256;
 
-export function openImage(name: ImageName, state: NodeState, group: GroupId, cache: BlockCache): Image {
+export function openImage(name: ImageName, state: NodeState, group: GroupId): Image {
   const values = state.values && radixGet(state.values.groups, group);
-  return {
-    name,
-    group,
-    partition: partitionOf(state, group),
-    values,
-    leaves: new Map(),
-    cache,
-  };
+  return { name, group, partition: partitionOf(state, group), values, leaves: new Map() };
 }
 
 /** A position in a map of an image. It is before the first entry until `nextEntry` is called. */
@@ -104,54 +83,18 @@ export function* entryOf(image: Image, key: string): Task<KeyEntry | undefined> 
   return values[keys.indexOf(key)];
 }
 
-/** Calls `visit` for the archived versions of a key, oldest first. It may leave out those that were superseded by the time `since`. */
-export function* forEachArchived(
+/** @param next those that will be asked for right afterwards. */
+export function* bytesOf(
   image: Image,
-  { key, entry, since }: { readonly key: string; readonly entry: KeyEntry; readonly since: Timestamp },
-  visit: (version: KeyVersion) => Task<void>,
-): Task<void> {
-  function* visitPage(page: HistoryPage | undefined): Task<void> {
-    if (page === undefined || compareTimestamps(page.until, since) <= 0) return;
-    for (const version of (yield* versionsOf(image, partSince(page, since))).toReversed())
-      yield* visit(version);
-  }
-  if (mayHavePages(entry)) {
-    const pages = openCursor(image, STORED_HISTORY, pageName(key, 0));
-    while ((yield* nextEntry(pages)) && pages.value?.key === key) yield* visitPage(pages.value);
-  }
-  yield* visitPage(openPageOf(key, entry));
-}
-
-function* versionsOf(image: Image, page: HistoryPage): Task<readonly KeyVersion[]> {
-  const { blocks } = image.partition;
-  const records = new Map<number, Uint8Array>();
-  for (const reference of recordsOfPage(blocks, page))
-    records.set(reference.index, yield* (isBlock(reference) ? loadBlock : bytesOf)(image, reference));
-  return intact(image, versionsIn(blocks, page, records));
-}
-
-function* loadBlock(image: Image, reference: ValueReference): Task<Uint8Array> {
-  const { name, group, cache } = image;
-  const key = `${name} ${group} ${reference.index - FIRST_BLOCK}`;
-  const cached = cache.records.get(key);
-  if (cached !== undefined) return cached;
-  const bytes = yield* bytesOf(image, reference);
-  cache.records.set(key, bytes);
-  cache.bytes += bytes.length + BUFFER_BYTES;
-  for (const [oldest, { length }] of cache.records) {
-    if (cache.bytes <= CACHED_BLOCK_BYTES) break;
-    cache.records.delete(oldest);
-    cache.bytes -= length + BUFFER_BYTES;
-  }
-  return bytes;
-}
-
-export function* bytesOf(image: Image, reference: ValueReference): Task<Uint8Array> {
+  reference: ValueReference,
+  next: readonly ValueReference[] = [],
+): Task<Uint8Array> {
   const { name, group, values } = image;
   const held = values && radixGet(values.held, reference.index);
   if (held !== undefined) return held.bytes;
-  const key = valueKey(group, values?.generation ?? 0, reference.index);
-  const bytes = yield { type: 'Load', image: name, key };
+  const keyOf = ({ index }: ValueReference): string => valueKey(group, values?.generation ?? 0, index);
+  const key = keyOf(reference);
+  const bytes = yield { type: 'Load', image: name, key, ...(next.length > 0 && { next: next.map(keyOf) }) };
   if (bytes !== undefined && isRecordOf(reference, bytes)) return bytes;
   throw damaged(image, `the record ${key} is ${bytes === undefined ? 'missing' : 'damaged'}`);
 }
@@ -168,7 +111,7 @@ function* loadLeaf<V>(image: Image, kind: StoredMap<V>, leaf: Leaf<V> | Page): T
   return loaded;
 }
 
-function intact<T>(image: Image, read: Decoded<T>): T {
+export function intact<T>(image: Image, read: Decoded<T>): T {
   if (!read.ok) throw damaged(image, read.reason);
   return read.value;
 }

@@ -15,8 +15,13 @@ export type Need =
   | { readonly type: 'Put'; readonly name: string; readonly bytes: Uint8Array }
   /** Answered with the part as it is stored: compressed, encrypted or both; and the other way round. */
   | { readonly type: 'Pack' | 'Unpack'; readonly name: string; readonly bytes: Uint8Array }
-  /** Answered with the bytes of a cold record, as the node's disk had it when that image was pinned. */
-  | { readonly type: 'Load'; readonly image: ImageName; readonly key: string }
+  /** Answered with the bytes of a cold record, as the node's disk had it when that image was pinned. The host may begin to read `next`. */
+  | {
+      readonly type: 'Load';
+      readonly image: ImageName;
+      readonly key: string;
+      readonly next?: readonly string[];
+    }
   /** For the storage of every node of a new cluster. */
   | { readonly type: 'Write'; readonly changes: readonly StorageChange<Stored>[] }
   /** The host may do other work. */

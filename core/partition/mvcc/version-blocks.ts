@@ -107,7 +107,7 @@ export function keepVersions({ size, next, open }: Blocks, numbers: readonly num
   return { size, next, open: kept, live: radixDelete(live, blockOf(next)) };
 }
 
-export function onlySlots({ slots, versions }: Block, wanted: Slots): Block {
+function onlySlots({ slots, versions }: Block, wanted: Slots): Block {
   const kept: KeyVersion[] = [];
   for (let slot = 0; slot < BLOCK_SLOTS; slot += 1)
     if ((slots & wanted & slotOf(slot)) !== 0) kept.push(versions[positionOf(slots, slot)] as KeyVersion);

@@ -12,10 +12,10 @@ import {
   type ValueRecord,
 } from '../../partition/mvcc/archived-revisions.js';
 import { isBlock } from '../../partition/mvcc/block-pages.js';
-import { blockOf, onlySlots, positionOf, type Blocks } from '../../partition/mvcc/version-blocks.js';
+import { blockOf, positionOf, type Blocks } from '../../partition/mvcc/version-blocks.js';
 import { isValueOf } from '../../partition/value-reference.js';
 import { decodeVersions } from './archived-revisions.js';
-import { decodeBlock, decodeVersion, encodeBlock, slotsInRecord } from './version-blocks.js';
+import { decodeVersion, encodeBlock, recordWithOnly, slotsInRecord } from './version-blocks.js';
 
 /** What the node must store after a change. */
 export function newRecords({ written, sealed = [], separated = [] }: HistoryChange): readonly ValueRecord[] {
@@ -36,11 +36,10 @@ export function isRecordOf(reference: ValueReference, bytes: Uint8Array): boolea
 
 /** The record of a block with only the slots of the reference; `bytes` itself if it has no others, or is no block. */
 export function cleanedRecord(reference: ValueReference, bytes: Uint8Array): Uint8Array {
-  const number = reference.index - FIRST_BLOCK;
-  if (!isBlock(reference) || slotsInRecord(number, bytes) === reference.slots) return bytes;
-  const block = decodeBlock(bytes);
-  assert(block.ok, () => (block.ok ? '' : block.reason));
-  return encodeBlock({ number, ...onlySlots(block.value, reference.slots) });
+  if (!isBlock(reference)) return bytes;
+  const cleaned = recordWithOnly(reference.index - FIRST_BLOCK, bytes, reference.slots);
+  assert(cleaned.ok, () => (cleaned.ok ? '' : cleaned.reason));
+  return cleaned.value;
 }
 
 /**

@@ -12,7 +12,17 @@ import {
   type SealedBlock,
   type Slots,
 } from '../../partition/mvcc/version-blocks.js';
-import { decoded, encoded, malformed, positive, readDigest, readNested, type Reader } from '../fields.js';
+import {
+  decoded,
+  encoded,
+  malformed,
+  positive,
+  readDigest,
+  readNested,
+  skipField,
+  type Reader,
+  type Writer,
+} from '../fields.js';
 import { atMost, digest, list, unsigned } from '../schema/kinds.js';
 import { message } from '../schema/message.js';
 import { part, repeated } from '../schema/parts.js';
@@ -72,9 +82,13 @@ export const BLOCK_RUN = message<BlockRun>(
 const DIGEST_BYTES = 4;
 
 export function encodeBlock(block: SealedBlock): Uint8Array {
-  return encoded(block, (writer) => {
-    BLOCK.write(writer, block);
-    writer.sfixed32(digestOf(block.number, writer.buf.subarray(0, writer.pos)));
+  return recordOf(block.number, (writer) => BLOCK.write(writer, block));
+}
+
+function recordOf(number: number, write: (writer: Writer) => void): Uint8Array {
+  return encoded(number, (writer) => {
+    write(writer);
+    writer.sfixed32(digestOf(number, writer.buf.subarray(0, writer.pos)));
   });
 }
 
@@ -91,17 +105,28 @@ export function slotsInRecord(number: number, record: Uint8Array): Slots | undef
   return slots.ok ? slots.value : undefined;
 }
 
-/** The block in a record, or why it holds none; never throws. */
-export function decodeBlock(record: Uint8Array): Decoded<Block> {
-  return decoded(record.subarray(0, -DIGEST_BYTES), 'a block', BLOCK.read);
+/** The record with only the wanted slots, which it must have; the same bytes if it has no others. It decodes no version. */
+export function recordWithOnly(number: number, record: Uint8Array, wanted: Slots): Decoded<Uint8Array> {
+  return decoded(record, 'a block', (reader) => {
+    const slots = readSlots(reader);
+    if (slots === wanted) return record;
+    return recordOf(number, (writer) => {
+      BLOCK.write(writer, { slots: slots & wanted, versions: [] });
+      for (let left = slots; left !== 0; left &= left - 1) {
+        const start = reader.pos;
+        skipVersion(reader);
+        if ((left & -left & wanted) !== 0) writer.raw(record.subarray(start, reader.pos));
+      }
+    });
+  });
 }
 
-/** The same for one version. It skips the others. */
+/** One version of a record, or why it cannot be read; never throws. */
 export function decodeVersion(record: Uint8Array, number: number): Decoded<KeyVersion> {
   return decoded(record, 'a block', (reader) => {
     const position = positionOf(readSlots(reader), number);
     if (position < 0) malformed(reader, `it lacks the version ${number}`);
-    for (let i = 0; i < position; i += 1) reader.skip().skip(reader.size());
+    for (let i = 0; i < position; i += 1) skipVersion(reader);
     return readNested(reader.skip(), KEY_VERSION.read);
   });
 }
@@ -109,4 +134,8 @@ export function decodeVersion(record: Uint8Array, number: number): Decoded<KeyVe
 /** They are the first field. */
 function readSlots(reader: Reader): Slots {
   return readDigest(reader.skip(), 'VersionBlock.slots');
+}
+
+function skipVersion(reader: Reader): void {
+  skipField(reader, reader.tag());
 }

@@ -17,14 +17,26 @@ export interface Surroundings {
   readonly write?: (changes: readonly StorageChange<Stored>[]) => Promise<void>;
 }
 
+/** The reads that the newest `next` has begun, by image and key. */
+type Loads = Map<string, Promise<Uint8Array | undefined>>;
+
 export async function runTask<Result>(task: Task<Result>, surroundings: Surroundings): Promise<Result> {
-  for (let next = task.next(); ; next = task.next((await answer(next.value, surroundings)) ?? undefined)) {
+  const begun: Loads = new Map();
+  for (
+    let next = task.next();
+    ;
+    next = task.next((await answer(next.value, surroundings, begun)) ?? undefined)
+  ) {
     if (next.done === true) return next.value;
     if (surroundings.signal.aborted) throw cancelled(surroundings.signal);
   }
 }
 
-function answer(need: Need, { store, signal, load, write }: Surroundings): Promise<Uint8Array | void> {
+function answer(
+  need: Need,
+  { store, signal, load, write }: Surroundings,
+  begun: Loads,
+): Promise<Uint8Array | void> {
   switch (need.type) {
     case 'Get':
       return store.get(need.name, signal);
@@ -35,10 +47,30 @@ function answer(need: Need, { store, signal, load, write }: Surroundings): Promi
     case 'Unpack':
       return unpack(need.name, need.bytes, store.packing);
     case 'Load':
-      return present(load, () => 'this task may load no records')(need.image, need.key);
+      return loadAhead(
+        need,
+        present(load, () => 'this task may load no records'),
+        begun,
+      );
     case 'Write':
       return present(write, () => 'this task may write no records')(need.changes);
     case 'Pause':
       return pause();
   }
+}
+
+function loadAhead(
+  { image, key, next = [] }: Extract<Need, { readonly type: 'Load' }>,
+  load: NonNullable<Surroundings['load']>,
+  begun: Loads,
+): Promise<Uint8Array | undefined> {
+  const wanted = begun.get(image + key) ?? load(image, key);
+  if (next.length > 0) begun.clear();
+  for (const other of next) {
+    const loading = load(image, other);
+    // The task gets the failure if it asks for the record.
+    loading.catch(() => undefined);
+    begun.set(image + other, loading);
+  }
+  return wanted;
 }

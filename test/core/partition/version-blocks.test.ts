@@ -3,7 +3,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { indexInKey } from '../../../core/actors/background-writer/value-records.js';
-import { forEachArchived } from '../../../core/backup/image.js';
+import { forEachArchived, openArchiveReader } from '../../../core/backup/archive-reader.js';
 import { PAUSE } from '../../../core/backup/task.js';
 import { ZERO_TIMESTAMP } from '../../../core/clock/hybrid-clock.js';
 import { mapGet } from '../../../core/collections/ordered-map.js';
@@ -29,7 +29,7 @@ import {
   NO_CHUNKS,
   wholeState,
 } from '../../../core/wire/records/snapshot-chunk.js';
-import { decodeBlock, decodeVersion } from '../../../core/wire/records/version-blocks.js';
+import { decodeVersion, recordWithOnly } from '../../../core/wire/records/version-blocks.js';
 import { runs, standard } from '../../tiers.js';
 import { get, pagedPartition, remove, set, stamp } from './support.js';
 import { atOnce, put } from './transaction-support.js';
@@ -165,36 +165,38 @@ describe('a partition with blocks', () => {
     expect(next).toEqual({ name: 's/k', number: 1_025 });
   });
 
-  it('is read by a backup with a bounded cache of blocks', () => {
-    const {
-      partition: { state },
-      records,
-    } = written(100, 1);
-    const full = new Uint8Array(32 << 20);
-    const cache = { records: new Map([['loaded earlier', full]]), bytes: full.length };
+  it.each([
+    { maxBytes: 1 << 20, mostLoads: 2 * 20, mostKept: 20 },
+    { maxBytes: 1, mostLoads: 8 * 20, mostKept: 16 },
+  ])('is read ahead by a backup, within $maxBytes bytes or one page', ({ maxBytes, mostLoads, mostKept }) => {
+    const { partition, records } = written(8 * 22, 8, 8);
+    const { state } = partition;
     const image = {
       name: 'after',
       group: groupId(1),
       partition: state,
       values: undefined,
       leaves: new Map(),
-      cache,
     } as const;
-    const revisions: number[] = [];
-    const wanted = { key: 'k0', entry: mapGet(state.keys, 'k0') as KeyEntry, since: ZERO_TIMESTAMP };
-    const task = forEachArchived(image, wanted, function* ({ revision }) {
-      revisions.push(revision);
-      yield PAUSE;
-    });
-
+    const reader = openArchiveReader(ZERO_TIMESTAMP, maxBytes);
     let loads = 0;
-    for (let next = task.next(); !next.done;) {
-      if (next.value.type === 'Load') loads += 1;
-      next = task.next(next.value.type === 'Load' ? records.get(indexInKey(next.value.key)) : undefined);
-    }
 
-    expect(revisions).toEqual(Array.from({ length: 98 }, (_, i) => i));
-    expect([loads, cache.records.size]).toEqual([3, 3]);
+    for (let k = 0; k < 8; k += 1) {
+      const values: unknown[] = [];
+      const stored = { image, key: `k${k}`, entry: mapGet(state.keys, `k${k}`) as KeyEntry };
+      const task = forEachArchived(reader, stored, function* ({ value }) {
+        values.push(value);
+        expect(reader.records.size).toBeLessThanOrEqual(mostKept);
+        yield PAUSE;
+      });
+      for (let next = task.next(); !next.done;) {
+        if (next.value.type === 'Load') loads += 1;
+        next = task.next(next.value.type === 'Load' ? records.get(indexInKey(next.value.key)) : undefined);
+      }
+
+      expect(values).toEqual(Array.from({ length: 20 }, (_, i) => Uint8Array.of(8 * i + k)));
+    }
+    expect(loads).toBeLessThanOrEqual(mostLoads);
   });
 
   it('has nothing left of them when all keys are erased', () => {
@@ -259,7 +261,7 @@ describe('the record of a block', () => {
     fc.assert(
       fc.property(damaged, fc.nat(31), (bytes, slot) => {
         expect(isRecordOf(blockReference(0, 1), bytes)).toBe(false);
-        expect(() => [decodeBlock(bytes), decodeVersion(bytes, slot)]).not.toThrow();
+        expect(() => [recordWithOnly(0, bytes, 5), decodeVersion(bytes, slot)]).not.toThrow();
       }),
       { numRuns: runs(2_000) },
     );

@@ -43,11 +43,8 @@ const OF_HASHED_KEYS: readonly Bug[] = [
   bug(
     'backup-skips-archive',
     'an incremental backup skips a page of revisions that began before its parent',
-    edit(
-      'core/backup/image.ts',
-      'compareTimestamps(page.until, since)',
-      'compareTimestamps(page.since, since)',
-    ),
+    edit('core/backup/archive-reader.ts', 'isWanted(open.until)', 'isWanted(open.since)'),
+    edit('core/backup/archive-reader.ts', 'isWanted(pages.value.until)', 'isWanted(pages.value.since)'),
   ),
   bug(
     'restore-guesses-version',

@@ -63,9 +63,9 @@ export const VERSION_BLOCKS: readonly Bug[] = [
       'open-page-not-backed-up',
       'a backup lacks the versions of open pages',
       edit(
-        'core/backup/image.ts',
-        'visitPage(openPageOf(key, entry))',
-        "visitPage(key === '' ? openPageOf(key, entry) : undefined)",
+        'core/backup/archive-reader.ts',
+        'open = openPageOf(key, entry)',
+        "open = key === '' ? openPageOf(key, entry) : undefined",
       ),
     ),
   ),
