@@ -4,8 +4,8 @@
  *     cold/00000001/0000000000000002/000000000000002a   group 1, generation 2, written by entry 42
  *
  * A record never changes: an entry writes at most one value, and is the same on every node. Only a block
- * loses its dead versions (`block-cleaning.ts`). The generation of a group changes when it
- * installs another node's snapshot, and all values with it. Then all older ones are removed at once.
+ * loses its dead versions (`block-cleaning.ts`). The generation of a group changes when it installs another
+ * node's snapshot, and all values with it. Then all older ones are removed at once.
  */
 
 import { hexadecimal } from '../../collections/hexadecimal.js';
