@@ -5,6 +5,9 @@
  * ones wait for those: then all partitions share their turns, syncs and frames. A single write never waits. The wait ends after
  * `joinWaitMs`, so a partition without a leader cannot stop the others. On a busy cluster answers take longer, and joining matters most:
  * while the waiting writes are too few for large commands, each answer extends the wait, up to a bound.
+ *
+ * Most clients write again when they have their answer. If the waiting writes left at that moment, the clients would form two groups that
+ * take turns, and each write would take two rounds. So they _linger_ until the others are back, for at most half the time of the round.
  */
 
 import { added, EMPTY_LIST } from '../../collections/list.js';
@@ -22,6 +25,12 @@ const FEW_WRITES = 2;
 
 /** Answers extend a wait to at most so many times `joinWaitMs`. */
 const MAX_WAITS = 4;
+
+/** Writes linger only if the node had so many at once. Small commands lower it. */
+const LINGER_FROM_WRITES = 8;
+
+/** They go on when this share of that number waits. Some clients do not come back. */
+const LINGER_SHARE = 0.9;
 
 /** A command with so many bytes takes no further write. */
 const MAX_JOINED_BYTES = 256 << 10;
@@ -45,7 +54,7 @@ export function takeWaiting({ now, options }: Turn, own: Gateway, isUrgent: bool
   // Writes that take longer than the wait are no longer counted.
   const recent = joining !== undefined && now.monotonic < joining.until ? joining : undefined;
   const many = Math.min(earlier.length === 0 ? MANY_WRITES : FEW_WRITES, options.maxJoinedWrites / 4);
-  if (recent !== undefined && recent.unanswered >= many && !isUrgent) {
+  if (recent !== undefined && (recent.unanswered >= many || waiting.length < recent.expected) && !isUrgent) {
     if (waiting !== earlier) own.joining = { ...recent, waiting };
     return EMPTY_LIST;
   }
@@ -54,7 +63,9 @@ export function takeWaiting({ now, options }: Turn, own: Gateway, isUrgent: bool
     since: recent?.since ?? now.monotonic,
     unanswered: (recent?.unanswered ?? 0) + waiting.length,
     until: monotonicMs(now.monotonic + options.joinWaitMs),
-    atLatest: monotonicMs(now.monotonic + MAX_WAITS * options.joinWaitMs),
+    sentAt: now.monotonic,
+    peak: 0,
+    expected: 0,
   };
   return waiting;
 }
@@ -68,12 +79,26 @@ export function noteAnswered(
   const { joining } = own;
   if (joining === undefined || joining.since !== countedSince) return;
   const unanswered = joining.unanswered - (members?.length ?? 1);
-  const { waiting, atLatest } = joining;
-  const isExtended = waiting.length < options.maxJoinedWrites / 4;
-  const until = isExtended
-    ? monotonicMs(Math.min(now.monotonic + options.joinWaitMs, atLatest))
-    : joining.until;
-  own.joining = unanswered <= 0 && waiting.length === 0 ? undefined : { ...joining, unanswered, until };
+  const { waiting, since, sentAt } = joining;
+  const { joinWaitMs, maxJoinedWrites } = options;
+  const peak = Math.max(joining.peak, joining.unanswered + waiting.length + own.arrived.length);
+  let { until, expected } = joining;
+  if (expected === 0) {
+    const atLatest = sentAt + MAX_WAITS * joinWaitMs;
+    const isRoundOver = unanswered < Math.min(FEW_WRITES, maxJoinedWrites / 4);
+    if (isRoundOver && waiting.length > 0) expected = expectedWrites(peak, maxJoinedWrites);
+    const waitMs = expected > 0 ? Math.min(Math.floor((now.monotonic - sentAt) / 2), joinWaitMs) : joinWaitMs;
+    if (expected > 0 || waiting.length < maxJoinedWrites / 4)
+      until = monotonicMs(Math.min(now.monotonic + waitMs, atLatest));
+  }
+  const isIdle = unanswered <= 0 && waiting.length === 0;
+  own.joining = isIdle ? undefined : { waiting, since, unanswered, until, sentAt, peak, expected };
+}
+
+/** For how many writes to linger; 0 for none. Large commands gain little from more. */
+function expectedWrites(peak: number, maxJoinedWrites: number): number {
+  const enough = Math.ceil(maxJoinedWrites / 2);
+  return peak < Math.min(LINGER_FROM_WRITES, enough) ? 0 : Math.min(Math.ceil(LINGER_SHARE * peak), enough);
 }
 
 export function joiningAlarm({ joining }: Pick<Gateway, 'joining'>): MonotonicMs | undefined {

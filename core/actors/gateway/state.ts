@@ -46,8 +46,11 @@ export interface Joining {
   readonly unanswered: number;
   /** Writes wait no longer than this. */
   readonly until: MonotonicMs;
-  /** Answers may extend `until` to this. */
-  readonly atLatest: MonotonicMs;
+  /** When writes were last sent, and the most that the node has had at once since then. */
+  readonly sentAt: MonotonicMs;
+  readonly peak: number;
+  /** The waiting writes linger until they are so many; 0 if they do not linger. */
+  readonly expected: number;
 }
 
 /** A write that waits to be joined, or is joined. That of a client counts as a request. */

@@ -317,6 +317,51 @@ describe('new writes', () => {
   });
 });
 
+describe('waiting writes, when the round before them has ended', () => {
+  /** A round with so many writes takes 20 ms. The others arrive meanwhile. */
+  function afterRound(writes: number, others: number, options: Partial<FullNodeOptions> = {}) {
+    const { cluster, leader } = started(options);
+    together(cluster, leader, ...sets(writes));
+    together(cluster, leader, ...sets(others, 'other'));
+    cluster.node(leader).now += 20;
+    cluster.settle();
+    const arrive = (count: number, prefix: string) => {
+      together(cluster, leader, ...sets(count, prefix));
+      return entriesOf(cluster);
+    };
+    const pass = (ms: number) => {
+      cluster.node(leader).now += ms;
+      cluster.turn(leader, { type: 'TimerFired' });
+      return entriesOf(cluster);
+    };
+    return { arrive, pass };
+  }
+
+  it('linger until most of its clients are back', () => {
+    const { arrive } = afterRound(12, 8);
+
+    expect([arrive(9, 'a'), arrive(1, 'b')]).toEqual([[12], [12, 18]]);
+  });
+
+  it('linger for at most half of its time', () => {
+    const { pass } = afterRound(12, 8);
+
+    expect([pass(9), pass(1)]).toEqual([[12], [12, 8]]);
+  });
+
+  it('do not linger for a few clients', () => {
+    expect(afterRound(4, 3).pass(0)).toEqual([4, 3]);
+  });
+
+  it('do not linger if they fill half a command', () => {
+    expect(afterRound(12, 8, { maxJoinedWrites: 16 }).pass(0)).toEqual([12, 8]);
+  });
+
+  it('do not include a write that comes afterwards and alone', () => {
+    expect(afterRound(12, 0).arrive(1, 'a')).toEqual([12, 1]);
+  });
+});
+
 it('checkpoints and the kept log count joined writes', () => {
   const { cluster, leader } = started({ snapshotEveryEntries: 100, keepEntries: 50 });
 

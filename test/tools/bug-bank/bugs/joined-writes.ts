@@ -6,6 +6,7 @@ const bug = bugsOf('state machine');
 const ofScripts = bugsOf('transactions');
 
 const APPLYING = 'core/partition/joined-writes.ts';
+const JOINING = 'core/actors/gateway/joining.ts';
 const REQUESTS = 'core/actors/gateway/joined-requests.ts';
 const SESSIONLESS = 'core/actors/scripts/sessionless.ts';
 const COMMIT = 'core/transactions/fixed-commit.ts';
@@ -49,11 +50,7 @@ export const JOINED_WRITES: readonly Bug[] = [
     'joined-key-twice',
     'an entry writes a key twice',
     edit(APPLYING, 'keys.size < keys.add(operation.key).size', 'true'),
-    edit(
-      'core/actors/gateway/joining.ts',
-      '!keys.some(({ key }) => batch.keys.has(key))',
-      'keys.length >= 0',
-    ),
+    edit(JOINING, '!keys.some(({ key }) => batch.keys.has(key))', 'keys.length >= 0'),
   ),
   bug(
     'joined-passes-locks',
@@ -119,10 +116,15 @@ export const JOINED_WRITES: readonly Bug[] = [
   bug(
     'joined-wait-unbounded',
     'answers extend the wait of joined writes without a bound',
+    edit(JOINING, 'waitMs, atLatest)', 'waitMs, atLatest * 2)'),
+  ),
+  bug(
+    'joined-linger-unbounded',
+    'writes linger until the expected ones have come, however long that takes',
     edit(
-      'core/actors/gateway/joining.ts',
-      'options.joinWaitMs, atLatest)',
-      'options.joinWaitMs, atLatest * 2)',
+      JOINING,
+      'Math.min(now.monotonic + waitMs,',
+      'expected > 0 ? 2 ** 40 : Math.min(now.monotonic + waitMs,',
     ),
   ),
   ofScripts(
