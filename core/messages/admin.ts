@@ -48,7 +48,7 @@ export interface AdminRequest {
 
 /** Only the node's own host asks these. They are no part of `NodeRequest`, over which users may switch. */
 export interface HostRequest {
-  readonly admin: ReportCpu | Compact;
+  readonly admin: ReportCpu | ReportSpareCpu | Compact;
 }
 
 /** The only way to send one. Whoever reads the requests of a node widens them to `NodeRequest | HostRequest`. */
@@ -73,6 +73,12 @@ export interface ReportSpace {
 export interface ReportCpu {
   readonly type: 'ReportCpu';
   readonly cpu: CpuLoad;
+}
+
+/** The host tells whether the node's threads have time to spare, whenever that changes; answered with `Done`. */
+export interface ReportSpareCpu {
+  readonly type: 'ReportSpareCpu';
+  readonly hasSpareCpu: boolean;
 }
 
 export type AdminCommand =

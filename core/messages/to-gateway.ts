@@ -43,4 +43,5 @@ export type ToGateway =
   | { readonly to: 'gateway'; readonly type: 'LeaderLearnt'; readonly group: GroupId }
   /** The meta partition has applied a new version of the partition map. */
   | { readonly to: 'gateway'; readonly type: 'MapChanged' }
+  | { readonly to: 'gateway'; readonly type: 'SpareCpuReported'; readonly hasSpareCpu: boolean }
   | { readonly to: 'gateway'; readonly type: 'TimerDue' };

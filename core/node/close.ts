@@ -286,6 +286,7 @@ function stateOf(turn: NodeTurn, groups: NodeState['groups'], lastWrite: NodeSta
     requestAlarms: gateway.requestAlarms,
     internal: gateway.internal,
     joining: gateway.joining,
+    hasSpareCpu: gateway.hasSpareCpu,
     reads: consensus.reads,
     nextRead: consensus.nextRead,
     openReads: consensus.openReads,

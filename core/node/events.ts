@@ -71,6 +71,10 @@ function requested(turn: NodeTurn, token: number, request: NodeRequest | HostReq
     send(turn, { to: 'placement', type: 'CpuReported', cpu: command.cpu });
     return reply(turn, token, { outcome: 'Done', reason: '', version: rosterOf(turn).version });
   }
+  if (command.type === 'ReportSpareCpu') {
+    send(turn, { to: 'gateway', type: 'SpareCpuReported', hasSpareCpu: command.hasSpareCpu });
+    return reply(turn, token, { outcome: 'Done', reason: '', version: rosterOf(turn).version });
+  }
   if (command.type !== 'ReportSpace') {
     return send(turn, { to: 'membership', type: 'AdminRequested', token, command });
   }

@@ -121,6 +121,7 @@ export function openNode(
       requestAlarms: state.requestAlarms,
       internal: state.internal,
       joining: state.joining,
+      hasSpareCpu: state.hasSpareCpu,
       arrived: EMPTY_LIST,
     },
     consensus,

@@ -74,6 +74,7 @@ export interface NodeState {
   readonly requestAlarms: DeadlineHeap | undefined;
   readonly internal?: InternalRequests | undefined;
   readonly joining?: Joining | undefined;
+  readonly hasSpareCpu?: boolean | undefined;
 
   // Consensus.
   readonly reads: RadixArray<PendingRead>;

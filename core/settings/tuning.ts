@@ -232,7 +232,7 @@ export const NODE_TUNING = {
     least: 0,
     most: 1_000,
     about:
-      'While many writes of a node are unanswered, new ones wait so long for those, and are then sent together. Answers extend the wait, up to four times this. With few, none waits. With 0, only writes that arrive together are joined.',
+      'While many writes of a node are unanswered, new ones wait so long for those, and are then sent together. Answers extend the wait, up to four times this. With few, or on a node with processor time to spare, none waits. With 0, only writes that arrive together are joined.',
   },
   retryWindow: {
     default: RETRY_WINDOW,

@@ -35,6 +35,7 @@ import type { NodeHost } from './node-host.js';
 import { createNodeService, type NodeService, type Surroundings } from './node-service.js';
 import { watchClock } from './observe/clock-watch.js';
 import { watchCpu } from './observe/cpu-watch.js';
+import { watchSpareCpu } from './observe/spare-cpu.js';
 import { watchIdentity } from './observe/identity-watch.js';
 import { watchLeadership } from './observe/leader-watch.js';
 import { watchMembership } from './observe/member-watch.js';
@@ -260,6 +261,7 @@ function run(
   parts.add('observers', watchMembership(nodeOptions, host.state, log));
   parts.add('observers', watchStall(nodeOptions, storage.folder, host, log));
   parts.add('observers', watchCpu(host, withDefaultTuning(nodeOptions).loadReportIntervalMs));
+  parts.add('observers', watchSpareCpu(host, threads?.busyMs));
   parts.add('observers', watchClock(host.state, log));
   parts.add('observers', watchIdentity(nodeOptions, host.state, log));
   logStart(opened, pageUrl, nodeOptions.voters.length === 0 && stored.length === 0);

@@ -65,6 +65,9 @@ export function receive(turn: Turn, own: Gateway, message: ToGateway): void {
       return leaderLearnt(turn, own, message.group);
     case 'MapChanged':
       return mapChanged(turn, own);
+    case 'SpareCpuReported':
+      own.hasSpareCpu = message.hasSpareCpu;
+      return;
     case 'TimerDue':
       return timerDue(turn, own);
     default:
@@ -124,7 +127,7 @@ function accept(turn: Turn, own: Gateway, accepted: Parameters<typeof newRequest
 
 /** Sends the writes that are to be joined, unless they should wait. The node calls this when no message waits. */
 export function sendWaitingWrites(turn: Turn, own: Gateway, isUrgent: boolean = false): void {
-  const waiting = takeWaiting(turn, own, isUrgent);
+  const waiting = takeWaiting(turn, own, isUrgent || own.hasSpareCpu === true);
   if (waiting.length === 0) return;
   const since = own.joining?.since;
   for (const members of batchesOf(turn, waiting)) begin(turn, own, requestFor(turn, own, members, since));

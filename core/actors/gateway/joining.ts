@@ -8,6 +8,8 @@
  *
  * Most clients write again when they have their answer. If the waiting writes left at that moment, the clients would form two groups that
  * take turns, and each write would take two rounds. So they _linger_ until the others are back, for at most half the time of the round.
+ *
+ * All this saves processor time. While the host reports that it has some to spare, no write waits.
  */
 
 import { added, EMPTY_LIST } from '../../collections/list.js';

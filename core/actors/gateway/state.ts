@@ -33,6 +33,8 @@ export interface Gateway {
   internal: InternalRequests | undefined;
   /** Undefined while no write that can be joined waits or is unanswered. */
   joining: Joining | undefined;
+  /** The last report of the host. With time to spare, no write waits to be joined. */
+  hasSpareCpu: boolean | undefined;
   /** The writes of this turn that are to be joined. Empty between turns. */
   arrived: readonly Member[];
 }

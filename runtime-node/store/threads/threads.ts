@@ -26,6 +26,8 @@ import type { ThreadOptions } from './options.js';
 import { createWorkerLink } from './worker-link.js';
 
 export interface NodeThreads {
+  /** For how long each thread has had work so far, the main thread first. */
+  readonly busyMs: () => readonly number[];
   readonly direct: Direct;
   /** The same network, with the workers in it. */
   around(transport: TransportPort<NodeMessage>): TransportPort<NodeMessage>;
@@ -160,6 +162,7 @@ export function createThreads(options: ThreadsOptions): NodeThreads {
         pins -= 1;
       }
     },
+    busyMs,
     families: () => threadFamilies(state, busyMs(), mover.count()),
     close,
   };

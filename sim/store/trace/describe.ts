@@ -202,6 +202,8 @@ function describeCommand(command: (AdminRequest | HostRequest)['admin']): string
       return `compact: ${command.step}`;
     case 'ReportCpu':
       return `the main thread is ${command.cpu.busyPercent} % busy`;
+    case 'ReportSpareCpu':
+      return command.hasSpareCpu ? 'the threads have time to spare' : 'the threads are busy';
     case 'ReportSpace':
       return `${command.freeBytes} of ${command.totalBytes} bytes are free on the disk`;
     case 'HandOver':

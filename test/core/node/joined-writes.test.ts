@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 
-import type { NodeRequest } from '../../../core/messages/admin.js';
+import { hostRequest, type NodeRequest } from '../../../core/messages/admin.js';
 import { KeyValueCode, SetFlag } from '../../../core/operations/command.js';
 import { joinWrites, operationsIn } from '../../../core/operations/joined-writes.js';
 import { LockCode } from '../../../core/operations/lock-command.js';
@@ -269,6 +269,21 @@ describe('new writes', () => {
     cluster.settle();
 
     expect([meanwhile, entriesOf(cluster)]).toEqual([[8], [8, 3]]);
+  });
+
+  it('do not wait while the host has processor time to spare', () => {
+    const { cluster, leader } = started();
+    const report = (hasSpareCpu: boolean) => hostRequest({ type: 'ReportSpareCpu', hasSpareCpu });
+    together(cluster, leader, ...sets(8));
+
+    const entries = [set('a', 'v'), report(true), set('b', 'v'), report(false), set('c', 'v')].map(
+      (request) => {
+        together(cluster, leader, request);
+        return entriesOf(cluster).length;
+      },
+    );
+
+    expect(entries).toEqual([1, 2, 3, 3, 3]);
   });
 
   it('wait on while answers come, but no longer than four times joinWaitMs', () => {

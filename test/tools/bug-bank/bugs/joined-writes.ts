@@ -119,6 +119,11 @@ export const JOINED_WRITES: readonly Bug[] = [
     edit(JOINING, 'waitMs, atLatest)', 'waitMs, atLatest * 2)'),
   ),
   bug(
+    'joined-wait-with-spare-cpu',
+    'writes wait to be joined although the node has processor time to spare',
+    edit('core/actors/gateway/gateway.ts', 'isUrgent || own.hasSpareCpu === true', 'isUrgent'),
+  ),
+  bug(
     'joined-linger-unbounded',
     'writes linger until the expected ones have come, however long that takes',
     edit(
