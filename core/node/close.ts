@@ -286,7 +286,6 @@ function stateOf(turn: NodeTurn, groups: NodeState['groups'], lastWrite: NodeSta
     requestAlarms: gateway.requestAlarms,
     internal: gateway.internal,
     joining: gateway.joining,
-    hasSpareCpu: gateway.hasSpareCpu,
     reads: consensus.reads,
     nextRead: consensus.nextRead,
     openReads: consensus.openReads,
@@ -309,6 +308,7 @@ function stateOf(turn: NodeTurn, groups: NodeState['groups'], lastWrite: NodeSta
   };
   const ranges = turn.ranges ?? turn.before.ranges;
   if (ranges !== undefined) Object.assign(state, { ranges });
+  if (gateway.hasSpareCpu === true) Object.assign(state, { hasSpareCpu: true });
   if (turn.hosting.state !== undefined) Object.assign(state, { hosting: turn.hosting.state });
   if (turn.routing.state !== undefined) Object.assign(state, { routing: turn.routing.state });
   if (turn.placement.state !== undefined) Object.assign(state, { placement: turn.placement.state });

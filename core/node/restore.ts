@@ -98,7 +98,6 @@ export function restoreNode(options: NodeOptions, boot: Boot<Stored>): NodeState
     requestAlarms: undefined,
     internal: undefined,
     joining: undefined,
-    hasSpareCpu: undefined,
     reads: emptyRadixArray(),
     nextRead: 0,
     openReads: 0,
