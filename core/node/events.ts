@@ -65,23 +65,18 @@ function requested(turn: NodeTurn, token: number, request: NodeRequest | HostReq
   const { admin: command } = request;
   if (command.type === 'Compact') {
     beginCompaction(turn, command);
-    return reply(turn, token, { outcome: 'Done', reason: '', version: rosterOf(turn).version });
-  }
-  if (command.type === 'ReportCpu') {
+  } else if (command.type === 'ReportCpu') {
     send(turn, { to: 'placement', type: 'CpuReported', cpu: command.cpu });
-    return reply(turn, token, { outcome: 'Done', reason: '', version: rosterOf(turn).version });
-  }
-  if (command.type === 'ReportSpareCpu') {
+  } else if (command.type === 'ReportSpareCpu') {
     send(turn, { to: 'gateway', type: 'SpareCpuReported', hasSpareCpu: command.hasSpareCpu });
-    return reply(turn, token, { outcome: 'Done', reason: '', version: rosterOf(turn).version });
-  }
-  if (command.type !== 'ReportSpace') {
+  } else if (command.type === 'ReportSpace') {
+    const { freeBytes, totalBytes } = command;
+    send(turn, { to: 'consensus', type: 'SpaceReported', freeBytes, totalBytes });
+    if (turn.placement.state !== undefined)
+      send(turn, { to: 'placement', type: 'SpaceReported', freeBytes, totalBytes });
+  } else {
     return send(turn, { to: 'membership', type: 'AdminRequested', token, command });
   }
-  const { freeBytes, totalBytes } = command;
-  send(turn, { to: 'consensus', type: 'SpaceReported', freeBytes, totalBytes });
-  if (turn.placement.state !== undefined)
-    send(turn, { to: 'placement', type: 'SpaceReported', freeBytes, totalBytes });
   reply(turn, token, { outcome: 'Done', reason: '', version: rosterOf(turn).version });
 }
 

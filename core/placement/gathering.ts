@@ -45,11 +45,11 @@ export function nextGathering(
 }
 
 function gainsFromSpreading(own: CpuLoad, others: readonly CpuLoad[]): boolean {
-  return own.busyPercent >= BUSY_PERCENT && others.some(hasCpuToSpare);
+  return own.busyPercent >= BUSY_PERCENT && others.some(canTakeLeaders);
 }
 
 /** A whole core, or half of what a small machine has. */
-function hasCpuToSpare({ busyPercent, availablePercent, idlePercent }: CpuLoad): boolean {
+function canTakeLeaders({ busyPercent, availablePercent, idlePercent }: CpuLoad): boolean {
   return busyPercent < BUSY_PERCENT && idlePercent > 0 && idlePercent >= Math.min(100, availablePercent / 2);
 }
 

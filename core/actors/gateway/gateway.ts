@@ -127,7 +127,7 @@ function accept(turn: Turn, own: Gateway, accepted: Parameters<typeof newRequest
 
 /** Sends the writes that are to be joined, unless they should wait. The node calls this when no message waits. */
 export function sendWaitingWrites(turn: Turn, own: Gateway, isUrgent: boolean = false): void {
-  const waiting = takeWaiting(turn, own, isUrgent || own.hasSpareCpu === true);
+  const waiting = takeWaiting(turn, own, isUrgent);
   if (waiting.length === 0) return;
   const since = own.joining?.since;
   for (const members of batchesOf(turn, waiting)) begin(turn, own, requestFor(turn, own, members, since));

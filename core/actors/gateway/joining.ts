@@ -6,6 +6,8 @@
  * `joinWaitMs`, so a partition without a leader cannot stop the others. On a busy cluster answers take longer, and joining matters most:
  * while the waiting writes are too few for large commands, each answer extends the wait, up to a bound.
  *
+ * A _round_ lasts from when writes are sent until they are answered.
+ *
  * Most clients write again when they have their answer. If the waiting writes left at that moment, the clients would form two groups that
  * take turns, and each write would take two rounds. So they _linger_ until the others are back, for at most half the time of the round.
  *
@@ -17,7 +19,7 @@ import { monotonicMs, type MonotonicMs } from '../../machine/units.js';
 import type { JoinableOperation } from '../../operations/transaction-command.js';
 import { bytesOfWrite } from '../joinable.js';
 import type { Turn } from '../turn.js';
-import type { ClientRequest, Gateway, Member } from './state.js';
+import type { ClientRequest, Gateway, Joining, Member } from './state.js';
 
 /** Writes begin to wait at so many unanswered ones. With fewer, waiting would cost more time than it saves. Small commands lower it. */
 const MANY_WRITES = 4;
@@ -56,7 +58,8 @@ export function takeWaiting({ now, options }: Turn, own: Gateway, isUrgent: bool
   // Writes that take longer than the wait are no longer counted.
   const recent = joining !== undefined && now.monotonic < joining.until ? joining : undefined;
   const many = Math.min(earlier.length === 0 ? MANY_WRITES : FEW_WRITES, options.maxJoinedWrites / 4);
-  if (recent !== undefined && (recent.unanswered >= many || waiting.length < recent.expected) && !isUrgent) {
+  const mayWait = !isUrgent && own.hasSpareCpu !== true;
+  if (mayWait && recent !== undefined && (recent.unanswered >= many || waiting.length < recent.expected)) {
     if (waiting !== earlier) own.joining = { ...recent, waiting };
     return EMPTY_LIST;
   }
@@ -73,28 +76,38 @@ export function takeWaiting({ now, options }: Turn, own: Gateway, isUrgent: bool
 }
 
 /** A request has ended, or is no longer waited for. */
-export function noteAnswered(
-  { now, options }: Turn,
-  own: Gateway,
-  { countedSince, members }: ClientRequest,
-): void {
+export function noteAnswered(turn: Turn, own: Gateway, { countedSince, members }: ClientRequest): void {
   const { joining } = own;
   if (joining === undefined || joining.since !== countedSince) return;
   const unanswered = joining.unanswered - (members?.length ?? 1);
   const { waiting, since, sentAt } = joining;
-  const { joinWaitMs, maxJoinedWrites } = options;
   const peak = Math.max(joining.peak, joining.unanswered + waiting.length + own.arrived.length);
-  let { until, expected } = joining;
-  if (expected === 0) {
-    const atLatest = sentAt + MAX_WAITS * joinWaitMs;
-    const isRoundOver = unanswered < Math.min(FEW_WRITES, maxJoinedWrites / 4);
-    if (isRoundOver && waiting.length > 0) expected = expectedWrites(peak, maxJoinedWrites);
-    const waitMs = expected > 0 ? Math.min(Math.floor((now.monotonic - sentAt) / 2), joinWaitMs) : joinWaitMs;
-    if (expected > 0 || waiting.length < maxJoinedWrites / 4)
-      until = monotonicMs(Math.min(now.monotonic + waitMs, atLatest));
-  }
+  const { until, expected } = waitAfterAnswer(turn, joining, unanswered, peak);
   const isIdle = unanswered <= 0 && waiting.length === 0;
   own.joining = isIdle ? undefined : { waiting, since, unanswered, until, sentAt, peak, expected };
+}
+
+type Wait = Pick<Joining, 'until' | 'expected'>;
+
+/** The answer that ends a round starts the lingering. Earlier answers extend the wait, and later ones change nothing. */
+function waitAfterAnswer(turn: Turn, joining: Joining, unanswered: number, peak: number): Wait {
+  if (joining.expected > 0) return joining;
+  const { waiting, sentAt } = joining;
+  const { joinWaitMs, maxJoinedWrites } = turn.options;
+  const isRoundOver = unanswered < Math.min(FEW_WRITES, maxJoinedWrites / 4);
+  const expected = isRoundOver && waiting.length > 0 ? expectedWrites(peak, maxJoinedWrites) : 0;
+  if (expected > 0) {
+    const lingerMs = Math.min(Math.floor((turn.now.monotonic - sentAt) / 2), joinWaitMs);
+    return { until: endOfWait(turn, joining, lingerMs), expected };
+  }
+  return waiting.length < maxJoinedWrites / 4
+    ? { until: endOfWait(turn, joining, joinWaitMs), expected }
+    : joining;
+}
+
+function endOfWait({ now, options }: Turn, { sentAt }: Joining, waitMs: number): MonotonicMs {
+  const atLatest = sentAt + MAX_WAITS * options.joinWaitMs;
+  return monotonicMs(Math.min(now.monotonic + waitMs, atLatest));
 }
 
 /** For how many writes to linger; 0 for none. Large commands gain little from more. */

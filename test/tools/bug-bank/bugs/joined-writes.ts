@@ -121,16 +121,12 @@ export const JOINED_WRITES: readonly Bug[] = [
   bug(
     'joined-wait-with-spare-cpu',
     'writes wait to be joined although the node has processor time to spare',
-    edit('core/actors/gateway/gateway.ts', 'isUrgent || own.hasSpareCpu === true', 'isUrgent'),
+    edit(JOINING, ' && own.hasSpareCpu !== true', ''),
   ),
   bug(
     'joined-linger-unbounded',
     'writes linger until the expected ones have come, however long that takes',
-    edit(
-      JOINING,
-      'Math.min(now.monotonic + waitMs,',
-      'expected > 0 ? 2 ** 40 : Math.min(now.monotonic + waitMs,',
-    ),
+    edit(JOINING, 'endOfWait(turn, joining, lingerMs)', 'monotonicMs(lingerMs + 2 ** 40)'),
   ),
   ofScripts(
     'sessionless-reads-unchecked',

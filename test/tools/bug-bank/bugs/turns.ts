@@ -58,6 +58,6 @@ export const TURNS: readonly Bug[] = [
   placementBug(
     'leaders-spread-in-vain',
     'leaders spread although no other node has a core to spare',
-    edit(GATHERING, ' && others.some(hasCpuToSpare)', ''),
+    edit(GATHERING, ' && others.some(canTakeLeaders)', ''),
   ),
 ];
