@@ -17,12 +17,12 @@ const BOUNDS = [
   ['put (1)', 100, 4.5, 3.1, 4.5, 1.1],
   ['put (64)', 640, 0.26, 0.11, 0.31, 0.19],
   ['put (256)', 1_280, 0.065, 0.026, 0.078, 0.048],
-  ['put, any node (64)', 640, 0.68, 0.27, 0.92, 0.62],
+  ['put, any node (64)', 640, 0.63, 0.24, 0.73, 0.46],
   ['get (1)', 400, 3.4, 0.021, 2.3, 0],
   ['one partition (1)', 50, 4.4, 3.1, 4.3, 1.1],
   ['one partition (64)', 320, 0.26, 0.11, 0.31, 0.19],
   ['two partitions (1)', 50, 17, 9.3, 18, 3.1],
-  ['two partitions (64)', 320, 1.2, 0.48, 1.5, 1.15],
+  ['two partitions (64)', 320, 1.2, 0.48, 1.5, 1.05],
 ] as const;
 
 /** About one and a half times what Node 20 allocates, the simulator included. */
