@@ -232,10 +232,10 @@ standard.describe('whoever the members are', () => {
 
   /** A leader that has committed and knows two learners, so that there is something to change from the start. */
   const begin = (cluster: Cluster): void => {
-    calm(cluster, 30);
+    calm(cluster, 1_500);
     const leader = cluster.ids.find((id) => cluster.member(id).state.role === 'leader') ?? 1;
     cluster.run(leader, (member) => member.reconfigure([1, 2, 3], [4, 5]));
-    calm(cluster, 4);
+    calm(cluster, 200);
   };
 
   it('changes of them, transfers, joins and crashes never break a guarantee', () => {
@@ -264,7 +264,7 @@ standard.describe('whoever the members are', () => {
         begin(cluster);
         play(cluster, commands, emptyTally());
 
-        calm(cluster, 200);
+        calm(cluster, 10_000);
 
         const states = cluster.ids.map((id) => cluster.member(id).state);
         const leaders = states.filter(({ role }) => role === 'leader');
@@ -285,13 +285,19 @@ standard.describe('whoever the members are', () => {
 });
 
 /** Everything that is said arrives, every write completes, and time passes for all alike. */
-function calm(cluster: Cluster, rounds = 120): void {
-  for (let round = 0; round < rounds; round += 1) {
-    cluster.pass(50);
+function calm(cluster: Cluster, durationMs = 6_000): void {
+  const dueInMs = (id: number): number => {
+    const { state, now } = cluster.member(id);
+    return (nextDeadline(state) ?? Number.POSITIVE_INFINITY) - now;
+  };
+  let leftMs = durationMs;
+  while (leftMs > 0) {
+    // A step ends at the next deadline. Otherwise different election timeouts would fire together and split the vote.
+    const stepMs = Math.max(1, Math.min(50, leftMs, ...cluster.ids.map(dueInMs)));
+    cluster.pass(stepMs);
+    leftMs -= stepMs;
     for (const id of cluster.ids) {
-      const { state, now } = cluster.member(id);
-      if ((nextDeadline(state) ?? Number.POSITIVE_INFINITY) <= now)
-        cluster.run(id, (member) => member.tick());
+      if (dueInMs(id) <= 0) cluster.run(id, (member) => member.tick());
     }
     for (let steps = 0; steps < 60; steps += 1) {
       const busy = cluster.busyLinks();
