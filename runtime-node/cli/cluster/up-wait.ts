@@ -15,7 +15,9 @@ export function describeWait(plan: readonly PlannedNode[], reports: readonly Nod
       return;
     }
     const { notReady, voters } = report.status;
-    if (notReady !== undefined) lines.push(`  node ${id} is not ready: ${notReady}`);
+    // The node's own advice does not fit here: `up` has started the others already.
+    if (notReady?.includes('--bootstrap-without')) lines.push(`  node ${id} waits for the other nodes`);
+    else if (notReady !== undefined) lines.push(`  node ${id} is not ready: ${notReady}`);
     for (const voter of voters) if (!plan.some((planned) => planned.id === voter)) missing.add(voter);
   });
   if (lines.length === 0) return '';

@@ -27,3 +27,11 @@ it('names nodes that do not answer yet', () => {
 it('says nothing while nothing is wrong', () => {
   expect(describeWait(PLAN, [reached({})])).toBe('');
 });
+
+it('does not advise to start nodes that it has started, or to do without them', () => {
+  const notReady = 'node 2 does not answer. Start it, or start node 1 with `--bootstrap-without 2`';
+
+  expect(describeWait(PLAN, [reached({ notReady })])).toBe(
+    'Still waiting for the cluster:\n  node 1 waits for the other nodes',
+  );
+});
