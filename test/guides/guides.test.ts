@@ -6,10 +6,12 @@
  * other languages are no examples to run (`sh` for what takes long or another machine).
  */
 
+import { randomInt } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { dirname, join } from 'node:path';
 
+import fc from 'fast-check';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { blocksOf, commandsIn, fileOf, isAsShown, resultsIn, type Block, type Command } from './blocks.js';
 import { openWorkplace, type Workplace } from './workplace.js';
@@ -74,8 +76,10 @@ describe.each(GUIDES.slice(0, runs(GUIDES.length, 1)))('the examples of %s', (gu
   async function tryProgram(block: Block): Promise<void> {
     const file = fileOf(block);
     if (file !== undefined) return workplace.save(file, block.text);
-    const { code, output } = await workplace.runProgram(block.text);
-    expect(code, `${guide}:${block.line} ended with ${code}: ${output}`).toBe(0);
+    // A program that is killed at the time limit cannot print its own seed.
+    const seed = fc.readConfigureGlobal().seed ?? randomInt(2 ** 31);
+    const { code, output } = await workplace.runProgram(block.text, seed);
+    expect(code, `${guide}:${block.line} ended with ${code} (PROPERTY_SEED=${seed}): ${output}`).toBe(0);
     expect(output.trim().split('\n').filter(Boolean)).toEqual(resultsIn(block));
   }
 

@@ -39,8 +39,8 @@ export interface Workplace {
   start(command: string, until: RegExp): Promise<Printed>;
   /** Writes a file into the folder. */
   save(name: string, text: string): void;
-  /** Runs a TypeScript program, with top-level `await`. */
-  runProgram(source: string): Promise<Printed>;
+  /** Runs a TypeScript program, with top-level `await`. If it uses fast-check, that draws from the seed. */
+  runProgram(source: string, seed: number): Promise<Printed>;
   close(): Promise<void>;
 }
 
@@ -119,11 +119,14 @@ export async function openWorkplace(): Promise<Workplace> {
       return ended ?? { code: 0, output: shown(output()) };
     },
     save: (name, text) => writeFileSync(join(folder, name), here(text)),
-    runProgram(source) {
+    runProgram(source, seed) {
       programs += 1;
       const file = join(folder, `program-${programs}.mjs`);
       const compilerOptions = { module: ts.ModuleKind.ESNext, target: ts.ScriptTarget.ES2022 };
-      writeFileSync(file, ts.transpileModule(here(source), { compilerOptions }).outputText);
+      const seeding = source.includes('fast-check')
+        ? `(await import('fast-check')).configureGlobal({ seed: ${seed} });`
+        : '';
+      writeFileSync(file, seeding + ts.transpileModule(here(source), { compilerOptions }).outputText);
       return ended(launch(process.execPath, [file]));
     },
     async close() {
