@@ -50,6 +50,13 @@ export const CLUSTER_VERSIONS = {
       'versionBlocks',
     ],
   },
+  4: {
+    release: 'release 0.3.0',
+    protocol: 11,
+    dataFormat: 11,
+    backupFormat: 4,
+    features: [],
+  },
 } as const;
 
 export type ClusterVersion = keyof typeof CLUSTER_VERSIONS;
@@ -60,7 +67,7 @@ export const KNOWN_VERSIONS = Object.keys(CLUSTER_VERSIONS).map(Number) as reado
 /** The oldest that this program can run in. Its nodes have no identity, and its partitions archive revisions by other rules. */
 export const FIRST_CLUSTER_VERSION = 1;
 /** That of a new cluster, and of an upgraded one after it is finalized. */
-export const CLUSTER_VERSION = 3;
+export const CLUSTER_VERSION = 4;
 
 /** The cluster version that enables each feature. */
 const ENABLED_FROM = Object.fromEntries(

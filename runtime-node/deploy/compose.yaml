@@ -4,7 +4,7 @@
 name: wavetank
 
 x-node: &node
-  image: wavetank:0.2.0
+  image: wavetank:0.3.0
   pull_policy: never
   restart: unless-stopped
   read_only: true
