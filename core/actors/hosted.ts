@@ -1,10 +1,12 @@
 /** Which messages to entities this node can handle. */
 
-import { admitMessage } from '../entities/client-message.js';
+import { admitMessage, digestOfMessage } from '../entities/client-message.js';
 import { entityNamed } from '../machine/entity.js';
 import type { Operation } from '../operations/command.js';
 import { parseEntityKey } from '../operations/entity-command.js';
 import type { NodeOptions } from '../settings/options.js';
+import { isEnabled } from '../versions/cluster-version.js';
+import type { Turn } from './turn.js';
 
 /** Why this node takes no such message; undefined when it does, and for other operations. */
 export function whyNotHosted({ entities, node }: NodeOptions, operation: Operation): string | undefined {
@@ -21,10 +23,12 @@ export function whyNotHosted({ entities, node }: NodeOptions, operation: Operati
 }
 
 /** The operation with the message that the entity's schema gives, or why that refuses it. Only the node that a client asks does this. */
-export function admitted({ entities }: NodeOptions, operation: Operation): Operation | string {
+export function admitted(turn: Turn, operation: Operation): Operation | string {
   if (operation.type !== 'AskEntity' || operation.envelope !== undefined) return operation;
-  const entity = entityNamed(entities?.types, parseEntityKey(operation.key).name);
+  const entity = entityNamed(turn.options.entities?.types, parseEntityKey(operation.key).name);
   if (entity?.schema === undefined) return operation;
   const message = admitMessage(entity, operation.message);
-  return typeof message === 'string' ? message : { ...operation, message };
+  if (typeof message === 'string') return message;
+  if (!isEnabled(turn, 'sentDigests')) return { ...operation, message };
+  return { ...operation, message, sentDigest: digestOfMessage(entity, operation.message) };
 }

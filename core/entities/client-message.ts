@@ -1,6 +1,7 @@
 /** The checks of a client's message, before it is proposed. */
 
 import { equalBytes } from '../collections/equal-bytes.js';
+import { sha256 } from '../collections/sha256.js';
 import { decodeOrThrow } from '../data/codec.js';
 import type { Entity } from '../machine/entity.js';
 import { describeIssues, validate } from '../machine/standard-schema.js';
@@ -19,6 +20,30 @@ export function admitMessage(entity: Entity, message: Uint8Array): Uint8Array | 
     reason = textOf(error);
   }
   return storedReason(`the schema of "${name}" refuses the message: ${reason}`);
+}
+
+/** 128 bits. */
+const DIGEST_LENGTH = 32;
+
+/** The order of fields does not count. Never throws. */
+export function digestOfMessage({ codec }: Entity, message: Uint8Array): string {
+  let bytes: Uint8Array;
+  try {
+    bytes = codec.encode(withSortedFields(decodeOrThrow(codec, message, '')));
+  } catch {
+    bytes = message;
+  }
+  return sha256(bytes).slice(0, DIGEST_LENGTH);
+}
+
+function withSortedFields(data: unknown): unknown {
+  if (typeof data !== 'object' || data === null) return data;
+  if (Array.isArray(data)) return data.map(withSortedFields);
+  if (data instanceof Set) return new Set([...data].map(withSortedFields));
+  if (data instanceof Map) return new Map(withSortedFields([...data]) as [unknown, unknown][]);
+  if (Object.getPrototypeOf(data) !== Object.prototype) return data;
+  const fields = Object.entries(data).sort(([a], [b]) => (a < b ? -1 : 1));
+  return Object.fromEntries(fields.map(([name, value]) => [name, withSortedFields(value)]));
 }
 
 /** Whether a repeated request has the same message. The order of fields does not count. */

@@ -21,6 +21,8 @@ export interface EntityRecord {
   readonly error: string;
   /** Absent for the message of a client or a timer. */
   readonly envelope?: Envelope;
+  /** See `AskEntityOperation`. */
+  readonly sentDigest?: string;
   /** In the order of their ids. These three lists are absent when they are empty. */
   readonly outbox?: readonly Outgoing[];
   readonly handled?: readonly Handled[];

@@ -14,6 +14,8 @@ export interface AskEntityOperation {
   readonly message: Uint8Array;
   /** Absent for the message of a client. With it, the outcome is `set` when the sender need not try again. */
   readonly envelope?: Envelope;
+  /** Of the message before a schema changed it. The node that a client asks sets it. */
+  readonly sentDigest?: string;
 }
 
 export const ENVELOPE_KINDS = [

@@ -55,7 +55,14 @@ export const CLUSTER_VERSIONS = {
     protocol: 11,
     dataFormat: 11,
     backupFormat: 4,
-    features: [],
+    features: [
+      // A partition remembers under which prefixes it has removed keys.
+      'removalsByPrefix',
+      // Backups have the retention policies.
+      'policiesInBackups',
+      // The record of an entity has a digest of the message as the client sent it.
+      'sentDigests',
+],
   },
 } as const;
 

@@ -87,7 +87,7 @@ function execute(turn: Turn, own: Entities, execution: Execution): void {
   if (operation.type !== 'AskEntity') return;
   const view = groupView(turn, group);
   // The node that forwarded it hosts the entity, so the next leader may.
-  const { message, envelope } = operation;
+  const { message, envelope, sentDigest } = operation;
   const problem =
     whyNotHosted(turn.options, operation) ??
     (envelope && whyDisabled(turn, 'entityMessages', 'messages between entities'));
@@ -103,7 +103,7 @@ function execute(turn: Turn, own: Entities, execution: Execution): void {
   const { calls } = activationOf(own, place);
   const known = mapGet(calls, requestId);
   if (known !== undefined) {
-    if (!isRepetition(turn, place, known.message, message))
+    if (!isRepetition(turn, place, known, operation))
       return answer(turn, execution, executed(OTHER_MESSAGE, view.partition.applied));
     if (known.replyTo.some((other) => sameAddress(other, replyTo))) return;
     const joined = { ...known, replyTo: [...known.replyTo, replyTo] };
@@ -111,7 +111,7 @@ function execute(turn: Turn, own: Entities, execution: Execution): void {
   }
   const full = whyFull(turn, 'entities', calls.size);
   if (full !== undefined) return answer(turn, execution, overloaded(view, full));
-  enqueue(turn, own, place, { requestId, basis, message, replyTo: [replyTo], ...(envelope && { envelope }) });
+  enqueue(turn, own, place, { requestId, basis, message, replyTo: [replyTo], ...(envelope && { envelope }), ...(sentDigest && { sentDigest }) });
 }
 
 /** What a host or an operator says of a message in an outbox. It changes only the leader's memory. */

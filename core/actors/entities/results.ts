@@ -11,7 +11,7 @@ import { KeyValueCode, type KeyValueOutcome, type RequestId } from '../../operat
 import { describeEntityKey, parseEntityKey } from '../../operations/entity-command.js';
 import { refusal } from '../../operations/operation.js';
 import type { Answer } from '../../partition/contents.js';
-import { isSameMessage } from '../../entities/client-message.js';
+import { digestOfMessage, isSameMessage } from '../../entities/client-message.js';
 import { decodeEntityRecord } from '../../wire/records/entity-record.js';
 import { executed, tryAgain } from '../answer.js';
 import { send, type Turn } from '../turn.js';
@@ -102,7 +102,7 @@ export function recalled(
   const found = outcomeIn(result, KeyValueCode.got);
   if (found !== undefined) {
     const record = recordIn(found);
-    const isSame = isRepetition(turn, place, call.message, record.message);
+    const isSame = isRepetition(turn, place, call, record);
     return finish(
       turn,
       own,
@@ -117,15 +117,20 @@ export function recalled(
   finish(turn, own, place, call, executed({ outcome: refusal(KeyValueCode.errored), reason }, result.index));
 }
 
-/** Whether two messages under one request id are the same. */
+/** Whether two messages under one request id are the same. A schema may give another result each time, so what was sent counts. */
 export function isRepetition(
   { options }: Turn,
   { key }: EntityPlace,
-  a: Call['message'],
-  b: Uint8Array,
+  a: Pick<Call, 'message' | 'sentDigest'>,
+  b: Pick<EntityRecord, 'message' | 'sentDigest'>,
 ): boolean {
+  if (a.sentDigest !== undefined && b.sentDigest !== undefined) return a.sentDigest === b.sentDigest;
   const entity = entityNamed(options.entities?.types, parseEntityKey(key).name);
-  return typeof a !== 'number' && entity !== undefined && isSameMessage(entity, a, b);
+  if (typeof a.message === 'number' || entity === undefined) return false;
+  if (isSameMessage(entity, a.message, b.message)) return true;
+  // The type has got or lost its schema between the two.
+  const [digest, plain] = a.sentDigest === undefined ? [b.sentDigest, a.message] : [a.sentDigest, b.message];
+  return digest !== undefined && digest === digestOfMessage(entity, plain);
 }
 
 export const OTHER_MESSAGE: Answer = {

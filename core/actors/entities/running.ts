@@ -228,9 +228,15 @@ function conclude(turn: Turn, own: Entities, job: Job, { record, refused }: JobR
     calls: mapSet(calls, call.requestId, { ...call, result: record, ...(sent && { sent }) }),
     writing: writing + 1,
   });
-  const write = writeOf(place, head, encodeEntityRecord(record));
+  const write = writeOf(place, head, encodeEntityRecord(withDigestOf(call, record)));
   const expiresMs = ids === undefined ? undefined : lifetimeOf(turn, record);
   submit(turn, own, place, 'write', call, expiresMs === undefined ? write : { ...write, expiresMs });
+}
+
+function withDigestOf({ sentDigest }: Call, record: EntityRecord): EntityRecord {
+  if (sentDigest === record.sentDigest) return record;
+  const { sentDigest: _, ...rest } = record;
+  return sentDigest === undefined ? rest : { ...rest, sentDigest };
 }
 
 function refuse(

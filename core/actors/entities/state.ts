@@ -101,6 +101,7 @@ export interface Call {
   /** A message, or the number of a timer. */
   readonly message: Uint8Array | number;
   readonly envelope?: Envelope | undefined;
+  readonly sentDigest?: string;
   readonly replyTo: readonly ReplyAddress[];
   /** Set while it is being written. */
   readonly result?: EntityRecord;

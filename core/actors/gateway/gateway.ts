@@ -90,7 +90,7 @@ function clientRequested(turn: Turn, own: Gateway, token: number, request: Clien
     whyRequestMustWait(turn, request) ??
     whyLeaseMustWait(turn, given) ??
     whyNotHosted(turn.options, given);
-  const operation = problem ?? admitted(turn.options, given);
+  const operation = problem ?? admitted(turn, given);
   if (typeof operation === 'string') return reply(turn, token, refusedFor(given, operation));
   if (isAboutHolds(operation) && !turn.options.meta) {
     return reply(turn, token, { ...refusalOf(operation, 'errored'), reason: NO_META });

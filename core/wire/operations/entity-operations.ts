@@ -5,6 +5,7 @@ import { ENVELOPE } from '../records/entity-record.js';
 import { optionalPart } from '../schema/parts.js';
 import { text } from '../schema/kinds.js';
 import { message } from '../schema/message.js';
+import { optional } from '../schema/optional.js';
 import { bytes, readKeptValue } from '../schema/values.js';
 import { checkedKey } from '../values.js';
 
@@ -14,4 +15,5 @@ export const ASK_ENTITY = message<AskEntityOperation>('AskEntity', {
   key: text(1, checkedKey), // "__kahuna:entity:", the name, ":" and the id.
   message: bytes(2, readKeptValue),
   envelope: optionalPart(3, ENVELOPE), // Absent for the message of a client.
+  sentDigest: optional(text(4)), // Of the message before a schema changed it.
 });

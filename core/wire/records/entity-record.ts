@@ -97,6 +97,7 @@ export const ENTITY_RECORD = message<EntityRecord>('EntityRecord', {
   outbox: optional(repeated(11, OUTGOING)),
   handled: optional(repeated(12, HANDLED)),
   events: optional(repeated(13, EVENT)), // Those that the message has published.
+  sentDigest: optional(text(14)), // Of the message before a schema changed it.
 });
 
 export const ENTITY_PADDING = message<{ readonly padding: boolean }>('EntityRecord', {

@@ -386,9 +386,14 @@ export const ENTITIES: readonly Bug[] = [
     'another message with the idempotency key of a waiting one gets its reply',
     edit(
       'core/actors/entities/entities.ts',
-      'if (!isRepetition(turn, place, known.message, message))',
+      'if (!isRepetition(turn, place, known, operation))',
       'if (false)',
     ),
+  ),
+  bug(
+    'entity-compared-after-schema',
+    'a repeated message is compared after its schema has added defaults',
+    edit('core/actors/hosted.ts', "!isEnabled(turn, 'sentDigests')", 'true'),
   ),
   bug(
     'entity-schema-ignored',
