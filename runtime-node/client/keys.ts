@@ -64,8 +64,10 @@ export interface KeyValue extends KeyInfo {
  * await keys.setJson('users/17/settings', { theme: 'dark' }, { expiresMs: 60_000 });
  * console.log(await keys.getJson('users/17/settings')); //=> { theme: 'dark' }
  *
+ * // Compare-and-set. It also works for a key that is new, deleted or expired.
  * const seen = await keys.get('users/17');
- * const swap = await keys.set('users/17', 'Ada L.', { ifRevision: seen?.revision ?? -1 });
+ * const unchanged = seen ? { ifExists: true, ifRevision: seen.revision } : { ifNotExists: true };
+ * const swap = await keys.set('users/17', 'Ada L.', unchanged);
  * console.log(swap.written, swap.revision); //=> true 1
  * console.log(await keys.getText('users/17', { revision: 0 })); //=> Ada
  *

@@ -44,7 +44,7 @@ export function setCommand(io: CommandIo = PROCESS_IO): Command {
     .addOption(new Option('--if-null', 'only when it has no value, or does not exist').conflicts('ifValue'))
     .option(
       '--if-revision <number>',
-      'only when this is its revision; -1 for a key that was never written',
+      'only when this is its revision; -1 for a key that was never written. For a deleted or expired key, use --if-not-exists',
       wholeNumber('--if-revision', -1),
     )
     .option('--no-revision', 'do not keep the replaced value in the history of the key')
