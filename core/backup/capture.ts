@@ -11,7 +11,7 @@ import { NEVER_WRITTEN } from '../partition/key-entry.js';
 import type { LockEntry } from '../partition/lock-entry.js';
 import { revisionBefore, wasLive } from '../partition/mvcc/key-history.js';
 import { isReference } from '../partition/value-reference.js';
-import { CLUSTER_VERSIONS, versionInUse } from '../versions/cluster-version.js';
+import { CLUSTER_VERSIONS, hasFeature, versionInUse } from '../versions/cluster-version.js';
 import type { KeyChange } from '../watches/change.js';
 import { STORED_LOCKS, STORED_SEQUENCES } from '../wire/records/leaf-pages.js';
 import { forEachArchived, openArchiveReader, type ArchiveReader } from './archive-reader.js';
@@ -21,6 +21,7 @@ import { bytesOf, entryOf, nextEntry, openCursor, openImage, type Image } from '
 import { spacesByHome, splitSpacesOf } from './layout.js';
 import { withChecksum, type Manifest, type ManifestBody } from './manifest.js';
 import { endPart, PART_BYTES, startParts, writeRecord, type PartWriter } from './parts.js';
+import { policyVersionsOf } from './policy-history.js';
 import { sequenceAt } from './sequence-at.js';
 import { PAUSE, type Task } from './task.js';
 
@@ -56,6 +57,8 @@ export function* captureBackup(images: Images, plan: BackupPlan): Task<Manifest>
   const since = parent === undefined ? ZERO_TIMESTAMP : endOfMillisecond(parent.timeMs);
   const writer = startParts(plan.id, partBytes, plan.isPacked);
   const { layout, removed } = images;
+  const policyVersions = hasFeature(images.after.membership, 'policiesInBackups') ? policyVersionsOf(images) : [];
+  const ofCluster = { ...(removed && { removed }), ...(policyVersions.length > 0 && { policyVersions }) };
   const spaces = spacesByHome(layout);
   const counts = { keys: 0 };
   const archive = openArchiveReader(since);
@@ -66,7 +69,7 @@ export function* captureBackup(images: Images, plan: BackupPlan): Task<Manifest>
   };
   for (let number = 1; number <= layout.partitions; number += 1) {
     const home = groupId(number);
-    yield* writeRecord(writer, { type: 'Partition', number, ...(removed && { removed }) });
+    yield* writeRecord(writer, { type: 'Partition', number, ...(number === 1 && ofCluster) });
     const hashed = captureOf(open(home));
     let capture = hashed;
     yield* forEachHashedKey({ layout, home, open }, spaces.get(home) ?? [], (image, key, entry) => {

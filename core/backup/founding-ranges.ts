@@ -3,12 +3,11 @@
 import { ZERO_TIMESTAMP } from '../clock/hybrid-clock.js';
 import { emptyOrderedMap, mapSet } from '../collections/ordered-map.js';
 import { logIndex, NO_NODE, type GroupId, type NodeId } from '../machine/units.js';
-import { OWN_REQUEST_ID_PREFIX, type RequestId } from '../operations/command.js';
-import { applyCommand, type PartitionState } from '../partition/partition.js';
+import type { PartitionState } from '../partition/partition.js';
 import { newOwnership, type OwnedRange, type Ownership } from '../partition/ranges/ownership.js';
-import { RETRY_WINDOW } from '../partition/retry-table.js';
 import type { PartitionRecord } from '../placement/map-records.js';
 import { changeOf, mapIn } from '../placement/partition-map.js';
+import { withFoundingWrite } from './founding.js';
 import { rangesByPartition, type Layout, type PlacedRange } from './layout.js';
 
 /** A move has the number of the map that planned it. The first map is written here, so all real moves have higher numbers. */
@@ -67,8 +66,5 @@ export function withFoundingMap(meta: PartitionState, founding: FoundingMap): Pa
   if (ranges.length + partitions.length === 0) return meta;
   const nextPartition = groups.reduce((highest: number, id) => Math.max(highest, id), 0) + 1;
   const operation = changeOf(mapIn(layout.partitions, meta), { head: { nextPartition }, ranges, partitions });
-  const { applied: basis, lastModified: stampedAt } = meta;
-  const requestId = `${OWN_REQUEST_ID_PREFIX}founding-map` as RequestId;
-  return applyCommand(meta, logIndex(basis + 1), { requestId, basis, stampedAt, operation }, RETRY_WINDOW)
-    .state;
+  return withFoundingWrite(meta, 'map', operation);
 }

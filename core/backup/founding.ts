@@ -5,11 +5,13 @@ import { IDENTITY_RECORD } from '../actors/identity/state.js';
 import { uniqueId } from '../actors/unique-id.js';
 import { mixBytes } from '../data/digest.js';
 import type { StorageChange } from '../machine/machine.js';
-import { NO_NODE, term, type GroupId, type NodeId } from '../machine/units.js';
+import { logIndex, NO_NODE, term, type GroupId, type NodeId } from '../machine/units.js';
 import type { Stored } from '../messages/disk.js';
+import { OWN_REQUEST_ID_PREFIX, type Command, type RequestId } from '../operations/command.js';
 import type { ValueReference } from '../operations/entries.js';
 import { withoutCache } from '../partition/paging/paged-maps.js';
-import type { PartitionState } from '../partition/partition.js';
+import { applyCommand, type PartitionState } from '../partition/partition.js';
+import { RETRY_WINDOW } from '../partition/retry-table.js';
 import { simpleConfiguration } from '../raft/configuration.js';
 import { encodeChunk, FIRST_CHUNK } from '../wire/records/snapshot-chunk.js';
 
@@ -39,6 +41,13 @@ export function foundingIdentity(
     isStale: false,
   };
   return { type: 'Put', key: IDENTITY_RECORD, value };
+}
+
+/** Applies a write to a state that has no log yet. */
+export function withFoundingWrite(state: PartitionState, name: string, operation: Command['operation']): PartitionState {
+  const { applied: basis, lastModified: stampedAt } = state;
+  const requestId = `${OWN_REQUEST_ID_PREFIX}founding-${name}` as RequestId;
+  return applyCommand(state, logIndex(basis + 1), { requestId, basis, stampedAt, operation }, RETRY_WINDOW).state;
 }
 
 export interface SnapshotPiece {

@@ -3,12 +3,14 @@
 import type { Timestamp } from '../clock/hybrid-clock.js';
 import type { GroupId, NodeId } from '../machine/units.js';
 import type { Removed } from '../operations/entries.js';
+import type { RetentionPolicy } from '../partition/mvcc/policies.js';
 import { EMPTY_PARTITION } from '../partition/partition.js';
 import { META_GROUP } from '../placement/roster.js';
 import { foundingOwnership, withFoundingMap } from './founding-ranges.js';
 import { snapshotChanges } from './founding.js';
 import { rangeOfKey, rangesByPartition, spacesByHome, type Layout, type PlacedRange } from './layout.js';
 import { endPartition, startPartition, type PartitionBuilder, type Unwritten } from './partition-builder.js';
+import { withPolicies } from './policy-history.js';
 import type { Task } from './task.js';
 
 export interface LayoutBuilder {
@@ -93,8 +95,8 @@ function end({ layout, owned, voters, removed }: LayoutBuilder, builder: Partiti
   );
 }
 
-/** The meta partition begins empty unless a key space is registered. */
-export function* writeMap({ layout, at, voters }: LayoutBuilder): Task<void> {
-  const meta = withFoundingMap({ ...EMPTY_PARTITION, lastModified: at }, { layout, voters });
+/** The meta partition begins empty unless a key space is registered, or there are policies. */
+export function* writeMeta({ layout, at, voters }: LayoutBuilder, policies: readonly RetentionPolicy[]): Task<void> {
+  const meta = withFoundingMap(withPolicies({ ...EMPTY_PARTITION, lastModified: at }, policies), { layout, voters });
   for (const { changes } of snapshotChanges(META_GROUP, meta, voters)) yield { type: 'Write', changes };
 }

@@ -8,6 +8,7 @@
 import type { Decoded } from '../data/decoded.js';
 import type { Revision } from '../machine/units.js';
 import type { KeyVersion, Removed } from '../operations/entries.js';
+import type { RetentionPolicy } from '../partition/mvcc/policies.js';
 import type { SequenceEntry } from '../partition/sequence-entry.js';
 import { isReference } from '../partition/value-reference.js';
 import { decoded, encoded, malformed, positive } from '../wire/fields.js';
@@ -17,8 +18,8 @@ import { KEY_VERSION } from '../wire/records/key-version.js';
 import { text, unsigned } from '../wire/schema/kinds.js';
 import { message } from '../wire/schema/message.js';
 import { oneOf } from '../wire/schema/one-of.js';
-import { explicitUnsigned } from '../wire/schema/optional.js';
-import { optionalPart, part } from '../wire/schema/parts.js';
+import { explicitUnsigned, optional } from '../wire/schema/optional.js';
+import { optionalPart, part, repeated } from '../wire/schema/parts.js';
 import { checkedKey } from '../wire/values.js';
 
 export type BackupRecord = PartitionRecord | KeyRecord | VersionRecord | LockRecord | SequenceRecord;
@@ -27,10 +28,19 @@ export interface PartitionRecord {
   readonly type: 'Partition';
   readonly number: number;
   /**
-   * The highest floors of all partitions; absent if none has removed an entry. If a key was removed that died after the parent's time,
-   * an incremental backup has a record of every key that is left.
+   * In the first record: the highest floors of all partitions; absent if none has removed an entry. If a key was removed that died after
+   * the parent's time, an incremental backup has a record of every key that is left.
    */
   readonly removed?: Removed;
+  /** From format 4 on, in the record of the first partition; absent if no policy was ever set. */
+  readonly policyVersions?: readonly PolicyVersion[];
+}
+
+/** All retention policies as of one revision of their key. */
+export interface PolicyVersion {
+  readonly revision: number;
+  readonly sinceMs: number;
+  readonly policies: readonly RetentionPolicy[];
 }
 
 export interface KeyRecord {
@@ -62,6 +72,19 @@ export interface SequenceRecord {
   readonly entry: SequenceEntry;
 }
 
+const POLICY = message<RetentionPolicy>('Policy', {
+  prefix: text(1),
+  keepRevisions: unsigned(2),
+  keepMs: unsigned(3),
+  removeAfterMs: unsigned(4),
+});
+
+const POLICY_VERSION = message<PolicyVersion>('PolicyVersion', {
+  revision: unsigned(1),
+  sinceMs: unsigned(2),
+  policies: repeated(3, POLICY),
+});
+
 const RECORD = oneOf<BackupRecord>({
   Partition: [
     1,
@@ -69,6 +92,7 @@ const RECORD = oneOf<BackupRecord>({
       type: 'Partition',
       number: unsigned(1, positive),
       removed: optionalPart(2, REMOVED),
+      policyVersions: optional(repeated(3, POLICY_VERSION)),
     }),
   ],
   Key: [

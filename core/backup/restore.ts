@@ -8,7 +8,8 @@
 import { compareTimestamps, type Timestamp } from '../clock/hybrid-clock.js';
 import { groupId, type NodeId, type Revision } from '../machine/units.js';
 import type { KeyVersion, Removed } from '../operations/entries.js';
-import { mergeRemoved, NOTHING_REMOVED } from '../partition/dead/removed.js';
+import { tableOf } from '../partition/dead/removal-times.js';
+import { hasRemovedAfter, mergeRemoved, NOTHING_REMOVED } from '../partition/dead/removed.js';
 import { withExpiryAt } from '../partition/earlier-expiries.js';
 import { NEVER_WRITTEN } from '../partition/key-entry.js';
 import { isLive, revisionBefore } from '../partition/mvcc/key-history.js';
@@ -16,13 +17,14 @@ import type { SequenceEntry } from '../partition/sequence-entry.js';
 import { withoutLaterExpiry } from './capture.js';
 import { leafOf, type Chain } from './catalog.js';
 import { endOfMillisecond } from './cut.js';
-import { builderOf, endHashed, startHashed, startLayout, writeMap } from './layout-builder.js';
+import { builderOf, endHashed, startHashed, startLayout, writeMeta } from './layout-builder.js';
 import { newLayout } from './layout.js';
 import { furthest, type LaterSequences } from './newest-sequences.js';
 import { BackupError } from './outcome.js';
 import { addLock, addSequence, addVersion, endKey, type PartitionBuilder } from './partition-builder.js';
 import { placeOf, readRecord, startReading, type PartReader } from './parts.js';
-import type { KeyRecord } from './records.js';
+import { policiesAt, type RestoredPolicies } from './policy-history.js';
+import type { KeyRecord, PolicyVersion } from './records.js';
 import { sequenceAt } from './sequence-at.js';
 import type { Task } from './task.js';
 
@@ -58,6 +60,8 @@ export interface RestoreCounts {
   unknownKeys: string[];
   /** Keys that were created after one backup and removed before the next may be missing, and cannot be listed. */
   mayLackKeys: boolean;
+  /** Such keys have one of these prefixes. */
+  lackingPrefixes: readonly string[];
 }
 
 interface Merge {
@@ -84,7 +88,7 @@ export function checkCoverage(chain: Chain, timeMs: number, describe: (ms: numbe
 }
 
 /** Yields the writes for the storage of every new node, except for its identity. */
-export function* restoreChain(plan: RestorePlan): Task<RestoreCounts> {
+export function* restoreChain(plan: RestorePlan): Task<RestoreCounts & RestoredPolicies> {
   const { chain, timeMs, voters } = plan;
   checkCoverage(chain, timeMs);
   const merge: Merge = {
@@ -102,12 +106,16 @@ export function* restoreChain(plan: RestorePlan): Task<RestoreCounts> {
       unknownKeyCount: 0,
       unknownKeys: [],
       mayLackKeys: false,
+      lackingPrefixes: [],
     },
     removed: [],
   };
-  for (const reader of merge.readers) {
+  const policyVersions: PolicyVersion[] = [];
+  for (const [link, reader] of merge.readers.entries()) {
     yield* readRecord(reader);
-    merge.removed.push(reader.record?.type === 'Partition' ? reader.record.removed : undefined);
+    const first = reader.record?.type === 'Partition' ? reader.record : undefined;
+    merge.removed.push(first?.removed);
+    if (link <= merge.covering) policyVersions.push(...(first?.policyVersions ?? []));
   }
   const layout = newLayout(chain[0].partitions, chain[merge.covering]?.keySpaces ?? []);
   merge.counts.ranges = [...layout.spaces.values()].flat().length;
@@ -125,8 +133,9 @@ export function* restoreChain(plan: RestorePlan): Task<RestoreCounts> {
     }
     yield* endHashed(hashed);
   }
-  yield* writeMap(cluster);
-  return merge.counts;
+  const retention = policiesAt(policyVersions, timeMs);
+  yield* writeMeta(cluster, retention.policies);
+  return { ...merge.counts, ...retention };
 }
 
 /**
@@ -136,16 +145,25 @@ export function* restoreChain(plan: RestorePlan): Task<RestoreCounts> {
  */
 function floorsOf(merge: Merge): Removed {
   const { plan, at, covering, removed: all, counts } = merge;
-  const highest = all.reduce(mergeRemoved) ?? NOTHING_REMOVED;
-  const { until } = all.slice(0, covering + 1).reduce(mergeRemoved) ?? NOTHING_REMOVED;
+  const { byPrefix: _, ...highest } = all.reduce(mergeRemoved) ?? NOTHING_REMOVED;
+  const covered = all.slice(0, covering + 1).reduce(mergeRemoved) ?? NOTHING_REMOVED;
+  const { until } = covered;
+  const later = tableOf(covered).filter((row) => compareTimestamps(row.until, at) > 0);
+  counts.lackingPrefixes = later.map(({ prefix }) => prefix);
   counts.mayLackKeys = compareTimestamps(until, at) > 0;
   if (counts.mayLackKeys && plan.unknownKeys === undefined)
     throw notKnown(
       merge,
-      `which keys there were at that time is not known: keys that died until ${until.wall} ms were removed (removeDeadEntriesAfterMs)`,
+      `which keys there were${underPrefixes(counts.lackingPrefixes)} at that time is not known: keys that died until ${until.wall} ms were removed (removeDeadEntriesAfterMs)`,
     );
   const firstToken = highest.firstToken + plan.fencingGap;
-  return { ...highest, firstToken, until: counts.mayLackKeys ? at : until, needsLeastToken: true };
+  const byPrefix = covered.byPrefix?.map((row) => (later.includes(row) ? { ...row, until: at } : row));
+  return { ...highest, firstToken, until: counts.mayLackKeys ? at : until, needsLeastToken: true, ...(byPrefix && { byPrefix }) };
+}
+
+/** For people: ` under "a/", "b/"`; empty if the prefixes cover all keys. */
+export function underPrefixes(prefixes: readonly string[]): string {
+  return prefixes.includes('') ? '' : ` under ${prefixes.map((prefix) => JSON.stringify(prefix)).join(', ')}`;
 }
 
 /** The first backup whose record of a key counts. Earlier ones have a key of the same name that was removed since. */
@@ -200,7 +218,7 @@ function* mergeKey(
   const { covering, plan } = merge;
   // Removed by the covering backup, but maybe after the time.
   const mayHaveLived =
-    counts.mayLackKeys &&
+    hasRemovedAfter({ removed: merge.removed[covering] ?? NOTHING_REMOVED }, at, key) &&
     firstLinkOf(merge, records, covering) === covering &&
     (links[0] as number) < covering &&
     !hasVersionBy(merge.readers[covering], records.has(covering), at);

@@ -133,6 +133,8 @@ export interface Reclaim {
   readonly stripBeforeMs: number;
   /** A key or a lock that died before this wall time loses its entry; 0 for none. */
   readonly removeBeforeMs: number;
+  /** The prefix of the keys' policy, and then those of the policies within it. Without it, a removal ends the past of all keys. */
+  readonly policies?: readonly string[];
 }
 
 /**

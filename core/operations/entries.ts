@@ -88,12 +88,22 @@ export interface Floor {
   readonly position: LogIndex;
 }
 
+export interface RemovalTime {
+  readonly prefix: string;
+  /** No removed key for which this is the longest matching prefix died later; zero for none. */
+  readonly until: Timestamp;
+  /** The prefix is the empty one, or has had a retention policy. */
+  readonly isPolicy?: true;
+}
+
 export interface Removed {
   /** The first revision of a key without an entry, and the first fencing token of a lock without one. */
   readonly firstRevision: number;
   readonly firstToken: number;
   /** When the last of the removed keys died; zero for none. */
   readonly until: Timestamp;
+  /** The same by prefix (`partition/dead/removal-times.ts`). Without it, `until` counts for all keys. */
+  readonly byPrefix?: readonly RemovalTime[];
   /** After a restore or a recovery: no grant has a lower token. */
   readonly leastToken?: number;
   /** The next grant sets `leastToken` from its clock (`withLeastToken`). */

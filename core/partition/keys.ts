@@ -33,7 +33,7 @@ import {
   type Contents,
   type Separated,
 } from './contents.js';
-import { firstRevisionOf, hasRemovedAfter } from './dead/removed.js';
+import { firstRevisionOf, hasRemovedAfter, mayHaveRemoved } from './dead/removed.js';
 import { beforeExtension } from './earlier-expiries.js';
 import { NEVER_WRITTEN } from './key-entry.js';
 import type { AtHand } from './mvcc/archived-revisions.js';
@@ -293,9 +293,9 @@ export function readKeys(contents: Contents, operation: KeyRead | ScanOperation,
 
 /** The key was never written, or its entry was removed. */
 function withoutEntry(contents: Contents, operation: KeyRead): Answer {
-  const { revision: wanted, at, tombstone } = operation;
+  const { key, revision: wanted, at, tombstone } = operation;
   const first = firstRevisionOf(contents);
-  if (at === undefined ? (wanted ?? first) < first : hasRemovedAfter(contents, at))
+  if (at === undefined ? mayHaveRemoved(contents, key, wanted ?? first) : hasRemovedAfter(contents, at, key))
     return noLongerKnown(operation);
   const outcome = absentOutcome(operation, first - 1);
   return { outcome: tombstone && first > 0 ? { ...outcome, lastModified: contents.lastModified } : outcome };

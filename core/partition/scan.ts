@@ -79,7 +79,7 @@ export function walkPage(
 }
 
 export function readPage(contents: Contents, operation: ScanOperation, atHand: AtHand): Answer {
-  if (operation.at !== undefined && hasRemovedAfter(contents, operation.at)) {
+  if (operation.at !== undefined && hasRemovedAfter(contents, operation.at, operation)) {
     const reason = `which keys there were at ${operation.at.wall} ms is not known: keys that died later were removed. Read a newer time, or hold it`;
     return { outcome: refusalOf(operation, 'errored'), reason };
   }

@@ -15,6 +15,7 @@ import { policiesOf, policyFor, reclaimsDead } from '../policies.js';
 import { send, type Turn } from '../turn.js';
 import type { KeyValues, Reclaiming } from './state.js';
 import { ENTITY_KEY_PREFIX, isEntityKey } from '../../operations/entity-command.js';
+import type { Reclaim } from '../../operations/command.js';
 
 export function reclaimIfDue(turn: Turn, own: KeyValues): void {
   const { options, now } = turn;
@@ -84,7 +85,7 @@ function advance(turn: Turn, own: KeyValues, search: DeadSearch): Reclaiming | u
     return { type: 'Paused', at: soon(turn), search };
   }
   const { space, stripBeforeMs, removeBeforeMs } = search;
-  const named = space === 'key' ? { keys: names, locks: [] } : { keys: [], locks: names };
+  const named = space === 'key' ? { keys: names, locks: [], ...policiesAround(turn, search) } : { keys: [], locks: names };
   send(turn, {
     to: 'consensus',
     type: 'ProposeOwn',
@@ -98,6 +99,13 @@ function advance(turn: Turn, own: KeyValues, search: DeadSearch): Reclaiming | u
   // A key with a long history needs several commands, so the search continues with the same names.
   const from = page !== undefined && page.first < first ? laterOf(search.from, page.first) : first;
   return { type: 'Proposed', index: ASKED, search: { ...search, from } };
+}
+
+function policiesAround(turn: Turn, { from, removeBeforeMs }: DeadSearch): Pick<Reclaim, 'policies'> {
+  if (removeBeforeMs === 0 || !isEnabled(turn, 'removalsByPrefix')) return {};
+  const own = policyFor(turn, from).prefix;
+  const within = policiesOf(turn).filter(({ prefix }) => prefix !== own && prefix.startsWith(own));
+  return { policies: [own, ...within.map(({ prefix }) => prefix)] };
 }
 
 /** A page may begin before the border of a policy. */

@@ -8,7 +8,7 @@
  * is earlier in the log protects it.
  */
 
-import { compareTimestamps } from '../../clock/hybrid-clock.js';
+import { compareTimestamps, type Timestamp } from '../../clock/hybrid-clock.js';
 import { mapDelete, mapGet, mapSet } from '../../collections/ordered-map.js';
 import { isInSpan } from '../../keys/key-span.js';
 import { revision } from '../../machine/units.js';
@@ -25,6 +25,7 @@ import { ownsKey } from '../ranges/ownership.js';
 import { intentOn } from '../transactions/write-intents.js';
 import { sizeOf } from '../value-reference.js';
 import { deathOf, KEY_MORTALITY, LOCK_MORTALITY } from './mortality.js';
+import { tableOfDeaths } from './removal-times.js';
 import { NOTHING_REMOVED, withRemoved } from './removed.js';
 
 export type ReclaimRules = Pick<Reclaim, 'stripBeforeMs' | 'removeBeforeMs'>;
@@ -79,6 +80,7 @@ export function reclaim(contents: Contents, command: Reclaim): Reclaimed {
   const pages: HistoryPage[] = [];
   const openPages: HistoryPage[] = [];
   const values: ValueReference[] = [];
+  const deaths = new Map<string, Timestamp>();
   let freedBytes = 0;
   for (const key of command.keys) {
     const entry = mapGet(keys, key);
@@ -111,6 +113,7 @@ export function reclaim(contents: Contents, command: Reclaim): Reclaimed {
     firstRevision = Math.max(firstRevision, entry.revision + 1);
     const death = deathOf(entry) ?? until;
     if (compareTimestamps(death, until) > 0) until = death;
+    deaths.set(key, death);
   }
   for (const name of command.locks) {
     const entry = mapGet(locks, name);
@@ -119,7 +122,8 @@ export function reclaim(contents: Contents, command: Reclaim): Reclaimed {
     freedBytes += RECORD_BYTES + name.length;
     firstToken = Math.max(firstToken, entry.fencingToken + 1);
   }
-  const floors = firstRevision + firstToken === 0 ? undefined : { firstRevision, firstToken, until };
+  const byPrefix = command.policies && deaths.size > 0 && tableOfDeaths(command.policies, deaths);
+  const floors = firstRevision + firstToken === 0 ? undefined : { firstRevision, firstToken, until, ...(byPrefix && { byPrefix }) };
   const next = withRemoved({ ...contents, keys, locks, ...(past && { past }) }, floors);
   return { contents: next, pages: [...pages, ...openPages], values, freedBytes };
 }

@@ -2,11 +2,13 @@
  * What a partition remembers of the entries that it has removed completely (`reclaim.ts`).
  *
  * A name without an entry may have had one. So it begins above all revisions or tokens that were removed, and nothing is known of it
- * before the newest death that was removed. These floors only rise. They go with ranges, backups and recoveries.
+ * before the newest death that was removed under its prefix. These floors only rise. They go with ranges, backups and recoveries.
  */
 
 import { compareTimestamps, ZERO_TIMESTAMP, type Timestamp } from '../../clock/hybrid-clock.js';
 import type { Removed } from '../../operations/entries.js';
+import type { KeyRange } from '../key-range.js';
+import { mergeTables, tableOf, timeOfKey, timeOfRange } from './removal-times.js';
 
 interface HasRemoved {
   readonly removed?: Removed;
@@ -18,9 +20,23 @@ export function firstRevisionOf({ removed }: HasRemoved): number {
   return removed?.firstRevision ?? 0;
 }
 
-/** Whether a key that is removed by now may have changed after this time. */
-export function hasRemovedAfter({ removed }: HasRemoved, at: Timestamp): boolean {
-  return removed !== undefined && compareTimestamps(removed.until, at) > 0;
+/**
+ * Whether a key that is removed by now may have changed after this time.
+ *
+ * @param among a key or a range; all keys when absent.
+ */
+export function hasRemovedAfter({ removed }: HasRemoved, at: Timestamp, among?: string | KeyRange): boolean {
+  if (removed === undefined || compareTimestamps(removed.until, at) <= 0) return false;
+  if (among === undefined) return true;
+  const table = tableOf(removed);
+  const until = typeof among === 'string' ? timeOfKey(table, among) : timeOfRange(table, among);
+  return compareTimestamps(until, at) > 0;
+}
+
+/** Whether a key without an entry may have had this revision. */
+export function mayHaveRemoved(contents: HasRemoved, key: string, revision: number): boolean {
+  if (revision >= firstRevisionOf(contents)) return false;
+  return contents.removed?.byPrefix === undefined || hasRemovedAfter(contents, ZERO_TIMESTAMP, key);
 }
 
 /** The higher one of each floor. */
@@ -33,6 +49,7 @@ export function mergeRemoved(a: Removed | undefined, b: Removed | undefined): Re
     firstRevision: Math.max(a.firstRevision, b.firstRevision),
     firstToken: Math.max(a.firstToken, b.firstToken),
     until: compareTimestamps(a.until, b.until) >= 0 ? a.until : b.until,
+    ...((a.byPrefix ?? b.byPrefix) && { byPrefix: mergeTables(tableOf(a), tableOf(b)) }),
   };
 }
 

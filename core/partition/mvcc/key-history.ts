@@ -153,7 +153,7 @@ export interface KnownKey {
 /** The newest version that is not later than `at`. */
 export function versionAt(known: KnownKey, at: Timestamp): Found {
   const found = keptVersionAt(known, at);
-  if (found === 'none') return hasRemovedAfter(known.contents, at) ? 'forgotten' : found;
+  if (found === 'none') return hasRemovedAfter(known.contents, at, known.key) ? 'forgotten' : found;
   return typeof found === 'object' && found.isStripped && wasLive(found, at) ? 'forgotten' : found;
 }
 

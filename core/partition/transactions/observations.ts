@@ -19,6 +19,7 @@ import type {
   TransactionId,
 } from '../../operations/transaction-command.js';
 import type { Contents } from '../contents.js';
+import { tableOf, timeOfKey } from '../dead/removal-times.js';
 import { hasRemovedAfter } from '../dead/removed.js';
 import { forEachNotDead } from '../dead/walk.js';
 import { NEVER_WRITTEN } from '../key-entry.js';
@@ -83,8 +84,8 @@ function checkKey(
   }
   if (entry === undefined) {
     // It may have been written, deleted and removed meanwhile.
-    if (hasRemovedAfter(contents, at)) return broken(REMOVED_SINCE);
-    return removed === undefined ? UNTOUCHED : { holds: true, latest: removed.until };
+    if (hasRemovedAfter(contents, at, key)) return broken(REMOVED_SINCE);
+    return removed === undefined ? UNTOUCHED : { holds: true, latest: timeOfKey(tableOf(removed), key) };
   }
   if (isLive(entry) !== exists) {
     return broken({ reason: `the key "${key}" ${exists ? 'ended' : 'came back'} since it was read` });
@@ -98,7 +99,7 @@ const REMOVED_SINCE: Conflict = { reason: 'keys have died and were removed since
 
 function checkRange(contents: Contents, transaction: TransactionId, range: RangeObservation): Checked {
   const { keys, transactions } = contents;
-  if (hasRemovedAfter(contents, range.at)) return broken(REMOVED_SINCE);
+  if (hasRemovedAfter(contents, range.at, range)) return broken(REMOVED_SINCE);
   let conflict: Conflict | undefined;
   if (transactions.intents.size > 0) {
     forEachWithin(transactions.intents, range, (key, holder) => {

@@ -97,6 +97,7 @@ const RECLAIM = message<Reclaim>('Reclaim', {
   locks: several(2, PRESENT_TEXT),
   stripBeforeMs: unsigned(3), // A key that died before this wall time loses its value and its history; 0 for none.
   removeBeforeMs: unsigned(4), // A key or a lock that died before this wall time loses its entry; 0 for none.
+  policies: optional(several(5, PRESENT_TEXT)), // The prefix of the keys' policy, and those within it.
 });
 
 type Block = Extract<SequenceTake, { type: 'Block' }>;

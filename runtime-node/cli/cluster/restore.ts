@@ -3,7 +3,7 @@
 import { Command, Option } from 'commander';
 
 import { chooseChain } from '../../../core/backup/choose-chain.js';
-import { DEFAULT_FENCING_GAP, type UnknownKeys } from '../../../core/backup/restore.js';
+import { DEFAULT_FENCING_GAP, underPrefixes, type UnknownKeys } from '../../../core/backup/restore.js';
 import { MAX_MEMBERS } from '../../../core/placement/roster.js';
 import type { Restored, RestoreRequest } from '../../store/backups/restore.js';
 import { moment } from '../data/key-value.js';
@@ -121,6 +121,7 @@ function requestOf(flags: Flags, command: Command): Omit<RestoreRequest, 'catalo
 
 function describe(restored: Restored, id: string, { to, nodes, id: node, unknownKeys }: Flags): string {
   const { cluster, partitions, timeMs, keys, sequences, ranges, splits } = restored;
+  const prefixes = restored.policies.map(({ prefix }) => JSON.stringify(prefix));
   const same = [
     '--cluster',
     cluster,
@@ -135,6 +136,7 @@ function describe(restored: Restored, id: string, { to, nodes, id: node, unknown
     ...(ranges === 0
       ? []
       : [`It has ${count(ranges, 'range')} in ${count(ranges - splits, 'registered key space')}.`]),
+    ...(prefixes.length === 0 ? [] : [`It has the retention policies of ${prefixes.join(', ')}.`]),
     ...doubtsOf(restored, unknownKeys),
     ...(node === undefined && nodes % 2 === 1 ? ['Start the cluster on this machine:', `  ${up}`] : []),
     node === undefined
@@ -146,7 +148,7 @@ function describe(restored: Restored, id: string, { to, nodes, id: node, unknown
 }
 
 function doubtsOf(
-  { unknownKeyCount: all, unknownKeys, mayLackKeys, warnings }: Restored,
+  { unknownKeyCount: all, unknownKeys, mayLackKeys, lackingPrefixes, warnings }: Restored,
   choice: UnknownKeys | undefined,
 ): readonly string[] {
   return [
@@ -156,7 +158,7 @@ function doubtsOf(
     ...unknownKeys.map((key) => `  ${JSON.stringify(key)}`),
     ...(all > unknownKeys.length ? [`  and ${all - unknownKeys.length} more`] : []),
     ...(mayLackKeys
-      ? ['warning: keys that were created and removed between the two backups are missing']
+      ? [`warning: keys${underPrefixes(lackingPrefixes)} that were created and removed between the two backups are missing`]
       : []),
     ...warnings.map((warning) => `warning: ${warning}`),
   ];

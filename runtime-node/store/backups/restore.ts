@@ -4,6 +4,8 @@ import { randomBytes } from 'node:crypto';
 
 import { leafOf, verifyChain, type Catalog, type Chain } from '../../../core/backup/catalog.js';
 import { foundedClusterId } from '../../../core/backup/founding.js';
+import { formatOf } from '../../../core/backup/manifest.js';
+import type { RestoredPolicies } from '../../../core/backup/policy-history.js';
 import {
   checkCoverage,
   DEFAULT_FENCING_GAP,
@@ -34,7 +36,7 @@ export interface RestoreRequest {
   readonly unknownKeys?: UnknownKeys | undefined;
 }
 
-export interface Restored extends WrittenCluster, Readonly<RestoreCounts> {
+export interface Restored extends WrittenCluster, Readonly<RestoreCounts>, RestoredPolicies {
   readonly cluster: string;
   readonly partitions: number;
   readonly timeMs: number;
@@ -75,7 +77,7 @@ export async function restore(
   ]);
   const suffix = `-restored-${foundedClusterId(seed).slice(0, 6)}`;
   const { cluster = oldName.replace(/-restored-[\da-f]{6}$/, '') + suffix } = request;
-  let counts: RestoreCounts | undefined;
+  let counts: (RestoreCounts & RestoredPolicies) | undefined;
   const plan = { target, cluster, partitions, voters, only: only?.node, seed };
   const written = await writeNewCluster(plan, async ({ write }) => {
     counts = await runTask(restoreChain({ chain, timeMs, voters, fencingGap, unknownKeys, laterSequences }), {
@@ -84,5 +86,17 @@ export async function restore(
       write,
     });
   });
-  return { ...written, ...(counts as RestoreCounts), cluster, partitions, timeMs, warnings };
+  const found = counts as RestoreCounts & RestoredPolicies;
+  const all = [...warnings, ...policyWarnings(chain, timeMs, found)];
+  return { ...written, ...found, cluster, partitions, timeMs, warnings: all };
+}
+
+/** The clusters that wrote it had policies, but their backups did not. */
+const FORMAT_WITHOUT_POLICIES = 3;
+
+function policyWarnings(chain: Chain, timeMs: number, { mayLackPolicies }: RestoredPolicies): readonly string[] {
+  const remedy = 'Start the nodes without retention settings until `wavetank retention` shows the policies that you want';
+  if (formatOf(chain.find((link) => link.timeMs >= timeMs) ?? chain[0]) === FORMAT_WITHOUT_POLICIES)
+    return [`a backup of format ${FORMAT_WITHOUT_POLICIES} has no retention policies. ${remedy}`];
+  return mayLackPolicies ? [`the retention policies of that time are not known, so older ones were taken. ${remedy}`] : [];
 }

@@ -66,7 +66,7 @@ export async function changePolicy(
       type: 'Set',
       key,
       value,
-      flags: condition | SetFlag.noRevision,
+      flags: condition,
       compareRevision: revision(read.revision ?? 0),
       compareValue: null,
     });

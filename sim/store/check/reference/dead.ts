@@ -6,7 +6,7 @@ import type { Command, Outcome } from '../../../../core/operations/command.js';
 import type { DeleteOperation } from '../../../../core/operations/key-value-command.js';
 import { refusalOf } from '../../../../core/operations/operation.js';
 import type { PartitionState } from '../../../../core/partition/partition.js';
-import { floorsAt, NO_FLOORS, type Floors } from './floors.js';
+import { floorsAt, floorsOfKey, higherFloors, NO_FLOORS, prefixesOf, untilOfKey, type Floors } from './floors.js';
 import { unlessRemoved, type KeyFact, type Moment } from './keys.js';
 import { liesIn, ownsAt } from './ownership.js';
 import type { Place, Reference } from './state.js';
@@ -17,7 +17,7 @@ import { intentOf } from './transactions.js';
 export function reclaimDead(
   reference: Reference,
   moment: Moment,
-  { keys, locks, stripBeforeMs, removeBeforeMs }: NonNullable<Command['reclaim']>,
+  { keys, locks, stripBeforeMs, removeBeforeMs, policies }: NonNullable<Command['reclaim']>,
 ): readonly Place[] {
   const { index } = moment;
   for (const key of keys) {
@@ -27,7 +27,7 @@ export function reclaimDead(
     const bare = { ...now, kept: [], mayBeGone: now.revision - 1 };
     if (death.wall < removeBeforeMs) {
       put(reference.keys, key, index, { ...bare, mayBeGone: now.revision, isRemoved: true });
-      raiseFloors(reference, index, { ...NO_FLOORS, firstRevision: now.revision + 1, until: death });
+      raiseFloors(reference, index, { ...floorsOfKey(key, death, policies), firstRevision: now.revision + 1 });
     } else if (death.wall < stripBeforeMs) {
       put(reference.keys, key, index, now.value === null ? bare : { ...bare, isStripped: true });
     }
@@ -81,19 +81,16 @@ function isProtected(reference: Reference, { index, floor }: Moment, key: string
 }
 
 export function raiseFloors({ floors }: Reference, index: number, to: Floors): void {
-  const { firstRevision, firstToken, until } = floorsAt(floors, index);
-  put(floors, '', index, {
-    firstRevision: Math.max(firstRevision, to.firstRevision),
-    firstToken: Math.max(firstToken, to.firstToken),
-    until: compareTimestamps(until, to.until) > 0 ? until : to.until,
-  });
+  put(floors, '', index, higherFloors(floorsAt(floors, index), to));
 }
 
 /** How the floors of a replica depart from what they must be; undefined when they do not. */
 export function wrongFloors({ floors }: Reference, { removed, applied }: PartitionState): string | undefined {
-  const [found, right] = [removed ?? NO_FLOORS, floorsAt(floors, applied)].map(
-    ({ firstRevision, firstToken, until }) =>
-      `revision ${firstRevision}, token ${firstToken} and time ${until.wall}.${until.counter}`,
-  );
+  const both = [removed ?? NO_FLOORS, floorsAt(floors, applied)];
+  const tell = ({ wall, counter }: Timestamp): string => `${wall}.${counter}`;
+  const [found, right] = both.map((one) => {
+    const times = prefixesOf(...both).map((prefix) => `"${prefix}" ${tell(untilOfKey(one, prefix))}`);
+    return `revision ${one.firstRevision}, token ${one.firstToken} and time ${tell(one.until)} (${times.join(', ')})`;
+  });
   return found === right ? undefined : `the floors ${found}, but they must be ${right}`;
 }

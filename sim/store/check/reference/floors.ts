@@ -1,6 +1,7 @@
 /** What a partition must remember of the keys and locks that it has removed. */
 
-import { ZERO_TIMESTAMP } from '../../../../core/clock/hybrid-clock.js';
+import { compareTimestamps, ZERO_TIMESTAMP, type Timestamp } from '../../../../core/clock/hybrid-clock.js';
+import type { KeyRange } from '../../../../core/partition/key-range.js';
 import type { PartitionState } from '../../../../core/partition/partition.js';
 import { stateAt, type Timeline } from './timeline.js';
 
@@ -11,4 +12,50 @@ export const NO_FLOORS: Floors = { firstRevision: 0, firstToken: 0, until: ZERO_
 /** The timeline has one name, the empty one. */
 export function floorsAt(floors: Timeline<Floors>, index: number): Floors {
   return stateAt(floors, '', index) ?? NO_FLOORS;
+}
+
+/** When the last removed key died that may have had this name. */
+export function untilOfKey({ until, byPrefix = [] }: Floors, key: string): Timestamp {
+  const matching = byPrefix.filter(({ prefix }) => key.startsWith(prefix));
+  return matching.sort((a, b) => b.prefix.length - a.prefix.length)[0]?.until ?? until;
+}
+
+/** The same for any name in a range. The time changes only where a prefix begins or ends, so those names are tried. */
+export function untilOfRange(floors: Floors, { prefix, from, to }: KeyRange): Timestamp {
+  const start = from !== undefined && from.key > prefix ? from.key : prefix;
+  const isAsked = (name: string): boolean =>
+    name > start && name.startsWith(prefix) && (to === undefined || name < to.key || (to.inclusive && name === to.key));
+  const names = prefixesOf(floors).flatMap((row) => {
+    const endsWithin = start.startsWith(row) && !prefix.startsWith(row) && to?.key.startsWith(row) !== true;
+    return endsWithin ? [row.slice(0, -1)] : [row].filter(isAsked);
+  });
+  return [start, ...names].map((name) => untilOfKey(floors, name)).reduce(later);
+}
+
+/** The floors that one removed key leaves. */
+export function floorsOfKey(key: string, until: Timestamp, policies: readonly string[] | undefined): Floors {
+  if (policies === undefined) return { ...NO_FLOORS, until };
+  const segment = key.slice(0, key.slice(0, 64).search(/[/:]/) + 1 || 1);
+  const prefixes = [...new Set(['', ...policies, segment])].sort();
+  const own = prefixes.findLast((prefix) => key.startsWith(prefix));
+  const byPrefix = prefixes.map((prefix) => ({ prefix, until: prefix === own ? until : ZERO_TIMESTAMP }));
+  return { ...NO_FLOORS, until, byPrefix };
+}
+
+/** The model keeps every prefix. No scenario has so many that a partition must drop one. */
+export function higherFloors(a: Floors, b: Floors): Floors {
+  return {
+    firstRevision: Math.max(a.firstRevision, b.firstRevision),
+    firstToken: Math.max(a.firstToken, b.firstToken),
+    until: later(a.until, b.until),
+    byPrefix: prefixesOf(a, b).map((prefix) => ({ prefix, until: later(untilOfKey(a, prefix), untilOfKey(b, prefix)) })),
+  };
+}
+
+export function prefixesOf(...all: readonly Floors[]): readonly string[] {
+  return [...new Set(['', ...all.flatMap(({ byPrefix = [] }) => byPrefix.map(({ prefix }) => prefix))])];
+}
+
+function later(a: Timestamp, b: Timestamp): Timestamp {
+  return compareTimestamps(a, b) > 0 ? a : b;
 }

@@ -23,7 +23,7 @@ import { isInBlocks, type HistoryPage } from '../../../../core/partition/mvcc/ar
 import { openPageOf } from '../../../../core/partition/mvcc/block-pages.js';
 import { isReference } from '../../../../core/partition/value-reference.js';
 import { PropertyBroken } from '../../../world/world.js';
-import { NO_FLOORS, type Floors } from './floors.js';
+import { NO_FLOORS, untilOfKey, untilOfRange, type Floors } from './floors.js';
 import { latest, put, sameBytes, stateAt, type Timeline } from './timeline.js';
 
 export interface KeyFact {
@@ -344,7 +344,7 @@ interface Truth {
   readonly mayBeLost: boolean;
 }
 
-function truthAt(now: KeyFact | undefined, at: Timestamp, { until }: Floors): Truth {
+function truthAt(now: KeyFact | undefined, at: Timestamp, until: Timestamp): Truth {
   const absent = { fact: undefined, mayBeLost: compareTimestamps(at, until) < 0 };
   if (now === undefined) return absent;
   let fact: KeyFact | undefined = now;
@@ -393,7 +393,7 @@ function truthOf(
         : !fact.isStripped && !fact.isRemoved && (fact === now || isKept(now, fact));
     return { fact: fact?.deleted === true ? undefined : fact, mayBeLost: !isKnown };
   }
-  if (at !== undefined) return truthAt(now, at, floors);
+  if (at !== undefined) return truthAt(now, at, untilOfKey(floors, operation.key));
   return { fact: isThere(now) ? now : undefined, mayBeLost: false };
 }
 
@@ -449,11 +449,11 @@ function wrongPage(
       key,
       ...(at === undefined
         ? { fact: isThere(now) ? now : undefined, mayBeLost: false }
-        : truthAt(now, at, floors)),
+        : truthAt(now, at, untilOfKey(floors, key))),
     };
   });
   if (code === KeyValueCode.errored) {
-    if (at !== undefined && compareTimestamps(at, floors.until) < 0) return undefined;
+    if (at !== undefined && compareTimestamps(at, untilOfRange(floors, operation)) < 0) return undefined;
     return truths.some(({ mayBeLost }) => mayBeLost) || (hasMore && at !== undefined)
       ? undefined
       : 'all of it is known';

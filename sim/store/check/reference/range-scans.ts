@@ -6,7 +6,7 @@ import {
   type PageOutcome,
   type ScanOperation,
 } from '../../../../core/operations/key-value-command.js';
-import { floorsAt, NO_FLOORS, type Floors } from './floors.js';
+import { floorsAt, higherFloors, NO_FLOORS, type Floors } from './floors.js';
 import { wrongRead, type Keys } from './keys.js';
 import { arrivalOf } from './ownership.js';
 import type { Cluster } from './state.js';
@@ -28,11 +28,11 @@ function newestKeys({ references }: Cluster, prefix: string): Keys {
   return keys;
 }
 
-/** Those of the partition that has removed the latest death. */
+/** The highest of all partitions. */
 function newestFloors({ references }: Cluster): Floors {
   return references
     .map((reference) => (reference === undefined ? NO_FLOORS : floorsAt(reference.floors, Infinity)))
-    .reduce((a, b) => (compareTimestamps(a.until, b.until) > 0 ? a : b), NO_FLOORS);
+    .reduce(higherFloors, NO_FLOORS);
 }
 
 /**

@@ -18,7 +18,7 @@ import {
   type TransactionWrite,
 } from '../../../../core/operations/transaction-command.js';
 import type { PartitionState } from '../../../../core/partition/partition.js';
-import { floorsAt, type Floors } from './floors.js';
+import { floorsAt, untilOfKey, untilOfRange, type Floors } from './floors.js';
 import { isThere, publishKey, unlessRemoved, type Keys, type Moment } from './keys.js';
 import { canValidate, isWritable, ownsAt, type Owner } from './ownership.js';
 import { latest, put, stateAt, type Timeline } from './timeline.js';
@@ -232,8 +232,10 @@ function holds(facts: HasFacts, index: number, transaction: string, observation:
     return holder !== transaction;
   };
   // What was removed may have been written since.
+  const floors = floorsAt(facts.floors, index);
+  const until = observation.type === 'Key' ? untilOfKey(floors, observation.key) : untilOfRange(floors, observation);
   const isTooOld =
-    compareTimestamps(observation.at ?? ZERO_TIMESTAMP, floorsAt(facts.floors, index).until) < 0;
+    compareTimestamps(observation.at ?? ZERO_TIMESTAMP, until) < 0;
   if (observation.type === 'Key') {
     const { key, exists, revision } = observation;
     const fact = unlessRemoved(stateAt(keys, key, index));

@@ -1,0 +1,51 @@
+/** The retention policies in a backup. It has their recent versions too, so a restore to an earlier time gets those of that time. */
+
+import { mapGet } from '../collections/ordered-map.js';
+import { radixGet } from '../collections/radix-array.js';
+import { revision } from '../machine/units.js';
+import { RETENTION_POLICIES_KEY } from '../operations/hold-command.js';
+import { SetFlag } from '../operations/key-value-command.js';
+import { decodePolicies, encodePolicies, type RetentionPolicy } from '../partition/mvcc/policies.js';
+import type { PartitionState } from '../partition/partition.js';
+import { META_GROUP } from '../placement/roster.js';
+import type { Images } from './cut.js';
+import { withFoundingWrite } from './founding.js';
+import type { PolicyVersion } from './records.js';
+
+/** Oldest first. They were all set before the cut chose its time, even if the clock of the meta partition is ahead. */
+export function policyVersionsOf({ before, at }: Images): readonly PolicyVersion[] {
+  const meta = radixGet(before.groups, META_GROUP)?.partition;
+  const entry = meta && mapGet(meta.keys, RETENTION_POLICIES_KEY);
+  return (entry === undefined ? [] : [entry, ...entry.history]).reverse().map((version) => ({
+    revision: version.revision,
+    sinceMs: Math.min(version.lastModified.wall, at.wall),
+    policies: version.value instanceof Uint8Array ? decodePolicies(version.value) : [],
+  }));
+}
+
+export interface RestoredPolicies {
+  readonly policies: readonly RetentionPolicy[];
+  /** The version after these is in no backup, and may have been set before the time. */
+  readonly mayLackPolicies: boolean;
+}
+
+/** @param versions those of a chain, up to the first backup that reaches the time. */
+export function policiesAt(versions: readonly PolicyVersion[], timeMs: number): RestoredPolicies {
+  const sorted = versions.toSorted((a, b) => a.revision - b.revision);
+  const { policies = [], revision: known = -1 } = sorted.findLast(({ sinceMs }) => sinceMs <= timeMs) ?? {};
+  const next = sorted.find((version) => version.revision > known);
+  return { policies, mayLackPolicies: next !== undefined && next.revision > known + 1 };
+}
+
+/** Writes the policies into the meta partition of a new cluster. So no leader ever runs without them. */
+export function withPolicies(meta: PartitionState, policies: readonly RetentionPolicy[]): PartitionState {
+  if (policies.length === 0) return meta;
+  return withFoundingWrite(meta, 'policies', {
+    type: 'Set',
+    key: RETENTION_POLICIES_KEY,
+    value: encodePolicies(policies),
+    flags: SetFlag.set,
+    compareRevision: revision(0),
+    compareValue: null,
+  });
+}
