@@ -57,7 +57,9 @@ export function* captureBackup(images: Images, plan: BackupPlan): Task<Manifest>
   const since = parent === undefined ? ZERO_TIMESTAMP : endOfMillisecond(parent.timeMs);
   const writer = startParts(plan.id, partBytes, plan.isPacked);
   const { layout, removed } = images;
-  const policyVersions = hasFeature(images.after.membership, 'policiesInBackups') ? policyVersionsOf(images) : [];
+  const policyVersions = hasFeature(images.after.membership, 'policiesInBackups')
+    ? policyVersionsOf(images)
+    : [];
   const ofCluster = { ...(removed && { removed }), ...(policyVersions.length > 0 && { policyVersions }) };
   const spaces = spacesByHome(layout);
   const counts = { keys: 0 };

@@ -44,10 +44,15 @@ export function foundingIdentity(
 }
 
 /** Applies a write to a state that has no log yet. */
-export function withFoundingWrite(state: PartitionState, name: string, operation: Command['operation']): PartitionState {
+export function withFoundingWrite(
+  state: PartitionState,
+  name: string,
+  operation: Command['operation'],
+): PartitionState {
   const { applied: basis, lastModified: stampedAt } = state;
   const requestId = `${OWN_REQUEST_ID_PREFIX}founding-${name}` as RequestId;
-  return applyCommand(state, logIndex(basis + 1), { requestId, basis, stampedAt, operation }, RETRY_WINDOW).state;
+  return applyCommand(state, logIndex(basis + 1), { requestId, basis, stampedAt, operation }, RETRY_WINDOW)
+    .state;
 }
 
 export interface SnapshotPiece {

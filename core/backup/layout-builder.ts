@@ -96,7 +96,13 @@ function end({ layout, owned, voters, removed }: LayoutBuilder, builder: Partiti
 }
 
 /** The meta partition begins empty unless a key space is registered, or there are policies. */
-export function* writeMeta({ layout, at, voters }: LayoutBuilder, policies: readonly RetentionPolicy[]): Task<void> {
-  const meta = withFoundingMap(withPolicies({ ...EMPTY_PARTITION, lastModified: at }, policies), { layout, voters });
+export function* writeMeta(
+  { layout, at, voters }: LayoutBuilder,
+  policies: readonly RetentionPolicy[],
+): Task<void> {
+  const meta = withFoundingMap(withPolicies({ ...EMPTY_PARTITION, lastModified: at }, policies), {
+    layout,
+    voters,
+  });
   for (const { changes } of snapshotChanges(META_GROUP, meta, voters)) yield { type: 'Write', changes };
 }

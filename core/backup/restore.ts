@@ -158,7 +158,13 @@ function floorsOf(merge: Merge): Removed {
     );
   const firstToken = highest.firstToken + plan.fencingGap;
   const byPrefix = covered.byPrefix?.map((row) => (later.includes(row) ? { ...row, until: at } : row));
-  return { ...highest, firstToken, until: counts.mayLackKeys ? at : until, needsLeastToken: true, ...(byPrefix && { byPrefix }) };
+  return {
+    ...highest,
+    firstToken,
+    until: counts.mayLackKeys ? at : until,
+    needsLeastToken: true,
+    ...(byPrefix && { byPrefix }),
+  };
 }
 
 /** For people: ` under "a/", "b/"`; empty if the prefixes cover all keys. */

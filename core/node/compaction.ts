@@ -34,7 +34,28 @@ export function stillApplyingRetention({ groups }: NodeState): readonly GroupId[
   return busy;
 }
 
-/** The same for the second step, which began in the state `before`. */
+/** Those that have not applied all that their logs had in `before`. A record of the log stays until a checkpoint has all its entries. */
+export function stillApplyingLog(before: NodeState, { groups }: NodeState): readonly GroupId[] {
+  const busy: GroupId[] = [];
+  radixForEach(groups, ({ raft, partition }, group) => {
+    const goal = radixGet(before.groups, group)?.raft.log.lastIndex ?? 0;
+    if (partition.applied < Math.min(goal, raft.log.lastIndex)) busy.push(groupId(group));
+  });
+  return busy;
+}
+
+/** By partition: a text that changes when this node gets or loses its replica, or installs a snapshot. */
+export function replicaMarks({ groups, values, hosting }: NodeState): Readonly<Record<string, string>> {
+  const marks: Record<string, string> = {};
+  if (hosting !== undefined)
+    radixForEach(hosting.replicas, ({ purge }, group) => void (marks[group] = `purged ${purge?.write ?? 0}`));
+  radixForEach(groups, (_, group) => {
+    marks[group] = `generation ${(values && radixGet(values.groups, group)?.generation) ?? 0}`;
+  });
+  return marks;
+}
+
+/** Those that have not ended the second step, which began in the state `before`. */
 export function stillCheckpointing(before: NodeState, state: NodeState): readonly GroupId[] {
   const busy: GroupId[] = [];
   radixForEach(state.groups, (view, group) => {

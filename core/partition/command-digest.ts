@@ -25,7 +25,8 @@ export function mixCommand(digest: number, index: LogIndex, command: Command, ou
   const { trim, reclaim } = command;
   if (reclaim !== undefined) {
     mixed = mixNumber(mixNumber(mixed, reclaim.stripBeforeMs), reclaim.removeBeforeMs);
-    for (const name of [...reclaim.keys, ...reclaim.locks, ...(reclaim.policies ?? [])]) mixed = mixText(mixed, name);
+    for (const name of [...reclaim.keys, ...reclaim.locks, ...(reclaim.policies ?? [])])
+      mixed = mixText(mixed, name);
   }
   if (trim !== undefined) {
     mixed = mixTimestamp(mixNumber(mixText(mixText(mixed, trim.from), trim.to), trim.keep), trim.before);

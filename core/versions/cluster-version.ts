@@ -62,7 +62,7 @@ export const CLUSTER_VERSIONS = {
       'policiesInBackups',
       // The record of an entity has a digest of the message as the client sent it.
       'sentDigests',
-],
+    ],
   },
 } as const;
 

@@ -83,11 +83,11 @@ export function appendChange(history: ChangeHistory, applied: KeyChange): KeyCha
 }
 
 /** The changes of the key stay, without their values. */
-export function eraseValues(history: ChangeHistory, key: string): void {
+export function eraseValues(history: ChangeHistory, key: string, lastRevision: number = Infinity): void {
   history.changes.forEach((kept, at) => {
     if (!('key' in kept) || kept.key !== key) return;
     const item = kept.type === 'SmallSet' ? changeOf(kept) : kept;
-    if (item.value === null) return;
+    if (item.value === null || item.revision > lastRevision) return;
     if (kept.type === 'SmallSet') kept.buffer.fill(0, kept.start, kept.start + kept.length);
     history.changes[at] = { ...item, value: null };
     history.bytes -= item.value.length;

@@ -16,6 +16,17 @@ export interface CompactAnswer extends ChangeAnswer {
   /** The size of the node's data folder. */
   readonly bytesBefore?: number;
   readonly bytesAfter?: number;
+  /** Places that may still have erased values, such as backups, each with its remedy. */
+  readonly copies?: readonly string[];
+  /** By partition: a text that changes when this node gets the partition's data from another node, or drops it. */
+  readonly replicas?: Readonly<Record<string, string>>;
+}
+
+export interface EraseAnswer extends ChangeAnswer {
+  /** No erased value had a higher revision. */
+  readonly revision?: number;
+  /** Places that may have the values even after a compaction, as far as this node knows. */
+  readonly copies?: readonly string[];
 }
 
 export function answerOf(

@@ -32,7 +32,7 @@ const MARK_FILE = 'durable';
 /** Size of the files of the log, but for single records that need a larger one. */
 export const SEGMENT_BYTES = 8 << 20;
 /** A node that keeps little starts quickly and takes little room. */
-const FIRST_SEGMENT_BYTES = 1 << 20;
+export const FIRST_SEGMENT_BYTES = 1 << 20;
 const ZEROS = Buffer.alloc(1 << 18);
 
 export function logFolder(folder: string): string {

@@ -18,7 +18,7 @@ import {
 } from '../../core/wal/record.js';
 import type { RecoveredLog } from '../../core/wal/recovery.js';
 import { encodeMark, SEGMENT_HEADER_BYTES, segmentSeed, type FolderId } from '../../core/wal/segment.js';
-import { createSegment, markFile, SEGMENT_BYTES, segmentFile } from './log-folder.js';
+import { createSegment, FIRST_SEGMENT_BYTES, markFile, SEGMENT_BYTES, segmentFile } from './log-folder.js';
 import { createTidier, type Segment } from './log-tidying.js';
 import { checksumOf } from './paced.js';
 import { FOR_RECORDS, writeAndSync } from './synced-write.js';
@@ -101,14 +101,14 @@ export async function createLogWriter(options: LogWriterOptions): Promise<LogWri
   }
 
   /** Ends the segment in use and goes on in the next one, in which there is room for so many bytes. */
-  async function goOn(bytes: number): Promise<void> {
+  async function goOn(bytes: number, size: number = segmentBytes): Promise<void> {
     const needed = SEGMENT_HEADER_BYTES + bytes + CONTINUE_BYTES;
     // What could not be made in advance may have room by now; if not, this write fails.
     const prepared = await spare?.catch(() => undefined);
     const next =
       needed > segmentBytes
         ? await createNext(needed + 2 * roomAfterLarge)
-        : (prepared ?? (await createNext(segmentBytes)));
+        : (prepared ?? (await createNext(size)));
     spare = undefined;
     const opened = await open(segmentFile(folder, next.number), FOR_RECORDS);
     await put([{ type: 'Continue', segment: next.number }]);
@@ -185,7 +185,8 @@ export async function createLogWriter(options: LogWriterOptions): Promise<LogWri
     },
     isUntidy: tidier.isUntidy,
     async retire() {
-      await goOn(0);
+      // A small folder must not grow by a whole segment.
+      await goOn(0, Math.min(segmentBytes, FIRST_SEGMENT_BYTES));
       tidier.retireBefore(newest().number);
     },
     removed: tidier.removed,

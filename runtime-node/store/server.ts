@@ -251,6 +251,11 @@ function run(
     storage,
     clientUrlOf,
     onMainThread: threads?.onMainThread,
+    watches,
+    backups: backups && options.backups && { ...options.backups, ...backups },
+    recordingFolders: [options.record ?? {}, {}].map((record) =>
+      recordingFolderOf(options.dataFolder, record),
+    ),
     log,
   };
   const placement = followPlacement(nodeService);

@@ -1,5 +1,9 @@
-/** An operator who compacts one node after the other, while the faults last. */
+/** An operator who compacts one node after the other, or changes the retention policies, while the faults last. */
 
+import { revision } from '../../core/machine/units.js';
+import { RETENTION_POLICIES_KEY } from '../../core/operations/hold-command.js';
+import { SetFlag } from '../../core/operations/key-value-command.js';
+import { encodePolicies } from '../../core/partition/mvcc/policies.js';
 import { hostRequest } from '../../core/messages/admin.js';
 import { ask, callAt, nodesInUse } from '../world/world.js';
 import type { NodeWorld } from './replicas.js';
@@ -13,4 +17,41 @@ export function compactInTurn(world: NodeWorld, untilMs: number, count: number =
   if (node?.state !== undefined) ask(world, node.id, hostRequest({ type: 'Compact', step }), () => undefined);
   const nextUs = world.nowUs + EVERY_US;
   if (nextUs < untilMs * 1_000) callAt(world, nextUs, () => compactInTurn(world, untilMs, count + 1));
+}
+
+/**
+ * Some keys in use get a policy, and so do their prefixes. Half of the policies keep everything, and the others remove dead keys at once.
+ *
+ * @param keys those that were written so far.
+ */
+export function changePoliciesInTurn(
+  world: NodeWorld,
+  untilMs: number,
+  keys: () => readonly string[],
+  count: number = 0,
+): void {
+  const nodes = nodesInUse(world);
+  const node = nodes[count % nodes.length];
+  const chosen = keys()
+    .filter((_, i) => (i + count) % 3 === 0)
+    .slice(0, 4);
+  const prefixes = new Set(chosen.flatMap((key) => [key, key.slice(0, -1)]));
+  const policies = [...prefixes].map((prefix, i) => ({
+    prefix,
+    keepRevisions: 0,
+    keepMs: 0,
+    removeAfterMs: (i + count) % 2,
+  }));
+  const operation = {
+    type: 'Set',
+    key: RETENTION_POLICIES_KEY,
+    value: encodePolicies(policies),
+    flags: SetFlag.set,
+    compareRevision: revision(0),
+    compareValue: null,
+  } as const;
+  if (node?.state !== undefined) ask(world, node.id, { operation, isInternal: true }, () => undefined);
+  const nextUs = world.nowUs + 2 * EVERY_US;
+  if (nextUs < untilMs * 1_000)
+    callAt(world, nextUs, () => changePoliciesInTurn(world, untilMs, keys, count + 1));
 }

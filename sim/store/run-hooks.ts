@@ -16,7 +16,7 @@ import type { Reference } from './check/reference.js';
 import { createSpaceRules } from './check/space-rules.js';
 import { watchStalls } from './check/stall-rules.js';
 import { createStamps } from './check/stamps.js';
-import { compactInTurn } from './compactions.js';
+import { changePoliciesInTurn, compactInTurn } from './compactions.js';
 import { judgeRun, type NodeHooks } from './final-checks.js';
 import { createForgetting, showMembers } from './identities.js';
 import { wallSpreadOf } from './leases.js';
@@ -138,6 +138,10 @@ export function beginRun(scenario: KeyValueScenario, context: RunContext): NodeH
       threads?.start(opened, (healed) => hooks.unfinished() === 0 && isLevel(healed));
       backups?.start(opened);
       if (settings.erases === true) compactInTurn(opened, scenario.calm.atMs);
+      if (settings.policies === true)
+        changePoliciesInTurn(opened, scenario.calm.atMs, () =>
+          references.slice(1).flatMap((reference) => [...(reference?.keys.keys() ?? [])]),
+        );
       ranges.start(opened);
     },
     unfinished: () => (clients?.unfinished ?? 0) + (backups?.unfinished() ?? 0),

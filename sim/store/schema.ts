@@ -93,6 +93,7 @@ const fields: Readonly<Record<keyof KeyValueSettings, Shape>> = {
     type: 'truth',
     about: 'Clients erase keys in place of deleting them, and an operator compacts nodes.',
   },
+  policies: { type: 'truth', about: 'An operator changes the retention policies.' },
   backups: { type: 'truth', about: 'An operator takes backups, which are restored and checked at the end.' },
   months: {
     type: 'truth',
@@ -118,6 +119,7 @@ export const keyValueRules: SystemRules = {
       'transactions',
       'backups',
       'erases',
+      'policies',
       'months',
       'savesTurns',
       'ranges',

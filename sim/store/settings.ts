@@ -24,6 +24,8 @@ export interface KeyValueSettings {
   readonly backups?: boolean;
   /** Clients erase the keys of services in place of deleting them, and an operator compacts nodes; absent for neither. */
   readonly erases?: boolean;
+  /** An operator changes the retention policies; absent for none. */
+  readonly policies?: boolean;
   /** An operator changes ranges and replicas; absent for none. */
   readonly ranges?: RangeSettings;
   /** Rounds of churn over months replace the clients and their checks (`months/run-hooks.ts`); absent for an ordinary run. */

@@ -188,9 +188,9 @@ export function recordWrite(
     const before = firstSegment;
     if (write.replacesLog) firstSegment = nextSegment;
     else {
-      while (firstSegment < nextSegment && endOf(segmentEnds, firstSegment) <= write.snapshot.index) {
-        firstSegment += 1;
-      }
+      // An earlier segment that reaches further has only overridden entries there.
+      for (let segment = before; segment < nextSegment; segment += 1)
+        if (endOf(segmentEnds, segment) <= write.snapshot.index) firstSegment = segment + 1;
     }
     const { index, term: ofTerm, config } = write.snapshot;
     const {

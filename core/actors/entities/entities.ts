@@ -111,7 +111,14 @@ function execute(turn: Turn, own: Entities, execution: Execution): void {
   }
   const full = whyFull(turn, 'entities', calls.size);
   if (full !== undefined) return answer(turn, execution, overloaded(view, full));
-  enqueue(turn, own, place, { requestId, basis, message, replyTo: [replyTo], ...(envelope && { envelope }), ...(sentDigest && { sentDigest }) });
+  enqueue(turn, own, place, {
+    requestId,
+    basis,
+    message,
+    replyTo: [replyTo],
+    ...(envelope && { envelope }),
+    ...(sentDigest && { sentDigest }),
+  });
 }
 
 /** What a host or an operator says of a message in an outbox. It changes only the leader's memory. */

@@ -85,7 +85,10 @@ function advance(turn: Turn, own: KeyValues, search: DeadSearch): Reclaiming | u
     return { type: 'Paused', at: soon(turn), search };
   }
   const { space, stripBeforeMs, removeBeforeMs } = search;
-  const named = space === 'key' ? { keys: names, locks: [], ...policiesAround(turn, search) } : { keys: [], locks: names };
+  const named =
+    space === 'key'
+      ? { keys: names, locks: [], ...policiesAround(turn, search) }
+      : { keys: [], locks: names };
   send(turn, {
     to: 'consensus',
     type: 'ProposeOwn',

@@ -15,6 +15,9 @@ import { reclaim } from './reclaim.js';
 /** As `freedBytes`: every replica takes a checkpoint at once, because its log and its snapshot have the values too. */
 export const CHECKPOINT_NOW: number = Number.MAX_SAFE_INTEGER;
 
+/** The reason in the last outcome, if the key was never written, or retention has removed it. */
+export const NO_ENTRY: string = 'the key has no entry';
+
 /** Undefined for a key that lives and may be erased: it is deleted like any other. */
 export function eraseKey(contents: Contents, key: string): Change | undefined {
   const entry = mapGet(contents.keys, key);
@@ -34,6 +37,8 @@ export function eraseKey(contents: Contents, key: string): Change | undefined {
   const left = mapGet(after.keys, key);
   const isDone = left === undefined || !KEY_MORTALITY.hasRemains(left);
   const pages = { written: [], removed, values, freedBytes: isDone ? CHECKPOINT_NOW : freedBytes };
+  if (entry === undefined)
+    return { contents, outcome: refusal(KeyValueCode.doesNotExist), reason: NO_ENTRY, pages };
   if (isDone) return { contents: after, outcome: refusal(KeyValueCode.doesNotExist), pages };
   const reason = 'its range is moving, or its history is too long for one command';
   return { contents: after, outcome: refusal(KeyValueCode.mustRetry), reason, pages };

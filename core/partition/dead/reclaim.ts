@@ -123,7 +123,10 @@ export function reclaim(contents: Contents, command: Reclaim): Reclaimed {
     firstToken = Math.max(firstToken, entry.fencingToken + 1);
   }
   const byPrefix = command.policies && deaths.size > 0 && tableOfDeaths(command.policies, deaths);
-  const floors = firstRevision + firstToken === 0 ? undefined : { firstRevision, firstToken, until, ...(byPrefix && { byPrefix }) };
+  const floors =
+    firstRevision + firstToken === 0
+      ? undefined
+      : { firstRevision, firstToken, until, ...(byPrefix && { byPrefix }) };
   const next = withRemoved({ ...contents, keys, locks, ...(past && { past }) }, floors);
   return { contents: next, pages: [...pages, ...openPages], values, freedBytes };
 }

@@ -63,7 +63,11 @@ export function mergeTables(a: Table, b: Table): Table {
   const rows = new Map<string, RemovalTime>();
   for (const row of [...a, ...b]) {
     const { prefix } = row;
-    rows.set(prefix, { ...rows.get(prefix), ...row, until: later(timeOfKey(a, prefix), timeOfKey(b, prefix)) });
+    rows.set(prefix, {
+      ...rows.get(prefix),
+      ...row,
+      until: later(timeOfKey(a, prefix), timeOfKey(b, prefix)),
+    });
   }
   return withinLimits(rows);
 }

@@ -158,7 +158,9 @@ function doubtsOf(
     ...unknownKeys.map((key) => `  ${JSON.stringify(key)}`),
     ...(all > unknownKeys.length ? [`  and ${all - unknownKeys.length} more`] : []),
     ...(mayLackKeys
-      ? [`warning: keys${underPrefixes(lackingPrefixes)} that were created and removed between the two backups are missing`]
+      ? [
+          `warning: keys${underPrefixes(lackingPrefixes)} that were created and removed between the two backups are missing`,
+        ]
       : []),
     ...warnings.map((warning) => `warning: ${warning}`),
   ];

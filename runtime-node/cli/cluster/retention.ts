@@ -3,12 +3,12 @@
 import { Command, InvalidArgumentError } from 'commander';
 
 import type { RetentionPolicy } from '../../../core/partition/mvcc/policies.js';
-import { askCluster, type ClusterRequest, type ClusterResult } from '../../client/cluster-client.js';
-import { answerOf, type CompactAnswer, type PoliciesAnswer } from '../../protocol/retention-answers.js';
+import type { PoliciesAnswer } from '../../protocol/retention-answers.js';
 import { wholeNumber } from '../shared/arguments.js';
 import { askOf, EXIT_CODES, tell, withAskOptions, type AskFlags } from './members.js';
 import { refuseArguments } from '../shared/refuse.js';
 import { table } from '../../support/table.js';
+import { compactAll, eraseEverywhere, isDone, listPolicies, post } from './retention-requests.js';
 
 interface SetFlags extends AskFlags {
   readonly keepRevisions?: number;
@@ -18,8 +18,6 @@ interface SetFlags extends AskFlags {
 
 /** Largest first. */
 const UNITS_MS = { d: 86_400_000, h: 3_600_000, m: 60_000, s: 1_000, ms: 1 } as const;
-/** A compaction rewrites all data of its node. */
-const COMPACTION_MS = 24 * UNITS_MS.h;
 
 export function retentionCommand(): Command {
   const command = withAskOptions(
@@ -111,37 +109,16 @@ export function eraseCommand(): Command {
     .addHelpText(
       'after',
       `
-Backups that were taken before still have the key. Its name and its last revision stay, so that no revision repeats.
+It lists the copies that it cannot remove, such as backups. The key's name and last revision stay, so that no
+revision repeats.
 ${EXIT_CODES}
 
 Example:
   wavetank erase users/17`,
     )
     .action(async (key: string, flags: AskFlags & { readonly compact: boolean }) => {
-      const erased = await post(askOf(flags), 'erase', { key });
-      if (!flags.compact || !isDone(erased)) return tell(erased, flags.json === true);
-      const compacted = await compactAll(askOf(flags), () => erased.answer.reason);
-      if (isDone(compacted)) return tell(compacted, flags.json === true);
-      const why = compacted.type === 'Answered' ? compacted.answer.reason : compacted.reason;
-      const reason = `${erased.answer.reason}, but files may still have the values. Run \`wavetank compact\`. ${why}`;
-      tell({ type: 'Unknown', reason }, flags.json === true);
+      tell(await eraseEverywhere(askOf(flags), key, flags.compact), flags.json === true);
     });
-}
-
-function listPolicies(ask: ClusterRequest): Promise<ClusterResult<PoliciesAnswer>> {
-  return askCluster(ask, { method: 'GET', path: '/v1/retention' });
-}
-
-function post(ask: ClusterRequest, route: string, body: object): Promise<ClusterResult> {
-  return askCluster(ask, { method: 'POST', path: `/v1/retention/${route}`, body });
-}
-
-function isDone<Result extends ClusterResult>(
-  result: Result,
-): result is Extract<Result, { readonly type: 'Answered' }> & {
-  readonly answer: { readonly outcome: 'Done' };
-} {
-  return result.type === 'Answered' && result.answer.outcome === 'Done';
 }
 
 async function list(flags: AskFlags): Promise<void> {
@@ -171,48 +148,6 @@ function withHint({ policies, defaults }: PoliciesAnswer): string {
   return limitsAny
     ? 'all nodes are compacted'
     : 'all nodes are compacted, but no retention is set, so all history and all deleted values stay: see `wavetank retention --help`';
-}
-
-/** First all leaders apply the retention. Then one node after the other rewrites its files. */
-async function compactAll(
-  ask: ClusterRequest,
-  summary: (listed: PoliciesAnswer) => string,
-): Promise<ClusterResult> {
-  const listed = await listPolicies(ask);
-  if (!isDone(listed)) return listed;
-  const targets = listed.answer.nodes.map(({ nodeId, endpoint }) => ({
-    nodeId,
-    endpoint: nodeId === listed.answer.nodeId ? listed.endpoint : endpoint,
-  }));
-  const compact = (endpoint: string, rewritesFiles: boolean): Promise<ClusterResult<CompactAnswer>> =>
-    endpoint === ''
-      ? Promise.resolve({ type: 'Unavailable', reason: 'its address for clients is not known' })
-      : askCluster(
-          { ...ask, endpoints: [endpoint] },
-          {
-            method: 'POST',
-            path: '/v1/retention/compact',
-            body: { rewritesFiles },
-            attemptMs: () => COMPACTION_MS,
-          },
-        );
-  const first = await Promise.all(targets.map(({ endpoint }) => compact(endpoint, false)));
-  const refused = first.find((result) => result.type === 'Answered' && result.answer.outcome === 'Refused');
-  if (refused !== undefined) return refused;
-  const nodes: (CompactAnswer & { readonly nodeId: number })[] = [];
-  for (const [at, { nodeId, endpoint }] of targets.entries()) {
-    const before = first[at] as ClusterResult<CompactAnswer>;
-    const result = isDone(before) ? await compact(endpoint, true) : before;
-    nodes.push({
-      nodeId,
-      ...(result.type === 'Answered' ? result.answer : answerOf(result.type, result.reason)),
-    });
-  }
-  const lines = nodes.map(({ nodeId, reason }) => `\n  node ${nodeId}: ${reason}`).join('');
-  if (nodes.some(({ outcome }) => outcome !== 'Done'))
-    return { type: 'Unknown', reason: `not all nodes are compacted${lines}` };
-  const answer = { ...answerOf('Done', summary(listed.answer) + lines), nodes };
-  return { ...listed, answer };
 }
 
 function duration(text: string): number {

@@ -94,9 +94,16 @@ export async function restore(
 /** The clusters that wrote it had policies, but their backups did not. */
 const FORMAT_WITHOUT_POLICIES = 3;
 
-function policyWarnings(chain: Chain, timeMs: number, { mayLackPolicies }: RestoredPolicies): readonly string[] {
-  const remedy = 'Start the nodes without retention settings until `wavetank retention` shows the policies that you want';
+function policyWarnings(
+  chain: Chain,
+  timeMs: number,
+  { mayLackPolicies }: RestoredPolicies,
+): readonly string[] {
+  const remedy =
+    'Start the nodes without retention settings until `wavetank retention` shows the policies that you want';
   if (formatOf(chain.find((link) => link.timeMs >= timeMs) ?? chain[0]) === FORMAT_WITHOUT_POLICIES)
     return [`a backup of format ${FORMAT_WITHOUT_POLICIES} has no retention policies. ${remedy}`];
-  return mayLackPolicies ? [`the retention policies of that time are not known, so older ones were taken. ${remedy}`] : [];
+  return mayLackPolicies
+    ? [`the retention policies of that time are not known, so older ones were taken. ${remedy}`]
+    : [];
 }

@@ -2,6 +2,7 @@
 
 import { randomUUID } from 'node:crypto';
 import { setMaxListeners } from 'node:events';
+import { setTimeout as sleep } from 'node:timers/promises';
 
 import {
   chainOf,
@@ -43,6 +44,8 @@ export interface BackupService {
   collectGarbage(isDryRun: boolean): Promise<GarbageReport>;
   /** Writes the data folder of a cluster of one node. @param timeMs 0 for the end of the chain. */
   restore(id: string, targetDir: string, timeMs: number): Promise<RestoreAnswer>;
+  /** Runs the work while no backup pins the node's files. False, without the work, if earlier jobs take longer than `waitMs`. */
+  betweenJobs(work: () => Promise<void>, waitMs: number): Promise<boolean>;
   metrics(): string;
   /** Cancels what is under way. */
   close(): Promise<void>;
@@ -87,6 +90,7 @@ export async function createBackupService(options: BackupOptions, node: BackupNo
   const own = (): ClusterIdentity => ({ cluster, clusterId: cutter.state()?.identity?.cluster ?? '' });
   let queue: Promise<unknown> = Promise.resolve();
   let waiting = 0;
+  let onStop: (() => void) | undefined;
 
   function inTurn<T>(work: () => Promise<T>): Promise<T> {
     if (waiting > MAX_WAITING) {
@@ -208,9 +212,19 @@ export async function createBackupService(options: BackupOptions, node: BackupNo
       }),
     collectGarbage: (isDryRun) => inTurn(() => collectGarbage(isDryRun)),
     restore: (id, targetDir, timeMs) => inTurn(() => restoreBelowRoot(id, targetDir, timeMs)),
+    async betweenJobs(work, waitMs) {
+      const earlier = queue;
+      const isFree = Promise.race([earlier.then(() => true), sleep(waitMs, false, { ref: false })]);
+      const result = isFree.then((may) => may && work().then(() => true));
+      // The work ends when the storage closes, which is after this service.
+      const stopped = new Promise<void>((resolve) => (onStop = resolve));
+      queue = Promise.allSettled([earlier, Promise.race([result, stopped])]).then(() => undefined);
+      return result;
+    },
     metrics: () => backupMetrics(counts),
     async close() {
       stopping.abort('this node is stopping: ask another node');
+      onStop?.();
       await queue;
     },
   };

@@ -8,7 +8,7 @@ import type { ChangeAnswer } from '../../protocol/member-answers.js';
 import { answerOf } from '../../protocol/retention-answers.js';
 import { BadRequest } from '../../support/problem.js';
 import { compactNode } from '../retention/compact.js';
-import { eraseKey } from '../retention/erase.js';
+import { eraseFromWatches, eraseKey } from '../retention/erase.js';
 import type { RetentionNode } from '../retention/node.js';
 import { changePolicy, listPolicies } from '../retention/policies.js';
 import { statusOf } from '../service/cluster.js';
@@ -39,11 +39,14 @@ export const removeRoute: RestHandler = route(async (node, request) =>
 );
 
 export const eraseRoute: RestHandler = route(async (node, request) => {
-  const { key } = bodyWith(request, ['key']);
+  const body = bodyWith(request, ['key', 'erasedRevision']);
+  const { key, erasedRevision } = body;
   if (typeof key !== 'string') throw new BadRequest('key must be a text');
   if (key.startsWith(RESERVED_KEY_PREFIX))
     throw new BadRequest(`keys that begin with "${RESERVED_KEY_PREFIX}" are reserved`);
-  return eraseKey(node, key);
+  return erasedRevision === undefined
+    ? eraseKey(node, key)
+    : eraseFromWatches(node, key, readId(body, 'erasedRevision', 0, 0));
 });
 
 export const compactRoute: RestHandler = (context) => {

@@ -1,28 +1,28 @@
-/** Compacts one node: the two steps of `core/node/compaction.ts`, and then the files of its data folder. */
+/**
+ * Compacts one node: the two steps of `core/node/compaction.ts`, and then the files of its data folder.
+ *
+ * `Done` promises that the files in use have no value that was erased before the request. Without that promise, it still frees what it can.
+ */
 
 import { readdir, stat } from 'node:fs/promises';
 import { join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
 
 import { isMuted } from '../../../core/actors/identity/state.js';
-import { fifoPeek } from '../../../core/collections/fifo.js';
-import { radixForEach, radixGet } from '../../../core/collections/radix-array.js';
-import { groupId, type GroupId } from '../../../core/machine/units.js';
-import { hostRequest, type Compact } from '../../../core/messages/admin.js';
-import { META_GROUP } from '../../../core/placement/roster.js';
-import { stillApplyingRetention, stillCheckpointing } from '../../../core/node/compaction.js';
+import { hostRequest } from '../../../core/messages/admin.js';
+import {
+  replicaMarks,
+  stillApplyingLog,
+  stillApplyingRetention,
+  stillCheckpointing,
+} from '../../../core/node/compaction.js';
 import type { NodeState } from '../../../core/node/state.js';
-import type { ClientAnswer } from '../../../core/operations/command.js';
-import type { TransactionId } from '../../../core/operations/transaction-command.js';
+import { META_GROUP } from '../../../core/placement/roster.js';
 import { HostStopped } from '../../host/host.js';
 import { answerOf, type CompactAnswer } from '../../protocol/retention-answers.js';
+import { otherCopies } from './copies.js';
+import { dropMovedRanges } from './moved-ranges.js';
 import type { RetentionNode } from './node.js';
-
-const POLL_MS = 25;
-/** A step in which no partition has advanced for so long is given up. */
-const STALL_MS = 60_000;
-
-class Stalled extends Error {}
+import { catchUp, LEADER_MS, STALL_MS, until, type Compaction } from './waiting.js';
 
 /**
  * @param rewritesFiles false for only the first step, whose entries the other nodes need for their compaction.
@@ -36,90 +36,66 @@ export async function compactNode(
   const { host, storage, log, onMainThread = (work) => work() } = node;
   if (isMuted(host.state()))
     return answerOf('Unavailable', 'this node takes no part in the cluster yet: see `wavetank status`');
-
-  async function until(what: string, left: (state: NodeState) => readonly GroupId[]): Promise<void> {
-    let [seen, seenAt] = ['', performance.now()];
-    for (let busy = left(host.state()); busy.length > 0; busy = left(host.state())) {
-      if (stopping.aborted) throw new HostStopped('this node is stopping');
-      const progress = progressOf(host.state(), busy);
-      if (progress !== seen) [seen, seenAt] = [progress, performance.now()];
-      if (performance.now() - seenAt > STALL_MS)
-        throw new Stalled(
-          `partition ${busy[0]} did not ${what} within ${STALL_MS / 1_000} s: see \`wavetank status\`, and try again`,
-        );
-      await sleep(POLL_MS);
-    }
-  }
-
-  const begin = (step: Compact['step']): Promise<unknown> =>
-    host.request(hostRequest({ type: 'Compact', step }));
-
-  async function steps(): Promise<void> {
-    // A policy that was just set at another node counts too.
-    const committed = async (): Promise<void> => {
-      const goals = await committedIndexes(node);
-      await until('catch up', ({ groups }) =>
-        goals
-          .filter(({ group, index }) => (radixGet(groups, group)?.partition.applied ?? index) < index)
-          .map(({ group }) => group),
-      );
-    };
-    await committed();
-    await begin('retention');
-    await until('apply the retention', stillApplyingRetention);
-    if (!rewritesFiles) return;
-    await committed();
-    const before = host.state();
-    await begin('checkpoints');
-    await until('take a checkpoint', (state) => stillCheckpointing(before, state));
-  }
-
+  const compaction: Compaction = { node, stopping, doubts: new Map() };
   const bytesBefore = await bytesIn(storage.folder);
-  try {
-    await onMainThread(steps);
-  } catch (error) {
-    if (error instanceof Stalled) return answerOf('Unavailable', error.message);
-    throw error;
-  }
-  if (!rewritesFiles) return answerOf('Done', 'the leaders on this node have applied the retention');
-  await storage.compact?.();
+  const replicas = await onMainThread(async () => {
+    // A policy that was just set at another node counts too.
+    await (rewritesFiles ? catchUpWithAll(compaction) : catchUp(compaction, 0));
+    await host.request(hostRequest({ type: 'Compact', step: 'retention' }));
+    await until(compaction, 'apply the retention', stillApplyingRetention);
+    return replicaMarks(rewritesFiles ? await takeCheckpoints(compaction) : host.state());
+  });
+  if (rewritesFiles && !(await rewriteFiles(node)))
+    return answerOf(
+      'Unavailable',
+      'a backup on this node still needs the old files: try again when it has ended',
+    );
   if (stopping.aborted) throw new HostStopped('this node is stopping');
+  if (compaction.doubts.size > 0) return answerOf('Unavailable', describeDoubts(compaction));
+  if (!rewritesFiles)
+    return { ...answerOf('Done', 'the leaders on this node have applied the retention'), replicas };
   const bytesAfter = await bytesIn(storage.folder);
-  const reason = `the data folder had ${megabytes(bytesBefore)} and has ${megabytes(bytesAfter)}`;
+  const [before, after] = [bytesBefore, bytesAfter].map(megabytes);
+  const why = bytesAfter > bytesBefore && after !== before ? ' (new checkpoints, and room for the log)' : '';
+  const reason = `the data folder had ${before} and has ${after}${why}`;
   log.info({ event: 'compacted', bytesBefore, bytesAfter }, `compacted: ${reason}`);
-  return { ...answerOf('Done', reason), bytesBefore, bytesAfter };
+  return { ...answerOf('Done', reason), bytesBefore, bytesAfter, replicas, copies: await otherCopies(node) };
 }
 
-/** What the leaders of this node's groups have committed. A group whose leader does not answer is left out. */
-async function committedIndexes({
-  host,
-}: RetentionNode): Promise<readonly { group: GroupId; index: number }[]> {
-  const asked: Promise<unknown>[] = [];
-  radixForEach(host.state().groups, ({ raft }, id) => {
-    const group = groupId(id);
-    if (raft.config.voters.length === 0) return;
-    const read = { type: 'Validate', group, transaction: 'compact' as TransactionId, reads: [] } as const;
-    asked.push(host.request({ operation: group === META_GROUP ? { type: 'GetFloor' } : read }));
-  });
-  return ((await Promise.all(asked)) as ClientAnswer[]).flatMap(({ servedAt }) => servedAt ?? []);
+/** A replica that is cut off from its leader may not know of an erasure. */
+async function catchUpWithAll(compaction: Compaction): Promise<void> {
+  for (const group of await catchUp(compaction, LEADER_MS)) compaction.doubts.set(group, 'reach a leader');
 }
 
-function progressOf({ groups, writing, values }: NodeState, busy: readonly GroupId[]): string {
-  const places = busy.map((group) => {
-    const { partition, keyValues } = radixGet(groups, group) ?? {};
-    const reclaiming = keyValues?.reclaiming;
-    const from = reclaiming?.type === 'Idle' ? '' : reclaiming?.search?.from;
-    const { superseded: dead, cleaning } = (values && radixGet(values.groups, group)) ?? {};
-    return [
-      group,
-      partition?.applied,
-      from,
-      keyValues?.trimming?.from,
-      dead && fifoPeek(dead),
-      cleaning?.wait,
-    ];
+/** @returns the state in which they began. */
+async function takeCheckpoints(compaction: Compaction): Promise<NodeState> {
+  const { host } = compaction.node;
+  await dropMovedRanges(compaction);
+  await catchUpWithAll(compaction);
+  const caughtUp = host.state();
+  await until(compaction, 'apply the log', (state) => stillApplyingLog(caughtUp, state));
+  const before = host.state();
+  await host.request(hostRequest({ type: 'Compact', step: 'checkpoints' }));
+  await until(compaction, 'take a checkpoint', (state) => stillCheckpointing(before, state));
+  const { lastWrite } = host.state();
+  await until(compaction, 'write to the disk', ({ durableWrite }) =>
+    durableWrite < lastWrite ? [META_GROUP] : [],
+  );
+  return before;
+}
+
+/** @returns false if a backup is in the way. */
+function rewriteFiles({ storage, backups }: RetentionNode): Promise<boolean> {
+  const rewrite = async (): Promise<void> => storage.compact?.();
+  return backups?.betweenJobs(rewrite, STALL_MS) ?? rewrite().then(() => true);
+}
+
+function describeDoubts({ doubts }: Compaction): string {
+  const parts = [...new Set(doubts.values())].map((what) => {
+    const groups = [...doubts.keys()].filter((group) => doubts.get(group) === what);
+    return `partition ${groups[0]}${groups.length > 1 ? ` and ${groups.length - 1} more` : ''} did not ${what} in time`;
   });
-  return JSON.stringify([places, writing.map(({ chunks }) => chunks)]);
+  return `${parts.join('; ')}: see \`wavetank status\`, and try again`;
 }
 
 async function bytesIn(folder: string): Promise<number> {

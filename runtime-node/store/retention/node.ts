@@ -8,6 +8,9 @@ import type { ClientAnswer, ClientCall } from '../../../core/operations/command.
 import type { Host } from '../../host/host.js';
 import type { Log } from '../../support/log.js';
 import type { Storage } from '../../storage/open.js';
+import type { BackupOptions } from '../backups/options.js';
+import type { BackupService } from '../backups/service.js';
+import type { WatchService } from '../watches/service.js';
 
 export interface RetentionNode {
   readonly options: NodeOptions;
@@ -16,6 +19,11 @@ export interface RetentionNode {
   readonly clientUrlOf: (node: NodeId) => string | undefined;
   /** Absent on a node with one thread. */
   readonly onMainThread?: (<T>(work: () => Promise<T>) => Promise<T>) | undefined;
+  readonly watches: Pick<WatchService, 'erase'>;
+  readonly backups:
+    (Pick<BackupService, 'betweenJobs' | 'list'> & Pick<BackupOptions, 'store' | 'restoreRoot'>) | undefined;
+  /** Where this run or an earlier one may have written recordings. */
+  readonly recordingFolders: readonly string[];
   readonly log: Log;
 }
 

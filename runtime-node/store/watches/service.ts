@@ -28,6 +28,7 @@ import {
   type WatchRefused,
   type WatchRequest,
 } from '../../../core/watches/frames.js';
+import { eraseValues } from '../../../core/watches/history.js';
 import type { HistoryHoldAnswer, HistoryHoldRequest } from '../../../core/watches/hold-plan.js';
 import { reachedBy } from '../../../core/feed/source.js';
 import type { Watcher } from '../../../core/feed/watcher.js';
@@ -45,6 +46,8 @@ export interface WatchService {
   around(machine: NodeMachine): NodeMachine;
   open(request: WatchRequest, reader: WatchReader): OpenWatch | WatchRefused;
   holds(request: HistoryHoldRequest): Promise<HistoryHoldAnswer>;
+  /** Removes the values of a key from all histories, up to this revision. */
+  erase(key: string, lastRevision: number): void;
   metrics(): string;
   /** Ends all watches, and opens no more. */
   close(): void;
@@ -195,6 +198,10 @@ export function createWatchService(
     }),
     open,
     holds: createHoldKeeper(node, (group) => partitionIn(feed as Feed, group), options, settings),
+    erase(key, lastRevision) {
+      for (const { history } of feed === undefined ? [] : sourcesOf(feed))
+        eraseValues(history, key, lastRevision);
+    },
     metrics: () => watchMetrics(feed, lagged),
     close() {
       isClosed = true;

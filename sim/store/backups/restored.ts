@@ -10,6 +10,7 @@ import { createNode } from '../../../core/node/node.js';
 import type { KeyEntry, KeyVersion, ValueReference } from '../../../core/operations/entries.js';
 import type { Value } from '../../../core/operations/key-value-command.js';
 import { forEachPageOf } from '../../../core/partition/mvcc/archived-revisions.js';
+import type { RetentionPolicy } from '../../../core/partition/mvcc/policies.js';
 import type { PartitionState } from '../../../core/partition/partition.js';
 import { isReference, isValueOf } from '../../../core/partition/value-reference.js';
 import { mapIn, partitionsOf, type PartitionMap } from '../../../core/placement/partition-map.js';
@@ -34,6 +35,8 @@ export interface RestoredKey {
 
 export interface RestoredCluster {
   readonly map: PartitionMap;
+  /** Those that the node has at its start. */
+  readonly policies: readonly RetentionPolicy[];
   /** The data partitions of the map. */
   readonly partitions: ReadonlyMap<GroupId, RestoredPartition>;
 }
@@ -81,5 +84,9 @@ export function restoreAndStart(files: MemoryHost['files'], plan: RestorePlan): 
     return { state: whole, keys };
   };
   const map = mapIn(partitions, partitionOf(state, META_GROUP));
-  return { map, partitions: new Map(partitionsOf(map).map((group) => [group, read(group)])) };
+  return {
+    map,
+    policies: state.membership.retention?.policies ?? [],
+    partitions: new Map(partitionsOf(map).map((group) => [group, read(group)])),
+  };
 }

@@ -5,12 +5,15 @@
 
 import { chainOf } from '../../../core/backup/catalog.js';
 import { endOfMillisecond } from '../../../core/backup/cut.js';
-import type { Manifest } from '../../../core/backup/manifest.js';
+import { formatOf, type Manifest } from '../../../core/backup/manifest.js';
 import { BackupError } from '../../../core/backup/outcome.js';
 import { compareTimestamps, ZERO_TIMESTAMP, type Timestamp } from '../../../core/clock/hybrid-clock.js';
 import { mapGet } from '../../../core/collections/ordered-map.js';
 import { groupId, nodeId, wallMs } from '../../../core/machine/units.js';
 import { MAX_EARLIER_EXPIRIES } from '../../../core/partition/earlier-expiries.js';
+import { RETENTION_POLICIES_KEY } from '../../../core/operations/hold-command.js';
+import { decodePolicies } from '../../../core/partition/mvcc/policies.js';
+import { CLUSTER_VERSIONS } from '../../../core/versions/cluster-version.js';
 import { ownsKey } from '../../../core/partition/ranges/ownership.js';
 import { describeSpan, type KeySpan } from '../../../core/keys/key-span.js';
 import { rangesOf, type PartitionMap } from '../../../core/placement/partition-map.js';
@@ -73,11 +76,12 @@ export function modelOfStore(references: readonly (Reference | undefined)[]): Ba
       checkBackups(
         run,
         references.slice(1).flatMap((reference) => reference ?? []),
+        references[0],
       ),
   };
 }
 
-function checkBackups(run: BackupRun, references: readonly Reference[]): void {
+function checkBackups(run: BackupRun, references: readonly Reference[], meta: Reference | undefined): void {
   const catalog = catalogOf(run.files);
   const histories = historiesOf(references);
   for (const backup of run.taken) {
@@ -105,6 +109,7 @@ function checkBackups(run: BackupRun, references: readonly Reference[]): void {
         throw new PropertyBroken(property, `${which}: ${what}`);
       };
       const given = { backup, at, fail, isBetween: timeMs > start && timeMs < end };
+      if (meta !== undefined && timeMs === end) checkPolicies(given, meta, restored);
       checkRanges(given, restored);
       checkKeys(given, histories, restored);
       for (const reference of references) {
@@ -157,6 +162,15 @@ function mayBeLost(history: History, revision: number): boolean {
   const { state: last } = history.at(-1) as KeyMoment;
   if (revision === last.revision) return false;
   return revision <= last.mayBeGone || !last.kept.some((kept) => kept.revision === revision);
+}
+
+function checkPolicies({ backup, fail }: Case, meta: Reference, { policies }: RestoredCluster): void {
+  const value = stateAt(meta.keys, RETENTION_POLICIES_KEY, backup.before[0] ?? 0)?.value;
+  const [found, wanted] = [policies, value ? decodePolicies(value) : []].map((all) =>
+    JSON.stringify(all, ['prefix', 'keepRevisions', 'keepMs', 'removeAfterMs']),
+  );
+  if (found !== wanted && formatOf(backup.manifest) >= CLUSTER_VERSIONS[4].backupFormat)
+    fail('restores equal the store', `it has the policies ${found}, not ${wanted}`);
 }
 
 /** The new cluster has the same borders, and each key in exactly the partition that serves it. */

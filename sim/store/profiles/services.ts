@@ -37,6 +37,7 @@ import {
   ofKinds,
   reclaimSoon,
   withErasures,
+  withPolicies,
   redraw,
   slowLeaders,
   takeSnapshots,
@@ -211,7 +212,8 @@ const PROFILES = {
   },
   'dead-entries': {
     about: 'Other profiles in turn, whose dead keys and locks are stripped, removed or erased at once.',
-    change: ({ seed }): KeyValueScenario => withErasures(reclaimSoon(withOptions(oneOf(DEAD_BASES, seed)))),
+    change: ({ seed }): KeyValueScenario =>
+      withPolicies(withErasures(reclaimSoon(withOptions(oneOf(DEAD_BASES, seed))))),
   },
   months: {
     about:

@@ -124,6 +124,13 @@ export function withErasures(scenario: KeyValueScenario): KeyValueScenario {
   return erases ? { ...scenario, settings: { ...scenario.settings, erases } } : scenario;
 }
 
+/** In every second scenario with a meta partition, some prefixes have retention policies. */
+export function withPolicies(scenario: KeyValueScenario): KeyValueScenario {
+  const { seed, settings } = scenario;
+  const policies = settings.node.meta && drawOne(streamOf(seed, 'fault', 'policies'), [false, true], 0);
+  return policies ? { ...scenario, settings: { ...settings, policies } } : scenario;
+}
+
 /** So many clients on so few things of one kind that they meet all the time. */
 export function crowd(storm: KeyValueScenario, serviceKind: ServiceKind): KeyValueScenario {
   const { settings, workload } = storm;

@@ -88,6 +88,23 @@ describe('retention policies', () => {
     },
   );
 
+  it.each([
+    [{}, KeyValueCode.doesNotExist],
+    [{ clusterVersion: 3 } as const, KeyValueCode.errored],
+  ])('end the past of other prefixes only before version 4: %j', (options, ofOthers) => {
+    const node = start(options);
+    setPolicies(node, { prefix: 'a/', removeAfterMs: 1 }, { prefix: 'a/keep/' });
+    const { lastModified: at } = ask(node, set('b/1', 'v')) as ClientAnswer & { lastModified: never };
+    writeAndDelete(node, 'a/1');
+
+    pass(node, 4 * CLEANUP_MS);
+
+    for (const past of [{ at }, { revision: revision(0) }])
+      expect(
+        ['a/2', 'a/keep/1', 'b/2'].map((key) => ask(node, call({ type: 'Get', key, ...past })).code),
+      ).toEqual([KeyValueCode.errored, ofOthers, ofOthers]);
+  });
+
   it('decide which keys lose old revisions', () => {
     const node = start();
     const keys = ['a/1', 'b/1', 'c/1', 'a/22', 'b/22'];

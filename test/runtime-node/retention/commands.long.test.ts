@@ -1,11 +1,13 @@
 /** `wavetank retention`, `compact` and `erase` on real nodes, and what is in their folders afterwards. */
 
 import { randomBytes } from 'node:crypto';
-import { readdirSync, readFileSync, statSync } from 'node:fs';
+import { mkdirSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 
 import { createClient } from '../../../runtime-node/client/index.js';
+import type { ServerOptions } from '../../../runtime-node/index.js';
+import type { PoliciesAnswer } from '../../../runtime-node/protocol/retention-answers.js';
 import { createRealCluster } from '../../integration/real-cluster.js';
 import { run } from '../../upgrades/program.js';
 import { loneServer, until } from '../support/lone-server.js';
@@ -39,15 +41,17 @@ async function post(url: string, route: string, body: object): Promise<{ status:
   return { status: answer.status, text: await answer.text() };
 }
 
-async function oneNode(tuning: object = {}) {
+async function oneNode(tuning: object = {}, more: Partial<ServerOptions> = {}) {
   const folder = await temporaryFolder();
   const server = await loneServer(folder, {
     tuning: { electionTimeoutMs: 200, heartbeatIntervalMs: 20, ...tuning },
+    ...more,
   });
   const url = `http://127.0.0.1:${server.clientAddress.port}`;
   const client = createClient({ endpoints: [url], timeoutMs: 60_000 });
   onTestFinished(() => client.close());
-  return { folder, url, client };
+  const wavetank = (...args: string[]) => run([...args, '--endpoints', url]);
+  return { folder, url, client, server, wavetank };
 }
 
 it('a policy, a compaction and an erasure reach the folders of all nodes', async () => {
@@ -108,6 +112,127 @@ it('an erased revision leaves the block that it shares with those of another key
 
   expect(holds(folder, secret)).toBe(false);
   expect((await client.keys.get('users/2', { revision: 0 }))?.value).toEqual(new Uint8Array(other));
+});
+
+it('an erasure reaches the copies that a split and a merge have left', async () => {
+  const { folder, url, client, wavetank } = await oneNode({
+    rangeSplitSettleWindowMs: 0,
+    rangeRetireAfterMs: 3_600_000,
+  });
+  const secrets = [randomBytes(64), randomBytes(5_000), randomBytes(64)];
+  await client.keys.set('users/ada', 'stays');
+  for (const secret of secrets) await client.keys.set('users/zoe', secret);
+  await wavetank('ranges', 'register', 'users');
+  expect((await wavetank('ranges', 'split', 'users', 'users/m')).code).toBe(0);
+  while ((await (await fetch(`${url}/v1/ranges`)).text()).includes('users/m'))
+    await wavetank('ranges', 'merge');
+
+  expect(await wavetank('erase', 'users/zoe')).toMatchObject({ code: 0 });
+
+  expect(secrets.filter((secret) => holds(folder, secret))).toEqual([]);
+  expect(await client.keys.getText('users/ada')).toBe('stays');
+});
+
+it('an erasure waits for a running backup, and names the copies that it cannot remove', async () => {
+  const store = join(await temporaryFolder(), 'backups');
+  const { folder, client, wavetank } = await oneNode(
+    {},
+    { backups: { store, maxBytesPerSecond: MB }, record: {} },
+  );
+  const secret = randomBytes(5_000);
+  await client.keys.set('users/1', secret);
+  await client.keys.set('users/1', 'ephemeral', { ephemeral: true });
+  for (let i = 0; i < 10; i += 1) await client.keys.set(`files/${i}`, randomBytes(MB));
+  await wavetank('compact');
+  mkdirSync(join(folder, 'data', 'damaged-earlier'));
+  const backup = wavetank('backup', 'create');
+  await until(() => filesIn(join(store, '..')).some((file) => file.includes('part-')));
+
+  const erased = await wavetank('erase', 'users/1', '--json');
+
+  expect(holds(join(folder, 'data'), secret)).toBe(false);
+  expect(JSON.parse(erased.text)).toMatchObject({
+    exitCode: 0,
+    copies: ['damaged-earlier', 'data-recording', store, 'ephemeral'].map((text) =>
+      expect.stringContaining(text),
+    ),
+  });
+  expect((await backup).code).toBe(0);
+});
+
+it('an erasure names a node that is silent, and later its folder when it is removed', async () => {
+  const cluster = await createRealCluster(3, 3, ['--partitions', '1']);
+  onTestFinished(() => cluster.destroy());
+  for (const node of [1, 2, 3]) cluster.start(node);
+  await using client = createClient({ endpoints: cluster.endpoints, timeoutMs: 120_000 });
+  const wavetank = (...args: string[]) =>
+    run([...args, '--endpoints', cluster.endpoints.slice(0, 2).join(',')]);
+  await client.keys.set('users/1', 'secret');
+  await cluster.stop(3);
+
+  expect(await wavetank('erase', 'users/1')).toEqual({
+    code: 3,
+    text: expect.stringContaining('the data folder of node 3'),
+  });
+  expect(await wavetank('members', 'remove', '3')).toMatchObject({ code: 0 });
+  const { code, text } = await wavetank('erase', 'users/1');
+  expect([code, text.match(/former data folder of node \d/g)]).toEqual([0, ['former data folder of node 3']]);
+});
+
+it('an erasure says when there is no such key, and its compaction keeps a small folder small', async () => {
+  const { folder, wavetank } = await oneNode();
+
+  expect(await wavetank('erase', 'nobody')).toEqual({
+    code: 0,
+    text: expect.stringMatching(/^unchanged: there is no such key/),
+  });
+  expect(sizeOf(filesIn(folder))).toBeLessThan(2 * MB);
+});
+
+it('a restore has the policies of its time, and a recovery has the last ones', async () => {
+  const store = join(await temporaryFolder(), 'backups');
+  const { folder, url, client, server, wavetank } = await oneNode({}, { backups: { store } });
+  await post(url, 'set', { prefix: 'audit/' });
+  await client.keys.set('jobs/1', 'running');
+  await wavetank('backup', 'create');
+  await post(url, 'set', { prefix: 'jobs/', removeAfterMs: 1 });
+  const at = `${(await client.keys.set('audit/1', 'signed')).lastModified.wall}`;
+  await wavetank('retention', 'remove', 'audit/');
+  await client.keys.delete('jobs/1');
+  await wavetank('compact');
+  await wavetank('backup', 'create', '--incremental');
+  await server.stop();
+  const restore = ['restore', '--backup-store', store, '--nodes', '1'];
+  async function policiesAfter(...command: string[]): Promise<readonly string[]> {
+    const to = join(await temporaryFolder(), 'new');
+    expect(await run([...command, '--to', to, '--cluster', 'new'])).toMatchObject({ code: 0 });
+    const started = await oneNode({}, { cluster: 'new', dataFolder: join(to, 'node-1') });
+    const { policies } = (await (await fetch(`${started.url}/v1/retention`)).json()) as PoliciesAnswer;
+    return policies.map(({ prefix }) => prefix);
+  }
+
+  expect((await run([...restore, '--to', join(folder, 'new'), '--at', at])).text).toContain(
+    'under "jobs/" at that time',
+  );
+  expect(await policiesAfter(...restore, '--at', at, '--unknown-keys', 'older')).toEqual(['audit/', 'jobs/']);
+  expect(await policiesAfter(...restore)).toEqual(['jobs/']);
+  expect(await policiesAfter('recover', join(folder, 'data'), '--nodes', '1')).toEqual(['jobs/']);
+});
+
+it('a node that did not apply an erasure drops the values from its watch history, but not later ones', async () => {
+  const { url, client } = await oneNode();
+  const first = client.keys.watch('users/');
+  await first.opened;
+  const { cursors } = first;
+  await first.close();
+  for (const value of ['secret', 'later']) await client.keys.set('users/1', value);
+
+  await post(url, 'erase', { key: 'users/1', erasedRevision: 0 });
+
+  const seen: unknown[] = [];
+  for await (const { value } of client.keys.watch('users/', { from: cursors }))
+    if (seen.push(value?.length) === 2) break;
+  expect(seen).toEqual([undefined, 5]);
 });
 
 it('a folder shrinks by itself when its data is gone', async () => {

@@ -6,7 +6,15 @@ import type { Command, Outcome } from '../../../../core/operations/command.js';
 import type { DeleteOperation } from '../../../../core/operations/key-value-command.js';
 import { refusalOf } from '../../../../core/operations/operation.js';
 import type { PartitionState } from '../../../../core/partition/partition.js';
-import { floorsAt, floorsOfKey, higherFloors, NO_FLOORS, prefixesOf, untilOfKey, type Floors } from './floors.js';
+import {
+  floorsAt,
+  floorsOfKey,
+  higherFloors,
+  NO_FLOORS,
+  prefixesOf,
+  untilOfKey,
+  type Floors,
+} from './floors.js';
 import { unlessRemoved, type KeyFact, type Moment } from './keys.js';
 import { liesIn, ownsAt } from './ownership.js';
 import type { Place, Reference } from './state.js';
@@ -27,7 +35,10 @@ export function reclaimDead(
     const bare = { ...now, kept: [], mayBeGone: now.revision - 1 };
     if (death.wall < removeBeforeMs) {
       put(reference.keys, key, index, { ...bare, mayBeGone: now.revision, isRemoved: true });
-      raiseFloors(reference, index, { ...floorsOfKey(key, death, policies), firstRevision: now.revision + 1 });
+      raiseFloors(reference, index, {
+        ...floorsOfKey(key, death, policies),
+        firstRevision: now.revision + 1,
+      });
     } else if (death.wall < stripBeforeMs) {
       put(reference.keys, key, index, now.value === null ? bare : { ...bare, isStripped: true });
     }

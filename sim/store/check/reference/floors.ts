@@ -24,7 +24,9 @@ export function untilOfKey({ until, byPrefix = [] }: Floors, key: string): Times
 export function untilOfRange(floors: Floors, { prefix, from, to }: KeyRange): Timestamp {
   const start = from !== undefined && from.key > prefix ? from.key : prefix;
   const isAsked = (name: string): boolean =>
-    name > start && name.startsWith(prefix) && (to === undefined || name < to.key || (to.inclusive && name === to.key));
+    name > start &&
+    name.startsWith(prefix) &&
+    (to === undefined || name < to.key || (to.inclusive && name === to.key));
   const names = prefixesOf(floors).flatMap((row) => {
     const endsWithin = start.startsWith(row) && !prefix.startsWith(row) && to?.key.startsWith(row) !== true;
     return endsWithin ? [row.slice(0, -1)] : [row].filter(isAsked);
@@ -48,7 +50,10 @@ export function higherFloors(a: Floors, b: Floors): Floors {
     firstRevision: Math.max(a.firstRevision, b.firstRevision),
     firstToken: Math.max(a.firstToken, b.firstToken),
     until: later(a.until, b.until),
-    byPrefix: prefixesOf(a, b).map((prefix) => ({ prefix, until: later(untilOfKey(a, prefix), untilOfKey(b, prefix)) })),
+    byPrefix: prefixesOf(a, b).map((prefix) => ({
+      prefix,
+      until: later(untilOfKey(a, prefix), untilOfKey(b, prefix)),
+    })),
   };
 }
 

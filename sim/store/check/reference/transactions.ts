@@ -233,9 +233,9 @@ function holds(facts: HasFacts, index: number, transaction: string, observation:
   };
   // What was removed may have been written since.
   const floors = floorsAt(facts.floors, index);
-  const until = observation.type === 'Key' ? untilOfKey(floors, observation.key) : untilOfRange(floors, observation);
-  const isTooOld =
-    compareTimestamps(observation.at ?? ZERO_TIMESTAMP, until) < 0;
+  const until =
+    observation.type === 'Key' ? untilOfKey(floors, observation.key) : untilOfRange(floors, observation);
+  const isTooOld = compareTimestamps(observation.at ?? ZERO_TIMESTAMP, until) < 0;
   if (observation.type === 'Key') {
     const { key, exists, revision } = observation;
     const fact = unlessRemoved(stateAt(keys, key, index));

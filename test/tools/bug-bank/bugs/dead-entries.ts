@@ -5,6 +5,7 @@ import { bugsOf, edit, under, type Bug } from './bug.js';
 const bug = bugsOf('pasts');
 
 const ERASE = 'core/partition/dead/erase.ts';
+const TIMES = 'core/partition/dead/removal-times.ts';
 const RECLAIM = 'core/partition/dead/reclaim.ts';
 
 export const DEAD_ENTRIES: readonly Bug[] = [
@@ -49,14 +50,34 @@ export const DEAD_ENTRIES: readonly Bug[] = [
     'a scan of a past time is answered without the keys that were removed since',
     edit(
       'core/partition/scan.ts',
-      'operation.at !== undefined && hasRemovedAfter(contents, operation.at)',
+      'operation.at !== undefined && hasRemovedAfter(contents, operation.at, operation)',
       'false',
     ),
   ),
   bug(
     'removed-key-validates',
     'a transaction that saw no key commits although one may have come and gone',
-    edit('core/partition/transactions/observations.ts', 'hasRemovedAfter(contents, at)', 'false'),
+    edit('core/partition/transactions/observations.ts', 'hasRemovedAfter(contents, at, key)', 'false'),
+  ),
+  bug(
+    'removal-ends-every-past',
+    'a removed key ends the past of keys with other prefixes',
+    edit('core/partition/dead/removed.ts', 'among === undefined', "among !== ''"),
+  ),
+  bug(
+    'removal-ignores-policies',
+    'a removed key ends the past of a prefix within its own that another policy keeps',
+    edit(TIMES, "['', ...policies]", "['']"),
+  ),
+  bug(
+    'removal-time-falls',
+    'a later removal makes a partition forget the earlier ones',
+    edit(TIMES, 'later(timeOfKey(a, prefix), timeOfKey(b, prefix))', 'timeOfKey(b, prefix)'),
+  ),
+  bug(
+    'restore-drops-policies',
+    'a restored cluster has no retention policies',
+    edit('core/backup/policy-history.ts', 'policies.length === 0', 'policies.length >= 0'),
   ),
   bug(
     'removed-key-restored',

@@ -74,7 +74,7 @@ export const RECOVERY: readonly Bug[] = [
   bug(
     'segment-dropped-early',
     'a segment is dropped although its last entry is beyond the snapshot',
-    edit(JOURNAL, '<= write.snapshot.index) {', '<= write.snapshot.index + 1) {'),
+    edit(JOURNAL, '<= write.snapshot.index)', '<= write.snapshot.index + 1)'),
   ),
   bug(
     'segment-numbers-reused',

@@ -135,6 +135,8 @@ export interface PolicyRequest {
 export interface EraseRequest {
   /** The key. */
   key: string;
+  /** The `revision` of an earlier answer. With it, this node only removes the values from its watch history. */
+  erasedRevision?: number;
 }
 
 export interface CompactRequest {

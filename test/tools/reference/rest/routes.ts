@@ -11,7 +11,11 @@
 import type { UpgradeAnswer } from '../../../../runtime-node/client/upgrade-client.js';
 import type { ChangeAnswer, MembersAnswer } from '../../../../runtime-node/protocol/member-answers.js';
 import type { PlacementReport } from '../../../../runtime-node/protocol/placement-report.js';
-import type { CompactAnswer, PoliciesAnswer } from '../../../../runtime-node/protocol/retention-answers.js';
+import type {
+  CompactAnswer,
+  EraseAnswer,
+  PoliciesAnswer,
+} from '../../../../runtime-node/protocol/retention-answers.js';
 import type { HealthStatus, ServerStatus } from '../../../../runtime-node/protocol/server-status.js';
 import type { ReloadAnswer, SelfAnswer } from '../../../../runtime-node/security/access-routes.js';
 import type { GarbageReport } from '../../../../runtime-node/store/backups/garbage.js';
@@ -203,7 +207,7 @@ export interface Routes {
   /** Remove the retention policy of a prefix. @status 400 409 503 504 @example {"prefix":"logs/"} */
   'POST /v1/retention/remove': { body: Pick<admin.PolicyRequest, 'prefix'>; answer: ChangeAnswer };
   /** Remove a key with its history. @status 400 409 503 504 @example {"key":"users/17"} */
-  'POST /v1/retention/erase': { body: admin.EraseRequest; answer: ChangeAnswer };
+  'POST /v1/retention/erase': { body: admin.EraseRequest; answer: EraseAnswer };
   /** Apply the retention now, and free the disk space of this node. @status 409 503 504 @example {"rewritesFiles":false} */
   'POST /v1/retention/compact': { body: admin.CompactRequest; answer: CompactAnswer };
 
