@@ -16,7 +16,6 @@ import {
   stillCheckpointing,
 } from '../../../core/node/compaction.js';
 import type { NodeState } from '../../../core/node/state.js';
-import { META_GROUP } from '../../../core/placement/roster.js';
 import { HostStopped } from '../../host/host.js';
 import { answerOf, type CompactAnswer } from '../../protocol/retention-answers.js';
 import { otherCopies } from './copies.js';
@@ -77,10 +76,6 @@ async function takeCheckpoints(compaction: Compaction): Promise<NodeState> {
   const before = host.state();
   await host.request(hostRequest({ type: 'Compact', step: 'checkpoints' }));
   await until(compaction, 'take a checkpoint', (state) => stillCheckpointing(before, state));
-  const { lastWrite } = host.state();
-  await until(compaction, 'write to the disk', ({ durableWrite }) =>
-    durableWrite < lastWrite ? [META_GROUP] : [],
-  );
   return before;
 }
 

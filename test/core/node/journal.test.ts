@@ -506,3 +506,13 @@ describe('a journal gives back what was written', () => {
     if (IS_FULL) expect(Math.min(overwritten, compacted)).toBeGreaterThan(200);
   });
 });
+
+it('a snapshot drops a segment whose later entries were overridden, and the segments after it', () => {
+  const disk = emptyDisk();
+  disk.write(appended(1, entry(1, 1), entry(1, 2), entry(1, 3), entry(1, 4)));
+  disk.write(appended(2, entry(2, 5)));
+
+  disk.write({ ...nothing, snapshot: snapshotAt(2, 2) });
+
+  expect([...disk.records.values()].filter(({ type }) => type === 'Segment')).toEqual([]);
+});

@@ -564,7 +564,10 @@ export const operation: fc.Arbitrary<Operation> = fc.oneof(
   transactionOperation,
   holdOperation,
   rangeOperation,
-  fc.record({ type: fc.constant('AskEntity' as const), key, message: fc.uint8Array({ minLength: 1 }) }),
+  withOptional(
+    { type: fc.constant('AskEntity' as const), key, message: fc.uint8Array({ minLength: 1 }) },
+    { sentDigest: key },
+  ),
 );
 
 const pageOutcome: fc.Arbitrary<PageOutcome> = fc.record({
@@ -636,12 +639,15 @@ const trim: fc.Arbitrary<Trim> = withOptional(
   { keys: fc.array(key, { minLength: 1, maxLength: 3 }) },
 );
 
-const reclaim = fc.record({
-  keys: fc.array(key, { maxLength: 3 }),
-  locks: fc.array(key, { maxLength: 3 }),
-  stripBeforeMs: numbers(0),
-  removeBeforeMs: numbers(0),
-});
+const reclaim = withOptional(
+  {
+    keys: fc.array(key, { maxLength: 3 }),
+    locks: fc.array(key, { maxLength: 3 }),
+    stripBeforeMs: numbers(0),
+    removeBeforeMs: numbers(0),
+  },
+  { policies: fc.array(fc.oneof(fc.constant(''), key), { minLength: 1, maxLength: 3 }) },
+);
 
 /** Also reads, and with what had lapsed; only a reservation takes something, and only a read trims the past. */
 export const command: fc.Arbitrary<Command> = fc

@@ -137,7 +137,7 @@ it('an erasure waits for a running backup, and names the copies that it cannot r
   const store = join(await temporaryFolder(), 'backups');
   const { folder, client, wavetank } = await oneNode(
     {},
-    { backups: { store, maxBytesPerSecond: MB }, record: {} },
+    { backups: { store, bytesPerSecond: MB }, record: {} },
   );
   const secret = randomBytes(5_000);
   await client.keys.set('users/1', secret);
@@ -216,7 +216,9 @@ it('a restore has the policies of its time, and a recovery has the last ones', a
   );
   expect(await policiesAfter(...restore, '--at', at, '--unknown-keys', 'older')).toEqual(['audit/', 'jobs/']);
   expect(await policiesAfter(...restore)).toEqual(['jobs/']);
-  expect(await policiesAfter('recover', join(folder, 'data'), '--nodes', '1')).toEqual(['jobs/']);
+  expect(await policiesAfter('recover', join(folder, 'data'), '--peers', '1=127.0.0.1:2075')).toEqual([
+    'jobs/',
+  ]);
 });
 
 it('a node that did not apply an erasure drops the values from its watch history, but not later ones', async () => {
