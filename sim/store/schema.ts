@@ -93,7 +93,10 @@ const fields: Readonly<Record<keyof KeyValueSettings, Shape>> = {
     type: 'truth',
     about: 'Clients erase keys in place of deleting them, and an operator compacts nodes.',
   },
-  policies: { type: 'truth', about: 'An operator changes the retention policies.' },
+  policies: {
+    type: 'truth',
+    about: 'An operator changes the retention policies. Needs removeDeadEntriesAfterMs.',
+  },
   backups: { type: 'truth', about: 'An operator takes backups, which are restored and checked at the end.' },
   months: {
     type: 'truth',

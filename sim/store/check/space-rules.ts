@@ -19,6 +19,7 @@ import type { NodeObserver } from './node-observer.js';
 import type { Raft } from './raft/group-history.js';
 import { isErrored } from './reference.js';
 import { isJoined, operationsIn } from '../../../core/operations/joined-writes.js';
+import { RETENTION_POLICIES_KEY } from '../../../core/operations/hold-command.js';
 
 export interface SpaceRules {
   /** The same observer, with these rules beside it. It sees nodes, and not members. */
@@ -116,11 +117,11 @@ function proposedIn(before: Raft, { role, term, log }: Raft): readonly Operation
   return operations;
 }
 
-/** Whether an operation adds data for a client. A change of the roster does not. */
+/** Whether an operation adds data for a client. A change of the roster does not, and a policy is needed to free the disk. */
 function addsData(operation: Operation): boolean {
   switch (operation.type) {
     case 'Set':
-      return operation.key !== ROSTER_KEY;
+      return operation.key !== ROSTER_KEY && operation.key !== RETENTION_POLICIES_KEY;
     case 'AcquireLock':
     case 'AcquireHold':
     case 'CreateSequence':

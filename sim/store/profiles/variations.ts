@@ -124,10 +124,13 @@ export function withErasures(scenario: KeyValueScenario): KeyValueScenario {
   return erases ? { ...scenario, settings: { ...scenario.settings, erases } } : scenario;
 }
 
-/** In every second scenario with a meta partition, some prefixes have retention policies. */
+/** In every second scenario whose checks expect removals, some prefixes have retention policies. */
 export function withPolicies(scenario: KeyValueScenario): KeyValueScenario {
   const { seed, settings } = scenario;
-  const policies = settings.node.meta && drawOne(streamOf(seed, 'fault', 'policies'), [false, true], 0);
+  const policies =
+    settings.node.meta &&
+    (settings.node.removeDeadEntriesAfterMs ?? 0) > 0 &&
+    drawOne(streamOf(seed, 'fault', 'policies'), [false, true], 0);
   return policies ? { ...scenario, settings: { ...settings, policies } } : scenario;
 }
 

@@ -216,9 +216,9 @@ it('a restore has the policies of its time, and a recovery has the last ones', a
   );
   expect(await policiesAfter(...restore, '--at', at, '--unknown-keys', 'older')).toEqual(['audit/', 'jobs/']);
   expect(await policiesAfter(...restore)).toEqual(['jobs/']);
-  expect(await policiesAfter('recover', join(folder, 'data'), '--peers', '1=127.0.0.1:2075')).toEqual([
-    'jobs/',
-  ]);
+  expect(
+    await policiesAfter('recover', join(folder, 'data'), '--yes', '--peers', '1=127.0.0.1:2075'),
+  ).toEqual(['jobs/']);
 });
 
 it('a node that did not apply an erasure drops the values from its watch history, but not later ones', async () => {
