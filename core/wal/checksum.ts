@@ -7,11 +7,11 @@
 /** The CRC-32 of `bytes`; with `before`, that of the bytes with this checksum followed by `bytes`. */
 export type Checksum = (bytes: Uint8Array, before?: number) => number;
 
-const POLYNOMIAL = 0xedb88320;
+export const CRC32_POLYNOMIAL = 0xedb88320;
 
 const TABLE = Uint32Array.from({ length: 256 }, (_, byte) => {
   let value = byte;
-  for (let bit = 0; bit < 8; bit += 1) value = value & 1 ? (value >>> 1) ^ POLYNOMIAL : value >>> 1;
+  for (let bit = 0; bit < 8; bit += 1) value = value & 1 ? (value >>> 1) ^ CRC32_POLYNOMIAL : value >>> 1;
   return value;
 });
 

@@ -1,7 +1,7 @@
 /** A log in memory, with the same bytes as on a disk. For the simulated disk, and for tests that damage it. */
 
 import { crc32, type Checksum } from './checksum.js';
-import { layOutRecord, payloadOf, recordBytes, sealRecord, type LogChange } from './record.js';
+import { layOutRecord, payloadOf, recordBytes, sealRecord, sumOfWords, type LogChange } from './record.js';
 import {
   encodeMark,
   encodeSegmentHeader,
@@ -60,6 +60,7 @@ export function createLogImage(folder: FolderId, segmentBytes: number, checksum:
       parts,
       { seed: segmentSeed(folder, newest), offset, sequence, stateBatches: batches },
       payloadChecksum,
+      sumOfWords(payloadOf(parts)),
     );
     for (const part of parts) {
       segments.get(newest)?.set(part, offset);

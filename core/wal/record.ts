@@ -5,7 +5,7 @@
  *          0      4  checksum of the fields below, of the record's position, its segment and its folder
  *          4      4  length of the payload, a multiple of 8
  *          8      4  checksum of the payload
- *         12      4  zero
+ *         12      4  second checksum of the payload (`sumOfWords`); zero before data format 11
  *         16      8  sequence: records are numbered from 1 on, without gaps
  *         24      8  how many batches of the state store were durable before this record was written
  *         32         the payload: changes, then zeros
@@ -135,16 +135,41 @@ function putText(bytes: Uint8Array, at: number, text: string): number {
   return at + 4 + text.length;
 }
 
+/**
+ * The sum of the payload's 32-bit words; never 0. It confirms the correction of a flipped bit (`flipped-bit.ts`), so it must not follow
+ * from the CRC.
+ */
+export function sumOfWords(payload: readonly Uint8Array[]): number {
+  let sum = 0;
+  let before = 0;
+  for (const part of payload) {
+    const { length } = part;
+    const view = new DataView(part.buffer, part.byteOffset, length);
+    let at = 0;
+    for (; at < length && ((before + at) & 3) !== 0; at += 1)
+      sum = (sum + (view.getUint8(at) << (8 * ((before + at) & 3)))) | 0;
+    for (; at + 4 <= length; at += 4) sum = (sum + view.getInt32(at, true)) | 0;
+    for (let shift = 0; at < length; at += 1, shift += 8) sum = (sum + (view.getUint8(at) << shift)) | 0;
+    before += length;
+  }
+  return sum >>> 0 || 1;
+}
+
 /** Fills in the header of a record. */
-export function sealRecord(parts: readonly Uint8Array[], place: RecordPlace, payloadChecksum: number): void {
+export function sealRecord(
+  parts: readonly Uint8Array[],
+  place: RecordPlace,
+  payloadChecksum: number,
+  sum: number = 0,
+): void {
   const header = parts[0] as Uint8Array;
   let length = -RECORD_HEADER_BYTES;
   for (const part of parts) length += part.length;
   const { sequence, stateBatches } = place;
-  putWord(header, 0, headerChecksum(place, length, payloadChecksum));
+  putWord(header, 0, headerChecksum(place, length, payloadChecksum, sum));
   putWord(header, 4, length);
   putWord(header, 8, payloadChecksum);
-  putWord(header, 12, 0);
+  putWord(header, 12, sum);
   putNumber(header, 16, sequence);
   putNumber(header, 24, stateBatches);
 }
@@ -155,10 +180,10 @@ export function payloadOf(parts: readonly Uint8Array[]): readonly Uint8Array[] {
   return [(first as Uint8Array).subarray(RECORD_HEADER_BYTES), ...others].filter(({ length }) => length > 0);
 }
 
-function headerChecksum(place: RecordPlace, length: number, payloadChecksum: number): number {
+function headerChecksum(place: RecordPlace, length: number, payloadChecksum: number, sum: number): number {
   const { seed, offset, sequence, stateBatches } = place;
   const sized = crc32OfWord(payloadChecksum, crc32OfWord(length, crc32OfWord(offset, seed)));
-  return crc32OfNumber(stateBatches, crc32OfNumber(sequence, sized));
+  return crc32OfNumber(stateBatches, crc32OfNumber(sequence, sum === 0 ? sized : crc32OfWord(sum, sized)));
 }
 
 export interface RecordHeader {
@@ -192,8 +217,9 @@ export function headerAt(
     { seed, offset: position, sequence, stateBatches },
     length,
     payloadChecksum,
+    wordAt(bytes, offset + 12),
   );
-  if (wordAt(bytes, offset) !== expected || wordAt(bytes, offset + 12) !== 0) return undefined;
+  if (wordAt(bytes, offset) !== expected) return undefined;
   return { sequence, stateBatches, payloadChecksum, end };
 }
 

@@ -31,6 +31,8 @@ export interface RecoveredLog {
   readonly mark: DurableMark;
   /** The segments that may have live records, oldest first; new records go to the last one. */
   readonly segments: readonly number[];
+  /** Where the records of each of them end. */
+  readonly ends?: ReadonlyMap<number, number>;
   /** A segment that was prepared but never used. */
   readonly spare: number | undefined;
   /** Keys that the state store was to remove, in order, with the record that says so. */
@@ -64,6 +66,7 @@ export function readLog(
 ): LogReader {
   const live = createLiveRecords();
   const segments: number[] = [];
+  const ends = new Map<number, number>();
   const stateDrops: StateDrop[] = [];
   let damage: string | undefined;
   let sequence: number | undefined;
@@ -123,6 +126,7 @@ export function readLog(
       if (!isNext || !apply(number, file, offset, header)) break;
       offset = header.end;
     }
+    ends.set(number, offset);
     if (next !== undefined) return undefined;
     // If only the payload of the next record is incomplete, its header may be intact. That is no sign of further
     // records.
@@ -162,7 +166,7 @@ export function readLog(
       }
       stateBatches = Math.max(stateBatches, mark.stateBatches);
       const log = { live, segment: last, offset, sequence: ended, stateBatches, mark, segments, spare };
-      return { ok: true, log: { ...log, stateDrops, isTorn } };
+      return { ok: true, log: { ...log, ends, stateDrops, isTorn } };
     },
   };
 }
