@@ -92,6 +92,8 @@ export interface WriterView {
   readonly values: Pick<ValueStore, 'groups'> | undefined;
   /** The checkpoints that are being written. */
   readonly writing: readonly { readonly group: GroupId }[];
+  /** The snapshots that are arriving. */
+  readonly receiving: readonly { readonly group: GroupId; readonly from: NodeId; readonly term: Term }[];
   /** How far the log of each group was written when the turn began. */
   readonly groups: RadixArray<{ readonly journal: { readonly nextSegment: number } }>;
 }

@@ -6,6 +6,7 @@ import { logIndex, NO_NODE, type GroupId, type LogIndex, type NodeId } from '../
 import { foundingRoster, memberOf, META_GROUP, type Roster } from '../placement/roster.js';
 import type { RaftState } from '../raft/state.js';
 import { hasVote } from '../raft/configuration.js';
+import { isStateLost } from './damage.js';
 import { send, type GroupView, type HostingView, type Route, type StoredView, type Turn } from './turn.js';
 import { mapIn, type PartitionMap } from '../placement/partition-map.js';
 
@@ -104,7 +105,8 @@ export function isAway({ published }: Turn, group: GroupId): boolean {
 export function isHosted(turn: Turn, group: GroupId): boolean {
   const { consensus, hosting } = turn.published;
   const stored = radixGet(consensus.groups, group);
-  if (stored === undefined || hosting.state === undefined) return stored !== undefined;
+  if (stored === undefined || hasLostKeys(stored.raft)) return false;
+  if (hosting.state === undefined) return true;
   return isServing(hosting.state, (openView(consensus, group) ?? stored).raft);
 }
 
@@ -113,8 +115,14 @@ export function isServing(
   hosting: Pick<HostingView, 'placed'> | undefined,
   raft: GroupView['raft'],
 ): boolean {
+  if (hasLostKeys(raft)) return false;
   const isWanted = hosting === undefined ? undefined : radixGet(hosting.placed, raft.group);
   return isWanted === undefined || raft.role === 'leader' || (isWanted && hasVote(raft.config, raft.self));
+}
+
+/** Requests then go to other replicas. The meta partition has no routes, so it stays hosted. */
+function hasLostKeys(raft: GroupView['raft']): boolean {
+  return raft.group !== META_GROUP && isStateLost(raft);
 }
 
 function routeOf({ published }: Turn, group: GroupId): Route | undefined {

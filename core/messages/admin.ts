@@ -48,7 +48,7 @@ export interface AdminRequest {
 
 /** Only the node's own host asks these. They are no part of `NodeRequest`, over which users may switch. */
 export interface HostRequest {
-  readonly admin: ReportCpu | ReportSpareCpu | Compact;
+  readonly admin: ReportCpu | ReportSpareCpu | ReportDamage | Compact;
 }
 
 /** The only way to send one. Whoever reads the requests of a node widens them to `NodeRequest | HostRequest`. */
@@ -60,6 +60,12 @@ export function hostRequest(admin: HostRequest['admin']): NodeRequest {
 export interface Compact {
   readonly type: 'Compact';
   readonly step: 'retention' | 'checkpoints';
+}
+
+/** The host tells which stored records it cannot read (`node/damage-report.ts`); answered with `Done` at once. */
+export interface ReportDamage {
+  readonly type: 'ReportDamage';
+  readonly keys: readonly string[];
 }
 
 /** The host tells how much room the disk has; answered with `Done`. */

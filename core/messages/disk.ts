@@ -105,3 +105,11 @@ export interface NewPage extends PageRecord {
   /** What its entries refer to. */
   readonly references: readonly ValueReference[];
 }
+
+/** No value and no chunk is empty. So these stand for records whose checksum is wrong. */
+export const DAMAGED_VALUE: StoredValue = { type: 'Value', bytes: new Uint8Array(0) };
+export const DAMAGED_CHUNK: StoredChunk = { type: 'SnapshotChunk', bytes: new Uint8Array(0) };
+
+export function isDamagedRecord({ bytes }: { readonly bytes: Uint8Array }): boolean {
+  return bytes.length === 0;
+}

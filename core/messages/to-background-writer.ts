@@ -8,6 +8,7 @@ import type { NewPage, Stored } from './disk.js';
 import type { ReplyAddress } from './execution.js';
 import type { SnapshotAnswer, SnapshotChunk } from './node-message.js';
 import type { Page } from '../collections/tree-node.js';
+import type { RecordAnswer, RecordAsk } from './repair.js';
 
 export type ToBackgroundWriter =
   /** Answer a read from this state of the partition, when all values that it shows are in memory. */
@@ -97,5 +98,26 @@ export type ToBackgroundWriter =
       readonly type: 'ReadCompleted';
       readonly read: number;
       readonly value: Stored | undefined;
+    }
+  /** The host cannot read the record of this storage key. */
+  | {
+      readonly to: 'background-writer';
+      readonly type: 'DamageReported';
+      readonly group: GroupId;
+      readonly key: string;
+    }
+  | {
+      readonly to: 'background-writer';
+      readonly type: 'RepairReceived';
+      readonly group: GroupId;
+      readonly from: NodeId;
+      readonly message: RecordAsk | RecordAnswer;
+    }
+  /** Begin or continue to send the present state to a replica whose own is damaged. */
+  | {
+      readonly to: 'background-writer';
+      readonly type: 'SendCopy';
+      readonly group: GroupId;
+      readonly peer: NodeId;
     }
   | { readonly to: 'background-writer'; readonly type: 'WriteCompleted' };

@@ -16,6 +16,7 @@ import type {
 import type { Roster } from '../placement/roster.js';
 import type { Search } from '../partition/paging/footprint.js';
 import type { PageRecord } from './disk.js';
+import type { CopyAsk } from './repair.js';
 
 /** What a leader adds to an operation when it makes a command of it. */
 export type Addition = Pick<Command, 'lapsed' | 'take' | 'trim' | 'reclaim' | 'tick'>;
@@ -234,6 +235,13 @@ type Other =
       readonly type: 'AwaitPages';
       readonly group: GroupId;
       readonly work: WaitingWork;
+    }
+  | {
+      readonly to: 'consensus';
+      readonly type: 'CopyAsked';
+      readonly group: GroupId;
+      readonly from: NodeId;
+      readonly ask: CopyAsk;
     }
   | { readonly to: 'consensus'; readonly type: 'TimerDue' }
   /** The group is purged when this turn closes: end its leadership, and refuse what waits for it. */

@@ -6,6 +6,8 @@
  */
 
 import { cleanBlocks } from '../actors/background-writer/block-cleaning.js';
+import { checkDamage } from '../actors/background-writer/repair.js';
+import { damageOf, isStateLost } from '../actors/damage.js';
 import { fifoPush } from '../collections/fifo.js';
 import { added, EMPTY_LIST } from '../collections/list.js';
 import { radixSet } from '../collections/radix-array.js';
@@ -37,6 +39,7 @@ import { progressOf } from '../actors/identity/state.js';
 import { linkAlarm } from '../actors/links.js';
 import type { Addressed } from '../actors/outbox.js';
 import type { GroupMessage, NodeMessage } from '../messages/node-message.js';
+import { COPY_TERM } from '../messages/repair.js';
 import type { PartitionState } from '../partition/partition.js';
 import { snapshotMoved } from '../raft/snapshot.js';
 import { nextDeadline } from '../raft/state.js';
@@ -149,6 +152,8 @@ function closeGroup(closing: Closing, opened: OpenGroup): void {
   setGroupAlarm(consensus, opened, earlierOf(keyValues?.ephemeral.checkAt, locks?.ephemeral.checkAt));
   const grown = leaderBytes(keyValues, locks) - leaderBytes(before.keyValues, before.locks);
   if (grown !== 0) addKeyBytes(consensus, opened, Math.max(grown, -opened.keyBytes));
+  if (!turn.isMuted && isRepairing(turn, opened))
+    setGroupAlarm(consensus, opened, monotonicMs(turn.now.monotonic + turn.options.heartbeatIntervalMs));
   if (hasAppliedEnough(opened)) setGroupAlarm(consensus, opened, turn.now.monotonic);
   const journal = records === undefined ? before.journal : records.journal;
   if (records !== undefined)
@@ -178,6 +183,13 @@ function closeGroup(closing: Closing, opened: OpenGroup): void {
     sequences: actors === undefined ? before.sequences : actors.sequences.blocks,
     resolver,
   });
+}
+
+function isRepairing(turn: NodeTurn, { raft }: OpenGroup): boolean {
+  if (isStateLost(raft) || damageOf(turn, raft.group).length > 0) return true;
+  for (const { group, term } of turn.writer.sending)
+    if (group === raft.group && term === COPY_TERM) return true;
+  return false;
 }
 
 /** A message of Raft leaves at once, with the heartbeats of other groups, in chunks, or when a write is durable. */
@@ -322,6 +334,7 @@ function tidyGroup(turn: NodeTurn, opened: OpenGroup, hasWritten: boolean): void
   cleanBlocks(turn, writer, opened);
   if (!hasWritten && opened.alarmAt === undefined && hasDeadRecords(writer, opened))
     dropSuperseded(turn, writer, opened, opened.raftTurn.outgoing);
+  if (damageOf(turn, opened.raft.group).length > 0) checkDamage(turn, writer, opened.raft.group);
   if (hasDeadRecords(writer, opened) || isWorthCheckpoint(turn, opened))
     setGroupAlarm(turn.consensus, opened, monotonicMs(now.monotonic + options.heartbeatIntervalMs));
 }

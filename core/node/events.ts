@@ -9,9 +9,12 @@ import { reply } from '../actors/outbox.js';
 import { send } from '../actors/turn.js';
 import { rosterOf } from '../actors/views.js';
 import type { HostRequest, NodeRequest } from '../messages/admin.js';
+import { DAMAGED_VALUE } from '../messages/disk.js';
 import { floorPositionIn } from '../messages/floor-request.js';
 import type { ForwardAnswer, NodeMessage } from '../messages/node-message.js';
+import type { RepairMessage } from '../messages/repair.js';
 import { clockHeard } from './clock-reports.js';
+import { damageReported } from './damage-report.js';
 import { delivered, isIdentityMessage } from './member-mail.js';
 import type { NodeEvent } from './host.js';
 import type { NodeTurn } from './turn.js';
@@ -43,8 +46,7 @@ export function happen(turn: NodeTurn, event: NodeEvent): void {
       return send(turn, { to: 'background-writer', type: 'ReadCompleted', read, value });
     }
     case 'ReadFailed':
-      turn.outbox.halt = `read ${event.read} failed: ${event.reason}`;
-      return;
+      return happen(turn, { type: 'ReadCompleted', read: event.read, value: DAMAGED_VALUE });
     default:
       return unreachable(event);
   }
@@ -65,6 +67,8 @@ function requested(turn: NodeTurn, token: number, request: NodeRequest | HostReq
   const { admin: command } = request;
   if (command.type === 'Compact') {
     beginCompaction(turn, command);
+  } else if (command.type === 'ReportDamage') {
+    for (const key of command.keys) damageReported(turn, key);
   } else if (command.type === 'ReportCpu') {
     send(turn, { to: 'placement', type: 'CpuReported', cpu: command.cpu });
   } else if (command.type === 'ReportSpareCpu') {
@@ -107,7 +111,7 @@ function mailReceived(turn: NodeTurn, from: NodeId, mail: NodeMessage): void {
   if (given !== undefined) messageReceived(turn, given.from, given.message);
 }
 
-function messageReceived(turn: NodeTurn, from: NodeId, message: NodeMessage): void {
+function messageReceived(turn: NodeTurn, from: NodeId, message: NodeMessage | RepairMessage): void {
   noteHeard(turn, from);
   switch (message.type) {
     case 'Group':
@@ -133,6 +137,17 @@ function messageReceived(turn: NodeTurn, from: NodeId, message: NodeMessage): vo
       return send(turn, { to: 'consensus', type: 'ChunkReceived', from, chunk: message });
     case 'SnapshotAnswer':
       return send(turn, { to: 'background-writer', type: 'SnapshotAnswered', from, answer: message });
+    case 'RecordAsk':
+    case 'RecordAnswer':
+      return send(turn, {
+        to: 'background-writer',
+        type: 'RepairReceived',
+        group: message.group,
+        from,
+        message,
+      });
+    case 'CopyAsk':
+      return send(turn, { to: 'consensus', type: 'CopyAsked', group: message.group, from, ask: message });
     case 'RosterAsk':
     case 'RosterNews':
     case 'SurveyAsk':

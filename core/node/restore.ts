@@ -1,5 +1,6 @@
 /** The state of a node that starts, from what its storage has. */
 
+import { isStateLost } from '../actors/damage.js';
 import { startClusterTime } from '../clock/cluster-time.js';
 import { ZERO_TIMESTAMP } from '../clock/hybrid-clock.js';
 import { addDeadline } from '../collections/deadlines.js';
@@ -144,7 +145,7 @@ export function startingGroup(
   raft: GroupState['raft'],
   journal: GroupState['journal'],
 ): GroupState {
-  const partition = raft.snapshot?.state ?? EMPTY_PARTITION;
+  const partition = isStateLost(raft) ? EMPTY_PARTITION : (raft.snapshot?.state ?? EMPTY_PARTITION);
   return {
     raft,
     partition,

@@ -49,7 +49,7 @@ function preferOthers<Image>(turn: RaftTurn<Image>): void {
  * nor does a node that was told that it is no longer a member.
  */
 function startPreVote<Image>(turn: RaftTurn<Image>): void {
-  if (!mayCampaign(turn.raft) || turn.context.purged !== undefined) {
+  if (!mayCampaign(turn.raft) || turn.context.purged !== undefined || turn.context.cannotLead === true) {
     // The leader has been silent for too long. This node sends it no requests until a leader is heard again.
     if (turn.raft.leader !== NO_NODE) becomeFollower(turn, turn.raft.term, NO_NODE);
     return restartElectionTimer(turn);
@@ -107,7 +107,7 @@ function campaign<Image>(turn: RaftTurn<Image>, handedOver: boolean): void {
 export function campaignNow<Image>(turn: RaftTurn<Image>, from: NodeId): void {
   const { raft } = turn;
   if (raft.role === 'leader' || (raft.leader !== NO_NODE && raft.leader !== from)) return;
-  if (turn.context.purged !== undefined) return;
+  if (turn.context.purged !== undefined || turn.context.cannotLead === true) return;
   if (mayCampaign(raft)) campaign(turn, true);
 }
 

@@ -37,6 +37,8 @@ export interface TurnContext {
   readonly heartbeatAt?: MonotonicMs;
   /** The end of the log that this member has purged, while its new log is behind it (`purged-log.ts`). */
   readonly purged?: LogEnd;
+  /** This member votes, but does not campaign. */
+  readonly cannotLead?: boolean;
   /** This node prefers other leaders: it gives them time to be elected before it campaigns. */
   readonly reluctant?: boolean;
   /** Only in a simulator. */

@@ -209,6 +209,12 @@ export const NODE_TUNING = {
     about:
       'Time without a completed write, or without a completed read, after which a busy disk counts as stalled. The node then hands over its partitions, and is not ready until the disk answers. 0 for never.',
   },
+  scrubBytesPerSecond: {
+    default: 8 << 20,
+    least: 0,
+    about:
+      'Bytes a second that a node reads at most while it checks its files for damage in the background. 0 for no such check.',
+  },
   requestTimeoutMs: {
     default: DEFAULT_REQUEST_TIMEOUT_MS,
     least: 1,

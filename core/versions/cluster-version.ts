@@ -62,6 +62,8 @@ export const CLUSTER_VERSIONS = {
       'policiesInBackups',
       // The record of an entity has a digest of the message as the client sent it.
       'sentDigests',
+      // Replicas give each other records and states that are damaged on a disk.
+      'repair',
     ],
   },
 } as const;

@@ -9,6 +9,7 @@ import { EPOCH_MS } from '../world/clock.js';
 import { nodesInUse } from '../world/world.js';
 import { createBackupOperator } from './backups/operator.js';
 import { modelOfStore } from './backups/rules.js';
+import { damageLeft, startBitFlips } from './bit-flips.js';
 import { createKeyPages } from './check/key-pages.js';
 import type { NodeObserver } from './check/node-observer.js';
 import { createNodeRules } from './check/node-rules.js';
@@ -95,10 +96,12 @@ export function beginRun(scenario: KeyValueScenario, context: RunContext): NodeH
     const withFeeds = watchers.around(inner);
     return backups?.around(withFeeds) ?? withFeeds;
   };
+  const damage = (): string | undefined => settings.bitFlips && damageLeft(nodes());
   const isLevel = (healed: readonly NodeId[]): boolean =>
     (watch === undefined
       ? isSettled(nodes(), healed, settings.partitions)
       : ranges.unsettled(nodes(), healed) === undefined) &&
+    damage() === undefined &&
     (ownWork === undefined || leftBehind(nodes(), healed, context.nowUs()) === undefined);
   const hooks: NodeHooks = {
     observer: threads?.around(observer, withHostParts(NO_OBSERVER)) ?? withHostParts(observer),
@@ -142,6 +145,7 @@ export function beginRun(scenario: KeyValueScenario, context: RunContext): NodeH
         changePoliciesInTurn(opened, scenario.calm.atMs, () =>
           references.slice(1).flatMap((reference) => [...(reference?.keys.keys() ?? [])]),
         );
+      if (settings.bitFlips !== undefined) startBitFlips(opened, scenario, settings.bitFlips);
       ranges.start(opened);
     },
     unfinished: () => (clients?.unfinished ?? 0) + (backups?.unfinished() ?? 0),
@@ -149,7 +153,7 @@ export function beginRun(scenario: KeyValueScenario, context: RunContext): NodeH
     describe: (healed) => {
       const why = watch === undefined ? undefined : ranges.unsettled(nodes(), healed);
       const left = ownWork === undefined ? undefined : leftBehind(nodes(), healed, context.nowUs());
-      return [why, left, threads?.unsettled(healed), describeReplicas(nodes(), healed)]
+      return [damage(), why, left, threads?.unsettled(healed), describeReplicas(nodes(), healed)]
         .filter((words) => words !== undefined)
         .join('; ');
     },

@@ -39,7 +39,7 @@ const OPERATIONS_IN_A_PACE = { least: 6, most: 24 };
  */
 export function cutTo(paces: number, whole: KeyValueScenario, keepsTimes: boolean = false): KeyValueScenario {
   const { seed, settings, calm } = whole;
-  const { ranges, node } = settings;
+  const { ranges, node, bitFlips } = settings;
   const atMs = Math.min(calm.atMs, paces * node.electionTimeoutMs);
   const { least, most } = FAULTS_IN_TEN_PACES;
   const density = drawLogarithmic(streamOf(seed, 'size', 'density of faults'), least, most, 0);
@@ -49,7 +49,13 @@ export function cutTo(paces: number, whole: KeyValueScenario, keepsTimes: boolea
   return {
     ...whole,
     draws: 'by time',
-    settings: ranges === undefined ? settings : { ...settings, ranges: cutRanges(ranges, calm.atMs, atMs) },
+    settings: {
+      ...settings,
+      ...(ranges && { ranges: cutRanges(ranges, calm.atMs, atMs) }),
+      ...(bitFlips && {
+        bitFlips: bitFlips.map((flip) => ({ ...flip, atMs: Math.floor((flip.atMs * atMs) / calm.atMs) })),
+      }),
+    },
     workload: busyUntil(atMs, whole),
     faults: cutFaults(whole, atMs, count),
     calm: { ...calm, atMs },

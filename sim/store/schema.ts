@@ -17,6 +17,7 @@ import { RANGES_SHAPE } from './ranges/settings.js';
 import {
   ALL_SERVICE_KINDS,
   ALL_TRANSACTION_KINDS,
+  FLIPPED_RECORDS,
   type KeyValueScenario,
   type KeyValueSettings,
   type NodeSettings,
@@ -97,6 +98,20 @@ const fields: Readonly<Record<keyof KeyValueSettings, Shape>> = {
     type: 'truth',
     about: 'An operator changes the retention policies. Needs removeDeadEntriesAfterMs.',
   },
+  bitFlips: {
+    type: 'list',
+    about: 'Bits flip in old data of which another node has a good copy. The nodes must repair it.',
+    of: {
+      type: 'record',
+      about: 'One flipped bit.',
+      fields: {
+        atMs: milliseconds('When it flips.'),
+        node: count('On the disk of this node.', 1),
+        in: { type: 'choice', about: 'The kind of record.', of: FLIPPED_RECORDS },
+        restarts: { type: 'truth', about: 'The node starts again at once.' },
+      },
+    },
+  },
   backups: { type: 'truth', about: 'An operator takes backups, which are restored and checked at the end.' },
   months: {
     type: 'truth',
@@ -123,6 +138,7 @@ export const keyValueRules: SystemRules = {
       'backups',
       'erases',
       'policies',
+      'bitFlips',
       'months',
       'savesTurns',
       'ranges',

@@ -26,6 +26,8 @@ export interface KeyValueSettings {
   readonly erases?: boolean;
   /** An operator changes the retention policies; absent for none. */
   readonly policies?: boolean;
+  /** Bits flip in old data, and the nodes must repair it; absent for none. */
+  readonly bitFlips?: readonly BitFlip[];
   /** An operator changes ranges and replicas; absent for none. */
   readonly ranges?: RangeSettings;
   /** Rounds of churn over months replace the clients and their checks (`months/run-hooks.ts`); absent for an ordinary run. */
@@ -90,3 +92,14 @@ export type NodeSettings = Omit<
 >;
 
 export type KeyValueScenario = Scenario<KeyValueSettings>;
+
+export const FLIPPED_RECORDS = ['value', 'block', 'page', 'snapshot', 'log'] as const;
+
+/** One bit flips in a record of this kind, if another node has a good copy. */
+export interface BitFlip {
+  readonly atMs: number;
+  readonly node: number;
+  readonly in: (typeof FLIPPED_RECORDS)[number];
+  /** The node starts again at once, so its memory has no copy. */
+  readonly restarts: boolean;
+}

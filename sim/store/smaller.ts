@@ -25,6 +25,7 @@ export function smallerKeyValue(scenario: KeyValueScenario): readonly KeyValueSc
   return [
     ...(threads === undefined ? [] : [{ ...scenario, settings: oneThread }]),
     ...(threads === undefined ? [] : plainerThreads(threads).map((plainer) => change({ threads: plainer }))),
+    ...fewerFlips(settings).map(change),
     ...plainerRanges(settings).map(change),
     ...(partitions > 1 ? [onePartition(scenario)] : []),
     ...(keys > 1 ? [change({ keys: 1 })] : []),
@@ -43,6 +44,15 @@ export function smallerKeyValue(scenario: KeyValueScenario): readonly KeyValueSc
     ...(node.maxInflightChunks > 1 ? [told({ maxInflightChunks: 1 })] : []),
     ...(node.maxUncommittedBytes < 1_000_000 ? [told({ maxUncommittedBytes: 1_000_000 })] : []),
   ];
+}
+
+/** Without a half of them, a quarter, and so on. */
+function fewerFlips({ bitFlips = [] }: KeyValueSettings): readonly Partial<KeyValueSettings>[] {
+  const fewer: Partial<KeyValueSettings>[] = [];
+  for (let count = bitFlips.length; count > 0; count >>>= 1)
+    for (let at = 0; at < bitFlips.length; at += count)
+      fewer.push({ bitFlips: bitFlips.toSpliced(at, count) });
+  return fewer;
 }
 
 /** No faults at steps, no automatic moves, and one command or fault fewer. */

@@ -6,6 +6,7 @@
  */
 
 import { COLD_PREFIX, type Persist } from '../../core/machine/machine.js';
+import { correctSegment, flipBit } from '../../core/wal/flipped-bit.js';
 import { createLogImage, type LogImage, type PlacedRecord } from '../../core/wal/log-image.js';
 import type { LogChange } from '../../core/wal/record.js';
 import { readLog, type Recovery } from '../../core/wal/recovery.js';
@@ -152,6 +153,28 @@ export function damageLog<Stored>(
     }
   }
   const recovery = recover({ segments, mark: image.mark });
+  if (!recovery.ok) return recovery.damage;
+  takeOver(disk, values, recovery, isState);
+  return undefined;
+}
+
+/**
+ * Flips one bit in the log of a disk at rest, and corrects it as a start does. The disk has what the recovery reads then.
+ *
+ * @returns the damage that is left; undefined as it should be.
+ */
+export function flipAndCorrect<Stored>(
+  disk: Disk<Stored>,
+  isState: (key: string) => boolean,
+  below: Below,
+): string | undefined {
+  const { image, places, values } = layOut(disk, isState);
+  const place = places[below(places.length, 2)];
+  if (place === undefined) return undefined;
+  const file = image.segments.get(place.segment) as Uint8Array;
+  flipBit(file, below(8 * place.end, 3));
+  correctSegment(file);
+  const recovery = recover(image);
   if (!recovery.ok) return recovery.damage;
   takeOver(disk, values, recovery, isState);
   return undefined;

@@ -29,6 +29,28 @@ export interface Disk<Stored> {
   failNext: boolean;
   /** It is a copy of another node's. */
   isForeign: boolean;
+  /** Use `rottenRecords`. */
+  rotten?: Map<string, Rotten<Stored>>;
+}
+
+/** A durable record whose bytes have changed. `durable` keeps what was written, for the checkers. */
+export interface Rotten<Stored> {
+  readonly written: Stored;
+  /** What the machine gets; undefined if the read fails. */
+  readonly read: Stored | undefined;
+}
+
+/** By key. A record is good again when it is written again. */
+export function rottenRecords<Stored>(disk: Disk<Stored>): Map<string, Rotten<Stored>> {
+  const rotten = (disk.rotten ??= new Map<string, Rotten<Stored>>());
+  for (const [key, { written }] of rotten) if (disk.durable.get(key) !== written) rotten.delete(key);
+  return rotten;
+}
+
+/** What the machine gets for a key; undefined if there is no record, or the read fails. */
+export function readRecord<Stored>({ durable, rotten }: Disk<Stored>, key: string): Stored | undefined {
+  const [value, known] = [durable.get(key), rotten?.get(key)];
+  return known !== undefined && known.written === value ? known.read : value;
 }
 
 const NOTHING: readonly never[] = [];

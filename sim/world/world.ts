@@ -45,6 +45,7 @@ import {
   enqueueWrite,
   finishSync,
   readDisk,
+  readRecord,
   wipeDisk,
   type Disk,
 } from './disk.js';
@@ -702,7 +703,9 @@ function readFinished<S, M, Q, A, D>(
     return;
   }
   const { read, key } = effect;
-  const value = node.disk.durable.get(key);
+  const value = readRecord(node.disk, key);
+  if (value === undefined && node.disk.durable.get(key) !== undefined)
+    return arrive(world, node, { type: 'ReadFailed', read, reason: 'its checksum does not match' });
   const { readFailChance = 0 } = world.settings.disk;
   // In the calm no disk fails to read, not even of a node that is not healed: one that halts over and over, and is back in time to lead
   // each time, would keep the others from ever being level.
@@ -877,7 +880,10 @@ export function startNode<S, M, Q, A, D>(world: AnyWorld<S, M, Q, A, D>, id: Nod
     now: readClocks(node.clock, world.nowUs),
     entropy: draw(node.entropy, countTurn(world, node)),
     incarnation: `${id}.${node.run}`,
-    stored: bootRecords(node.disk),
+    stored: bootRecords(node.disk).map(({ key, value }) => ({
+      key,
+      value: readRecord(node.disk, key) ?? value,
+    })),
   };
   const step = node.machine.start(boot);
   node.state = step.state;

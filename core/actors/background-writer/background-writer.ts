@@ -8,23 +8,35 @@
 import { fifoFrom, fifoToArray } from '../../collections/fifo.js';
 import { radixDelete, radixForEach } from '../../collections/radix-array.js';
 import { present, unreachable } from '../../machine/assert.js';
-import type { GroupId, LogIndex } from '../../machine/units.js';
+import { COLD_PREFIX } from '../../machine/machine.js';
+import { logIndex, type GroupId, type LogIndex } from '../../machine/units.js';
+import type { Stored } from '../../messages/disk.js';
+import { COPY_TERM } from '../../messages/repair.js';
 import type { ToBackgroundWriter } from '../../messages/to-background-writer.js';
 import type { PartitionState } from '../../partition/partition.js';
 import type { RaftWrite } from '../../raft/durability.js';
 import type { Outgoing } from '../../raft/turn.js';
+import { isStateLost } from '../damage.js';
 import { store } from '../outbox.js';
 import { send, type GroupView, type Turn } from '../turn.js';
-import { groupView } from '../views.js';
+import { groupView, hasGroup } from '../views.js';
 import { noteSnapshot, planFullCleaning } from './block-cleaning.js';
-import { checkpointIfDue } from './checkpoint.js';
+import { checkpointIfDue, checkpointNow } from './checkpoint.js';
 import { CHECKPOINT_NOW } from '../../partition/dead/erase.js';
-import { recordWrite } from './journal.js';
+import { putHardState, recordWrite } from './journal.js';
+import { recordAsked, supplyRead, takeProbe } from './repair-source.js';
+import { readFailed, recordAnswered, recordChecked, recordReported } from './repair.js';
 import { chunkReceived } from './snapshot-receiving.js';
-import { snapshotAnswered, snapshotConfirmed, valuesLoaded } from './snapshot-sending.js';
+import {
+  endTransfers,
+  sendCopy,
+  snapshotAnswered,
+  snapshotConfirmed,
+  valuesLoaded,
+} from './snapshot-sending.js';
 import { openRecords, setSnapshotRecords, snapshotRecords, type BackgroundWriter } from './state.js';
 import { dropWait, loadPages, refuseReads, show, valueRead } from './value-reading.js';
-import { generationOf } from './value-records.js';
+import { generationOf, indexInKey, generationKey } from './value-records.js';
 import {
   applied,
   dropSuperseded,
@@ -64,8 +76,16 @@ export function receive(turn: Turn, own: BackgroundWriter, message: ToBackground
     case 'SnapshotConfirmed':
       return snapshotConfirmed(turn, own, message.from, message.answer);
     case 'ReadCompleted':
-      for (const wait of valueRead(turn, own, message.read, message.value)) valuesLoaded(turn, own, wait);
-      return;
+      return readCompleted(turn, own, message.read, message.value);
+    case 'DamageReported':
+      return damageReported(turn, own, groupView(turn, message.group), message.key);
+    case 'RepairReceived':
+      if (!hasGroup(turn, message.group)) return;
+      return message.message.type === 'RecordAsk'
+        ? recordAsked(turn, own, message.from, message.message)
+        : recordAnswered(turn, own, message.from, message.message);
+    case 'SendCopy':
+      return sendCopy(turn, own, groupView(turn, message.group), message.peer);
     case 'WriteCompleted':
       return valuesDurable(own, turn.durableWrite);
     default:
@@ -73,7 +93,37 @@ export function receive(turn: Turn, own: BackgroundWriter, message: ToBackground
   }
 }
 
+function readCompleted(turn: Turn, own: BackgroundWriter, read: number, value: Stored | undefined): void {
+  const probe = takeProbe(own, read);
+  if (probe?.supply !== undefined) return supplyRead(turn, own, probe.supply, value);
+  if (probe !== undefined) return recordChecked(turn, own, probe.group, probe.index, value);
+  const result = valueRead(turn, own, read, value);
+  if ('reference' in result) {
+    const { group, reference, waits } = result;
+    readFailed(turn, own, group, reference);
+    // The peers may no longer have what an old state refers to. A new transfer sends a newer one.
+    const taken = groupView(turn, group).raft.snapshot?.index ?? 0;
+    endTransfers(own, ({ wait = -1, snapshot }) => waits.includes(wait) && snapshot.index < taken);
+  } else for (const wait of result) valuesLoaded(turn, own, wait);
+}
+
+/** A checkpoint replaces the snapshot and the log, and removes the values of other generations. */
+function damageReported(turn: Turn, own: BackgroundWriter, { raft }: GroupView, key: string): void {
+  const { group, term, vote } = raft;
+  if (key.endsWith('/hard')) return store(turn, putHardState(group, { term, vote }));
+  // It is only a hint, and the next commit writes it again.
+  if (key.endsWith('/commit')) return store(turn, { type: 'Drop', key });
+  if (isStateLost(raft)) return;
+  const index = indexInKey(key);
+  if (key.startsWith(COLD_PREFIX)) changeValues(own, group, () => undefined);
+  const isOwn = key.startsWith(generationKey(group, knownValues(own, group)?.generation ?? 0));
+  if (isOwn && Number.isSafeInteger(index) && index > 0) recordReported(turn, own, group, logIndex(index));
+  else if (!own.receiving.some((one) => one.group === group)) checkpointNow(turn, own, group);
+}
+
 function snapshotInstalled(turn: Turn, own: BackgroundWriter, group: GroupId, state: PartitionState): void {
+  // Their values go with the old state.
+  endTransfers(own, (one) => one.group === group && one.term === COPY_TERM);
   // An earlier run may have written pages or blocks before its first checkpoint. They go with their generation.
   if ((state.paged ?? state.blocks) !== undefined) changeValues(own, group, () => undefined);
   if (knownValues(own, group) === undefined) return;

@@ -26,6 +26,7 @@ import { blockReference, type BlockReference } from '../../partition/mvcc/block-
 import { BLOCK_SLOTS, countSlots, type Slots } from '../../partition/mvcc/version-blocks.js';
 import type { PartitionState } from '../../partition/partition.js';
 import { cleanedRecord } from '../../wire/records/history-records.js';
+import { isDamaged } from '../damage.js';
 import type { GroupView, Turn } from '../turn.js';
 import type { BackgroundWriter } from './state.js';
 import { addWait, dropWait, gather, loadAll, waitOf } from './value-reading.js';
@@ -64,7 +65,12 @@ export function planFullCleaning(own: BackgroundWriter, view: GroupView): void {
   addDue(own, view, due, applied);
 }
 
-function addDue(own: BackgroundWriter, { raft }: GroupView, more: RadixArray<Slots>, from: LogIndex): void {
+export function addDue(
+  own: BackgroundWriter,
+  { raft }: GroupView,
+  more: RadixArray<Slots>,
+  from: LogIndex,
+): void {
   if (more.root === undefined) return;
   const known = knownValues(own, raft.group)?.cleaning;
   let due = more;
@@ -115,9 +121,10 @@ export function cleanBlocks(turn: Turn, own: BackgroundWriter, { raft }: GroupVi
   radixVisitFrom(due, 0, (_, block) => {
     const slots = radixGet(live, block);
     if (slots === undefined) due = radixDelete(due, block);
-    else next.push(blockReference(block, slots));
+    else if (!isDamaged(turn, group, blockReference(block, slots))) next.push(blockReference(block, slots));
     return next.length < BLOCKS_AT_ONCE;
   });
+  if (next.length === 0 && due.root !== undefined) return setCleaning(own, group, { ...rest, due });
   if (next.length === 0) return changeValues(own, group, (values) => void delete values.cleaning);
   const { loaded, missing } = gather(own, group, next);
   const reading: CleaningWait = {

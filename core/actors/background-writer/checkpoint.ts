@@ -18,6 +18,7 @@ import {
   type LogIndex,
   type MonotonicMs,
 } from '../../machine/units.js';
+import { COPY_TERM } from '../../messages/repair.js';
 import type { ValueReference } from '../../operations/entries.js';
 import { CHECKPOINT_NOW } from '../../partition/dead/erase.js';
 import { withoutCache } from '../../partition/paging/paged-maps.js';
@@ -54,13 +55,27 @@ export function checkpointIfDue(
   if ((openedRecords(own, group)?.snapshots ?? EMPTY_LIST).length > 0) return;
   const known = own.writing.find((writing) => writing.group === group);
   if (known !== undefined) goOn(turn, own, known);
-  else if (
-    hasChanged &&
-    isDue(turn, own, group, freedBytes) &&
-    own.writing.length < turn.options.maxSnapshotsWriting
-  ) {
+  else if (hasChanged && isDue(turn, own, group, freedBytes) && mayBegin(turn, own, group))
     begin(turn, own, group);
-  }
+}
+
+/** Begins a checkpoint if that is possible now, also of a state that has one. It replaces damaged records. */
+export function checkpointNow(turn: Turn, own: BackgroundWriter, group: GroupId): void {
+  const { partition, raft } = groupView(turn, group);
+  const isBusy =
+    (openedRecords(own, group)?.snapshots ?? EMPTY_LIST).length > 0 ||
+    own.writing.some((writing) => writing.group === group);
+  if (isBusy || partition.applied < (raft.snapshot?.index ?? 1) || !mayBegin(turn, own, group)) return;
+  send(turn, { to: 'consensus', type: 'CheckTransfer', group });
+  begin(turn, own, group);
+}
+
+/** A copy that is arriving needs the log from its index on. */
+function mayBegin({ options }: Turn, { writing, receiving }: BackgroundWriter, group: GroupId): boolean {
+  return (
+    writing.length < options.maxSnapshotsWriting &&
+    !receiving.some((one) => one.group === group && one.term === COPY_TERM)
+  );
 }
 
 function isDue(turn: Turn, own: BackgroundWriter, group: GroupId, freedBytes: number): boolean {
@@ -147,7 +162,7 @@ function begin(turn: Turn, own: BackgroundWriter, group: GroupId): void {
 
 function goOn(turn: Turn, own: BackgroundWriter, writing: SnapshotWriting): void {
   const { raft, partition } = groupView(turn, writing.group);
-  const overtaken = (raft.snapshot?.index ?? 0) >= writing.state.applied;
+  const overtaken = (raft.snapshot?.index ?? 0) > writing.state.applied;
   if (!overtaken && writing.write > turn.durableWrite) return;
   const { pause } = writing;
   if (

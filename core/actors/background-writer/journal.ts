@@ -39,6 +39,8 @@ import type { Snapshot } from '../../raft/messages.js';
 import type { DurableImage } from '../../raft/state.js';
 import { decodeChunk, NO_CHUNKS, wholeState } from '../../wire/records/snapshot-chunk.js';
 import {
+  DAMAGED_CHUNK,
+  isDamagedRecord,
   isOfGroup,
   type SnapshotRecords,
   type Stored,
@@ -49,6 +51,7 @@ import {
 } from '../../messages/disk.js';
 import { hexadecimal } from '../../collections/hexadecimal.js';
 import { groupPrefix } from '../../messages/commit-record.js';
+import { LOST_STATE } from '../damage.js';
 import { dropGenerations, generationOf, indexInKey } from './value-records.js';
 
 const CHUNKS = 'snapshot/';
@@ -108,8 +111,11 @@ export function putChunk(
   chunk: number,
   bytes: Uint8Array,
 ): StorageChange<Stored> {
-  const key = snapshotKey(group, number) + hexadecimal(chunk, 8);
-  return { type: 'Put', key, value: { type: 'SnapshotChunk', bytes } };
+  return { type: 'Put', key: chunkKey(group, number, chunk), value: { type: 'SnapshotChunk', bytes } };
+}
+
+function chunkKey(group: GroupId, number: number, chunk: number): string {
+  return snapshotKey(group, number) + hexadecimal(chunk, 8);
 }
 
 /** Removes the chunks of a snapshot that was given up. */
@@ -275,7 +281,7 @@ export function recoverGroups(stored: readonly StoredRecord<Stored>[]): Readonly
   const parts = new Map<GroupId, GroupParts>();
   for (const { key, value } of stored) {
     if (!isOfGroup(value)) continue;
-    const group = groupId(Number.parseInt(key.slice('group/'.length, 'group/'.length + 8), 16));
+    const group = groupInKey(key);
     let part = parts.get(group);
     if (part === undefined) {
       part = { hard: undefined, commit: undefined, snapshot: undefined, chunks: [], segments: [] };
@@ -314,6 +320,24 @@ export function recoverGroups(stored: readonly StoredRecord<Stored>[]): Readonly
     }
   }
   return new Map([...parts].map(([group, part]) => [group, recoverGroup(group, part)]));
+}
+
+/** The records with `DAMAGED_CHUNK` for each chunk of a snapshot that is not among them. */
+export function withDamagedChunks(stored: readonly StoredRecord<Stored>[]): readonly StoredRecord<Stored>[] {
+  const found = new Set(stored.filter(({ value }) => value.type === 'SnapshotChunk').map(({ key }) => key));
+  const missing: StoredRecord<Stored>[] = [];
+  for (const { key: name, value } of stored) {
+    if (value.type !== 'Snapshot') continue;
+    for (let chunk = 0; chunk < value.chunks; chunk += 1) {
+      const key = chunkKey(groupInKey(name), value.number, chunk);
+      if (!found.has(key)) missing.push({ key, value: DAMAGED_CHUNK });
+    }
+  }
+  return missing.length === 0 ? stored : [...stored, ...missing].sort((a, b) => (a.key < b.key ? -1 : 1));
+}
+
+function groupInKey(key: string): GroupId {
+  return groupId(Number.parseInt(key.slice('group/'.length, PREFIX_LENGTH - 1), 16));
 }
 
 interface GroupParts {
@@ -383,6 +407,12 @@ function recoverSnapshot(
   { chunks }: GroupParts,
   apart: () => void,
 ): Snapshot<PartitionState> {
+  const { index, term: ofTerm, config } = stored;
+  if (chunks.some((chunk) => chunk.number === stored.number && isDamagedRecord(chunk))) {
+    // It may have had values, which the next snapshot must remove.
+    apart();
+    return { index, term: ofTerm, config, state: LOST_STATE };
+  }
   let partial = NO_CHUNKS;
   let found = 0;
   let digest = 0;
@@ -398,7 +428,6 @@ function recoverSnapshot(
     digest = mixBytes(digest, bytes);
     found += 1;
   }
-  const { index, term: ofTerm, config } = stored;
   assert(
     found === stored.chunks && digest === stored.digest,
     () =>

@@ -33,10 +33,10 @@ export function outlineOf({
 }
 
 /** What a follower gets for the snapshot that Raft offers: that one, or a newer one in place of an outline. */
-export function snapshotToSend(
-  { raft, partition }: GroupView,
-  offered: Snapshot<PartitionState>,
-): Snapshot<PartitionState> {
-  if (offered.state.isOutline !== true) return offered;
+export function snapshotToSend(view: GroupView, offered: Snapshot<PartitionState>): Snapshot<PartitionState> {
+  return offered.state.isOutline === true ? presentSnapshot(view) : offered;
+}
+
+export function presentSnapshot({ raft, partition }: GroupView): Snapshot<PartitionState> {
   return snapshotAt(raft, partition.applied, withoutCache(partition));
 }

@@ -14,15 +14,24 @@ import { EMPTY_LIST, listWith } from '../../collections/list.js';
 import { mixBytes } from '../../data/digest.js';
 import type { GroupId, NodeId, WriteNumber } from '../../machine/units.js';
 import type { CarriedValue, SnapshotAnswer, SnapshotChunk } from '../../messages/node-message.js';
+import { COPY_TERM } from '../../messages/repair.js';
 import type { ValueReference } from '../../operations/entries.js';
 import { isLeafPage } from '../../partition/paging/paged-maps.js';
 import { cleanedRecord, isRecordOf } from '../../wire/records/history-records.js';
 import { referencesIn } from '../../wire/records/leaf-pages.js';
 import { decodeChunk, NO_CHUNKS, wholeState } from '../../wire/records/snapshot-chunk.js';
+import { needsCopy } from '../damage.js';
 import { sendAtOnce, sendWhenWritten, store } from '../outbox.js';
 import { send, type GroupView, type Turn } from '../turn.js';
+import { groupView } from '../views.js';
 import { dropChunks, putChunk } from './journal.js';
-import { beginSnapshot, setSnapshotRecords, type BackgroundWriter, type SnapshotReceiving } from './state.js';
+import {
+  beginSnapshot,
+  openedRecords,
+  setSnapshotRecords,
+  type BackgroundWriter,
+  type SnapshotReceiving,
+} from './state.js';
 import { dropGenerations, generationOf, putValue } from './value-records.js';
 import { changeValues, knownValues } from './values.js';
 
@@ -37,6 +46,8 @@ export function chunkReceived(
   const { bytes } = chunk;
   const known = receivingFor(own, chunk.group);
   const same = known !== undefined && isOf(known, from, chunk) ? known : undefined;
+  if (chunk.term === COPY_TERM && same === undefined && !takesCopy(turn, own, from, chunk))
+    return answerCount(turn, from, answerTo(chunk, 0, true), after);
   if (bytes.length === 0 || chunk.number !== (same?.chunks ?? 0)) {
     if (same !== undefined && bytes.length > 0 && chunk.number > same.chunks)
       keepForLater(turn, own, same, chunk);
@@ -48,6 +59,24 @@ export function chunkReceived(
   }
   takeChunk(turn, own, same ?? begin(turn, own, from, chunk), chunk, after);
   takeEarlyChunks(turn, own, chunk, after);
+}
+
+/** A copy (`consensus/state-copy.ts`) interrupts no checkpoint, and no snapshot of another sender. */
+function takesCopy(
+  turn: Turn,
+  own: BackgroundWriter,
+  from: NodeId,
+  { group, index }: SnapshotChunk,
+): boolean {
+  const view = groupView(turn, group);
+  const known = receivingFor(own, group);
+  return (
+    needsCopy(turn, view) &&
+    index >= (view.raft.snapshot?.index ?? 0) &&
+    (known === undefined || (known.from === from && known.term === COPY_TERM)) &&
+    (openedRecords(own, group)?.snapshots.length ?? 0) === 0 &&
+    !own.writing.some((writing) => writing.group === group)
+  );
 }
 
 function receivingFor({ receiving }: BackgroundWriter, group: GroupId): SnapshotReceiving | undefined {
@@ -164,6 +193,8 @@ function takeChunk(
   const chunks = receiving.chunks + 1;
   if (whole !== undefined) {
     setSnapshotRecords(own, group, whole, { number, chunks, digest });
+    // Raft does not acknowledge a copy, and its sender needs the place for others.
+    if (term === COPY_TERM) sendAtOnce(turn, from, answerTo(chunk, chunks, true));
     const snapshot = { index, term: snapshotTerm, config: chunk.config, state: whole };
     return send(turn, { to: 'consensus', type: 'SnapshotReceived', group, from, term, snapshot });
   }
@@ -208,11 +239,20 @@ function answerTo(chunk: SnapshotChunk, chunks: number, busy: boolean): Snapshot
   return { type: 'SnapshotAnswer', group, term, index, snapshotTerm, chunks, asked, busy };
 }
 
+/** Election timeouts without a chunk, after which another replica is asked for a copy. */
+const COPY_PATIENCE = 6;
+
 /** Drops what has arrived for the group, if its term is over or the group no longer lacks it. */
-export function checkReceiving(turn: Turn, own: BackgroundWriter, { raft }: GroupView): void {
+export function checkReceiving(turn: Turn, own: BackgroundWriter, view: GroupView): void {
+  const { raft } = view;
   for (const receiving of own.receiving) {
     if (receiving.group !== raft.group) continue;
-    if (receiving.term !== raft.term || receiving.index <= raft.commit) giveUp(turn, own, receiving);
+    const isOver =
+      receiving.term === COPY_TERM
+        ? !needsCopy(turn, view) ||
+          turn.now.monotonic - receiving.heardAt > COPY_PATIENCE * turn.options.electionTimeoutMs
+        : receiving.term !== raft.term || receiving.index <= raft.commit;
+    if (isOver) giveUp(turn, own, receiving);
   }
 }
 

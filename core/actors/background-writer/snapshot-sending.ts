@@ -14,6 +14,8 @@
  *
  * A transfer ends with the leader's term, and when the follower is level with the log again. It waits while the follower is silent, and gives
  * way to another one then, because a node sends a bounded number of them at a time.
+ *
+ * A _copy_ for a damaged replica (`consensus/state-copy.ts`) needs no leader. It ends when its receiver refuses it or stops asking for it.
  */
 
 import { listWith } from '../../collections/list.js';
@@ -22,6 +24,7 @@ import { mixBytes } from '../../data/digest.js';
 import { present } from '../../machine/assert.js';
 import { monotonicMs, type LogIndex, type NodeId } from '../../machine/units.js';
 import type { CarriedValue, SnapshotAnswer, SnapshotChunk } from '../../messages/node-message.js';
+import { COPY_TERM } from '../../messages/repair.js';
 import type { ValueReference } from '../../operations/entries.js';
 import { isLeafPage } from '../../partition/paging/paged-maps.js';
 import type { PartitionState } from '../../partition/partition.js';
@@ -33,7 +36,7 @@ import { encodeChunk, FIRST_CHUNK, type Chunk, type ChunkPlace } from '../../wir
 import { sendAtOnce } from '../outbox.js';
 import { send, type GroupView, type Turn } from '../turn.js';
 import { groupView } from '../views.js';
-import { snapshotToSend } from './outline.js';
+import { presentSnapshot, snapshotToSend } from './outline.js';
 import type { BackgroundWriter, ChunkCut, SnapshotSending } from './state.js';
 import { dropWait, gather, loadForSending, waitOf } from './value-reading.js';
 import type { SendingWait } from './values.js';
@@ -67,11 +70,28 @@ export function offerSnapshot(
   }
   if (known !== undefined) end(own, known);
   if (!hasPlace(turn, own)) return undefined;
+  const sent = snapshotToSend(view, snapshot);
+  begin(turn, own, { group, peer, term, snapshot: sent });
+  return sent === snapshot ? undefined : sent.index;
+}
+
+/** A replica asks for a copy of the present state, for the first time or again. */
+export function sendCopy(turn: Turn, own: BackgroundWriter, view: GroupView, peer: NodeId): void {
+  const { group, log } = view.raft;
+  const known = own.sending.find((one) => one.group === group && one.peer === peer);
+  if (known !== undefined) {
+    if (turn.now.monotonic >= known.askAt) change(own, known, (sending) => ask(turn, sending));
+  } else if (view.partition.applied >= log.baseIndex && hasPlace(turn, own))
+    begin(turn, own, { group, peer, term: COPY_TERM, snapshot: presentSnapshot(view) });
+}
+
+function begin(
+  turn: Turn,
+  own: BackgroundWriter,
+  what: Pick<SnapshotSending, 'group' | 'peer' | 'term' | 'snapshot'>,
+): void {
   const begun: SnapshotSending = {
-    group,
-    peer,
-    term,
-    snapshot: snapshotToSend(view, snapshot),
+    ...what,
     cuts: radixSet(emptyRadixArray<ChunkCut>(), 0, { place: FIRST_CHUNK, digest: 0 }),
     lastCut: 0,
     acked: 0,
@@ -82,16 +102,23 @@ export function offerSnapshot(
   };
   own.sending = listWith(own.sending, begun);
   change(own, begun, (sending) => sendChunks(turn, own, sending));
-  return begun.snapshot === snapshot ? undefined : begun.snapshot.index;
 }
 
 /** Whether one more may be sent; one that waits for a silent or busy follower is given up for it. */
 function hasPlace(turn: Turn, own: BackgroundWriter): boolean {
   if (own.sending.length < turn.options.maxSnapshotsSending) return true;
-  const waits = own.sending.find((sending) => sending.busy || isLost(turn, progressOf(turn, sending)));
+  const waits = own.sending.find((sending) =>
+    sending.term === COPY_TERM
+      ? isAbandoned(turn, sending)
+      : sending.busy || isLost(turn, progressOf(turn, sending)),
+  );
   if (waits === undefined) return false;
   end(own, waits);
   return true;
+}
+
+function isAbandoned({ now, options }: Turn, { askAt }: SnapshotSending): boolean {
+  return now.monotonic - askAt > 2 * options.electionTimeoutMs;
 }
 
 function progressOf(turn: Turn, { group, peer }: SnapshotSending): Progress | undefined {
@@ -110,9 +137,11 @@ export function snapshotAnswered(
   from: NodeId,
   answer: SnapshotAnswer,
 ): void {
-  if (sendingOf(own, from, answer) !== undefined) {
-    send(turn, { to: 'consensus', type: 'SnapshotAnswered', from, answer });
-  }
+  const known = sendingOf(own, from, answer);
+  if (known === undefined) return;
+  if (known.term !== COPY_TERM) send(turn, { to: 'consensus', type: 'SnapshotAnswered', from, answer });
+  else if (answer.busy) end(own, known);
+  else snapshotConfirmed(turn, own, from, answer);
 }
 
 function sendingOf(
@@ -145,7 +174,8 @@ export function snapshotConfirmed(
     }
     const moved = answer.chunks > sending.acked;
     if (!moved && !answer.asked) return;
-    if (moved) send(turn, { to: 'consensus', type: 'SnapshotMoved', group, peer: from, index });
+    if (moved && known.term !== COPY_TERM)
+      send(turn, { to: 'consensus', type: 'SnapshotMoved', group, peer: from, index });
     sending.window = answer.asked ? 1 : Math.min(sending.window + 1, turn.options.maxInflightChunks);
     sending.acked = answer.chunks;
     sending.sent = answer.asked ? answer.chunks : Math.max(sending.sent, answer.chunks);
@@ -157,6 +187,10 @@ export function snapshotConfirmed(
 export function checkSending(turn: Turn, own: BackgroundWriter, { raft }: GroupView): void {
   for (const sending of own.sending) {
     if (sending.group !== raft.group) continue;
+    if (sending.term === COPY_TERM) {
+      if (isAbandoned(turn, sending)) end(own, sending);
+      continue;
+    }
     const progress = raft.peers.find(({ peer }) => peer === sending.peer);
     const over =
       raft.role !== 'leader' ||
@@ -251,7 +285,7 @@ export function valuesLoaded(turn: Turn, own: BackgroundWriter, { group, peer }:
   const known = own.sending.find((one) => one.group === group && one.peer === peer);
   if (known === undefined) return;
   const { raft } = groupView(turn, group);
-  if (raft.role !== 'leader' || raft.term !== known.term) return;
+  if (known.term !== COPY_TERM && (raft.role !== 'leader' || raft.term !== known.term)) return;
   change(own, known, (sending) => sendChunks(turn, own, sending));
 }
 
@@ -302,6 +336,10 @@ function change(
   const changed = { ...known };
   how(changed);
   own.sending = own.sending.map((one) => (one === known ? changed : one));
+}
+
+export function endTransfers(own: BackgroundWriter, isOver: (sending: SnapshotSending) => boolean): void {
+  for (const sending of own.sending) if (isOver(sending)) end(own, sending);
 }
 
 function end(own: BackgroundWriter, sending: SnapshotSending): void {

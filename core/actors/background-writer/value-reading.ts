@@ -3,7 +3,7 @@
  *
  * A read has its point in the group's history when it is executed. The image of the state there is kept, and the answer made from it when the
  * values have come, whatever was written meanwhile. A page of archived revisions is fetched first, and then the value to which it leads. What
- * the disk gives is compared with the digest in the state: a node whose disk gives anything else halts, as it does when its disk cannot write.
+ * the disk gives is compared with the digest in the state: if it differs, the read is refused until the record is repaired (`repair.ts`).
  * The number of reads that wait is bounded: beyond it a client is told to try again.
  */
 
@@ -24,13 +24,14 @@ import type { ReplyAddress } from '../../messages/execution.js';
 import type { ReadOperation } from '../../operations/command.js';
 import type { KeyVersion, ValueReference } from '../../operations/entries.js';
 import type { Answer as PartitionAnswer } from '../../partition/contents.js';
-import { FIRST_BLOCK, type HistoryPage } from '../../partition/mvcc/archived-revisions.js';
-import { isBlock, recordsOfPage } from '../../partition/mvcc/block-pages.js';
+import type { HistoryPage } from '../../partition/mvcc/archived-revisions.js';
+import { recordsOfPage } from '../../partition/mvcc/block-pages.js';
 import { isLeafPage } from '../../partition/paging/paged-maps.js';
 import { answerRead, type PartitionState } from '../../partition/partition.js';
 import { isRecordOf, versionsIn } from '../../wire/records/history-records.js';
 import { RETRY_CODEC } from '../../wire/records/retry-blocks.js';
 import { answer, executed, overloaded, tryAgain } from '../answer.js';
+import { damageRefusal, isDamaged } from '../damage.js';
 import { whyFull } from '../mailbox.js';
 import { send, type Turn } from '../turn.js';
 import { groupView } from '../views.js';
@@ -44,6 +45,7 @@ import {
   openStore,
   presentValues,
   type SendingWait,
+  type ValueLoad,
   type ValueWait,
 } from './values.js';
 
@@ -183,7 +185,7 @@ export function loadPages(turn: Turn, own: BackgroundWriter, group: GroupId, pag
     if (bytes !== undefined)
       send(turn, { to: 'consensus', type: 'PageLoaded', group, record: { page, bytes } });
     // The write of a snapshot opens its group when it is durable, and consensus asks again.
-    if (bytes !== undefined || readableFrom > turn.durableWrite) continue;
+    if (bytes !== undefined || readableFrom > turn.durableWrite || isDamaged(turn, group, page)) continue;
     const under = radixGet(openStore(own).loads, radixGet(loading, page.index) ?? -1);
     if (under?.waits.some((wait) => waitOf(own, wait)?.type === 'Page') === true) continue;
     load(
@@ -250,13 +252,17 @@ export function load(
   outbox.reads = added(outbox.reads, { type: 'Read', read, key });
 }
 
-/** The disk has answered. Reads that have all their values are answered; gives the transfers that have theirs. */
+/**
+ * The disk has answered. Reads that have all their values are answered.
+ *
+ * @returns the transfers that have theirs, or the load if it has failed.
+ */
 export function valueRead(
   turn: Turn,
   own: BackgroundWriter,
   read: number,
   value: Stored | undefined,
-): readonly SendingWait[] {
+): readonly SendingWait[] | ValueLoad {
   const load = own.values === undefined ? undefined : radixGet(own.values.loads, read);
   if (load === undefined) return [];
   const { group, reference } = load;
@@ -265,15 +271,8 @@ export function valueRead(
   // Nobody needs it any more, so it may be gone.
   if (waits.length === 0) return [];
   if (value?.type !== 'Value' || !isRecordOf(reference, value.bytes)) {
-    const what = value === undefined ? 'is gone' : 'is damaged';
-    const record = isLeafPage(reference)
-      ? `the keys from "${reference.first}" on of group ${group}`
-      : isBlock(reference)
-        ? `block ${reference.index - FIRST_BLOCK} of the history of group ${group}`
-        : `the value that entry ${reference.index} of group ${group} wrote`;
-    turn.outbox.halt =
-      `the record of ${record} ${what} on this node's disk: ` + 'what else it holds cannot be trusted';
-    return [];
+    for (const number of waits) failWait(turn, own, number, reference);
+    return load;
   }
   if (!isLeafPage(reference)) holdDurable(own, group, reference.index, value.bytes);
   const ready: SendingWait[] = [];
@@ -312,6 +311,19 @@ export function valueRead(
     answer(turn, { group, replyTo }, executed(given, image.applied));
   }
   return ready;
+}
+
+/** A cleaning continues without the record. Transfers and consensus ask for it again. */
+function failWait(turn: Turn, own: BackgroundWriter, number: number, reference: ValueReference): void {
+  const wait = waitOf(own, number);
+  if (wait === undefined) return;
+  if (isCleaning(wait)) {
+    const store = openStore(own);
+    store.waits = radixSet(store.waits, number, { ...wait, missing: wait.missing - 1 });
+    return;
+  }
+  dropWait(own, number);
+  if (wait.type === 'Read') answer(turn, wait, damageRefusal(turn, groupView(turn, wait.group), reference));
 }
 
 function forgetLoad(own: BackgroundWriter, read: number, group: GroupId, { index }: ValueReference): void {

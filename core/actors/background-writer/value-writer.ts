@@ -46,6 +46,7 @@ import { putValue, valueKey } from './value-records.js';
 import {
   changeValues,
   emptyGroupValues,
+  forgetDamage,
   isCleaning,
   knownValues,
   noteFreed,
@@ -326,6 +327,8 @@ export function dropSuperseded(
   ) {
     const key = valueKey(group, values.generation, next.index);
     store(turn, { type: 'Drop', key });
+    // A late answer of a peer must not bring it back.
+    forgetDamage(own, group, next.index);
     superseded = fifoPop(superseded);
     next = fifoPeek(superseded);
   }
@@ -377,6 +380,7 @@ export function valuesReplaced(
   });
   if (held.root !== undefined) values.byUse = radixFilter(values.byUse, (place) => place.group !== group);
   radixForEach(loading, (read) => void (values.loads = radixDelete(values.loads, read)));
+  if (values.probes !== undefined) values.probes = values.probes.filter((probe) => probe.group !== group);
   values.groups = radixSet(values.groups, group, emptyGroupValues(generation, write));
 }
 

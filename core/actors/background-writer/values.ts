@@ -8,16 +8,18 @@
 
 import { emptyFifo, type Fifo } from '../../collections/fifo.js';
 import { emptyRadixArray, radixGet, radixSet, type RadixArray } from '../../collections/radix-array.js';
-import type { Page } from '../../collections/tree-node.js';
+import type { Leaf, Page } from '../../collections/tree-node.js';
 import { present } from '../../machine/assert.js';
 import {
   writeNumber,
   type GroupId,
   type LogIndex,
+  type MonotonicMs,
   type NodeId,
   type WriteNumber,
 } from '../../machine/units.js';
 import type { ReplyAddress } from '../../messages/execution.js';
+import type { RecordAsk } from '../../messages/repair.js';
 import type { ReadOperation } from '../../operations/command.js';
 import type { ValueReference } from '../../operations/entries.js';
 import { CHECKPOINT_NOW } from '../../partition/dead/erase.js';
@@ -43,6 +45,8 @@ export interface ValueStore {
   readonly nextWait: number;
   /** How many of those are reads of clients. */
   readonly waitingReads: number;
+  /** Reads for repairs; their numbers come from `nextLoad` too. */
+  readonly probes?: readonly Probe[];
 }
 
 export interface GroupValues {
@@ -63,6 +67,40 @@ export interface GroupValues {
   readonly freedBytes?: number;
   /** Absent while no block is to be cleaned. */
   readonly cleaning?: Cleaning;
+  /** Absent for none. A restart or a move to another thread forgets them, and they are found again. */
+  readonly damaged?: readonly Damage[];
+}
+
+/** A record that is damaged, or may be; see `repair.ts`. */
+export interface Damage {
+  readonly index: LogIndex;
+  /** Absent if the host has reported the record, and no request has needed it. */
+  readonly reference?: ValueReference;
+  /** How far the log was applied when the damage was found. */
+  readonly applied: LogIndex;
+  readonly failures: number;
+  readonly step: 'waiting' | 'reading' | 'asking';
+  /** It is read again at this time, if this write is durable. */
+  readonly dueAt: MonotonicMs;
+  readonly write: WriteNumber;
+  /** The last replica that has answered without a record that fits. */
+  readonly lackedBy?: NodeId;
+}
+
+/** A read of a damaged record, or of one for a peer; see `repair-source.ts`. */
+export interface Probe extends ValuePlace {
+  readonly read: number;
+  readonly supply?: Supply;
+}
+
+/** The request of a peer for a record. */
+export interface Supply {
+  readonly peer: NodeId;
+  readonly ask: RecordAsk;
+  /** This replica has applied less than the peer. */
+  readonly isBehind: boolean;
+  /** For a page of keys: the leaves that have its entries here. */
+  readonly leaves: readonly (Leaf<unknown> | Page)[];
 }
 
 /** See `block-cleaning.ts`. */
@@ -213,5 +251,14 @@ export function changeValues(
 export function noteFreed(own: OpenValues, group: GroupId, bytes: number): void {
   changeValues(own, group, (values) => {
     values.freedBytes = Math.min((values.freedBytes ?? 0) + bytes, CHECKPOINT_NOW);
+  });
+}
+
+export function forgetDamage(own: OpenValues, group: GroupId, index: LogIndex): void {
+  const rest = knownValues(own, group)?.damaged?.filter((damage) => damage.index !== index);
+  if (rest === undefined) return;
+  changeValues(own, group, (values) => {
+    if (rest.length > 0) values.damaged = rest;
+    else delete values.damaged;
   });
 }

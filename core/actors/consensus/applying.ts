@@ -40,6 +40,7 @@ import { decodeCommand } from '../../wire/operations/command.js';
 import { encodeVersions } from '../../wire/records/archived-revisions.js';
 import { RETRY_CODEC } from '../../wire/records/retry-blocks.js';
 import { executed, tryAgain } from '../answer.js';
+import { isStateLost } from '../damage.js';
 import { actorFor, isTransactionWrite } from '../operation-kinds.js';
 import { isOfPreviousRelease } from '../previous-release.js';
 import { send, type Turn } from '../turn.js';
@@ -60,7 +61,8 @@ export function applyCommitted(turn: Turn, own: Consensus, opened: OpenGroup): v
   const { group } = raft;
   const { clock } = opened.partition;
   let deaths = 0;
-  if (opened.partition.applied < raft.log.baseIndex) installImage(turn, own, opened);
+  if (isStateLost(raft)) return;
+  if (opened.isReplaced || opened.partition.applied < raft.log.baseIndex) installImage(turn, own, opened);
   while (opened.partition.applied < raft.commit && !hasAppliedEnough(opened)) {
     const index = logIndex(opened.partition.applied + 1);
     const entry = entryAt(raft.log, index);
@@ -218,6 +220,7 @@ function installImage(turn: Turn, own: Consensus, opened: OpenGroup): void {
     () => `group ${raft.group} lost entries without a snapshot for them`,
   );
   opened.partition = snapshot.state;
+  opened.isReplaced = false;
   const { applied, lastModified } = snapshot.state;
   if (raft.group !== META_GROUP)
     notify(turn, { type: 'StateReplaced', partition: raft.group, applied, lastModified });

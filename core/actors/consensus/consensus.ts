@@ -9,6 +9,7 @@ import { radixDelete, radixForEach, radixGet } from '../../collections/radix-arr
 import { unreachable } from '../../machine/assert.js';
 import { groupId, NO_NODE, type GroupId, type NodeId, type WriteNumber } from '../../machine/units.js';
 import type { Forward, SnapshotAnswer, SnapshotChunk, SpokenMessage } from '../../messages/node-message.js';
+import { COPY_TERM } from '../../messages/repair.js';
 import type { LeaderWork, ToConsensus } from '../../messages/to-consensus.js';
 import { refusalOf } from '../../operations/operation.js';
 import { problemWithRequest } from '../../operations/validate.js';
@@ -18,14 +19,16 @@ import { compact, hearsLeader, lacksSnapshot, snapshotMoved } from '../../raft/s
 import { receive as raftReceive, tick } from '../../raft/step.js';
 import { afterHardState } from '../../raft/turn.js';
 import { answer, tryAgain } from '../answer.js';
+import { cannotLead, damageRefusal, isStateLost } from '../damage.js';
 import { send, type Turn } from '../turn.js';
-import { groupView, hasGroup, isAway, isHosted, openView } from '../views.js';
+import { groupBefore, groupView, hasGroup, isAway, isHosted, openView } from '../views.js';
 import { confirm, expireKeysFirst, proposeRead, reserve, submit, write } from './execute.js';
 import { heartbeatsAnswered, heartbeatsReceived } from './heartbeats.js';
 import { wakeToLead } from './leadership.js';
 import { countQuiescence } from './liveness.js';
 import { isInFlight, proposeOperation, proposeOwn, proposeTick } from './proposals.js';
 import { handOver, moveLeader, reconcile, transfer, yieldTo } from './reconcile.js';
+import { askForCopy, copyAsked, copyChunkReceived, copyReceived, sendCopyAsk } from './state-copy.js';
 import {
   openGroup,
   pageWaitsOf,
@@ -131,6 +134,7 @@ export function receive(turn: Turn, own: Consensus, message: ToConsensus): void 
     }
     case 'SnapshotReceived': {
       const { group, from, term, snapshot } = message;
+      if (term === COPY_TERM) return copyReceived(openGroup(turn, own, group), snapshot);
       // The term may have ended since the last chunk came.
       return raftReceive(openGroup(turn, own, group).raftTurn, from, {
         type: 'InstallSnapshot',
@@ -142,6 +146,10 @@ export function receive(turn: Turn, own: Consensus, message: ToConsensus): void 
       return snapshotAnswered(turn, own, message.from, message.answer);
     case 'SnapshotMoved':
       return snapshotMoved(openGroup(turn, own, message.group).raftTurn, message.peer, message.index);
+    case 'CopyAsked':
+      if (hasGroup(turn, message.group))
+        copyAsked(turn, openGroup(turn, own, message.group), message.from, message.ask);
+      return;
     case 'TimerDue':
       return timerDue(turn, own);
     case 'WriteCompleted':
@@ -168,6 +176,8 @@ function raftReceived(
   if (radixGet(own.groups, group) === undefined) return;
   const opened = openGroup(turn, own, group);
   raftReceive(opened.raftTurn, from, message);
+  // This ends the leader's wait.
+  if (message.type === 'CampaignNow' && cannotLead(turn, opened)) sendCopyAsk(turn, opened, from);
   countQuiescence(turn, own, opened);
 }
 
@@ -203,6 +213,8 @@ function submitIfHosted(turn: Turn, own: Consensus, execution: Execution): void 
       execution.replyTo.type === 'Client' ? { ...result, atLeader: true } : result,
     );
   }
+  if (hasGroup(turn, group) && isStateLost(groupBefore(turn, group).raft))
+    return answer(turn, execution, damageRefusal(turn, groupView(turn, group)));
   if (isHosted(turn, group)) return submit(turn, own, execution);
   const leader = hasGroup(turn, group) ? groupView(turn, group).raft.leader : NO_NODE;
   const reason = `this node has no partition ${group}`;
@@ -242,7 +254,9 @@ export function forgetReads(own: Consensus, id: GroupId, group: Pick<ConsensusGr
 /** A part of a snapshot arrived, or the request how much has arrived. It counts if it comes from the leader and the group lacks it. */
 function chunkReceived(turn: Turn, own: Consensus, from: NodeId, chunk: SnapshotChunk): void {
   if (radixGet(own.groups, chunk.group) === undefined) return;
-  const { raftTurn } = openGroup(turn, own, chunk.group);
+  const opened = openGroup(turn, own, chunk.group);
+  if (chunk.term === COPY_TERM) return copyChunkReceived(turn, opened, from, chunk);
+  const { raftTurn } = opened;
   if (!hearsLeader(raftTurn, from, chunk.term)) return;
   if (!lacksSnapshot(raftTurn, from, { index: chunk.index, term: chunk.snapshotTerm })) return;
   const after = afterHardState(raftTurn);
@@ -266,7 +280,9 @@ function timerDue(turn: Turn, own: Consensus): void {
     if (alarmAt !== due.at) continue;
     const opened = openGroup(turn, own, id);
     opened.alarmAt = undefined;
+    if (opened.raft.role === 'leader' && opened.raftTurn.context.cannotLead === true) resign(opened);
     tick(opened.raftTurn);
+    askForCopy(turn, opened);
   }
 }
 

@@ -18,6 +18,7 @@ import { knowsFloor, setFloor } from '../../partition/mvcc/holds.js';
 import { describeOperation, refusalOf } from '../../operations/operation.js';
 import { requestRead } from '../../raft/read-index.js';
 import { answer, executed, overloaded, tryAgain } from '../answer.js';
+import { damageOf, isDamaged } from '../damage.js';
 import { whyFull } from '../mailbox.js';
 import { addsData } from '../disk-space.js';
 import { actorFor, isEphemeral, isTransactionLocking, modeOf } from '../operation-kinds.js';
@@ -142,10 +143,7 @@ export function reserve(turn: Turn, opened: OpenGroup, execution: Execution, con
 /** Has the key-values or locks actor execute a write, unless it is a repetition, or refused here. */
 export function write(turn: Turn, own: Consensus, opened: OpenGroup, given: Execution): void {
   if (isRepetition(turn, opened, given)) return;
-  const execution =
-    own.isDiskLow === true && isJoined(given.operation)
-      ? { ...given, operation: withoutPutOff(given.operation, addsData) }
-      : given;
+  const execution = withoutFailingWrites(turn, own, opened, given);
   const { operation } = execution;
   const { partition, raft } = opened;
   const ofMove = answerOfMove(turn, partition, execution);
@@ -165,6 +163,24 @@ export function write(turn: Turn, own: Consensus, opened: OpenGroup, given: Exec
   }
   if (waitsForPages(turn, own, execution, partition)) return;
   send(turn, { to: actorFor(operation), type: 'Execute', execution, term: raft.term, confirmed: false });
+}
+
+/** Puts off the joined writes that a full disk or a damaged page would refuse, so that the others succeed. */
+function withoutFailingWrites(
+  turn: Turn,
+  { isDiskLow }: Consensus,
+  { partition }: OpenGroup,
+  given: Execution,
+): Execution {
+  const { group, operation } = given;
+  if (!isJoined(operation) || (isDiskLow !== true && damageOf(turn, group).length === 0)) return given;
+  const rest = withoutPutOff(
+    operation,
+    (one) =>
+      (isDiskLow === true && addsData(one)) ||
+      missingForOperation(partition, one).some((page) => isDamaged(turn, group, page)),
+  );
+  return { ...given, operation: rest };
 }
 
 /** The answer to a write that another partition has applied, or whose range has moved or is moving. Applying checks both again. */

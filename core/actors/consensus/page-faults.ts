@@ -18,6 +18,7 @@ import { entryAt } from '../../raft/log.js';
 import { decodeCommand } from '../../wire/operations/command.js';
 import { withPageLoaded } from '../../wire/records/leaf-pages.js';
 import { answer, overloaded } from '../answer.js';
+import { damageRefusal, isDamaged } from '../damage.js';
 import { whyFull } from '../mailbox.js';
 import { send, type Turn } from '../turn.js';
 import { noteDeaths } from './dead-leaves.js';
@@ -57,10 +58,11 @@ export function installPages(turn: Turn, own: Consensus, opened: OpenGroup): voi
   opened.arrived = EMPTY_LIST;
 }
 
-/** Removes and returns the work that can be done now, and loads what the rest needs. */
+/** Removes and returns the work that can be done now, and loads what the rest needs. Refuses operations that need a damaged page. */
 export function takeReadyWork(turn: Turn, own: Consensus, opened: OpenGroup): readonly WaitingWork[] {
   const { partition, paging } = opened;
   if (paging === undefined || paging.waits.length === 0) return EMPTY_LIST;
+  const { group } = opened.raft;
   const ready: WaitingWork[] = [];
   const waits: PageWait[] = [];
   const wanted = new Set<Page>();
@@ -70,10 +72,14 @@ export function takeReadyWork(turn: Turn, own: Consensus, opened: OpenGroup): re
       work.type === 'Search'
         ? missingForSearch(partition, work.search)
         : missingForOperation(partition, work.execution.operation);
+    const damaged = missing.find((page) => isDamaged(turn, group, page));
     const isEarly = work.type === 'Confirmed' && partition.applied < work.index;
     if (missing.length === 0 && !isEarly) {
       ready.push(work);
       if (work.type !== 'Search') own.openReads -= 1;
+    } else if (work.type !== 'Search' && damaged !== undefined) {
+      own.openReads -= 1;
+      answer(turn, work.execution, damageRefusal(turn, opened, damaged));
     } else if (isEarly || wanted.size >= MAX_LOADS) waits.push(wait);
     else {
       for (const page of missing) wanted.add(page);

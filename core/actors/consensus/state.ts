@@ -14,6 +14,7 @@ import type { PartitionState } from '../../partition/partition.js';
 import { heardQuiescent } from '../../raft/quiescence.js';
 import type { RaftState, Rest } from '../../raft/state.js';
 import { openTurn, type RaftTurn, type TurnContext } from '../../raft/turn.js';
+import { cannotLead } from '../damage.js';
 import { linkOf } from '../links.js';
 import type { Link, StoredView, Turn } from '../turn.js';
 import { openView } from '../views.js';
@@ -122,6 +123,8 @@ export interface OpenGroup {
   timing: Timing | undefined;
   /** Pages that were loaded, and are not in the state yet. */
   arrived: readonly PageRecord[];
+  /** Raft's snapshot is a copy that must still replace `partition` (`state-copy.ts`). */
+  isReplaced: boolean;
   /** As the turn found it. */
   readonly before: ConsensusGroup & StoredView;
   /** How far the group has come in this turn. Every message for it begins anew. */
@@ -177,7 +180,11 @@ export function openGroup(turn: Turn, own: Consensus, id: GroupId): OpenGroup {
   const before = radixGet(own.groups, id);
   if (before === undefined) throw new ImpossibleState(`this node has no group ${id}`);
   if (before.away !== undefined) throw new ImpossibleState(`thread ${before.away.thread} has group ${id}`);
-  const raftTurn = openTurn(before.raft, contextOf(turn, own, before.raft));
+  const context = contextOf(turn, own, before.raft);
+  const raftTurn = openTurn(
+    before.raft,
+    cannotLead(turn, before) ? { ...context, cannotLead: true } : context,
+  );
   const opened: OpenGroup = {
     raftTurn,
     raft: raftTurn.raft,
@@ -191,6 +198,7 @@ export function openGroup(turn: Turn, own: Consensus, id: GroupId): OpenGroup {
     paging: before.paging,
     timing: before.timing,
     arrived: EMPTY_LIST,
+    isReplaced: false,
     before,
     stage: Stage.touched,
     announced: before.raft,

@@ -3,6 +3,7 @@
  * writes become part of its own, and their messages leave with its own. Groups move only between it and a worker.
  */
 
+import { cannotLead } from '../../actors/damage.js';
 import { emptyFifo, fifoPeek, fifoPop, fifoPush, fifoToArray } from '../../collections/fifo.js';
 import { added, EMPTY_LIST } from '../../collections/list.js';
 import { radixDelete, radixGet, radixSet } from '../../collections/radix-array.js';
@@ -149,6 +150,8 @@ export function moveAsked(turn: NodeTurn, own: OpenThreads, order: MoveOrder): v
   }
   const isWorker = Number.isInteger(thread) && thread > MAIN_THREAD && thread < (turn.options.threads ?? 1);
   if (!isWorker || group === META_GROUP || turn.isMuted) return;
+  // A summary does not show that a state is lost, and workers do not see the meta partition.
+  if (cannotLead(turn, known)) return;
   // Workers do not have the options of the first cluster version.
   if (versionInUse(turn.before.membership) === FIRST_CLUSTER_VERSION) return;
   if (!own.leaving.some((one) => one.group === group)) own.leaving = added(own.leaving, order);

@@ -5,6 +5,7 @@ import type { Decoded } from '../../data/decoded.js';
 import { ImpossibleState } from '../../machine/assert.js';
 import type { GroupId } from '../../machine/units.js';
 import type { GroupMessage, MemberMessage, NodeMessage, SpokenMessage } from '../../messages/node-message.js';
+import type { RepairMessage } from '../../messages/repair.js';
 import type { ThreadPost } from '../../messages/thread-post.js';
 import { decoded, encoded, encodedPieces, malformed, positive, type Reader } from '../fields.js';
 import type { Codec } from '../schema/field.js';
@@ -21,6 +22,7 @@ import { HEARTBEAT_ANSWERS, HEARTBEATS } from './heartbeats.js';
 import { IDENTITY_MESSAGES } from './identity.js';
 import { PLACEMENT_MESSAGES } from './placement.js';
 import { RAFT_MESSAGES } from './raft-message.js';
+import { REPAIR_MESSAGES } from './repair.js';
 import { SESSION_MESSAGES } from './session.js';
 import { SNAPSHOT_ANSWER, SNAPSHOT_CHUNK } from './snapshot-message.js';
 
@@ -60,7 +62,7 @@ function readFrame(reader: Reader): readonly NodeMessage[] {
   return FRAME.read(reader).messages;
 }
 
-type Body = SpokenMessage | Exclude<NodeMessage, GroupMessage | ThreadPost>;
+type Body = SpokenMessage | RepairMessage | Exclude<NodeMessage, GroupMessage | ThreadPost>;
 
 interface Envelope {
   readonly group: GroupId;
@@ -79,6 +81,7 @@ function nodeMessageWith(memberMessage: Codec<MemberMessage>): Codec<NodeMessage
         ForwardAnswer: [13, FORWARD_ANSWER],
         SnapshotChunk: [30, SNAPSHOT_CHUNK],
         SnapshotAnswer: [31, SNAPSHOT_ANSWER],
+        ...REPAIR_MESSAGES,
         Heartbeats: [40, HEARTBEATS],
         HeartbeatAnswers: [41, HEARTBEAT_ANSWERS],
         ...CLUSTER_MESSAGES,
@@ -93,7 +96,7 @@ function nodeMessageWith(memberMessage: Codec<MemberMessage>): Codec<NodeMessage
   });
   return {
     write: (writer, message) => write(writer, envelopeOf(message)),
-    read: (reader) => messageIn(reader, read(reader)),
+    read: (reader) => messageIn(reader, read(reader)) as NodeMessage,
     layout,
   };
 }
@@ -111,7 +114,7 @@ function isOfRaft(body: Body): body is SpokenMessage {
   return RAFT_TYPES.has(body.type);
 }
 
-function messageIn(reader: Reader, { group, body, clock }: Envelope): NodeMessage {
+function messageIn(reader: Reader, { group, body, clock }: Envelope): NodeMessage | RepairMessage {
   if (isOfRaft(body)) {
     const message: GroupMessage = { type: 'Group', group, message: body };
     return clock === undefined ? message : { ...message, clock };

@@ -8,6 +8,7 @@ import { isClientAnswer } from '../../../core/messages/admin.js';
 import type { Stored } from '../../../core/messages/disk.js';
 import { groupMessagesOf } from '../../../core/messages/group-messages.js';
 import type { NodeMessage } from '../../../core/messages/node-message.js';
+import { COPY_TERM } from '../../../core/messages/repair.js';
 import type { NodeEffect, NodeEvent } from '../../../core/node/host.js';
 import type { GroupState, NodeState } from '../../../core/node/state.js';
 import { EMPTY_PARTITION, type PartitionState } from '../../../core/partition/partition.js';
@@ -95,6 +96,7 @@ export function checkEffects(
  * snapshot to give, an answer to one that of a follower that lives.
  */
 export function inTermsOfRaft(said: NodeMessage): ReturnType<typeof groupMessagesOf> {
+  if ((said.type === 'SnapshotChunk' || said.type === 'SnapshotAnswer') && said.term === COPY_TERM) return [];
   if (said.type === 'SnapshotChunk') {
     const { group, term, index, snapshotTerm, config } = said;
     const snapshot = { index, term: snapshotTerm, config, state: EMPTY_PARTITION };

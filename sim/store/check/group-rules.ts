@@ -1,5 +1,6 @@
 /** The rules for the groups that a step has changed: their Raft states, and what they have applied. */
 
+import { isStateLost } from '../../../core/actors/damage.js';
 import {
   emptyRadixArray,
   radixFirstDifference,
@@ -71,7 +72,8 @@ export function checkGroups(
     if (known?.raft !== group.raft && group.raft.rest.asleep) {
       checkLevel(group.raft, contextOf(id).everywhere());
     }
-    checkApplied(historyOf(id), known, group);
+    const isCopy = tookCopy(known, group, after);
+    checkApplied(historyOf(id), known, group, isCopy);
     if (!after.halted && thread?.has(id) !== false) checkUpToDate(group, after, nowMs);
     checkWaiting(known, group);
     const reference = referenceOf(id);
@@ -81,8 +83,24 @@ export function checkGroups(
     ends.noted(known, group, nowMs, ofNode.expirySweepMs !== 0 && hasFeature(after.membership, 'leaseClock'));
     expiries.executed(reference);
     expiries.checkProposed(reference, known?.raft, group.raft);
-    checkPartition(reference, known, group, retryWindow, pages);
+    checkPartition(reference, isCopy ? undefined : known, group, retryWindow, pages);
   }
+}
+
+/** Whether the step has replaced the state by that of a peer which is no newer. Its values begin a generation. */
+function tookCopy(
+  before: GroupState | undefined,
+  { raft }: GroupState,
+  { values, durableWrite }: NodeState,
+): boolean {
+  if (before === undefined || raft.snapshot === undefined || raft.snapshot === before.raft.snapshot)
+    return false;
+  const readableFrom = (values && radixGet(values.groups, raft.group)?.readableFrom) ?? 0;
+  return (
+    readableFrom > durableWrite &&
+    readableFrom === raft.lastWrite &&
+    raft.snapshot.index <= before.partition.applied
+  );
 }
 
 /** The groups that a step changed: the others cost nothing, however many there are. */
@@ -104,7 +122,12 @@ export function changedGroups(
 }
 
 /** Replicas that applied the same entries are in the same state; a snapshot is the state that it claims to be. */
-function checkApplied(history: GroupHistory, before: GroupState | undefined, after: GroupState): void {
+function checkApplied(
+  history: GroupHistory,
+  before: GroupState | undefined,
+  after: GroupState,
+  isCopy: boolean,
+): void {
   const { raft, partition } = after;
   if (before?.partition === partition && before.raft.snapshot === raft.snapshot) return;
   const broken = (property: string, detail: string): never => {
@@ -112,7 +135,7 @@ function checkApplied(history: GroupHistory, before: GroupState | undefined, aft
   };
   const { applied, digest } = partition;
   if (before?.partition !== partition) {
-    if (before !== undefined && applied < before.partition.applied) {
+    if (before !== undefined && applied < before.partition.applied && !isCopy) {
       broken('applied never falls', `it fell from ${before.partition.applied} to ${applied}`);
     }
     if (applied > raft.commit) broken('applied is committed', `applied ${applied}, commit ${raft.commit}`);
@@ -123,7 +146,7 @@ function checkApplied(history: GroupHistory, before: GroupState | undefined, aft
     }
   }
   const { snapshot } = raft;
-  if (snapshot !== undefined && snapshot !== before?.raft.snapshot) {
+  if (snapshot !== undefined && snapshot !== before?.raft.snapshot && !isStateLost(raft)) {
     if (snapshot.index > applied)
       broken('snapshots are applied', `snapshot ${snapshot.index}, applied ${applied}`);
     const committed = history.committed[snapshot.index];
@@ -143,12 +166,15 @@ function checkUpToDate(
   { values, durableWrite }: NodeState,
   nowMs: number,
 ): void {
-  if (partition.applied === raft.commit) return;
+  if (partition.applied === raft.commit || isStateLost(raft)) return;
   const disk =
     values === undefined || partition.paged === undefined ? undefined : radixGet(values.groups, raft.group);
   if (
     disk !== undefined &&
-    (disk.loading.root !== undefined || disk.readableFrom > durableWrite || (alarmAt ?? Infinity) <= nowMs)
+    (disk.loading.root !== undefined ||
+      disk.damaged !== undefined ||
+      disk.readableFrom > durableWrite ||
+      (alarmAt ?? Infinity) <= nowMs)
   )
     return;
   throw new PropertyBroken(

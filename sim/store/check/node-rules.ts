@@ -5,13 +5,17 @@
  * reply that the step lets go.
  */
 
+import { isStateLost } from '../../../core/actors/damage.js';
 import { radixForEach, radixGet } from '../../../core/collections/radix-array.js';
 import type { Boot, Persist, Step, Turn } from '../../../core/machine/machine.js';
 import type { NodeId } from '../../../core/machine/units.js';
 import type { Stored } from '../../../core/messages/disk.js';
+import type { NodeMessage } from '../../../core/messages/node-message.js';
+import { COPY_TERM, type RepairMessage } from '../../../core/messages/repair.js';
 import { MAIN_THREAD } from '../../../core/messages/thread-post.js';
 import type { NodeEffect, NodeEvent } from '../../../core/node/host.js';
 import type { GroupState, NodeState } from '../../../core/node/state.js';
+import { META_GROUP } from '../../../core/placement/roster.js';
 import type { RunContext } from '../../system/system.js';
 import { checkEffects, checkPreVoteChangesNothing, inTermsOfRaft, saidTo } from './effect-rules.js';
 import { changedGroups, checkGroups } from './group-rules.js';
@@ -86,6 +90,28 @@ export function createNodeRules(
       ends.crashed(node);
     },
   };
+}
+
+function appliedByPeer(events: readonly NodeEvent[], group: number): number {
+  let most = 0;
+  for (const event of events) {
+    if (event.type !== 'MessageReceived') continue;
+    const said = event.message as NodeMessage | RepairMessage;
+    const isAboutCopy = said.type === 'CopyAsk' || (said.type === 'SnapshotChunk' && said.term === COPY_TERM);
+    if (isAboutCopy && said.group === group) most = Math.max(most, said.index);
+  }
+  return most;
+}
+
+/** Such a replica need not campaign. */
+function awaitsRepair({ groups, values }: NodeState, id: number): boolean {
+  const isLost = (group: GroupState | undefined): boolean => group !== undefined && isStateLost(group.raft);
+  const damaged = (values && radixGet(values.groups, id)?.damaged) ?? [];
+  return (
+    isLost(radixGet(groups, id)) ||
+    isLost(radixGet(groups, META_GROUP)) ||
+    damaged.some(({ lackedBy }) => lackedBy !== undefined)
+  );
 }
 
 function checkStart(
@@ -215,7 +241,12 @@ function checkStep(
     if (!step.state.halted) checkWritten(writtenOf(node, id), raft);
     leases?.checkExtended(known.raft, raft, nowMs);
     const restartedMs = run.known.has(id) ? run.startedMs : undefined;
-    const facts = { events: turn.events.length, timerFired, restartedMs };
+    const facts = {
+      events: turn.events.length,
+      timerFired,
+      restartedMs,
+      appliedByPeer: appliedByPeer(turn.events, id),
+    };
     checkHeard(raftHistoryOf(node, id), known.raft, raft, messages, facts, nowMs, ofNode);
     leases?.checkVote(known.raft, raft);
     leases?.checkHolder(historyOf(id), raft, nowMs);
@@ -244,7 +275,7 @@ function checkStep(
   radixForEach(step.state.groups, ({ raft }, id) => {
     if (thread?.has(id) === false) return;
     const known = radixGet(before.groups, id)?.raft;
-    if (timerFired && known !== undefined && heardBy(heard, id) === undefined)
+    if (timerFired && known !== undefined && heardBy(heard, id) === undefined && !awaitsRepair(before, id))
       checkAsks(known, raft, nowMs, viewOf(node, id).purgedEnd);
     if (timerFired) checkLeadership(contextOf(id), raft, nowMs);
     if (timerFired) leases?.checkHolder(historyOf(id), raft, nowMs);

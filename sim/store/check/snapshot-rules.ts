@@ -5,6 +5,7 @@
 
 import { radixGet } from '../../../core/collections/radix-array.js';
 import type { SnapshotChunk } from '../../../core/messages/node-message.js';
+import { COPY_TERM } from '../../../core/messages/repair.js';
 import type { NodeEffect, NodeEvent } from '../../../core/node/host.js';
 import type { NodeState } from '../../../core/node/state.js';
 import { PropertyBroken } from '../../world/world.js';
@@ -52,7 +53,7 @@ export function checkSnapshotWork(
       );
     }
     const raft = radixGet(state.groups, group)?.raft;
-    if (raft?.role !== 'leader' || raft.term !== term) {
+    if (term !== COPY_TERM && (raft?.role !== 'leader' || raft.term !== term)) {
       broken(
         'transfers end with the term',
         `group ${group}: it sends node ${peer} a snapshot as leader of term ${term}`,
@@ -60,6 +61,7 @@ export function checkSnapshotWork(
     }
   }
   for (const { group, from, term, index } of state.receiving) {
+    if (term === COPY_TERM) continue;
     const raft = radixGet(state.groups, group)?.raft;
     if (raft?.term !== term || (raft.leader !== 0 && raft.leader !== from)) {
       broken('transfers end with the term', `group ${group}: it keeps a part of a snapshot of term ${term}`);

@@ -70,6 +70,8 @@ export function createValueRules(limits: { readonly maxValueReads: number }): Va
       const known = recordsOf(node);
       for (const effect of effects) {
         if (effect.type !== 'Read' || known.has(effect.key)) continue;
+        // A repair asks whether the record is there.
+        if (state.values?.probes?.some(({ read }) => read === effect.read) === true) continue;
         throw new PropertyBroken(
           'values are where they should be',
           `node ${node} reads ${effect.key}, which is not on its disk`,

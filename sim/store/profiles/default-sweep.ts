@@ -37,6 +37,7 @@ const SHARES: Readonly<Partial<Record<ProfileName, number>>> = {
   placement: 2,
   threads: 2,
   'dead-entries': 5,
+  damage: 3,
 };
 
 const profileTurns = takeTurns(

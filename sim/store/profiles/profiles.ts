@@ -53,5 +53,6 @@ export const FOCUSED_PROFILES: readonly ProfileName[] = profileNames.filter(
       'range-backups',
       'threads',
       'dead-entries',
+      'damage',
     ].includes(name),
 );

@@ -30,18 +30,19 @@ import {
 } from '../transactions/scenarios.js';
 import {
   crowd,
+  flipBits,
   holdHistories,
   keepFewKeys,
   keepNoValues,
   letExpire,
   ofKinds,
   reclaimSoon,
-  withErasures,
   withPolicies,
   redraw,
   slowLeaders,
   takeSnapshots,
   UNSEATING,
+  withErasures,
 } from './variations.js';
 import { DEFAULT_TUNING } from '../../../core/settings/tuning.js';
 
@@ -215,6 +216,11 @@ const PROFILES = {
     change: ({ seed }): KeyValueScenario =>
       withPolicies(withErasures(reclaimSoon(withOptions(oneOf(DEAD_BASES, seed))))),
   },
+  damage: {
+    about:
+      'Other profiles in turn, with flipped bits in the old data of all nodes. No answer is wrong, and all damage is repaired.',
+    change: ({ seed }): KeyValueScenario => flipBits(keepNoValues(oneOf(DAMAGE_BASES, seed))),
+  },
   months: {
     about:
       'Two months of churn with restarts. Every part of the state and the disk must level off, and shrink again.',
@@ -348,6 +354,17 @@ const DEAD_BASES: readonly ProfileName[] = [
   'storm',
   'snapshots',
   'cold-values',
+];
+
+/** Profiles with pages, blocks or snapshots to damage. */
+const DAMAGE_BASES: readonly ProfileName[] = [
+  'cold-keys',
+  'storm',
+  'held-pasts',
+  'cold-keys',
+  'transactions',
+  'snapshots',
+  'hot-keys',
 ];
 
 /** A partition that moves between threads has most to carry in these. */

@@ -3,7 +3,7 @@
 import type { Fault } from '../../scenario/fault.js';
 import { drawConditions, drawFaults, type FaultKind, type ClusterShape } from '../../faults/storm.js';
 import { drawBetween, drawOne, streamOf } from '../../world/chance.js';
-import type { KeyValueScenario, ServiceKind } from '../settings.js';
+import { FLIPPED_RECORDS, type KeyValueScenario, type ServiceKind } from '../settings.js';
 
 /** The faults that cause a change of leader. */
 export const UNSEATING: readonly FaultKind[] = ['Depose', 'Isolate', 'Deafen', 'Pause', 'Crash', 'HandOver'];
@@ -179,5 +179,27 @@ export function holdHistories(storm: KeyValueScenario): KeyValueScenario {
     // still to be done where the log takes one entry at a time.
     calm: { ...calm, limitMs: 6 * calm.limitMs },
     workload: { ...workload, clients: 6, operationsPerClient: 250, thinkMs: 60 },
+  };
+}
+
+/** The faults that take no copy of the data away for good. */
+const KEEPING_DATA: readonly FaultKind[] = [...UNSEATING, 'Mute', 'Lag', 'SlowLink', 'SlowDisk', 'Squall'];
+
+/** Bits flip on all nodes, often on several at once. */
+export function flipBits(base: KeyValueScenario): KeyValueScenario {
+  const { seed, settings, calm, disk, nodes } = base;
+  const stream = streamOf(seed, 'fault', 'bit flips');
+  const bitFlips = Array.from({ length: drawOne(stream, [6, 24, 60], 0) }, (_, i) => ({
+    atMs: drawBetween(stream, calm.atMs >>> 3, calm.atMs, Math.floor(i / 3), 1),
+    node: 1 + (i % nodes),
+    in: drawOne(stream, FLIPPED_RECORDS, Math.floor(i / 3), 2),
+    restarts: drawOne(stream, [false, false, true], i, 3),
+  })).sort((a, b) => a.atMs - b.atMs);
+  return {
+    ...ofKinds(base, KEEPING_DATA),
+    settings: { ...settings, bitFlips },
+    // Such reads give changed bytes with a good checksum, also to a peer that repairs with them.
+    disk: { ...disk, readFailChance: 0 },
+    calm: { ...calm, heal: 'all' },
   };
 }

@@ -12,6 +12,7 @@ import type { Step, Turn } from '../../../core/machine/machine.js';
 import { writeNumber, type NodeId } from '../../../core/machine/units.js';
 import type { ActorMessage } from '../../../core/messages/actor-message.js';
 import type { NodeMessage } from '../../../core/messages/node-message.js';
+import { repairMessage } from '../../../core/messages/repair.js';
 import { MAIN_THREAD } from '../../../core/messages/thread-post.js';
 import type { NodeEffect, NodeEvent } from '../../../core/node/host.js';
 import type { NodeState } from '../../../core/node/state.js';
@@ -135,6 +136,7 @@ function eventOf(mail: ActorMessage): NodeEvent {
   });
   if (mail.type === 'RaftReceived')
     return from(mail.from, { type: 'Group', group: mail.group, message: mail.message });
+  if (mail.type === 'CopyAsked') return from(mail.from, repairMessage(mail.ask));
   if (mail.type === 'ChunkReceived' && mail.to === 'consensus') return from(mail.from, mail.chunk);
   if (mail.type === 'SnapshotAnswered' && mail.to === 'background-writer')
     return from(mail.from, mail.answer);

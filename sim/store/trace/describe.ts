@@ -16,6 +16,7 @@ import type {
   GroupHeartbeatAnswer,
   NodeMessage,
 } from '../../../core/messages/node-message.js';
+import type { RepairMessage } from '../../../core/messages/repair.js';
 import type { Roster } from '../../../core/placement/roster.js';
 import type { NodeEffect, NodeEvent } from '../../../core/node/host.js';
 import type { Operation, Outcome } from '../../../core/operations/command.js';
@@ -68,7 +69,8 @@ function describeValue(value: Stored | undefined): string {
   return value.type === 'Value' ? tellBytes(value.bytes) : value.type;
 }
 
-export function describeMessage(message: NodeMessage): string {
+export function describeMessage(sent: NodeMessage): string {
+  const message = sent as NodeMessage | RepairMessage;
   switch (message.type) {
     case 'Group':
       return `group ${message.group} ${describeRaft(message.message)}`;
@@ -103,6 +105,12 @@ export function describeMessage(message: NodeMessage): string {
           : `try again (leader ${result.leader})`;
       return `answer ${message.requestId}: ${said}`;
     }
+    case 'RecordAsk':
+      return `group ${message.group} asks for its damaged record ${message.index}`;
+    case 'RecordAnswer':
+      return `group ${message.group} ${message.bytes.length === 0 ? 'has no' : 'gives the'} record ${message.index}`;
+    case 'CopyAsk':
+      return `group ${message.group} asks for a copy of the state at ${message.index} or later`;
     case 'RouteAsk':
       return `asks who leads ${message.groups.join(', ')}`;
     case 'RouteAnswer':
@@ -200,6 +208,8 @@ function describeCommand(command: (AdminRequest | HostRequest)['admin']): string
       return 'finalize the upgrade';
     case 'Compact':
       return `compact: ${command.step}`;
+    case 'ReportDamage':
+      return `damaged on the disk: ${command.keys.join(', ')}`;
     case 'ReportCpu':
       return `the main thread is ${command.cpu.busyPercent} % busy`;
     case 'ReportSpareCpu':

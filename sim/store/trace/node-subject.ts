@@ -4,6 +4,7 @@ import { radixForEach, radixGet } from '../../../core/collections/radix-array.js
 import { toBase64 } from '../../../core/data/base64.js';
 import { nodeId } from '../../../core/machine/units.js';
 import type { NodeMessage, SpokenMessage } from '../../../core/messages/node-message.js';
+import type { RepairMessage } from '../../../core/messages/repair.js';
 import type { NodeEffect, NodeMachine } from '../../../core/node/host.js';
 import type { GroupState, NodeState } from '../../../core/node/state.js';
 import { describeNode } from '../../../core/node/status.js';
@@ -73,7 +74,7 @@ const FIELDS: readonly StateField[] = [
 
 /** A record, so that the compiler asks for a type that is missing here. */
 const MESSAGE_TYPES: Readonly<
-  Record<Exclude<NodeMessage['type'], 'Group' | 'ThreadPost'> | SpokenMessage['type'], true>
+  Record<Exclude<NodeMessage['type'], 'Group' | 'ThreadPost'> | (SpokenMessage | RepairMessage)['type'], true>
 > = {
   PreVoteRequest: true,
   PreVoteAnswer: true,
@@ -91,6 +92,9 @@ const MESSAGE_TYPES: Readonly<
   NotMember: true,
   SnapshotChunk: true,
   SnapshotAnswer: true,
+  RecordAsk: true,
+  RecordAnswer: true,
+  CopyAsk: true,
   Forward: true,
   ForwardAnswer: true,
   Heartbeats: true,

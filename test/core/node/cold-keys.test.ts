@@ -9,7 +9,6 @@ import {
 import { ask, coldKeys, newToken } from './kept-apart.js';
 import { call, commandsAfter, lapsesOf, setFor } from './operations.js';
 import {
-  effectsOf,
   get,
   groupOf,
   revisionOf,
@@ -117,19 +116,6 @@ it('only so many operations wait for pages', () => {
     code: KeyValueCode.mustRetry,
     reason: expect.stringContaining('maxOpenReads'),
   });
-});
-
-it('a node halts when a page is damaged', () => {
-  const node = withColdKey();
-  ask(node, get('k'));
-
-  const effects = node.turn({
-    type: 'ReadCompleted',
-    read: node.reading[0]?.read ?? -1,
-    value: { type: 'Value', bytes: Uint8Array.of(1) },
-  });
-
-  expect(effectsOf(effects, 'Halt')[0]?.reason).toContain('the keys from "k" on of group 1 is damaged');
 });
 
 it('checkpoints only refer to leaves that have not changed, which stay in memory', () => {

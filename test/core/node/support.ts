@@ -59,6 +59,8 @@ export interface TestNode {
   readonly options: FullNodeOptions;
   /** Everything on the disk, in order of keys. */
   readonly stored: readonly StoredRecord<Stored>[];
+  /** The same by key, for tests that damage it. */
+  readonly disk: Map<string, Stored>;
   /** Writes that are under way. */
   readonly underWay: readonly Effect<'Persist'>[];
   /** Reads that the disk has not answered yet. */
@@ -146,6 +148,7 @@ export function startNode(setup: NodeSetup = {}): TestNode {
     options,
     now: setup.now ?? 1000,
     wall: 1_700_000_000_000,
+    disk,
     answers,
     told,
     said,

@@ -296,7 +296,7 @@ describe('a read of a value that is on the disk alone', () => {
     expect(node.answers.get(third)?.reason).toContain('maxValueReads');
   });
 
-  it('halts the node when the disk gives something else', () => {
+  it('gets no answer, and the record counts as damaged, when the disk gives something else', () => {
     const others: ((key: string, number: number) => NodeEvent)[] = [
       (_, number) => ({ type: 'ReadFailed', read: number, reason: 'the disk is gone' }),
       (_, number) => ({ type: 'ReadCompleted', read: number, value: undefined }),
@@ -318,12 +318,13 @@ describe('a read of a value that is on the disk alone', () => {
 
       const effects = node.turn(other(under?.key ?? '', under?.read ?? -1));
 
-      expect(haltOf(effects)).toBeDefined();
+      expect(haltOf(effects)).toBeUndefined();
+      expect(valuesOf(node)?.damaged).toHaveLength(1);
       expect(node.answers.get(asked)).toBeUndefined();
     }
   });
 
-  it('halts nothing when nobody waits for it any more', () => {
+  it('finds no damage when nobody waits for it any more', () => {
     const node = withColdValue('value');
 
     const effects = node.turn({ type: 'ReadCompleted', read: 7, value: undefined });

@@ -123,7 +123,7 @@ describe('a superseded version', () => {
     for (let round = 0; round < 24; round += 1) expect(read(node, 'c', round)).toBe(`<c${round}>`);
   });
 
-  it('in a damaged block halts the node that reads it', () => {
+  it('in a damaged block is not shown, and the block is read again', () => {
     const node = started();
     ask(node, getRevision('a', 0));
     const { read: number, key } = node.reading[0] as TestNode['reading'][number];
@@ -135,7 +135,8 @@ describe('a superseded version', () => {
       value: { ...value, bytes: value.bytes.with(7, 0) },
     });
 
-    expect(effectsOf(effects, 'Halt')[0]?.reason).toContain('block 0 of the history of group 1 is damaged');
+    expect(effectsOf(effects, 'Reply')).toEqual([]);
+    expect(effectsOf(effects, 'Read')).toMatchObject([{ key }]);
   });
 });
 

@@ -4,6 +4,7 @@ import { VERSION_BLOCKS } from './bugs/blocks.js';
 import type { Bug } from './bugs/bug.js';
 import { BACKUPS } from './bugs/backups.js';
 import { CLOCKS } from './bugs/clocks.js';
+import { DAMAGE_REPAIR } from './bugs/damage.js';
 import { DISK_SPACES } from './bugs/disk-space.js';
 import { DURABILITY } from './bugs/durability.js';
 import { ELECTIONS } from './bugs/elections.js';
@@ -52,6 +53,7 @@ export const BUGS: readonly Bug[] = [
   ...SPECIAL_READS,
   ...DURABILITY,
   ...WAL,
+  ...DAMAGE_REPAIR,
   ...RECOVERY,
   ...SNAPSHOTS,
   ...STATE_MACHINE,

@@ -91,7 +91,13 @@ export function checkHeard(
   before: Raft,
   after: Raft,
   heard: readonly Heard[],
-  turn: { readonly events: number; readonly timerFired: boolean; readonly restartedMs: number | undefined },
+  turn: {
+    readonly events: number;
+    readonly timerFired: boolean;
+    readonly restartedMs: number | undefined;
+    /** The highest index that a peer has applied, by its messages about a copy. */
+    readonly appliedByPeer?: number;
+  },
   nowMs: number,
   limits: GroupLimits,
 ): void {
@@ -107,7 +113,7 @@ export function checkHeard(
   for (const { from, message } of heard) noteEvidence(raftHistory, from, message);
   noteCampaign(raftHistory, after);
   checkVotes(raftHistory, before, after);
-  checkCommit(before, after, heard);
+  checkCommit(before, after, heard, turn.appliedByPeer ?? 0);
   if (after.role === 'leader') checkMatches(raftHistory, before, after);
 }
 
@@ -303,10 +309,10 @@ function checkVotes(raftHistory: RaftHistory, before: Raft, after: Raft): void {
   );
 }
 
-/** A follower's commit index rises only to where a leader showed that the logs match. */
-function checkCommit(before: Raft, after: Raft, heard: readonly Heard[]): void {
+/** A follower's commit index rises only to where a leader showed that the logs match, or to what a peer has applied. */
+function checkCommit(before: Raft, after: Raft, heard: readonly Heard[], appliedByPeer: number): void {
   if (after.commit <= before.commit || after.role === 'leader' || before.role === 'leader') return;
-  let most = before.commit as number;
+  let most = Math.max(before.commit, appliedByPeer);
   for (const { message } of heard) {
     if (message.term < before.term) continue;
     if (message.type === 'Append') {

@@ -92,7 +92,7 @@ export const JOINED_WRITES: readonly Bug[] = [
   bug(
     'joined-fill-low-disk',
     'joined writes add data to a disk that is almost full',
-    edit('core/actors/consensus/execute.ts', 'withoutPutOff(given.operation, addsData)', 'given.operation'),
+    edit('core/actors/consensus/execute.ts', 'isDiskLow === true && addsData(one)', 'false'),
   ),
   bug(
     'joined-window-too-short',

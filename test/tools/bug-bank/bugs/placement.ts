@@ -25,7 +25,11 @@ export const PLACEMENT: readonly Bug[] = [
   bug(
     'purged-log-campaigns',
     'a replica that is created again asks for votes before it has caught up with its purged log',
-    edit('core/raft/election.ts', ' || turn.context.purged !== undefined) {', ') {'),
+    edit(
+      'core/raft/election.ts',
+      '!mayCampaign(turn.raft) || turn.context.purged !== undefined',
+      '!mayCampaign(turn.raft)',
+    ),
   ),
   bug(
     'new-replica-founds',

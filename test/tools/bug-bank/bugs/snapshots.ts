@@ -23,8 +23,8 @@ export const SNAPSHOTS: readonly Bug[] = [
     'a follower is sent the outline of a checkpoint, which has no keys',
     edit(
       SENDING,
-      'snapshot: snapshotToSend(view, snapshot),',
-      'snapshot: view.partition.applied < 0 ? snapshotToSend(view, snapshot) : snapshot,',
+      'sent = snapshotToSend(view, snapshot);',
+      'sent = view.partition.applied < 0 ? snapshotToSend(view, snapshot) : snapshot;',
     ),
   ),
   bug(
@@ -231,8 +231,8 @@ export const SNAPSHOTS: readonly Bug[] = [
     'what has arrived of a snapshot is kept when the term is over',
     edit(
       RECEIVING,
-      'if (receiving.term !== raft.term || receiving.index <= raft.commit)',
-      'if (receiving.index <= raft.commit)',
+      'receiving.term !== raft.term || receiving.index <= raft.commit',
+      'receiving.index <= raft.commit',
     ),
   ),
   bug(

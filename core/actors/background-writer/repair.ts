@@ -1,0 +1,228 @@
+/**
+ * Repairs single records: separated values, records of history, and pages of keys. They are no part of the log, so the replica goes on
+ * voting, and only the requests that need a damaged record fail.
+ *
+ * 1. A read fails, or the host reports a key. The record becomes a `Damage` of its group.
+ * 2. The node reads the record again. If it is good, the damage is forgotten.
+ * 3. Otherwise the node takes it from memory, or asks the other replicas (`repair-source.ts`). It writes what fits, and continues at 2.
+ *
+ * Memory never keeps what a peer has sent, so every answer still comes from a read that is compared with the state. If the peers have
+ * no such record, a copy of a whole state replaces the replica's own (`consensus/state-copy.ts`).
+ */
+
+import { fifoToArray } from '../../collections/fifo.js';
+import { emptyRadixArray, radixGet, radixSet } from '../../collections/radix-array.js';
+import { forEachLeaf, isPage, type Page } from '../../collections/tree-node.js';
+import { monotonicMs, writeNumber, type GroupId, type LogIndex, type NodeId } from '../../machine/units.js';
+import { isDamagedRecord, type Stored } from '../../messages/disk.js';
+import { repairMessage, type RecordAnswer, type RecordAsk } from '../../messages/repair.js';
+import type { ValueReference } from '../../operations/entries.js';
+import { FIRST_BLOCK, FIRST_LEAF_PAGE, mayReferTo } from '../../partition/mvcc/archived-revisions.js';
+import { blockReference, isBlock } from '../../partition/mvcc/block-pages.js';
+import { isLeafPage, PAGED_MAPS } from '../../partition/paging/paged-maps.js';
+import type { PartitionState } from '../../partition/partition.js';
+import { membersOf } from '../../raft/configuration.js';
+import { isEnabled } from '../../versions/cluster-version.js';
+import { isRecordOf } from '../../wire/records/history-records.js';
+import { damageOf } from '../damage.js';
+import { sendAtOnce, store } from '../outbox.js';
+import { send, type GroupView, type Turn } from '../turn.js';
+import { groupView } from '../views.js';
+import { addDue } from './block-cleaning.js';
+import { checkpointNow } from './checkpoint.js';
+import { isShared, probe, recordInMemory } from './repair-source.js';
+import { openRecords, type BackgroundWriter } from './state.js';
+import { putValue, valueKey } from './value-records.js';
+import { imagesOf } from './value-writer.js';
+import { changeValues, forgetDamage, knownValues, noteFreed, presentValues, type Damage } from './values.js';
+
+/** The damaged records that a group knows at a time. The host's reports fill at most half, and it repeats them. */
+export const MAX_DAMAGED = 256;
+/** Records that a group reads or asks for at a time. */
+const MAX_REPAIRING = 16;
+/** A record that nobody answers for is then forgotten until it is read or reported again, so that it makes room for others. */
+const MAX_FAILURES = 8;
+
+/** A read has not given the record of this reference. */
+export function readFailed(
+  turn: Turn,
+  own: BackgroundWriter,
+  group: GroupId,
+  reference: ValueReference,
+): void {
+  const known = find(turn, group, reference.index);
+  if (known === undefined && damageOf(turn, group).length >= MAX_DAMAGED) return;
+  const damage = known ?? newDamage(turn, group, reference.index);
+  keep(own, group, { ...damage, reference, failures: Math.max(damage.failures, 1) });
+  reopen(turn, group);
+}
+
+/** The host has found a wrong checksum. The record may have been removed or written again since. */
+export function recordReported(turn: Turn, own: BackgroundWriter, group: GroupId, index: LogIndex): void {
+  const { partition } = groupView(turn, group);
+  // An earlier run wrote it after its last checkpoint. This run writes it again if it needs it.
+  if (!mayReferTo(partition, index))
+    return store(turn, {
+      type: 'Drop',
+      key: valueKey(group, knownValues(own, group)?.generation ?? 0, index),
+    });
+  if (find(turn, group, index) !== undefined || damageOf(turn, group).length >= MAX_DAMAGED / 2) return;
+  const reference = index >= FIRST_LEAF_PAGE ? pageNumbered(partition, index) : undefined;
+  keep(own, group, { ...newDamage(turn, group, index), ...(reference && { reference }) });
+  reopen(turn, group);
+}
+
+function newDamage(turn: Turn, group: GroupId, index: LogIndex): Damage {
+  const { applied } = groupView(turn, group).partition;
+  const write = writeNumber(turn.write - 1);
+  return { index, applied, failures: 0, write, dueAt: turn.now.monotonic, step: 'waiting' };
+}
+
+function pageNumbered(partition: PartitionState, index: LogIndex): Page | undefined {
+  let found: Page | undefined;
+  for (const { of } of PAGED_MAPS) {
+    forEachLeaf(of(partition).root, '', (leaf) => {
+      const page = isPage(leaf) ? leaf : leaf.page;
+      if (page?.index === index) found = page;
+      return found === undefined;
+    });
+  }
+  return found;
+}
+
+/** Reads the damaged records again whose time has come; part of the closing of a group. */
+export function checkDamage(turn: Turn, own: BackgroundWriter, group: GroupId): void {
+  const now = turn.now.monotonic;
+  const all = damageOf(turn, group);
+  // Those for which nobody has answered the first requests hold up no others.
+  const busy = all.filter(
+    ({ step, dueAt, failures }) => step === 'reading' || (step === 'asking' && dueAt > now && failures <= 2),
+  );
+  const due = all.filter(
+    ({ step, dueAt, write }) => step !== 'reading' && dueAt <= now && write <= turn.durableWrite,
+  );
+  for (const damage of due.slice(0, Math.max(0, MAX_REPAIRING - busy.length))) {
+    keep(own, group, { ...damage, step: 'reading' });
+    probe(turn, own, { group, index: damage.index });
+  }
+}
+
+/** The disk has answered a read of `checkDamage`. */
+export function recordChecked(
+  turn: Turn,
+  own: BackgroundWriter,
+  group: GroupId,
+  index: LogIndex,
+  value: Stored | undefined,
+): void {
+  const known = find(turn, group, index);
+  if (known?.step !== 'reading') return;
+  reopen(turn, group);
+  const view = groupView(turn, group);
+  const reference = referenceOf(view, known);
+  const isHopeless = known.failures >= MAX_FAILURES && known.lackedBy === undefined;
+  if (isHopeless || isGood(reference, value)) return forgetDamage(own, group, index);
+
+  const failures = known.failures + 1;
+  const pauseMs = turn.options.heartbeatIntervalMs * 2 * Math.min(failures, MAX_FAILURES);
+  const damage: Damage = {
+    ...known,
+    failures,
+    step: 'asking',
+    dueAt: monotonicMs(turn.now.monotonic + pauseMs),
+  };
+  keep(own, group, damage);
+  const page = reference !== undefined && isLeafPage(reference) ? reference : undefined;
+  const ask: RecordAsk = { type: 'RecordAsk', group, index, applied: damage.applied, ...(page && { page }) };
+  const bytes = recordInMemory(turn, own, ask);
+  if (bytes !== undefined && isGood(reference, { type: 'Value', bytes }))
+    return replace(turn, own, view, damage, bytes);
+  if (isOnlyInSnapshot(own, view, index)) {
+    // This makes an idle group drop its dead records.
+    noteFreed(own, group, 0);
+    if (view.partition.applied > (view.raft.snapshot?.index ?? 0)) checkpointNow(turn, own, group);
+  }
+  if (!isEnabled(turn, 'repair')) return;
+  for (const peer of membersOf(view.raft.config))
+    if (peer !== view.raft.self) sendAtOnce(turn, peer, repairMessage(ask));
+}
+
+/** Without a reference only the host's checksum tells. A record that is gone is then no damage: it was removed. */
+function isGood(reference: ValueReference | undefined, value: Stored | undefined): boolean {
+  if (value === undefined) return reference === undefined;
+  if (value.type !== 'Value' || isDamagedRecord(value)) return false;
+  return reference === undefined || isRecordOf(reference, value.bytes);
+}
+
+/** A block must have the versions of the snapshot, because a restart begins there. */
+function referenceOf(view: GroupView, { index, reference }: Damage): ValueReference | undefined {
+  if (index < FIRST_BLOCK || index >= FIRST_LEAF_PAGE) return reference;
+  const slots = slotsIn(view.raft.snapshot?.state, index) ?? slotsIn(view.partition, index);
+  return slots === undefined ? undefined : blockReference(index - FIRST_BLOCK, slots);
+}
+
+function slotsIn(state: PartitionState | undefined, index: LogIndex): number | undefined {
+  return state?.blocks && radixGet(state.blocks.live, index - FIRST_BLOCK);
+}
+
+/** Whether the present state needs less of the record than the snapshot. The peers may have removed that. */
+function isOnlyInSnapshot(own: BackgroundWriter, { raft, partition }: GroupView, index: LogIndex): boolean {
+  if (index >= FIRST_BLOCK && slotsIn(raft.snapshot?.state, index) !== slotsIn(partition, index)) return true;
+  return fifoToArray(presentValues(own, raft.group).superseded).some((one) => one.index === index);
+}
+
+export function recordAnswered(
+  turn: Turn,
+  own: BackgroundWriter,
+  from: NodeId,
+  { group, index, bytes }: RecordAnswer,
+): void {
+  const damage = find(turn, group, index);
+  if (damage === undefined || damage.step === 'waiting' || damage.failures === 0) return;
+  const view = groupView(turn, group);
+  const reference = referenceOf(view, damage);
+  // The state has the digest of a page, but none of a block.
+  const isComparable =
+    reference === undefined ? index < FIRST_BLOCK : isLeafPage(reference) || isShared(turn, index);
+  if (isComparable && isGood(reference, { type: 'Value', bytes })) replace(turn, own, view, damage, bytes);
+  else if (!isOnlyInSnapshot(own, view, index)) keep(own, group, { ...damage, lackedBy: from });
+}
+
+function replace(
+  turn: Turn,
+  own: BackgroundWriter,
+  view: GroupView,
+  damage: Damage,
+  bytes: Uint8Array,
+): void {
+  const { group, snapshot } = view.raft;
+  const { lackedBy: _, ...rest } = damage;
+  const reference = referenceOf(view, damage);
+  if (reference !== undefined && isBlock(reference)) {
+    // The peer may have cleaned the block more than older states allow, or less than this node had.
+    const isInSnapshot = snapshot !== undefined && slotsIn(snapshot.state, damage.index) !== undefined;
+    const from = isInSnapshot ? snapshot.index : view.partition.applied;
+    if (imagesOf(own, group).some((image) => image < from)) return;
+    if (isInSnapshot)
+      addDue(own, view, radixSet(emptyRadixArray(), damage.index - FIRST_BLOCK, reference.slots), from);
+  }
+  store(turn, putValue(group, presentValues(own, group).generation, damage.index, bytes));
+  keep(own, group, { ...rest, step: 'waiting', write: turn.write, dueAt: turn.now.monotonic });
+  openRecords(own, group).writes = true;
+  reopen(turn, group);
+}
+
+function find(turn: Turn, group: GroupId, index: LogIndex): Damage | undefined {
+  return damageOf(turn, group).find((damage) => damage.index === index);
+}
+
+function keep(own: BackgroundWriter, group: GroupId, damage: Damage): void {
+  changeValues(own, group, (values) => {
+    values.damaged = [...(values.damaged ?? []).filter(({ index }) => index !== damage.index), damage];
+  });
+}
+
+/** Consensus looks at the work that waits for pages, and the group is closed in this turn. */
+function reopen(turn: Turn, group: GroupId): void {
+  send(turn, { to: 'consensus', type: 'CheckTransfer', group });
+}

@@ -1,0 +1,66 @@
+/** What all actors may know of damage to a replica. `background-writer/repair.ts` repairs it. */
+
+import { EMPTY_LIST } from '../collections/list.js';
+import { radixGet } from '../collections/radix-array.js';
+import type { GroupId, LogIndex, NodeId } from '../machine/units.js';
+import type { TryAgain } from '../messages/node-message.js';
+import { EMPTY_PARTITION, type PartitionState } from '../partition/partition.js';
+import { nodeOfMember } from '../placement/member-id.js';
+import { META_GROUP } from '../placement/roster.js';
+import type { Damage } from './background-writer/values.js';
+import type { GroupView, Turn } from './turn.js';
+
+/** Stands for the state of a snapshot that could not be read at the start. */
+export const LOST_STATE: PartitionState = { ...EMPTY_PARTITION, isOutline: true };
+
+/** Such a replica has its whole log, so it votes and acknowledges. It applies and answers nothing. */
+export function isStateLost({ snapshot }: GroupView['raft']): boolean {
+  return snapshot?.state.isOutline === true && snapshot.state.applied === 0;
+}
+
+export function damageOf({ published }: Turn, group: GroupId): readonly Damage[] {
+  const { values } = published.writer;
+  return (values && radixGet(values.groups, group)?.damaged) ?? EMPTY_LIST;
+}
+
+export function isDamaged(turn: Turn, group: GroupId, { index }: { readonly index: LogIndex }): boolean {
+  return damageOf(turn, group).some((damage) => damage.index === index && damage.failures > 0);
+}
+
+/** A record that is only superseded is gone by then. */
+const FAILURES_BEFORE_COPY = 4;
+
+/** The replica whose whole state is to replace this one, because it cannot give a single record; undefined for none. */
+export function sourceOfCopy(turn: Turn, group: GroupId): NodeId | undefined {
+  for (const { failures, lackedBy } of damageOf(turn, group))
+    if (failures >= FAILURES_BEFORE_COPY && lackedBy !== undefined) return lackedBy;
+  return undefined;
+}
+
+export function needsCopy(turn: Turn, { raft }: GroupView): boolean {
+  return isStateLost(raft) || sourceOfCopy(turn, raft.group) !== undefined;
+}
+
+/** A leader must apply its log. It also needs the roster and the retention policies of the meta partition. */
+export function cannotLead(turn: Turn, view: GroupView): boolean {
+  const meta = radixGet(turn.published.consensus.groups, META_GROUP);
+  if (meta !== undefined && isStateLost(meta.raft)) return true;
+  return view.partition.applied < view.raft.commit && needsCopy(turn, view);
+}
+
+/** The peers have been asked twice by then. */
+const FAILURES_BEFORE_REFUSAL = 4;
+
+/** For a request that needs a damaged record, or a lost state. Its gateway repeats it while a repair may come at once. */
+export function damageRefusal(
+  turn: Turn,
+  { raft }: GroupView,
+  record?: { readonly index: LogIndex },
+): TryAgain {
+  const failures = damageOf(turn, raft.group).find(({ index }) => index === record?.index)?.failures ?? 0;
+  const reason =
+    `the request needs a record of partition ${raft.group} that is damaged on the disk of node ${nodeOfMember(raft.self)}. ` +
+    'It is repaired if another replica has it; otherwise restore a backup';
+  const overloaded = failures >= FAILURES_BEFORE_REFUSAL && sourceOfCopy(turn, raft.group) === undefined;
+  return { type: 'TryAgain', leader: raft.leader, reason, overloaded };
+}
