@@ -1,6 +1,9 @@
 /** CRC-32C (Castagnoli), the checksum of LevelDB's journals; `node:zlib` has only the other one. */
 
+import { flipBit, flippedBit, tryEachBit } from '../../core/wal/flipped-bit.js';
+
 const POLYNOMIAL = 0x82f63b78;
+const MASK = 0xa282ead8;
 
 /** Four tables, to take four bytes in one step. */
 const TABLES = [0, 1, 2, 3].map(() => new Int32Array(256));
@@ -39,5 +42,18 @@ export function crc32c(bytes: Uint8Array): number {
 /** As LevelDB stores it: a checksum of data that hold checksums would else be weak. */
 export function maskedCrc32c(bytes: Uint8Array): number {
   const sum = crc32c(bytes);
-  return (((sum >>> 15) | (sum << 17)) + 0xa282ead8) >>> 0;
+  return (((sum >>> 15) | (sum << 17)) + MASK) >>> 0;
+}
+
+/**
+ * Corrects one flipped bit in the bytes or in their stored checksum. Returns whether the two agree then. The checksums of our own rows
+ * catch a wrong correction.
+ */
+export function correctMasked(bytes: Uint8Array, stored: Buffer): boolean {
+  const found = maskedCrc32c(bytes);
+  if (tryEachBit(stored, () => stored.readUInt32LE() === found || undefined)) return true;
+  const rotated = stored.readUInt32LE() - MASK;
+  const bit = flippedBit(POLYNOMIAL, crc32c(bytes) ^ ((rotated >>> 17) | (rotated << 15)), bytes.length);
+  if (bit !== undefined) flipBit(bytes, bit);
+  return bit !== undefined;
 }

@@ -89,19 +89,28 @@ async function examine(
 ): Promise<Found> {
   const data = names.filter((name) => name !== PEEK_FOLDER && !isSetAside(name));
   if (!data.includes('CURRENT') && !data.includes('wal')) return examineRest(folder, data);
-  const sealed = await readLogIdentity(folder);
-  if (sealed === undefined) return examineDatabase(folder, expected);
+  const found = await examineLog(folder, expected);
+  if (found === undefined) return examineDatabase(folder, expected);
+  const database = await engine.check(folder);
+  if (!database.ok) throw damagedFolder(folder, database.damage);
+  const { stateBatches } = found.log;
+  if (database.batches !== undefined && database.batches < stateBatches)
+    throw missingBatches(folder, database.batches, stateBatches);
+  return found;
+}
 
+/** Undefined for a folder without log files. */
+export async function examineLog(
+  folder: string,
+  expected: DataIdentity,
+): Promise<Extract<Found, { readonly type: 'Current' }> | undefined> {
+  const sealed = await readLogIdentity(folder);
+  if (sealed === undefined) return undefined;
   const bytes = unsealRecord(IDENTITY_KEY, sealed);
   if (bytes === undefined) throw damagedFolder(folder, 'the file wal/identity is missing or damaged');
   const identity = checkIdentity(folder, bytes, expected);
   const log = await recoverLog(folder, identity.folder);
   if (!log.ok) throw damagedFolder(folder, log.damage);
-  const database = await engine.check(folder);
-  if (!database.ok) throw damagedFolder(folder, database.damage);
-  const { stateBatches } = log.log;
-  if (database.batches !== undefined && database.batches < stateBatches)
-    throw missingBatches(folder, database.batches, stateBatches);
   return { type: 'Current', identity, log: log.log };
 }
 

@@ -13,12 +13,14 @@ const READ_BYTES = 1 << 20;
 /**
  * Makes sure that each file with a row is whole, and then removes the others. It reads the newest files, up to `CHECKED_BYTES`.
  *
+ * @param tolerates whether the node can run with this file, which has changed bytes or lacks some.
  * @throws FolderDamaged or RowDamaged
  */
 export async function checkFiles(
   database: Database,
   folder: string,
   files: RecordFiles,
+  tolerates: (name: string, isShort: boolean) => boolean,
 ): Promise<Map<string, FileUse>> {
   const uses = new Map<string, FileUse>();
   for await (const rows of rowsIn(database, rangeUnder(FILE_PREFIX)))
@@ -29,9 +31,13 @@ export async function checkFiles(
   let checked = 0;
   for (const [file, { end, checksum }] of [...uses].reverse()) {
     const size = files.sizes.get(file);
-    const name = `its file ${RECORDS_FOLDER}/${file}`;
-    if (size === undefined) throw damagedFolder(folder, `${name} is missing`);
-    if (size < end) throw damagedFolder(folder, `${name} has ${size} bytes, but was written with ${end}`);
+    const name = `${RECORDS_FOLDER}/${file}`;
+    if (size === undefined || size < end) {
+      const what = size === undefined ? 'is missing' : `has ${size} bytes, but was written with ${end}`;
+      if (!tolerates(name, true)) throw damagedFolder(folder, `its file ${name} ${what}`);
+      files.expect(file, end);
+      continue;
+    }
     checked += end;
     if (checked > CHECKED_BYTES) continue;
     let sum = 0;
@@ -40,7 +46,8 @@ export async function checkFiles(
         await files.read({ file, offset, length: Math.min(READ_BYTES, end - offset) }, buffer),
         sum,
       );
-    if (sum !== checksum) throw damagedFolder(folder, `${name} has a wrong checksum`);
+    if (sum !== checksum && !tolerates(name, false))
+      throw damagedFolder(folder, `its file ${name} has a wrong checksum`);
   }
   for (const file of [...files.sizes.keys()]) if (!uses.has(file)) await files.remove(file);
   return uses;

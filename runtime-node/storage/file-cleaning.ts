@@ -5,18 +5,20 @@
  * new ones. So the bytes that are copied stay in proportion to those that are freed, and a store that removes nothing copies nothing.
  */
 
+import type { DamageList } from './damage-list.js';
 import { DEAD_PART, MIN_DEAD_BYTES } from './dead-space.js';
-import { batchPrefix, rangeUnder, unsealRow } from './file-index.js';
-import type { Changes, FiledRecords } from './filed-records.js';
+import { batchPrefix, PLACE_PREFIX, rangeUnder, readableRow } from './file-index.js';
+import { readablePlace, type Changes, type FiledRecords } from './filed-records.js';
 import { rowsIn } from './database.js';
 import { RECORDS_FOLDER, type Place } from './record-files.js';
-import { DATA_PREFIX } from './record.js';
+import { DATA_PREFIX, unsealRecord } from './record.js';
 
 export interface FileCleaning {
   /** Does what is worth it now. */
   cleanIfDue(): Promise<void>;
   /** Rewrites every file that has a removed record. */
   cleanAll(): Promise<void>;
+  clean(file: string): Promise<void>;
 }
 
 /** Bytes that one write copies, unless a record is larger. The writes of the node wait for it. */
@@ -31,6 +33,7 @@ interface Located extends Place {
 /** @param isPinned a pinned state may refer to any file that was there when it was pinned. */
 export function createFileCleaning(
   records: FiledRecords,
+  damage: DamageList,
   isPinned: () => boolean,
   signal: AbortSignal,
 ): FileCleaning {
@@ -49,38 +52,35 @@ export function createFileCleaning(
   async function clean(file: string): Promise<void> {
     await records.giveUp(file, mayRemove);
     if (!uses.has(file)) return;
-    for (const step of inSteps(await liveIn(file))) {
+    for (const step of inSteps(await liveRecordsIn(records, file))) {
       if (signal.aborted) return;
       await copy(step);
     }
+    // A damaged table may hide places.
+    const isMiscounted =
+      uses.get(file)?.liveBytes !== 0 && ![...damage.files].some((name) => name.endsWith('.ldb'));
+    if (isMiscounted && (await searchPlaces(records, file))?.length === 0) records.noteEmpty(file);
     await records.giveUp(file, mayRemove);
   }
 
-  async function liveIn(file: string): Promise<readonly Located[]> {
-    const live = new Map<string, Located>();
-    for await (const rows of rowsIn(database, rangeUnder(batchPrefix(file)))) {
-      const keys = rows.flatMap(([row, sealed]) => unsealRow(row, sealed) as string[]);
-      const places = await records.placesOf(keys);
-      keys.forEach((key, i) => {
-        const place = places[i];
-        if (place?.file === file) live.set(key, { ...place, key });
-      });
-    }
-    return [...live.values()].sort((a, b) => a.offset - b.offset);
-  }
-
+  /** A damaged record is copied as it is, so that the removed ones beside it can go. One that lacks bytes stays where it is. */
   async function copy({ whole, located }: Step): Promise<void> {
     const bytes = await files.read(whole);
-    if (bytes.length < whole.length) throw new Error(`the file ${RECORDS_FOLDER}/${whole.file} is cut off`);
     await records.rewrite(async () => {
       const places = await records.placesOf(located.map(({ key }) => key));
-      const still = located.filter((_, i) => places[i]?.file === whole.file);
-      return new Map(
-        still.map(({ key, offset, length }) => [
-          key,
-          bytes.subarray(offset - whole.offset).subarray(0, length),
-        ]),
-      );
+      const changes = new Map<string, Uint8Array>();
+      for (const { key, offset, length } of located.filter((_, i) => places[i]?.file === whole.file)) {
+        const sealed =
+          bytes.length < whole.length
+            ? await files.read({ file: whole.file, offset, length })
+            : bytes.subarray(offset - whole.offset).subarray(0, length);
+        const isKnown = unsealRecord(key, sealed) !== undefined || damage.noteRecord(key);
+        if (isKnown && sealed.length === length) changes.set(key, sealed);
+        else damage.files.add(`${RECORDS_FOLDER}/${whole.file}`);
+      }
+      // The checksum of the new file will not show the damage.
+      if (damage.records.size > 0) await damage.save();
+      return changes;
     });
   }
 
@@ -110,10 +110,11 @@ export function createFileCleaning(
   }
 
   return {
+    clean,
     async cleanIfDue() {
       if (!records.isEnabled()) return;
       if (records.hasUnfiled()) await migrate();
-      const all = emptiestFirst();
+      const all = emptiestFirst().filter(({ file }) => !damage.files.has(`${RECORDS_FOLDER}/${file}`));
       let deadBytes = all.reduce((sum, one) => sum + one.deadBytes, 0);
       let total = all.reduce((sum, { size }) => sum + size, 0);
       for (const one of all) {
@@ -131,6 +132,39 @@ export function createFileCleaning(
       for (const { file } of dirty) if (!signal.aborted) await clean(file);
     },
   };
+}
+
+/** In the order of their offsets. */
+export async function liveRecordsIn(records: FiledRecords, file: string): Promise<readonly Located[]> {
+  const live = new Map<string, Located>();
+  for await (const rows of rowsIn(records.database, rangeUnder(batchPrefix(file)))) {
+    const batches = rows.map(([row, sealed]) => readableRow(row, sealed) as string[] | undefined);
+    if (batches.includes(undefined)) return (await searchPlaces(records, file)) ?? [];
+    const keys = batches.flatMap((batch) => batch ?? []);
+    const places = await records.placesOf(keys);
+    keys.forEach((key, i) => {
+      const place = places[i];
+      if (place?.file === file) live.set(key, { ...place, key });
+    });
+  }
+  return [...live.values()].sort((a, b) => a.offset - b.offset);
+}
+
+/** The same from the places of all records, which is slow; undefined if one of them is damaged. */
+async function searchPlaces(
+  { database }: FiledRecords,
+  file: string,
+): Promise<readonly Located[] | undefined> {
+  const live: Located[] = [];
+  for await (const rows of rowsIn(database, rangeUnder(PLACE_PREFIX))) {
+    for (const [row, sealed] of rows) {
+      const key = row.slice(PLACE_PREFIX.length);
+      const place = readablePlace(key, sealed);
+      if (place === undefined) return undefined;
+      if (place.file === file) live.push({ ...place, key });
+    }
+  }
+  return live.sort((a, b) => a.offset - b.offset);
 }
 
 /** Neighbouring records of a file, and the part of it that has them all. */

@@ -5,6 +5,7 @@
  *     file/0000000007.history            what was written to the file, and how much of it is in use
  *     batch/0000000007.history/4096      the keys of the records that were appended at that offset
  *     filed                              LevelDB itself has no record any more that belongs into a file
+ *     scrub                              the known damage (`damage-list.ts`)
  */
 
 import { sealRecord, unsealRecord } from './record.js';
@@ -46,7 +47,14 @@ export class RowDamaged extends Error {}
 
 /** @throws RowDamaged */
 export function unsealRow(key: string, sealed: Uint8Array): unknown {
-  const bytes = unsealRecord(key, sealed);
-  if (bytes === undefined) throw new RowDamaged(`the record "${key}" of its database cannot be read`);
+  const row = readableRow(key, sealed);
+  if (row === undefined) throw new RowDamaged(`the record "${key}" of its database cannot be read`);
+  return row;
+}
+
+/** Undefined if the row is missing or damaged. */
+export function readableRow(key: string, sealed: Uint8Array | undefined): unknown {
+  const bytes = sealed && unsealRecord(key, sealed);
+  if (bytes === undefined) return undefined;
   return JSON.parse(Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString());
 }

@@ -16,6 +16,7 @@ import {
   PLACE_PREFIX,
   placesOf,
   rangeUnder,
+  readableRow,
   sealRow,
   unsealRow,
   type FileUse,
@@ -38,6 +39,8 @@ export interface FiledOptions {
   readonly kindOf: (key: string) => string | undefined;
   /** Whether the format of the folder has these files. It never changes back to false. */
   readonly isEnabled: () => boolean;
+  /** See `checkFiles`. */
+  readonly tolerates: (name: string, isShort: boolean) => boolean;
 }
 
 export interface FiledRecords extends BatchStore, Pick<FiledOptions, 'database' | 'kindOf' | 'isEnabled'> {
@@ -52,6 +55,8 @@ export interface FiledRecords extends BatchStore, Pick<FiledOptions, 'database' 
   rewrite(decide: () => Promise<Changes>): Promise<void>;
   /** Removes a file that has no live bytes, and otherwise appends no more to it. */
   giveUp(file: string, mayRemove: () => boolean): Promise<void>;
+  /** For a file to which no place refers, but whose live bytes a damaged row has left too high. */
+  noteEmpty(file: string): void;
   /** Whether LevelDB may still have records of an earlier format that belong into files. */
   hasUnfiled(): boolean;
   noteAllFiled(): Promise<void>;
@@ -61,7 +66,7 @@ export interface FiledRecords extends BatchStore, Pick<FiledOptions, 'database' 
 export async function openFiledRecords(options: FiledOptions): Promise<FiledRecords> {
   const { database, store, folder, kindOf, isEnabled } = options;
   const files = await openRecordFiles(folder);
-  const uses = await checkFiles(database, folder, files).catch(async (error: unknown) => {
+  const uses = await checkFiles(database, folder, files, options.tolerates).catch(async (error: unknown) => {
     await files.close();
     throw error;
   });
@@ -75,9 +80,26 @@ export async function openFiledRecords(options: FiledOptions): Promise<FiledReco
     return done;
   }
 
-  async function lookUp(keys: readonly string[]): Promise<readonly (Place | undefined)[]> {
+  /** @param guess what counts for a key whose row is damaged. */
+  async function lookUp(
+    keys: readonly string[],
+    guess?: typeof guessPlace,
+  ): Promise<readonly (Place | undefined)[]> {
     const rows = await database.getMany(keys.map((key) => PLACE_PREFIX + key));
-    return keys.map((key, i) => placeIn(key, rows[i]));
+    const places = keys.map((key, i) => readablePlace(key, rows[i]));
+    for (const [i, key] of keys.entries()) if (rows[i] !== undefined) places[i] ??= await guess?.(key);
+    return places;
+  }
+
+  /** One byte of the newest file that got the record. That is enough to make a compaction clean the file. */
+  async function guessPlace(key: string): Promise<Place | undefined> {
+    for (const file of [...uses.keys()].sort().reverse()) {
+      for await (const rows of rowsIn(database, rangeUnder(batchPrefix(file)))) {
+        if (rows.some(([row, sealed]) => (readableRow(row, sealed) as string[] | undefined)?.includes(key)))
+          return { file, offset: 0, length: 1 };
+      }
+    }
+    return undefined;
   }
 
   async function commit(changes: Changes, sync: boolean): Promise<void> {
@@ -97,7 +119,7 @@ export async function openFiledRecords(options: FiledOptions): Promise<FiledReco
       else byKind.set(kind, (byKind.get(kind) ?? new Map<string, Uint8Array>()).set(key, sealed));
     }
     const [replaced, ...appended] = await Promise.all([
-      lookUp(filed),
+      lookUp(filed, guessPlace),
       ...[...byKind].map(([kind, records]) => append(batch, kind, records)),
     ]);
     const changed = new Map(appended);
@@ -194,6 +216,10 @@ export async function openFiledRecords(options: FiledOptions): Promise<FiledReco
       uses.delete(file);
       await files.remove(file);
     },
+    noteEmpty(file) {
+      const use = uses.get(file);
+      if (use !== undefined) uses.set(file, { ...use, liveBytes: 0 });
+    },
     hasUnfiled: () => hasUnfiled,
     async noteAllFiled() {
       await database.put(ALL_FILED_KEY, sealRow(ALL_FILED_KEY, true), { sync: true });
@@ -207,7 +233,15 @@ function putRow(batch: ChainedBatch, key: string, row: unknown): void {
 }
 
 function placeIn(key: string, sealed: Uint8Array | undefined): Place | undefined {
-  if (sealed === undefined) return undefined;
-  const [file, offset, length] = unsealRow(PLACE_PREFIX + key, sealed) as [string, number, number];
+  return sealed && placeOf(unsealRow(PLACE_PREFIX + key, sealed));
+}
+
+export function readablePlace(key: string, sealed: Uint8Array | undefined): Place | undefined {
+  const row = readableRow(PLACE_PREFIX + key, sealed);
+  return row === undefined ? undefined : placeOf(row);
+}
+
+function placeOf(row: unknown): Place {
+  const [file, offset, length] = row as [string, number, number];
   return { file, offset, length };
 }

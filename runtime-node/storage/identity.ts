@@ -16,6 +16,8 @@ import { damagedFolder } from './damage.js';
 
 /** Grows when what this program writes cannot be read by older ones. */
 export const FORMAT_VERSION: number = CLUSTER_VERSIONS[CLUSTER_VERSION].dataFormat;
+/** From this one on the records of the log have a second checksum, and the node's peers repair its state. */
+export const FORMAT_WITH_REPAIR = 11;
 /** The first that has the log in files of its own. */
 export const FORMAT_WITH_LOG = 3;
 /** The first that has records in files beside LevelDB (`filed-records.ts`). */

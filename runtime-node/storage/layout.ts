@@ -19,5 +19,5 @@ export interface Layout {
   /** Visits the records of the log files, which it then forgets. */
   takeLogged(visit: (key: string, bytes: Uint8Array) => void): void;
   /** @param settle resolves when all removals from LevelDB are durable. */
-  openLog(settle: () => Promise<void>): Promise<Omit<LogWriter, 'size'>>;
+  openLog(settle: () => Promise<void>, keepsUnreadable: boolean): Promise<Omit<LogWriter, 'size'>>;
 }

@@ -10,7 +10,8 @@ import { closeSync, openSync, readSync } from 'node:fs';
 import { readdir, readFile, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 
-import { maskedCrc32c } from './crc32c.js';
+import { tryEachBit } from '../../core/wal/flipped-bit.js';
+import { correctMasked, maskedCrc32c } from './crc32c.js';
 import { readIfThere } from './files.js';
 import { damageOfTable } from './leveldb-table.js';
 import { BATCHES_KEY, unsealNumber } from './record.js';
@@ -46,7 +47,7 @@ export async function checkDatabase(folder: string): Promise<DatabaseCheck> {
   let checked = 0;
   for (const [number, bytes] of version.tables) {
     const name = tables.get(number);
-    if (name === undefined) return damaged(`its table ${String(number).padStart(6, '0')}.ldb is missing`);
+    if (name === undefined) return damaged(`its table ${tableName(number)} is missing`);
     const { size } = await stat(join(folder, name));
     if (size !== bytes) return damaged(`its table ${name} has ${size} bytes, but was written with ${bytes}`);
     checked += size;
@@ -56,6 +57,10 @@ export async function checkDatabase(folder: string): Promise<DatabaseCheck> {
     if (damage !== undefined) return damaged(`its table ${name} ${damage}`);
   }
   return checkJournals(folder, names, version.firstJournal);
+}
+
+export function tableName(number: number): string {
+  return `${String(number).padStart(6, '0')}.ldb`;
 }
 
 /** The numbers of the tables that the manifest names. LevelDB never writes to these files; it may overwrite others. */
@@ -156,6 +161,22 @@ export function readJournal(file: Buffer): JournalRecords {
     at += HEADER_BYTES + fragment.data.length;
   }
   return { records, damage: undefined };
+}
+
+/** Corrects one flipped bit in each fragment of a journal or a manifest, up to the first with other damage. */
+export function correctJournal(file: Buffer): void {
+  for (let at = 0; at + HEADER_BYTES <= file.length;) {
+    const start = at;
+    const read = (): Fragment | undefined => fragmentAt(file, start);
+    const end = start + HEADER_BYTES + file.readUInt16LE(start + 4);
+    if (tryEachBit(file.subarray(start, start + HEADER_BYTES), read) === undefined && end <= file.length)
+      correctMasked(file.subarray(start + 6, end), file.subarray(start, start + 4));
+    const fragment = read();
+    if (fragment === undefined) return;
+    at += HEADER_BYTES + fragment.data.length;
+    const left = BLOCK_BYTES - (at % BLOCK_BYTES);
+    if (left < HEADER_BYTES) at += left;
+  }
 }
 
 interface Fragment {

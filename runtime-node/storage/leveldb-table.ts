@@ -5,7 +5,8 @@
  * the others lie, and the last 48 bytes where the index is (LevelDB's `doc/table_format.md`).
  */
 
-import { maskedCrc32c } from './crc32c.js';
+import { tryEachBit } from '../../core/wal/flipped-bit.js';
+import { correctMasked, maskedCrc32c } from './crc32c.js';
 import { decompressSnappy } from './snappy.js';
 import { varintReader } from './varint.js';
 
@@ -15,18 +16,41 @@ const SNAPPY = 1;
 
 /** What is wrong, in words that follow the table's name; undefined where all is well. */
 export function damageOfTable(file: Buffer): string | undefined {
+  return firstDamage(file, (block, checksum) => maskedCrc32c(block) === checksum.readUInt32LE());
+}
+
+/** Corrects one flipped bit in each block, or one in the footer. */
+export function correctTable(file: Buffer): void {
+  if (firstDamage(file, correctMasked) === undefined) return;
+  // A footer has no checksum. It is right if it leads to the two blocks of handles.
+  const footer = file.subarray(-FOOTER_BYTES);
+  tryEachBit(footer, () => {
+    let blocks = 0;
+    firstDamage(
+      file,
+      (block, checksum) => maskedCrc32c(block) === checksum.readUInt32LE() && (blocks += 1) < 2,
+    );
+    return blocks === 2 || undefined;
+  });
+}
+
+function firstDamage(file: Buffer, agree: (block: Buffer, checksum: Buffer) => boolean): string | undefined {
+  const isWhole = ({ offset, size }: Handle): boolean => {
+    const end = offset + size + 1;
+    return end + 4 <= file.length && agree(file.subarray(offset, end), file.subarray(end, end + 4));
+  };
   if (file.length < FOOTER_BYTES || file.readBigUInt64LE(file.length - 8) !== MAGIC)
     return 'does not end as a table does';
   const footer = varintReader(file.subarray(file.length - FOOTER_BYTES));
   const others = { offset: footer.number(), size: footer.number() };
   const index = { offset: footer.number(), size: footer.number() };
   for (const handle of [others, index]) {
-    if (!isWhole(file, handle)) return damagedAt(handle);
+    if (!isWhole(handle)) return damagedAt(handle);
   }
   for (const block of [others, index]) {
     const handles = handlesIn(contentsOf(file, block));
     if (handles === undefined) return damagedAt(block);
-    const bad = handles.find((handle) => !isWhole(file, handle));
+    const bad = handles.find((handle) => !isWhole(handle));
     if (bad !== undefined) return damagedAt(bad);
   }
   return undefined;
@@ -39,11 +63,6 @@ interface Handle {
 
 function damagedAt({ offset }: Handle): string {
   return `is damaged in the block at byte ${offset}`;
-}
-
-function isWhole(file: Buffer, { offset, size }: Handle): boolean {
-  const end = offset + size + 1;
-  return end + 4 <= file.length && maskedCrc32c(file.subarray(offset, end)) === file.readUInt32LE(end);
 }
 
 function contentsOf(file: Buffer, { offset, size }: Handle): Buffer | undefined {

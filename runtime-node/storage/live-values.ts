@@ -5,6 +5,7 @@ import type { FileHandle } from 'node:fs/promises';
 import type { LiveRecord } from '../../core/wal/live-records.js';
 import { changesOf, headerAt, RECORD_HEADER_BYTES } from '../../core/wal/record.js';
 import { checksumOf } from './paced.js';
+import { ifUnreadable } from './trouble.js';
 
 export interface LiveKey {
   readonly key: string;
@@ -13,7 +14,6 @@ export interface LiveKey {
 
 export interface OpenSegment {
   readonly file: Pick<FileHandle, 'read'>;
-  readonly path: string;
   readonly bytes: number;
   readonly seed: number;
 }
@@ -21,21 +21,25 @@ export interface OpenSegment {
 /** A large record is read in pieces, so that the main thread does other things in between. */
 const READ_BYTES = 1 << 20;
 
-/** Reads each record once, however many of the keys it has. It skips a key that is no longer live when its turn comes. */
+/**
+ * Reads each record once, however many of the keys it has. It skips a key that is no longer live when its turn comes. The keys of a damaged
+ * record have no value.
+ */
 export async function* liveValues(
   segment: OpenSegment,
   keys: readonly LiveKey[],
   isLive: (key: LiveKey) => boolean,
-): AsyncGenerator<LiveKey & { readonly value: Uint8Array }> {
+): AsyncGenerator<LiveKey & { readonly value: Uint8Array | undefined }> {
   let last: { readonly offset: number; readonly values: ReadonlyMap<string, Uint8Array> } | undefined;
   for (const one of keys.toSorted((a, b) => a.record.offset - b.record.offset)) {
     if (!isLive(one)) continue;
     const { offset } = one.record;
-    if (last?.offset !== offset) last = { offset, values: await valuesAt(segment, offset) };
-    const value = last.values.get(one.key);
-    if (value === undefined)
-      throw new Error(`the record at byte ${offset} of ${segment.path} cannot be read any more`);
-    yield { ...one, value };
+    if (last?.offset !== offset)
+      last = {
+        offset,
+        values: await valuesAt(segment, offset).catch(ifUnreadable(new Map<string, Uint8Array>())),
+      };
+    yield { ...one, value: last.values.get(one.key) };
   }
 }
 

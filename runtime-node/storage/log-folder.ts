@@ -44,10 +44,10 @@ export function markFile(folder: string): string {
 }
 
 export function segmentFile(folder: string, segment: number): string {
-  return join(folder, nameOf(segment));
+  return join(folder, segmentName(segment));
 }
 
-function nameOf(segment: number): string {
+export function segmentName(segment: number): string {
   return `${LOG_FOLDER}/${String(segment).padStart(10, '0')}.wal`;
 }
 
@@ -81,7 +81,7 @@ export async function createLog(
     }
     await writeWhole(file, bytes, 0);
   });
-  const first = join(unfinished, nameOf(1).slice(LOG_FOLDER.length + 1));
+  const first = join(unfinished, segmentName(1).slice(LOG_FOLDER.length + 1));
   await writeFileDurably(first, (file) => fillSegment(file, id, 1, firstBytes));
   await syncFolder(unfinished);
   await rename(unfinished, logFolder(folder));
@@ -116,7 +116,7 @@ async function fillSegment(
 
 /** Reads the whole log and changes nothing. */
 export async function recoverLog(folder: string, id: FolderId): Promise<Recovery> {
-  const reader = readLog(id, nameOf, crc32);
+  const reader = readLog(id, segmentName, crc32);
   const names = await readdir(logFolder(folder));
   const segments = names
     .filter((name) => /^\d+\.wal$/.test(name))

@@ -11,6 +11,7 @@ import { segmentSeed, type FolderId } from '../../core/wal/segment.js';
 import { syncFolder } from './files.js';
 import { liveValues, type LiveKey } from './live-values.js';
 import { logFolder, segmentFile } from './log-folder.js';
+import { ifUnreadable } from './trouble.js';
 
 /** What is copied out of the oldest segment with one record. */
 const COPIED_BYTES = 1 << 18;
@@ -19,6 +20,8 @@ const NOTHING: readonly LogChange[] = [];
 export interface Segment {
   readonly number: number;
   readonly bytes: number;
+  /** Where its durable records end. */
+  end: number;
 }
 
 interface Copy {
@@ -36,6 +39,8 @@ export interface Tidier {
   retireBefore(segment: number): void;
   /** Resolves when the files of the removed segments are gone. */
   removed(): Promise<void>;
+  /** The live keys of the oldest segment whose records are damaged. It stays until they are written again or dropped. */
+  unreadable(): readonly string[];
   size(): number;
 }
 
@@ -46,6 +51,7 @@ export interface TidierOptions {
   /** Oldest first. The writer appends to the list, and the tidier removes from its front. */
   readonly segments: Segment[];
   readonly segmentBytes: number;
+  readonly keepsUnreadable: boolean;
   readonly settle: () => Promise<void>;
   readonly inBackground: (work: () => Promise<void>) => Promise<void>;
 }
@@ -53,6 +59,7 @@ export interface TidierOptions {
 export function createTidier(options: TidierOptions): Tidier {
   const { folder, id, live, segments, segmentBytes, settle, inBackground } = options;
   let copying: Copy | undefined;
+  let damaged: LiveKey[] = [];
   let retiredBefore = 0;
   let removing: Promise<void> = Promise.resolve();
 
@@ -82,7 +89,17 @@ export function createTidier(options: TidierOptions): Tidier {
     return copies;
   }
 
+  function isLive({ key, record }: LiveKey): boolean {
+    return live.get(key) === record;
+  }
+
+  function unreadable(): readonly string[] {
+    damaged = damaged.filter(isLive);
+    return damaged.map(({ key }) => key);
+  }
+
   function isWorthCopying(oldest: Segment): boolean {
+    if (copying === undefined && damaged.some(isLive)) return false;
     return oldest.number < retiredBefore || size() > 2 * live.totalBytes() + 2 * segmentBytes;
   }
 
@@ -93,7 +110,7 @@ export function createTidier(options: TidierOptions): Tidier {
     removing = inBackground(async () => {
       await before;
       await settle();
-      await rm(segmentFile(folder, number));
+      await rm(segmentFile(folder, number), { force: true });
       await syncFolder(logFolder(folder));
     });
   }
@@ -105,13 +122,21 @@ export function createTidier(options: TidierOptions): Tidier {
       if (record.segment === number) found.push({ key, record });
     });
     const path = segmentFile(folder, number);
-    const segment = { file: await open(path, 'r'), path, bytes, seed: segmentSeed(id, number) };
+    const file = await open(path, 'r').catch(ifUnreadable(undefined));
+    const lost: LiveKey[] = file === undefined ? found : [];
     try {
-      for await (const one of liveValues(segment, found, ({ key, record }) => live.get(key) === record))
-        copy.ready.push(one);
+      const values =
+        file === undefined ? [] : liveValues({ file, bytes, seed: segmentSeed(id, number) }, found, isLive);
+      for await (const { value, ...one } of values) {
+        if (value === undefined) lost.push(one);
+        else copy.ready.push({ ...one, value });
+      }
     } finally {
-      await segment.file.close();
+      await file?.close();
     }
+    if (lost[0] !== undefined && !options.keepsUnreadable)
+      throw new Error(`the record at byte ${lost[0].record.offset} of ${path} cannot be read any more`);
+    damaged = lost;
     copy.isRead = true;
   }
 
@@ -132,6 +157,7 @@ export function createTidier(options: TidierOptions): Tidier {
     },
     retireBefore: (segment) => void (retiredBefore = segment),
     removed: () => removing,
+    unreadable,
     size,
   };
 }

@@ -14,6 +14,7 @@ import {
   RECORD_HEADER_BYTES,
   recordBytes,
   sealRecord,
+  sumOfWords,
   type LogChange,
 } from '../../core/wal/record.js';
 import type { RecoveredLog } from '../../core/wal/recovery.js';
@@ -40,6 +41,10 @@ export interface LogWriter {
   retire(): Promise<void>;
   /** Resolves when the files of the removed segments are gone. */
   removed(): Promise<void>;
+  /** As they are now, oldest first. */
+  segments(): readonly Segment[];
+  /** See `Tidier`. */
+  unreadable(): readonly string[];
   /** Bytes of all files of the log. */
   size(): number;
   close(): Promise<void>;
@@ -51,6 +56,10 @@ export interface LogWriterOptions {
   readonly recovered: RecoveredLog;
   /** Awaited before a segment is removed: whatever the state store was told by its records must be durable there. */
   readonly settle: () => Promise<void>;
+  /** Whether the folder's format has the second checksum of records by now. */
+  readonly hasSums?: () => boolean;
+  /** The machine writes damaged records again. Otherwise the log fails when it meets one. */
+  readonly keepsUnreadable?: boolean;
   /** For tests. */
   readonly segmentBytes?: number;
 }
@@ -61,7 +70,15 @@ const MARK_AFTER_MS = 5;
 const CONTINUE_BYTES = recordBytes([{ type: 'Continue', segment: 0 }]);
 
 export async function createLogWriter(options: LogWriterOptions): Promise<LogWriter> {
-  const { folder, id, recovered, settle, segmentBytes = SEGMENT_BYTES } = options;
+  const {
+    folder,
+    id,
+    recovered,
+    settle,
+    hasSums,
+    keepsUnreadable = false,
+    segmentBytes = SEGMENT_BYTES,
+  } = options;
   /** Small records follow a large one in its segment, twice this much of them. Half way the next segment is made. */
   const roomAfterLarge = segmentBytes >>> 4;
   const { live } = recovered;
@@ -78,7 +95,16 @@ export async function createLogWriter(options: LogWriterOptions): Promise<LogWri
   let failure: Error | undefined;
   const background = new Set<Promise<void>>();
   const markTimer = setTimeout(writeMark, MARK_AFTER_MS).unref();
-  const tidier = createTidier({ folder, id, live, segments, segmentBytes, settle, inBackground });
+  const tidier = createTidier({
+    folder,
+    id,
+    live,
+    segments,
+    segmentBytes,
+    keepsUnreadable,
+    settle,
+    inBackground,
+  });
 
   function inBackground(work: () => Promise<void>): Promise<void> {
     const done: Promise<void> = work()
@@ -97,7 +123,7 @@ export async function createLogWriter(options: LogWriterOptions): Promise<LogWri
   async function createNext(bytes: number): Promise<Segment> {
     const number = newest().number + 1;
     await createSegment(folder, id, number, bytes);
-    return { number, bytes };
+    return { number, bytes, end: SEGMENT_HEADER_BYTES };
   }
 
   /** Ends the segment in use and goes on in the next one, in which there is room for so many bytes. */
@@ -122,15 +148,17 @@ export async function createLogWriter(options: LogWriterOptions): Promise<LogWri
   /** Writes one record at the end of the segment in use, which has room for it. */
   async function put(changes: readonly LogChange[]): Promise<void> {
     const parts = layOutRecord(changes, Buffer.allocUnsafe);
-    const only = parts.length === 1 ? parts[0] : undefined;
-    const payloadChecksum =
-      only === undefined ? await checksumOf(payloadOf(parts)) : crc32(only.subarray(RECORD_HEADER_BYTES));
-    sealRecord(parts, { seed, offset, sequence: sequence + 1, stateBatches }, payloadChecksum);
+    const only = parts.length === 1 ? parts[0]?.subarray(RECORD_HEADER_BYTES) : undefined;
+    const payload = only === undefined ? payloadOf(parts) : [only];
+    const payloadChecksum = only === undefined ? await checksumOf(payload) : crc32(only);
+    const sum = hasSums?.() === true ? sumOfWords(payload) : 0;
+    sealRecord(parts, { seed, offset, sequence: sequence + 1, stateBatches }, payloadChecksum, sum);
     await writeAndSync(file.fd, parts, offset);
     const place = { segment: newest().number, offset };
     for (const change of changes) live.apply(change, place);
     sequence += 1;
     for (const part of parts) offset += part.length;
+    newest().end = offset;
     markSoon();
   }
 
@@ -158,7 +186,7 @@ export async function createLogWriter(options: LogWriterOptions): Promise<LogWri
 
   for (const number of recovered.segments) {
     const from = await open(segmentFile(folder, number), 'r');
-    segments.push({ number, bytes: (await from.stat()).size });
+    segments.push({ number, bytes: (await from.stat()).size, end: recovered.ends?.get(number) ?? 0 });
     await from.close();
   }
   // What was read may be in memory alone: a process that ended in the middle of a write leaves it there.
@@ -195,6 +223,8 @@ export async function createLogWriter(options: LogWriterOptions): Promise<LogWri
       stateBatches = Math.max(stateBatches, batches);
       markSoon();
     },
+    segments: () => segments.map((segment) => ({ ...segment })),
+    unreadable: tidier.unreadable,
     size: tidier.size,
     async close() {
       clearTimeout(markTimer);

@@ -1,17 +1,33 @@
 /**
- * Opens a data folder and reads it. Where the data are damaged, a node that has other members starts with an empty folder:
- * they know what it has forgotten, and give it back.
+ * Opens a data folder and reads it. If it is damaged, the node gives up as little as possible:
+ *
+ * 1. Single flipped bits in the log and in LevelDB are corrected.
+ * 2. If the log is whole and the machine repairs its state, it starts with the log alone.
+ * 3. A node that has other members starts with an empty folder: they know what it has forgotten, and give it back.
  */
 
 import type { StoredRecord } from '../../core/machine/machine.js';
 import type { Log } from '../support/log.js';
+import { correctFolder } from './bit-correction.js';
 import { FolderDamaged } from './damage.js';
-import { openStorage, type Storage, type StorageOptions } from './open.js';
+import {
+  openScrubbedStorage,
+  type Repairs,
+  type ScrubbedStorage,
+  type Storage,
+  type StorageOptions,
+} from './open.js';
 import { setAside } from './set-aside.js';
+import { resetState } from './state-reset.js';
+import { refusalFor } from './trouble.js';
 
 export interface OpenedData<Stored> {
   readonly storage: Storage<Stored>;
   readonly stored: readonly StoredRecord<Stored>[];
+}
+
+export interface ScrubbedData<Stored> extends OpenedData<Stored> {
+  readonly storage: ScrubbedStorage<Stored>;
 }
 
 export interface OpenDataOptions<Stored> extends StorageOptions<Stored> {
@@ -21,25 +37,60 @@ export interface OpenDataOptions<Stored> extends StorageOptions<Stored> {
 }
 
 /** @throws StartRefused */
-export async function openData<Stored>(options: OpenDataOptions<Stored>): Promise<OpenedData<Stored>> {
-  try {
-    return await openAndLoad(options);
-  } catch (error) {
-    if (!options.hasOthers || !(error instanceof FolderDamaged)) throw error;
-    const { folder, damage } = error;
-    const aside = await setAside(folder, new Date());
-    options.log.error(
-      { event: 'data-damaged', damage, aside },
-      `the data folder ${folder} is damaged: ${damage}. The damaged data are in ${aside} now, and may be deleted when the ` +
-        'cluster is well. This node starts with an empty folder and gets its data from the other members',
-    );
-    return openAndLoad(options);
-  }
+export function openData<Stored>(options: OpenDataOptions<Stored>): Promise<OpenedData<Stored>> {
+  return openScrubbedData(options, 'nothing');
 }
 
-async function openAndLoad<Stored>(options: OpenDataOptions<Stored>): Promise<OpenedData<Stored>> {
-  const storage = await openStorage(options);
+/** @throws StartRefused */
+export async function openScrubbedData<Stored>(
+  options: OpenDataOptions<Stored>,
+  repairs: Repairs,
+): Promise<ScrubbedData<Stored>> {
+  const { log, hasOthers } = options;
+  const report = ({ folder, damage }: FolderDamaged, aside: string, next: string): void =>
+    log.error(
+      { event: 'data-damaged', damage, aside },
+      `the data folder ${folder} is damaged: ${damage}. The damaged data are in ${aside} now, and may be deleted when the ` +
+        `cluster is well. This node ${next} and gets its data from the other members`,
+    );
+
+  let opened = await openAndLoad(options, repairs);
+  if (opened instanceof FolderDamaged && (await correctBits(opened, log)))
+    opened = await openAndLoad(options, repairs);
+  if (opened instanceof FolderDamaged && repairs === 'from peers') {
+    const aside = await resetState(opened.folder, options.identity, options.database);
+    if (aside !== undefined) {
+      report(opened, aside, 'keeps its log');
+      opened = await openAndLoad(options, repairs);
+    }
+  }
+  if (opened instanceof FolderDamaged && hasOthers) {
+    report(opened, await setAside(opened.folder, new Date()), 'starts with an empty folder');
+    opened = await openAndLoad(options, repairs);
+  }
+  if (opened instanceof FolderDamaged) throw opened;
+  return opened;
+}
+
+async function correctBits({ folder }: FolderDamaged, log: Log): Promise<boolean> {
+  const files = await correctFolder(folder).catch((error: unknown) => {
+    throw refusalFor(folder, error) ?? error;
+  });
+  if (files.length > 0)
+    log.warn(
+      { event: 'bits-corrected', files },
+      `corrected flipped bits in ${files.join(', ')} of ${folder}. Check the disk`,
+    );
+  return files.length > 0;
+}
+
+async function openAndLoad<Stored>(
+  options: OpenDataOptions<Stored>,
+  repairs: Repairs,
+): Promise<ScrubbedData<Stored> | FolderDamaged> {
+  let storage: ScrubbedStorage<Stored> | undefined;
   try {
+    storage = await openScrubbedStorage(options, repairs);
     const stored = await storage.load();
     if (storage.upgradedFrom !== undefined) {
       options.log.info(
@@ -49,7 +100,8 @@ async function openAndLoad<Stored>(options: OpenDataOptions<Stored>): Promise<Op
     }
     return { storage, stored };
   } catch (error) {
-    await storage.close();
+    await storage?.close();
+    if (error instanceof FolderDamaged) return error;
     throw error;
   }
 }

@@ -26,6 +26,7 @@ import type { FolderId } from '../../core/wal/segment.js';
 import { decodeSafely, type Codec, type Decoded } from '../host/codec.js';
 import type { StoragePort, WriteListener } from '../host/host.js';
 import { StartRefused } from '../support/start-refused.js';
+import { openDamageList, type DamageList } from './damage-list.js';
 import { damagedFolder } from './damage.js';
 import { rowsIn, type Database, type DatabaseEngine } from './database.js';
 import { examineFolder, folderInUse, missingBatches, type Found } from './examine.js';
@@ -36,6 +37,7 @@ import {
   encodeIdentity,
   FORMAT_VERSION,
   FORMAT_WITH_RECORD_FILES,
+  FORMAT_WITH_REPAIR,
   hasLogFiles,
   type DataIdentity,
 } from './identity.js';
@@ -43,6 +45,7 @@ import type { Layout } from './layout.js';
 import { LEVELDB } from './leveldb.js';
 import { createLogWriter } from './log-writer.js';
 import { firstLayout, versionToOpen, type PreviousFormatOptions } from './previous-format.js';
+import { RECORDS_FOLDER } from './record-files.js';
 import {
   BATCHES_KEY,
   DATA_PREFIX,
@@ -54,6 +57,8 @@ import {
   unsealRecord,
   WARM_RANGES,
 } from './record.js';
+import { checkTable } from './scrub-pass.js';
+import { createScrubber, type Scrubber } from './scrubber.js';
 import { startShrinking, type Shrinking } from './shrinking.js';
 import { createStateStore, type BatchStore, type StateProgress } from './state-store.js';
 import { codeOf, reasonOf, refusalFor } from './trouble.js';
@@ -111,6 +116,17 @@ export interface StorageOptions<Stored> extends PreviousFormatOptions {
   readonly database?: DatabaseEngine | undefined;
 }
 
+/**
+ * Which damaged records a machine writes again when it is told their keys. With `nothing`, damage refuses the start. Otherwise cold records
+ * may be damaged. With `from peers` files may be missing too, and `load` leaves out the damaged records of the state.
+ */
+export type Repairs = 'nothing' | 'from memory' | 'from peers';
+
+export interface ScrubbedStorage<Stored> extends Storage<Stored> {
+  /** Undefined before `start`. */
+  scrubber(): Scrubber | undefined;
+}
+
 /** Folders that this process has open: the lock of a file keeps out other processes alone. */
 const openFolders = new Set<string>();
 
@@ -119,12 +135,20 @@ const openFolders = new Set<string>();
  *
  * @throws StartRefused
  */
-export async function openStorage<Stored>(options: StorageOptions<Stored>): Promise<Storage<Stored>> {
+export function openStorage<Stored>(options: StorageOptions<Stored>): Promise<Storage<Stored>> {
+  return openScrubbedStorage(options, 'nothing');
+}
+
+/** @throws StartRefused */
+export async function openScrubbedStorage<Stored>(
+  options: StorageOptions<Stored>,
+  repairs: Repairs,
+): Promise<ScrubbedStorage<Stored>> {
   const folder = resolve(options.folder);
   if (openFolders.has(folder)) throw folderInUse(folder);
   openFolders.add(folder);
   try {
-    return await openFolder(folder, options);
+    return await openFolder(folder, options, repairs);
   } catch (error) {
     openFolders.delete(folder);
     if (error instanceof RowDamaged) throw damagedFolder(folder, error.message);
@@ -132,7 +156,11 @@ export async function openStorage<Stored>(options: StorageOptions<Stored>): Prom
   }
 }
 
-async function openFolder<Stored>(folder: string, options: StorageOptions<Stored>): Promise<Storage<Stored>> {
+async function openFolder<Stored>(
+  folder: string,
+  options: StorageOptions<Stored>,
+  repairs: Repairs,
+): Promise<ScrubbedStorage<Stored>> {
   const { codec, fileKindOf, database: engine = LEVELDB } = options;
   const found = await examineFolder(folder, options.identity, engine);
   const clusterVersion = await versionToOpen(folder, found, options);
@@ -149,26 +177,34 @@ async function openFolder<Stored>(folder: string, options: StorageOptions<Stored
         : await currentLayout(database, folder, found, format, options);
     const { identity, isState, progress } = layout;
     const isConverted = found.type !== 'New' && found.identity.format < format;
+    const hasPeers = repairs === 'from peers' && format >= FORMAT_WITH_REPAIR;
+    const damage = await openDamageList(database);
+    if (hasPeers) await refuseDamagedTables(folder, damage);
     const filed = await openFiledRecords({
       database,
       store: layout.store,
       folder,
       kindOf: (key) => (key.startsWith(DATA_PREFIX) ? fileKindOf?.(machineKey(key)) : undefined),
       isEnabled: () => fileKindOf !== undefined && layout.hasRecordFiles(),
+      tolerates(name, isShort) {
+        damage.files.add(name);
+        return isShort ? hasPeers : repairs !== 'nothing';
+      },
     });
     opened = filed;
     await removeAgain(filed, layout.removedAgain);
 
     let queue: WriteQueue<Stored> | undefined;
     let shrinking: Shrinking | undefined;
+    let scrubber: Scrubber | undefined;
     let pins = 0;
     let failedEarly: unknown;
     const state = createStateStore(filed, codec, progress, (error) => {
       failedEarly = error;
       queue?.fail(error);
     });
-    const log = await layout.openLog(() => state.settle());
-    const read = async (
+    const log = await layout.openLog(() => state.settle(), repairs !== 'nothing');
+    const readOnce = async (
       key: string,
       snapshot?: ReturnType<Database['snapshot']>,
     ): Promise<Stored | undefined> => {
@@ -179,6 +215,13 @@ async function openFolder<Stored>(folder: string, options: StorageOptions<Stored
       if (!record.ok) throw new Error(`the record cannot be read (${record.reason})`);
       return record.value;
     };
+    const read: typeof readOnce = (key, snapshot) =>
+      readOnce(key, snapshot).catch(async () => {
+        damage.noteRecord(storageKey(key));
+        // Removals follow their write. A record that is removed must not be repaired.
+        await state.settle();
+        return readOnce(key, snapshot);
+      });
     return {
       folder,
       identity,
@@ -186,7 +229,7 @@ async function openFolder<Stored>(folder: string, options: StorageOptions<Stored
       isOldFormat,
       clusterVersion,
       async load() {
-        const records = await loadRecords(filed, folder, codec);
+        const records = await loadRecords(filed, folder, codec, hasPeers ? damage : undefined);
         layout.takeLogged((key, value) => {
           // A copy: what is decoded may refer to the bytes, and would keep a whole file of the log in memory.
           records.push(recordOf(folder, key, decodeSafely(codec, new Uint8Array(value))));
@@ -213,11 +256,16 @@ async function openFolder<Stored>(folder: string, options: StorageOptions<Stored
         );
         shrinking = startShrinking({
           records: filed,
+          damage,
           log,
           queue,
           settle: () => state.settle(),
           isPinned: () => pins > 0,
         });
+        scrubber = createScrubber(
+          { folder, records: filed, log, damage, hasTables: engine === LEVELDB },
+          shrinking,
+        );
         if (failedEarly !== undefined) queue.fail(failedEarly);
       },
       write(persist: Persist<Stored>) {
@@ -234,9 +282,19 @@ async function openFolder<Stored>(folder: string, options: StorageOptions<Stored
           release: () => (released ??= snapshot.close().finally(() => (pins -= 1))),
         };
       },
-      compact: () => shrinking?.compact() ?? Promise.resolve(),
+      scrubber: () => scrubber,
+      async compact() {
+        await shrinking?.compact();
+        const kept = [...filed.uses].find(
+          ([file, use]) => use.liveBytes < use.end && damage.files.has(`${RECORDS_FOLDER}/${file}`),
+        );
+        if (kept === undefined && log.unreadable().length === 0) return;
+        throw new Error(
+          `${kept === undefined ? 'the log' : `${RECORDS_FOLDER}/${kept[0]}`} in ${folder} is damaged, and still has removed records. Try again when it is repaired`,
+        );
+      },
       async close() {
-        await shrinking?.close();
+        await Promise.all([scrubber?.close(), shrinking?.close()]);
         await queue?.settled();
         await log.close();
         await filed.files.close();
@@ -248,6 +306,14 @@ async function openFolder<Stored>(folder: string, options: StorageOptions<Stored
     await opened?.files.close();
     await database.close();
     throw error;
+  }
+}
+
+/** A start checks only some of the tables. The scrubber may know of others. */
+async function refuseDamagedTables(folder: string, { files }: DamageList): Promise<void> {
+  for (const name of files) {
+    if (name.endsWith('.ldb') && (await checkTable(folder, Number.parseInt(name, 10))).isDamaged)
+      throw damagedFolder(folder, `its table ${name} is damaged`);
   }
 }
 
@@ -309,7 +375,15 @@ async function currentLayout<Stored>(
       });
       recovered.live.forgetValues();
     },
-    openLog: (settle) => createLogWriter({ folder, id, recovered, settle }),
+    openLog: (settle, keepsUnreadable) =>
+      createLogWriter({
+        folder,
+        id,
+        recovered,
+        settle,
+        keepsUnreadable,
+        hasSums: () => formatNow >= FORMAT_WITH_REPAIR,
+      }),
   };
 }
 
@@ -375,18 +449,24 @@ async function removeAgain(store: BatchStore, keys: readonly string[]): Promise<
   await batch.write({ sync: true });
 }
 
+/** @param damage takes the records with a wrong checksum. Without it they refuse the start. */
 async function loadRecords<Stored>(
   filed: FiledRecords,
   folder: string,
   codec: Codec<Stored>,
+  damage: DamageList | undefined,
 ): Promise<StoredRecord<Stored>[]> {
   const records: StoredRecord<Stored>[] = [];
+  const take = (key: string, sealed: Uint8Array): void => {
+    const record = recordIn(codec, key, sealed);
+    if (!record.ok && damage !== undefined) damage.noteRecord(key);
+    else records.push(recordOf(folder, machineKey(key), record));
+  };
   try {
     for (const range of WARM_RANGES) {
       for await (const rows of rowsIn(filed.database, range))
-        for (const [key, sealed] of rows) records.push(readRecord(folder, codec, key, sealed));
-      for await (const [key, sealed] of filed.recordsIn(range))
-        records.push(readRecord(folder, codec, key, sealed));
+        for (const [key, sealed] of rows) take(key, sealed);
+      for await (const [key, sealed] of filed.recordsIn(range)) take(key, sealed);
     }
   } catch (error) {
     throw error instanceof RowDamaged ? damagedFolder(folder, error.message) : error;
@@ -399,15 +479,6 @@ function recordIn<Stored>(codec: Codec<Stored>, stored: string, sealed: Uint8Arr
   return bytes === undefined
     ? { ok: false, reason: 'its checksum does not match' }
     : decodeSafely(codec, bytes);
-}
-
-function readRecord<Stored>(
-  folder: string,
-  codec: Codec<Stored>,
-  stored: string,
-  sealed: Uint8Array,
-): StoredRecord<Stored> {
-  return recordOf(folder, machineKey(stored), recordIn(codec, stored, sealed));
 }
 
 function recordOf<Stored>(folder: string, key: string, decoded: Decoded<Stored>): StoredRecord<Stored> {

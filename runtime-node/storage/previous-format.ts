@@ -70,6 +70,8 @@ export async function firstLayout(database: Database, found: Found, expected: Da
       Promise.resolve({
         append: () => Promise.reject(new ImpossibleState('a folder of format 2 has no files for the log')),
         note: () => undefined,
+        segments: () => [],
+        unreadable: () => [],
         isUntidy: () => false,
         retire: () => Promise.resolve(),
         removed: () => Promise.resolve(),

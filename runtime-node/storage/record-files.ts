@@ -9,7 +9,7 @@ import { join } from 'node:path';
 
 import { syncFolder } from './files.js';
 import { FOR_RECORDS, writeAndSync } from './synced-write.js';
-import { codeOf } from './trouble.js';
+import { codeOf, ifUnreadable } from './trouble.js';
 
 export const RECORDS_FOLDER = 'records';
 
@@ -30,8 +30,10 @@ export interface RecordFiles {
   readonly sizes: ReadonlyMap<string, number>;
   /** Resolves when the parts are durable, with the place of all of them together. */
   append(kind: string, parts: readonly Uint8Array[]): Promise<Place>;
-  /** Gives fewer bytes if the file ends early. */
+  /** Gives fewer bytes if the file ends early, and none if it is missing or the disk cannot read it. */
   read(place: Place, into?: Buffer): Promise<Uint8Array>;
+  /** A file that is missing or too short counts with this size, and its name stays taken. */
+  expect(file: string, bytes: number): void;
   /** Nothing more is appended to this file. */
   retire(file: string): Promise<void>;
   /** Reads that have begun still succeed. */
@@ -48,10 +50,11 @@ export async function openRecordFiles(dataFolder: string): Promise<RecordFiles> 
   const folder = join(dataFolder, RECORDS_FOLDER);
   const sizes = new Map<string, number>();
   let lastNumber = 0;
-  for (const file of await recordFilesIn(dataFolder)) {
-    sizes.set(file, (await stat(join(folder, file))).size);
+  const expect = (file: string, bytes: number): void => {
+    sizes.set(file, bytes);
     lastNumber = Math.max(lastNumber, Number.parseInt(file, 10));
-  }
+  };
+  for (const file of await recordFilesIn(dataFolder)) expect(file, (await stat(join(folder, file))).size);
   const appending = new Map<string, Appending>();
   /** The least recently used first. */
   const reading = new Map<string, Promise<FileHandle>>();
@@ -84,6 +87,7 @@ export async function openRecordFiles(dataFolder: string): Promise<RecordFiles> 
 
   return {
     sizes,
+    expect,
     async append(kind, parts) {
       const { file, handle } = appending.get(kind) ?? (await create(kind));
       const offset = sizes.get(file) ?? 0;
@@ -101,14 +105,19 @@ export async function openRecordFiles(dataFolder: string): Promise<RecordFiles> 
       if (reading.size > MAX_OPEN_FILES) void stopReading(oldest);
       return opening
         .then((handle) => handle.read(into, 0, length, offset))
-        .then(({ buffer, bytesRead }) => buffer.subarray(0, bytesRead));
+        .then(({ buffer, bytesRead }) => buffer.subarray(0, bytesRead))
+        .catch((error: unknown) => {
+          // The next read opens the file again.
+          void stopReading(file);
+          return ifUnreadable(into.subarray(0, 0))(error);
+        });
     },
     retire,
     async remove(file) {
       sizes.delete(file);
       await retire(file);
       await stopReading(file);
-      await rm(join(folder, file));
+      await rm(join(folder, file), { force: true });
     },
     async close() {
       for (const { file } of [...appending.values()]) await retire(file);

@@ -15,12 +15,13 @@ export function isSetAside(name: string): boolean {
  * Moves all that is in the data folder into a new folder inside of it.
  *
  * @param at names the new folder.
+ * @param kept names that stay.
  * @returns the path of that folder.
  */
-export async function setAside(folder: string, at: Date): Promise<string> {
+export async function setAside(folder: string, at: Date, kept: readonly string[] = []): Promise<string> {
   const aside = join(folder, `${PREFIX}${at.toISOString().replace(/[:.]/g, '-')}`);
   await mkdir(aside);
-  const names = (await readdir(folder)).filter((name) => !isSetAside(name));
+  const names = (await readdir(folder)).filter((name) => !isSetAside(name) && !kept.includes(name));
   // The file that makes it a database goes last: what is left behind by a crash is refused again, not taken for new.
   for (const name of [
     ...names.filter((each) => each !== 'CURRENT'),

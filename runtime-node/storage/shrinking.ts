@@ -3,6 +3,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 
 import type { Removal } from '../../core/wal/write-order.js';
+import type { DamageList } from './damage-list.js';
 import { createDeadSpace } from './dead-space.js';
 import { createFileCleaning } from './file-cleaning.js';
 import type { FiledRecords } from './filed-records.js';
@@ -13,11 +14,16 @@ export interface Shrinking {
   readonly note: (removals: readonly Removal[]) => void;
   /** Rewrites the files, so that none has a record that was removed before the call. */
   compact(): Promise<void>;
+  /** Copies the live records of a file into others, and removes it. */
+  replaceFile(file: string): Promise<void>;
+  /** The same for the retired files of the log. With `beginsSegment` these are all that it has now. */
+  replaceLog(beginsSegment: boolean): Promise<void>;
   close(): Promise<void>;
 }
 
 export interface ShrinkingOptions {
   readonly records: FiledRecords;
+  readonly damage: DamageList;
   readonly log: Pick<LogWriter, 'append' | 'isUntidy' | 'retire' | 'removed'>;
   readonly queue: Pick<WriteQueue<unknown>, 'between' | 'fail'>;
   /** Resolves when the removals from LevelDB are durable. */
@@ -30,10 +36,17 @@ const LOOK_EVERY_MS = 5_000;
 /** The log reads what it must copy in the background. */
 const TIDY_PAUSE_MS = 5;
 
-export function startShrinking({ records, log, queue, settle, isPinned }: ShrinkingOptions): Shrinking {
+export function startShrinking({
+  records,
+  damage,
+  log,
+  queue,
+  settle,
+  isPinned,
+}: ShrinkingOptions): Shrinking {
   const closing = new AbortController();
   const deadSpace = createDeadSpace(records.database, closing.signal);
-  const cleaning = createFileCleaning(records, isPinned, closing.signal);
+  const cleaning = createFileCleaning(records, damage, isPinned, closing.signal);
   let last: Promise<void> = Promise.resolve();
   const timer = setTimeout(() => void inTurn(look).catch(() => undefined), LOOK_EVERY_MS).unref();
 
@@ -71,6 +84,12 @@ export function startShrinking({ records, log, queue, settle, isPinned }: Shrink
         await cleaning.cleanAll();
         await deadSpace.compactAll();
         await queue.between(() => log.retire());
+        await tidyLog();
+      }),
+    replaceFile: (file) => inTurn(() => cleaning.clean(file)),
+    replaceLog: (beginsSegment) =>
+      inTurn(async () => {
+        if (beginsSegment) await queue.between(() => log.retire());
         await tidyLog();
       }),
     close() {

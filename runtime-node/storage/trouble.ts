@@ -86,3 +86,11 @@ export function codeOf(error: unknown): string | undefined {
   const cause = error.cause instanceof Error ? error.cause : error;
   return 'code' in cause && typeof cause.code === 'string' ? cause.code : undefined;
 }
+
+/** For `catch`: the value if the file is missing or the disk cannot read it. Other errors, such as too many open files, are no damage. */
+export function ifUnreadable<Value>(value: Value): (error: unknown) => Value {
+  return (error) => {
+    if (['ENOENT', 'EIO', 'EBADMSG'].includes(codeOf(error) ?? '')) return value;
+    throw error;
+  };
+}

@@ -1,7 +1,7 @@
 /** The part of a node's start that `startServer` and `startEmbedded` share: its settings, its data folder, and its running machine. */
 
 import '../host/digests.js';
-import { fileKindOf, isStateKey } from '../../core/actors/background-writer/journal.js';
+import { fileKindOf, isStateKey, withDamagedChunks } from '../../core/actors/background-writer/journal.js';
 import type { StoredRecord } from '../../core/machine/machine.js';
 import type { Stored } from '../../core/messages/disk.js';
 import type { NodeMessage } from '../../core/messages/node-message.js';
@@ -9,11 +9,13 @@ import type { NodeMachine } from '../../core/node/host.js';
 import type { NodeState } from '../../core/node/state.js';
 import { checkNodeOptions, type ThreadedNodeOptions } from '../../core/settings/options.js';
 import { startHost, type StoragePort, type TransportPort } from '../host/host.js';
-import { openData, type OpenDataOptions, type OpenedData } from '../storage/open-data.js';
+import { openScrubbedData, type OpenDataOptions, type ScrubbedData } from '../storage/open-data.js';
+import type { Scrubber } from '../storage/scrubber.js';
 import type { Log } from '../support/log.js';
 import type { OpenParts } from '../support/open-parts.js';
 import { StartRefused } from '../support/start-refused.js';
 import type { NodeHost, WorkCounts } from './node-host.js';
+import { watchDamage } from './observe/damage-watch.js';
 import { watchDisk, type DiskWatch } from './observe/disk-watch.js';
 import { countingFrames, countingSyncs } from './observe/work-counts.js';
 import type { RangeService } from './ranges/service.js';
@@ -37,15 +39,18 @@ export function checkedOptions<Options extends ThreadedNodeOptions>(
 export async function openNodeData(
   options: Omit<OpenDataOptions<Stored>, 'codec' | 'isState' | 'fileKindOf'>,
   parts: OpenParts,
-): Promise<OpenedData<Stored>> {
-  const { storage, stored } = await openData<Stored>({
-    ...options,
-    codec: STORED_CODEC,
-    isState: isStateKey,
-    fileKindOf,
-  });
+): Promise<ScrubbedData<Stored>> {
+  const { storage, stored } = await openScrubbedData<Stored>(
+    {
+      ...options,
+      codec: STORED_CODEC,
+      isState: isStateKey,
+      fileKindOf,
+    },
+    options.hasOthers ? 'from peers' : 'from memory',
+  );
   parts.add('storage', () => storage.close());
-  return { storage, stored };
+  return { storage, stored: options.hasOthers ? withDamagedChunks(stored) : stored };
 }
 
 export interface Assembly {
@@ -57,6 +62,8 @@ export interface Assembly {
   readonly stored: readonly StoredRecord<Stored>[];
   /** The folder whose disk is watched; undefined for a storage in memory. */
   readonly folder: string | undefined;
+  readonly scrubber: (() => Scrubber | undefined) | undefined;
+  readonly scrubBytesPerSecond: number;
   readonly transport: TransportPort<NodeMessage>;
   readonly ranges: RangeService;
   readonly watches: WatchService;
@@ -102,7 +109,10 @@ export function assembleNode(assembly: Assembly, parts: OpenParts): AssembledNod
       effects.follow(state);
     },
   });
-  const host: NodeHost = { ...started, work };
+  const scrubber = assembly.scrubber?.();
+  const damage = scrubber && watchDamage(scrubber, assembly.scrubBytesPerSecond, started, log);
+  parts.add('observers', damage?.stop);
+  const host: NodeHost = { ...started, work, damage: damage?.status };
   parts.add('host', host.stop);
   parts.add('host', effects.stop);
   const disk = folder === undefined ? undefined : watchDisk(folder, host, log);

@@ -1,6 +1,7 @@
 /** Which messages between nodes may be large, and which of them have to keep their order. */
 
 import type { NodeMessage } from '../../core/messages/node-message.js';
+import type { RepairMessage } from '../../core/messages/repair.js';
 import { valueBytesIn } from '../../core/operations/operation.js';
 import type { MessageOrder } from '../transport/options.js';
 
@@ -17,7 +18,7 @@ export const MESSAGE_ORDER: MessageOrder<NodeMessage> = {
     if (message.type === 'SnapshotChunk') return message.group;
     return message.type === 'Group' && message.message.type === 'Append' ? message.group : undefined;
   },
-  isLarge(message) {
+  isLarge(message: NodeMessage | RepairMessage) {
     switch (message.type) {
       case 'MemberMessage':
         return MESSAGE_ORDER.isLarge(message.message);
@@ -25,6 +26,8 @@ export const MESSAGE_ORDER: MessageOrder<NodeMessage> = {
         return message.message.type === 'Append' && hasMoreThan(LARGE_BYTES, message.message.entries);
       case 'SnapshotChunk':
         return true;
+      case 'RecordAnswer':
+        return message.bytes.length > LARGE_BYTES;
       case 'Forward':
         return valueBytesIn(message.operation) > LARGE_BYTES;
       case 'ForwardAnswer': {

@@ -1,7 +1,8 @@
 /** All that a node tells Prometheus, at `GET /metrics`. */
 
-import { gauge, renderMetrics, type MetricFamily } from '../support/exposition.js';
+import { counter, gauge, renderMetrics, type MetricFamily } from '../support/exposition.js';
 import { processFamilies } from '../support/process-metrics.js';
+import type { DamageStatus } from './node-host.js';
 import type { DiskReading } from './observe/disk-watch.js';
 import { entityFamilies } from './observe/entity-metrics.js';
 import { nodeFamilies, type NodeReadings } from './observe/node-metrics.js';
@@ -22,6 +23,7 @@ export interface Readings {
   /** Undefined where it is not known, or nothing is kept on a disk. */
   readonly disk?: DiskReading | undefined;
   readonly stall?: Stall | undefined;
+  readonly damage?: DamageStatus | undefined;
 }
 
 interface Stall {
@@ -37,6 +39,7 @@ export function metricsPage({
   isReady,
   disk,
   stall,
+  damage,
 }: Readings): string {
   return renderMetrics([
     gauge('wavetank_ready', 'Whether this node takes requests.', isReady ? 1 : 0),
@@ -47,9 +50,45 @@ export function metricsPage({
     ...(node && ranges ? rangeFamilies(node.state, ranges) : []),
     ...(disk === undefined ? [] : diskFamilies(disk, node?.state.isDiskLow === true)),
     ...(stall === undefined ? [] : stallFamilies(stall)),
+    ...(damage === undefined ? [] : damageFamilies(damage)),
     ...threads,
     ...processFamilies(),
   ]);
+}
+
+function damageFamilies(damage: DamageStatus): readonly MetricFamily[] {
+  return [
+    gauge(
+      'wavetank_damaged_files',
+      'Files of the data folder that are known to be damaged.',
+      damage.damagedFiles.length,
+    ),
+    gauge(
+      'wavetank_damaged_records',
+      'Stored records that cannot be read, and wait for their repair.',
+      damage.damagedRecords,
+    ),
+    gauge(
+      'wavetank_damaged_partitions',
+      'Partitions whose replica on this node waits for a repair.',
+      damage.damagedPartitions.length,
+    ),
+    counter(
+      'wavetank_damage_repairs_total',
+      'Damaged files and records that were repaired, replaced or removed.',
+      damage.repaired,
+    ),
+    counter(
+      'wavetank_scrub_bytes_total',
+      'Bytes that the background check of the data folder has read.',
+      damage.checkedBytes,
+    ),
+    counter(
+      'wavetank_scrub_passes_total',
+      'Background checks that have reached the end of the data folder.',
+      damage.passes,
+    ),
+  ];
 }
 
 function stallFamilies({ silenceMs, isStalled }: Stall): readonly MetricFamily[] {

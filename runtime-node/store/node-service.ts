@@ -204,6 +204,7 @@ export function createNodeService(
         threads: host && threads?.families(),
         isReady: whyNotReady() === undefined,
         disk: disk(),
+        damage: host?.damage?.(),
         stall: host && {
           silenceMs: diskSilenceMs(host.state().diskWork, host.now()),
           isStalled: whyStalled(options, host) !== undefined,

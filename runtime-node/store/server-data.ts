@@ -4,7 +4,7 @@ import type { Stored } from '../../core/messages/disk.js';
 import type { NodeOptions, ThreadedNodeOptions } from '../../core/settings/options.js';
 import { openRecorder, type Recorder } from '../recorder/recorder.js';
 import type { Security } from '../security/security.js';
-import type { OpenedData } from '../storage/open-data.js';
+import type { ScrubbedData } from '../storage/open-data.js';
 import type { Log } from '../support/log.js';
 import { isLittleMemory, memoryLimit } from '../support/memory-limit.js';
 import type { OpenParts } from '../support/open-parts.js';
@@ -15,7 +15,7 @@ import { versionToJoin } from './upgrades/joining.js';
 import { nodeUpgrade, type NodeUpgrade } from './upgrades/node-upgrade.js';
 
 export interface ServerData {
-  readonly storage: OpenedData<Stored>['storage'];
+  readonly storage: ScrubbedData<Stored>['storage'];
   readonly nodeOptions: ThreadedNodeOptions;
   readonly upgrade: NodeUpgrade;
   /** The options with which the machine is made. A recording may have changed them. */
@@ -29,7 +29,7 @@ export async function openServerData(
   asked: NodeOptions,
   security: Security,
   parts: OpenParts,
-): Promise<ServerData & Pick<OpenedData<Stored>, 'stored'>> {
+): Promise<ServerData & Pick<ScrubbedData<Stored>, 'stored'>> {
   const { cluster, partitions, log } = options;
   const { storage, stored } = await openNodeData(
     {

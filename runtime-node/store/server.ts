@@ -227,6 +227,8 @@ function run(
       storage: platform?.watchStorage(storage) ?? storage,
       stored,
       folder: storage.folder,
+      scrubber: storage.scrubber,
+      scrubBytesPerSecond: withDefaultTuning(nodeOptions).scrubBytesPerSecond,
       transport: threads?.around(transport) ?? transport,
       ranges: nodeService.ranges,
       watches,

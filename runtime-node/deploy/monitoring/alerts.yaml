@@ -104,6 +104,20 @@ groups:
         annotations:
           summary: 'The disk of {{ $labels.instance }} does not answer. Stop no other node.'
 
+      - alert: WavetankDataDamaged
+        expr: wavetank_damaged_files + wavetank_damaged_records + wavetank_damaged_partitions > 0
+        for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: '{{ $labels.instance }} has damaged data that it has not repaired. Stop no other node.'
+
+      - alert: WavetankDataRepaired
+        expr: increase(wavetank_damage_repairs_total[1d]) > 0
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $labels.instance }} has repaired damaged data. Its disk may be failing.'
+
       - alert: WavetankDiskFull
         expr: wavetank_disk_low == 1
         for: 1m

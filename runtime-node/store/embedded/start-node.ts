@@ -8,7 +8,7 @@ import { createNode } from '../../../core/node/node.js';
 import type { NodeState } from '../../../core/node/state.js';
 import { describeNode, type NodeStatus } from '../../../core/node/status.js';
 import type { ClientAnswer } from '../../../core/operations/command.js';
-import { DEFAULT_NODE_OPTIONS, type NodeOptions } from '../../../core/settings/options.js';
+import { DEFAULT_NODE_OPTIONS, withDefaultTuning, type NodeOptions } from '../../../core/settings/options.js';
 import type { NodeTuning } from '../../../core/settings/tuning.js';
 import type { TransactionAnswer } from '../../../core/transactions/calls.js';
 import type { CommonOptions } from '../../client/client.js';
@@ -106,6 +106,8 @@ async function start(
       storage,
       stored,
       folder,
+      scrubber: 'scrubber' in storage ? storage.scrubber : undefined,
+      scrubBytesPerSecond: withDefaultTuning(nodeOptions).scrubBytesPerSecond,
       transport: { start: () => undefined, send: () => undefined },
       ranges,
       watches,
@@ -165,6 +167,7 @@ async function start(
         ranges,
         isReady: !port.isClosed() && fatal === undefined,
         disk: diskSpace(),
+        damage: host.damage?.(),
       });
       return page + watches.metrics();
     },

@@ -1,55 +1,23 @@
 /** Records in plain files, through the storage that a node uses. */
 
 import { randomBytes } from 'node:crypto';
-import { appendFile, readdir, readFile, rm, stat, truncate, writeFile } from 'node:fs/promises';
+import { appendFile, rm, truncate, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 
 import { describe, expect, it } from 'vitest';
 
-import type { StorageChange } from '../../../core/machine/machine.js';
-import { writeNumber } from '../../../core/machine/units.js';
 import { FolderDamaged } from '../../../runtime-node/storage/damage.js';
 import { openStorage, type StorageOptions } from '../../../runtime-node/storage/open.js';
 import { recordFilesIn } from '../../../runtime-node/storage/record-files.js';
 import { temporaryFolder } from '../support/temporary-folder.js';
-import { textCodec } from '../support/text-codec.js';
-
-const identity = { cluster: 'test', node: 1, partitions: 1, voters: [1] };
+import { drop, FILED, filesWith, put, startWriting } from './filed-storage.js';
 
 async function started(folder: string, options: Partial<StorageOptions<string>> = {}) {
-  const storage = await openStorage({
-    folder,
-    identity,
-    codec: textCodec,
-    isState: (key) => key.startsWith('state/'),
-    fileKindOf: (key) => (key.startsWith('cold/') ? 'cold' : key.startsWith('state/') ? 'warm' : undefined),
-    ...options,
-  });
-  const loaded = await storage.load();
-  let writes = 0;
-  let settle: { completed(): void; failed(reason: Error): void };
-  storage.start({ completed: () => settle.completed(), failed: (_, why) => settle.failed(new Error(why)) });
-  const write = (...changes: StorageChange<string>[]): Promise<void> =>
-    new Promise((completed, failed) => {
-      settle = { completed, failed };
-      storage.write({ type: 'Persist', write: writeNumber((writes += 1)), changes });
-    });
-  return { storage, loaded, write };
+  const storage = await openStorage({ ...FILED, folder, ...options });
+  return { storage, loaded: await storage.load(), write: startWriting(storage) };
 }
 
-const put = (key: string, value: string) => ({ type: 'Put', key, value }) as const;
-const drop = (key: string) => ({ type: 'Drop', key }) as const;
 const unique = (): string => randomBytes(32).toString('hex');
-
-/** The files below the folder that have this text. */
-async function filesWith(folder: string, text: string): Promise<string[]> {
-  const found: string[] = [];
-  for (const name of await readdir(folder, { recursive: true })) {
-    const path = join(folder, name);
-    if ((await stat(path)).isFile() && (await readFile(path)).includes(text)) found.push(name);
-  }
-  return found;
-}
 
 describe('a record that never changes', () => {
   it('is stored once, outside LevelDB, and is there after a restart', async () => {

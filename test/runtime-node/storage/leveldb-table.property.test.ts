@@ -8,7 +8,8 @@ import fc from 'fast-check';
 import { Level } from 'level';
 import { beforeAll, describe, expect, it } from 'vitest';
 
-import { damageOfTable } from '../../../runtime-node/storage/leveldb-table.js';
+import { correctJournal } from '../../../runtime-node/storage/leveldb-check.js';
+import { correctTable, damageOfTable } from '../../../runtime-node/storage/leveldb-table.js';
 import { decompressSnappy } from '../../../runtime-node/storage/snappy.js';
 
 /** Values that a compressor makes much of, and some that it cannot; so many that the index has more than one entry. */
@@ -52,6 +53,31 @@ describe.each([true, false])('a table of LevelDB (compressed: %s)', (compression
         other[at] = (other[at] as number) ^ flip;
 
         expect(damageOfTable(other)).toMatch(/is damaged in the block at byte \d+/);
+      }),
+    );
+  });
+
+  it('is whole again after the correction of any flipped bit', () => {
+    const fromEnd = fc.oneof(fc.nat(table.length - 1), fc.nat(60));
+    fc.assert(
+      fc.property(fromEnd, fc.nat(7), (back, bit) => {
+        const other = Buffer.from(table);
+        other[table.length - 1 - back]! ^= 1 << bit;
+
+        correctTable(other);
+
+        expect(damageOfTable(other)).toBeUndefined();
+        expect(other.subarray(0, -48).equals(table.subarray(0, -48))).toBe(true);
+      }),
+    );
+  });
+
+  it('never makes a correction throw, whatever it is', () => {
+    fc.assert(
+      fc.property(fc.uint8Array({ maxLength: 80, size: 'max' }), fc.nat(60), (bytes, kept) => {
+        const file = Buffer.concat([bytes, table.subarray(table.length - kept)]);
+
+        for (const correct of [correctTable, correctJournal]) expect(() => correct(file)).not.toThrow();
       }),
     );
   });

@@ -27,10 +27,10 @@ async function read(bytes: Buffer, keys: readonly string[]) {
     },
   } as unknown as OpenSegment['file'];
   const wanted = keys.map((key) => ({ key, record: { offset: 0 } as LiveRecord }));
-  const values: string[] = [];
-  const segment = { file, path: 'segment', bytes: bytes.length, seed: SEED };
+  const values: (string | undefined)[] = [];
+  const segment = { file, bytes: bytes.length, seed: SEED };
   for await (const { value } of liveValues(segment, wanted, ({ key }) => key !== 'large'))
-    values.push(Buffer.from(value).toString());
+    values.push(value && Buffer.from(value).toString());
   return { values, lengths };
 }
 
@@ -44,9 +44,9 @@ it('reads a large record once for all its live keys, and in pieces', async () =>
   expect(Math.max(...lengths)).toBe(1 << 20);
 });
 
-it('refuses a record whose payload has changed', async () => {
+it('gives no value of a record whose payload has changed', async () => {
   const bytes = recordOfValues();
   bytes[2 << 20] = 6;
 
-  await expect(read(bytes, ['a'])).rejects.toThrow('the record at byte 0 of segment cannot be read any more');
+  expect((await read(bytes, ['a'])).values).toEqual([undefined]);
 });

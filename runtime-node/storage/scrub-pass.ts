@@ -1,0 +1,127 @@
+/** One pass of the scrubber over an open data folder: the log, the tables of LevelDB, the records in them, and the files of records. */
+
+import { open, readFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { crc32 } from 'node:zlib';
+
+import { headerAt, RECORD_HEADER_BYTES } from '../../core/wal/record.js';
+import { decodeSegmentHeader, SEGMENT_HEADER_BYTES, segmentSeed } from '../../core/wal/segment.js';
+import type { DamageList } from './damage-list.js';
+import { PLACE_PREFIX, rangeUnder, type FileUse } from './file-index.js';
+import type { FiledRecords } from './filed-records.js';
+import { liveTables, tableName } from './leveldb-check.js';
+import { damageOfTable } from './leveldb-table.js';
+import { segmentName } from './log-folder.js';
+import type { Segment } from './log-tidying.js';
+import type { LogWriter } from './log-writer.js';
+import { checksumOf } from './paced.js';
+import { RECORDS_FOLDER } from './record-files.js';
+import { DATA_PREFIX, unsealRecord } from './record.js';
+import { ifUnreadable } from './trouble.js';
+
+export interface Scrubbed {
+  readonly folder: string;
+  readonly records: FiledRecords;
+  readonly log: Pick<LogWriter, 'segments' | 'unreadable'>;
+  readonly damage: DamageList;
+  /** False for a database other than LevelDB. */
+  readonly hasTables: boolean;
+}
+
+/** Each step gives the number of bytes that it has read, so that the caller can pause. */
+type Steps<Result = void> = AsyncGenerator<number, Result>;
+
+const STEP_BYTES = 1 << 18;
+/** What a row of LevelDB or a record of the log costs beside its bytes. */
+const ROW_BYTES = 256;
+
+export async function* scrubPass({ folder, records, log, damage, hasTables }: Scrubbed): Steps {
+  for (const { number } of log.segments()) {
+    const find = (): Segment | undefined => log.segments().find((one) => one.number === number);
+    const segment = find();
+    if (segment !== undefined && !(yield* isSegmentWhole(folder, segment)) && find() !== undefined)
+      damage.files.add(segmentName(number));
+  }
+  for (const number of hasTables ? await liveTables(folder) : []) {
+    const { bytes, isDamaged } = await checkTable(folder, number);
+    if (isDamaged) damage.files.add(tableName(number));
+    yield bytes;
+  }
+  for (const file of [...records.uses.keys()].sort()) {
+    const use = records.uses.get(file);
+    if (use === undefined || file <= damage.position) continue;
+    const name = `${RECORDS_FOLDER}/${file}`;
+    if (!(yield* isFileWhole(join(folder, name), use)) && records.uses.has(file)) damage.files.add(name);
+    damage.position = file;
+  }
+  damage.position = '';
+  // LevelDB may have copied damaged rows into a table with good checksums.
+  for (const prefix of [DATA_PREFIX, PLACE_PREFIX]) yield* scrubRows(records, damage, prefix);
+}
+
+/** A table that LevelDB no longer uses is not damaged. */
+export async function checkTable(
+  folder: string,
+  number: number,
+): Promise<{ bytes: number; isDamaged: boolean }> {
+  const file = await readFile(join(folder, tableName(number))).catch(ifUnreadable(Buffer.alloc(0)));
+  return {
+    bytes: file.length,
+    isDamaged: damageOfTable(file) !== undefined && (await liveTables(folder)).has(number),
+  };
+}
+
+async function* isSegmentWhole(folder: string, { number, bytes, end }: Segment): Steps<boolean> {
+  const file = await readFile(join(folder, segmentName(number))).catch(ifUnreadable(Buffer.alloc(0)));
+  const named = decodeSegmentHeader(file);
+  yield file.length;
+  if (named?.segment !== number || file.length !== bytes) return false;
+  const seed = segmentSeed(named.folder, number);
+  for (let offset = SEGMENT_HEADER_BYTES; offset < end;) {
+    const header = headerAt(file, offset, seed);
+    const payload = file.subarray(offset + RECORD_HEADER_BYTES, header?.end);
+    if (header === undefined || (await checksumOf([payload])) !== header.payloadChecksum) return false;
+    offset = header.end;
+    yield ROW_BYTES;
+  }
+  return true;
+}
+
+/** It opens the file anew, so it notices one that was removed or replaced. */
+async function* isFileWhole(path: string, { end, checksum }: FileUse): Steps<boolean> {
+  const file = await open(path, 'r').catch(ifUnreadable(undefined));
+  if (file === undefined) return false;
+  try {
+    const buffer = Buffer.allocUnsafeSlow(Math.min(STEP_BYTES, end));
+    let sum = 0;
+    for (let offset = 0; offset < end;) {
+      const length = Math.min(buffer.length, end - offset);
+      const { bytesRead } = await file.read(buffer, 0, length, offset).catch(ifUnreadable({ bytesRead: 0 }));
+      if (bytesRead === 0) return false;
+      sum = crc32(buffer.subarray(0, bytesRead), sum);
+      offset += bytesRead;
+      yield bytesRead;
+    }
+    return sum === checksum;
+  } finally {
+    await file.close();
+  }
+}
+
+/** Each step has an iterator of its own, because an open one keeps removed rows on the disk. */
+async function* scrubRows({ database }: FiledRecords, damage: DamageList, prefix: string): Steps {
+  for (const range = { ...rangeUnder(prefix) }; ;) {
+    const iterator = database.iterator({ ...range, highWaterMarkBytes: STEP_BYTES });
+    const rows = await iterator.nextv(STEP_BYTES / ROW_BYTES).finally(() => iterator.close());
+    const last = rows.at(-1)?.[0];
+    if (last === undefined || last < range.gte) return;
+    let bytes = 0;
+    for (const [key, sealed] of rows) {
+      if (unsealRecord(key, sealed) === undefined)
+        damage.noteRecord(prefix === PLACE_PREFIX ? key.slice(prefix.length) : key);
+      bytes += sealed.length + ROW_BYTES;
+    }
+    range.gte = `${last}\x00`;
+    yield bytes;
+  }
+}

@@ -1,0 +1,167 @@
+/**
+ * The scrubber reads an open data folder again and again at a bounded rate (`scrub-pass.ts`), and gets rid of the damaged files.
+ *
+ * It cannot repair a record. It names the keys, and the machine writes them again. The file is then replaced by a copy of its live records.
+ */
+
+import { setTimeout as sleep } from 'node:timers/promises';
+
+import { correctFile } from './bit-correction.js';
+import { liveRecordsIn } from './file-cleaning.js';
+import { segmentName } from './log-folder.js';
+import { RECORDS_FOLDER } from './record-files.js';
+import { machineKey, unsealRecord } from './record.js';
+import { checkTable, scrubPass, type Scrubbed } from './scrub-pass.js';
+import type { Shrinking } from './shrinking.js';
+
+export interface Scrubber {
+  /** Makes one pass. */
+  pass(bytesPerSecond: number): Promise<void>;
+  /**
+   * Looks at the known damage again, and repairs what needs no help. One call at a time.
+   *
+   * @returns some keys of the machine whose records are still damaged. The next call begins with the others.
+   */
+  heal(): Promise<readonly string[]>;
+  status(): ScrubStatus;
+  close(): Promise<void>;
+}
+
+export interface ScrubStatus {
+  readonly damagedRecords: number;
+  readonly damagedFiles: readonly string[];
+  /** Since the start: the records and files that are good again or gone, the bytes that were checked, and the complete passes. */
+  readonly repaired: number;
+  readonly checkedBytes: number;
+  readonly passes: number;
+}
+
+/** Records, and files, at which one call of `heal` looks. */
+const RECORDS_AT_ONCE = 512;
+const FILES_AT_ONCE = 4;
+const [SHORTEST_PAUSE_MS, LONGEST_PAUSE_MS] = [10, 2 ** 31 - 1];
+
+export function createScrubber(
+  scrubbed: Scrubbed,
+  shrinking: Pick<Shrinking, 'replaceFile' | 'replaceLog'>,
+): Scrubber {
+  const { folder, records, log, damage } = scrubbed;
+  const closing = new AbortController();
+  const { signal } = closing;
+  const counts = { repaired: 0, checkedBytes: 0, passes: 0 };
+  const running = new Set<Promise<unknown>>();
+  /** The segments of the log before this one are being emptied. */
+  let retiredBefore = 0;
+
+  async function pass(bytesPerSecond: number): Promise<void> {
+    const pace = paced(bytesPerSecond, (ms) => sleep(ms, undefined, { signal, ref: false }));
+    for await (const bytes of scrubPass(scrubbed)) {
+      signal.throwIfAborted();
+      counts.checkedBytes += bytes;
+      await pace(bytes);
+    }
+    counts.passes += 1;
+  }
+
+  async function heal(): Promise<readonly string[]> {
+    await forSome(damage.files, FILES_AT_ONCE, healFile);
+    const keys = await forSome(damage.records, RECORDS_AT_ONCE, isReadable);
+    await damage.save();
+    return [...keys.map(machineKey), ...log.unreadable().slice(0, RECORDS_AT_ONCE)];
+  }
+
+  /** Removes those of the first names that are good, and moves the others to the end. Returns the others. */
+  async function forSome(
+    names: Set<string>,
+    count: number,
+    isGood: (name: string) => Promise<boolean>,
+  ): Promise<readonly string[]> {
+    const left: string[] = [];
+    for (const name of [...names].slice(0, count)) {
+      signal.throwIfAborted();
+      const isRepaired = await isGood(name).catch(() => false);
+      names.delete(name);
+      if (isRepaired) counts.repaired += 1;
+      else {
+        names.add(name);
+        left.push(name);
+      }
+    }
+    return left;
+  }
+
+  async function isReadable(key: string): Promise<boolean> {
+    const sealed = await records.get(key);
+    return sealed === undefined || unsealRecord(key, sealed) !== undefined;
+  }
+
+  /** Returns whether the file is good or gone. */
+  async function healFile(name: string): Promise<boolean> {
+    if (name.startsWith(RECORDS_FOLDER)) return healRecordFile(name.slice(RECORDS_FOLDER.length + 1));
+    if (name.endsWith('.wal')) return healSegment(name);
+    await correctFile(folder, name);
+    return !(await checkTable(folder, Number.parseInt(name, 10))).isDamaged;
+  }
+
+  async function healSegment(name: string): Promise<boolean> {
+    const segments = log.segments();
+    const segment = segments.find(({ number }) => segmentName(number) === name);
+    if (segment === undefined) return true;
+    const beginsSegment = segment.number >= retiredBefore;
+    if (beginsSegment) retiredBefore = (segments.at(-1)?.number ?? 0) + 1;
+    await shrinking.replaceLog(beginsSegment);
+    return false;
+  }
+
+  async function healRecordFile(file: string): Promise<boolean> {
+    if (!records.uses.has(file)) return true;
+    // Repaired records must go into another file.
+    await records.giveUp(file, () => false);
+    let isWhole = true;
+    for (const { key, ...place } of await liveRecordsIn(records, file)) {
+      const sealed = damage.records.has(key)
+        ? undefined
+        : await records.files.read(place).catch(() => undefined);
+      if (sealed !== undefined && unsealRecord(key, sealed) !== undefined) continue;
+      isWhole = false;
+      damage.noteRecord(key);
+    }
+    if (isWhole) await shrinking.replaceFile(file);
+    return !records.uses.has(file);
+  }
+
+  function track<Result>(work: Promise<Result>): Promise<Result> {
+    running.add(work);
+    return work.finally(() => running.delete(work));
+  }
+
+  return {
+    pass: (bytesPerSecond) => track(pass(bytesPerSecond)),
+    heal: () => track(heal()),
+    status: () => ({
+      ...counts,
+      damagedRecords: damage.records.size + log.unreadable().length,
+      damagedFiles: [...damage.files],
+    }),
+    async close() {
+      closing.abort();
+      await Promise.allSettled(running);
+      // A disk that has failed must not keep the folder open. The next pass finds the damage again.
+      await damage.save().catch(() => undefined);
+    },
+  };
+}
+
+/** Gives a function that pauses after so many bytes were read. It joins short pauses. */
+export function paced(
+  bytesPerSecond: number,
+  pause: (ms: number) => Promise<void>,
+): (bytes: number) => Promise<void> {
+  let owedMs = 0;
+  return async (bytes) => {
+    owedMs += (1_000 * bytes) / bytesPerSecond;
+    if (owedMs < SHORTEST_PAUSE_MS) return;
+    await pause(Math.min(Math.ceil(owedMs), LONGEST_PAUSE_MS));
+    owedMs = 0;
+  };
+}

@@ -1,0 +1,114 @@
+/** Runs the scrubber of the data folder, reports what it finds to the machine, and tells operators of damage and its repair. */
+
+import { setTimeout as sleep } from 'node:timers/promises';
+
+import { isStateLost } from '../../../core/actors/damage.js';
+import { radixForEach, radixGet } from '../../../core/collections/radix-array.js';
+import { hostRequest } from '../../../core/messages/admin.js';
+import type { NodeState } from '../../../core/node/state.js';
+import { hasFeature } from '../../../core/versions/cluster-version.js';
+import type { Scrubber } from '../../storage/scrubber.js';
+import { reasonOf } from '../../storage/trouble.js';
+import type { Log } from '../../support/log.js';
+import type { DamageStatus, NodeHost } from '../node-host.js';
+
+export interface DamageWatch {
+  status(): DamageStatus;
+  stop(): void;
+}
+
+const HEAL_EVERY_MS = 1_000;
+/** For damage that stays. */
+const SLOWEST_HEAL_MS = 30_000;
+/** After a pass the scrubber rests so many times as long as it has worked, within these limits. */
+const [REST_FACTOR, SHORTEST_REST_MS, LONGEST_REST_MS] = [4, 10_000, 86_400_000];
+
+export function watchDamage(
+  scrubber: Scrubber,
+  bytesPerSecond: number,
+  host: Pick<NodeHost, 'request' | 'state'>,
+  log: Log,
+): DamageWatch {
+  const stopping = new AbortController();
+  const { signal } = stopping;
+  const status = (): DamageStatus => ({
+    ...scrubber.status(),
+    damagedPartitions: damagedPartitionsOf(host.state()),
+  });
+  let told = '';
+  let [changedAt, healedAt] = [0, 0];
+
+  /** @param restMs the pause before a round, from the time that the last one took. */
+  async function repeat(round: () => Promise<void>, restMs: (tookMs: number) => number): Promise<void> {
+    for (let tookMs = 0; await sleep(restMs(tookMs), true, { signal, ref: false }).catch(() => false);) {
+      const began = performance.now();
+      await round().catch((error: unknown) => {
+        if (!signal.aborted)
+          log.warn(
+            { event: 'scrub-failed' },
+            `the check of the data folder failed, and is repeated: ${reasonOf(error)}`,
+          );
+      });
+      tookMs = performance.now() - began;
+    }
+  }
+
+  async function heal(): Promise<void> {
+    tell();
+    const now = performance.now();
+    if (now - healedAt < Math.min((now - changedAt) / 4, SLOWEST_HEAL_MS)) return;
+    healedAt = now;
+    const { repaired } = scrubber.status();
+    const keys = await scrubber.heal();
+    if (scrubber.status().repaired > repaired) changedAt = now;
+    if (keys.length > 0) await host.request(hostRequest({ type: 'ReportDamage', keys }));
+  }
+
+  function tell(): void {
+    const words = describeDamage(status());
+    if (words === told) return;
+    [told, changedAt] = [words, performance.now()];
+    if (words === '')
+      return log.info({ event: 'damage-repaired' }, 'all known damage in the data folder is repaired');
+    const when = hasFeature(host.state().membership, 'repair')
+      ? ''
+      : ', once the upgrade is finalized (`wavetank upgrade finalize`)';
+    log.error(
+      { event: 'damage-found' },
+      `damaged in the data folder: ${words}. The node repairs what other replicas have${when}. Until then, requests that need it fail. ` +
+        'Check the disk',
+    );
+  }
+
+  tell();
+  void repeat(heal, (tookMs) => Math.max(HEAL_EVERY_MS, tookMs));
+  if (bytesPerSecond > 0)
+    void repeat(
+      () => scrubber.pass(bytesPerSecond),
+      (tookMs) => Math.min(Math.max(REST_FACTOR * tookMs, SHORTEST_REST_MS), LONGEST_REST_MS),
+    );
+  return { status, stop: () => stopping.abort() };
+}
+
+function damagedPartitionsOf({ groups, values }: NodeState): readonly number[] {
+  const damaged: number[] = [];
+  radixForEach(groups, ({ raft }, group) => {
+    if (isStateLost(raft) || (values && radixGet(values.groups, group)?.damaged) !== undefined)
+      damaged.push(group);
+  });
+  return damaged;
+}
+
+/** Empty for none. */
+export function describeDamage({ damagedRecords, damagedFiles, damagedPartitions }: DamageStatus): string {
+  const some = (names: readonly unknown[]): string =>
+    names.slice(0, 5).join(', ') + (names.length > 5 ? ` and ${names.length - 5} more` : '');
+  return [
+    damagedRecords > 0 && `${damagedRecords} ${damagedRecords === 1 ? 'record' : 'records'}`,
+    damagedFiles.length > 0 && some(damagedFiles.toSorted()),
+    damagedPartitions.length > 0 &&
+      `${damagedPartitions.length === 1 ? 'partition' : 'partitions'} ${some(damagedPartitions)}`,
+  ]
+    .filter((part) => part !== false)
+    .join('; ');
+}

@@ -1,0 +1,184 @@
+/** Damage to the files of a folder whose machine repairs records. */
+
+import { open, readdir, readFile, rm } from 'node:fs/promises';
+import { join } from 'node:path';
+
+import { Level } from 'level';
+import { expect, it, onTestFinished } from 'vitest';
+
+import { openDamageList, MAX_DAMAGED_RECORDS } from '../../../runtime-node/storage/damage-list.js';
+import { LEVELDB } from '../../../runtime-node/storage/leveldb.js';
+import { openScrubbedData } from '../../../runtime-node/storage/open-data.js';
+import type { Repairs } from '../../../runtime-node/storage/open.js';
+import { paced } from '../../../runtime-node/storage/scrubber.js';
+import { SILENT_LOG } from '../../../runtime-node/support/log.js';
+import { temporaryFolder } from '../support/temporary-folder.js';
+import { drop, FILED, filesWith, put, startWriting } from './filed-storage.js';
+
+const [ONE, TWO] = ['0123456789abcdefghij', 'KLMNOPQRSTUVWXYZ-+=!'];
+
+async function started(folder: string, repairs: Repairs = 'from memory') {
+  const { storage, stored } = await openScrubbedData(
+    { ...FILED, folder, hasOthers: repairs === 'from peers', log: SILENT_LOG },
+    repairs,
+  );
+  const write = startWriting(storage);
+  let closing: Promise<void> | undefined;
+  const close = () => (closing ??= storage.close());
+  onTestFinished(close);
+  const scrubber = storage.scrubber()!;
+  const scrub = async () => {
+    await scrubber.pass(Infinity);
+    await scrubber.heal();
+    return scrubber.heal();
+  };
+  return { storage, stored, write, close, scrubber, scrub };
+}
+
+async function flip(folder: string, name: string, at: number, mask = 1) {
+  const path = join(folder, name);
+  const file = await open(path, 'r+');
+  await file.write(Uint8Array.of((await readFile(path))[at]! ^ mask), 0, 1, at);
+  await file.close();
+}
+
+async function damage(folder: string, text: string, mask = 0xff) {
+  const [name = ''] = await filesWith(folder, text);
+  await flip(folder, name, (await readFile(join(folder, name))).indexOf(text), mask);
+  return name;
+}
+
+const SOUND = { damagedRecords: 0, damagedFiles: [] };
+
+it.each(['cold', 'log'])(
+  'a damaged record under %s/ is named until it is written again, and then its file goes',
+  async (prefix) => {
+    const folder = await temporaryFolder();
+    const { write, scrub, scrubber } = await started(folder);
+    await write(put(`${prefix}/1`, ONE));
+    await write(put(`${prefix}/2`, TWO));
+    expect([await scrub(), scrubber.status()]).toMatchObject([[], { ...SOUND, repaired: 0 }]);
+
+    const name = await damage(folder, ONE);
+    expect(await scrub()).toEqual([`${prefix}/1`]);
+    expect(scrubber.status()).toMatchObject({ damagedRecords: 1, damagedFiles: [name] });
+    await write(put(`${prefix}/1`, ONE));
+
+    expect([await scrub(), scrubber.status()]).toMatchObject([[], SOUND]);
+    expect(await readdir(folder, { recursive: true })).not.toContain(name);
+    expect(await filesWith(folder, TWO)).toHaveLength(1);
+  },
+);
+
+it('damage is still known after a compaction has copied the record, and after a restart', async () => {
+  const folder = await temporaryFolder();
+  const first = await started(folder);
+  await first.write(put('cold/1', ONE), put('cold/2', TWO));
+  await first.write(drop('cold/2'));
+  await damage(folder, ONE);
+
+  await first.storage.compact?.();
+  await first.close();
+  const { scrubber, storage } = await started(folder);
+
+  expect(await filesWith(folder, TWO)).toEqual([]);
+  expect(await scrubber.heal()).toEqual(['cold/1']);
+  await expect(storage.read('cold/1')).rejects.toThrow('checksum');
+});
+
+it('a compaction says so if a damaged log keeps removed records', async () => {
+  const folder = await temporaryFolder();
+  const { write, storage } = await started(folder);
+  await write(put('log/1', ONE), put('log/2', TWO));
+  await write(drop('log/2'));
+  await damage(folder, ONE);
+
+  await expect(storage.compact?.()).rejects.toThrow('still has removed records');
+});
+
+it('a missing file refuses the start only of a node without peers', async () => {
+  const folder = await temporaryFolder();
+  const first = await started(folder);
+  await first.write(put('cold/1', ONE), put('state/1', TWO), put('log/1', 'entry'));
+  await first.close();
+  await rm(join(folder, 'records'), { recursive: true });
+
+  await expect(started(folder)).rejects.toThrow('is missing');
+  const { stored, scrub } = await started(folder, 'from peers');
+
+  expect(stored).toEqual([{ key: 'log/1', value: 'entry' }]);
+  expect((await scrub()).toSorted()).toEqual(['cold/1', 'state/1']);
+});
+
+it.each(['place/data/cold/1', 'batch/0000000001.cold/0'])(
+  'a damaged row %s keeps no removed record on the disk',
+  async (row) => {
+    const folder = await temporaryFolder();
+    const first = await started(folder);
+    await first.write(put('cold/1', ONE), put('cold/2', TWO));
+    await first.close();
+    const database = new Level(folder);
+    expect(await database.has(row)).toBe(true);
+    await database.put(row, 'something else');
+    await database.close();
+    const { write, storage, scrub } = await started(folder);
+
+    expect(await scrub()).toEqual(row.startsWith('place') ? ['cold/1'] : []);
+    await write(drop('cold/1'));
+    await storage.compact?.();
+
+    expect(await filesWith(folder, ONE)).toEqual([]);
+    expect(await storage.read('cold/2')).toBe(TWO);
+  },
+);
+
+it('a flipped bit in a table of LevelDB is corrected while it is open', async () => {
+  const folder = await temporaryFolder();
+  const { write, storage, scrub, scrubber } = await started(folder);
+  await write(put('cold/1', ONE));
+  await storage.compact?.();
+  const name = (await readdir(folder)).find((one) => one.endsWith('.ldb'))!;
+  const good = await readFile(join(folder, name));
+
+  await flip(folder, name, 20);
+  await scrub();
+
+  expect(await readFile(join(folder, name))).toEqual(good);
+  expect(scrubber.status()).toMatchObject(SOUND);
+});
+
+it.each([/\.wal$/, /identity$/, /\.ldb$/, /\d\.log$/, /^MANIFEST/, /^CURRENT$/])(
+  'a start corrects a flipped bit in %s',
+  async (pattern) => {
+    const folder = await temporaryFolder();
+    const records = ['log/1', 'log/2', 'state/1', 'state/2'].map((key) => ({ key, value: key.repeat(9) }));
+
+    for (const at of [-1, -1, 2, 4, 9, 30, 70, 100]) {
+      const name = (await readdir(folder, { recursive: true })).find((one) => pattern.test(one))!;
+      if (at >= 0) await flip(folder, name, at % (await readFile(join(folder, name))).length, 1 << (at % 8));
+      const { stored, write, close } = await started(folder);
+      if (at >= 0) expect(stored).toEqual(records);
+      for (const { key, value } of records) await write(put(key, value));
+      await close();
+    }
+  },
+);
+
+it('a pass pauses in proportion to the bytes that it reads', async () => {
+  const pauses: number[] = [];
+  const pace = paced(1_000_000, async (ms) => void pauses.push(ms));
+
+  for (const bytes of [250_000, 4_000, 4_000, 4_000, 1_000_000]) await pace(bytes);
+
+  expect(pauses).toEqual([250, 12, 1_000]);
+});
+
+it('the list of damaged records has a bound', async () => {
+  const database = await LEVELDB.open(await temporaryFolder(), false);
+  const list = await openDamageList(database);
+  await database.close();
+
+  const taken = Array.from({ length: MAX_DAMAGED_RECORDS + 1 }, (_, i) => list.noteRecord(`data/${i}`));
+
+  expect([taken.at(-2), taken.at(-1), list.records.size]).toEqual([true, false, MAX_DAMAGED_RECORDS]);
+});
