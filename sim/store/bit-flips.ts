@@ -68,7 +68,10 @@ function strike(world: NodeWorld, { seed, settings }: KeyValueScenario, flip: Bi
     isShared(key) ? hasGoodRecord(other, key, written) : hasGoodState(other, node, groupOf(key), isShared);
   if (flip.in !== 'log' && !others.some(hasCopy)) return;
   countEffect(world.felt, `bit flipped in a ${flip.in}`);
-  rottenRecords(node.disk).set(key, { written, read: asRead(key, written, others, below) });
+  // An object of its own, because the node may write the same one again.
+  const marked = { ...written };
+  node.disk.durable.set(key, marked);
+  rottenRecords(node.disk).set(key, { written: marked, read: asRead(key, written, others, below) });
   if (!flip.restarts) return;
   crashNode(world, node.id);
   const damage = flip.in === 'log' ? flipAndCorrect(node.disk, isStateKey, below) : undefined;

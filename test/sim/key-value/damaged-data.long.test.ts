@@ -2,7 +2,8 @@ import { describe, expect, it } from 'vitest';
 import { FILE_DAMAGES } from '../../../sim/scenario/fault.js';
 import { scenarioOf } from '../../../sim/store/profiles/profiles.js';
 import type { Fault } from '../../../sim/scenario/scenario.js';
-import type { KeyValueScenario } from '../../../sim/store/settings.js';
+import { profileScenario } from '../../../sim/store/profiles/services.js';
+import { FLIPPED_RECORDS, type KeyValueScenario } from '../../../sim/store/settings.js';
 import { run } from '../../../sim/store/system.js';
 
 const NEW_MEMBER = 'node without its data taken in as a new member';
@@ -50,4 +51,14 @@ describe('a node whose log is damaged', () => {
     expect(report.felt['damaged data set aside']).toBe(2);
     expect(report.reached[NEW_MEMBER]).toBeUndefined();
   });
+});
+
+it('flipped bits in all kinds of record change no answer, and are repaired', () => {
+  const reports = Array.from({ length: 14 }, (_, i) => run(profileScenario('damage', i + 1, 15)));
+
+  expect(reports.flatMap(({ failure }) => failure ?? [])).toEqual([]);
+  const struck = FLIPPED_RECORDS.filter((kind) =>
+    reports.some(({ felt }) => `bit flipped in a ${kind}` in felt),
+  );
+  expect(struck).toEqual(FLIPPED_RECORDS);
 });
