@@ -216,12 +216,13 @@ it('a request id with another message is refused', () => {
 });
 
 it('a repeated message is compared as it was sent, whatever its schema adds or drops', () => {
-  let drawn = 0;
-  const schema = z.object({ do: z.string(), n: z.number().default(() => (drawn += 1)) });
+  let drawn = 1;
+  const schema = z.object({ do: z.string(), n: z.number().default(() => drawn) });
   const { ask, log } = start({ entities: { types: [{ ...box, schema }] } });
   const again = (message: object) => ask('a', message as Message, { requestId: 'key' as RequestId });
   again({ do: 'note', more: { a: 1, b: 2 } });
   ask('a', { do: 'note', n: 9 });
+  drawn = 2;
 
   expect(again({ more: { b: 2, a: 1 }, do: 'note' })).toMatchObject({ code: KeyValueCode.set, revision: 0 });
   expect(again({ do: 'note', n: 1 })).toMatchObject({ reason: expect.stringContaining('another message') });

@@ -400,8 +400,8 @@ export const ENTITIES: readonly Bug[] = [
     'a message that the schema refuses is handled',
     edit(
       'core/actors/hosted.ts',
-      "typeof message === 'string' ? message :",
-      "typeof message === 'string' ? operation :",
+      "if (typeof message === 'string') return message;",
+      "if (typeof message === 'string') return operation;",
     ),
   ),
   bug(
