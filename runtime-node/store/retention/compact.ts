@@ -18,6 +18,7 @@ import {
 import type { NodeState } from '../../../core/node/state.js';
 import { HostStopped } from '../../host/host.js';
 import { answerOf, type CompactAnswer } from '../../protocol/retention-answers.js';
+import { reasonOf } from '../../storage/trouble.js';
 import { otherCopies } from './copies.js';
 import { dropMovedRanges } from './moved-ranges.js';
 import type { RetentionNode } from './node.js';
@@ -44,11 +45,8 @@ export async function compactNode(
     await until(compaction, 'apply the retention', stillApplyingRetention);
     return replicaMarks(rewritesFiles ? await takeCheckpoints(compaction) : host.state());
   });
-  if (rewritesFiles && !(await rewriteFiles(node)))
-    return answerOf(
-      'Unavailable',
-      'a backup on this node still needs the old files: try again when it has ended',
-    );
+  const obstacle = rewritesFiles ? await rewriteFiles(node).catch(reasonOf) : undefined;
+  if (obstacle !== undefined) return answerOf('Unavailable', obstacle);
   if (stopping.aborted) throw new HostStopped('this node is stopping');
   if (compaction.doubts.size > 0) return answerOf('Unavailable', describeDoubts(compaction));
   if (!rewritesFiles)
@@ -79,10 +77,11 @@ async function takeCheckpoints(compaction: Compaction): Promise<NodeState> {
   return before;
 }
 
-/** @returns false if a backup is in the way. */
-function rewriteFiles({ storage, backups }: RetentionNode): Promise<boolean> {
+/** @returns why it did not; it rejects if a damaged file has to stay. */
+async function rewriteFiles({ storage, backups }: RetentionNode): Promise<string | undefined> {
   const rewrite = async (): Promise<void> => storage.compact?.();
-  return backups?.betweenJobs(rewrite, STALL_MS) ?? rewrite().then(() => true);
+  const isDone = await (backups?.betweenJobs(rewrite, STALL_MS) ?? rewrite().then(() => true));
+  return isDone ? undefined : 'a backup on this node still needs the old files: try again when it has ended';
 }
 
 function describeDoubts({ doubts }: Compaction): string {
