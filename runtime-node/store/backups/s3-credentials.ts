@@ -1,4 +1,4 @@
-/** Where the credentials for S3 come from, in the order of the AWS tools. The metadata service of a virtual machine is not among them. */
+/** Where the credentials and the region for S3 come from, in the order of the AWS tools. The metadata service of a virtual machine is not among them. */
 
 import { existsSync } from 'node:fs';
 import { homedir } from 'node:os';
@@ -8,6 +8,7 @@ import type { S3ClientConfig } from '@aws-sdk/client-s3';
 import { fromHttp } from '@aws-sdk/credential-provider-http';
 import { fromIni } from '@aws-sdk/credential-provider-ini';
 import { fromTokenFile } from '@aws-sdk/credential-provider-web-identity';
+import { getProfileName, parseKnownFiles } from '@smithy/core/config';
 
 import { BackupError } from '../../../core/backup/outcome.js';
 import { reasonOf } from '../../storage/trouble.js';
@@ -40,6 +41,13 @@ export function credentialsOf({ accessKeyId, secretAccessKey, sessionToken }: S3
     }
     throw new BackupError('IoError', `there are no credentials for the S3 store. ${troubles.join('; ')}`);
   };
+}
+
+/** The library's own search would end at the metadata service. */
+export async function regionOf({ region }: S3Settings): Promise<string> {
+  return (
+    region ?? (await parseKnownFiles({ ignoreCache: true }))[getProfileName({})]?.['region'] ?? 'us-east-1'
+  );
 }
 
 function configuredSources(): readonly (readonly [string, Provider])[] {

@@ -20,11 +20,13 @@ import type { StoredFile } from '../../../core/backup/catalog.js';
 import { BackupError } from '../../../core/backup/outcome.js';
 import type { BackupFiles } from './files.js';
 import type { S3Location, S3Settings } from './options.js';
-import { credentialsOf } from './s3-credentials.js';
+import { credentialsOf, regionOf } from './s3-credentials.js';
 import { troubleOf, type S3Trouble } from './s3-trouble.js';
 
-/** After a lost connection, a timeout, or a status that asks for another try. */
-const RETRY_AFTER_MS = [100, 400, 1_600];
+/** After a lost connection, a timeout, or a status that asks for another try. Each pause is drawn from the upper half. */
+const RETRY_AFTER_MS = [100, 400, 1_600, 4_000, 8_000, 16_000, 20_000];
+/** An attempt that has timed out has waited already, and a store that has never answered may have a wrong address. */
+const FEW_ATTEMPTS = 4;
 
 type Attempt<T> = (options: { readonly abortSignal: AbortSignal }) => Promise<T>;
 
@@ -34,15 +36,13 @@ export function s3Files(
   settings: S3Settings,
   timeoutMs: number,
 ): BackupFiles {
-  const {
-    endpoint,
-    region = 'us-east-1',
-    addressStyle = endpoint === undefined ? 'virtual' : 'path',
-  } = settings;
+  const { endpoint, addressStyle = endpoint === undefined ? 'virtual' : 'path' } = settings;
   // The notice is about later versions of the library. It would be a line in the log that is no JSON.
   process.env['AWS_SDK_JS_NODE_VERSION_SUPPORT_WARNING_DISABLED'] ??= 'true';
+  const region = regionOf(settings);
+  let hasAnswered = false;
   const client = new S3Client({
-    region,
+    region: () => region,
     ...(endpoint !== undefined && { endpoint }),
     forcePathStyle: addressStyle === 'path',
     credentials: credentialsOf(settings),
@@ -68,19 +68,24 @@ export function s3Files(
     for (let attempts = 1; ; attempts += 1) {
       let trouble: S3Trouble;
       try {
-        return await within(timeoutMs, signal, attempt);
+        const result = await within(timeoutMs, signal, attempt);
+        hasAnswered = true;
+        return result;
       } catch (error) {
         signal.throwIfAborted();
         if (error instanceof BackupError) throw error;
         const late = `it did not answer within ${timeoutMs / 1_000} s. Check the store, or raise --backup-timeout`;
-        trouble = error === TIMED_OUT ? { text: late, mayPass: true } : troubleOf(error, region);
+        trouble = error === TIMED_OUT ? { text: late, mayPass: true } : troubleOf(error, await region);
+        hasAnswered ||= trouble.isAnswer === true;
+        if (attempts >= FEW_ATTEMPTS && (error === TIMED_OUT || !hasAnswered))
+          trouble = { ...trouble, mayPass: false };
       }
       const pauseMs = trouble.mayPass ? RETRY_AFTER_MS[attempts - 1] : undefined;
       if (pauseMs === undefined) {
         const times = attempts === 1 ? '' : ` in ${attempts} attempts`;
         throw new BackupError('IoError', `the S3 store failed to ${what}${times}: ${trouble.text}`);
       }
-      await sleep(pauseMs, undefined, { signal });
+      await sleep(pauseMs * (1 - Math.random() / 2), undefined, { signal });
     }
   }
 

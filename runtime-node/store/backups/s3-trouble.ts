@@ -7,6 +7,7 @@ import { codeOf, reasonOf } from '../../storage/trouble.js';
 export interface S3Trouble {
   readonly text: string;
   readonly mayPass: boolean;
+  readonly isAnswer?: true;
 }
 
 /** What the library adds to an error when there was an answer. */
@@ -17,7 +18,14 @@ interface Answered {
 }
 
 const MAX_MESSAGE_LENGTH = 300;
-const PASSING = ['RequestTimeout', 'InternalError', 'SlowDown', 'BadDigest', 'ExpiredToken'];
+const PASSING = [
+  'RequestTimeout',
+  'InternalError',
+  'SlowDown',
+  'BadDigest',
+  'ExpiredToken',
+  'OperationAborted',
+];
 
 export function troubleOf(error: unknown, ownRegion: string): S3Trouble {
   const { $metadata, $response, Region } = error as Answered;
@@ -37,6 +45,7 @@ export function troubleOf(error: unknown, ownRegion: string): S3Trouble {
   const quoted = said === '' ? '' : ` (${JSON.stringify(said.slice(0, MAX_MESSAGE_LENGTH))})`;
   return {
     text: `it answered ${`${status} ${code}`.trim()}${quoted}. ${remedy}`,
+    isAnswer: true,
     mayPass: status >= 500 || [200, 408, 429].includes(status) || PASSING.includes(code),
   };
 }

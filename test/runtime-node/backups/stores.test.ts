@@ -8,6 +8,7 @@ import { s3OptionsOf } from '../../../runtime-node/cli/cluster/backup-flags.js';
 import { folderFiles } from '../../../runtime-node/store/backups/folder-files.js';
 import { checkTarget, writeNewCluster } from '../../../runtime-node/store/backups/new-cluster.js';
 import { s3LocationOf } from '../../../runtime-node/store/backups/options.js';
+import { regionOf } from '../../../runtime-node/store/backups/s3-credentials.js';
 import { openStore, storeOver } from '../../../runtime-node/store/backups/store.js';
 import { addBackup } from '../../core/backup/made-up.js';
 import { temporaryFolder } from '../support/temporary-folder.js';
@@ -161,6 +162,28 @@ describe('an S3 store', () => {
     await expect(store.get('x', signal)).rejects.toThrow(
       '400 AuthorizationHeaderMalformed ("wrong place"). The bucket is in the region "eu-west-1", not us-east-1',
     );
+  });
+
+  it('keeps trying while the store reports a conflicting operation', async () => {
+    const s3 = await mockS3();
+    const store = await openStore({ store: 's3://bucket', s3: s3.options });
+    let requests = 0;
+    s3.intercept = (_, response) => (requests += 1) <= 4 && refuse(response, 409, 'OperationAborted');
+
+    await store.put('x', Buffer.of(1), signal);
+
+    expect([requests, s3.objects.has('x')]).toEqual([5, true]);
+  });
+
+  it('has the region of the profile, unless one is given', async () => {
+    const file = join(await temporaryFolder(), 'config');
+    await writeFile(file, '[profile backups]\nregion = eu-north-1\n');
+    vi.stubEnv('AWS_CONFIG_FILE', file)
+      .stubEnv('AWS_SHARED_CREDENTIALS_FILE', `${file}-none`)
+      .stubEnv('AWS_PROFILE', 'backups');
+    onTestFinished(() => void vi.unstubAllEnvs());
+
+    expect([await regionOf({}), await regionOf({ region: 'given' })]).toEqual(['eu-north-1', 'given']);
   });
 
   it('puts the bucket into the host name on request', async () => {
