@@ -8,6 +8,7 @@ import { acceptJsonBodies, DATA_ROUTE } from '../http/body.js';
 import { openLimits } from '../http/client-port.js';
 import { dataIn } from '../http/data-body.js';
 import { answerError } from '../http/errors.js';
+import { refuseForeignPages } from '../http/foreign-pages.js';
 import type { ClientLimits } from '../http/limits.js';
 import { listenForClients, type Api } from '../http/listening.js';
 import { createSend } from '../http/send.js';
@@ -37,6 +38,7 @@ export async function createMachineApi(options: MachineApiOptions): Promise<Api>
   const { settings } = limits;
   const sharedPort = createSharedPort(security.tls, (connection) => connection.destroy(), limits);
   const app = fastify({ logger: false, forceCloseConnections: true, serverFactory: sharedPort.createServer });
+  if (security.gate === undefined) refuseForeignPages(app, []);
   const callerOf = guardRoutes(app, security);
   const bodies = acceptJsonBodies(app, limits);
   const send = createSend(limits.sending, settings.maxSendingBytes);

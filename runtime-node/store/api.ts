@@ -14,6 +14,7 @@ import type { AnyEntity } from '../../core/machine/entity.js';
 import { acceptJsonBodies, declaredLength, type Bodies } from '../http/body.js';
 import { openLimits } from '../http/client-port.js';
 import { answerError } from '../http/errors.js';
+import { refuseForeignPages } from '../http/foreign-pages.js';
 import type { ClientLimits } from '../http/limits.js';
 import { listenForClients, type Api } from '../http/listening.js';
 import { restOnHttp2 } from '../http/rest-on-http2.js';
@@ -46,8 +47,10 @@ export interface ApiOptions {
   readonly memoryBytes?: number | undefined;
   /** Those that the node hosts. */
   readonly entities?: readonly AnyEntity[];
-  /** The origins whose pages may use the entities. */
+  /** The origins whose pages may use entities and watches. */
   readonly allowedOrigins?: readonly string[] | undefined;
+  /** The names of this node under which its own pages may call it without TLS. */
+  readonly hostNames?: readonly string[];
   /** With `false`, gRPC is not loaded, and connections with HTTP/2 are closed. */
   readonly hasGrpc?: boolean | undefined;
 }
@@ -57,7 +60,7 @@ export interface NodeApi extends Api {
   readonly serve: RequestListener;
 }
 
-const ENTITY_PATHS = /^\/v1\/(entities\/|entity-(events|ids)\?)/;
+const PAGE_PATHS = /^\/v1\/(entities\/|(entity-(events|ids)|kv\/watch)\?)/;
 
 const NO_GRPC: GrpcService = { take: (connection) => connection.destroy(), close: () => undefined };
 
@@ -75,6 +78,7 @@ export async function createApi(
     adminApiKeys,
     memoryBytes,
     allowedOrigins = [],
+    hostNames = [],
     hasGrpc = true,
   }: ApiOptions = {},
 ): Promise<NodeApi> {
@@ -112,7 +116,8 @@ export async function createApi(
     serverFactory: sharedPort.createServer,
   });
   backend.tracing?.traceRest(app);
-  allowOrigins(app, allowedOrigins, ENTITY_PATHS);
+  allowOrigins(app, allowedOrigins, PAGE_PATHS);
+  if (security?.gate === undefined) refuseForeignPages(app, hostNames);
   const callerOf = security === undefined ? (): undefined => undefined : guardRoutes(app, security);
   const backendOf = (request: FastifyRequest, operation?: string): ApiBackend => {
     const caller =

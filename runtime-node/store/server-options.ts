@@ -39,7 +39,7 @@ export interface ServerOptions extends ProcessOptions {
   readonly bootstrapWithout?: readonly number[];
   /** The user-defined entities, workflows and effects that this node hosts. Every node of a cluster needs the same ones. */
   readonly entities?: readonly (AnyEntity | AnyEffect)[];
-  /** The origins whose pages may use the entities, such as `https://app.example`. */
+  /** The origins whose pages may use entities and watches, such as `https://app.example`. */
   readonly allowedOrigins?: readonly string[] | undefined;
   /** The memory that the node's caches must fit into, if that is less than its container and its heap have. */
   readonly memoryBytes?: number;

@@ -188,6 +188,7 @@ async function openServices(opened: Opened): Promise<Services> {
     security,
     entities: entitiesIn(options.entities),
     allowedOrigins: options.allowedOrigins,
+    hostNames: hostNamesOf(options),
     adminApiKeys: options.adminApiKeys,
     memoryBytes: options.memoryBytes,
     hasGrpc: options.platform?.hasGrpc,
@@ -311,6 +312,11 @@ function logStart(
     `node ${node} waits to be taken into the cluster; on a machine that reaches it: ` +
       `wavetank members add ${node} --address ${address}`,
   );
+}
+
+function hostNamesOf({ clientAddress, clientUrl = '', page }: ServerOptions): readonly string[] {
+  const named = URL.canParse(clientUrl) ? [new URL(clientUrl).hostname] : [];
+  return [clientAddress.host, ...named, ...(page === undefined ? [] : [page.address.host])];
 }
 
 function describePlaces({ node, dataFolder, backups, record }: ServerOptions): string {

@@ -227,7 +227,7 @@ export const NODE_FLAGS = {
     up: NO_VARIABLE,
   },
   '--allow-origin <origins>': {
-    about: 'let the pages of these origins use the entities, separated by commas',
+    about: 'let the pages of these origins use entities and watches, separated by commas',
     parser: () => parseOrigins,
     up: true,
   },

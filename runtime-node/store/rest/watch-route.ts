@@ -1,6 +1,6 @@
 /** `/v1/kv/watch`: one watch as server-sent events. Frames are taken no faster than the client reads. */
 
-import type { ServerResponse } from 'node:http';
+import type { OutgoingHttpHeaders, ServerResponse } from 'node:http';
 import type { FastifyReply, FastifyRequest } from 'fastify';
 
 import { bytesOfChange } from '../../../core/watches/change.js';
@@ -66,7 +66,7 @@ function createServe({ app, backendOf, bodies, sending }: RestContext): Serve {
     bodies.answered(request.raw);
     // The stream ends with its connection. Chunks would make four writes of each one.
     response.removeHeader('transfer-encoding');
-    response.writeHead(200, HEADERS);
+    response.writeHead(200, { ...(reply.getHeaders() as OutgoingHttpHeaders), ...HEADERS });
     if (watch.type === 'Refused') return void response.end(frameEvent(watch));
     if (response.destroyed) return watch.close();
     const send = streamTo(response, positions ? numbered(watch, positions) : watch, sending);
