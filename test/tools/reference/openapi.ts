@@ -74,7 +74,18 @@ function operationOf(route: DocumentedRoute, descriptions: Descriptions): object
   };
 }
 
-function parametersOf({ path, query = {} }: DocumentedRoute, descriptions: Descriptions): readonly object[] {
+const IDEMPOTENCY_KEY = {
+  name: 'Idempotency-Key',
+  in: 'header',
+  description: 'A request that is repeated with this key within the retry window takes effect once.',
+  required: false,
+  schema: { type: 'string' },
+};
+
+function parametersOf(
+  { method, path, query = {} }: DocumentedRoute,
+  descriptions: Descriptions,
+): readonly object[] {
   const { properties = {}, required = [] } = resolved(descriptions, query);
   return [
     ...[...path.matchAll(/{(\w+)}/g)].map(([, name]) => ({
@@ -90,5 +101,6 @@ function parametersOf({ path, query = {} }: DocumentedRoute, descriptions: Descr
       required: required.includes(name),
       schema,
     })),
+    ...(method === 'POST' && path.startsWith('/v1/entities/') ? [IDEMPOTENCY_KEY] : []),
   ];
 }

@@ -123,7 +123,8 @@ function schemaOf(reading: Reading, type: ts.Type, isWhole: boolean): Schema {
   if (type.flags & ts.TypeFlags.Unknown) return {};
   if (type.flags & ts.TypeFlags.Null) return { type: 'null' };
   if (type.flags & ts.TypeFlags.String) return { type: 'string' };
-  if (type.flags & ts.TypeFlags.Number) return { type: isWhole ? 'integer' : 'number' };
+  if (type.flags & ts.TypeFlags.Number)
+    return isWhole ? { type: 'integer', format: 'int64' } : { type: 'number' };
   if (type.flags & ts.TypeFlags.BooleanLike) return { type: 'boolean' };
   if (type.isStringLiteral() || type.isNumberLiteral()) return { enum: [type.value] };
   if (type.isUnion()) {
