@@ -1,24 +1,25 @@
 /** The keys that allow changes of the cluster, and their file. No message here shows a key. */
 
 import { problemWithAdminKey, REMEDY } from '../support/admin-key.js';
+import { secretsIn, warningOfSkipped, whyAmbiguous } from '../support/secret-file.js';
 import { StartRefused } from '../support/start-refused.js';
 import { readTextFile } from '../support/text-file.js';
 
 /**
- * One key on each line; blank lines and those that begin with `#` are skipped.
+ * One key on each line; blank lines, comments and labels are skipped.
  *
  * @throws StartRefused if the file cannot be read, or has an invalid key or none.
  */
 export function readAdminKeys(file: string): readonly [string, ...string[]] {
-  const [first, ...others] = textOf(file)
-    .split('\n')
-    .flatMap((line, i) => {
-      const key = line.trim();
-      if (key === '' || key.startsWith('#')) return [];
-      const problem = problemWithAdminKey(key);
-      if (problem !== undefined) throw new StartRefused(`${file}, line ${i + 1}: ${problem}`);
-      return [key];
-    });
+  const found = secretsIn(textOf(file));
+  if (found.isAmbiguous) throw new StartRefused(whyAmbiguous(file));
+  const warning = warningOfSkipped(file, found);
+  if (warning !== undefined) process.emitWarning(warning);
+  const [first, ...others] = found.secrets.map(({ line, text }) => {
+    const problem = problemWithAdminKey(text);
+    if (problem !== undefined) throw new StartRefused(`${file}, line ${line}: ${problem}`);
+    return text;
+  });
   if (first === undefined) throw new StartRefused(`${file} holds no admin key: ${REMEDY}`);
   return [first, ...others];
 }

@@ -5,6 +5,7 @@ import { readFileSync } from 'node:fs';
 import { createSecureContext } from 'node:tls';
 
 import { decodeText } from '../support/decode-text.js';
+import { secretsIn } from '../support/secret-file.js';
 import { StartRefused } from '../support/start-refused.js';
 import { chainOf } from './certificates.js';
 import { isPem, readCertificates, readPrivateKey } from './pem-files.js';
@@ -70,7 +71,9 @@ function readPfx(
   const text = passphraseFile && readParsed(passphraseFile, '--tls-passphrase-file', read, passphraseIn);
   // `echo secret > file` on Windows leaves a blank before the line end.
   const tried =
-    text === undefined ? [{ pfx }] : [text, text.trim()].map((passphrase) => ({ pfx, passphrase }));
+    text === undefined
+      ? [{ pfx }]
+      : [...new Set([text, text.trim(), ...linesOf(text)])].map((passphrase) => ({ pfx, passphrase }));
   const reasons = tried.map(whyUnusable);
   const usable = tried[reasons.indexOf(undefined)];
   if (usable !== undefined) return usable;
@@ -86,6 +89,17 @@ function readPfx(
       : reason;
   throw new StartRefused(`${path} (--tls-pfx) is not a PKCS #12 file that can be used: ${why}.`);
 }
+
+/** Only the real passphrase opens the file, so each line can be tried, also one that looks like a comment. Each try takes a moment. */
+function linesOf(text: string): readonly string[] {
+  const lines = text.split(/[\r\n]/).map((line) => line.trim());
+  return [
+    ...secretsIn(text).secrets.map((secret) => secret.text),
+    ...lines.filter((line) => line !== ''),
+  ].slice(0, MAX_TRIED_LINES);
+}
+
+const MAX_TRIED_LINES = 32;
 
 function passphraseIn(bytes: Uint8Array): string {
   try {

@@ -11,7 +11,8 @@ import { contextOptionsOf, renewOn, type PortTls } from '../tls/port-tls.js';
 export type NodeAuth =
   /** Made by the node itself from `security.nodeCa`. */
   | { readonly mode: 'Authority'; readonly tls: PortTls }
-  | { readonly mode: 'SharedSecret'; readonly secret: string }
+  /** `formerSecret` is for peers of a release before 0.3.0, which take a file with its comments as the secret. */
+  | { readonly mode: 'SharedSecret'; readonly secret: string; readonly formerSecret?: string }
   /** `thumbprints` are the SHA-256 hashes of the certificates of all nodes, in hexadecimal. */
   | { readonly mode: 'MutualTls'; readonly identity: TlsIdentity; readonly thumbprints: readonly string[] };
 
@@ -38,24 +39,30 @@ const PRE_SHARED = {
 export function handshakeOf(auth: NodeAuth): Handshake {
   if (auth.mode === 'Authority') return byAuthority(auth.tls);
   return auth.mode === 'SharedSecret'
-    ? bySecret(auth.secret)
+    ? bySecret(auth.secret, auth.formerSecret)
     : byCertificates(auth.identity, auth.thumbprints);
 }
 
-function bySecret(secret: string): Handshake {
+/** Both sides say this from release 0.3.0 on. Earlier ones ignore it. */
+const IDENTITY = 'wavetank 2';
+
+function bySecret(secret: string, former: string = secret): Handshake {
   if (secret.length < MIN_SECRET_LENGTH) {
     throw new StartRefused(
       `the secret of the nodes needs ${MIN_SECRET_LENGTH} characters, but has ${secret.length}: make one with \`openssl rand -hex 32\``,
     );
   }
-  const psk = createHash('sha256').update(secret).digest();
+  const pskFor = (said: string | null): Buffer =>
+    createHash('sha256')
+      .update(said === IDENTITY ? secret : former)
+      .digest();
   return {
     client: {
       ...PRE_SHARED,
-      pskCallback: () => ({ psk, identity: 'wavetank' }),
+      pskCallback: (hint) => ({ psk: pskFor(hint), identity: IDENTITY }),
       checkServerIdentity: () => undefined,
     },
-    server: { ...PRE_SHARED, pskCallback: () => psk },
+    server: { ...PRE_SHARED, pskIdentityHint: IDENTITY, pskCallback: (_, identity) => pskFor(identity) },
     distrust: () => undefined,
   };
 }

@@ -9,20 +9,19 @@ import {
   type StoreOptions,
 } from '../../store/backups/options.js';
 import { reasonOf } from '../../support/reason.js';
-import { readTextFile } from '../../support/text-file.js';
 import { argumentsOf, type FlagValues } from '../shared/flag-table.js';
 import { refuseArguments } from '../shared/refuse.js';
+import { backupKeysOf } from './backup-keys.js';
 import { BACKUP_FLAGS, DAY_SECONDS, type StoreFlags } from './node-flags.js';
 
 const MEGABYTE = 1_000_000;
-const MIN_KEY_LENGTH = 32;
 
 /** Undefined without `--backup-store`; its other flags alone end the command. */
 export function backupOptionsOf(
   flags: FlagValues<typeof BACKUP_FLAGS>,
   command: Command,
 ): BackupOptions | undefined {
-  const store = storeOptionsOf(flags, command);
+  const store = storeOptionsOf(flags, command, true);
   if (store === undefined) {
     const [stray] = argumentsOf(BACKUP_FLAGS, flags);
     return stray === undefined
@@ -51,15 +50,18 @@ export function backupOptionsOf(
 }
 
 /** Undefined without `--backup-store`. Flags that make no sense end the command. */
-export function storeOptionsOf(flags: StoreFlags, command: Command): StoreOptions | undefined {
-  const { backupStore: store, backupKeyFile, backupEncryptionKeyFile, backupTimeout, backupRate } = flags;
+export function storeOptionsOf(
+  flags: StoreFlags,
+  command: Command,
+  writes: boolean = false,
+): StoreOptions | undefined {
+  const { backupStore: store, backupTimeout, backupRate } = flags;
   if (store === undefined) return undefined;
   try {
     return {
       store,
       s3: s3LocationOf(store) && s3OptionsOf(flags, process.env),
-      key: backupKeyFile === undefined ? undefined : readKey(backupKeyFile),
-      encryptionKeys: backupEncryptionKeyFile === undefined ? undefined : readKeys(backupEncryptionKeyFile),
+      ...backupKeysOf(flags, writes),
       timeoutMs: backupTimeout && backupTimeout * 1_000,
       bytesPerSecond: backupRate && backupRate * MEGABYTE,
     };
@@ -97,30 +99,4 @@ export function s3OptionsOf(flags: StoreFlags, environment: NodeJS.ProcessEnv): 
     secretAccessKey,
     sessionToken,
   };
-}
-
-function readKey(file: string): Uint8Array {
-  return checkedKey(textOfKeyFile(file), file);
-}
-
-/** One in each line. */
-function readKeys(file: string): readonly Uint8Array[] {
-  return textOfKeyFile(file)
-    .split(/\s*[\r\n]\s*/)
-    .map((line) => checkedKey(line, file));
-}
-
-function textOfKeyFile(file: string): string {
-  try {
-    return readTextFile(file).trim();
-  } catch (error) {
-    throw new Error(`the backup key file cannot be read: ${reasonOf(error)}`, { cause: error });
-  }
-}
-
-function checkedKey(text: string, file: string): Uint8Array {
-  if (text.length >= MIN_KEY_LENGTH) return new TextEncoder().encode(text);
-  throw new Error(
-    `a backup key needs ${MIN_KEY_LENGTH} characters, but ${file} has ${text.length}: make one with \`openssl rand -hex 32\``,
-  );
 }

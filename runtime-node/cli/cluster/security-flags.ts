@@ -6,6 +6,7 @@ import type { Command } from 'commander';
 
 import type { SecurityFiles } from '../../security/security.js';
 import { reasonOf } from '../../support/reason.js';
+import { secretsIn, wholeSecret } from '../../support/secret-file.js';
 import { StartRefused } from '../../support/start-refused.js';
 import { readTextFile } from '../../support/text-file.js';
 import type { TlsFiles, TlsIdentity } from '../../tls/server-certificate.js';
@@ -80,7 +81,9 @@ export function nodeAuthOf(
   }
   if (nodeSecretFile === undefined) return undefined;
   try {
-    return { mode: 'SharedSecret', secret: readTextFile(nodeSecretFile).trim() };
+    const text = readTextFile(nodeSecretFile).trim();
+    const secret = wholeSecret(secretsIn(text));
+    return { mode: 'SharedSecret', secret, ...(text !== secret && { formerSecret: text }) };
   } catch (error) {
     throw new StartRefused(`cannot read ${nodeSecretFile} (--node-secret-file): ${reasonOf(error)}`);
   }

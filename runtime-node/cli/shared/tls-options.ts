@@ -7,6 +7,7 @@ import { InvalidArgumentError, Option, type Command } from 'commander';
 
 import type { ConnectionOptions } from '../../client/http-connections.js';
 import { reasonOf } from '../../support/reason.js';
+import { secretsIn, wholeSecret } from '../../support/secret-file.js';
 import { readTextFile } from '../../support/text-file.js';
 import { problemWithToken } from '../../support/token-text.js';
 import { readCertificates, readPrivateKey } from '../../tls/pem-files.js';
@@ -94,7 +95,7 @@ function read(file: string): string {
 }
 
 function readToken(file: string): string {
-  const token = read(file).trim();
+  const token = wholeSecret(secretsIn(read(file)));
   const problem = problemWithToken(token);
   if (problem === undefined) return token;
   throw new InvalidArgumentError(`It holds no token: ${problem}.`);

@@ -10,12 +10,21 @@ export interface StoreOptions {
   readonly key?: Uint8Array | undefined;
   /** The first encrypts new backups, and all decrypt. */
   readonly encryptionKeys?: readonly Uint8Array[] | undefined;
+  readonly formerKeys?: FormerKeys | undefined;
   /** Of new backups. */
   readonly compression?: 'gzip' | undefined;
   /** For one attempt of a request to the store. */
   readonly timeoutMs?: number | undefined;
   /** How fast parts are written and read; absent for no limit. */
   readonly bytesPerSecond?: number | undefined;
+}
+
+/** Releases before 0.3.0 took the comments and labels of a key file for keys. These only open old backups. */
+export interface FormerKeys {
+  readonly key: Uint8Array | undefined;
+  readonly encryptionKeys: readonly Uint8Array[];
+  /** Called at each use. */
+  readonly warn: (text: string) => void;
 }
 
 /** Without keys, the credentials come from a profile, a web identity or the container. */

@@ -13,7 +13,7 @@ import { BackupError } from '../../../core/backup/outcome.js';
 import { PACKED_MARK } from '../../../core/backup/parts.js';
 import type { StoreOptions } from './options.js';
 
-export type Packing = Pick<StoreOptions, 'compression' | 'encryptionKeys'>;
+export type Packing = Pick<StoreOptions, 'compression' | 'encryptionKeys' | 'formerKeys'>;
 
 const COMPRESSED = 1;
 const ENCRYPTED = 2;
@@ -56,16 +56,22 @@ export async function unpack(name: string, packed: Uint8Array, packing: Packing)
   }
 }
 
-function decrypt(name: string, bytes: Buffer, { encryptionKeys = [] }: Packing): Buffer {
+const ENCRYPTED_WITH_COMMENT =
+  'a backup is encrypted with a comment or a label of the key file, so whoever guesses that line can read it. ' +
+  'Take a full backup, and delete the older ones. Keep the line until then';
+
+function decrypt(name: string, bytes: Buffer, { encryptionKeys = [], formerKeys }: Packing): Buffer {
   const [saltAt, dataAt] = [HEAD_BYTES + ID_BYTES, HEAD_BYTES + ID_BYTES + SALT_BYTES];
-  const secret = encryptionKeys.find((one) => idOf(one).equals(bytes.subarray(HEAD_BYTES, saltAt)));
+  const all = [...encryptionKeys, ...(formerKeys?.encryptionKeys ?? [])];
+  const secret = all.find((one) => idOf(one).equals(bytes.subarray(HEAD_BYTES, saltAt)));
   if (secret === undefined) {
     const remedy =
-      encryptionKeys.length === 0
+      all.length === 0
         ? ': give its key with --backup-encryption-key-file'
         : ' with another key: add that key as a line of the file of --backup-encryption-key-file';
     throw new BackupError('NotConfigured', `${name} is encrypted${remedy}`);
   }
+  if (!encryptionKeys.includes(secret)) formerKeys?.warn(ENCRYPTED_WITH_COMMENT);
   const key = keyOf(secret, bytes.subarray(saltAt, dataAt));
   const decipher = createDecipheriv(CIPHER, key, NONCE, { authTagLength: TAG_BYTES });
   decipher.setAAD(boundTo(bytes.subarray(0, HEAD_BYTES), name)).setAuthTag(bytes.subarray(-TAG_BYTES));

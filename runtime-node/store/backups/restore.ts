@@ -50,10 +50,17 @@ export function isoTime(ms: number): string {
 
 /** @throws BackupError; the target is then as it was. */
 export async function restore(
-  store: BackupStore,
+  given: BackupStore,
   request: RestoreRequest,
   signal: AbortSignal,
 ): Promise<Restored> {
+  const ofKeys = new Set<string>();
+  const { packing } = given;
+  const formerKeys = packing.formerKeys && {
+    ...packing.formerKeys,
+    warn: (text: string) => void ofKeys.add(text),
+  };
+  const store = { ...given, packing: { ...packing, formerKeys } };
   const { chain, target, only, unknownKeys, fencingGap = DEFAULT_FENCING_GAP } = request;
   const { partitions, checksum, cluster: oldName, timeMs: end } = leafOf(chain);
   const { timeMs = end } = request;
@@ -87,7 +94,7 @@ export async function restore(
     });
   });
   const found = counts as RestoreCounts & RestoredPolicies;
-  const all = [...warnings, ...policyWarnings(chain, timeMs, found)];
+  const all = [...ofKeys, ...warnings, ...policyWarnings(chain, timeMs, found)];
   return { ...written, ...found, cluster, partitions, timeMs, warnings: all };
 }
 

@@ -18,6 +18,7 @@ import {
 import { BackupError } from '../../../core/backup/outcome.js';
 import { findGarbage } from '../../../core/backup/retention.js';
 import type { NodeMachine } from '../../../core/node/host.js';
+import { saySeldom } from '../../support/rate-limited-log.js';
 import { StartRefused } from '../../support/start-refused.js';
 import type { Log } from '../../support/log.js';
 import { reasonOf } from '../../storage/trouble.js';
@@ -70,11 +71,17 @@ export interface BackupNode extends CutNode {
 }
 
 const MAX_WAITING = 8;
+const WARN_EVERY_MS = 60_000;
 
 /** @throws StartRefused for options that make no sense. A store that fails does not keep the node from starting. */
 export async function createBackupService(options: BackupOptions, node: BackupNode): Promise<BackupService> {
   const { cluster, dataFolder, log } = node;
-  const store = await openStore(options).catch((error: unknown) => {
+  const seldom = saySeldom(WARN_EVERY_MS);
+  const formerKeys = options.formerKeys && {
+    ...options.formerKeys,
+    warn: (text: string) => seldom.about(text, () => log.warn({ event: 'backup-former-key' }, text)),
+  };
+  const store = await openStore({ ...options, formerKeys }).catch((error: unknown) => {
     throw new StartRefused(reasonOf(error));
   });
   if (store.folder !== undefined && (await overlap(store.folder, dataFolder)))

@@ -9,7 +9,7 @@ import {
   type CatalogEntry,
   type StoredFile,
 } from '../../../core/backup/catalog.js';
-import { manifestName, parseManifest } from '../../../core/backup/manifest.js';
+import { manifestName, parseManifest, type Manifest } from '../../../core/backup/manifest.js';
 import { BackupError } from '../../../core/backup/outcome.js';
 import { decodeText } from '../../support/decode-text.js';
 import type { BackupFiles } from './files.js';
@@ -136,13 +136,24 @@ async function readEntry(
     };
   try {
     const bytes = await store.get(listed.name, signal);
-    return bytes === undefined
-      ? entry
-      : { ...entry, manifest: parseManifest(id, decodeText(bytes), store.key) };
+    return bytes === undefined ? entry : { ...entry, manifest: signedManifest(store, id, decodeText(bytes)) };
   } catch (error) {
     if (signal.aborted) throw error;
     const problem =
       error instanceof BackupError ? error : new BackupError('CorruptArtifact', `${listed.name} is no text`);
     return { ...entry, problem };
+  }
+}
+
+function signedManifest({ key, packing: { formerKeys } }: BackupStore, id: string, text: string): Manifest {
+  try {
+    return parseManifest(id, text, key);
+  } catch (error) {
+    if (formerKeys?.key === undefined) throw error;
+    const manifest = parseManifest(id, text, formerKeys.key);
+    formerKeys.warn(
+      'a backup is signed with the whole key file, including its comments. Do not edit the file until that backup is deleted',
+    );
+    return manifest;
   }
 }
