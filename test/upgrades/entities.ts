@@ -75,8 +75,12 @@ export async function upgradedEntities() {
     },
 
     /** All nodes run this version. */
-    async expectPending(endpoints: readonly string[]): Promise<void> {
+    async expectPending(endpoints: readonly string[], clusterVersion: number): Promise<void> {
       await using client = clientOf(endpoints);
+      if (clusterVersion >= 3) {
+        expect(await client.entity(box, 'waiting').ask({ use: 'send' })).toBe(1);
+        return;
+      }
       const asked = ids.map((use) => client.entity(box, use).ask({ use }));
       for (const refusal of await Promise.all(
         [...asked, all(client.list(box))].map((work) => work.catch(String)),

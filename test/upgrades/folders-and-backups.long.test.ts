@@ -74,7 +74,7 @@ async function post(cluster: RealCluster, path: string): Promise<void> {
   expect(answer.status, await answer.text()).toBe(200);
 }
 
-test.each([1, 2] as const)(
+test.each([1, 2, 3] as const)(
   'a folder of the release with cluster version %d opens completely: embedded, pending and finalized',
   async (release: ReleaseNumber) => {
     const { cluster, client } = await oneNode([]);
@@ -88,11 +88,14 @@ test.each([1, 2] as const)(
     await expectAll(embedded);
     await restart(cluster, client, CURRENT);
     await expectAll(client);
-    expect(readdirSync(cluster.folderOf(1))).not.toContain('records');
+    expect(readdirSync(cluster.folderOf(1)).includes('records')).toBe(release >= 3);
+    await restart(cluster, client, releaseProgram(release));
+    await expectAll(client);
+    await restart(cluster, client, CURRENT);
     await post(cluster, '/v1/cluster/upgrade/finalize');
     await restart(cluster, client, CURRENT);
     await expectAll(client);
-    expect(readFileSync(join(cluster.folderOf(1), 'wal/identity'), 'latin1')).toContain('"format":10');
+    expect(readFileSync(join(cluster.folderOf(1), 'wal/identity'), 'latin1')).toContain('"format":11');
     await expect.poll(() => readdirSync(cluster.folderOf(1)), { timeout: 60_000 }).toContain('records');
     const kinds = () => readdirSync(join(cluster.folderOf(1), 'records')).map((name) => extname(name));
     await expect.poll(kinds, { timeout: 60_000 }).toContain('.history');
@@ -101,52 +104,58 @@ test.each([1, 2] as const)(
   },
 );
 
-test('the release reads the backups of a pending upgrade, and we read one chain of all formats', async () => {
-  const [store, restored] = [await temporaryFolder(), await temporaryFolder()];
-  const { cluster, client } = await oneNode(['--backup-store', store]);
-  const release = releaseProgram(2);
-  const formats = (): readonly number[] =>
-    readdirSync(store)
-      .map((id) => JSON.parse(readFileSync(join(store, id, 'manifest.json'), 'utf8')) as { format: number })
-      .map(({ format }) => format)
-      .sort((a, b) => a - b);
-  const verify = (program: string) => run(['backup', 'verify', '--backup-store', store], program);
-  await restart(cluster, client, release);
-  await fill(client);
-  await post(cluster, '/v1/backups/full');
+test.each([
+  { version: 2, format: 1 },
+  { version: 3, format: 3 },
+] as const)(
+  'the release with cluster version $version reads the backups of a pending upgrade, and we read one chain of both formats',
+  async ({ version, format }) => {
+    const [store, restored] = [await temporaryFolder(), await temporaryFolder()];
+    const { cluster, client } = await oneNode(['--backup-store', store]);
+    const release = releaseProgram(version);
+    const formats = (): readonly number[] =>
+      readdirSync(store)
+        .map((id) => JSON.parse(readFileSync(join(store, id, 'manifest.json'), 'utf8')) as { format: number })
+        .map(({ format }) => format)
+        .sort((a, b) => a - b);
+    const verify = (program: string) => run(['backup', 'verify', '--backup-store', store], program);
+    await restart(cluster, client, release);
+    await fill(client);
+    await post(cluster, '/v1/backups/full');
 
-  await restart(cluster, client, CURRENT);
-  await client.keys.set('pending', 'yes');
-  await client.keys.delete('pending');
-  await post(cluster, '/v1/backups/incremental');
-  expect(await verify(release)).toMatchObject({ code: 0 });
+    await restart(cluster, client, CURRENT);
+    await client.keys.set('pending', 'yes');
+    await client.keys.delete('pending');
+    await post(cluster, '/v1/backups/incremental');
+    expect(await verify(release)).toMatchObject({ code: 0 });
 
-  await post(cluster, '/v1/cluster/upgrade/finalize');
-  await client.keys.set('finalized', 'yes');
-  await post(cluster, '/v1/backups/incremental');
-  expect(formats()).toEqual([1, 1, 3]);
-  expect((await verify(release)).text).toContain('has format 3');
+    await post(cluster, '/v1/cluster/upgrade/finalize');
+    await client.keys.set('finalized', 'yes');
+    await post(cluster, '/v1/backups/incremental');
+    expect(formats()).toEqual([format, format, 4]);
+    expect((await verify(release)).text).toContain('has format 4');
 
-  const target = join(restored, 'new');
-  expect(
-    await run([
-      'restore',
-      '--backup-store',
-      store,
-      '--to',
-      target,
-      '--nodes',
-      '1',
-      '--cluster',
-      'wavetank-new',
-    ]),
-  ).toMatchObject({ code: 0 });
-  await using node = await startEmbedded({
-    folder: join(target, 'node-1'),
-    partitions: 2,
-    cluster: 'wavetank-new',
-  });
-  await expectAll(node);
-  expect(await node.keys.getText('pending', { revision: 0 })).toBe('yes');
-  expect(await node.keys.getText('finalized')).toBe('yes');
-});
+    const target = join(restored, 'new');
+    expect(
+      await run([
+        'restore',
+        '--backup-store',
+        store,
+        '--to',
+        target,
+        '--nodes',
+        '1',
+        '--cluster',
+        'wavetank-new',
+      ]),
+    ).toMatchObject({ code: 0 });
+    await using node = await startEmbedded({
+      folder: join(target, 'node-1'),
+      partitions: 2,
+      cluster: 'wavetank-new',
+    });
+    await expectAll(node);
+    expect(await node.keys.getText('pending', { revision: 0 })).toBe('yes');
+    expect(await node.keys.getText('finalized')).toBe('yes');
+  },
+);

@@ -9,7 +9,7 @@ import type { Release } from '../tools/upgrades/release.js';
 import { ROOT } from '../tools/bug-bank/mutant.js';
 
 /** The commit of each release, by the newest cluster version that it knows. */
-export const RELEASE_COMMITS = { 1: 'd69ba8f', 2: '8f834b8c' } as const;
+export const RELEASE_COMMITS = { 1: 'd69ba8f', 2: '8f834b8c', 3: 'd1c15009' } as const;
 export type ReleaseNumber = keyof typeof RELEASE_COMMITS;
 const BUILDS = join(ROOT, 'dist', 'previous-release');
 
@@ -47,7 +47,7 @@ export async function loadRelease(release: ReleaseNumber): Promise<Release> {
   const files =
     release === 1
       ? ['core/wire/snapshot-chunk.js']
-      : ['core/wire/records/snapshot-chunk.js', 'sim/check/key-pages.js'];
+      : ['core/wire/records/snapshot-chunk.js', `sim/${release === 2 ? '' : 'store/'}check/key-pages.js`];
   const modules = await Promise.all(
     ['core/index.js', ...files].map((file) => importRelease<object>(release, file)),
   );

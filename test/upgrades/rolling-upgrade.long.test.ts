@@ -4,13 +4,14 @@ import { existsSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFailed, onTestFinished, test } from 'vitest';
 
+import { releaseOf } from '../../core/versions/cluster-version.js';
 import { createClient } from '../../runtime-node/client/index.js';
 import type { MembersAnswer } from '../../runtime-node/protocol/member-answers.js';
 import { createRealCluster, type RealCluster } from '../integration/real-cluster.js';
 import { upgradedEntities } from './entities.js';
 import { COUNTERS, pause, startLoad } from './load.js';
 import { CURRENT, run } from './program.js';
-import { RELEASE_COMMITS, releaseProgram } from './release.js';
+import { releaseProgram } from './release.js';
 
 const NODES = [1, 2, 3];
 /** A node that was away gets a snapshot. Leaders move only when their node stops, because the release refuses a new member during an election. */
@@ -26,13 +27,15 @@ test.each([
   { beganAt: 1, from: 1 },
   { beganAt: 2, from: 2 },
   { beganAt: 1, from: 2 },
+  { beganAt: 3, from: 3 },
+  { beganAt: 2, from: 3 },
 ] as const)(
   'a cluster that began at version $beganAt and has version $from is upgraded, downgraded, upgraded again and finalized without a failed request',
   async ({ beganAt, from }) => {
     const release = releaseProgram(from);
-    const name = `release 0.1.0 (commit ${RELEASE_COMMITS[from]})`;
+    const name = releaseOf(from);
     // The first release has no entities.
-    const entities = beganAt === 2 ? await upgradedEntities() : undefined;
+    const entities = beganAt > 1 ? await upgradedEntities() : undefined;
     const cluster = await createRealCluster(3, 5, [...SETTINGS, ...(entities?.flags ?? [])]);
     onTestFinished(() => cluster.destroy());
     onTestFailed(() => void process.stderr.write(cluster.logs()));
@@ -86,8 +89,8 @@ test.each([
     expect(status.text).toContain('An upgrade is pending');
     expect(await metricsOf(cluster, 1)).toContain('wavetank_upgrade_pending 1');
     for (const node of [2, 3]) await restart(node, CURRENT);
-    // The second release also runs at the first version.
-    for (const node of NODES) await restart(node, node === 2 ? releaseProgram(2) : release);
+    // The newest release also runs at the earlier versions.
+    for (const node of NODES) await restart(node, node === 2 ? releaseProgram(3) : release);
     if (from > 1) {
       // A node that has lost its folder takes the version of the others, and can go back too.
       expect(await cluster.stop(3)).toBe(0);
@@ -102,10 +105,10 @@ test.each([
     expect(added.code, added.text).toBe(0);
     for (const node of NODES) await restart(node, CURRENT);
     await untilLevel(cluster, [...NODES, 4]);
-    await entities?.expectPending(endpoints);
+    await entities?.expectPending(endpoints, from);
     expect(await wavetank('upgrade', 'finalize')).toEqual({
       code: 0,
-      text: expect.stringContaining('done: the cluster has version 3'),
+      text: expect.stringContaining('done: the cluster has version 4'),
     });
     await load.rounds(10);
     expect(await metricsOf(cluster, 4)).toContain('wavetank_upgrade_pending 0');
@@ -128,7 +131,7 @@ test.each([
       ],
       release,
     );
-    expect(refused.text).toContain('has format version 10');
+    expect(refused.text).toContain('has format version 11');
     while (!cluster.logs().includes(`it runs ${name}`)) await pause();
     await restart(1, CURRENT);
     expect(existsSync(join(cluster.folderOf(1), 'wal'))).toBe(true);

@@ -15,6 +15,7 @@ import { importRelease, loadRelease } from './release.js';
 test.each([
   { newestVersion: 1, seeds: [3, 15, 16] },
   { newestVersion: 2, seeds: [3, 9, 14] },
+  { newestVersion: 3, seeds: [4, 9, 14, 15] },
 ] as const)(
   'upgrades from the release of cluster version $newestVersion, downgrades and finalization under faults break nothing',
   async ({ newestVersion, seeds }) => {

@@ -46,15 +46,15 @@ it('opens completely, and its state moves from LevelDB to files', async () => {
   const database = new Level(folder);
   expect(await database.keys({ gte: 'data/', lt: 'data0' }).all()).toEqual([]);
   await database.close();
-  expect((await identityOf(folder)).format).toBe(10);
+  expect((await identityOf(folder)).format).toBe(11);
 });
 
-it('gets format 10 also where a finalization has given it format 8', async () => {
+it('gets format 11 also where a finalization has given it format 8', async () => {
   const folder = await copyOfFormat8();
   const identity = await identityOf(folder);
   await replaceLogIdentity(folder, sealRecord(IDENTITY_KEY, encodeIdentity(identity, identity.folder, 8, 7)));
 
   await (await openStorage({ folder, identity, codec: textCodec, keepsOldFormat: true })).close();
 
-  expect(await identityOf(folder)).toMatchObject({ format: 10, raisedFrom: 7 });
+  expect(await identityOf(folder)).toMatchObject({ format: 11, raisedFrom: 7 });
 });

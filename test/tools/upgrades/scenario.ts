@@ -60,8 +60,9 @@ const LEFT_OUT: readonly Fault['type'][] = [
 
 /** @param release the newest cluster version that the release knows. */
 export function upgradeScenario(seed: number, release: ClusterVersion): UpgradeScenario {
-  // Of four clusters, two begin at the version of the release, one is upgraded to it, and one stays at the first.
-  const beginsAt = seed % 4 < 2 ? release : 1;
+  // Of four clusters, two begin at the version of the release, one is upgraded to it, and one stays at an earlier one.
+  const earlier = release > 2 && seed % 8 >= 4 ? 2 : 1;
+  const beginsAt = seed % 4 < 2 ? release : earlier;
   const profiles = beginsAt === 1 ? PROFILES : [...PROFILES, ...LATER_PROFILES];
   const baseScenario = shortened(scenarioOf(profiles[seed % profiles.length] as ProfileName, seed));
   const base = release > 1 && seed % 3 === 0 ? withDeadEntries(baseScenario) : baseScenario;

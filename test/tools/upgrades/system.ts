@@ -120,7 +120,7 @@ function machineOf(release: Release, options: NodeOptions, program: number, clus
 
 function versionOf({ newestVersion }: Release, state: NodeState): ClusterVersion {
   if (!isOfRelease(state)) return versionInUse(state.membership);
-  return state.membership.upgrade?.phase === 'pending' ? 1 : newestVersion;
+  return state.membership.upgrade?.phase === 'pending' ? versionInUse(state.membership) : newestVersion;
 }
 
 function begin(
@@ -161,7 +161,9 @@ function begin(
   function finalizeRelease(opened: NodeWorld, untilMs: number): void {
     const old = nodes().find(({ state }) => state !== undefined && isOfRelease(state));
     if (old !== undefined) ask(opened, old.id, { admin: { type: 'FinalizeUpgrade' } }, () => undefined);
-    const isDone = nodes().some(({ state }) => state !== undefined && versionOf(release, state) > 1);
+    const isDone = nodes().some(
+      ({ state }) => state !== undefined && versionOf(release, state) >= release.newestVersion,
+    );
     if (!isDone && opened.nowUs < untilMs * MS)
       callAt(opened, opened.nowUs + FINALIZE_EVERY_MS * MS, () => finalizeRelease(opened, untilMs));
   }
@@ -194,9 +196,13 @@ function begin(
     judge() {
       const history = clients?.history ?? [];
       const clocks = { keepToDrift: keepsToDrift(scenario), mayDifferMs: wallSpreadOf(scenario) };
-      // Until the upgrade is finalized, nothing that the release keeps may be missing.
+      const reachedByRelease =
+        settings.finalizesReleaseUntilMs === undefined ? (settings.beginsAt ?? 1) : release.newestVersion;
+      // Below cluster version 3, no dead entry may be missing.
       const reclaims =
-        settings.finalizeAtMs === undefined ? 'nothing' : reclaimsOf(nodeOptionsOf(scenario, nodeId(1)));
+        settings.finalizeAtMs === undefined && reachedByRelease < 3
+          ? 'nothing'
+          : reclaimsOf(nodeOptionsOf(scenario, nodeId(1)));
       const failure = failureBy(() => {
         const whole = nodes().map(({ id, state }) => ({ state: state && rules.whole(id, state) }));
         checkServices(serviceHistory(history), clocks, reclaims);
