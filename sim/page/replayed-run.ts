@@ -82,7 +82,10 @@ export function replayedRun(
         parted === undefined
           ? `The replay matches the record in all ${lines.length} events.`
           : `The replay differs from the record at event ${parted.n}, on node ${parted.node}: ${parted.how}. From there on the page shows no states. ` +
-              'The file was changed, or the code has changed since. Open it with the version that recorded it.',
+              'The file was changed, or your code or Wavetank has changed since. Open it with the version that recorded it' +
+              (subject.differenceAt === undefined
+                ? ', or run its scenario: "npx wavetank sim --scenario FILE --trace NEW.jsonl".'
+                : '.'),
       );
       return undefined;
     },

@@ -24,6 +24,29 @@ import {
 } from './settings.js';
 import { checkThreads, THREADS_SHAPE } from './threads/settings.js';
 
+/** Traces that the first release shipped lack these. They run with the defaults. */
+const ABSENT_FROM_OLD_TRACES: readonly TunableName[] = [
+  'persistentRevisionRetentionCount',
+  'persistentRevisionRetentionAgeMs',
+  'persistentRevisionCleanupMs',
+  'maxBlockedOperations',
+  'intentGraceMs',
+  'maxUnsettledTransactions',
+  'maxConcurrentSessions',
+  'maxConcurrentScripts',
+  'reservedSlots',
+  'priorityAgingMs',
+  'maxQueuedAdmissions',
+  'separateValuesFrom',
+  'maxValueBytesInMemory',
+  'maxValueReads',
+  'snapshotEveryValueBytes',
+  'maxOpenReads',
+  'expirySweepMs',
+  'sequenceBlockSize',
+  'maxWaitingReservations',
+];
+
 const tuning = Object.fromEntries(TUNABLE_NAMES.map((name) => [name, shapeOf(name)])) as Record<
   TunableName,
   Shape
@@ -50,7 +73,7 @@ const fields: Readonly<Record<keyof KeyValueSettings, Shape>> = {
     type: 'record',
     about: 'What every node is told.',
     fields: node,
-    optional: ['checksIdentity', ...OPTIONAL_TUNABLES],
+    optional: ['checksIdentity', ...OPTIONAL_TUNABLES, ...ABSENT_FROM_OLD_TRACES],
   },
   keys: count('How many keys the clients share.', 1, 100_000),
   readPercent: count('Of every hundred operations, so many are reads.', 0, 100),

@@ -11,7 +11,7 @@ import type { Scenario } from '../scenario/scenario.js';
 import type { TraceHeader, TraceLine } from './record.js';
 import { diffStates, tellDiff } from './state-diff.js';
 import { tellHead, tellInput } from './tell.js';
-import { lastLine, momentAt, type Timeline } from './timeline.js';
+import { hasStates, momentAt, type Timeline } from './timeline.js';
 
 export interface Comparison {
   /** What differs in the headers' scenarios and versions, by path. */
@@ -122,7 +122,7 @@ function outcomeDifferences(left: TraceLine, right: TraceLine): readonly string[
 
 /** What differs in the states after the two lines, where both can still be replayed. */
 function stateDifferences(first: Timeline, second: Timeline, a: number, b: number): readonly string[] {
-  if (a > lastLine(first) || b > lastLine(second))
+  if (!hasStates(first, a) || !hasStates(second, b))
     return ['its states cannot be shown: a replay ends before'];
   const left = momentAt(first, a).after;
   const right = momentAt(second, b).after;

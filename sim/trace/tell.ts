@@ -3,7 +3,9 @@
 import type { EventCause } from './causes.js';
 import type { TraceLine } from './record.js';
 import type { Moment } from './subject.js';
-import type { Timeline } from './timeline.js';
+import { hasStates, type Timeline } from './timeline.js';
+
+export const NO_STATES = 'states are unknown here, because the replay has parted from the record';
 
 /** Milliseconds with three digits behind the point. */
 export function tellTime(us: number): string {
@@ -28,7 +30,11 @@ export function tellInput(line: TraceLine): string {
 }
 
 /** What the step of a line wanted done, in words. */
-export function tellEffects({ subject }: Timeline, { effects, after }: Moment): readonly string[] {
+export function tellEffects(
+  { subject, parted }: Timeline,
+  { line, effects, after }: Moment,
+): readonly string[] {
+  if (parted !== undefined && line.n >= parted.n && 'did' in line) return line.did;
   const notes = after === undefined ? undefined : subject.notesOf?.(after);
   return [...effects.map((effect) => subject.describeEffect(effect)), ...(notes ?? [])];
 }
@@ -65,6 +71,7 @@ export function tellCause(
     case 'Asked':
       return 'a client asked';
     case 'Unknown':
+      if (!hasStates(timeline, line.n)) return 'the record does not give the cause';
       return happened?.type === 'TimerFired'
         ? 'a timer went off that nobody set'
         : 'of something outside of the trace';

@@ -41,6 +41,11 @@ export function lastLine(timeline: Timeline): number {
   return timeline.moments.length;
 }
 
+/** False for a line that the replay has not reached: only its record is known. */
+export function hasStates({ parted, moments }: Timeline, n: number): boolean {
+  return parted === undefined || n < parted.n || (n === parted.n && moments[n - 1]?.after !== undefined);
+}
+
 /** Line `n`, which the timeline must have. */
 export function momentAt(timeline: Timeline, n: number): Moment {
   return present(
@@ -58,7 +63,7 @@ export function internalMessages(
   n: number,
 ): readonly InternalMessage[] | undefined {
   const moment = moments[n - 1];
-  if (moment === undefined || !('turn' in moment.line)) return undefined;
+  if (moment?.before === undefined || !('turn' in moment.line)) return undefined;
   const { line, before } = moment;
   const starts = (linesOf.get(line.node) ?? []).filter(
     (at) => at < n && 'start' in (moments[at - 1] as Moment).line,

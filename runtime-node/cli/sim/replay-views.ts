@@ -12,8 +12,8 @@ import { toPerfetto } from '../../../sim/trace/export/perfetto.js';
 import type { Range } from '../../../sim/trace/export/range.js';
 import { toShiViz } from '../../../sim/trace/export/shiviz.js';
 import { toSpaceTime } from '../../../sim/trace/export/space-time.js';
-import { tellMoment } from '../../../sim/trace/tell.js';
-import { lastLine, momentAt, stateAt, type Timeline } from '../../../sim/trace/timeline.js';
+import { NO_STATES, tellMoment } from '../../../sim/trace/tell.js';
+import { hasStates, lastLine, momentAt, stateAt, type Timeline } from '../../../sim/trace/timeline.js';
 import { chainTo, tellWhy } from '../../../sim/trace/why.js';
 
 export interface View {
@@ -68,13 +68,16 @@ export function breakView(
   const { subject, nodes } = timeline;
   const exitCode = struck === undefined ? VIEW_CODES.never : VIEW_CODES.ok;
   if (options.json) return jsonView({ condition: condition.text, struck: struck ?? null }, exitCode);
-  if (struck === undefined) return view([`never      ${condition.text} (lines ${from} to ${to})`], exitCode);
+  const limit = hasStates(timeline, to) ? '' : `; states are unknown after line ${timeline.parted?.n}`;
+  if (struck === undefined)
+    return view([`never      ${condition.text} (lines ${from} to ${to}${limit})`], exitCode);
   const rows: string[] = [];
   for (let n = Math.max(1, struck - SHOWN_LINES); n <= struck; n += 1) {
     rows.push(...tellMoment(timeline, momentAt(timeline, n)));
   }
   rows.push(`holds      ${condition.text}, at line ${struck}`);
-  if (options.states) {
+  if (options.states && !hasStates(timeline, struck)) rows.push(NO_STATES);
+  else if (options.states) {
     for (const node of nodes) {
       const state = stateAt(timeline, node, struck);
       rows.push(...(state === undefined ? [`node ${node} is down`] : subject.describeState(node, state)));

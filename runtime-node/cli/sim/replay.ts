@@ -11,6 +11,7 @@ import { buildTimeline, parseTrace } from '../../../sim/store/defaults.js';
 import { openRecording } from '../../../sim/store/recording.js';
 import { subjectOf } from '../../../sim/system/plain-subject.js';
 import { openSession } from '../../../sim/trace/debugger/session.js';
+import { tolerantSubject, withRecordedEvents } from '../../../sim/trace/old-trace.js';
 import { FORMAT_WITHOUT_HASHES, type TraceLine } from '../../../sim/trace/record.js';
 import { walkTrace, type Trace, type Walk } from '../../../sim/trace/replay.js';
 import type { SystemSubject } from '../../../sim/trace/subject.js';
@@ -20,8 +21,10 @@ import { hasChanged, systemFileOf } from '../../modules/trace-source.js';
 import { readRecording } from '../../recorder/files.js';
 import { reasonOf } from '../../support/reason.js';
 import { readTextFile } from '../../support/text-file.js';
+import { packageVersion } from '../../support/version.js';
 import { seconds, wholeNumber } from '../shared/arguments.js';
 import { pc } from '../shared/colours.js';
+import { quoted } from '../shared/quoted.js';
 import { refuseArguments } from '../shared/refuse.js';
 import { debug } from './debug.js';
 import { inspectLine } from './inspect.js';
@@ -206,7 +209,16 @@ async function openTrace(file: string, named: string | undefined, command: Comma
       systemFile !== undefined && hasChanged(systemFile, header)
         ? `${systemFile}${header.source?.importsSha256 === undefined ? '' : ', or a file that it imports,'} has changed since the trace was recorded`
         : undefined;
-    return { trace, file, subject: subjectOf(system, header.scenario), systemFile, changed };
+    const subject = subjectOf(system, header.scenario);
+    if (header.version === packageVersion()) return { trace, file, subject, systemFile, changed };
+    const ours = `Wavetank has changed since the trace was recorded (this is version ${packageVersion()})`;
+    return {
+      trace,
+      file,
+      subject: tolerantSubject(subject),
+      systemFile,
+      changed: changed === undefined ? ours : `${ours}, and ${changed}`,
+    };
   } catch (error) {
     return refuseArguments(command, reasonOf(error));
   }
@@ -224,7 +236,7 @@ function replay(open: OpenTrace, flags: ReplayFlags, command: Command): number {
   );
   const shown = flags.state === true ? [...states].sort(([a], [b]) => a - b) : undefined;
   if (flags.json === true) printJson(open, walk, shown);
-  else printText(open, walk, shown);
+  else printText(open, walk, shown, flags.to);
   return walk.parted === undefined ? VIEW_CODES.ok : VIEW_CODES.parts;
 }
 
@@ -232,19 +244,29 @@ function inspect(open: OpenTrace, n: number, command: Command): number {
   const { length } = open.trace.lines;
   if (n > length) refuseArguments(command, `--inspect ${n} is beyond the last line, ${length}`);
   const walk = orRefuse(open.file, command, () => inspectLine(open.subject, open.trace, n));
-  printText(open, walk, undefined);
+  printText(open, walk, undefined, n);
   return walk.parted === undefined ? VIEW_CODES.ok : VIEW_CODES.parts;
 }
 
-function openTimeline({ trace, file, subject, changed }: OpenTrace, command: Command): Timeline {
+function openTimeline(open: OpenTrace, command: Command): Timeline {
+  const { trace, file, subject, changed, recording } = open;
   const timeline = orRefuse(file, command, () => buildTimeline(trace, subject));
   const { parted } = timeline;
   if (parted !== undefined) {
     const where = `the replay parts from the record at line ${parted.n}, node ${parted.node}: ${parted.how}`;
     const why = changed === undefined ? '' : ` (${changed})`;
-    process.stderr.write(`${pc.yellow('note:')} ${where}${why}; what comes after it is not shown\n`);
+    const rest =
+      recording === undefined
+        ? `later lines show the recorded events, without states. To run its scenario: ${scenarioCommand(open)}`
+        : 'what comes after it is not shown';
+    process.stderr.write(`${pc.yellow('note:')} ${where}${why}; ${rest}\n`);
   }
-  return timeline;
+  return recording === undefined ? withRecordedEvents(timeline) : timeline;
+}
+
+function scenarioCommand({ file, systemFile }: OpenTrace): string {
+  const system = systemFile === undefined ? '' : ` --system ${quoted(systemFile)}`;
+  return `wavetank sim${system} --scenario ${quoted(file)} --trace NEW.jsonl`;
 }
 
 async function runDebugger(timeline: Timeline, flags: ReplayFlags, command: Command): Promise<number> {
@@ -304,7 +326,7 @@ function orRefuse<T>(file: string, command: Command, read: () => T): T {
 type States = readonly (readonly [node: number, state: unknown])[];
 
 function printJson(
-  { trace, subject, recording }: OpenTrace,
+  { trace, subject, recording, changed }: OpenTrace,
   { replayed, parted }: Walk,
   shown: States | undefined,
 ): void {
@@ -313,15 +335,17 @@ function printJson(
       ? {}
       : { nodes: shown.map(([node, state]) => subject.summarize?.(node, state) ?? { node, state }) };
   process.stdout.write(
-    `${JSON.stringify({ matches: parted === undefined, replayed, events: trace.lines.length, parted: parted ?? null, variant: trace.header.scenario.variant, ...recording, ...states })}\n`,
+    `${JSON.stringify({ matches: parted === undefined, replayed, events: trace.lines.length, parted: parted ?? null, changed: parted && changed, variant: trace.header.scenario.variant, ...recording, ...states })}\n`,
   );
 }
 
 function printText(
-  { trace, subject, changed, recording }: OpenTrace,
+  open: OpenTrace,
   { replayed, parted }: Walk,
   shown: States | undefined,
+  to = open.trace.lines.length,
 ): void {
+  const { trace, subject, changed, recording } = open;
   const { header, lines } = trace;
   const print = (text: string): void => void process.stdout.write(`${text}\n`);
   // Some traces of format 2 name no version.
@@ -350,6 +374,12 @@ function printText(
     if (changed !== undefined) print(`changed    ${changed}; ${remedy}`);
   }
   for (const [node, state] of shown ?? []) print(subject.describeState(node, state).join('\n'));
+  if (parted === undefined || recording !== undefined) return;
+  const later = lines.slice(end, to).slice(-SHOWN_LINES);
+  if (later.length > 0)
+    print('recorded   these later events are not replayed; --to N and --debug show the others');
+  for (const line of later) print(describeLine(line));
+  print(`run again  ${scenarioCommand(open)}`);
 }
 
 function describeLine(line: TraceLine): string {

@@ -23,7 +23,7 @@
 import { hashValue } from '../state-hash.js';
 import { parsePath, valueAt, type PathStep } from '../show.js';
 import type { StateField, TraceSubject } from '../subject.js';
-import { lastLine, momentAt, stateAt, stateBefore, type Timeline } from '../timeline.js';
+import { hasStates, lastLine, momentAt, stateAt, stateBefore, type Timeline } from '../timeline.js';
 import { ConditionError, readTokens, type Token } from './lexer.js';
 
 export interface Condition {
@@ -63,6 +63,7 @@ interface Reader {
   readonly subject: TraceSubject;
   at: number;
   momentary: boolean;
+  readsState: boolean;
 }
 
 /** Characters of a condition: nobody writes longer ones, and no text may exhaust the stack of the reader. */
@@ -76,11 +77,19 @@ export function parseCondition(source: string, subject: TraceSubject): Condition
   if (source.length > MAX_LENGTH) {
     throw new ConditionError(MAX_LENGTH + 1, `a condition has at most ${MAX_LENGTH} characters`);
   }
-  const reader: Reader = { source, tokens: readTokens(source), subject, at: 0, momentary: false };
+  const reader: Reader = {
+    source,
+    tokens: readTokens(source),
+    subject,
+    at: 0,
+    momentary: false,
+    readsState: false,
+  };
   if (peek(reader).type === 'End') {
     throw new ConditionError(1, 'a condition is missing, such as role(1) == leader');
   }
-  const holds = readAny(reader);
+  const test = readAny(reader);
+  const holds: Test = (timeline, n) => (!reader.readsState || hasStates(timeline, n)) && test(timeline, n);
   const rest = peek(reader);
   if (rest.type !== 'End') throw expected(rest, '"and", "or" or the end');
   return { text: source.trim(), momentary: reader.momentary, holds };
@@ -201,6 +210,7 @@ function readMessage(reader: Reader): Test {
 }
 
 function readChanged(reader: Reader): Test {
+  reader.readsState = true;
   take(reader);
   require(reader, '(');
   const node = readNumber(reader, 'the number of a node');
@@ -219,6 +229,7 @@ function readChanged(reader: Reader): Test {
 }
 
 function readUp(reader: Reader): Test {
+  reader.readsState = true;
   const up = take(reader).text === 'up';
   require(reader, '(');
   const node = readNumber(reader, 'the number of a node');
@@ -276,7 +287,10 @@ function readTerm(reader: Reader): Term {
   if (token.type === 'Number') return { read: () => Number(token.text), type: 'number', at };
   if (token.type === 'Text') return { read: () => token.text, type: 'word', word: token.text, at };
   if (token.type !== 'Word') throw expected(token, 'a value, such as term(1), 7 or leader');
-  if (peek(reader).text === '(') return { ...readCall(reader, token), at };
+  if (peek(reader).text === '(') {
+    reader.readsState = true;
+    return { ...readCall(reader, token), at };
+  }
   switch (token.text) {
     case 'line':
       return { read: (_, n) => n, type: 'number', at };

@@ -4,8 +4,16 @@ import { findCauses, inFlight } from '../causes.js';
 import { happenedBefore, vectorClocks } from '../happened-before.js';
 import { parsePath, show, valueAt } from '../show.js';
 import { diffStates, tellDiff } from '../state-diff.js';
-import { tellHead, tellInput, tellMoment, tellTime } from '../tell.js';
-import { internalMessages, lastLine, lastOfNode, momentAt, stateAt, stateBefore } from '../timeline.js';
+import { tellHead, tellInput, tellMoment, tellTime, NO_STATES } from '../tell.js';
+import {
+  hasStates,
+  internalMessages,
+  lastLine,
+  lastOfNode,
+  momentAt,
+  stateAt,
+  stateBefore,
+} from '../timeline.js';
 import { lastChange, tellWhy, type Reading } from '../why.js';
 import {
   noSuchNode,
@@ -26,6 +34,7 @@ const LISTED = 5;
 function showState(session: Session, args: readonly string[]): Answer {
   const { timeline, at } = session;
   const { subject } = timeline;
+  if (!hasStates(timeline, at)) return shows(session, [NO_STATES]);
   const [name, path] = args;
   if (name === undefined)
     return shows(
@@ -50,6 +59,7 @@ function tellState({ timeline, at }: Session, node: number): readonly string[] {
 
 function showDiff(session: Session, args: readonly string[]): Answer {
   const { timeline, at } = session;
+  if (!hasStates(timeline, at)) return shows(session, [NO_STATES]);
   const [name, since] = args;
   const node = name === undefined ? timeline.moments[at - 1]?.line.node : nodeOf(session, name);
   if (node === undefined) {
@@ -90,6 +100,7 @@ function why(session: Session, args: readonly string[]): Answer {
   }
   const node = nodeOf(session, second);
   if (node === undefined) return noSuchNode(session, second ?? '');
+  if (!hasStates(timeline, at)) return shows(session, [NO_STATES]);
   const readings = readingsOf(session, args[2]);
   if (typeof readings === 'string') return refuses(session, readings);
   const change = lastChange(timeline, node, at, readings);

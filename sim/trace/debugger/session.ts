@@ -54,7 +54,7 @@ export function tellPlace(session: Session): readonly string[] {
   const rows = at === 0 ? [`before line 1 of ${last}`] : tellMoment(timeline, momentAt(timeline, at));
   if (at < last) return rows;
   const end = timeline.parted;
-  if (end !== undefined) {
+  if (end !== undefined && end.n >= last) {
     return [
       ...rows,
       `the replay ends here: it parts from the record at line ${end.n}, node ${end.node}: ${end.how}`,

@@ -78,19 +78,19 @@ export function leaderships(
 
 /** Through which lines each node was down: before its first start, and after crashes. */
 export function downtimes(timeline: Timeline, range: Range): readonly Period[] {
-  return periods(timeline, range, (state) => (state === undefined ? new Map([[0, 'down']]) : new Map()));
+  return periods(timeline, range, (_, isDown) => (isDown ? new Map([[0, 'down']]) : new Map()));
 }
 
 function periods(
   timeline: Timeline,
   range: Range,
-  holds: (state: unknown) => ReadonlyMap<number, string>,
+  holds: (state: unknown, isDown: boolean) => ReadonlyMap<number, string>,
 ): readonly Period[] {
   const found: Period[] = [];
   for (const node of timeline.nodes) {
     const open = new Map<number, Omit<Period, 'until'>>();
-    const look = (state: unknown, n: number): void => {
-      const now = holds(state);
+    const look = (moment: Moment | undefined, n: number): void => {
+      const now = holds(moment?.after, moment === undefined || 'crash' in moment.line);
       for (const [group, period] of open) {
         if (now.get(group) === period.what) continue;
         open.delete(group);
@@ -98,8 +98,9 @@ function periods(
       }
       for (const [group, what] of now) if (!open.has(group)) open.set(group, { node, group, from: n, what });
     };
-    look(lastOfNode(timeline, node, range.from - 1)?.after, range.from);
-    for (const { line, after } of momentsIn(timeline, range)) if (line.node === node) look(after, line.n);
+    look(lastOfNode(timeline, node, range.from - 1), range.from);
+    for (const moment of momentsIn(timeline, range))
+      if (moment.line.node === node) look(moment, moment.line.n);
     for (const period of open.values()) found.push({ ...period, until: undefined });
   }
   return found;

@@ -8,7 +8,7 @@ import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from 'vitest
 import { debug } from '../../../runtime-node/cli/sim/debug.js';
 import { createProgram } from '../../../runtime-node/cli/program.js';
 import { exitCodeOf } from '../../../runtime-node/cli/shared/refuse.js';
-import { buildTimeline, formatTrace, openSession, type Trace } from '../../../sim/index.js';
+import { buildTimeline, formatTrace, openSession, parseTrace, type Trace } from '../../../sim/index.js';
 import { recorded, shortStorm } from '../../sim/support/recorded.js';
 
 let folder: string;
@@ -132,7 +132,7 @@ describe('wavetank replay', () => {
     expect(printed.output).toBe(readFileSync(out, 'utf8'));
   });
 
-  it('says on the side that a trace can be looked into only up to where it parts', async () => {
+  it('says on the side where a replay parts', async () => {
     const { exitCode, output, errors } = await replay(parted, '--why', '90');
 
     expect(exitCode).toBe(0);
@@ -193,5 +193,47 @@ describe('the debugger in a terminal', () => {
     expect(output).toContain('help lists the commands');
     expect(output).toContain('(line 0) ');
     expect(output).toContain('(line 7) ');
+  });
+});
+
+describe('a trace of a release', () => {
+  const CHANGED = 'traces/format-3.jsonl';
+
+  it.each([2, 3, 4])('with format %i shows its last event in every view', async (format) => {
+    const old = `traces/format-${format}.jsonl`;
+    const last = parseTrace(readFileSync(old, 'utf8')).lines.length;
+
+    for (const view of [[], ['--why', `${last}`], ['--break', `line == ${last}`]])
+      expect((await replay(old, ...view)).output).toMatch(new RegExp(` ${last} +[0-9.]+ ms`));
+    for (const kind of ['svg', 'perfetto', 'shiviz'])
+      expect((await replay(old, '--export', kind, '--from', `${last}`)).exitCode).toBe(0);
+  });
+
+  it('says that our code has changed, and how to run the scenario', async () => {
+    const { exitCode, output } = await replay(CHANGED);
+
+    expect(exitCode).toBe(1);
+    expect(output).toContain('Wavetank has changed');
+    expect(output).toContain(`wavetank sim --scenario ${CHANGED}`);
+  });
+
+  it('claims nothing about states after the replay has parted', async () => {
+    expect((await replay(CHANGED, '--break', 'down(1)')).output).toMatch(/^never.*states are unknown/);
+    expect((await replay(CHANGED, '--break', 'line == 50', '--state')).output).toContain(
+      'states are unknown',
+    );
+  });
+
+  it('opens with messages that this version cannot read', async () => {
+    const unreadable = join(folder, 'unreadable.jsonl');
+    writeFileSync(
+      unreadable,
+      readFileSync('traces/format-2.jsonl', 'utf8').replaceAll('"message":"', '"message":"////'),
+    );
+
+    expect(await replay(unreadable, '--why', '200')).toMatchObject({
+      exitCode: 0,
+      errors: expect.stringContaining('cannot be read'),
+    });
   });
 });

@@ -1,3 +1,4 @@
+import { readFileSync } from 'node:fs';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { modelNamed } from '../../../sim/store/models/named-models.js';
@@ -40,6 +41,14 @@ describe('a trace', () => {
     expect(replayed.notes).toEqual([`The replay matches the record in all ${rows.length - 1} events.`]);
     expect({ ...replayed.run, controls: 0 }).toEqual({ ...simulated.run, controls: 0 });
     expect(replayed.cluster).toEqual(simulated.cluster);
+  });
+
+  it.each([
+    [2, 'matches the record'],
+    [3, 'sim --scenario'],
+    [4, 'matches the record'],
+  ])('of the release with format %i opens', (format, note) => {
+    expect(endOf(readFileSync(`traces/format-${format}.jsonl`)).notes[0]).toContain(note);
   });
 
   it('may be saved by Windows', () => {

@@ -45,7 +45,8 @@ describe('the folder of traces', () => {
   });
 });
 
-it.each(FORMATS)('the trace of format %i replays to its end', (format) => {
+// The state of a node has changed since format 3. `cli/replay.long.test.ts` opens that trace.
+it.each([2, 4])('the trace of format %i replays to its end', (format) => {
   const trace = parseTrace(readFileSync(join(TRACES, `format-${format}.jsonl`), 'utf8'));
 
   const { parted, replayed } = replayTrace(trace);

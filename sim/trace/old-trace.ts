@@ -1,0 +1,105 @@
+/** Shows the recorded events of a trace that the current code no longer replays. */
+
+import { nodeId } from '../../core/machine/units.js';
+import { PropertyBroken } from '../world/world.js';
+import type { AnyEffect, AnyEvent } from './any-machine.js';
+import type { TraceLine } from './record.js';
+import { createReplayer } from './replay.js';
+import type { Moment, TraceSubject } from './subject.js';
+import type { Timeline } from './timeline.js';
+
+/** For a trace of another version. An input that this version cannot take ends the replay, and does not make the file unreadable. */
+export function tolerantSubject<Subject extends TraceSubject>(subject: Subject): Subject {
+  const tolerant: Pick<TraceSubject, 'bootOf' | 'turnOf' | 'machineOf'> = {
+    bootOf: (line) => orStop(() => subject.bootOf(line)),
+    turnOf: (line) => orStop(() => subject.turnOf(line)),
+    machineOf(header, node, version) {
+      const machine = subject.machineOf(header, node, version);
+      return {
+        ...machine,
+        start: (boot) => orStop(() => machine.start(boot)),
+        step: (state, turn) => orStop(() => machine.step(state, turn)),
+      };
+    },
+  };
+  return { ...subject, ...tolerant };
+}
+
+/** Adds the lines after the end of the replay. They have their recorded events, and no states. */
+export function withRecordedEvents(timeline: Timeline): Timeline {
+  const { trace, subject, nodes, parted } = timeline;
+  if (parted === undefined) return timeline;
+  const events = trace.lines.map((line) =>
+    'turn' in line ? (orNothing(() => subject.turnOf(line).events) ?? []) : [],
+  );
+  const sends = receivedSends(trace.lines, events);
+  const effects = subject.surround?.(() => confirmedEffects(timeline)) ?? confirmedEffects(timeline);
+  const moments = trace.lines.map(
+    (line, i): Moment =>
+      timeline.moments[i] ?? {
+        line,
+        before: undefined,
+        after: undefined,
+        events: events[i] ?? [],
+        effects: effects[i] ?? sends.get(line.n) ?? [],
+      },
+  );
+  const linesOf = new Map<number, number[]>(nodes.map((node) => [node, []]));
+  for (const { node, n } of trace.lines) linesOf.get(node)?.push(n);
+  return { ...timeline, subject: { ...subject, ...subject.learn?.(moments) }, moments, linesOf };
+}
+
+/** A trace has effects only as text. So these come from the current code, for each line where they give the recorded text. */
+function confirmedEffects({ subject, trace }: Timeline): readonly (readonly AnyEffect[] | undefined)[] {
+  const replay = createReplayer(subject, trace.header);
+  return trace.lines.map((line) => {
+    const moment = orNothing(() => replay(line));
+    if (moment === undefined || 'how' in moment || 'crash' in line) return undefined;
+    const did = [
+      ...moment.effects.map((effect) => subject.describeEffect(effect)),
+      ...(subject.notesOf?.(moment.after) ?? []),
+    ];
+    return did.join('\n') === line.did.join('\n') ? moment.effects : undefined;
+  });
+}
+
+/** The messages that arrived, by the line that sent them. */
+function receivedSends(
+  lines: readonly TraceLine[],
+  events: readonly (readonly AnyEvent[])[],
+): ReadonlyMap<number, readonly AnyEffect[]> {
+  const sends = new Map<number, readonly AnyEffect[]>();
+  for (const line of lines) {
+    events[line.n - 1]?.forEach((event, i) => {
+      const recorded = 'turn' in line ? line.turn.events[i] : undefined;
+      const sent = recorded !== undefined && 'message' in recorded ? recorded.sent : undefined;
+      if (sent === undefined || event.type !== 'MessageReceived') return;
+      sends.set(sent, [
+        ...(sends.get(sent) ?? []),
+        { type: 'Send', to: nodeId(line.node), messages: [event.message] },
+      ]);
+    });
+  }
+  return sends;
+}
+
+function orStop<Result>(run: () => Result): Result {
+  try {
+    return run();
+  } catch (error) {
+    if (error instanceof PropertyBroken) throw error;
+    throw new PropertyBroken(
+      'the recorded input fits',
+      error instanceof Error ? error.message : String(error),
+    );
+  }
+}
+
+/** After the end of a replay, the inputs may not fit the code at all. */
+function orNothing<Result>(run: () => Result): Result | undefined {
+  try {
+    return run();
+  } catch {
+    return undefined;
+  }
+}
