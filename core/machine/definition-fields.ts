@@ -2,10 +2,22 @@
 
 export const ENTITY_NAME: RegExp = /^[\w-]{1,64}$/;
 
-/** A misspelt field would be ignored, and with it a limit or a check. */
-export function problemWithFields(definition: object, known: readonly string[]): string | undefined {
-  const unknown = Object.keys(definition).find((field) => !known.includes(field));
-  return unknown === undefined ? undefined : `unknown field "${unknown}"; the fields are ${known.join(', ')}`;
+const WARNINGS = Symbol.for('wavetank.warnings');
+
+/** A warning for each unknown field: it may be the user's own, or a misspelt limit or check. */
+export function unknownFields(owner: string, definition: object, known: readonly string[]): string[] {
+  return Object.keys(definition)
+    .filter((field) => !known.includes(field))
+    .map((field) => `${owner}: unknown field "${field}" is ignored; the fields are ${known.join(', ')}`);
+}
+
+/** Spread this into what is defined. The core cannot print, so a host reads it with `warningsOf`. */
+export function carrying(warnings: readonly string[]): object {
+  return warnings.length === 0 ? {} : { [WARNINGS]: warnings };
+}
+
+export function warningsOf(defined: object): readonly string[] {
+  return (defined as { readonly [WARNINGS]?: readonly string[] })[WARNINGS] ?? [];
 }
 
 export function problemWithTypeName(name: unknown): string | undefined {

@@ -1,7 +1,7 @@
 /** What a user writes to call a service outside the cluster. */
 
 import { isDraftable, type Draft } from 'immer';
-import { problemWithFields, problemWithTypeName } from './definition-fields.js';
+import { carrying, unknownFields, problemWithTypeName } from './definition-fields.js';
 import type { Target } from './target.js';
 
 /** The `AbortSignal` of the program, which the core does not know. */
@@ -25,6 +25,10 @@ export interface AnyEffect {
   readonly name: string;
   readonly timeoutMs: number;
   readonly withinMs?: number;
+  /** Only entities have these three. They can be read from a list that has both kinds. */
+  readonly version?: never;
+  readonly codec?: never;
+  readonly maxBytes?: never;
 }
 
 /** A call to the outside, as `defineEffect` returns it. Without `within`, it is tried for ever. */
@@ -48,10 +52,14 @@ export function defineEffect<In, Out, Fake>(
   definition: EffectDefinition<In, Out, Fake>,
 ): Effect<In, Out, Fake> {
   const { kind: _, within: __, ...given } = definition as Effect<In, Out, Fake>;
-  const problem = problemWithFields(given, FIELDS) ?? problemWithEffect(given);
+  const problem = problemWithEffect(given);
   if (problem !== undefined) throw new TypeError(`defineEffect ${JSON.stringify(given.name)}: ${problem}`);
   const effect: Effect<In, Out, Fake> = {
     ...given,
+    ...carrying([
+      ...unknownFields(`effect "${given.name}"`, given, FIELDS),
+      ...unknownFields(`the fake of "${given.name}"`, given.fake, ['initial', 'receive']),
+    ]),
     kind: 'effect',
     within(ms) {
       if (!(ms >= 1 && ms <= Number.MAX_SAFE_INTEGER / 2))
@@ -74,7 +82,7 @@ function problemWithEffect<In, Out, Fake>({
   if (typeof run !== 'function') return 'run must be an async function (input, { key, signal })';
   if (typeof fake?.receive !== 'function' || !isDraftable(fake.initial))
     return 'fake must be { initial, receive(state, input, key) }, with an object as `initial`';
-  return problemWithFields(fake, ['initial', 'receive']) ?? problemWithTypeName(name);
+  return problemWithTypeName(name);
 }
 
 export function isEffect(value: unknown): value is Effect {

@@ -3,7 +3,8 @@
 import type { Arbitrary } from 'fast-check';
 import { isDraftable, type Draft } from 'immer';
 import { dataCodec, type DataCodec } from '../data/codec.js';
-import { problemWithFields, problemWithTypeName } from './definition-fields.js';
+import type { Added } from './added.js';
+import { carrying, unknownFields, problemWithTypeName } from './definition-fields.js';
 import { isEffect, type AnyEffect } from './effect.js';
 import { problemWithSchema, type Schema } from './standard-schema.js';
 import type { Target, Then } from './target.js';
@@ -72,7 +73,10 @@ type TestContext<Message, Reply, Event> = Pick<
   HandlerContext<Message, Reply>,
   keyof EntityContext<Message, Reply>
 > &
-  Partial<HandlerContext<Message, Reply, Event>>;
+  Partial<Omit<HandlerContext<Message, Reply>, 'publish'>> & {
+    // As a method, it also takes the context of a wrapper that names no events.
+    publish?(event: Event): void;
+  };
 
 /** What led to a state. */
 export interface EntityStep<State, Message, Reply> {
@@ -99,10 +103,11 @@ export interface EntityAtId {
 }
 
 /** A type of entity, as `defineEntity` returns it. Give it to a node, a client and the simulator. */
-export type Entity<State = unknown, Message = unknown, Reply = unknown, Event = unknown> = {
+export type Entity<State = unknown, Message = unknown, Reply = unknown, Event = unknown> = Added<{
   /** The entity with this id, for `send` and `call`. */
   of(id: string): Target<Message, Reply>;
-} & EntityDefinition<State, Message, Reply, TestContext<Message, Reply, Event>> &
+}> &
+  EntityDefinition<State, Message, Reply, TestContext<Message, Reply, Event>> &
   AnyEntity;
 
 /**
@@ -140,8 +145,21 @@ export function defineEntity<State, Message, Reply = undefined, Event = never>(
   const { kind: _, of: __, ...given } = definition as Entity<State, Message, Reply, Event>;
   const { version = 1, codec = dataCodec(), maxBytes = DEFAULT_MAX_BYTES } = definition;
   const of = (id: string): EntityAtId => ({ entity, id });
-  const entity = { ...given, kind: 'entity', version, codec, maxBytes, of } as AnyEntity as Entity;
-  const problem = problemWithFields(given, FIELDS) ?? problemWithEntity(entity);
+  const warnings = unknownFields(
+    `entity "${given.name}"`,
+    given,
+    'isWorkflow' in given ? [...FIELDS, 'isWorkflow'] : FIELDS,
+  );
+  const entity = {
+    ...given,
+    ...carrying(warnings),
+    kind: 'entity',
+    version,
+    codec,
+    maxBytes,
+    of,
+  } as AnyEntity as Entity;
+  const problem = problemWithEntity(entity);
   if (problem !== undefined) throw new TypeError(`defineEntity ${JSON.stringify(entity.name)}: ${problem}`);
   return entity as AnyEntity as Entity<State, Message, Reply, Event>;
 }

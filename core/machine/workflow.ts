@@ -1,7 +1,7 @@
 /** What a user writes to get a workflow: a generator function whose steps survive crashes. It is an entity (`workflow-run.ts`). */
 
 import type { Arbitrary } from 'fast-check';
-import { problemWithFields } from './definition-fields.js';
+import { carrying, unknownFields } from './definition-fields.js';
 import { defineEntity, type Entity, type EntityDefinition } from './entity.js';
 import { problemWithSchema, validate, type Checked, type Schema } from './standard-schema.js';
 import { receiveInWorkflow, type Flow, type FlowStep, type WorkflowCode } from './workflow-run.js';
@@ -50,7 +50,7 @@ export function defineWorkflow<In, Out, Signal = never>(
   definition: WorkflowDefinition<In, Out, Signal>,
 ): Entity<WorkflowState<In, Out>, WorkflowMessage<In, Signal>, Out | undefined, { readonly output: Out }> {
   const { name, run, version = 1, previous = {}, keepMs, maxBytes, messages } = definition;
-  const problem = problemWithFields(definition, FIELDS) ?? problemWithWorkflow(definition);
+  const problem = problemWithWorkflow(definition);
   if (problem !== undefined) throw new TypeError(`defineWorkflow ${JSON.stringify(name)}: ${problem}`);
   const code = { version, runs: { ...previous, [version]: run }, keepMs } as WorkflowCode;
   const entity = defineEntity({
@@ -62,7 +62,11 @@ export function defineWorkflow<In, Out, Signal = never>(
     ...(maxBytes !== undefined && { maxBytes }),
     ...(messages !== undefined && { messages }),
   } as EntityDefinition<object, never, unknown, unknown>);
-  return { ...entity, isWorkflow: true } as never;
+  return {
+    ...entity,
+    ...carrying(unknownFields(`workflow "${name}"`, definition, FIELDS)),
+    isWorkflow: true,
+  } as never;
 }
 
 function problemWithWorkflow<In, Out, Signal>(

@@ -1,5 +1,6 @@
 /** The typed client of a user-defined entity. */
 
+import type { Added } from '../../core/machine/added.js';
 import { createHash } from 'node:crypto';
 import { decodeOrThrow } from '../../core/data/codec.js';
 import type { AnyEntity, Entity } from '../../core/machine/entity.js';
@@ -16,16 +17,16 @@ import { atOf, type Moment } from './values.js';
 import { followEvents, followIds, type EventPage, type PublishedEvent } from '../protocol/entity-pages.js';
 
 /** The client's method for entities. It gains no members, so a test can write one by hand. */
-export interface Entities {
+export type Entities = Added<{
   /** One entity. It exists from its first message on; every node must host its type. */
   entity<State, Message, Reply>(
     type: Entity<State, Message, Reply>,
     id: string,
   ): EntityClient<State, Message, Reply>;
-}
+}>;
 
 /** The same with subscriptions and lists. */
-export interface ApplicationEntities extends Entities {
+export type ApplicationEntities = Added<{
   /** One entity. It exists from its first message on; every node must host its type. */
   entity<State, Message, Reply, Event = unknown>(
     type: Entity<State, Message, Reply, Event>,
@@ -33,7 +34,7 @@ export interface ApplicationEntities extends Entities {
   ): EntityHandle<State, Message, Reply, Event>;
   /** The ids of the entities of a type that have a state, in no order. One that is created or destroyed meanwhile may be missing. */
   list(type: AnyEntity, options?: CallOptions & { readonly prefix?: string }): AsyncIterable<string>;
-}
+}>;
 
 /** Sends messages to one entity, and reads its state. It gains no members, so a test can write one by hand. */
 export interface EntityClient<State, Message, Reply> {
@@ -48,22 +49,21 @@ export interface EntityClient<State, Message, Reply> {
 }
 
 /** What `client.entity` gives: an `EntityClient` that also subscribes. */
-export interface EntityHandle<State, Message, Reply, Event = unknown> extends EntityClient<
-  State,
-  Message,
-  Reply
-> {
-  /**
-   * The events of the revisions above `after`, each once and in order; -1 for all. Without `after` it begins at the newest revision. It
-   * goes on through outages, and ends when the entity is destroyed.
-   *
-   * @throws WavetankError; with the code `historyUnavailable`, read the state and subscribe from its revision.
-   */
-  subscribe(options?: {
-    readonly after?: number;
-    readonly signal?: AbortSignal;
-  }): AsyncIterable<PublishedEvent<Event>>;
-}
+export interface EntityHandle<State, Message, Reply, Event = unknown>
+  extends
+    EntityClient<State, Message, Reply>,
+    Added<{
+      /**
+       * The events of the revisions above `after`, each once and in order; -1 for all. Without `after` it begins at the newest revision. It
+       * goes on through outages, and ends when the entity is destroyed.
+       *
+       * @throws WavetankError; with the code `historyUnavailable`, read the state and subscribe from its revision.
+       */
+      subscribe(options?: {
+        readonly after?: number;
+        readonly signal?: AbortSignal;
+      }): AsyncIterable<PublishedEvent<Event>>;
+    }> {}
 
 export interface EntityAskOptions extends CallOptions {
   /** A later call with this key and the same message gets the first reply, within `retryWindow`. With another message it is refused. */

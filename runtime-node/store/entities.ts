@@ -1,5 +1,6 @@
 /** The options of a node that hosts entities in a Node process. */
 
+import { printWarnings } from './definition-warnings.js';
 import { textOf } from '../../core/entities/encoding.js';
 import { isEffect, type AnyEffect } from '../../core/machine/effect.js';
 import type { AnyEntity } from '../../core/machine/entity.js';
@@ -21,6 +22,7 @@ export function hosting(
   tuning: Partial<NodeTuning> = {},
   log: Log = SILENT_LOG,
 ): Pick<NodeOptions, 'entities'> {
+  printWarnings(parts);
   const types = entitiesIn(parts);
   if (types.length === 0) return {};
   const seldom = saySeldom(LOG_EVERY_MS);

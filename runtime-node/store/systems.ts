@@ -1,5 +1,6 @@
 /** Systems for the simulator, with the defaults that `wavetank serve` has too. */
 
+import { printWarnings } from './definition-warnings.js';
 import { dataCodec } from '../../core/data/codec.js';
 import type { AnyEntity } from '../../core/machine/entity.js';
 import {
@@ -20,7 +21,9 @@ export function entitySystem(
   entities: readonly (AnyEntity | AnyEffect)[],
   options: EntitySystemOptions = {},
 ): EntitySystem {
-  return pureEntitySystem(entities, { timeLimit: timeLimitOf(SIMULATED_LIMIT_MS), ...options });
+  const system = pureEntitySystem(entities, { timeLimit: timeLimitOf(SIMULATED_LIMIT_MS), ...options });
+  printWarnings([system, ...entities, ...(options.previous ?? [])]);
+  return system;
 }
 
 /**

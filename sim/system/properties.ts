@@ -4,6 +4,7 @@
  *     always('at most one leader', ({ up }) => up.filter(({ state }) => state.leads).length <= 1)
  */
 
+import type { Added } from '../../core/machine/added.js';
 import type { Operation } from '../check/linearizability/history.js';
 import { callAuthored, inWords } from '../world/authored.js';
 import { readDisk } from '../world/disk.js';
@@ -55,9 +56,8 @@ export interface Makers<State, Stored> {
 }
 
 /** All makers, for a system whose clients make operations of the type `Input`. */
-export interface PropertyMakers<State, Stored, Input, Answer> extends Makers<State, Stored> {
-  readonly atEnd: typeof atEnd<State, Stored, Input, Answer>;
-}
+export interface PropertyMakers<State, Stored, Input, Answer>
+  extends Makers<State, Stored>, Added<{ readonly atEnd: typeof atEnd<State, Stored, Input, Answer> }> {}
 
 /** Gives the same system with more properties. */
 export function withProperties<Settings, State, Message, Request, Answer, Stored>(

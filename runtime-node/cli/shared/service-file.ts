@@ -1,5 +1,6 @@
 /** What a user's file defines: entities, or a system. */
 
+import { printWarnings } from '../../store/definition-warnings.js';
 import { isEntity, problemWithEntities, type AnyEntity } from '../../../core/machine/entity.js';
 import type { AnySystem } from '../../../sim/system/system.js';
 import { importFile } from '../../modules/load-module.js';
@@ -19,11 +20,16 @@ export async function loadService(file: string): Promise<Service> {
   const ofEntities = [...new Set(Object.values(module).filter(isSystem))].filter(({ entities }) => entities);
   // Under another name, the properties of an entitySystem would silently be left out.
   const system = module['system'] ?? (ofEntities.length === 1 ? ofEntities[0] : undefined);
-  if (isSystem(system)) return { system, entities: system.entities ?? [], effects: system.effects ?? [] };
+  if (isSystem(system)) {
+    const { entities = [], effects = [] } = system;
+    printWarnings([system, ...entities, ...effects]);
+    return { system, entities, effects };
+  }
   const effects = [...new Set(Object.values(module).filter(isEffect))];
   const entities = [...new Set(Object.values(module).filter(isEntity))];
   const problem = problemWithEntities([...entities, ...effects]);
   if (problem !== undefined) throw new Error(`${file}: ${problem}`);
+  printWarnings([...entities, ...effects]);
   if (entities.length > 0) return { system: undefined, entities, effects };
   const names = Object.keys(module);
   const found =

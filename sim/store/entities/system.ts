@@ -36,7 +36,7 @@ import {
   type EntityScenario,
   type EntitySettings,
 } from './scenario.js';
-import { problemWithFields } from '../../../core/machine/definition-fields.js';
+import { carrying, unknownFields } from '../../../core/machine/definition-fields.js';
 import { isEffect, type AnyEffect } from '../../../core/machine/effect.js';
 import type { WorldProperties } from './application.js';
 import { beginWithoutCluster } from './driver.js';
@@ -107,6 +107,7 @@ export function entitySystem(
   };
   return {
     ...keyValueSystem(),
+    ...carrying(unknownFields('the options of entitySystem', options, OPTIONS)),
     name,
     storm: (seed) => entityStorm(shape, seed),
     sweepStorm: (seed) => (needsCluster(seed) ? entityStorm(shape, seed) : stormWithoutCluster(shape, seed)),
@@ -170,8 +171,6 @@ function whyNotSimulated(
   options: EntitySystemOptions,
 ): string | undefined {
   if (entities.length === 0) return 'entitySystem needs at least one entity';
-  const unknown = problemWithFields(options, OPTIONS);
-  if (unknown !== undefined) return `the options of entitySystem: ${unknown}`;
   const { operations = 1, kinds = {} } = options;
   const wrongKinds = problemWithKinds(entities, kinds);
   if (wrongKinds !== undefined) return wrongKinds;

@@ -124,8 +124,4 @@ it('says what is wrong with the code', () => {
 
   expect(start(defineWorkflow({ name: 'w', run: forgetsStar })).error).toContain('`yield*`');
   expect(() => defineWorkflow({ name: 'w', run: (async () => 1) as never })).toThrow('generator function');
-  expect(() => defineWorkflow({ name: 'w', run: both, keepms: 1 } as never)).toThrow(
-    'unknown field "keepms"',
-  );
-  expect(() => defineEffect({ ...a, timeout: 1 } as never)).toThrow('unknown field "timeout"');
 });

@@ -28,7 +28,7 @@ describe.each([
     'the client for browsers',
     async () => ({
       ...createBrowserClient({ endpoints: [await realNode({}, [feed])], timeoutMs: 120_000 }),
-      [Symbol.asyncDispose]: async () => undefined,
+      [Symbol.asyncDispose]: async (): Promise<void> => undefined,
     }),
   ],
 ])('%s', (_, open) => {

@@ -1,0 +1,15 @@
+/** Prints the warnings that entities, workflows, effects and systems carry. */
+
+import { warningsOf } from '../../core/machine/definition-fields.js';
+
+const printed = new WeakSet<readonly string[]>();
+
+/** Once for each definition, on standard error: tests and embedded nodes often have no log. */
+export function printWarnings(defined: readonly object[] = []): void {
+  // A later check refuses what is no definition.
+  for (const warnings of defined.filter(Boolean).map(warningsOf)) {
+    if (printed.has(warnings)) continue;
+    printed.add(warnings);
+    for (const warning of warnings) console.warn(`warning: ${warning}`);
+  }
+}
