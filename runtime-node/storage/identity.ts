@@ -50,9 +50,16 @@ export interface FolderIdentity extends DataIdentity {
 
 /** The cluster version of a folder, unless the machine has stored a later one. Formats between two releases count as the later one's. */
 export function clusterVersionOfFolder({ format, raisedFrom = format }: FolderIdentity): ClusterVersion {
-  return (
-    KNOWN_VERSIONS.find((version) => CLUSTER_VERSIONS[version].dataFormat >= raisedFrom) ?? CLUSTER_VERSION
-  );
+  return versionOfFormat(raisedFrom);
+}
+
+/** The format of the first release that reads this one. */
+export function releasedFormat(format: number): number {
+  return CLUSTER_VERSIONS[versionOfFormat(format)].dataFormat;
+}
+
+function versionOfFormat(format: number): ClusterVersion {
+  return KNOWN_VERSIONS.find((version) => CLUSTER_VERSIONS[version].dataFormat >= format) ?? CLUSTER_VERSION;
 }
 
 export function encodeIdentity(

@@ -35,10 +35,10 @@ import { openFiledRecords, type FiledRecords } from './filed-records.js';
 import {
   checkIdentity,
   encodeIdentity,
-  FORMAT_VERSION,
   FORMAT_WITH_RECORD_FILES,
   FORMAT_WITH_REPAIR,
   hasLogFiles,
+  releasedFormat,
   type DataIdentity,
 } from './identity.js';
 import type { Layout } from './layout.js';
@@ -165,8 +165,9 @@ async function openFolder<Stored>(
   const found = await examineFolder(folder, options.identity, engine);
   const clusterVersion = await versionToOpen(folder, found, options);
   const { dataFormat } = CLUSTER_VERSIONS[clusterVersion];
-  // A running node has raised the format, so there is no way back.
-  const format = found.type === 'Current' && found.identity.format > dataFormat ? FORMAT_VERSION : dataFormat;
+  // A node may have raised the format, perhaps under an earlier release. That release must still read the folder.
+  const format =
+    found.type === 'Current' ? Math.max(dataFormat, releasedFormat(found.identity.format)) : dataFormat;
   const isOldFormat = clusterVersion < CLUSTER_VERSION;
   const database = await openDatabase(engine, folder, options.savesMemory === true);
   let opened: FiledRecords | undefined;

@@ -49,12 +49,12 @@ it('opens completely, and its state moves from LevelDB to files', async () => {
   expect((await identityOf(folder)).format).toBe(11);
 });
 
-it('gets format 11 also where a finalization has given it format 8', async () => {
+it('gets format 10 where a finalization has given it format 8', async () => {
   const folder = await copyOfFormat8();
   const identity = await identityOf(folder);
   await replaceLogIdentity(folder, sealRecord(IDENTITY_KEY, encodeIdentity(identity, identity.folder, 8, 7)));
 
   await (await openStorage({ folder, identity, codec: textCodec, keepsOldFormat: true })).close();
 
-  expect(await identityOf(folder)).toMatchObject({ format: 11, raisedFrom: 7 });
+  expect(await identityOf(folder)).toMatchObject({ format: 10, raisedFrom: 7 });
 });

@@ -144,10 +144,11 @@ it('a folder of format 7 keeps it until a cluster version is stored, and leaves 
 
   expect(await write('other', value)).toContain('"format":7');
   expect(await write(CLUSTER_VERSION_RECORD, value)).toContain('"format":10');
-  expect(await write(CLUSTER_VERSION_RECORD, { ...value, version: 4 })).toContain('"format":11');
+  expect(await write('after a restart', value)).toContain('"format":10');
 
   // After a crash between the two writes, the node must still know that its cluster has an upgrade.
   const storage = await open();
   await storage.close();
   expect(storage.clusterVersion).toBe(2);
+  expect(await write(CLUSTER_VERSION_RECORD, { ...value, version: 4 })).toContain('"format":11');
 });
