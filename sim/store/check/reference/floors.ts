@@ -38,7 +38,7 @@ export function untilOfRange(floors: Floors, { prefix, from, to }: KeyRange): Ti
 export function floorsOfKey(key: string, until: Timestamp, policies: readonly string[] | undefined): Floors {
   if (policies === undefined) return { ...NO_FLOORS, until };
   const segment = key.slice(0, key.slice(0, 64).search(/[/:]/) + 1 || 1);
-  const prefixes = [...new Set(['', ...policies, segment])].sort();
+  const prefixes = [...new Set(['', ...policies, segment])].sort((a, b) => (a < b ? -1 : 1));
   const own = prefixes.findLast((prefix) => key.startsWith(prefix));
   const byPrefix = prefixes.map((prefix) => ({ prefix, until: prefix === own ? until : ZERO_TIMESTAMP }));
   return { ...NO_FLOORS, until, byPrefix };
